@@ -199,7 +199,7 @@ func (m *Model) whoIsWho(width int) []string {
 		lines = append(lines, "  "+text)
 	}
 	if len(outside) > 0 {
-		lines = append(lines, "  "+several(outside)+": beside no node; no cut keeps them from any")
+		lines = append(lines, "  "+several(outside)+": outside the network; no partition cuts them off")
 	}
 	return lines
 }

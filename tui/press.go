@@ -212,7 +212,7 @@ func (m *Model) prevent() tea.Cmd {
 	if p, intervention, fault := m.t.Line().Prevent(m.t.Step()); fault > 0 {
 		return m.execute(p, intervention)
 	}
-	m.message = "no planned fault has struck yet: in the inbox x keeps one from happening that is to come"
+	m.message = "no planned fault has struck yet; to prevent one that is still to come, press x on it in the inbox"
 	return nil
 }
 

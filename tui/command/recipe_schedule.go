@@ -32,14 +32,14 @@ func (c calendar) Next(after time.Duration) time.Duration {
 // parseTimes returns the times that a text means, of which there is one at least.
 func parseTimes(at string) (cron.Schedule, error) {
 	if at == "" {
-		return nil, errors.New("it determines when the job is due")
+		return nil, errors.New("give the times at which the job is due")
 	}
 	if zone, _, found := strings.Cut(at, " "); !found && strings.Contains(zone, "=") {
-		return nil, errors.New("a time zone alone says nothing") // it panics there
+		return nil, errors.New("it has a time zone, but no times") // it panics there
 	}
 	times, err := cron.ParseStandard(at)
 	if err == nil && times.Next(time.Now()).IsZero() {
-		err = errors.New("that day never comes")
+		err = errors.New("there is no such date")
 	}
 	return times, err
 }

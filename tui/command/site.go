@@ -25,11 +25,11 @@ func newSite(l *lab) *cobra.Command {
 	return &cobra.Command{
 		Use:   "site FOLDER",
 		Short: "Write the lab as a web page: the simulator runs in the browser",
-		Long: "Site writes a folder that needs no network and nothing of this program: a double click on its\n" +
-			"index.html opens it, and any web server can offer it. The simulator itself runs in the page: step\n" +
-			"through a run, cut a link, crash a node, choose the next message. The page's address says where\n" +
-			"you stand, so that a link leads others to the same moment.\n\n" +
-			"It builds the simulator for browsers with your Go, and so has to run in the folder of the source.\n\n" + exitCodes,
+		Long: "Site writes a folder that works without a network and without this program: double-click its\n" +
+			"index.html, or put the folder on any web server. The simulator itself runs in the page: step\n" +
+			"through a run, cut a link, crash a node, choose the next message. The page's address contains\n" +
+			"your position, so a link takes others to the same moment.\n\n" +
+			"It uses Go to build the simulator for browsers, so run it in quorumlab's source folder.\n\n" + exitCodes,
 		Example: "  quorumlab site lab && xdg-open lab/index.html",
 		Args:    exactlyOne("a folder"),
 		RunE:    func(cmd *cobra.Command, args []string) error { return l.site(cmd.Context(), args[0]) },
