@@ -15,7 +15,8 @@ import (
 
 // Chunk is one record of the series that a snapshot is cut into.
 type Chunk struct {
-	// Series is the digest of the whole snapshot.
+	// Series is the digest of the whole snapshot; of a large one, that of its sessions and its
+	// last part.
 	Series uint64
 	// Position counts from 1 to Total.
 	Position, Total uint32
@@ -38,7 +39,8 @@ type Divisible interface {
 	protocols.StateMachine
 	// Divide cuts a snapshot into at least one part, always the same for equal
 	// snapshots. The canonical bytes of a part are at most size, as far as
-	// its smallest pieces allow.
+	// its smallest pieces allow. If snapshots are protocols.Sized, each part says
+	// which revision of the state it belongs to.
 	Divide(snapshot protocols.Record, size int) []protocols.Record
 	// Unite returns the snapshot from whose parts, in order, these are. The
 	// error says what is wrong with them.
@@ -54,7 +56,12 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 		panic(fmt.Sprintf("machine: snapshot of sessions is a %T", snapshot))
 	}
 	var encoder state.Encoder
-	series, length := digest(&encoder, whole)
+	var series uint64
+	length := SizeOf(whole)
+	large := length > max(size, digestedMost)
+	if !large {
+		series, length = digest(&encoder, whole)
+	}
 	parts := []protocols.Record{whole}
 	if length > size {
 		parts = divideSessions(whole, size, &encoder)
@@ -64,12 +71,20 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 			parts = append(parts, whole.Machine)
 		}
 	}
+	if large {
+		whole.Machine = parts[len(parts)-1]
+		series, _ = digest(&encoder, whole)
+	}
 	chunks := make([]Chunk, len(parts))
 	for i, part := range parts {
 		chunks[i] = Chunk{Series: series, Position: uint32(i + 1), Total: uint32(len(parts)), Part: part}
 	}
 	return chunks
 }
+
+// digestedMost is the size of the largest snapshot that is read whole to name its series. That of
+// a million keys would stop the node for a quarter of a second.
+const digestedMost = 1 << 20
 
 // partHead is the most that a part takes beside its entries: the type, and the
 // heads of the lists and numbers in it.

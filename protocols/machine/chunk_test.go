@@ -166,3 +166,17 @@ func BenchmarkSplit(b *testing.B) {
 		sessions.Split(snapshot, 1<<16)
 	}
 }
+
+// A large snapshot is named without being read whole, and still differs from the next one.
+func TestSeriesOfLargeSnapshots(t *testing.T) {
+	sessions := limited(NewJournal(), 4)
+	series := map[uint64]bool{}
+	for _, key := range []string{"c", "b", "a", "a"} {
+		sessions.Machine.Apply(Command{Op: Put, Key: key, Value: strings.Repeat(string(rune('a'+len(series))), digestedMost)})
+		chunks := sessions.Split(sessions.Snapshot(), 1<<16)
+		if series[chunks[0].Series] {
+			t.Fatalf("after a change of %s the series is an earlier one", key)
+		}
+		series[chunks[0].Series] = true
+	}
+}
