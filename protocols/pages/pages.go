@@ -216,6 +216,15 @@ func (p *Map) Set(key, value string) {
 	if !at.found {
 		p.Count++
 	}
+	if !at.found && len(page) > pageFull { // one large entry, which need not be copied
+		own := string(binary.AppendUvarint(appendHead(nil, 0, key), uint64(len(value)))) + value
+		if at.from == 0 {
+			p.replace(where, own, page)
+		} else {
+			p.replace(where, page, own)
+		}
+		return
+	}
 	// With room for most keys these need no memory of their own.
 	entry := binary.AppendUvarint(appendHead(make([]byte, 0, 64), at.shared, key[at.shared:]), uint64(len(value)))
 	var behind []byte

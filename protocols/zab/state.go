@@ -113,6 +113,20 @@ func (n *Node) LedBy() protocols.NodeID {
 	return n.Following.Leader
 }
 
+// Synchronized returns how many followers and observers are up to date with this node, if it leads.
+func (n *Node) Synchronized() (followers, observers int) {
+	for position, learner := range n.Leading.Learners {
+		switch {
+		case learner.Stage != Serving || position == n.Position:
+		case n.voter(position):
+			followers++
+		default:
+			observers++
+		}
+	}
+	return followers, observers
+}
+
 // Options are the parameters of a Node, parsed.
 type Options struct {
 	Tick time.Duration

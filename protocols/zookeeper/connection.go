@@ -12,7 +12,8 @@ import (
 // after those before it. A read is answered from the server's own tree as soon as nothing
 // of its connection is under way. If a write comes behind a read that still waits, both go
 // through the log: executed later, the read would see what the client wrote after it. What is
-// about watches cannot, so writes behind it wait.
+// about watches cannot, and a list is not worth being made by every server, so writes behind these
+// wait.
 
 // receive takes what a client sent.
 func (s *Server) receive(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
@@ -92,7 +93,7 @@ func (s *Server) call(now time.Duration, id protocols.NodeID, c *Connection, mes
 	case c.ReadOnly:
 		s.callReader(id, c, &call, out)
 		return
-	case c.Session == 0, slices.ContainsFunc(c.Waiting, func(w Waiting) bool { return onWatches(w.Op) }):
+	case c.Session == 0, slices.ContainsFunc(c.Waiting, func(w Waiting) bool { return onWatches(w.Op) || w.Op.Lists() }):
 		c.Waiting = append(c.Waiting, w)
 	case writes(w.Op):
 		c.Waiting = append(c.Waiting, w)

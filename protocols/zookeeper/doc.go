@@ -42,7 +42,13 @@
 //     give a vote only to a server that they know.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
-//   - SASL logins are not supported.
+//   - SASL logins are not supported. A client that tries one is answered as by a ZooKeeper
+//     without a JAAS configuration: it gets no token, and stays anonymous.
+//   - Certificates are read from PEM files only, not from the key stores of Java.
+//   - The times in a Stat are from the clock of the server that was asked, not the leader's,
+//     and never go back.
+//   - If all watches at a server take more than 512 MiB, the clients that have the most are
+//     disconnected.
 //   - Classes in Java cannot be plugged in, such as authentication providers, and the
 //     digest scheme cannot be switched off.
 //   - Nodes with a time to live can always be created. ZooKeeper requires

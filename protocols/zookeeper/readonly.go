@@ -48,10 +48,8 @@ func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hell
 func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) {
 	result := tree.Result{Op: call.Operation.Op}
 	switch op := call.Operation.Op; {
-	case op == tree.Authenticate && len(call.Operation.Identities) == 0:
-		result.Code = tree.AuthFailed
 	case op == tree.Authenticate:
-		c.Identities = append(slices.Clone(c.Identities), call.Operation.Identities...)
+		c.Identities, result.Code = tree.Authenticated(c.Identities, call.Operation.Identities)
 	case op == tree.CloseSession:
 	case op == tree.Reconfigure, writes(op):
 		result.Code = tree.NotReadOnly

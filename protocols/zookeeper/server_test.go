@@ -261,3 +261,42 @@ func TestGivenUpBatchTakesEffect(t *testing.T) {
 		}
 	}
 }
+
+// TestListsStayOutOfTheLog: a write behind a list waits for it, so that only one server makes it.
+func TestListsStayOutOfTheLog(t *testing.T) {
+	b := newBench(t)
+	b.connect(5, "a")
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
+	b.call(5, tree.Operation{Op: tree.GetChildren, Path: "/x"}, false)
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/x/y"}, false)
+	if len(b.server.Queue) != 1 {
+		t.Errorf("to be replicated: %+v", b.server.Queue)
+	}
+	b.commit()
+	for xid := int32(1); xid <= 3; xid++ {
+		if answer := b.next(5).(Answer); answer.Xid != xid || answer.Result.Code != tree.OK || answer.Result.Children != nil {
+			t.Errorf("answer %d is %+v", xid, answer)
+		}
+	}
+}
+
+// TestTooManyWatches: the client that watches most is disconnected, and the others keep theirs.
+func TestTooManyWatches(t *testing.T) {
+	b := newBench(t)
+	for _, id := range []protocols.NodeID{5, 6} {
+		b.connect(id, string(rune(id)))
+		b.call(id, tree.Operation{Op: tree.Exists, Path: "/x"}, true)
+		b.next(id)
+	}
+	b.server.Watches.Bytes[6] += watchesMost - 3*watchBytes
+	for _, path := range []string{"/x", "/y"} {
+		if len(b.got[6]) > 0 {
+			t.Fatalf("below the limit the client gets %+v", b.got[6])
+		}
+		b.call(5, tree.Operation{Op: tree.Exists, Path: path}, true)
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+	}
+	if _, over := b.next(6).(Bye); !over || b.server.Status().Watches != 2 {
+		t.Errorf("disconnected: %v; watches: %+v", over, b.server.Watches)
+	}
+}

@@ -31,6 +31,7 @@ const retryAfter = 10
 // tick looks after sessions.
 func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, s.Options.Tick, s.Options.Tick)
+	s.limitWatches(out)
 	var heard []int64
 	for _, id := range sorted(s.Connections) {
 		switch c := s.Connections[id]; {

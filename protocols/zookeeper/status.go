@@ -15,10 +15,17 @@ type Status struct {
 	// Leader is 0 if there is none; Members are how many vote.
 	Leader  protocols.NodeID
 	Members int
-	// Watches are the paths that are watched here.
+	// Followers and Observers are how many of them are up to date with this leader.
+	Followers, Observers int
+	// Watches counts each path once for each connection that watches it here.
 	Nodes, Ephemerals, Sessions, Watches int
 	// DataBytes are what the nodes take.
 	DataBytes int64
+}
+
+// followed is a Replicator that knows, while it leads, how many others are up to date.
+type followed interface {
+	Synchronized() (followers, observers int)
 }
 
 // SessionStatus is a session with its ephemeral nodes; Timeout is in milliseconds.
@@ -38,12 +45,14 @@ type WatchStatus struct {
 func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
-		Zxid: t.Zxid, Leader: s.LedBy, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.Owned.Count, Sessions: len(t.Sessions), Watches: len(s.Watches.Paths),
+		Zxid: t.Zxid, Leader: s.LedBy, Members: len(s.Members), Nodes: t.Nodes.Count, Ephemerals: t.Ephemerals(), Sessions: len(t.Sessions),
+		DataBytes: int64(t.Nodes.Size()),
 	}
-	for _, pages := range t.Nodes.Shelves {
-		for _, page := range pages {
-			status.DataBytes += int64(len(page))
-		}
+	for _, id := range sorted(s.Watches.Watched) {
+		status.Watches += len(s.Watches.Watched[id])
+	}
+	if leader, ok := s.Replicator.(followed); ok {
+		status.Followers, status.Observers = leader.Synchronized()
 	}
 	switch {
 	case s.ReadOnly:

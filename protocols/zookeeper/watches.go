@@ -19,7 +19,16 @@ type Watches struct {
 	Paths map[string][]Watch
 	// Watched holds the paths that a connection watches.
 	Watched map[protocols.NodeID]map[string]bool
+	// Bytes holds about how much memory that takes.
+	Bytes map[protocols.NodeID]int
 }
+
+const (
+	// watchBytes is about what a watch takes beside its path.
+	watchBytes = 200
+	// watchesMost bounds the bytes of all watches of a server: about two million usual ones.
+	watchesMost = 512 << 20
+)
 
 // Watch is how a connection watches a path: in any of these ways.
 type Watch struct {
@@ -57,14 +66,16 @@ func onWatches(op tree.Op) bool {
 
 // add has a connection watch a path in some more ways.
 func (w *Watches) add(id protocols.NodeID, path string, kinds Kinds) {
-	watched := w.Watched[id]
-	put(&watched, path, true)
-	put(&w.Watched, id, watched)
 	list := w.Paths[path]
 	if at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id }); at >= 0 {
 		list[at].Kinds |= kinds
 		return
 	}
+	path = strings.Clone(path) // it may be a small part of a large request
+	watched := w.Watched[id]
+	put(&watched, path, true)
+	put(&w.Watched, id, watched)
+	put(&w.Bytes, id, w.Bytes[id]+watchBytes+len(path))
 	put(&w.Paths, path, append(list, Watch{Connection: id, Kinds: kinds}))
 }
 
@@ -80,8 +91,11 @@ func (w *Watches) remove(id protocols.NodeID, path string, kinds Kinds) Kinds {
 		return had
 	}
 	delete(w.Watched[id], path)
-	if w.Paths[path] = slices.Delete(list, at, at+1); len(w.Paths[path]) == 0 {
+	w.Bytes[id] -= watchBytes + len(path)
+	if len(list) == 1 {
 		delete(w.Paths, path)
+	} else { // a map keeps the key that it was given last
+		w.Paths[strings.Clone(path)] = slices.Delete(list, at, at+1)
 	}
 	return had
 }
@@ -92,6 +106,26 @@ func (w *Watches) drop(id protocols.NodeID) {
 		w.remove(id, path, ^Kinds(0))
 	}
 	delete(w.Watched, id)
+	delete(w.Bytes, id)
+}
+
+// limitWatches disconnects the clients that watch most, as long as all watches together take too
+// much memory. Anybody may watch any path, also one that does not exist.
+func (s *Server) limitWatches(out *protocols.Effects) {
+	for {
+		var greediest protocols.NodeID
+		all := 0
+		for _, id := range sorted(s.Watches.Bytes) {
+			if all += s.Watches.Bytes[id]; s.Watches.Bytes[id] > s.Watches.Bytes[greediest] {
+				greediest = id
+			}
+		}
+		if all <= watchesMost {
+			return
+		}
+		s.hangUp(greediest, out)
+		s.Watches.drop(greediest)
+	}
 }
 
 // watch has a client told of the next change of what it read.

@@ -53,14 +53,34 @@ func (i Identity) proves() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
 
+// aclBytes bounds an ACL to about a thousand users. Every operation on a node reads its ACL, and
+// auth turns a few bytes of a request into kilobytes.
+const aclBytes = 64 << 10
+
+// size returns about how many bytes an identity takes.
+func (i Identity) size() int { return 32 + len(i.Scheme) + len(i.ID) }
+
+// aclSize returns about how many bytes an ACL takes.
+func aclSize(acl []ACL) (bytes int) {
+	for _, a := range acl {
+		bytes += a.Identity.size()
+	}
+	return bytes
+}
+
 // expand returns an ACL as a node keeps it: without what is twice in it, and with the
 // caller's identities in place of auth. It reports false if there is something wrong with it.
 func expand(acl []ACL, who []Identity) ([]ACL, bool) {
+	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // the usual one
+		return nil, true
+	}
 	var expanded []ACL
-	for i, a := range acl {
-		if slices.Contains(acl[:i], a) {
+	seen, bytes := map[ACL]bool{}, 0
+	for _, a := range acl {
+		if seen[a] {
 			continue
 		}
+		seen[a] = true
 		before := len(expanded)
 		switch {
 		case a.Identity.Scheme == "auth":
@@ -72,7 +92,7 @@ func expand(acl []ACL, who []Identity) ([]ACL, bool) {
 		case a.Identity == anyone || a.Identity.wellFormed():
 			expanded = append(expanded, a)
 		}
-		if len(expanded) == before {
+		if bytes += aclSize(expanded[before:]); len(expanded) == before || bytes > aclBytes {
 			return nil, false
 		}
 	}

@@ -55,6 +55,7 @@
 //   - The parts of a Multi count towards quotas one after another. ZooKeeper judges each
 //     by what was used before the first.
 //   - An ACL may name x509 and sasl identities whether or not any client has one.
-//   - A MultiRead is limited: see multiReadMost.
+//   - A MultiRead returns at most 16 MiB, and an ACL has at most 64 KiB, so that a small
+//     request cannot exhaust a server.
 //   - A client cannot ask for DeleteContainer.
 package tree

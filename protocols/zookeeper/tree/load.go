@@ -197,6 +197,7 @@ func (t *Tree) EndSessions() {
 	for _, session := range slices.Sorted(maps.Keys(t.Sessions)) {
 		c.end(session)
 	}
+	c.flush()
 }
 
 // CountQuotas counts anew what is used of each quota, for a tree whose nodes came without that.

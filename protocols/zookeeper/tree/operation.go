@@ -83,6 +83,16 @@ func (o Op) Writes() bool {
 	return true
 }
 
+// Lists reports whether an operation is a read that may take much time and memory, however small
+// the request is.
+func (o Op) Lists() bool {
+	switch o {
+	case GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren:
+		return true
+	}
+	return false
+}
+
 // Flags say how a node is created, by ZooKeeper's numbers.
 type Flags int32
 

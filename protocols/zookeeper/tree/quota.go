@@ -15,12 +15,12 @@ const (
 )
 
 // quota returns the nearest path, from a node's own upwards, that has a quota; "" if none has.
-func (t *Tree) quota(path string) string {
-	if n, _ := t.node(quotas); n.Children == 0 {
+func (c *call) quota(path string) string {
+	if n, _ := c.node(quotas); n.Children == 0 {
 		return ""
 	}
 	for ; path != ""; path, _, _ = split(path) {
-		if _, found := t.node(quotas + path + limits); found {
+		if _, found := c.node(quotas + path + limits); found {
 			break
 		}
 	}
@@ -74,6 +74,7 @@ func (c *call) count(path string, nodes, bytes int) {
 }
 
 func (c *call) recount(path string) {
+	c.flush()
 	var nodes, bytes int
 	if n, found := c.node(path); found {
 		nodes, bytes = 1, len(n.Data)
@@ -88,5 +89,5 @@ func (c *call) recount(path string) {
 
 func (c *call) use(path string, n node, nodes, bytes int64) {
 	n.Data, n.NoData = fmt.Sprintf("count=%d,bytes=%d", nodes, bytes), false
-	c.put(quotas+path+usage, n)
+	c.update(quotas+path+usage, n)
 }

@@ -60,7 +60,7 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 		}
 	case GetChildren, GetChildrenStat:
 		for name := range t.children(o.Path) {
-			result.Children = append(result.Children, name)
+			result.Children = append(result.Children, strings.Clone(name)) // without the parent's path
 		}
 	case CountChildren:
 		result.Count = int32(t.below(o.Path, func(string) {}))
@@ -109,10 +109,19 @@ func (t *Tree) multiRead(session int64, who []Identity, o Operation) Result {
 			results[i] = t.read(session, who, part)
 		}
 		results[i].Op = part.Op
-		bytes += len(results[i].Data)
-		for _, name := range results[i].Children {
-			bytes += len(name)
-		}
+		bytes += results[i].Size()
 	}
 	return Result{Parts: results}
+}
+
+// Size returns about how many bytes the data and the lists of a result take.
+func (r *Result) Size() int {
+	bytes := len(r.Data) + aclSize(r.ACL)
+	for _, name := range r.Children {
+		bytes += 16 + len(name)
+	}
+	for i := range r.Parts {
+		bytes += operationBytes + r.Parts[i].Size()
+	}
+	return bytes
 }

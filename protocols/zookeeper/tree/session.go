@@ -24,11 +24,11 @@ const (
 	identityBytes = 4096
 )
 
-// fits tells whether a session may have these identities.
+// fits reports whether a session may have these identities.
 func fits(identities []Identity) bool {
 	bytes := 0
 	for _, identity := range identities {
-		bytes += 32 + len(identity.Scheme) + len(identity.ID)
+		bytes += identity.size()
 	}
 	return bytes <= identityBytes
 }
@@ -84,35 +84,50 @@ func (c *call) expire(o Operation) Result {
 }
 
 // authenticate adds identities that a server has found to be the client's.
-func (c *call) authenticate(o Operation) Result {
+func (c *call) authenticate(o Operation) (result Result) {
 	s := c.Sessions[c.session]
-	identities := slices.Clone(s.Identities)
-	for _, identity := range o.Identities {
+	s.Identities, result.Code = Authenticated(s.Identities, o.Identities)
+	c.Sessions[c.session] = s
+	return result
+}
+
+// Authenticated returns a client's identities after it has proved some more. If it has proved
+// none, or would have too many, they are unchanged and the code is AuthFailed.
+func Authenticated(before, proved []Identity) ([]Identity, Code) {
+	identities := slices.Clone(before)
+	for _, identity := range proved {
 		if !slices.Contains(identities, identity) {
 			identities = append(identities, identity)
 		}
 	}
-	if len(o.Identities) == 0 || !fits(identities) {
-		return Result{Code: AuthFailed}
+	if len(proved) == 0 || !fits(identities) {
+		return before, AuthFailed
 	}
-	s.Identities = identities
-	c.Sessions[c.session] = s
-	return Result{}
+	return identities, OK
 }
 
 // end ends a session, and deletes its ephemeral nodes.
 func (c *call) end(session int64) {
+	c.ended = append(c.ended, session)
 	for _, path := range c.ephemerals(session, "") {
 		n, _ := c.node(path)
 		c.remove(path, n)
 	}
 	delete(c.Sessions, session)
-	c.ended = append(c.ended, session)
 }
 
 // owned returns the key by which an owner's node is in Owned.
 func owned(owner int64, path string) string {
 	return string(binary.BigEndian.AppendUint64(nil, uint64(owner))) + path
+}
+
+// Ephemerals returns the number of nodes that belong to sessions.
+func (t *Tree) Ephemerals() int {
+	count := t.Owned.Count
+	for range t.Owned.From(owned(container, "")) {
+		count--
+	}
+	return count
 }
 
 // Due returns the containers and the nodes with a time to live that are to be deleted at a

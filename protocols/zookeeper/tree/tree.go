@@ -1,6 +1,7 @@
 package tree
 
 import (
+	"maps"
 	"math"
 	"slices"
 
@@ -105,6 +106,9 @@ type call struct {
 	// undo is what a Multi has changed, for it may fail: atomic tells that it is one.
 	atomic bool
 	undo   []entry
+	// large holds, by path, the large nodes that a Multi or the end of a session has changed. They
+	// are packed once, at the end: it may change them thousands of times.
+	large map[string]node
 }
 
 // entry is what a map held before a change.
@@ -139,6 +143,7 @@ func (t *Tree) execute(e Entry, enforced bool) (outcome Outcome, now bool) {
 		t.Sessions[e.Session] = session
 		outcome.Result = c.do(e.Operation)
 	}
+	c.flush()
 	outcome.Result.Op = e.Operation.Op
 	outcome.Changes, outcome.Ended, outcome.Moved = c.changes, c.ended, c.moved
 	return outcome, true
@@ -200,8 +205,42 @@ func (c *call) set(of *pages.Map, key, value string, keep bool) {
 	}
 }
 
+// node returns the node at a path, with what the operation has done to it so far.
+func (c *call) node(path string) (node, bool) {
+	if n, changed := c.large[root(path)]; changed {
+		return n, true
+	}
+	return c.Tree.node(path)
+}
+
 // put keeps a node.
-func (c *call) put(path string, n node) { c.set(&c.Nodes, key(path), n.pack(), true) }
+func (c *call) put(path string, n node) {
+	delete(c.large, root(path))
+	c.set(&c.Nodes, key(path), n.pack(), true)
+}
+
+// update keeps a node that was there before.
+func (c *call) update(path string, n node) {
+	once := !c.atomic && len(c.ended) == 0
+	if once || len(n.Data)+aclSize(n.ACL) < 512 {
+		c.put(path, n)
+		return
+	}
+	if c.large == nil {
+		c.large = map[string]node{}
+	}
+	c.large[root(path)] = n
+}
+
+// flush packs the large nodes.
+func (c *call) flush() {
+	if len(c.large) == 0 {
+		return
+	}
+	for _, path := range slices.Sorted(maps.Keys(c.large)) {
+		c.put(path, c.large[path])
+	}
+}
 
 // tell has watchers told of a change.
 func (c *call) tell(kind ChangeKind, path string, n node) {

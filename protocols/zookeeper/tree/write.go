@@ -53,7 +53,7 @@ func (c *call) create(o Operation) Result {
 	parent.Creates++
 	parent.Children++
 	parent.Pzxid = c.Zxid
-	c.put(above, parent)
+	c.update(above, parent)
 	c.count(path, 1, len(o.Data))
 	c.tell(Created, path, n)
 	c.tell(ChildrenChanged, root(above), parent)
@@ -106,13 +106,14 @@ func (c *call) delete(o Operation) Result {
 func (c *call) remove(path string, n node) {
 	above, _, _ := split(path)
 	parent, _ := c.node(above)
+	delete(c.large, path)
 	c.set(&c.Nodes, key(path), "", false)
 	if n.Owner != 0 {
 		c.set(&c.Owned, owned(n.Owner, path), "", false)
 	}
 	parent.Children--
 	parent.Pzxid = c.Zxid
-	c.put(above, parent)
+	c.update(above, parent)
 	c.count(path, -1, -len(n.Data))
 	c.tell(Deleted, path, n)
 	c.tell(ChildrenChanged, root(above), parent)
@@ -137,7 +138,7 @@ func (c *call) setData(o Operation) Result {
 	n.Data, n.NoData = o.Data, o.NoData
 	n.Version++
 	n.Mzxid, n.Mtime = c.Zxid, c.Time
-	c.put(o.Path, n)
+	c.update(o.Path, n)
 	c.count(o.Path, 0, more)
 	c.tell(DataChanged, o.Path, n)
 	return Result{Stat: n.stat()}
@@ -233,7 +234,7 @@ func (c *call) multi(o Operation) Result {
 
 // rollBack takes back all that was changed.
 func (c *call) rollBack() {
-	c.atomic, c.changes = false, nil
+	c.atomic, c.changes, c.large = false, nil, nil
 	for i := len(c.undo) - 1; i >= 0; i-- {
 		before := c.undo[i]
 		c.set(before.of, before.key, before.value, before.found)

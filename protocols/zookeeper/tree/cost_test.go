@@ -1,0 +1,68 @@
+package tree
+
+import (
+	"fmt"
+	"runtime"
+	"strings"
+	"testing"
+)
+
+// allocated returns how many bytes a function allocates.
+func allocated(do func()) int {
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	do()
+	runtime.ReadMemStats(&after)
+	return int(after.TotalAlloc - before.TotalAlloc)
+}
+
+// TestLargeNodesAreCopiedOnce: every replica executes a request, and again after a restart. So one
+// that copied a megabyte for each of its parts would take down the whole cluster for good.
+func TestLargeNodesAreCopiedOnce(t *testing.T) {
+	const children, size = 300, 1 << 20
+	for _, fails := range []bool{false, true} {
+		tree := New()
+		c := enter(tree)
+		for _, path := range []string{"/p", "/p/a"} {
+			c.do(Operation{Op: Create, Path: path, Data: strings.Repeat("x", size), ACL: everybody})
+		}
+		var parts []Operation
+		for i := range children { // each is next to /p/a
+			parts = append(parts, create(fmt.Sprintf("/p/z%d", 999-i), Ephemeral))
+		}
+		want := Stat{NumChildren: 1 + children, Cversion: 1 + children}
+		if fails {
+			parts, want = append(parts, at(Delete, "/p")), Stat{NumChildren: 1, Cversion: 1}
+		}
+		if bytes := allocated(func() { c.do(multi(parts...)) }); bytes > 10*size {
+			t.Errorf("the Multi allocates %d bytes", bytes)
+		}
+		if got, _ := tree.Stat("/p"); got.NumChildren != want.NumChildren || got.Cversion != want.Cversion || got.DataLength != size {
+			t.Errorf("the parent is %+v, want %+v", got, want)
+		}
+		if bytes := allocated(func() { c.do(Operation{Op: CloseSession}) }); bytes > 10*size {
+			t.Errorf("the end of the session allocates %d bytes", bytes)
+		}
+		if got, _ := tree.Stat("/p"); got.NumChildren != 1 {
+			t.Errorf("after the session the parent is %+v", got)
+		}
+	}
+}
+
+// TestLongACL: an ACL may be long, but not of any length; repeated entries do not count.
+func TestLongACL(t *testing.T) {
+	c := enter(New())
+	for i, test := range []struct {
+		entries, different int
+		want               Code
+	}{{1000, 1000, OK}, {50_000, 10, OK}, {50_000, 50_000, InvalidACL}} {
+		o := create(fmt.Sprint("/", i), Persistent)
+		o.ACL = make([]ACL, test.entries)
+		for j := range o.ACL {
+			o.ACL[j] = ACL{Permissions(j % test.different), anyone}
+		}
+		if got := c.do(o).Result.Code; got != test.want {
+			t.Errorf("%+v: %d", test, got)
+		}
+	}
+}
