@@ -23,9 +23,9 @@ func newClusterCompare(l *lab) *cobra.Command {
 			"is 1 if two digests differ, which no network fault explains, and 3 if they agree but a voting node\n" +
 			"did not answer.\n\n" +
 			"At the admin addresses, POST /mark at one node returns a {\"mark\": M}, and GET /digest?mark=M\n" +
-			"returns the digest of each. Each backup makes a mark as well, and Prometheus has each node's digest\n" +
-			"at the latest mark in quorumlab_copy. This alarm fires when copies differ:\n\n" +
-			"  count by (mark) (count by (mark, sha256) (quorumlab_copy)) > 1",
+			"returns the digest of each. The nodes also compare their copies by themselves, about once a\n" +
+			"minute: one that differs from the leader logs an error and counts it in the metric\n" +
+			"digest_mismatches_count.",
 		Example: "  quorumlab cluster compare || echo 'look at once' | mail operators",
 	}
 	cmd.Flags().DurationVar(&timeout, "timeout", 30*time.Second, "how long nodes may take to answer")

@@ -193,11 +193,7 @@ func TestDigest(t *testing.T) {
 		if status != 200 || !found {
 			t.Fatalf("%s, and then %d %s", marked, status, said)
 		}
-		sum = strings.Trim(sum, `"}`)
-		if _, metrics := h.operate("GET", "/metrics", ""); !strings.Contains(metrics, fmt.Sprintf(`quorumlab_copy{mark="%s",node="1",sha256="%s"} 1`, name, sum)) {
-			t.Errorf("the metrics do not have %s at %s", sum, name)
-		}
-		return sum
+		return strings.Trim(sum, `"}`)
 	}
 	if digest(a) != digest(b) {
 		t.Error("empty copies differ")

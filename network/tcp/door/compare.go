@@ -1,11 +1,14 @@
 package door
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/binary"
 	"encoding/hex"
 	"iter"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -21,53 +24,101 @@ type Digest struct {
 	SHA256   string `json:"sha256,omitempty"`
 	// Members are the nodes that vote; only who makes a mark is told.
 	Members []protocols.NodeID `json:"members,omitempty"`
-	made    chan struct{}
+	made    chan struct{}      // closed when SHA256 and took are known
+	took    time.Duration
 }
 
 // mark has all nodes make a digest at one place of the log.
 func (d *Door) mark(r *request) (any, error) {
 	_, members := d.view.now()
-	made := Digest{Mark: strconv.FormatUint(d.request.Add(1), 36), Members: members}
-	var command protocols.Command = machine.Command{Op: machine.Mark, Value: made.Mark}
-	if d.trees() {
-		command = tree.Mark{Name: made.Mark}
-	}
-	_, err := d.ask(r, "mark", 0, d.request.Add(1), command)
+	made := Digest{Mark: d.newMark(), Members: members}
+	_, err := d.ask(r, "mark", 0, d.request.Add(1), d.markCommand(made.Mark))
 	return made, err
+}
+
+func (d *Door) newMark() string { return strconv.FormatUint(d.request.Add(1), 36) }
+
+// markCommand returns the command for a mark. Behind its name and a space may be another
+// MARK=SHA256: the leader's digest there.
+func (d *Door) markCommand(text string) protocols.Command {
+	if d.trees() {
+		return tree.Mark{Name: text}
+	}
+	return machine.Command{Op: machine.Mark, Value: text}
+}
+
+// CompareCopies has the node, while it leads, make a mark at an interval, until the context ends.
+// Each mark carries its digest at the one before, and a node that had another one raises the
+// alarm. Large copies are compared less often, so that it takes a small part of a processor.
+func (d *Door) CompareCopies(ctx context.Context, interval time.Duration) {
+	for pause := interval; ; {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return
+		}
+		node := d.node.Load()
+		if role, _ := d.view.now(); node == nil || !role.leading {
+			continue
+		}
+		text := d.newMark()
+		if last := d.digests.Load()[0]; last != nil {
+			<-last.made
+			text, pause = text+" "+last.Mark+"="+last.SHA256, max(interval, 500*last.took)
+		}
+		asking, cancel := context.WithTimeout(ctx, timeoutUsual)
+		node.Request(asking, 0, d.request.Add(1), d.markCommand(text)) // if it fails, there is a next time
+		cancel()
+	}
 }
 
 // compare makes the digest of a copy that was kept in a step, beside the loop that calls it.
 func (d *Door) compare(held protocols.StateMachine) {
 	switch m := held.(type) {
 	case *machine.Journal:
-		if name := m.Marked.Name; name != "" && name != d.digest.Mark {
+		if text := m.Marked.Name; text != "" && text != d.marked {
 			kept := m.Marked
-			d.makeDigest(name, kept.Revision, kept.Values.All())
+			d.makeDigest(text, kept.Revision, kept.Values.All())
 		}
 	case *tree.Tree:
-		if name := m.Marked.Name; name != "" && name != d.digest.Mark {
+		if text := m.Marked.Name; text != "" && text != d.marked {
 			kept := m.Marked.Snapshot
-			d.makeDigest(name, uint64(kept.Zxid), kept.Entries())
+			d.makeDigest(text, uint64(kept.Zxid), kept.Entries())
 		}
 	}
 }
 
-func (d *Door) makeDigest(mark string, revision uint64, entries iter.Seq2[string, string]) {
-	made := &Digest{Mark: mark, Revision: revision, made: make(chan struct{})}
-	d.digest = made
+func (d *Door) makeDigest(text string, revision uint64, entries iter.Seq2[string, string]) {
+	mark, leaders, _ := strings.Cut(text, " ")
+	made, before := &Digest{Mark: mark, Revision: revision, made: make(chan struct{})}, d.digests.Load()[0]
+	d.marked = text
+	d.digests.Store(&[2]*Digest{made, before})
 	go func() {
 		defer close(made.made)
-		sum := sha256.New()
+		d.judge(before, leaders)
+		begun, sum := time.Now(), sha256.New()
 		var entry []byte
 		for key, value := range entries {
 			entry = append(binary.AppendUvarint(entry[:0], uint64(len(key))), key...)
 			entry = append(binary.AppendUvarint(entry, uint64(len(value))), value...)
 			sum.Write(entry)
 		}
-		made.SHA256 = hex.EncodeToString(sum.Sum(nil))
-		d.metrics.copies.Reset()
-		d.metrics.copies.WithLabelValues(made.Mark, made.SHA256).Set(1)
+		made.SHA256, made.took = hex.EncodeToString(sum.Sum(nil)), time.Since(begun)
 	}()
+}
+
+// judge raises the alarm if the leader's digest, MARK=SHA256, is of the same mark as this node's
+// and differs from it.
+func (d *Door) judge(own *Digest, leaders string) {
+	mark, sum, _ := strings.Cut(leaders, "=")
+	if own == nil || own.Mark != mark {
+		return
+	}
+	if <-own.made; own.SHA256 != sum {
+		d.metrics.mismatches.Inc()
+		d.config.Log.Error("this node's copy differs from the leader's", "revision", own.Revision,
+			"hint", "quorumlab cluster compare --help tells how to find out which node differs from most")
+	}
 }
 
 // catchUp returns when this node has executed all that was answered before.
@@ -86,16 +137,14 @@ func (d *Door) digestAt(r *request) (any, error) {
 	if err := d.catchUp(r); err != nil {
 		return nil, err
 	}
-	var last *Digest
-	if !r.node.Look(r.Context(), func(protocols.Node, time.Duration) { last = d.digest }) {
-		return nil, stopped()
-	}
-	if last.Mark != r.URL.Query().Get("mark") {
-		return nil, &Fault{Kind: "compacted", Done: "no", Message: "this is not the last mark that the node knows", Hint: "make another one: POST /mark"}
+	known := d.digests.Load()
+	at := slices.IndexFunc(known[:], func(digest *Digest) bool { return digest != nil && digest.Mark == r.URL.Query().Get("mark") })
+	if at < 0 {
+		return nil, &Fault{Kind: "compacted", Done: "no", Message: "this is not one of the last two marks that the node knows", Hint: "make another one: POST /mark"}
 	}
 	select {
-	case <-last.made:
-		return last, nil
+	case <-known[at].made:
+		return known[at], nil
 	case <-r.Context().Done():
 		return nil, r.Context().Err()
 	}

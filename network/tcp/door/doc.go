@@ -100,8 +100,9 @@
 // A local backup treats the node's whole log as committed. After the loss of most nodes
 // it may lack what only those had, and may include requests that were in progress.
 //
-// Digests at the same mark are equal, or the copies differ. A node knows its digest only
-// at the latest mark, and also exports it as the metric quorumlab_copy.
+// Digests at the same mark are equal, or the copies differ. A node knows its digests at
+// the last two marks. The leader makes a mark about once a minute; a node whose digest
+// differs from the leader's logs an error and counts it in digest_mismatches_count.
 //
 // The package knows two state machines, machine.Journal and tree.Tree, whose own clients
 // connect elsewhere (network/tcp/zookeeper), and no protocol. Of this module it may

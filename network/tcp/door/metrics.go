@@ -14,14 +14,14 @@ import (
 
 // metrics are a node's, for Prometheus.
 type metrics struct {
-	registry *prometheus.Registry
-	latency  *prometheus.HistogramVec
-	persist  prometheus.Histogram
-	fsync    prometheus.Histogram
-	faults   *prometheus.CounterVec
-	roles    *prometheus.CounterVec
-	led      prometheus.Counter
-	copies   *prometheus.GaugeVec
+	registry   *prometheus.Registry
+	latency    *prometheus.HistogramVec
+	persist    prometheus.Histogram
+	fsync      prometheus.Histogram
+	faults     *prometheus.CounterVec
+	roles      *prometheus.CounterVec
+	led        prometheus.Counter
+	mismatches prometheus.Counter
 
 	// handed holds when the Persists under way were handed over. Only the loop
 	// uses it.
@@ -57,9 +57,9 @@ func newMetrics(d *Door) *metrics {
 	m.roles = factory.NewCounterVec(prometheus.CounterOpts{
 		Name: "quorumlab_role_changes_total", Help: "How often the node took up a role.",
 	}, []string{"role"})
-	m.copies = factory.NewGaugeVec(prometheus.GaugeOpts{
-		Name: "quorumlab_copy", Help: "1 for the digest of the node's copy at the last mark: it must be the same at all nodes.",
-	}, []string{"mark", "sha256"})
+	m.mismatches = factory.NewCounter(prometheus.CounterOpts{
+		Name: "digest_mismatches_count", Help: "How often the node's copy differed from the leader's; it must be 0. The name is ZooKeeper's.",
+	})
 	m.led = factory.NewCounter(prometheus.CounterOpts{
 		Name: "quorumlab_led_total", Help: "How often the node became the established leader.",
 	})

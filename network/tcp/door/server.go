@@ -42,7 +42,10 @@ type Door struct {
 	config  Config
 	metrics *metrics
 	places  chan struct{} // one is taken by each request that is large, or has a large answer
-	digest  *Digest       // at the last mark; only the loop uses it
+	// digests are those at the last two marks, the latest first; marked is the text of that one,
+	// which only the loop uses.
+	digests atomic.Pointer[[2]*Digest]
+	marked  string
 	view    view
 	node    atomic.Pointer[tcp.Driver]
 	// request numbers the requests that have no name of their own. It begins
@@ -59,7 +62,7 @@ func New(config Config) *Door {
 	}
 	d := &Door{config: config, places: make(chan struct{}, largeMost)}
 	d.metrics = newMetrics(d)
-	d.digest = &Digest{}
+	d.digests.Store(new([2]*Digest))
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
 	return d
 }
