@@ -87,7 +87,9 @@ const serveExample = `  id: 1
                                # words that are answered; connections from one address; bytes of a
                                # request; requests under way; also: connections, superDigest; audit, a
                                # file that is told who changes what; clients, where they reach the peers
-              tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients
+              tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
+                               # also: unified: true admits those without TLS, too; secure, a second
+                               # address for TLS; clientAuth: need, want or none (a certificate)
   http: {login: "ops:secret", hosts: [node1.example.com]}   # at the admin address (and at that of
                                # clients that talk HTTP), which is on this machine only if it has no
                                # host; by another name than these nobody is answered
@@ -113,6 +115,7 @@ func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOp
 		return err
 	}
 	log.Info("serving", "protocol", config.Protocol, "clients", s.clients.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
+	go s.door.CompareCopies(ctx, time.Minute)
 	for {
 		select {
 		case <-hangups: // whoever tends daemons sends it to have files read again
@@ -188,9 +191,11 @@ type server struct {
 	door    *door.Door
 	port    *zookeeper.Port // of the clients, if they are ZooKeeper's
 	clients net.Listener
-	servers []*http.Server
-	closers []io.Closer
-	failed  chan error
+	// portListeners lead to the port.
+	portListeners []io.Closer
+	servers       []*http.Server
+	closers       []io.Closer
+	failed        chan error
 	// reloads are asked for at the admin address.
 	reloads chan chan<- error
 	// driver runs the present life, of which the rest is to be closed with it.
@@ -209,7 +214,7 @@ func (s *server) open(ctx context.Context) error {
 	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
 	curl := newHandedOn()
 	if c.Protocol == "zookeeper" {
-		if s.port, err = s.newPort(curl.add); err != nil {
+		if s.port, err = s.newPort(parameters, curl.add); err != nil {
 			return err
 		}
 		doors.Figures, doors.Execute = s.port.Figures, s.execute
@@ -219,12 +224,11 @@ func (s *server) open(ctx context.Context) error {
 		return err
 	}
 	if s.port != nil {
-		if s.clients, err = s.listen("$.listen.clients", c.Listen.Clients, &s.closers); err != nil {
-			return err
-		}
 		s.closers = append(s.closers, curl)
 		s.run(curl, s.door.Guard(s.door.Clients()))
-		go s.port.Serve(s.clients)
+		if err := s.listenZooKeeper(); err != nil {
+			return err
+		}
 	} else if s.clients, err = s.listenHTTP("$.listen.clients", c.Listen.Clients, s.door.Clients()); err != nil {
 		return err
 	}
@@ -347,7 +351,7 @@ func (s *server) drain() {
 		all.Go(func() { server.Shutdown(ctx) })
 	}
 	if s.port != nil {
-		s.clients.Close()
+		closeAll(s.portListeners)
 		all.Go(func() { s.port.Close(ctx) })
 	}
 	all.Wait()
@@ -359,6 +363,7 @@ func (s *server) close() {
 		server.Close()
 	}
 	closeAll(s.life)
+	closeAll(s.portListeners)
 	closeAll(s.closers)
 }
 

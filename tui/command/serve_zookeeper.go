@@ -7,14 +7,16 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 
 	"quorumlab/network/tcp"
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/zookeeper"
 )
 
 // newPort returns the port for ZooKeeper's clients, which hands on those of HTTP.
-func (s *server) newPort(http func(net.Conn)) (*zookeeper.Port, error) {
+func (s *server) newPort(parameters map[string]string, http func(net.Conn)) (*zookeeper.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
 	if len(c.Unheeded) > 0 {
 		s.log.Warn("some settings are ignored", "not", strings.Join(c.Unheeded, ", "))
@@ -30,6 +32,10 @@ func (s *server) newPort(http func(net.Conn)) (*zookeeper.Port, error) {
 	}
 	_, port, _ := net.SplitHostPort(c.Listen.Clients)
 	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), c.ID, z.PerAddress)
+	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
+		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // the node refuses what is no number
+		config.Settings += fmt.Sprintf("%s=%d\n", name, ticks*c.Tick.Milliseconds())
+	}
 	if z.Audit != "" {
 		file, err := openAppending(z.Audit)
 		if err != nil {
@@ -38,19 +44,61 @@ func (s *server) newPort(http func(net.Conn)) (*zookeeper.Port, error) {
 		s.closers = append(s.closers, file)
 		config.Audit = file
 	}
+	switch {
+	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
+	case transport(z) != zookeeper.Secure && !isLoopback(c.Listen.Clients):
+		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
+			"hint", "let clients use TLS (zookeeper.tls), or listen at an address that only they reach")
+	case z.ClientAuth == "want" || z.ClientAuth == "none":
+		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates (clientAuth: need)")
+	}
 	if z.TLS == nil {
-		if !isLoopback(c.Listen.Clients) {
-			s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
-				"hint", "let clients use TLS (zookeeper.tls), or listen at an address that only they reach")
-		}
 		return zookeeper.New(config), nil
 	}
 	identity, err := tcp.NewIdentity(z.TLS.Certificate, z.TLS.Key, z.TLS.Authority, s.log)
 	if err != nil {
 		return nil, c.Wrong("$.zookeeper.tls", "files in PEM; relative names start from the folder in which the program was started", "%v", err)
 	}
-	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) { return identity.Server(), nil }}
+	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		secured := identity.Server()
+		secured.MinVersion = tls.VersionTLS12 // as in ZooKeeper, for clients on older runtimes
+		switch z.ClientAuth {
+		case "want":
+			secured.ClientAuth = tls.VerifyClientCertIfGiven
+		case "none":
+			secured.ClientAuth = tls.NoClientCert
+		}
+		return secured, nil
+	}}
 	return zookeeper.New(config), nil
+}
+
+// transport returns that of the clients' address.
+func transport(z *cluster.ZooKeeper) zookeeper.Transport {
+	switch {
+	case z.Unified:
+		return zookeeper.Unified
+	case z.TLS == nil || z.Secure != "":
+		return zookeeper.Plain
+	}
+	return zookeeper.Secure
+}
+
+// listenZooKeeper opens the addresses of ZooKeeper's clients.
+func (s *server) listenZooKeeper() (err error) {
+	z := &s.config.ZooKeeper
+	if s.clients, err = s.listen("$.listen.clients", s.config.Listen.Clients, &s.portListeners); err != nil {
+		return err
+	}
+	go s.port.Serve(s.clients, transport(z))
+	if z.Secure == "" {
+		return nil
+	}
+	secure, err := s.listen("$.zookeeper.secure", z.Secure, &s.portListeners)
+	if err == nil {
+		go s.port.Serve(secure, zookeeper.Secure)
+	}
+	return err
 }
 
 // openAppending opens a file to write behind what it has, which others may read or move away.

@@ -320,6 +320,9 @@ func (c *Config) check() error {
 	if c.Listen.Admin != "" {
 		addresses["$.listen.admin"] = c.Listen.Admin
 	}
+	if c.ZooKeeper.Secure != "" {
+		addresses["$.zookeeper.secure"] = c.ZooKeeper.Secure
+	}
 	for _, path := range slices.Sorted(maps.Keys(addresses)) {
 		if err := c.address(path, addresses[path]); err != nil {
 			return err
@@ -330,7 +333,12 @@ func (c *Config) check() error {
 
 func (c *Config) checkRest() error {
 	levels, formats := []string{"debug", "info", "warn", "error"}, []string{"text", "json"}
+	z, clientAuths := &c.ZooKeeper, []string{"need", "want", "none"}
 	switch {
+	case z.TLS == nil && (z.Unified || z.Secure != "" || z.ClientAuth != ""):
+		return c.Wrong("$.zookeeper", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "unified, secure and clientAuth need tls")
+	case z.ClientAuth != "" && !slices.Contains(clientAuths, z.ClientAuth):
+		return c.Wrong("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
 	case c.Log.Level != "" && !slices.Contains(levels, c.Log.Level):
 		return c.Wrong("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):

@@ -34,8 +34,14 @@ type ZooKeeper struct {
 	Clients map[protocols.NodeID]string `yaml:"clients,omitempty"`
 	// Audit is the file that is told who changes what; "": none.
 	Audit string `yaml:"audit,omitempty"`
-	// TLS has clients show a certificate of the authority.
-	TLS *TLS `yaml:"tls,omitempty"`
+	// TLS has clients use TLS. They must do so at the clients' address, unless that is Unified and
+	// takes both kinds, or Secure is a second address for those with TLS.
+	TLS     *TLS   `yaml:"tls,omitempty"`
+	Unified bool   `yaml:"unified,omitempty"`
+	Secure  string `yaml:"secure,omitempty"`
+	// ClientAuth says whether they show a certificate of the authority: need (the default), want
+	// or none.
+	ClientAuth string `yaml:"clientAuth,omitempty"`
 }
 
 // isZooKeepers matches a configuration of ZooKeeper: ours has no such line.
@@ -201,6 +207,11 @@ func (f *zooFile) addresses() error {
 	if port := f.value("clientPort"); port != "" {
 		c.Listen.Clients = net.JoinHostPort(f.value("clientPortAddress"), port)
 	}
+	f.secure()
+	if c.Listen.Clients == "" && f.values["secureClientPort"] != "" {
+		return f.wrong("secureClientPort", "keytool -importkeystore -deststoretype PKCS12, then openssl pkcs12 -nodes, converts a store of Java",
+			"TLS needs ssl.keyStore.location and ssl.trustStore.location in PEM, without a password")
+	}
 	if c.Listen.Clients == "" {
 		return f.wrong("dataDir", "clientPort=2181", "clientPort is missing")
 	}
@@ -208,6 +219,40 @@ func (f *zooFile) addresses() error {
 		c.Listen.Admin = net.JoinHostPort(cmp.Or(f.value("admin.serverAddress"), "127.0.0.1"), port)
 	}
 	return nil
+}
+
+// secure reads how clients use TLS. Stores in the formats of Java cannot be read: then all these
+// settings are reported as ignored.
+func (f *zooFile) secure() {
+	c, z := f.config, &f.config.ZooKeeper
+	pem := func(store string) string {
+		file := f.values["ssl."+store+".location"]
+		if kind := cmp.Or(f.values["ssl."+store+".type"], strings.TrimPrefix(filepath.Ext(file), ".")); !strings.EqualFold(kind, "pem") {
+			return ""
+		}
+		return file
+	}
+	keys, trusted, clientAuth := pem("keyStore"), pem("trustStore"), strings.ToLower(f.values["ssl.clientAuth"])
+	if clientAuth == "none" { // nobody is checked
+		trusted = keys
+	}
+	unified, port := f.values["client.portUnification"] == "true" && c.Listen.Clients != "", f.values["secureClientPort"]
+	if keys == "" || trusted == "" || !unified && port == "" {
+		return
+	}
+	for _, key := range []string{
+		"ssl.keyStore.location", "ssl.keyStore.type", "ssl.trustStore.location", "ssl.trustStore.type", "ssl.clientAuth",
+		"client.portUnification", "secureClientPort", "serverCnxnFactory",
+	} {
+		f.used[key] = true
+	}
+	z.TLS, z.Unified, z.ClientAuth = &TLS{Certificate: keys, Key: keys, Authority: trusted}, unified, clientAuth
+	if port != "" {
+		z.Secure = net.JoinHostPort(f.value("secureClientPortAddress"), port)
+	}
+	if c.Listen.Clients == "" {
+		c.Listen.Clients, z.Secure = z.Secure, ""
+	}
 }
 
 // times reads what is in milliseconds, or in ticks of ZooKeeper, which are longer than ours.

@@ -131,3 +131,27 @@ func TestServersAreTold(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestZooKeepersTLS(t *testing.T) {
+	const stores = "ssl.keyStore.location=node.pem\nssl.trustStore.location=ca\nssl.trustStore.type=PEM\n"
+	files := &cluster.TLS{Certificate: "node.pem", Key: "node.pem", Authority: "ca"}
+	for _, c := range []struct {
+		config, clients string
+		want            cluster.ZooKeeper
+		unheeded        int
+	}{
+		{stores + "secureClientPort=2281", ":2281", cluster.ZooKeeper{TLS: files}, 0},
+		{stores + "secureClientPort=2281\nclientPort=2181\nssl.clientAuth=want", ":2181", cluster.ZooKeeper{TLS: files, Secure: ":2281", ClientAuth: "want"}, 0},
+		{stores + "clientPort=2181\nclient.portUnification=true", ":2181", cluster.ZooKeeper{TLS: files, Unified: true}, 0},
+		{"ssl.keyStore.location=node.jks\nsecureClientPort=2281\nclientPort=2181", ":2181", cluster.ZooKeeper{}, 2},
+	} {
+		got, _, err := zoo(t, "dataDir=DIR\n"+c.config, "")
+		c.want.Words, c.want.PerAddress = []string{"srvr"}, 60
+		if err != nil || got.Listen.Clients != c.clients || !reflect.DeepEqual(got.ZooKeeper, c.want) || len(got.Unheeded) != c.unheeded {
+			t.Errorf("%s\nis %+v, %v", c.config, got, err)
+		}
+	}
+	if _, _, err := zoo(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: TLS needs") {
+		t.Errorf("with a key store of Java: %v", err)
+	}
+}

@@ -14,7 +14,7 @@ import (
 
 // TestCommands: operators' tools read the fields that ZooKeeper's AdminServer has.
 func TestCommands(t *testing.T) {
-	s := newStage(t, zookeeper.Config{Words: []string{"srvr"}, Data: t.TempDir()})
+	s := newStage(t, zookeeper.Config{Words: []string{"srvr"}, Data: t.TempDir(), Settings: "clientPort=2181\ndataDir=/d\n"})
 	c, _ := s.connect(service.Hello{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
@@ -38,6 +38,12 @@ func TestCommands(t *testing.T) {
 		"leader":        `{"command":"leader","error":null,"is_leader":true,"leader_id":1}`,
 		"monitor":       `{.*"packets_received":2,.*"server_state":"leader",.*"znode_count":6}`,
 		"server_stats":  `{.*"node_count":6,.*"packets_received":2,.*}`,
+		"stat":          `{"command":"stats","connections":\[{.*"session_id":7,"session_timeout":5000}\],.*"node_count":6,.*}`,
+		"conf":          `{"client_port":2181,"command":"configuration","data_dir":"/d","error":null}`,
+		"envi":          `{.*"zookeeper.version":"3.9.5.*}`,
+		"dump":          `{.*"session_id_to_ephemeral_paths":{"7":\["/a","/b"\]}}`,
+		"wchc":          `{.*"session_id_to_watched_paths":{"7":\["/a","/b"\],"8":\["/a"\]}}`,
+		"wchp":          `{.*"path_to_session_ids":{"/a":\[8,7\],"/b":\[7\]}}`,
 		"dirs":          `{"command":"dirs","datadir_size":0,.*}`,
 		"watch_summary": `{.*"num_connections":2,"num_paths":2,"num_total_watches":3}`,
 	} {

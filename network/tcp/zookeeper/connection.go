@@ -23,8 +23,12 @@ import (
 
 // connection is that of a client. One goroutine reads it, another one writes.
 type connection struct {
-	port    *Port
-	conn    net.Conn
+	port *Port
+	// socket is what was accepted. The reader and the writer use conn, which is the socket or TLS
+	// on top of it.
+	socket, conn net.Conn
+	// proved are the identities that the connection itself proves.
+	proved  []tree.Identity
 	address string // of the client, without its port
 	since   time.Time
 	reader  *bufio.Reader
@@ -48,6 +52,8 @@ type connection struct {
 	// unsent is about how many bytes wait for the client, and own how many of them are held
 	// on its account alone: what nodes contain is the tree's.
 	unsent, own int
+	givenUp     bool // own is no longer counted
+	listing     bool // one of the requests under way Lists
 	// freed are requests that were answered since the last Ring, with so many bytes.
 	freed, freedBytes int
 	session           int64
@@ -80,7 +86,7 @@ func newConnection(p *Port, conn net.Conn) *connection {
 		port: p, address: address, since: time.Now(), dead: make(chan struct{}), over: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	c.sent.L = &c.mu
-	c.conn = conn
+	c.socket, c.conn = conn, conn
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
 	return c
 }
@@ -89,10 +95,10 @@ func newConnection(p *Port, conn net.Conn) *connection {
 func (c *connection) end(why error) {
 	c.once.Do(func() {
 		if why != nil {
-			c.port.log.Debug("a client's connection ends", "address", c.conn.RemoteAddr().String(), "reason", why)
+			c.port.log.Debug("a client's connection ends", "address", c.socket.RemoteAddr().String(), "reason", why)
 		}
 		close(c.dead)
-		c.conn.Close()
+		c.socket.Close()
 		c.mu.Lock()
 		c.sent.Signal()
 		c.mu.Unlock()
@@ -114,10 +120,15 @@ func (c *connection) isOver() bool {
 }
 
 // run serves the client until the connection is over.
-func (c *connection) run() {
+func (c *connection) run(transport Transport) {
 	defer close(c.over)
-	c.conn.SetDeadline(time.Now().Add(c.port.config.Limits.Greeting))
+	c.socket.SetDeadline(time.Now().Add(c.port.config.Limits.Greeting))
 	first, err := c.reader.Peek(4)
+	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
+		c.conn = tls.Server(begun{c.socket, c.reader}, c.port.config.TLS)
+		c.reader = bufio.NewReaderSize(c.conn, c.reader.Size())
+		first, err = c.reader.Peek(4)
+	}
 	if err == nil {
 		switch word := string(first); {
 		case isWord(word):
@@ -153,9 +164,14 @@ func (c *connection) run() {
 	for len(c.under) > 0 {
 		c.answered()
 	}
+	c.hold(-c.own)
+	c.givenUp = true
 	c.mu.Unlock()
 	c.Ring()
 }
+
+// tlsHandshake is the first byte of TLS. A packet whose length began with it would have 369 MB.
+const tlsHandshake = 0x16
 
 // methods are what requests of HTTP begin with. As the length of a packet each is a gigabyte.
 var methods = []string{"GET ", "HEAD", "PUT ", "POST", "DELE", "OPTI"}
@@ -191,6 +207,7 @@ func (c *connection) greet() error {
 			hello.Identities = append(hello.Identities, tree.Identity{Scheme: "x509", ID: shown[0].Subject.String()})
 		}
 	}
+	c.proved = hello.Identities
 	if c.driver = c.port.driver.Load(); c.driver == nil {
 		return errStarting
 	}
@@ -214,7 +231,7 @@ func (c *connection) read() error {
 	for {
 		calls, under = calls[:0], under[:0]
 		bytes, now := 0, time.Time{}
-		for len(calls) == 0 || len(calls) < handMost && jute.HasPacket(c.reader) {
+		for len(calls) == 0 || len(calls) < handMost && !under[len(under)-1].op.Lists() && jute.HasPacket(c.reader) {
 			packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
 			if err != nil {
 				return err
@@ -225,14 +242,14 @@ func (c *connection) read() error {
 			call, err := jute.DecodeCall(packet)
 			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: len(packet), at: now, audited: c.port.audited(&call.Operation)}
 			if err != nil {
-				if err == jute.ErrHeader || a.op == tree.Authenticate {
+				if err == jute.ErrHeader || a.op == tree.Authenticate || a.op == jute.SASL {
 					return err
 				}
 				a.code = tree.MarshallingError
 			} else if a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Change) {
 				a.code = tree.BadArguments
 			}
-			if a.code != tree.OK {
+			if a.code != tree.OK || a.op == jute.SASL {
 				call = zookeeper.Call{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 			}
 			if a.op == tree.Authenticate {
@@ -255,8 +272,8 @@ func (c *connection) read() error {
 // with its digest. It is nobody if nothing is proved.
 func (c *connection) prove(said tree.Identity) []tree.Identity {
 	switch said.Scheme {
-	case "ip": // as ZooKeeper: it is where the client comes from, whatever it says
-		return []tree.Identity{{Scheme: "ip", ID: c.address}}
+	case "ip", "x509": // as in ZooKeeper: the connection proves these, whatever the client says
+		return slices.DeleteFunc(slices.Clone(c.proved), func(who tree.Identity) bool { return who.Scheme != said.Scheme })
 	case "digest":
 		user, _, _ := strings.Cut(said.ID, ":")
 		sum := sha1.Sum([]byte(said.ID))
@@ -273,13 +290,16 @@ func (c *connection) prove(said tree.Identity) []tree.Identity {
 var errStopped = errors.New("the node has stopped")
 
 // deliver gives messages to the node, as soon as there is room and the client takes its answers.
+// Only the last of them may be a request that Lists. It waits for the answer to the previous one,
+// for nobody knows before how large that is.
 func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) error {
-	c.await(func() bool { return c.unsent <= c.port.config.Limits.Unsent })
+	lists := under[len(under)-1].op.Lists()
+	c.await(func() bool { return c.unsent <= c.port.config.Limits.Unsent && !(lists && c.listing) })
 	if !c.port.carry(c, len(under), bytes) {
 		return net.ErrClosed
 	}
 	c.mu.Lock()
-	c.under = append(c.under, under...)
+	c.under, c.listing = append(c.under, under...), c.listing || lists
 	c.figures.received += uint64(len(under))
 	c.mu.Unlock()
 	c.port.stats.merge(&figures{received: uint64(len(under))})
@@ -303,135 +323,4 @@ func (c *connection) await(until func() bool) {
 	for !until() && !c.isOver() {
 		c.sent.Wait()
 	}
-}
-
-// errSlow is why a connection ends whose client does not take what it is sent.
-var errSlow = errors.New("the client does not take what it is sent")
-
-// Send implements tcp.Client.
-func (c *connection) Send(message protocols.Message) bool {
-	r := reply{message: message}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	switch m := message.(type) {
-	case zookeeper.Welcome:
-		c.session, c.timeout = m.Session, m.Timeout
-		r.asked = c.answered()
-	case zookeeper.Answer:
-		r.asked = c.answered()
-	}
-	unsent, own := sizes(message)
-	c.unsent += unsent
-	c.own += own
-	if c.own > c.port.config.Limits.Queue {
-		go c.end(errSlow) // which may take its time
-	}
-	c.out = append(c.out, r)
-	return len(c.out) == 1 || c.freed == 1
-}
-
-// answered takes out the request that is answered; mu is held. There is none any more if the
-// connection is over.
-func (c *connection) answered() asked {
-	if len(c.under) == 0 {
-		return asked{}
-	}
-	c.last = c.under[0]
-	c.under = c.under[1:]
-	c.freed++
-	c.freedBytes += c.last.bytes
-	return c.last
-}
-
-// Ring implements tcp.Client.
-func (c *connection) Ring() {
-	c.mu.Lock()
-	freed, bytes := c.freed, c.freedBytes
-	c.freed, c.freedBytes = 0, 0
-	c.mu.Unlock()
-	c.port.answered(freed, bytes)
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
-
-// sizes returns about how many bytes a message has, and how many of them are its own.
-func sizes(message protocols.Message) (all, own int) {
-	answer, ok := message.(zookeeper.Answer)
-	if !ok {
-		return 200, 200
-	}
-	r := &answer.Result
-	own = 600 + 24*len(r.Children)
-	for i := range r.Parts {
-		all += len(r.Parts[i].Data)
-		own += 400 + 24*len(r.Parts[i].Children)
-	}
-	return all + len(r.Data) + own, own
-}
-
-// writeFrom is from how many bytes on what waits is written, though there is more.
-const writeFrom = 64 << 10
-
-// write sends what the node does, all that waits together.
-func (c *connection) write() error {
-	var packets []byte
-	var out []reply
-	for {
-		select {
-		case <-c.dead:
-			return nil
-		case <-c.driver.Done():
-			return errStopped
-		case <-c.wake:
-		}
-		now, batch := time.Now(), figures{}
-		c.mu.Lock()
-		out, c.out = c.out, out[:0]
-		unsent, own := c.unsent, c.own
-		for i := range out {
-			batch.add(&out[i], now)
-		}
-		c.figures.merge(&batch)
-		c.mu.Unlock()
-		c.port.stats.merge(&batch) // before a client can know
-		c.auditReplies(now, out)
-		for i := range out {
-			last := c.append(&packets, &out[i])
-			if last || i == len(out)-1 || len(packets) >= writeFrom {
-				c.conn.SetWriteDeadline(now.Add(c.port.config.Limits.Silence))
-				if _, err := c.conn.Write(packets); err != nil || last {
-					return err
-				}
-				packets = packets[:0]
-			}
-		}
-		if clear(out); cap(packets) > 4*writeFrom { // a large one is rare
-			packets = nil
-		}
-		c.mu.Lock()
-		c.unsent -= unsent
-		c.own -= own
-		c.sent.Signal()
-		c.mu.Unlock()
-	}
-}
-
-// append appends a message's packet, and reports whether it is the last.
-func (c *connection) append(packets *[]byte, r *reply) (last bool) {
-	switch m := r.message.(type) {
-	case zookeeper.Welcome:
-		*packets = jute.AppendWelcome(*packets, m, c.brief)
-	case zookeeper.Answer:
-		if r.asked.code != tree.OK {
-			m.Result = tree.Result{Code: r.asked.code}
-		}
-		*packets = jute.AppendAnswer(*packets, &m)
-	case zookeeper.Event:
-		*packets = jute.AppendEvent(*packets, m)
-	case zookeeper.Bye:
-		return true
-	}
-	return false
 }

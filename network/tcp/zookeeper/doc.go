@@ -9,8 +9,8 @@
 //
 // The reader passes on everything that has arrived at once, and the writer sends
 // everything waiting in one system call. The first four bytes may instead be a command
-// word, which is answered in text (words.go), or the beginning of an HTTP request, which
-// another handler answers.
+// word, which is answered in text (words.go), the beginning of an HTTP request, which
+// another handler answers, or that of TLS.
 //
 // A malformed request is answered in its turn, as ZooKeeper does: the node gets a ping in
 // its place, and the answer carries the error.
@@ -21,5 +21,7 @@
 // has arrived of it. When many requests are in progress, or many bytes of them, a
 // connection that has one is not read further until it is answered. The same goes for a
 // connection whose client does not read its answers; if it reads nothing for long, or too
-// many events wait for it, it is closed.
+// much waits for it, it is closed. If too much waits for all clients together, those with
+// the most are disconnected. A connection has only one request under way that may have a
+// large answer, such as a list of children.
 package zookeeper

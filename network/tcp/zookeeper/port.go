@@ -22,8 +22,8 @@ import (
 
 // Config is what a Port needs to know.
 type Config struct {
-	// TLS has clients reach the port by TLS only. What they are by their certificates is one
-	// of their identities.
+	// TLS is for the listeners that are not Plain. The subject of a client's certificate is one of
+	// its identities.
 	TLS *tls.Config
 	// HTTP is given the connections on which curl or a browser speaks; nil: they are closed.
 	HTTP func(net.Conn)
@@ -53,7 +53,7 @@ type Limits struct {
 	// more (globalOutstandingLimit); RequestBytes is the most bytes of those under way.
 	Requests, RequestBytes int
 	// Unsent is from how many bytes of answers that wait for a client it may ask no more, and
-	// Queue with how many it is given up.
+	// Queue with how many it is given up. Twice as many may wait for all clients together.
 	Unsent, Queue int
 	// Greeting is how long a client may take to say what it wants, Silence how long it may
 	// take nothing of what is sent.
@@ -76,6 +76,7 @@ type Port struct {
 	log    *slog.Logger
 	driver atomic.Pointer[tcp.Driver]
 	stats  stats
+	held   atomic.Int64 // the bytes that wait for all clients; see connection.own
 
 	mu    sync.Mutex
 	conns map[*connection]struct{}
@@ -105,8 +106,18 @@ func New(config Config) *Port {
 // Open lets the port lead to a node.
 func (p *Port) Open(driver *tcp.Driver) { p.driver.Store(driver) }
 
+// Transport says whether the clients of a listener use TLS.
+type Transport uint8
+
+// The transports. Unified is ZooKeeper's port unification, for the time in which clients move to TLS.
+const (
+	Plain   Transport = iota // none does
+	Secure                   // all do
+	Unified                  // each may or may not
+)
+
 // Serve takes connections until the listener is closed, and then returns nil.
-func (p *Port) Serve(listener net.Listener) error {
+func (p *Port) Serve(listener net.Listener, transport Transport) error {
 	for pause := time.Duration(0); ; {
 		conn, err := listener.Accept()
 		if errors.Is(err, net.ErrClosed) {
@@ -118,9 +129,6 @@ func (p *Port) Serve(listener net.Listener) error {
 			continue
 		}
 		pause = 0
-		if p.config.TLS != nil {
-			conn = tls.Server(conn, p.config.TLS)
-		}
 		c := newConnection(p, conn)
 		if err := p.add(c); err != nil {
 			p.stats.rejected.Add(1)
@@ -128,7 +136,7 @@ func (p *Port) Serve(listener net.Listener) error {
 			conn.Close()
 			continue
 		}
-		go c.run()
+		go c.run(transport)
 	}
 }
 
@@ -139,7 +147,7 @@ func (p *Port) Dial() (net.Conn, error) {
 	if err := p.add(c); err != nil {
 		return nil, err
 	}
-	go c.run()
+	go c.run(Plain)
 	return here, nil
 }
 
@@ -195,7 +203,7 @@ func (p *Port) Close(ctx context.Context) {
 	p.closed = true
 	p.mu.Unlock()
 	for _, c := range p.connections() {
-		c.conn.SetReadDeadline(time.Unix(1, 0)) // see connection.finish
+		c.socket.SetReadDeadline(time.Unix(1, 0)) // see connection.run
 	}
 	stop := context.AfterFunc(ctx, func() {
 		for _, c := range p.connections() {

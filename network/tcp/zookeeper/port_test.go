@@ -3,8 +3,6 @@ package zookeeper_test
 import (
 	"bufio"
 	"context"
-	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"io"
 	"log/slog"
@@ -68,6 +66,8 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			switch m.Operation.Op {
 			case tree.GetData:
 				answer.Result.Data = p.data
+			case tree.GetChildren:
+				answer.Result.Children = []string{p.data}
 			}
 			p.asked <- m.Xid
 			behind := slices.ContainsFunc(p.held, func(held protocols.Send) bool { return held.To == e.From })
@@ -137,7 +137,11 @@ func start(t testing.TB, config zookeeper.Config, node tcp.Config) *stage {
 	s.port, s.address = zookeeper.New(config), listener.Addr().String()
 	s.port.Open(s.driver)
 	served := make(chan error, 1)
-	go func() { served <- s.port.Serve(listener) }()
+	transport := zookeeper.Plain
+	if config.TLS != nil {
+		transport = zookeeper.Secure
+	}
+	go func() { served <- s.port.Serve(listener, transport) }()
 	t.Cleanup(func() {
 		listener.Close()
 		if err := <-served; err != nil {
@@ -409,42 +413,6 @@ func TestNodeStops(t *testing.T) {
 	c = s.dial()
 	c.write(jute.AppendHello(nil, service.Hello{}))
 	c.ends()
-}
-
-// A client that shows a certificate has an identity by it; who shows none is turned away.
-func TestCertificate(t *testing.T) {
-	authority, err := tcp.NewAuthority("test")
-	if err != nil {
-		t.Fatal(err)
-	}
-	certificate, key, err := authority.Issue(1)
-	if err != nil {
-		t.Fatal(err)
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		t.Fatal(err)
-	}
-	known := x509.NewCertPool()
-	known.AppendCertsFromPEM(authority.PEM())
-	s := newStage(t, zookeeper.Config{TLS: &tls.Config{Certificates: []tls.Certificate{pair}, ClientAuth: tls.RequireAndVerifyClientCert, ClientCAs: known}})
-	plain := s.dial()
-	plain.write(jute.AppendHello(nil, service.Hello{}))
-	if _, err := jute.ReadPacket(plain.in, 1<<20); err == nil {
-		t.Error("a client without TLS is welcome")
-	}
-	for _, shown := range [][]tls.Certificate{nil, {pair}} {
-		c := s.dial()
-		c.conn = tls.Client(c.conn, &tls.Config{RootCAs: known, ServerName: tcp.PeerName(1, "test"), Certificates: shown})
-		c.in = bufio.NewReader(c.conn)
-		c.conn.Write(jute.AppendHello(nil, service.Hello{Timeout: 5000})) // it may fail
-		if _, err := jute.ReadPacket(c.in, 1<<20); (err == nil) != (shown != nil) {
-			t.Errorf("with %d certificates: %v", len(shown), err)
-		}
-	}
-	if who := s.node.hellos[0].Identities; len(who) != 2 || who[1] != (tree.Identity{Scheme: "x509", ID: "CN=node-1.test"}) {
-		t.Errorf("the client is %v", who)
-	}
 }
 
 // disk keeps nothing.

@@ -100,6 +100,15 @@ func (s *stats) reset() {
 	s.mu.Unlock()
 }
 
+// resetConnections has the figures of each connection begin anew.
+func (p *Port) resetConnections() {
+	for _, c := range p.connections() {
+		c.mu.Lock()
+		c.figures = figures{}
+		c.mu.Unlock()
+	}
+}
+
 // Figures tells operators numbers of the port and its node, by the names under which ZooKeeper
 // exports them to Prometheus. Latencies are in milliseconds.
 func (p *Port) Figures(tell func(name string, value float64)) {
@@ -128,6 +137,11 @@ func (p *Port) monitor(tell func(name string, value float64)) {
 	tell("connection_rejected", float64(p.stats.rejected.Load()))
 	tell("request_throttle_wait_count", float64(p.stats.throttled.Load()))
 	tell("quorum_size", float64(s.Members))
+	if s.Role == "leader" { // only it has these, and monitors compare them with the size of the ensemble
+		tell("learners", float64(s.Followers+s.Observers))
+		tell("synced_followers", float64(s.Followers))
+		tell("synced_observers", float64(s.Observers))
+	}
 	tell("znode_count", float64(s.Nodes))
 	tell("ephemerals_count", float64(s.Ephemerals))
 	tell("approximate_data_size", float64(s.DataBytes))

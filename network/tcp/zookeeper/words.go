@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/tls"
 	"fmt"
 	"io/fs"
 	"os"
@@ -62,21 +63,14 @@ var words = map[string]word{
 	}),
 	"conf": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteString(p.config.Settings) }),
 	"envi": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		host, _ := os.Hostname()
-		folder, _ := os.Getwd()
-		fmt.Fprintf(to, "Environment:\nzookeeper.version=%s\nhost.name=%s\njava.version=<NA>\ngo.version=%s\nos.name=%s\nos.arch=%s\nuser.dir=%s\n",
-			Version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
+		to.WriteString("Environment:\n" + environment())
 	},
 	"dirs": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
 		size := sizeOf(p.config.Data)
 		fmt.Fprintf(to, "datadir_size: %d\nlogdir_size: %d\n", size, size)
 	}),
 	"crst": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		for _, c := range p.connections() {
-			c.mu.Lock()
-			c.figures = figures{}
-			c.mu.Unlock()
-		}
+		p.resetConnections()
 		to.WriteString("Connection stats reset.\n")
 	}),
 	"srst": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
@@ -84,9 +78,7 @@ var words = map[string]word{
 		to.WriteString("Server stats reset.\n")
 	}),
 	"dump": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		var sessions []zookeeper.SessionStatus
-		p.look(func(s server) { sessions = s.SessionList() })
-		tellSessions(sessions, to)
+		tellSessions(p.sessions(), to)
 	}),
 	"wchs": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
 		connections, paths, watches := p.watched()
@@ -102,6 +94,14 @@ var words = map[string]word{
 	"gtmk": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteString("306") }, // ZooKeeper's usual mask
 	"stmk": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteByte('0') },
 	"hash": serving(func(*Port, *zookeeper.Status, *bytes.Buffer) {}),
+}
+
+// environment returns lines of name=value about the process.
+func environment() string {
+	host, _ := os.Hostname()
+	folder, _ := os.Getwd()
+	return fmt.Sprintf("zookeeper.version=%s\nhost.name=%s\njava.version=<NA>\ngo.version=%s\nos.name=%s\nos.arch=%s\nuser.dir=%s\n",
+		Version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
 }
 
 func isWord(first string) bool { return words[first] != nil }
@@ -126,6 +126,9 @@ func (p *Port) answerWord(c *connection, name string) {
 		words[name](p, p.status(), &to)
 	}
 	c.conn.Write(to.Bytes()) // who asked may be gone
+	if secured, ok := c.conn.(*tls.Conn); ok {
+		secured.CloseWrite()
+	}
 }
 
 // server is what a node is beside that, for the words to tell of. The lists may be long.
@@ -164,6 +167,11 @@ func (p *Port) status() *zookeeper.Status {
 	return &status
 }
 
+func (p *Port) sessions() (all []zookeeper.SessionStatus) {
+	p.look(func(s server) { all = s.SessionList() })
+	return all
+}
+
 func (p *Port) watches() (all []zookeeper.WatchStatus) {
 	p.look(func(s server) { all = s.WatchList() })
 	return all
@@ -199,7 +207,7 @@ func (p *Port) tellConnections(to *bytes.Buffer, brief bool) {
 	for _, c := range all {
 		c.mu.Lock()
 		f := &c.figures
-		fmt.Fprintf(to, " /%s[1](queued=%d,recved=%d,sent=%d", c.conn.RemoteAddr(), len(c.under), f.received, f.sent)
+		fmt.Fprintf(to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.under), f.received, f.sent)
 		if !brief && c.session != 0 {
 			fmt.Fprintf(to, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
 				sessionName(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),

@@ -1,0 +1,187 @@
+package zookeeper
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/jute"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// What the node sends to a client waits in its connection until the writer takes it. The node
+// never waits for a client; one for which too much is waiting is disconnected.
+
+// errSlow is why a connection ends whose client does not take what it is sent.
+var errSlow = errors.New("the client does not take what it is sent")
+
+// Send implements tcp.Client.
+func (c *connection) Send(message protocols.Message) bool {
+	r := reply{message: message}
+	defer c.port.shed()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch m := message.(type) {
+	case zookeeper.Welcome:
+		c.session, c.timeout = m.Session, m.Timeout
+		r.asked = c.answered()
+	case zookeeper.Answer:
+		r.asked = c.answered()
+	}
+	unsent, own := sizes(message)
+	c.unsent += unsent
+	if c.hold(own); c.own > c.port.config.Limits.Queue {
+		c.giveUp()
+	}
+	c.out = append(c.out, r)
+	return len(c.out) == 1 || c.freed == 1
+}
+
+// hold counts bytes that are kept on the client's account, or no longer are; mu is held.
+func (c *connection) hold(bytes int) {
+	if !c.givenUp {
+		c.own += bytes
+		c.port.held.Add(int64(bytes))
+	}
+}
+
+// giveUp ends the connection soon, and counts its memory as free already; mu is held.
+func (c *connection) giveUp() {
+	c.hold(-c.own)
+	c.givenUp = true
+	go c.end(errSlow) // which may take its time
+}
+
+// queuesMost is how many full queues may wait for all clients together.
+const queuesMost = 2
+
+// shed disconnects the clients for which most is waiting, as long as too much waits in all.
+func (p *Port) shed() {
+	if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
+		return
+	}
+	all := p.connections()
+	own := make(map[*connection]int, len(all))
+	for _, c := range all {
+		c.mu.Lock()
+		own[c] = c.own
+		c.mu.Unlock()
+	}
+	slices.SortFunc(all, func(a, b *connection) int { return own[b] - own[a] })
+	for _, c := range all {
+		if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
+			return
+		}
+		c.mu.Lock()
+		c.giveUp()
+		c.mu.Unlock()
+	}
+}
+
+// answered takes out the request that is answered; mu is held. There is none any more if the
+// connection is over.
+func (c *connection) answered() asked {
+	if len(c.under) == 0 {
+		return asked{}
+	}
+	c.last = c.under[0]
+	c.under = c.under[1:]
+	c.listing = c.listing && !c.last.op.Lists()
+	c.freed++
+	c.freedBytes += c.last.bytes
+	return c.last
+}
+
+// Ring implements tcp.Client.
+func (c *connection) Ring() {
+	c.mu.Lock()
+	freed, bytes := c.freed, c.freedBytes
+	c.freed, c.freedBytes = 0, 0
+	c.mu.Unlock()
+	c.port.answered(freed, bytes)
+	select {
+	case c.wake <- struct{}{}:
+	default:
+	}
+}
+
+// sizes returns about how many bytes a message has, and how many of them are its own.
+func sizes(message protocols.Message) (all, own int) {
+	switch m := message.(type) {
+	case zookeeper.Answer:
+		all = 600 + m.Result.Size()
+		return all, all - len(m.Result.Data)
+	case zookeeper.Event:
+		all = len(m.Change.Path)
+	}
+	return 200 + all, 200 + all
+}
+
+// writeFrom is from how many bytes on what waits is written, though there is more.
+const writeFrom = 64 << 10
+
+// write sends what the node does, all that waits together.
+func (c *connection) write() error {
+	var packets []byte
+	var out []reply
+	for {
+		select {
+		case <-c.dead:
+			return nil
+		case <-c.driver.Done():
+			return errStopped
+		case <-c.wake:
+		}
+		now, batch := time.Now(), figures{}
+		c.mu.Lock()
+		out, c.out = c.out, out[:0]
+		unsent, own := c.unsent, c.own
+		for i := range out {
+			batch.add(&out[i], now)
+		}
+		c.figures.merge(&batch)
+		c.mu.Unlock()
+		c.port.stats.merge(&batch) // before a client can know
+		c.auditReplies(now, out)
+		for i := range out {
+			last := c.append(&packets, &out[i])
+			if last || i == len(out)-1 || len(packets) >= writeFrom {
+				c.socket.SetWriteDeadline(now.Add(c.port.config.Limits.Silence))
+				if _, err := c.conn.Write(packets); err != nil || last {
+					return err
+				}
+				packets = packets[:0]
+			}
+		}
+		if clear(out); cap(packets) > 4*writeFrom { // a large one is rare
+			packets = nil
+		}
+		c.mu.Lock()
+		c.unsent -= unsent
+		c.hold(-own)
+		c.sent.Signal()
+		c.mu.Unlock()
+	}
+}
+
+// append appends a message's packet, and reports whether it is the last.
+func (c *connection) append(packets *[]byte, r *reply) (last bool) {
+	switch m := r.message.(type) {
+	case zookeeper.Welcome:
+		*packets = jute.AppendWelcome(*packets, m, c.brief)
+	case zookeeper.Answer:
+		if r.asked.code != tree.OK {
+			m.Result = tree.Result{Code: r.asked.code}
+		} else if r.asked.op == jute.SASL { // as from a ZooKeeper without a login module: no token
+			m.Zxid, m.Result = 0, tree.Result{Op: jute.SASL, NoData: true}
+		}
+		*packets = jute.AppendAnswer(*packets, &m)
+	case zookeeper.Event:
+		*packets = jute.AppendEvent(*packets, m)
+	case zookeeper.Bye:
+		return true
+	}
+	return false
+}
