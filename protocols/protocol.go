@@ -2,6 +2,7 @@ package protocols
 
 import (
 	"fmt"
+	"io/fs"
 	"slices"
 	"strconv"
 	"time"
@@ -52,6 +53,31 @@ type Protocol struct {
 	Milestones []Milestone
 	// Rare are the kinds of note that nodes make besides those in Milestones.
 	Rare []NoteKind
+
+	// World holds the defaults of `check NAME`, by the names that --set takes: a world that
+	// shows most of the protocol within about a minute.
+	World map[string]string
+	// Mutants are its known bugs; see package mutant.
+	Mutants []Mutant
+	// Contenders are the configurations that `report` compares with other protocols.
+	Contenders []Contender
+	// Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
+	Scenarios fs.FS
+	// Served holds the defaults of parameters that differ on a real cluster.
+	Served map[string]string
+	// LabOnly says why the protocol cannot run on a real cluster, "" if it can.
+	LabOnly string
+}
+
+// Contender is a configuration of a protocol that takes part in the report.
+type Contender struct {
+	ID, Title string
+	// Parameters are written as in a scenario: "n: 3, r: 2".
+	Parameters string
+	// About says in a sentence or two how it works in this configuration.
+	About string
+	// Data says which of five nodes hold a key; "": one if the protocol is Sharded, else all.
+	Data string
 }
 
 // Notes returns the kinds of note that nodes make.

@@ -29,69 +29,26 @@ type Contender struct {
 	Target string `json:"-"`
 }
 
-// What is struck is the leader where there is one, else a coordinator. It holds
-// data, like all others.
-const (
-	theLeader      = "the leader"
-	thePrimary     = "the primary"
-	theCoordinator = "n1, which coordinates the requests of the clients next to it"
-
-	allHoldAll   = "every node holds all keys"
-	threeHoldOne = "three of the five nodes hold a key"
-	oneHoldsOne  = "one node holds a key, without a copy; each node holds about a fifth"
-)
-
-// contenders lists all, in the order of the report.
-func contenders() []Contender {
-	return []Contender{
-		{
-			ID: "async-primary-backup", Title: "Primary-backup, asynchronous", Protocol: "primarybackup",
-			Parameters: "replication: async, reads: local, takeover: timeout, takeover_after: 5",
-			Struck:     thePrimary, Target: "leader", Data: allHoldAll,
-			About: "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
-		},
-		{
-			ID: "sync-primary-backup", Title: "Primary-backup, synchronous", Protocol: "primarybackup",
-			Parameters: "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
-			Struck:     thePrimary, Target: "leader", Data: allHoldAll,
-			About: "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
-		},
-		{
-			ID: "sloppy-quorum", Title: "Quorum store, sloppy", Protocol: "quorumstore",
-			Parameters: "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
-			Struck:     theCoordinator, Target: "n1", Data: threeHoldOne,
-			About: "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
-		},
-		{
-			ID: "strict-quorum", Title: "Quorum store, strict", Protocol: "quorumstore",
-			Parameters: "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
-			Struck:     theCoordinator, Target: "n1", Data: threeHoldOne,
-			About: "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
-		},
-		{
-			ID: "2pc", Title: "Two-phase commit", Protocol: "twopc",
-			Struck: theCoordinator, Target: "n1", Data: oneHoldsOne,
-			About: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
-		},
-		{
-			ID: "3pc-quorum", Title: "Three-phase commit, quorum termination", Protocol: "threepc",
-			Parameters: "termination: quorum", Struck: theCoordinator, Target: "n1", Data: oneHoldsOne,
-			About: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
-		},
-		{
-			ID: "paxos-commit", Title: "Paxos Commit", Protocol: "paxoscommit",
-			Parameters: "faults: 2", Struck: theCoordinator, Target: "n1", Data: oneHoldsOne,
-			About: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
-		},
-		{
-			ID: "paxos", Title: "Multi-Paxos", Protocol: "paxos", Struck: theLeader, Target: "leader", Data: allHoldAll,
-			About: "Reads are confirmed by a round of heartbeats (read index).",
-		},
-		{
-			ID: "zab", Title: "Zab", Protocol: "zab", Struck: theLeader, Target: "leader", Data: allHoldAll,
-			About: "Reads are confirmed by a quorum (sync).",
-		},
+// contenders lists those of all protocols, in the order of the catalog. What is struck is
+// the leader where there is one, else a coordinator.
+func contenders(lab *scenarios.Lab) []Contender {
+	var all []Contender
+	for _, p := range lab.Catalog {
+		struck, target, data := "n1, which coordinates the requests of the clients next to it", "n1", "every node holds all keys"
+		if p.Leads() {
+			struck, target = "the leader", "leader"
+		}
+		if p.Sharded {
+			data = "one node holds a key, without a copy; each node holds about a fifth"
+		}
+		for _, c := range p.Contenders {
+			all = append(all, Contender{
+				ID: c.ID, Title: c.Title, Protocol: p.Name, Parameters: c.Parameters, About: c.About,
+				Struck: struck, Target: target, Data: cmp.Or(c.Data, data),
+			})
+		}
 	}
+	return all
 }
 
 // The runs of the contest.
@@ -250,7 +207,7 @@ func (r *Row) run(phase string) *language.Run {
 // are named, by their own name or by that of their protocol.
 func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
 	var rows []Row
-	for _, c := range contenders() {
+	for _, c := range contenders(lab) {
 		if len(names) > 0 && !slices.Contains(names, c.ID) && !slices.Contains(names, c.Protocol) {
 			continue
 		}
@@ -294,9 +251,9 @@ func RunsOf(scenario *language.Scenario, protocols []string) []Row {
 }
 
 // Names returns what Contest may be asked for.
-func Names() []string {
+func Names(lab *scenarios.Lab) []string {
 	var names []string
-	for _, c := range contenders() {
+	for _, c := range contenders(lab) {
 		names = append(names, c.ID)
 		if !slices.Contains(names, c.Protocol) {
 			names = append(names, c.Protocol)

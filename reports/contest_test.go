@@ -15,6 +15,7 @@ import (
 
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
 )
@@ -37,7 +38,7 @@ type made struct {
 
 func makeReport(t *testing.T, names []string, seeds ...uint64) made {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,7 +198,7 @@ func TestTheSameSeedsGiveTheSameBytes(t *testing.T) {
 // and a line that opens it at a step which it has.
 func TestWitnessesCanBeStepped(t *testing.T) {
 	m := wholeContest(t)
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -290,7 +291,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 // leader or the coordinator is on the smaller one and crashes, and so does another
 // node that holds data.
 func TestFaultsStrikeWhereItHurts(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
 )
@@ -13,7 +14,7 @@ import (
 // reportOf returns what a report says of the runs of a scenario, and what `run` says was given up.
 func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

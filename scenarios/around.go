@@ -31,7 +31,7 @@ func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant stri
 }
 
 func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
-	codec, err := worldCodec()
+	codec, err := l.worldCodec()
 	if err != nil {
 		return nil, err
 	}
@@ -57,7 +57,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(p
 	}
 	return &explore.Entry{
 		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title), Source: scenario.Source,
-		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1"}, worldDefaults[protocol.Name], sees, course.faults(from), run.Check),
+		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1"}, protocol.World, sees, course.faults(from), run.Check),
 		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")

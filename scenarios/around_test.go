@@ -77,7 +77,7 @@ func TestAround(t *testing.T) {
 		if !r.Complete() {
 			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
 		}
-		for i, judged := range JudgeExplored(run, r.Findings)[:len(r.Findings)] {
+		for i, judged := range lab.JudgeExplored(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
 			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
 				t.Errorf("%s %s: %+v", test.scenario, test.run, judged)
@@ -134,7 +134,7 @@ expect: {all: {read-uncommitted: violated, convergence: holds}}
 	}
 	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
 	want := map[string]verdict.Judgement{"read-uncommitted": verdict.Violated, "convergence": verdict.Unknown}
-	for _, v := range JudgeExplored(&scenario.Runs[0], r.Findings) {
+	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
 		if v.Property == Linearizable {
 			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")
 		}

@@ -3,11 +3,13 @@ package scenarios
 import (
 	"slices"
 	"testing"
+
+	"quorumlab/protocols/catalog"
 )
 
 // TestChapters has lessons in every chapter, each once, and whatever shows a row of the lecture notes among them.
 func TestChapters(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -88,7 +89,7 @@ func TestEditedMembers(t *testing.T) {
 // TestMessagesOfOtherVersions: nodes of which some run a newer version, whose messages have one
 // field more, do just the same: what comes over the wire is all that they have of each other.
 func TestMessagesOfOtherVersions(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -98,7 +99,7 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 			t.Fatal(err)
 		}
 		for i := range scenario.Runs {
-			run := Swarm(scenario.Runs[i], 1)
+			run := lab.Swarm(scenario.Runs[i], 1)
 			renewed := 0
 			usual := driven(t, lab, scenario, &run, 1, func(*Running) {})
 			mixed := driven(t, lab, scenario, &run, 1, func(r *Running) {

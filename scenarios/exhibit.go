@@ -6,10 +6,8 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 )
 
 // Exhibit is what exploring the world of a mutant came to, with and without the mutant.
@@ -56,7 +54,7 @@ const twinStatesMax = 5_000_000
 // Exhibit explores the world that shows a mutant until it breaks something, and the same
 // without the mutant unless twins has that, to which it adds. The error is the context's,
 // or an internal one: a run that the simulator does not make.
-func (l *Lab) Exhibit(ctx context.Context, m *mutants.Mutant, options explore.Options, twins map[string]*Twin) (*Exhibit, error) {
+func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.Options, twins map[string]*Twin) (*Exhibit, error) {
 	e := &Exhibit{Mutant: m.Name, Protocol: m.Checked(), Parameters: m.World.Set}
 	options.Stop = true
 	model, result, err := l.exploreMutant(ctx, m, m.Wrap, options)
@@ -95,9 +93,9 @@ func (l *Lab) Exhibit(ctx context.Context, m *mutants.Mutant, options explore.Op
 
 // exploreMutant explores the world that shows a mutant, with all nodes wrapped or not.
 func (l *Lab) exploreMutant(
-	ctx context.Context, m *mutants.Mutant, wrap func(protocols.Node) protocols.Node, options explore.Options,
+	ctx context.Context, m *protocols.Mutant, wrap func(protocols.Node) protocols.Node, options explore.Options,
 ) (explore.Model, *explore.Result, error) {
-	protocol, err := catalog.Lookup(m.Checked())
+	protocol, err := l.Catalog.Lookup(m.Checked())
 	if err != nil {
 		return nil, nil, err
 	}

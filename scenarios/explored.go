@@ -14,7 +14,6 @@ import (
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/language"
 )
@@ -82,7 +81,7 @@ func recordClient(op *linear.Operation, asked protocols.Command, answered protoc
 // JudgeExplored holds what exploration found against what a run expects: there is a
 // verdict for each finding, in their order, and then an unknown one for each property that
 // the run names and exploration cannot judge, or for a run that shows nothing.
-func JudgeExplored(run *language.Run, findings []explore.Finding) []verdict.Verdict {
+func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []verdict.Verdict {
 	var verdicts []verdict.Verdict
 	for i := range findings {
 		verdicts = append(verdicts, judgeFinding(run, &findings[i]))
@@ -93,7 +92,7 @@ func JudgeExplored(run *language.Run, findings []explore.Finding) []verdict.Verd
 		if expected != language.Any && !slices.ContainsFunc(verdicts, found) {
 			verdicts = append(verdicts, verdict.Verdict{
 				Run: run.Name, Property: property, Verdict: verdict.Unknown, Expected: string(expected),
-				Witness: cmp.Or(Unexplored(property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
+				Witness: cmp.Or(l.Unexplored(property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
 			})
 		}
 	}
@@ -142,9 +141,9 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 }
 
 // Unexplored says why exploration does not judge a property, "" if it does.
-func Unexplored(property string) string {
+func (l *Lab) Unexplored(property string) string {
 	promised := [][]protocols.Invariant{}
-	for _, p := range catalog.All() {
+	for _, p := range l.Catalog {
 		promised = append(promised, p.Invariants)
 	}
 	for _, r := range recipes.All() {

@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
@@ -68,7 +69,7 @@ func TestAvailability(t *testing.T) {
 // A client has one operation open at a time: what it was to do meanwhile was not
 // answered either.
 func TestAvailabilityCountsWhatIsQueued(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

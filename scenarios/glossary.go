@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"quorumlab/checker"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
@@ -22,7 +21,7 @@ type Term struct {
 
 // Glossary returns the terms that the lessons use, sorted, and explained in a language. The
 // properties are explained in English.
-func Glossary(lang string) ([]Term, error) {
+func (l *Lab) Glossary(lang string) ([]Term, error) {
 	file := "glossary.yaml"
 	if lang != English {
 		file = "glossary-" + lang + ".yaml"
@@ -35,7 +34,7 @@ func Glossary(lang string) ([]Term, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, d := range append(checker.All(catalog.All()...), Properties()...) {
+	for _, d := range append(checker.All(l.Catalog...), Properties()...) {
 		if _, told := meanings[d.Name]; !told {
 			meanings[d.Name] = d.Sentence
 		}

@@ -5,14 +5,14 @@ import (
 	"fmt"
 	"sync"
 
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/scenarios/language"
 )
 
 // Hunt is the search for mutants: each in its scenario, within its budget.
 type Hunt struct {
-	Mutants []mutants.Mutant
+	Mutants []protocols.Mutant
 	Jobs    int // how many at a time; 0: 1
 	// Progress, if not nil, is told what is being done. It must be quick; it
 	// is called by one goroutine at a time.
@@ -106,7 +106,7 @@ func (h *hunting) tell(format string, args ...any) {
 }
 
 // hunt does all for one mutant.
-func (h *hunting) hunt(ctx context.Context, m mutants.Mutant) (Catch, error) {
+func (h *hunting) hunt(ctx context.Context, m protocols.Mutant) (Catch, error) {
 	catch := Catch{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds}
 	scenario, err := h.lab.Shipped(m.Scenario)
 	if err != nil {
@@ -134,7 +134,7 @@ func (h *hunting) hunt(ctx context.Context, m mutants.Mutant) (Catch, error) {
 
 // find tries seed after seed, the recorded one first, until the mutant's property breaks. If it breaks
 // nowhere it returns the first failure of another one, nil if there is none.
-func (h *hunting) find(ctx context.Context, scenario *language.Scenario, m mutants.Mutant, catch *Catch) (*Failure, error) {
+func (h *hunting) find(ctx context.Context, scenario *language.Scenario, m protocols.Mutant, catch *Catch) (*Failure, error) {
 	var other *Failure
 	for seed := range uint64(m.Seeds) + 1 {
 		if seed == 0 {

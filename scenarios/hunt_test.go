@@ -7,19 +7,19 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
-	"quorumlab/checker/mutants"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 )
 
 // TestMutantsAtTheirSeeds: what is recorded of a mutant is still so, and without
 // it nothing breaks there. The whole search is `quorumlab sweep --mutants all`.
 func TestMutantsAtTheirSeeds(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
 	recorded := 0
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		if m.Seed == 0 {
 			continue
 		}
@@ -53,15 +53,15 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 }
 
 // huntOf hunts variants of a known mutant.
-func huntOf(t *testing.T, jobs int, change ...func(*mutants.Mutant)) []Catch {
+func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []Catch {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	var wanted []mutants.Mutant
+	var wanted []protocols.Mutant
 	for _, change := range change {
-		m, err := mutants.Lookup("zab-ack-before-durable")
+		m, err := catalog.All().Mutant("zab-ack-before-durable")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -69,8 +69,8 @@ func huntOf(t *testing.T, jobs int, change ...func(*mutants.Mutant)) []Catch {
 		change(&m)
 		wanted = append(wanted, m)
 	}
-	lab.mutant = func(name string) (mutants.Mutant, error) {
-		at := slices.IndexFunc(wanted, func(m mutants.Mutant) bool { return m.Name == name })
+	lab.mutant = func(name string) (protocols.Mutant, error) {
+		at := slices.IndexFunc(wanted, func(m protocols.Mutant) bool { return m.Name == name })
 		return wanted[at], nil
 	}
 	report, err := lab.Hunt(context.Background(), Hunt{Mutants: wanted, Jobs: jobs, Progress: func(string) {}})
@@ -83,9 +83,9 @@ func huntOf(t *testing.T, jobs int, change ...func(*mutants.Mutant)) []Catch {
 func TestHunt(t *testing.T) {
 	for _, jobs := range []int{1, 2} {
 		caught := huntOf(t, jobs,
-			func(m *mutants.Mutant) { m.Name, m.Property = "vow", "force-order" },
-			func(m *mutants.Mutant) { m.Name, m.Property = "another", "total-order" },
-			func(m *mutants.Mutant) {
+			func(m *protocols.Mutant) { m.Name, m.Property = "vow", "force-order" },
+			func(m *protocols.Mutant) { m.Name, m.Property = "another", "total-order" },
+			func(m *protocols.Mutant) {
 				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return n }
 			})
 		vow, another, none := caught[0], caught[1], caught[2]
@@ -106,7 +106,7 @@ func TestHunt(t *testing.T) {
 
 // TestHuntSeesAnUnsoundTwin: what breaks without the mutant proves nothing of it.
 func TestHuntSeesAnUnsoundTwin(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -19,7 +20,7 @@ import (
 // answering returns the run of cap-partition in which N2 answers what it has.
 func answering(t *testing.T, interventions ...trace.Intervention) (*Lab, *Result, []byte) {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"quorumlab/checker/linear"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
@@ -266,8 +265,8 @@ func TestFailureOfANode(t *testing.T) {
 	const text = `liveness: {within: 1s}, workload: {random: {from: 1s, rate: 5/s}}, expect: {all: {convergence: holds,
 		availability: {n1: 100%}, waits: [{longest: "< 9s"}], happens: [{note: leading}]}}}`
 	s := newScene(t, head("zab", 3)+text, Options{})
-	s.lab.mutant = func(name string) (mutants.Mutant, error) {
-		return mutants.Mutant{Name: name, Wrap: func(n protocols.Node) protocols.Node { return &bomb{Node: n, left: 400} }}, nil
+	s.lab.mutant = func(name string) (protocols.Mutant, error) {
+		return protocols.Mutant{Name: name, Wrap: func(n protocols.Node) protocols.Node { return &bomb{Node: n, left: 400} }}, nil
 	}
 	var file strings.Builder
 	report, err := s.lab.Run(context.Background(), s.scenario, Options{Seed: 1, Mutant: "bomb", Trace: &file})

@@ -13,7 +13,6 @@ import (
 	"quorumlab/checker"
 	"quorumlab/checker/cost"
 	"quorumlab/checker/linear"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -26,20 +25,24 @@ import (
 // Lab runs scenarios. It never changes once made and may be used by many
 // goroutines at once.
 type Lab struct {
+	// Catalog has the protocols that it knows.
+	Catalog    catalog.Catalog
 	codec      *state.Codec
 	vocabulary language.Vocabulary // with all protocols
-	mutant     func(name string) (mutants.Mutant, error)
+	mutant     func(name string) (protocols.Mutant, error)
 }
 
-// NewLab returns a lab that knows the catalog's protocols and all mutants.
-func NewLab() (*Lab, error) {
-	types := append(catalog.Types(), mutants.Types()...)
-	types = append(types, sim.Types()...)
-	codec, err := state.NewCodec(types...)
+// NewLab returns a lab that knows the protocols of a catalog. The error says what is wrong
+// with the description of one.
+func NewLab(known catalog.Catalog) (*Lab, error) {
+	if err := known.Validate(); err != nil {
+		return nil, err
+	}
+	codec, err := state.NewCodec(append(known.Types(), sim.Types()...)...)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return &Lab{codec: codec, vocabulary: vocabulary(), mutant: mutants.Lookup}, nil
+	return &Lab{Catalog: known, codec: codec, vocabulary: vocabulary(known), mutant: known.Mutant}, nil
 }
 
 // Options is how a scenario is run.
@@ -168,7 +171,8 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	if x.invariants, err = checker.NewSet(invariants...); err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	if err := x.takeStage(setup, options); err != nil {
+	service, _ := l.Catalog.Lookup(run.Protocol) // applications may have none
+	if err := x.takeStage(setup, service, options); err != nil {
 		return nil, err
 	}
 	x.tally = newTally(run, &x.phases, setup)

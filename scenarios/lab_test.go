@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
@@ -20,7 +21,7 @@ var update = flag.Bool("update", false, "rewrite golden files")
 
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,7 +128,7 @@ func TestDeterminismOfSwarms(t *testing.T) {
 	for _, scenario := range library(t, lab) {
 		for i := range scenario.Runs {
 			for seed := uint64(1); seed <= uint64(effort.Of(1, 1, 2)); seed++ {
-				run := scenarios.Swarm(scenario.Runs[i], seed)
+				run := lab.Swarm(scenario.Runs[i], seed)
 				var hashes [2]string
 				for k := range hashes {
 					result, err := lab.Execute(context.Background(), scenario, &run, scenarios.Options{Seed: seed})

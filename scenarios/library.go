@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"path"
-	"slices"
 	"strings"
 
 	"quorumlab/protocols"
@@ -33,12 +31,12 @@ type Entry struct {
 
 // Library lists the shipped scenarios, by name.
 func (l *Lab) Library() ([]Entry, error) {
-	names, err := shippedNames()
+	shelves, err := l.shipped()
 	if err != nil {
 		return nil, err
 	}
-	entries := make([]Entry, 0, len(names))
-	for _, name := range names {
+	entries := make([]Entry, 0, len(shelves))
+	for _, name := range sortedKeys(shelves) {
 		scenario, err := l.Shipped(name)
 		if err != nil {
 			return nil, err
@@ -48,29 +46,49 @@ func (l *Lab) Library() ([]Entry, error) {
 	return entries, nil
 }
 
-func shippedNames() ([]string, error) {
-	names, err := fs.Glob(library, "library/*.yaml")
-	if err != nil {
-		return nil, fmt.Errorf("scenarios: %w", err)
+// shelves returns the folders that hold the library: the lab's own, and those of protocols.
+func (l *Lab) shelves() []fs.FS {
+	own, _ := fs.Sub(library, "library") // the name is valid
+	all := []fs.FS{own}
+	for i := range l.Catalog {
+		if its := l.Catalog[i].Scenarios; its != nil {
+			all = append(all, its)
+		}
 	}
-	for i, file := range names {
-		names[i] = strings.TrimSuffix(path.Base(file), ".yaml")
+	return all
+}
+
+// shipped returns the folder of each scenario of the library, by its name.
+func (l *Lab) shipped() (map[string]fs.FS, error) {
+	byName := map[string]fs.FS{}
+	for _, shelf := range l.shelves() {
+		files, err := fs.Glob(shelf, "*.yaml")
+		if err != nil {
+			return nil, fmt.Errorf("scenarios: %w", err)
+		}
+		for _, file := range files {
+			name := strings.TrimSuffix(file, ".yaml")
+			if byName[name] != nil {
+				return nil, fmt.Errorf("the library has two scenarios called %s; rename the protocol's own %s", name, file)
+			}
+			byName[name] = shelf
+		}
 	}
-	return names, nil
+	return byName, nil
 }
 
 // Shipped returns a scenario of the library. Each of sets is a `path=value`
 // that overrides a place of the document. The error proposes another name if
 // there is none of this.
 func (l *Lab) Shipped(name string, sets ...string) (*language.Scenario, error) {
-	names, err := shippedNames()
+	shelves, err := l.shipped()
 	if err != nil {
 		return nil, err
 	}
-	if !slices.Contains(names, name) {
-		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, names))
+	if shelves[name] == nil {
+		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, sortedKeys(shelves)))
 	}
-	data, err := library.ReadFile("library/" + name + ".yaml")
+	data, err := fs.ReadFile(shelves[name], name+".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
@@ -82,9 +100,9 @@ func (l *Lab) Parse(file string, r io.Reader, sets ...string) (*language.Scenari
 	return language.Load(file, r, l.vocabulary, sets...)
 }
 
-func vocabulary() language.Vocabulary {
+func vocabulary(known catalog.Catalog) language.Vocabulary {
 	v := language.Vocabulary{
-		Protocols: catalog.All(), Applications: recipes.Names(), Around: recipes.Around,
+		Protocols: known, Applications: recipes.Names(), Around: recipes.Around,
 		Machine: func() protocols.StateMachine { return machine.NewKV() },
 	}
 	for _, d := range Properties() {

@@ -7,13 +7,14 @@ import (
 
 	"quorumlab/checker/linear"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
 // longTorture returns the scenario whose swarms last as long as anybody likes.
 func longTorture(t *testing.T) (*Lab, *language.Scenario) {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -27,9 +28,9 @@ func longTorture(t *testing.T) (*Lab, *language.Scenario) {
 // TestLongSwarmsMaintain: whatever its seed, ten minutes of torture have at least ten of each
 // job of an operator, and one disk at a time is lost.
 func TestLongSwarmsMaintain(t *testing.T) {
-	_, torture := longTorture(t)
+	lab, torture := longTorture(t)
 	for seed := range uint64(40) {
-		run := Swarm(Lasting(torture.Runs[0], 10*time.Minute), seed)
+		run := lab.Swarm(Lasting(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
 		var restarted, order []protocols.NodeID
 		lost, lostAt := protocols.NodeID(0), time.Duration(0)
@@ -76,7 +77,7 @@ func TestLongSwarmsMaintain(t *testing.T) {
 func TestLongSwarmsServe(t *testing.T) {
 	lab, torture := longTorture(t)
 	for seed := range uint64(10) {
-		run := Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
+		run := lab.Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, Hashless: true})
 		if err != nil {
 			t.Fatal(err)

@@ -73,7 +73,7 @@ func (c *council) adopt(d decree, out *protocols.Effects) {
 // councils returns a lab that knows this protocol too.
 func councils(t testing.TB) *Lab {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -90,7 +90,7 @@ func councils(t testing.TB) *Lab {
 		},
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)
-	types := append(append(catalog.Types(), protocol.Types...), sim.Types()...)
+	types := append(append(catalog.All().Types(), protocol.Types...), sim.Types()...)
 	if lab.codec, err = state.NewCodec(types...); err != nil {
 		t.Fatal(err)
 	}
@@ -258,7 +258,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 	}
 	seen := map[string]int{}
 	for seed := range uint64(200) {
-		run := Swarm(scenario.Runs[0], seed)
+		run := lab.Swarm(scenario.Runs[0], seed)
 		document := alone(scenario, run)
 		again, err := lab.Parse("drawn.yaml", strings.NewReader(document.Canonical))
 		if err != nil {

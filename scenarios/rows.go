@@ -20,12 +20,12 @@ type Row struct {
 
 // Rows lists the lessons of the library in the order of the source.
 func (l *Lab) Rows() ([]Row, error) {
-	names, err := shippedNames()
+	shelves, err := l.shipped()
 	if err != nil {
 		return nil, err
 	}
 	var rows []Row
-	for _, name := range names {
+	for _, name := range sortedKeys(shelves) {
 		scenario, err := l.Shipped(name)
 		if err != nil {
 			return nil, err

@@ -9,13 +9,14 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
 // TestRows checks that every row of the source is shown by a run that some verdict is expected of, in the order
 // of the source.
 func TestRows(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +72,7 @@ func TestRowsExplored(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		judged := JudgeExplored(run, r.Findings)
+		judged := lab.JudgeExplored(run, r.Findings)
 		for _, property := range violated {
 			at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
 			why := judged[at].Witness

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -28,7 +29,7 @@ func head(protocol string, nodes int) string {
 // newScene prepares the first run of a scenario, written in flow style.
 func newScene(t testing.TB, text string, options Options) *scene {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -41,6 +41,8 @@ type Conclusion struct {
 // Play is what a Stage other than the simulator gets to play.
 type Play struct {
 	Run *language.Run
+	// Service is the protocol of the nodes that are not applications.
+	Service protocols.Protocol
 	// Clients have in their scripts all that they will ask, in order.
 	Clients []sim.Client
 	// Ledger is a simulation of the run in which nodes and clients do nothing. It knows
@@ -65,7 +67,7 @@ func (s simulated) Reconfigure(client protocols.ClientID, contacts []protocols.N
 func (simulated) Conclude(context.Context) (Conclusion, error) { return Conclusion{}, nil }
 
 // takeStage makes the run's world, and what it is played on.
-func (x *execution) takeStage(setup *sim.Setup, options Options) error {
+func (x *execution) takeStage(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	scripts := setup.Clients
 	if options.Stage != nil {
 		setup.Clients = slices.Clone(scripts)
@@ -87,7 +89,7 @@ func (x *execution) takeStage(setup *sim.Setup, options Options) error {
 		x.stage = simulated{x.sim, &x.leaders}
 		return nil
 	}
-	x.stage, err = options.Stage(Play{Run: x.run, Clients: scripts, Ledger: x.sim})
+	x.stage, err = options.Stage(Play{Run: x.run, Service: service, Clients: scripts, Ledger: x.sim})
 	return err
 }
 

@@ -5,13 +5,14 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
 // TestSwarmsKeepClientsAtWork: clients that a script has ask now and then ask more of the
 // same as long as there may be faults, and nothing that is not like it but deletes.
 func TestSwarmsKeepClientsAtWork(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +34,7 @@ swarm: {faults: [crash], from: 4s, until: 12s}
 	deletes := 0
 	for seed := range uint64(20) {
 		asked := map[language.OperationKind]int{}
-		for _, o := range Swarm(scenario.Runs[0], seed).Script[3:] {
+		for _, o := range lab.Swarm(scenario.Runs[0], seed).Script[3:] {
 			if o.At < 4*time.Second || o.At >= 12*time.Second {
 				t.Errorf("seed %d: an operation at %v, where there are no faults", seed, o.At)
 			}

@@ -9,8 +9,6 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -21,11 +19,11 @@ import (
 // only safety is demanded; then a random majority is healed for good, what is
 // wrong outside it stays so, and progress is demanded. Of the expectations the
 // properties stay: what was expected to be violated may now be or not be.
-func Swarm(run language.Run, seed uint64) language.Run {
+func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), mounts: sim.Stream(seed, "mounts", 0), nodes: len(run.Cluster.Nodes)}
 	s.workload()
 	run = Concrete(run, seed)
-	s.protocol, s.known = (&language.Vocabulary{Protocols: catalog.All(), Around: recipes.Around}).Protocol(&run)
+	s.protocol, s.known = l.vocabulary.Protocol(&run)
 	s.size()
 	if s.wide = s.below(2) == 0; s.wide {
 		s.parameters()

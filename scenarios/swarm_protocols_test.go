@@ -14,7 +14,7 @@ import (
 // writes, clocks that are wrong, what disks do, disks that are lost or replaced by older
 // copies, and changes of the members where the protocol has them.
 func TestSwarmsStrikeEveryProtocol(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,7 +39,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 				continue
 			}
 			for seed := uint64(0); seed < 100 && len(missing[run.Protocol]) > 0; seed++ {
-				for _, e := range Swarm(run, seed).Timeline {
+				for _, e := range lab.Swarm(run, seed).Timeline {
 					drawn[run.Protocol][kindOfShape(e.Action)] = true
 				}
 				missing[run.Protocol] = slices.DeleteFunc(missing[run.Protocol], func(kind string) bool { return drawn[run.Protocol][kind] })

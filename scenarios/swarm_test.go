@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
@@ -56,14 +57,14 @@ func swarmRuns(t testing.TB, lab *Lab) []language.Run {
 // TestSwarmsRender: what a swarm draws is a scenario like any other: written
 // out and read again it is the same. And it keeps to its limits.
 func TestSwarmsRender(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
 	runs := swarmRuns(t, lab)
 	rapid.Check(t, func(t *rapid.T) {
 		limits := rapid.SampledFrom(runs).Draw(t, "run")
-		run := Swarm(limits, rapid.Uint64().Draw(t, "seed"))
+		run := lab.Swarm(limits, rapid.Uint64().Draw(t, "seed"))
 		if len(run.Random) > 0 {
 			t.Fatal("random operations are left")
 		}
@@ -211,7 +212,7 @@ func countDown(down []time.Duration, at time.Duration) int {
 // TestSwarmsDrawEverything: within some hundred seeds each kind of fault and
 // each shape is drawn, with and without the things that it may have.
 func TestSwarmsDrawEverything(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -222,7 +223,7 @@ func TestSwarmsDrawEverything(t *testing.T) {
 	}
 	seen := map[string]int{}
 	for seed := range uint64(300) {
-		run := Swarm(scenario.Runs[0], seed)
+		run := lab.Swarm(scenario.Runs[0], seed)
 		if run.Links.Default == scenario.Runs[0].Links.Default {
 			seen["usual links"]++
 		} else {
@@ -344,7 +345,7 @@ func TestSwarmForgives(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
 	before := s.scenario.Runs[0].Expect.Properties[Linearizable]
-	expect := Swarm(s.scenario.Runs[0], 1).Expect
+	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
 	want := map[string]language.Verdict{Linearizable: language.Any, "durability": language.Holds, "prefix": language.Any}
 	if !reflect.DeepEqual(expect, language.Expectation{Properties: want}) {
 		t.Errorf("%+v", expect)

@@ -228,7 +228,7 @@ func (l *Lab) each(ctx context.Context, scenario *language.Scenario, wanted Mode
 				continue
 			}
 			if mode == Swarming {
-				run = Swarm(run, options.Seed)
+				run = l.Swarm(run, options.Seed)
 			}
 			options := options
 			if run.Expect.Properties[Linearizable] == language.Any {

@@ -54,7 +54,7 @@ func TestCanary(t *testing.T) {
 
 func newTestLab(t testing.TB) *Lab {
 	t.Helper()
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestSeedsOfShards(t *testing.T) {
 
 func milestonesOf(t *testing.T, name string) []protocols.Milestone {
 	t.Helper()
-	protocol, err := catalog.Lookup(name)
+	protocol, err := catalog.All().Lookup(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -234,7 +234,7 @@ func TestSwarmsDrawTheirSize(t *testing.T) {
 		"swarm: {faults: [crash, partition], nodes: 6, until: 6s}}")[0]
 	sizes := map[int]int{}
 	for seed := range uint64(60) {
-		run := Swarm(scenario.Runs[0], seed)
+		run := lab.Swarm(scenario.Runs[0], seed)
 		sizes[len(run.Cluster.Nodes)]++
 		document := alone(scenario, run)
 		again, err := lab.Parse("drawn.yaml", strings.NewReader(document.Canonical))

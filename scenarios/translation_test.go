@@ -8,6 +8,7 @@ import (
 	"testing"
 	"unicode"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
@@ -20,7 +21,7 @@ var lessons = []string{
 // TestTranslations finds each line of the lessons, and of what shows a row of the lecture notes, in
 // Chinese, and no translation of a line that there is not, or not any more.
 func TestTranslations(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +66,7 @@ func TestTranslations(t *testing.T) {
 
 // TestLessons has each run of a lesson ask, then say why, and propose what to try.
 func TestLessons(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +95,7 @@ func TestLessons(t *testing.T) {
 
 // TestTranslate changes the words of a scenario, not the scenario.
 func TestTranslate(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/measure"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
@@ -32,7 +33,7 @@ workload:
 `
 
 func TestTruth(t *testing.T) {
-	lab, err := NewLab()
+	lab, err := NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,6 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -94,7 +93,7 @@ func worldParameters(protocol protocols.Protocol) []explore.Parameter {
 // all nodes wrapped in the mutant of a name unless it is "". The mutant's world is
 // then the default.
 func (l *Lab) Worlds(mutant string) ([]explore.Entry, error) {
-	var found mutants.Mutant
+	var found protocols.Mutant
 	if mutant != "" {
 		var err error
 		if found, err = l.mutant(mutant); err != nil {
@@ -102,7 +101,7 @@ func (l *Lab) Worlds(mutant string) ([]explore.Entry, error) {
 		}
 	}
 	var entries []explore.Entry
-	for _, protocol := range catalog.All() {
+	for _, protocol := range l.Catalog {
 		entry, err := l.world(protocol, &found, found.Wrap)
 		if err != nil {
 			return nil, err
@@ -114,8 +113,8 @@ func (l *Lab) Worlds(mutant string) ([]explore.Entry, error) {
 
 // world returns the default world of a protocol: the one that shows a mutant, if that is
 // one of this protocol.
-func (l *Lab) world(protocol protocols.Protocol, m *mutants.Mutant, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
-	codec, err := worldCodec()
+func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
+	codec, err := l.worldCodec()
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +144,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *mutants.Mutant, wrap func(pr
 	}
 	return &explore.Entry{
 		Name: protocol.Name, Summary: protocol.Summary, Source: "the protocol itself",
-		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, worldDefaults[protocol.Name], sees, own),
+		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.World, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
 			return newWorld(protocol, values, codec, wrap)
 		},
@@ -153,8 +152,8 @@ func (l *Lab) world(protocol protocols.Protocol, m *mutants.Mutant, wrap func(pr
 }
 
 // worldCodec knows what is in the worlds of all protocols.
-func worldCodec() (*state.Codec, error) {
-	return state.NewCodec(slices.Concat(catalog.Types(), mutants.Types(), sim.Types(), world.Types(), refine.Types())...)
+func (l *Lab) worldCodec() (*state.Codec, error) {
+	return state.NewCodec(slices.Concat(l.Catalog.Types(), sim.Types(), world.Types(), refine.Types())...)
 }
 
 // membership lists the parameter of a protocol whose members may be fewer than its nodes.
@@ -352,4 +351,21 @@ func transact(c *world.Client, keys int) {
 		}
 		c.Commands[n] = machine.Transaction{Commands: writes}
 	}
+}
+
+// worldLimits are the limits of exploration that every world has by default.
+var worldLimits = map[string]string{
+	"start": "rest", "disks": "prompt", "calls": "prompt", "hints": "prompt", "effectless": "skipped",
+}
+
+// withDefaults sets the defaults of parameters; the last that names one counts.
+func withDefaults(parameters []explore.Parameter, defaults ...map[string]string) []explore.Parameter {
+	for i := range parameters {
+		for _, some := range defaults {
+			if value, ok := some[parameters[i].Name]; ok {
+				parameters[i].Default = value
+			}
+		}
+	}
+	return parameters
 }

@@ -124,7 +124,7 @@ func (n *Turncoat) Unwrap() protocols.Node { return n.Inner }
 // TestWorldsAskReasons: who aborts what all have voted for needs a fault or a time-out
 // (ac4).
 func TestWorldsAskReasons(t *testing.T) {
-	codec, err := state.NewCodec(slices.Concat(catalog.Types(), sim.Types(), world.Types(), refine.Types(), []any{&Turncoat{}})...)
+	codec, err := state.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), world.Types(), refine.Types(), []any{&Turncoat{}})...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -146,7 +146,7 @@ func TestWorldsAskReasons(t *testing.T) {
 			if _, drops := test.set["drops"]; drops && protocol != "twopc" || testing.Short() && (drops || protocol != "twopc") {
 				continue
 			}
-			p, err := catalog.Lookup(protocol)
+			p, err := catalog.All().Lookup(protocol)
 			if err != nil {
 				t.Fatal(err)
 			}

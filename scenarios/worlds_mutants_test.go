@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 )
 
@@ -18,7 +18,7 @@ import (
 // breaks nothing. The usual run looks at one twin in four; .ci/run has them all in its
 // phase mutants, too.
 func TestWorldsShowMutants(t *testing.T) {
-	for i, m := range mutants.All() {
+	for i, m := range catalog.All().Mutants() {
 		if m.World.Breaks == "" {
 			if m.World.None == "" {
 				t.Errorf("%s: nothing tells which world shows it", m.Name)
@@ -61,9 +61,9 @@ func TestWorldsShowMutants(t *testing.T) {
 	}
 }
 
-func mutantWorld(t *testing.T, m mutants.Mutant, name string) *world.Model {
+func mutantWorld(t *testing.T, m protocols.Mutant, name string) *world.Model {
 	t.Helper()
-	protocol, err := catalog.Lookup(m.Checked())
+	protocol, err := catalog.All().Lookup(m.Checked())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func (w *Safety) Hear(said protocols.Said) (tested bool, violation string) {
 // TestWorldsJudgeOwnInvariants: what stands in a protocol's folder is explored as what the
 // checker knows is.
 func TestWorldsJudgeOwnInvariants(t *testing.T) {
-	p, err := catalog.Lookup("twopc")
+	p, err := catalog.All().Lookup("twopc")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +53,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 			Watch: func() protocols.Watcher { return &Safety{map[uint64]protocols.Said{}, never} },
 		})
 	}
-	codec, err := state.NewCodec(slices.Concat(catalog.Types(), sim.Types(), world.Types(), refine.Types(), []any{&Safety{}})...)
+	codec, err := state.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), world.Types(), refine.Types(), []any{&Safety{}})...)
 	if err != nil {
 		t.Fatal(err)
 	}

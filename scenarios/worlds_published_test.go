@@ -8,8 +8,8 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
 )
 
 // published are the lengths of the shortest runs that were published for errors of
@@ -38,7 +38,7 @@ func TestRunsAreNoLongerThanPublished(t *testing.T) {
 	if testing.Short() {
 		t.Skip("one worker races with nobody")
 	}
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		most, known := published[m.Name]
 		if !known {
 			continue

@@ -22,7 +22,7 @@ func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *worl
 	}
 	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
 	all := map[string]string{} // not the defaults of check: nothing is limited
-	p, err := catalog.Lookup(protocol)
+	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -218,7 +218,7 @@ func (m *Model) closing(width int) []string {
 	switch result := m.t.Line().Result(); {
 	case result == nil:
 		lines = []string{"The run is being judged …"}
-	case m.t.Lab != nil:
+	case m.t.Simulated():
 		lines = folded(m.theme.strong.Render("Given up: ")+strings.Join(result.GivenUp(), "; "), width)
 	}
 	if len(lines) > 3 {
@@ -248,7 +248,7 @@ func (m *Model) closing(width int) []string {
 // newTerms explains the terms on the screen, and lists all others behind them.
 func newTerms(m *Model) *chooser {
 	c := &chooser{title: "terms", typing: true}
-	terms, err := scenarios.Glossary(m.options.Lang)
+	terms, err := m.t.Lab.Glossary(m.options.Lang)
 	if err != nil {
 		m.message = err.Error()
 	}

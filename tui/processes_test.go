@@ -36,7 +36,7 @@ func showModel(t *testing.T, width, height int) *screen {
 		}
 		run := brokenRegister
 		run.Parameters = values
-		if subject, err = timeline.NewChecked(model, &run); err != nil {
+		if subject, err = timeline.NewChecked(nil, model, &run); err != nil {
 			t.Fatal(err)
 		}
 	}

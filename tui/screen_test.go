@@ -13,6 +13,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"pgregory.net/rapid"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/timeline"
@@ -20,7 +21,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden screens")
 
-var lab = sync.OnceValues(scenarios.NewLab)
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab(catalog.All()) })
 
 // screen is a stepper without a terminal: commands are carried out at once.
 type screen struct {

@@ -34,7 +34,7 @@ var inRoot = []string{
 //	reflection  it may walk a map by reflection, which has no order: it must sort what it gets
 const table = `
 # The contract, what nodes are made of, and the protocols.
-protocols pure:
+protocols pure: io/fs
 protocols/hint pure:
 # It keeps scratch values, which goroutines share, and walks over memory: no other pure
 # package may.
@@ -47,24 +47,26 @@ protocols/resource pure: protocols protocols/state protocols/machine
 # What they have in common beside that: the errands of clients, shares in transactions, what
 # waits for the disk.
 protocols/commitment pure: protocols protocols/state protocols/machine protocols/resource
+# Wrappers that give a node one known bug; the bugs stand with their protocols.
+protocols/mutant pure: protocols
 protocols/catalog pure: protocols/...
-protocols/primarybackup pure: protocols protocols/state protocols/machine
-protocols/quorumstore pure: protocols protocols/state protocols/machine
-protocols/paxos pure: protocols protocols/state protocols/machine
-protocols/zab pure: protocols protocols/state protocols/machine
+protocols/primarybackup pure: protocols protocols/mutant protocols/state protocols/machine
+protocols/quorumstore pure: protocols protocols/mutant protocols/state protocols/machine
+protocols/paxos pure: protocols protocols/mutant protocols/state protocols/machine
+protocols/zab pure: protocols protocols/mutant protocols/state protocols/machine
 # The coordination service is a node around one that replicates; which, it is told. Its tree
 # is the state machine, jute what its clients' bytes mean.
-protocols/zookeeper pure: protocols protocols/machine protocols/zookeeper/tree
+protocols/zookeeper pure: protocols protocols/mutant protocols/machine protocols/zookeeper/tree
 protocols/zookeeper/tree pure: protocols protocols/pages net/netip
 protocols/zookeeper/jute pure: protocols/zookeeper protocols/zookeeper/tree
 # What servers of ZooKeeper itself keep in files.
 protocols/zookeeper/datadir pure: protocols/zookeeper/jute protocols/zookeeper/tree compress/gzip hash/adler32
 # Applications are nodes that use a service: any, by its commands, and the coordination service by
 # sessions.
-protocols/recipes pure: protocols protocols/machine protocols/zookeeper protocols/zookeeper/tree
-protocols/twopc pure: protocols protocols/state protocols/machine protocols/resource protocols/commitment
-protocols/threepc pure: protocols protocols/state protocols/machine protocols/resource protocols/commitment
-protocols/paxoscommit pure: protocols protocols/state protocols/machine protocols/resource protocols/commitment
+protocols/recipes pure: protocols protocols/mutant protocols/machine protocols/zookeeper protocols/zookeeper/tree
+protocols/twopc pure: protocols protocols/mutant protocols/state protocols/machine protocols/resource protocols/commitment
+protocols/threepc pure: protocols protocols/mutant protocols/state protocols/machine protocols/resource protocols/commitment
+protocols/paxoscommit pure: protocols protocols/mutant protocols/state protocols/machine protocols/resource protocols/commitment
 
 # The links, the simulated world and the real drivers.
 network pure: protocols
@@ -117,18 +119,14 @@ checker/refine pure: protocols protocols/hint protocols/state network sim sim/tr
 # It makes the nodes of a real cluster again, whatever they are, and has them judged. Their
 # records are files.
 checker/live: protocols protocols/hint protocols/state protocols/catalog protocols/machine protocols/zookeeper network sim sim/trace
-	checker checker/mutants checker/refine checker/verdict github.com/cespare/xxhash/v2
+	checker checker/refine checker/verdict github.com/cespare/xxhash/v2
 checker/shrink pure:
-# A mutant may reach into the state of the node that it wraps.
-checker/mutants pure: protocols protocols/hint protocols/state protocols/commitment protocols/recipes protocols/resource
-	protocols/paxos protocols/paxoscommit protocols/primarybackup protocols/quorumstore protocols/threepc
-	protocols/twopc protocols/zab protocols/zookeeper protocols/zookeeper/tree network sim sim/trace checker/verdict
 
 # The scenario language and the stages on which it is played.
 scenarios: protocols protocols/hint protocols/machine protocols/recipes protocols/state protocols/catalog network sim sim/narrate sim/trace
 	checker/... scenarios/language
 # Scenarios on processes.
-scenarios/real: protocols protocols/catalog protocols/machine network network/tcp/cluster network/tcp/door network/tcp/proxy sim
+scenarios/real: protocols protocols/machine network network/tcp/cluster network/tcp/door network/tcp/proxy sim
 	checker checker/live checker/verdict scenarios scenarios/language
 scenarios/language: protocols protocols/hint network github.com/goccy/go-yaml
 # Any run, whoever made it, as steps that can be made again, and other runs that leave it.
@@ -149,7 +147,7 @@ reports/film: protocols sim sim/narrate checker/verdict scenarios scenarios/time
 tui: protocols protocols/hint protocols/state network sim sim/narrate sim/trace checker/... scenarios scenarios/language scenarios/timeline
 	charm.land/bubbletea/v2 charm.land/bubbles/v2/textinput charm.land/lipgloss/v2
 # The same for a browser, where all that is to be seen and done is JSON; and the program that runs there.
-tui/web: protocols network sim/trace scenarios scenarios/language scenarios/timeline
+tui/web: protocols protocols/catalog network sim/trace scenarios scenarios/language scenarios/timeline
 tui/web/wasm: tui/web
 tui/command: ... github.com/go-zookeeper/zk github.com/robfig/cron/v3 github.com/spf13/cobra github.com/spf13/pflag
 `

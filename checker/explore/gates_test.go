@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 )
 
@@ -22,7 +23,7 @@ import (
 var gatesMax = flag.Uint64("gates", 2000, "most distinct states of a model that the soundness gates look at")
 
 var worlds = sync.OnceValues(func() ([]explore.Entry, error) {
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		return nil, err
 	}

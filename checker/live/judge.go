@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -48,8 +49,8 @@ func (r *Report) Place(step uint64) Place { return r.run.places[step-1] }
 // of their protocol, and by its specification if there is one. If a record is damaged, or
 // a node does something else than it did, there is an error beside the report. Each
 // watcher is shown every step.
-func Judge(ctx context.Context, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
-	run, err := NewRun(sources)
+func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+	run, err := NewRun(known, sources)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -50,11 +51,11 @@ func newTown(t *testing.T, protocol, mutant string, seed uint64, parameters map[
 			Parameters: parameters, Host: "here",
 		},
 	}
-	s, err := setup(&w.live, mutant)
+	s, err := setup(catalog.All(), &w.live, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if s.Codec, err = NewCodec(); err != nil {
+	if s.Codec, err = NewCodec(catalog.All()); err != nil {
 		t.Fatal(err)
 	}
 	for id := range protocols.ClientID(2) {
@@ -169,7 +170,7 @@ func judged(t *testing.T, files [][]byte, watchers ...func(*Run, *sim.Step)) *Re
 	for i, file := range files {
 		sources = append(sources, Source{fmt.Sprintf("n%d", i+1), bytes.NewReader(file)})
 	}
-	report, err := Judge(context.Background(), sources, watchers...)
+	report, err := Judge(context.Background(), catalog.All(), sources, watchers...)
 	if err != nil {
 		t.Fatal(err)
 	}

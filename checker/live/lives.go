@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 
-	"quorumlab/checker/mutants"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
@@ -18,8 +17,8 @@ import (
 )
 
 // NewCodec returns a codec that knows all that real nodes send, keep and record.
-func NewCodec() (*state.Codec, error) {
-	return state.NewCodec(slices.Concat(catalog.Types(), mutants.Types(), sim.Types())...)
+func NewCodec(known catalog.Catalog) (*state.Codec, error) {
+	return state.NewCodec(append(known.Types(), sim.Types()...)...)
 }
 
 // machines are the state machines that a real node may replicate, by name.
@@ -32,10 +31,10 @@ func machines() map[string]func() protocols.StateMachine {
 
 // setup returns what the nodes of a Live's cluster have in common. Parameters are
 // completed with their defaults.
-func setup(l *trace.Live, mutant string) (*sim.Setup, error) {
+func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
 	s := &sim.Setup{Tick: l.Tick, Members: l.Members, Machine: machines()[l.Machine]}
 	var err error
-	if s.Protocol, err = catalog.Lookup(l.Protocol); err != nil {
+	if s.Protocol, err = known.Lookup(l.Protocol); err != nil {
 		return nil, err
 	}
 	if s.Parameters, err = catalog.Parameters(s.Protocol, l.Parameters); err != nil {
@@ -53,7 +52,7 @@ func setup(l *trace.Live, mutant string) (*sim.Setup, error) {
 	if mutant == "" {
 		return s, nil
 	}
-	m, err := mutants.Lookup(mutant)
+	m, err := known.Mutant(mutant)
 	if err != nil {
 		return nil, err
 	}
@@ -66,8 +65,8 @@ func setup(l *trace.Live, mutant string) (*sim.Setup, error) {
 
 // NewNode makes the node that a Live describes, as the mutant of that name, or as it is
 // when that is "".
-func NewNode(l *trace.Live, mutant string) (protocols.Node, error) {
-	s, err := setup(l, mutant)
+func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
+	s, err := setup(known, l, mutant)
 	if err != nil {
 		return nil, err
 	}
@@ -86,12 +85,13 @@ func NewNode(l *trace.Live, mutant string) (protocols.Node, error) {
 // Lives reads the lives of a real node, one after the other.
 type Lives struct {
 	reader *trace.Reader
+	known  catalog.Catalog
 	codec  *state.Codec
 }
 
 // NewLives returns a reader of what a Recording has written.
-func NewLives(file io.Reader, codec *state.Codec) *Lives {
-	return &Lives{reader: trace.NewReader(file), codec: codec}
+func NewLives(file io.Reader, known catalog.Catalog, codec *state.Codec) *Lives {
+	return &Lives{reader: trace.NewReader(file), known: known, codec: codec}
 }
 
 // Next begins with the next life, whose node is made anew: its player is to be played
@@ -105,7 +105,7 @@ func (l *Lives) Next() (trace.Header, *trace.Player, error) {
 	if life == nil {
 		return header, nil, l.reader.Damaged(errors.New("it is not that of a real node, as those before are"))
 	}
-	node, err := NewNode(life, header.Mutant)
+	node, err := NewNode(l.known, life, header.Mutant)
 	if err != nil {
 		return header, nil, l.reader.Damaged(err)
 	}

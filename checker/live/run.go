@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/state"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/sim"
@@ -26,6 +27,7 @@ type Source struct {
 // Run is what a cluster did: the lives of its nodes, merged into one sequence of steps.
 // It is what a checker.Set sees them through.
 type Run struct {
+	known catalog.Catalog
 	setup *sim.Setup
 	first *trace.Live // that was read
 	codec *state.Codec
@@ -89,15 +91,15 @@ type Place struct {
 }
 
 // NewRun begins with the lives of a cluster's nodes, each from one Source.
-func NewRun(sources []Source) (*Run, error) {
-	codec, err := NewCodec()
+func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
+	codec, err := NewCodec(known)
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{codec: codec, sent: map[message]int{}, asked: map[protocols.ClientID]protocols.Requested{}}
+	r := &Run{known: known, codec: codec, sent: map[message]int{}, asked: map[protocols.ClientID]protocols.Requested{}}
 	r.lacks = Lacks()
 	for _, source := range sources {
-		n := &node{name: source.Name, lives: NewLives(source, codec), former: map[uint64]sim.Disk{}}
+		n := &node{name: source.Name, lives: NewLives(source, known, codec), former: map[uint64]sim.Disk{}}
 		err := r.begin(n)
 		if err == nil {
 			err = r.grow(n.player.Live)
@@ -139,7 +141,7 @@ func (r *Run) Known(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 // Fresh returns a node such as one was that began with the step made last.
 func (r *Run) Fresh(id protocols.NodeID) protocols.Node {
 	n := r.nodes[id-1]
-	fresh, err := NewNode(n.player.Live, n.mutant)
+	fresh, err := NewNode(r.known, n.player.Live, n.mutant)
 	if err != nil {
 		panic("live: a node that was made cannot be made again: " + err.Error())
 	}
@@ -163,7 +165,7 @@ func (r *Run) begin(n *node) error {
 	}
 	l := player.Live
 	if r.first == nil {
-		if r.setup, err = setup(l, header.Mutant); err != nil {
+		if r.setup, err = setup(r.known, l, header.Mutant); err != nil {
 			return err
 		}
 		r.setup.Codec, r.setup.Names, r.first = r.codec, nil, l

@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
@@ -24,7 +24,7 @@ var zabScenarios = []string{
 
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ var unspecified = []string{"zab-read-by-old-round", "zab-empty-disk-votes", "zab
 // the error and not by what comes of it later.
 func TestMutants(t *testing.T) {
 	lab := newLab(t)
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		if m.Protocol != "zab" || slices.Contains(unspecified, m.Name) {
 			continue
 		}

@@ -1,21 +1,20 @@
-// Package catalog knows all protocols by name, and nothing else does: the
-// drivers are handed what they need of one.
+// Package catalog is how the lab finds protocols by name. A Catalog is a list that the
+// composition root makes, from All and whatever a program adds, and hands to the lab; there
+// is no registry.
 //
-// Invariants: names are unique, and in growing order in All; what Parameters
-// returns holds a value for every parameter of the protocol and for nothing
-// else. Errors name what was found, what there is, and the nearest name.
-//
-// It keeps no registry: each call makes its answer anew.
+// Errors name what was found and the nearest name that exists.
 package catalog
 
 import (
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/paxoscommit"
 	"quorumlab/protocols/primarybackup"
@@ -27,15 +26,18 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// All returns all protocols, in the order of their names.
-func All() []protocols.Protocol {
-	return []protocols.Protocol{
-		paxos.Protocol(),
-		paxoscommit.Protocol(),
+// Catalog is the protocols that a lab knows, in the order in which it lists them.
+type Catalog []protocols.Protocol
+
+// All returns the protocols that come with the lab, the simpler ones first.
+func All() Catalog {
+	return Catalog{
 		primarybackup.Protocol(),
 		quorumstore.Protocol(),
-		threepc.Protocol(),
 		twopc.Protocol(),
+		threepc.Protocol(),
+		paxoscommit.Protocol(),
+		paxos.Protocol(),
 		zab.Protocol(),
 		zookeeper.Protocol("zookeeper", zab.Protocol()),
 		zookeeper.Protocol("zookeeper-paxos", paxos.Protocol()),
@@ -43,16 +45,95 @@ func All() []protocols.Protocol {
 	}
 }
 
-// Lookup returns the protocol of a name. The error proposes the nearest name.
-func Lookup(name string) (protocols.Protocol, error) {
-	var names []string
-	for _, protocol := range All() {
-		if protocol.Name == name {
-			return protocol, nil
+var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
+
+// Validate reports the first thing that a protocol's description lacks, or a name that is
+// used twice.
+func (c Catalog) Validate() error {
+	for i, p := range c {
+		switch {
+		case !validName.MatchString(p.Name):
+			return fmt.Errorf("the protocol name %q must consist of lower-case letters, digits and hyphens", p.Name)
+		case slices.Contains(c[:i].Names(), p.Name):
+			return fmt.Errorf("two protocols are called %q; give yours another name", p.Name)
+		case p.New == nil:
+			return fmt.Errorf("protocol %s has no New, which makes its nodes", p.Name)
+		case p.Links != protocols.Datagram && p.Links != protocols.Stream:
+			return fmt.Errorf("protocol %s needs Links: protocols.Datagram or protocols.Stream", p.Name)
 		}
-		names = append(names, protocol.Name)
 	}
-	return protocols.Protocol{}, fmt.Errorf("no protocol %q; %s", name, hint.For(name, names))
+	seen := map[string]bool{}
+	for _, m := range c.Mutants() {
+		switch {
+		case m.Wrap == nil:
+			return fmt.Errorf("mutant %s has no Wrap; make the list with mutant.Of", m.Name)
+		case seen[m.Name]:
+			return fmt.Errorf("two mutants are called %q", m.Name)
+		}
+		seen[m.Name] = true
+	}
+	return nil
+}
+
+// Names returns the names of the protocols.
+func (c Catalog) Names() []string {
+	names := make([]string, len(c))
+	for i := range c {
+		names[i] = c[i].Name
+	}
+	return names
+}
+
+// Lookup returns the protocol of a name.
+func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
+	if at := slices.Index(c.Names(), name); at >= 0 {
+		return c[at], nil
+	}
+	return protocols.Protocol{}, fmt.Errorf("no protocol %q; %s", name, hint.For(name, c.Names()))
+}
+
+// Mutants returns the mutants of each protocol, and then those that belong to none: bugs of
+// applications, and bugs that any protocol may have.
+func (c Catalog) Mutants() []protocols.Mutant {
+	var all []protocols.Mutant
+	for i := range c {
+		for _, m := range c[i].Mutants {
+			m.Protocol = c[i].Name
+			all = append(all, m)
+		}
+	}
+	return slices.Concat(all, recipes.Mutants(), mutant.Generic())
+}
+
+// Mutant returns the mutant of a name.
+func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
+	var names []string
+	for _, m := range c.Mutants() {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return protocols.Mutant{}, fmt.Errorf("no mutant %q; %s", name, hint.For(name, names))
+}
+
+// Types returns a zero value of every type that a protocol, a mutant, an application or the
+// lab's state machine puts where the contract says Node, Message, Record, Command, Result or
+// Note.Value, and of every Watcher. They are for state.NewCodec; a type may occur twice.
+func (c Catalog) Types() []any {
+	types := append(machine.Types(), recipes.Types()...)
+	for _, protocol := range c {
+		types = append(types, protocol.Types...)
+		for _, i := range protocol.Invariants {
+			if i.Watch != nil {
+				types = append(types, i.Watch())
+			}
+		}
+	}
+	for _, m := range c.Mutants() {
+		types = append(types, m.Wrap(nil))
+	}
+	return types
 }
 
 // Parameters returns a value for every parameter of a protocol: the one given,
@@ -79,21 +160,4 @@ func Parameters(protocol protocols.Protocol, given map[string]string) (map[strin
 		filled[name] = value
 	}
 	return filled, nil
-}
-
-// Types returns a zero value of every type that any protocol, any application, or the state
-// machine that the lab replicates, puts where the contract says Node, Message,
-// Record, Command, Result or Note.Value, and of every Watcher. They are for
-// state.NewCodec; a type may be among them twice.
-func Types() []any {
-	types := append(machine.Types(), recipes.Types()...)
-	for _, protocol := range All() {
-		types = append(types, protocol.Types...)
-		for _, i := range protocol.Invariants {
-			if i.Watch != nil {
-				types = append(types, i.Watch())
-			}
-		}
-	}
-	return types
 }

@@ -13,17 +13,12 @@ import (
 )
 
 func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
-	last := ""
+	if err := All().Validate(); err != nil {
+		t.Error(err)
+	}
 	for _, protocol := range All() {
-		if protocol.Name <= last {
-			t.Errorf("%q comes after %q", protocol.Name, last)
-		}
-		last = protocol.Name
 		if protocol.Summary == "" || strings.Contains(protocol.Summary, "\n") {
 			t.Errorf("%s: summary %q", protocol.Name, protocol.Summary)
-		}
-		if protocol.Links != protocols.Stream && protocol.Links != protocols.Datagram {
-			t.Errorf("%s: links %q", protocol.Name, protocol.Links)
 		}
 		if len(protocol.Invariants) == 0 {
 			t.Errorf("%s: no invariants", protocol.Name)
@@ -57,7 +52,7 @@ func TestLookup(t *testing.T) {
 	var names []string
 	for _, protocol := range All() {
 		names = append(names, protocol.Name)
-		if found, err := Lookup(protocol.Name); err != nil || found.Name != protocol.Name {
+		if found, err := All().Lookup(protocol.Name); err != nil || found.Name != protocol.Name {
 			t.Errorf("%s: %v, %v", protocol.Name, found.Name, err)
 		}
 	}
@@ -67,9 +62,9 @@ func TestLookup(t *testing.T) {
 		"ZAB":            `no protocol "ZAB"; did you mean "zab"?`,
 		"primary-backup": `no protocol "primary-backup"; did you mean "primarybackup"?`,
 		"":               `no protocol ""; there are: ` + all,
-		"raft":           `no protocol "raft"; there are: ` + all,
+		"gossip":         `no protocol "gossip"; there are: ` + all,
 	} {
-		if _, err := Lookup(name); err == nil || err.Error() != want {
+		if _, err := All().Lookup(name); err == nil || err.Error() != want {
 			t.Errorf("%q: %v, want %s", name, err, want)
 		}
 	}
@@ -110,4 +105,21 @@ func TestParameters(t *testing.T) {
 
 // Random states, messages and records of every protocol are cloned, encoded,
 // decoded, compared and shown as package state promises.
-func TestTypesOfAllProtocolsArePlainData(t *testing.T) { statetest.Check(t, Types()...) }
+func TestTypesOfAllProtocolsArePlainData(t *testing.T) { statetest.Check(t, All().Types()...) }
+
+func TestValidate(t *testing.T) {
+	for want, change := range map[string]func(*protocols.Protocol){
+		`the protocol name "My Own" must`: func(p *protocols.Protocol) { p.Name = "My Own" },
+		`two protocols are called "zab"`:  func(p *protocols.Protocol) { p.Name = "zab" },
+		"protocol mine has no New":        func(p *protocols.Protocol) { p.New = nil },
+		"protocol mine needs Links":       func(p *protocols.Protocol) { p.Links = "" },
+		"mutant bare has no Wrap":         func(p *protocols.Protocol) { p.Mutants = []protocols.Mutant{{Name: "bare"}} },
+		"two mutants are called":          func(p *protocols.Protocol) { p.Mutants = All()[0].Mutants },
+	} {
+		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: All()[0].New}
+		change(&own)
+		if err := append(All(), own).Validate(); err == nil || !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %v, want %s", err, want)
+		}
+	}
+}

@@ -43,7 +43,7 @@ func TestMemoryIsBounded(t *testing.T) {
 		"primarybackup": {"snapshot_every": snapshots, "replication": "sync"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			protocol, err := catalog.Lookup(name)
+			protocol, err := catalog.All().Lookup(name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -63,7 +63,7 @@ const (
 )
 
 func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]string) {
-	codec, err := state.NewCodec(append(catalog.Types(), sim.Types()...)...)
+	codec, err := state.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/language"
 )
@@ -33,7 +34,7 @@ func otherFaults() []language.FaultKind {
 // invariants, and once all is repaired it serves again.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos", Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: otherFaults(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: otherFaults(),
 		Liveness: 14 * time.Second,
 	})
 }
@@ -41,7 +42,7 @@ func TestProperties(t *testing.T) {
 // TestPropertiesOfMembers: the same while members change.
 func TestPropertiesOfMembers(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos", Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: language.FaultKinds(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: language.FaultKinds(),
 		Liveness: 14 * time.Second,
 	})
 }
@@ -50,7 +51,7 @@ func TestPropertiesOfMembers(t *testing.T) {
 // copies take their place.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos", Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: otherFaults(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: otherFaults(),
 		Liveness: 14 * time.Second, Shape: labtest.LoseDisks,
 	})
 }
@@ -59,7 +60,7 @@ func TestPropertiesOfLostDisks(t *testing.T) {
 // three of them: what most members of fewer had accepted is gone with one disk.
 func TestPropertiesOfMembersAndLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos", Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: language.FaultKinds(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: language.FaultKinds(),
 		Liveness: 14 * time.Second, Shape: func(t *rapid.T, run *language.Run) {
 			keepThree(run)
 			labtest.LoseDisk(t, run)
@@ -96,7 +97,7 @@ func TestPropertiesOfLeases(t *testing.T) {
 		return kind == language.FaultClock
 	})
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos", Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
+		Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
 		Shape: func(t *rapid.T, run *language.Run) {
 			if len(run.Cluster.Nodes) > 2 && rapid.Bool().Draw(t, "a disk is lost") {
 				keepThree(run)
@@ -138,7 +139,7 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 			faults := slices.DeleteFunc(otherFaults(), func(kind language.FaultKind) bool {
 				return kind == language.FaultClock // a clock that is set breaks leases
 			})
-			labtest.Check(t, labtest.Space{Protocol: "paxos", Parameters: parameters, Nodes: []int{5}, Faults: faults})
+			labtest.Check(t, labtest.Space{Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{5}, Faults: faults})
 		})
 	}
 }
@@ -147,7 +148,7 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 // progress, but all else holds; with one slot, too.
 func TestPropertiesOfTheSynod(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "paxos",
+		Protocol: paxos.Protocol(),
 		Parameters: map[string][]string{
 			"proposers": {"all"}, "backoff": {"on", "off"}, "slots": {"0", "1", "20"}, "alpha": {"64", "2"},
 		},

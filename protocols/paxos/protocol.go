@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 )
 
 // Protocol describes Paxos to the drivers.
@@ -35,6 +36,13 @@ func Protocol() protocols.Protocol {
 		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted},
 		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 		Milestones: milestones(),
+		// Two proposers, a command each, and a crash of any acceptor.
+		World:   protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "paxos", Title: "Multi-Paxos",
+			About: "Reads are confirmed by a round of heartbeats (read index).",
+		}},
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/resource"
 )
 
@@ -37,6 +38,13 @@ func Protocol() protocols.Protocol {
 		Glance: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
 		Milestones: append(commitment.Milestones(), protocols.Milestones(
 			protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
+		World:   protocols.Settings("ranges=nodes links=stream crashes=1 idle=1 losses=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "paxos-commit", Title: "Paxos Commit",
+			Parameters: "faults: 2",
+			About:      "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
+		}},
 	}
 }
 

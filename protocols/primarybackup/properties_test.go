@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/language"
@@ -14,7 +15,7 @@ import (
 // again once all is repaired.
 func TestPropertiesWithoutTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol:   "primarybackup",
+		Protocol:   primarybackup.Protocol(),
 		Parameters: map[string][]string{"replication": {"sync", "async"}, "snapshot_every": {"1000", "3", "0"}},
 		Nodes:      []int{2, 3, 1},
 		Faults:     language.FaultKinds(),
@@ -26,7 +27,7 @@ func TestPropertiesWithoutTakeover(t *testing.T) {
 // every mode promises holds.
 func TestPropertiesWithTakeover(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "primarybackup",
+		Protocol: primarybackup.Protocol(),
 		Parameters: map[string][]string{
 			"replication": {"sync", "async"}, "wait": {"all", "alive"}, "reads": {"confirmed", "local"},
 			"takeover": {"timeout"}, "takeover_after": {"10", "2"}, "snapshot_every": {"1000", "3", "0"},
@@ -54,7 +55,7 @@ func TestPropertiesOfLostDisks(t *testing.T) {
 
 func waitingForAll() labtest.Space {
 	return labtest.Space{
-		Protocol: "primarybackup",
+		Protocol: primarybackup.Protocol(),
 		Parameters: map[string][]string{
 			"replication": {"sync"}, "wait": {"all"}, "takeover": {"timeout"}, "takeover_after": {"10", "2"},
 			"snapshot_every": {"1000", "3", "0"},

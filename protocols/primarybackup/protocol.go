@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 )
 
 // The values of the parameters.
@@ -49,6 +50,17 @@ func Protocol() protocols.Protocol {
 			"force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
+		World:   protocols.Settings("clients=2 operations=2 crashes=1 breaks=1 losses=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "async-primary-backup", Title: "Primary-backup, asynchronous",
+			Parameters: "replication: async, reads: local, takeover: timeout, takeover_after: 5",
+			About:      "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
+		}, {
+			ID: "sync-primary-backup", Title: "Primary-backup, synchronous",
+			Parameters: "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
+			About:      "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
+		}},
 	}
 }
 

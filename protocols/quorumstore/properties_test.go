@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/language"
@@ -26,7 +27,7 @@ func TestPropertiesOfLostDisks(t *testing.T) {
 
 func register(shape func(*rapid.T, *language.Run)) labtest.Space {
 	return labtest.Space{
-		Protocol: "quorumstore",
+		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{
 			"r": {"2", "3"}, "w": {"2", "3"}, "read_repair": {"on", "off"}, "sync_every": {"20", "0"},
 			"snapshot_every": {"1000", "3", "0"}, "handoff_after": {"1", "5"},
@@ -48,7 +49,7 @@ func register(shape func(*rapid.T, *language.Run)) labtest.Space {
 // is acknowledged was forced, and the nodes serve again.
 func TestPropertiesOfOtherModes(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "quorumstore",
+		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{
 			"conflicts": {"lww", "siblings", "logical"}, "sloppy": {"on", "off"}, "writeback": {"off", "on"},
 			"r": {"1", "2"}, "w": {"1", "2"}, "sync_every": {"20", "5"}, "snapshot_every": {"1000", "3"},

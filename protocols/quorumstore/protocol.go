@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 )
 
 // The values of the parameters.
@@ -40,6 +41,21 @@ func Protocol() protocols.Protocol {
 		Glance: []string{"coordinates=Operations", "hints=Hints"},
 		Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.Lost),
 			protocols.Synchronized.With(antiEntropy, diskIsBack)...),
+		// A write, and two reads in sequence while it is under way; without
+		// --set writeback=off the second sees what the first saw.
+		World:   protocols.Settings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "sloppy-quorum", Title: "Quorum store, sloppy",
+			Parameters: "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
+			Data:       "three of the five nodes hold a key",
+			About:      "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
+		}, {
+			ID: "strict-quorum", Title: "Quorum store, strict",
+			Parameters: "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
+			Data:       "three of the five nodes hold a key",
+			About:      "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
+		}},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/resource"
 )
 
@@ -38,6 +39,15 @@ func Protocol() protocols.Protocol {
 			commitment.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
 			Stuck.With(noQuorum, lastIsAway), protocols.Milestones(Split),
 		),
+		// A cut, and time enough to presume the others dead: it splits. A client that turns to
+		// another node multiplies the states by more than forty, and the split needs none.
+		World:   protocols.Settings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "3pc-quorum", Title: "Three-phase commit, quorum termination",
+			Parameters: "termination: quorum",
+			About:      "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
+		}},
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/resource"
 )
 
@@ -42,6 +43,12 @@ func Protocol() protocols.Protocol {
 			protocols.Milestones(protocols.Heuristic, protocols.Damage, protocols.Halted), protocols.Voted.With(protocols.VoteNo),
 			protocols.Decided.With(protocols.Commit, protocols.Abort), protocols.Blocked.With("waits", "refused"),
 		),
+		World:   protocols.Settings("ranges=nodes crashes=1 idle=2 losses=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "2pc", Title: "Two-phase commit",
+			About: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
+		}},
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/protocols/zab"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/language"
 )
@@ -13,7 +14,7 @@ import (
 // and breaks none of its invariants, and once all is repaired it serves again.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "zab", Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds(),
+		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds(),
 		Liveness: 12 * time.Second,
 	})
 }
@@ -22,7 +23,7 @@ func TestProperties(t *testing.T) {
 // copies take their place.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: "zab", Parameters: parameters(), Nodes: []int{3, 5, 4},
+		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4},
 		Faults: slices.DeleteFunc(language.FaultKinds(), func(kind language.FaultKind) bool {
 			return kind == language.FaultMembership // one of few members may be all that knows
 		}),

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
 )
 
 // Protocol describes Zab to the drivers.
@@ -36,6 +37,19 @@ func Protocol() protocols.Protocol {
 			"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
+		// Two transactions, a crash with its restart, and a message lost by a break. Two timers
+		// end an election without the node that is down, so its log may end with what the
+		// others never had (TRUNC).
+		World:   protocols.Settings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "zab", Title: "Zab",
+			About: "Reads are confirmed by a quorum (sync).",
+		}},
+		// A leader drops a follower that does not have its proposals on disk within syncLimit.
+		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
+		// leader that is killed is missed at once, whatever the limit.
+		Served: protocols.Settings("syncLimit=20"),
 	}
 }
 

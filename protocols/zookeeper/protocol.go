@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -14,6 +15,13 @@ import (
 func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p := replicator
 	p.Name = name
+	// One server, and two applications that take a lock with ephemeral nodes and watches. Any
+	// of the three crashes.
+	p.World = protocols.Settings("clients=0 timers=3 crashes=1")
+	p.Mutants, p.Contenders, p.Scenarios = nil, nil, nil
+	if name == "zookeeper" { // their scenarios and worlds are those of the service on Zab
+		p.Mutants = mutant.Of[zoo]()
+	}
 	p.Links = protocols.Stream // clients need it
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
 	p.Parameters = append(slices.Clone(replicator.Parameters), parameters()...)

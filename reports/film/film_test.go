@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/reports/film"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
@@ -20,7 +21,7 @@ import (
 // shot films a run of a shipped scenario.
 func shot(t *testing.T, name string, run int, keep func(uint64) bool) *film.Film {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/cost"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
@@ -42,22 +43,19 @@ func (d Draw) Choice(name string, values ...string) string {
 // of a hundred histories the whole search took a minute, and the others together some
 // seconds. So it ends early, and a quarter may stay undecided; but in the long run it is
 // whole, and a tenth may.
-func Banks(t *testing.T, protocol string, parameters func(d Draw, nodes int) string) {
+func Banks(t *testing.T, protocol protocols.Protocol, parameters func(d Draw, nodes int) string) {
 	t.Helper()
 	made := checksWanted()
 	steps, least := 500_000, made*3/4-2
 	if made >= 100 { // as the long run does
 		steps, least = 0, made*9/10 // 0: as in sweeps
 	}
-	lab, err := scenarios.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
+	lab := labOf(t, protocol)
 	c := &checks{lab: lab, space: &Space{Protocol: protocol}, folder: folderOf(t.Name())}
 	defer c.keep(t)
 	judged := 0
 	rapid.Check(t, func(t *rapid.T) {
-		document := bank(Draw{t}, protocol, parameters)
+		document := bank(Draw{t}, protocol.Name, parameters)
 		scenario, err := lab.Parse("drawn.yaml", strings.NewReader(document))
 		if err != nil {
 			t.Fatal(err)

@@ -28,7 +28,7 @@ type Workbench struct {
 // sent and what was forced: "1.002s n1→n2", "1.003s n2".
 func (b Workbench) Run(t testing.TB, commands ...protocols.Command) (cost.Cost, []string) {
 	t.Helper()
-	protocol, err := catalog.Lookup(b.Protocol)
+	protocol, err := catalog.All().Lookup(b.Protocol)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,7 +40,7 @@ func (b Workbench) Run(t testing.TB, commands ...protocols.Command) (cost.Cost, 
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := state.NewCodec(append(catalog.Types(), sim.Types()...)...)
+	codec, err := state.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func (c *checks) draw(t *rapid.T) (*language.Scenario, error) {
 		return nil, err
 	}
 	run := &scenario.Runs[0]
-	d := &drawing{t: t, run: run, nodes: nodes, leads: c.space.leads()}
+	d := &drawing{t: t, run: run, nodes: nodes, leads: c.space.Protocol.Leads()}
 	d.surroundings()
 	if c.space.memberships() {
 		run.Cluster.Members = d.members()
@@ -56,7 +56,7 @@ func (c *checks) draw(t *rapid.T) (*language.Scenario, error) {
 // blank returns a scenario without operations and faults.
 func (c *checks) blank(t *rapid.T, nodes, clients int) (*language.Scenario, error) {
 	var b bytes.Buffer
-	fmt.Fprintf(&b, "name: drawn\ntitle: drawn by rapid in %s\nprotocol: %s\nparameters: {", c.folder, c.space.Protocol)
+	fmt.Fprintf(&b, "name: drawn\ntitle: drawn by rapid in %s\nprotocol: %s\nparameters: {", c.folder, c.space.Protocol.Name)
 	for _, name := range slices.Sorted(maps.Keys(c.space.Parameters)) {
 		value := rapid.SampledFrom(c.space.Parameters[name]).Draw(t, name)
 		fmt.Fprintf(&b, "%s: %q, ", name, value)

@@ -7,21 +7,13 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/language"
 )
 
 // memberships tells whether the members are drawn: where the protocol can change
 // them, and such a change may strike.
 func (s *Space) memberships() bool {
-	protocol, err := catalog.Lookup(s.Protocol)
-	return err == nil && protocol.Learners && protocol.Reconfigures && slices.Contains(s.Faults, language.FaultMembership)
-}
-
-// leads tells whether some node of the protocol leads.
-func (s *Space) leads() bool {
-	protocol, err := catalog.Lookup(s.Protocol)
-	return err == nil && protocol.Leads()
+	return s.Protocol.Learners && s.Protocol.Reconfigures && slices.Contains(s.Faults, language.FaultMembership)
 }
 
 // kinds returns the faults that are drawn.

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/cost"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 )
 
@@ -13,7 +14,7 @@ import (
 // is a `path=value` that overrides a place of it.
 func Run(t testing.TB, document string, sets ...string) *scenarios.Report {
 	t.Helper()
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,13 +10,14 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
 
 // Space is what a property test draws its runs from.
 type Space struct {
-	Protocol string
+	Protocol protocols.Protocol
 	// Parameters holds the values that each may have; those that are not
 	// named have their defaults.
 	Parameters map[string][]string
@@ -49,11 +50,7 @@ func Check(t testing.TB, space Space) {
 
 func check(t rapid.TB, space Space) {
 	t.Helper()
-	lab, err := scenarios.NewLab()
-	if err != nil {
-		t.Fatal(err)
-	}
-	c := &checks{lab: lab, space: &space, folder: folderOf(t.Name())}
+	c := &checks{lab: labOf(t, space.Protocol), space: &space, folder: folderOf(t.Name())}
 	defer c.keep(t)
 	rapid.Check(t, c.one)
 	if wanted := checksWanted(); c.done < wanted {

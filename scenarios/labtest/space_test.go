@@ -13,6 +13,9 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/paxos"
+	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
@@ -62,7 +65,7 @@ func try(t *testing.T, most int, space Space) *trial {
 // is small, and the files that are left name each other and show the same again.
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	made := try(t, 10_000, Space{
-		Protocol: "zab", Nodes: []int{3}, Mutant: "zab-ack-before-durable",
+		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
 		Faults: []language.FaultKind{language.FaultCrash},
 		Expect: map[string]language.Verdict{"force-order": language.Any},
 	})
@@ -92,7 +95,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 			}
 		}
 	}
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -128,7 +131,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 // A check that shows nothing is none.
 func TestEmptyChecksFail(t *testing.T) {
 	made := try(t, 20, Space{
-		Protocol: "zab", Nodes: []int{2}, Mutant: "canary-1-percent",
+		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
 		Expect: map[string]language.Verdict{scenarios.Linearizable: language.Any},
 		Faults: []language.FaultKind{},
 	})
@@ -173,7 +176,7 @@ func TestWrong(t *testing.T) {
 // and is not where they do not change.
 func TestMembershipsAreDrawn(t *testing.T) {
 	space := Space{
-		Protocol: "paxos", Parameters: map[string][]string{"alpha": {"5"}}, Nodes: []int{4},
+		Protocol: paxos.Protocol(), Parameters: map[string][]string{"alpha": {"5"}}, Nodes: []int{4},
 		Mutant: "paxos-reconfigure-unprepared",
 		Faults: []language.FaultKind{language.FaultMembership, language.FaultCrash, language.FaultPartition},
 	}

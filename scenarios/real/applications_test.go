@@ -39,7 +39,7 @@ func TestLocksAreJudged(t *testing.T) {
 		}, []string{"fencing"}},
 		"an older token": {[]sim.Step{note(1, ann, protocols.Admitted, 7, 1), note(2, bob, protocols.Admitted, 5, 2)}, []string{"fencing"}},
 	} {
-		protocol, err := catalog.Lookup("zookeeper")
+		protocol, err := catalog.All().Lookup("zookeeper")
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,6 @@ import (
 	"quorumlab/network"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/sim"
 )
 
@@ -48,8 +47,7 @@ func (s *stage) uses(node protocols.NodeID) bool { return int(node) > s.servers(
 // parameters returns those of the processes.
 func (s *stage) parameters() map[string]string {
 	parameters := map[string]string{}
-	service, _ := catalog.Lookup(s.play.Run.Protocol) // the applications have theirs
-	for _, p := range service.Parameters {
+	for _, p := range s.play.Service.Parameters { // the applications have theirs
 		parameters[p.Name] = s.play.Ledger.World.Setup().Parameters[p.Name]
 	}
 	return parameters

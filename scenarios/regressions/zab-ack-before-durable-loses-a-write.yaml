@@ -9,7 +9,7 @@
 # without the write and are a quorum: nobody who has it is asked.
 name: zab-ack-before-durable-loses-a-write
 title: An acknowledged write is on no disk when the power fails
-source: mutant zab-ack-before-durable of checker/mutants
+source: mutant zab-ack-before-durable
 
 protocol: zab
 parameters: {reads: sync}

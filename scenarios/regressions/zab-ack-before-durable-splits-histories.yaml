@@ -8,7 +8,7 @@
 # Nobody reads: only the nodes' histories show it.
 name: zab-ack-before-durable-splits-histories
 title: What one node delivered the others never will
-source: mutant zab-ack-before-durable of checker/mutants
+source: mutant zab-ack-before-durable
 
 protocol: zab
 parameters: {reads: sync}

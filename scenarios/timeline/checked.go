@@ -28,7 +28,7 @@ type Checked struct {
 
 // NewChecked returns the subject of a run of a check. The error tells that it is
 // none of the model, or that the simulator makes something else of it.
-func NewChecked(model explore.Model, t *explore.Trace) (*Subject, error) {
+func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Subject, error) {
 	c := &Checked{model: model, trace: *t}
 	var err error
 	if c.path, err = explore.Retrace(model, t); err != nil {
@@ -48,7 +48,7 @@ func NewChecked(model explore.Model, t *explore.Trace) (*Subject, error) {
 		run.Cluster.Nodes = append(run.Cluster.Nodes, language.Node{ID: w.Nodes[i].ID, Name: name})
 	}
 	scenario := &language.Scenario{Heading: language.Heading{Name: t.Model, Title: "check of " + t.Model}, Runs: []language.Run{run}}
-	return &Subject{Scenario: scenario, Mutant: t.Mutant, Checked: c}, nil
+	return &Subject{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Checked: c}, nil
 }
 
 // execute makes a line: the whole run, or that of another up to where somebody does

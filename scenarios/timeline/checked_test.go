@@ -41,7 +41,7 @@ func checked(t *testing.T, prompt string) (*world.Model, *timeline.Timeline) {
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
 				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
-				subject, err := timeline.NewChecked(model.(*world.Model), found)
+				subject, err := timeline.NewChecked(nil, model.(*world.Model), found)
 				if err != nil {
 					t.Fatal(err)
 				}

@@ -37,7 +37,7 @@ var errLived = errors.New("this has happened, at real nodes: it can be looked at
 
 // NewLived returns the subject of what the nodes of one cluster did, from the traces that
 // they left. The error is a *trace.Problem, behind the file's name.
-func NewLived(files []File) (*Subject, error) {
+func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", files[0].Name, err)
@@ -49,7 +49,7 @@ func NewLived(files []File) (*Subject, error) {
 	}
 	heading := language.Heading{Name: title, Title: "what " + title + " did from " + first.Started.UTC().Format("2006-01-02 15:04:05 MST") + " on"}
 	scenario := &language.Scenario{Heading: heading, Runs: []language.Run{{Name: "life", Title: heading.Title, Protocol: first.Protocol}}}
-	return &Subject{Scenario: scenario, Mutant: header.Mutant, Lived: &Lived{files: files}}, nil
+	return &Subject{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Lived: &Lived{files: files}}, nil
 }
 
 // execute executes again what the nodes did, and judges it.
@@ -66,7 +66,7 @@ func (v *Lived) execute(ctx context.Context, d *Draft) (*Line, error) {
 	watch := recording{line: l}
 	var w *sim.World
 	var broken error
-	report, err := live.Judge(ctx, sources, func(run *live.Run, step *sim.Step) {
+	report, err := live.Judge(ctx, d.subject.Lab.Catalog, sources, func(run *live.Run, step *sim.Step) {
 		if w == nil {
 			if w, broken = sim.NewWorld(run.Setup()); broken != nil {
 				return

@@ -34,7 +34,7 @@ func found(t *testing.T, name string, set map[string]string, property string) (e
 
 func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *timeline.Timeline {
 	t.Helper()
-	subject, err := timeline.NewChecked(model, trace)
+	subject, err := timeline.NewChecked(nil, model, trace)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +133,7 @@ func TestDamaged(t *testing.T) {
 		other := *read
 		other.Steps = slices.Clone(read.Steps)
 		change(&other)
-		if _, err := timeline.NewChecked(model, &other); err == nil || !strings.Contains(err.Error(), "step") {
+		if _, err := timeline.NewChecked(nil, model, &other); err == nil || !strings.Contains(err.Error(), "step") {
 			t.Errorf("%+v: %v", other, err)
 		}
 	}

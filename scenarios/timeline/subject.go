@@ -24,11 +24,14 @@ type Subject struct {
 	// Interventions is what a run, by its name, begins with: those of a trace.
 	Interventions map[string][]trace.Intervention
 	// Checked, if not nil, is the run of a check: then Scenario is what Checked made
-	// of it, and Lab, Seed and Mutant count for nothing.
+	// of it, and Seed and Mutant count for nothing.
 	Checked *Checked
 	// Lived, if not nil, is what real nodes did, likewise.
 	Lived *Lived
 }
+
+// Simulated reports whether the runs are the simulator's, not those of a check or of real nodes.
+func (s *Subject) Simulated() bool { return s.Checked == nil && s.Lived == nil }
 
 // Source says what a run is of: its seed, or the parameters of its model.
 func (s *Subject) Source() string {

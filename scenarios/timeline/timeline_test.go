@@ -12,6 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/network"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 	"quorumlab/sim"
@@ -19,7 +20,7 @@ import (
 )
 
 // lab is made once: it takes a while, and nothing changes it.
-var lab = sync.OnceValues(scenarios.NewLab)
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab(catalog.All()) })
 
 // began returns a timeline at the start of a run of a shipped scenario.
 func began(t rapid.TB, scenario string, run int, sets ...string) *timeline.Timeline {

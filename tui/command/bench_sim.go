@@ -6,7 +6,6 @@ import (
 	"runtime"
 	"time"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 )
 
@@ -39,7 +38,7 @@ func (b *bench) worldTraced() ([]figure, error) {
 // protocols measures the bare world of each other protocol of the catalog.
 func (b *bench) protocols() ([]figure, error) {
 	var all []figure
-	for _, protocol := range catalog.All() {
+	for _, protocol := range b.lab.Catalog {
 		if protocol.Name == benchProtocol {
 			continue
 		}

@@ -114,7 +114,7 @@ func newCheck(l *lab) *cobra.Command {
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
 	completeFlag(cmd, "por", porWays)
-	completeFlag(cmd, "mutant", mutantNames)
+	completeFlag(cmd, "mutant", l.mutantNames)
 	completeFlag(cmd, "walk", explore.Schedulers)
 	return cmd
 }
@@ -205,6 +205,7 @@ func (f *checkFlags) subject(l *lab, name string) (entry *explore.Entry, run *la
 
 // checking is a check at work.
 type checking struct {
+	lab    *scenarios.Lab
 	name   string
 	run    *language.Run // nil: it is no scenario that is explored around
 	model  explore.Model
@@ -346,7 +347,7 @@ func (f *checkFlags) parse(l *lab, name string) (*checking, explore.Options, err
 	if err != nil {
 		return nil, options, wrongModel("--set", err)
 	}
-	c := &checking{name: entry.Name, run: run, model: model, values: values, flags: *f}
+	c := &checking{lab: l.Lab, name: entry.Name, run: run, model: model, values: values, flags: *f}
 	if f.checkpoint != "" || f.resume != "" {
 		options.Checkpoint = c.checkpointing()
 	}

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/mutants"
 	"quorumlab/protocols/hint"
 )
 
@@ -28,8 +27,8 @@ func wrongModel(where string, err error) error {
 }
 
 // ofAnother is the error that a mutant is none of a protocol, nil if it may be one.
-func ofAnother(mutant, protocol string) error {
-	m, err := mutants.Lookup(mutant)
+func (l *lab) ofAnother(mutant, protocol string) error {
+	m, err := l.Catalog.Mutant(mutant)
 	if err != nil || m.Protocol == "" || m.Protocol == protocol {
 		return nil
 	}

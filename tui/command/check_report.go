@@ -121,7 +121,7 @@ func (c *checking) judge(r *explore.Result) []verdict.Verdict {
 	if c.run == nil {
 		return make([]verdict.Verdict, len(r.Findings))
 	}
-	return scenarios.JudgeExplored(c.run, r.Findings)
+	return c.lab.JudgeExplored(c.run, r.Findings)
 }
 
 func (c *checking) verdict(f explore.Finding) checkVerdict {

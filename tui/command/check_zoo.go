@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 )
 
@@ -33,11 +33,11 @@ func (l *lab) zoo(ctx context.Context, protocols []string, flags checkFlags) err
 		if _, err := l.checkedEntry(name, ""); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(mutants.All(), func(m mutants.Mutant) bool { return m.Checked() == name }) {
+		if !slices.ContainsFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool { return m.Checked() == name }) {
 			return usage("see `quorumlab list mutants`", "%s has no mutants", name)
 		}
 	}
-	wanted := slices.DeleteFunc(mutants.All(), func(m mutants.Mutant) bool {
+	wanted := slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
 		return m.World.None != "" || len(protocols) > 0 && !slices.Contains(protocols, m.Checked())
 	})
 	line := newProgress(l.streams)

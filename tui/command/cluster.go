@@ -108,7 +108,7 @@ func (f *clusterFlags) take(layout cluster.Layout) {
 }
 
 // options returns what the supervisor is to run, or what is wrong with the flags.
-func (f *clusterFlags) options(dir, program string) (cluster.Options, error) {
+func (f *clusterFlags) options(l *lab, dir, program string) (cluster.Options, error) {
 	o := cluster.Options{
 		Dir: dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Nodes: f.nodes,
 		Protocol: f.protocol, Parameters: map[string]string{}, Tick: f.tick, Secure: f.secure, Direct: f.direct,
@@ -130,7 +130,7 @@ func (f *clusterFlags) options(dir, program string) (cluster.Options, error) {
 		return o, usage("", "--tick %v: use 1ms to 1m", f.tick)
 	}
 	// What a node would refuse is told here, before there are any.
-	protocol, _, err := serveProtocol(&cluster.Config{Protocol: o.Protocol, Parameters: o.Parameters})
+	protocol, _, err := l.serveProtocol(&cluster.Config{Protocol: o.Protocol, Parameters: o.Parameters})
 	o.Links = protocol.Links
 	if problem, ok := errors.AsType[*cluster.Problem](err); ok {
 		return o, usage(problem.Hint, "%s", problem.Message)
@@ -152,7 +152,7 @@ func newClusterSupervise(l *lab) *cobra.Command {
 }
 
 func (l *lab) supervise(ctx context.Context, dir, program string, flags *clusterFlags) error {
-	options, err := flags.options(dir, program)
+	options, err := flags.options(l, dir, program)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/durable"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/zab"
 )
@@ -156,7 +157,7 @@ func (c *town) withoutDifference(t *testing.T, alike bool) {
 // checksums are right.
 func falsify(t *testing.T, data string) {
 	t.Helper()
-	codec, err := live.NewCodec()
+	codec, err := live.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

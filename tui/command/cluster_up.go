@@ -58,7 +58,7 @@ func (l *lab) clusterUp(ctx context.Context, dir string, flags *clusterFlags, fo
 	if layout, err := cluster.ReadLayout(dir); err == nil {
 		flags.take(layout)
 	}
-	if _, err := flags.options(dir, ""); err != nil { // before anything is there
+	if _, err := flags.options(l, dir, ""); err != nil { // before anything is there
 		return err
 	}
 	program, err := keepProgram(dir)

@@ -11,15 +11,18 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"quorumlab/protocols"
 )
 
-// Main runs the command line of the process and exits with its code.
-func Main() {
+// Main runs the command line of the process and exits with its code. Every verb knows the
+// protocols that come with the lab, and those given.
+func Main(own ...protocols.Protocol) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(garbagePercent)
 		debug.SetMemoryLimit(memoryBytes)
 	}
-	os.Exit(execute(context.Background(), os.Args[1:], processStreams()))
+	os.Exit(execute(context.Background(), os.Args[1:], processStreams(), own...))
 }
 
 // garbagePercent lets the heap grow to 17 times what is in use before it is
@@ -33,7 +36,7 @@ const (
 )
 
 // execute runs one command line and returns the code to exit with.
-func execute(ctx context.Context, args []string, s streams) int {
+func execute(ctx context.Context, args []string, s streams, own ...protocols.Protocol) int {
 	told := s
 	if len(args) > 0 && args[0] == "serve" {
 		told.err = io.Discard // its log says that it stops
@@ -43,7 +46,7 @@ func execute(ctx context.Context, args []string, s streams) int {
 	out := &sink{w: s.out}
 	s.out = out
 	return guard(s, args, func() int {
-		err := run(ctx, args, s)
+		err := run(ctx, args, s, own)
 		if out.err != nil {
 			err = internal(fmt.Errorf("the result could not be written: %w", out.err))
 		}
@@ -79,10 +82,10 @@ func interruptible(ctx context.Context, s streams) (context.Context, context.Can
 const signalledTwice = 500 * time.Millisecond
 
 // run parses a command line and calls its verb.
-func run(ctx context.Context, args []string, s streams) error {
-	root, err := newRoot(s)
+func run(ctx context.Context, args []string, s streams, own []protocols.Protocol) error {
+	root, err := newRoot(s, own...)
 	if err != nil {
-		return internal(err)
+		return usage("see `go doc quorumlab/protocols.Protocol`", "%w", err)
 	}
 	root.SetArgs(args)
 	return root.ExecuteContext(ctx)

@@ -125,7 +125,7 @@ func forge(t *testing.T, name string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := state.NewCodec(append(catalog.Types(), sim.Types()...)...)
+	codec, err := state.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

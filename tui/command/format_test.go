@@ -20,7 +20,7 @@ func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
 	now := map[string]string{}
 	for _, protocol := range served() {
-		p, err := catalog.Lookup(protocol)
+		p, err := catalog.All().Lookup(protocol)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -9,8 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 )
 
@@ -25,7 +25,7 @@ func huntsAlone(cmd *cobra.Command, args []string) error {
 
 // hunt does `sweep --mutants`.
 func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
-	wanted, err := mutantsNamed(flags.mutants)
+	wanted, err := l.mutantsNamed(flags.mutants)
 	if err != nil {
 		return err
 	}
@@ -47,13 +47,13 @@ func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
 }
 
 // mutantsNamed returns the mutants of a flag: all, or names joined by commas.
-func mutantsNamed(text string) ([]mutants.Mutant, error) {
+func (l *lab) mutantsNamed(text string) ([]protocols.Mutant, error) {
 	if text == "all" {
-		return mutants.All(), nil
+		return l.Catalog.Mutants(), nil
 	}
-	var wanted []mutants.Mutant
+	var wanted []protocols.Mutant
 	for name := range strings.SplitSeq(text, ",") {
-		m, err := mutants.Lookup(strings.TrimSpace(name))
+		m, err := l.Catalog.Mutant(strings.TrimSpace(name))
 		if err != nil {
 			return nil, usage("quorumlab list mutants", "%v", err)
 		}

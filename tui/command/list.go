@@ -14,10 +14,8 @@ import (
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/linear"
 	"quorumlab/checker/live"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios"
@@ -147,7 +145,7 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 	for _, kind := range kinds {
 		switch kind {
 		case "protocols":
-			found.Protocols = listProtocols()
+			found.Protocols = l.listProtocols()
 		case "applications":
 			for _, r := range recipes.All() {
 				found.Applications = append(found.Applications, listedApplication{r.Name, r.Summary, listParameters(r.Parameters)})
@@ -170,13 +168,13 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 				found.Models = append(found.Models, listChecked(entry))
 			}
 		case "mutants":
-			for _, m := range mutants.All() {
+			for _, m := range l.Catalog.Mutants() {
 				found.Mutants = append(found.Mutants,
 					listedMutant{m.Name, m.Error, m.Source, m.Property, m.Protocol, m.Scenario, m.Seeds})
 			}
 		case "invariants":
-			for _, d := range slices.Concat(checker.All(promising()...), []checker.Description{refine.Description()}, scenarios.Properties()) {
-				found.Invariants = append(found.Invariants, listedInvariant{d.Name, d.Sentence, d.Source, stages(d.Name)})
+			for _, d := range slices.Concat(checker.All(l.promising()...), []checker.Description{refine.Description()}, scenarios.Properties()) {
+				found.Invariants = append(found.Invariants, listedInvariant{d.Name, d.Sentence, d.Source, l.stages(d.Name)})
 			}
 		case "rows":
 			rows, err := l.Rows()
@@ -190,24 +188,24 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 }
 
 // promising returns all protocols, and last what stands for the applications around them.
-func promising() []protocols.Protocol {
+func (l *lab) promising() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
 		applications.Invariants = append(applications.Invariants, r.Invariants...)
 	}
-	return append(catalog.All(), applications)
+	return append(slices.Clone(l.Catalog), applications)
 }
 
 // stages tells where an invariant is judged.
-func stages(name string) (all []listedStage) {
+func (l *lab) stages(name string) (all []listedStage) {
 	invariant := protocols.Invariant{Name: name}
-	for _, p := range promising() {
+	for _, p := range l.promising() {
 		if at := protocols.Named(p.Invariants, name); at >= 0 {
 			invariant = p.Invariants[at]
 		}
 	}
 	if _, err := checker.Missing(invariant, checker.Lacks{}); err != nil { // it is no protocol's
-		why := scenarios.Unexplored(name)
+		why := l.Unexplored(name)
 		return []listedStage{{"run", true, ""}, {"check", why == "", why}, {"torture", true, ""}}
 	}
 	for _, stage := range []struct {
@@ -217,14 +215,14 @@ func stages(name string) (all []listedStage) {
 	}{
 		{"run", checker.Lacks{}, func(string) bool { return true }},
 		{"check", world.Lacks(), func(string) bool { return true }},
-		{"torture", live.Lacks(), tortures},
+		{"torture", live.Lacks(), l.tortures},
 	} {
 		why, _ := checker.Missing(invariant, stage.lacks)
 		promise := func(p protocols.Protocol) bool { return p.Promises(name) }
 		switch {
-		case !slices.ContainsFunc(promising(), promise):
+		case !slices.ContainsFunc(l.promising(), promise):
 			why = "no protocol has it yet"
-		case !slices.ContainsFunc(promising(), func(p protocols.Protocol) bool { return promise(p) && stage.runs(p.Name) }):
+		case !slices.ContainsFunc(l.promising(), func(p protocols.Protocol) bool { return promise(p) && stage.runs(p.Name) }):
 			why = "no protocol that runs there has it"
 		}
 		all = append(all, listedStage{stage.verb, why == "", why})
@@ -234,9 +232,9 @@ func stages(name string) (all []listedStage) {
 
 // tortures tells whether torture judges the invariants of a protocol. Those of the coordination service are about
 // what applications note, and in their place are clients that note nothing.
-func tortures(protocol string) bool {
-	p, err := catalog.Lookup(protocol)
-	return err == nil && p.Machine == nil && slices.Contains(served(), protocol)
+func (l *lab) tortures(protocol string) bool {
+	p, err := l.Catalog.Lookup(protocol)
+	return err == nil && p.Machine == nil && p.LabOnly == ""
 }
 
 // stagesText is a row of the table of all invariants and stages.
@@ -257,8 +255,8 @@ func stagesText(stages []listedStage) string {
 	return strings.Join(append(marks, reasons...), "  ")
 }
 
-func listProtocols() []listedProtocol {
-	return mapped(catalog.All(), func(p protocols.Protocol) listedProtocol {
+func (l *lab) listProtocols() []listedProtocol {
+	return mapped(l.Catalog, func(p protocols.Protocol) listedProtocol {
 		return listedProtocol{
 			Name: p.Name, Summary: p.Summary, Links: string(p.Links), Learners: p.Learners, Reconfigures: p.Reconfigures,
 			Parameters: listParameters(p.Parameters),

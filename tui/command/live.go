@@ -55,7 +55,7 @@ func clusterTraces(dir string) []string {
 // judgeLives executes again what the nodes of a cluster recorded in these files, and
 // judges it. An error comes beside a report if there is anything to report. Each watcher is
 // shown every step.
-func judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run, *sim.Step)) (*live.Report, error) {
+func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run, *sim.Step)) (*live.Report, error) {
 	var sources []live.Source
 	for _, name := range names {
 		file, err := openFile(name)
@@ -65,7 +65,7 @@ func judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run,
 		defer file.Close()
 		sources = append(sources, live.Source{Name: name, Reader: file})
 	}
-	return live.Judge(ctx, sources, watchers...)
+	return live.Judge(ctx, l.Catalog, sources, watchers...)
 }
 
 // historyName is the file in which a cluster's folder has what its clients saw.
@@ -96,7 +96,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 
 // replayLives is `replay` of real nodes' traces.
 func (l *lab) replayLives(ctx context.Context, names []string, asJSON bool) error {
-	found, err := judgeLives(ctx, names)
+	found, err := l.judgeLives(ctx, names)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker/live"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
 	"quorumlab/reports/film"
 	"quorumlab/sim"
@@ -26,7 +27,7 @@ var liveOne = trace.Live{
 // records it.
 func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
 	t.Helper()
-	codec, err := live.NewCodec()
+	codec, err := live.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +35,7 @@ func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint6
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := live.NewNode(&liveOne, mutant)
+	node, err := live.NewNode(catalog.All(), &liveOne, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}

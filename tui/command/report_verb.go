@@ -62,7 +62,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringVar(&flags.seeds, "seeds", seedsDefault, "the seeds, as `A..B`, both included, or one")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	f.BoolVar(&flags.json, "json", false, "print what is in report.json")
-	completeFlag(cmd, "protocols", reports.Names)
+	completeFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
 	completeFlag(cmd, "scenario", l.scenarioNames)
 	return cmd
 }
@@ -174,8 +174,8 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 		return rows, nil
 	}
 	for _, name := range flags.protocols {
-		if !slices.Contains(reports.Names(), name) {
-			return nil, usage("", "no protocol %q in the report; %s", name, hint.For(name, reports.Names()))
+		if !slices.Contains(reports.Names(l.Lab), name) {
+			return nil, usage("", "no protocol %q in the report; %s", name, hint.For(name, reports.Names(l.Lab)))
 		}
 	}
 	return reports.Contest(l.Lab, flags.protocols)

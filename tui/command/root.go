@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 )
@@ -21,8 +22,8 @@ type lab struct {
 }
 
 // newRoot builds the tree of verbs.
-func newRoot(s streams) (*cobra.Command, error) {
-	made, err := scenarios.NewLab()
+func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
+	made, err := scenarios.NewLab(append(catalog.All(), own...))
 	if err != nil {
 		return nil, err
 	}

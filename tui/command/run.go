@@ -34,7 +34,7 @@ func (p *played) add(cmd *cobra.Command) {
 	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of everything random")
 	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "run every node with a known `error`")
-	completeFlag(cmd, "mutant", mutantNames)
+	completeFlag(cmd, "mutant", l.mutantNames)
 	languageFlag(cmd, &p.lang)
 }
 

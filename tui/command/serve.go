@@ -103,7 +103,7 @@ const serveExample = `  id: 1
 func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOptions) error {
 	paceCollector()
 	log := newLog(l.err, config.Log).With("node", config.ID)
-	s := &server{config: config, options: options, log: log}
+	s := &server{lab: l, config: config, options: options, log: log}
 	defer s.close()
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -173,18 +173,14 @@ func newLog(w io.Writer, config cluster.Log) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// served are the protocols that replicate one state machine at all nodes.
-func served() []string { return []string{"zookeeper", "zab", "paxos"} }
-
-// servedParameters are those that real nodes have, if the configuration says nothing, in
-// the place of the protocol's own. A leader of Zab drops who does not have its proposals on
-// disk within syncLimit; half a second, which simulated disks keep, is too short for a real
-// one that has a snapshot or megabytes to write. A leader that is killed is missed at once,
-// whatever the limit.
-var servedParameters = map[string]map[string]string{"zab": {"syncLimit": "20"}, "zookeeper": {"syncLimit": "20"}}
+// served returns the names of the protocols that can run on a real cluster.
+func (l *lab) served() []string {
+	return slices.DeleteFunc(slices.Clone(l.Catalog), func(p protocols.Protocol) bool { return p.LabOnly != "" }).Names()
+}
 
 // server is a node with all its doors.
 type server struct {
+	lab     *lab
 	config  *cluster.Config
 	options serveOptions
 	log     *slog.Logger
@@ -207,7 +203,7 @@ type server struct {
 func (s *server) open(ctx context.Context) error {
 	c := s.config
 	s.failed, s.reloads = make(chan error, 3), make(chan chan<- error)
-	_, parameters, err := serveProtocol(c)
+	_, parameters, err := s.lab.serveProtocol(c)
 	if err != nil {
 		return err
 	}
@@ -263,12 +259,15 @@ func (s *server) listenHTTP(path, address string, handler http.Handler) (net.Lis
 }
 
 // serveProtocol returns the protocol that a configuration names, with all parameters.
-func serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]string, error) {
-	protocol, err := catalog.Lookup(c.Protocol)
-	if known := served(); err != nil || !slices.Contains(known, c.Protocol) {
-		return protocol, nil, c.Wrong("$.protocol", hint.For(c.Protocol, known), "the protocol %q cannot be served", c.Protocol)
+func (l *lab) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]string, error) {
+	protocol, err := l.Catalog.Lookup(c.Protocol)
+	if err != nil {
+		return protocol, nil, c.Wrong("$.protocol", hint.For(c.Protocol, l.served()), "there is no protocol %q", c.Protocol)
 	}
-	given := maps.Clone(servedParameters[c.Protocol])
+	if protocol.LabOnly != "" {
+		return protocol, nil, c.Wrong("$.protocol", "", "the protocol %q cannot be served: %s", c.Protocol, protocol.LabOnly)
+	}
+	given := maps.Clone(protocol.Served)
 	if given == nil {
 		given = map[string]string{}
 	}

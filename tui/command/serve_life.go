@@ -23,11 +23,11 @@ import (
 // and starts the node.
 func (s *server) live(ctx context.Context) error {
 	c := s.config
-	protocol, parameters, err := serveProtocol(c)
+	protocol, parameters, err := s.lab.serveProtocol(c)
 	if err != nil {
 		return err
 	}
-	codec, err := live.NewCodec()
+	codec, err := live.NewCodec(s.lab.Catalog)
 	if err != nil {
 		return internal(err)
 	}
@@ -73,7 +73,7 @@ func (s *server) lifeOf(parameters map[string]string) *trace.Live {
 
 // newNode makes the node of a life.
 func (s *server) newNode(life *trace.Live) (protocols.Node, error) {
-	node, err := live.NewNode(life, s.options.mutant)
+	node, err := live.NewNode(s.lab.Catalog, life, s.options.mutant)
 	if err != nil {
 		return nil, s.config.Wrong(parameterPath(s.config, err), "", "%v", err)
 	}

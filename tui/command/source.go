@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/mutants"
+	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
@@ -56,8 +56,8 @@ func (l *lab) scenarioNames() []string {
 }
 
 // mutantNames are for completion.
-func mutantNames() []string {
-	return mapped(mutants.All(), func(m mutants.Mutant) string { return m.Name })
+func (l *lab) mutantNames() []string {
+	return mapped(l.Catalog.Mutants(), func(m protocols.Mutant) string { return m.Name })
 }
 
 // openFile opens a file to read. A folder is an error.

@@ -253,12 +253,12 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 			name = t.Scenario.Name
 		}
 		args := []string{"step", name}
-		if t.Lab != nil && !isTrace {
+		if t.Simulated() && !isTrace {
 			args = append(args, "--seed", strconv.FormatUint(t.Seed, 10))
 		}
 		args = slices.Concat(args, flags.arguments(), []string{"--run", line.Run.Name})
 		step := t.Step()
-		if t.Lab == nil { // its steps are those of a model, or of real nodes
+		if !t.Simulated() {
 			step = t.Origin().Step
 		} else if line.Parent != nil || flags.branch != "" {
 			acts, err := json.Marshal(line.Interventions)

@@ -34,7 +34,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (*stepped, error) {
 	if err != nil {
 		return nil, err
 	}
-	subject, err := timeline.NewChecked(model, t)
+	subject, err := timeline.NewChecked(l.Lab, model, t)
 	if err != nil {
 		return nil, internal(fmt.Errorf("%s: %w", name, err))
 	}
@@ -63,7 +63,7 @@ func (l *lab) modelOf(name string, t *explore.Trace) (explore.Model, error) {
 
 // openLives opens what the nodes of one cluster did.
 func openLives(files ...timeline.File) (*stepped, error) {
-	subject, err := timeline.NewLived(files)
+	subject, err := timeline.NewLived(l.Lab, files)
 	if err != nil {
 		return nil, err
 	}

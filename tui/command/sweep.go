@@ -79,7 +79,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.StringArrayVar(&flags.sets, "set", nil, "set a value of every scenario, as `path=value`; may be repeated")
 	f.BoolVar(&flags.all, "reach-all", false, "exit with 3 if something was never reached or never put to the test")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	completeFlag(cmd, "mutant", mutantNames)
+	completeFlag(cmd, "mutant", l.mutantNames)
 	completeFlag(cmd, "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return cmd

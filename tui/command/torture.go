@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/live"
-	"quorumlab/checker/mutants"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
@@ -54,7 +53,7 @@ func newTorture(l *lab) *cobra.Command {
 			"and slow links, slow and full disks, clocks that jump. At the end it judges what\n" +
 			"happened against the scenario's `expect`, in the words of `run`. Faults that real\n" +
 			"processes cannot have are left out, and reported. It plays scenarios\n" +
-			"of " + strings.Join(served(), ", ") + "; with zookeeper clients and applications have sessions of ZooKeeper's own.\n\n" +
+			"of " + strings.Join(l.served(), ", ") + "; with zookeeper clients and applications have sessions of ZooKeeper's own.\n\n" +
 			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks. A scenario\n" +
 			"without scripted faults is always played like that. If none is named it plays `" + tortureScenario + "`; with --mutant\n" +
 			"it plays `" + mutantScenario + "`, or another one that shows the mutant on real processes.\n\n" +
@@ -80,13 +79,13 @@ func newTorture(l *lab) *cobra.Command {
 	f.StringVar(&flags.mutant, "mutant", "", "run the nodes as this `mutant`")
 	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	completeFlag(cmd, "mutant", mutantNames)
+	completeFlag(cmd, "mutant", l.mutantNames)
 	return cmd
 }
 
 func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) error {
 	if argument == "" && flags.mutant != "" {
-		m, _ := mutants.Lookup(flags.mutant) // what is wrong with the name is told below
+		m, _ := l.Catalog.Mutant(flags.mutant) // what is wrong with the name is told below
 		argument = cmp.Or(m.Torture, mutantScenario)
 	}
 	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), flags.sets...)
@@ -113,7 +112,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 			return append(traced(dir, id), "--mutant", flags.mutant)
 		},
 		Judge: func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error) {
-			return judgeLives(ctx, clusterTraces(dir), watcher)
+			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
 		Services: map[string]real.Service{"zookeeper": zookeeperClients{}},
 	}
@@ -149,9 +148,9 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 	if modes := []string{string(scenarios.Scripted), string(scenarios.Swarming)}; f.mode != "" && !slices.Contains(modes, f.mode) {
 		return nil, usage("", "no mode %q; %s", f.mode, hint.For(f.mode, modes))
 	}
-	playable := served()
+	playable := l.served()
 	if f.mutant != "" {
-		mutant, err := mutants.Lookup(f.mutant)
+		mutant, err := l.Catalog.Mutant(f.mutant)
 		if err != nil {
 			return nil, usage("", "%v", err)
 		}
@@ -175,7 +174,7 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			swarmless = true
 			continue
 		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
-			run = scenarios.Swarm(run, f.seed)
+			run = l.Swarm(run, f.seed)
 			// A real disk belongs to nobody until its node has met a peer. When that is cannot be foretold, nor
 			// which of two nodes would refuse the other's.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
@@ -193,7 +192,7 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 	case f.run != "" && !slices.Contains(names, f.run):
 		return nil, usage("", "%s has no run %q; %s", scenario.Name, f.run, hint.For(f.run, names))
 	case len(playable) == 0:
-		return nil, usage("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(served(), ", "))
+		return nil, usage("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.served(), ", "))
 	}
 	protocols := slices.Compact(mapped(scenario.Runs, func(r language.Run) string { return r.Protocol }))
 	return nil, usage("", "the scenario has %s; what can be played is %s", strings.Join(protocols, ", "), strings.Join(playable, ", "))

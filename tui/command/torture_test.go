@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 )
 
@@ -50,7 +51,7 @@ func testTorture(t *testing.T, protocol string) {
 // TestTortureWithoutSwarm: what has neither faults nor a swarm is played as it is, and held
 // against all that it expects.
 func TestTortureWithoutSwarm(t *testing.T) {
-	made, err := scenarios.NewLab()
+	made, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/timeline"
@@ -53,7 +54,7 @@ type Session struct {
 // NewSession returns a session in which nothing is open. The error is that of a lab whose
 // course is not sound.
 func NewSession() (*Session, error) {
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		return nil, err
 	}

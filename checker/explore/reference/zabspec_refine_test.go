@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	real "quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
@@ -388,7 +389,7 @@ func played(
 	}
 	run := scenario.Runs[0]
 	if len(run.Swarm.Faults) > 0 {
-		run = scenarios.Swarm(run, seed)
+		run = lab.Swarm(run, seed)
 	}
 	running, err := lab.Begin(scenario, &run, scenarios.Options{Seed: seed, Hashless: true})
 	if err != nil {
@@ -426,7 +427,7 @@ func played(
 // as those with a late learner whose acknowledgement of NEWLEADER commits: of the 40 seeds
 // of the swarm there were 6.
 func TestRunsOfZabAreThose(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -469,7 +470,7 @@ func TestRunsOfZabAreThose(t *testing.T) {
 // TestRunsOfZabWithoutOneAction: if a single action is taken out of a run, it is none
 // of zab-spec any more.
 func TestRunsOfZabWithoutOneAction(t *testing.T) {
-	lab, err := scenarios.NewLab()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}

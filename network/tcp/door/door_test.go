@@ -35,7 +35,7 @@ type house struct {
 
 func newHouse(t *testing.T, protocol string, parameters map[string]string) *house {
 	t.Helper()
-	p, err := catalog.Lookup(protocol)
+	p, err := catalog.All().Lookup(protocol)
 	if err != nil {
 		t.Fatal(err)
 	}

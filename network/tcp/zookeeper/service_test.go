@@ -27,7 +27,7 @@ func (*promptDisk) Close() error                  { return nil }
 // newService is a stage with the real service on one node.
 func newService(t *testing.T, config zookeeper.Config) *stage {
 	t.Helper()
-	protocol, err := catalog.Lookup("zookeeper")
+	protocol, err := catalog.All().Lookup("zookeeper")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package mutants_test
+package mutant_test
 
 import (
 	"fmt"
@@ -6,10 +6,10 @@ import (
 	"time"
 
 	"quorumlab/checker"
-	"quorumlab/checker/mutants"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/state"
 	"quorumlab/protocols/zab"
@@ -61,7 +61,7 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 
 func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.Node) protocols.Node) *sim.World {
 	t.Helper()
-	types := append(protocol.Types, mutants.Types()...)
+	types := append(protocol.Types, catalog.All().Types()...)
 	codec, err := state.NewCodec(append(types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
 	if err != nil {
 		t.Fatal(err)
@@ -98,7 +98,7 @@ func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.
 // The mutant is caught by what it says and by what comes of it, and its sound
 // twin passes the same runs.
 func TestAckBeforeDurableIsCaught(t *testing.T) {
-	mutant, err := mutants.Lookup("zab-ack-before-durable")
+	mutant, err := catalog.All().Mutant("zab-ack-before-durable")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,24 +1,33 @@
-package mutants
+package recipes
 
 import (
 	"slices"
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/recipes"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper"
 )
 
-// recipeMutants are errors of applications, whatever service they use. What people choose is no error but a
+// zoo has the known bugs of this package (see package mutant).
+type zoo struct{}
+
+func (zoo) Mutants() []protocols.Mutant { return mutants }
+
+// Mutants returns the known bugs of applications.
+func Mutants() []protocols.Mutant { return mutant.Of[zoo]() }
+
+// mutants are errors of applications, whatever service they use. What people choose is no error but a
 // parameter, and some scenario compares it with what is better: a resource without a fence (fence), a lock that
 // is deleted whosever it is (lock), a bank without guards (guards), a message that is sent after the write (transfers).
-var recipeMutants = []Mutant{
+var mutants = []protocols.Mutant{
 	{
 		Name: "lease-without-drift", Property: "lock",
 		Error:    "the holder of a lease goes on until it expires by its own clock, which may be slower than the others'",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989): a clock that is slow at the holder",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
-		rule: after(func(_ *recipes.Holder, _ protocols.Event, effects *protocols.Effects) {
+		World: protocols.World{None: "leases expire in real time, which exploration does not have"},
+		Rule: mutant.After(func(_ *Holder, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
 				if set, ok := effect.(protocols.SetTimer); ok && set.Timer.Name == "lapse" {
 					set.Min, set.Max = set.Min*3/2, set.Max*3/2
@@ -32,10 +41,11 @@ var recipeMutants = []Mutant{
 		Error:    "a worker that has finished its shard does not release it, so that it looks abandoned",
 		Source:   "Beyer et al., Site Reliability Engineering (2016), chapter 24: the end of a launch has to be recorded, too",
 		Scenario: "scheduled-jobs", Seeds: 100, Seed: 1,
-		rule: func(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
-			w, works := m.Inner.(*recipes.Worker)
+		World: protocols.World{None: "a late worker may run a job twice without the error, too, and exploration has no real time to tell the difference"},
+		Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+			w, works := m.Inner.(*Worker)
 			received, _ := event.(protocols.Received)
-			if done, ok := received.Message.(recipes.Done); works && ok && done.Do == (recipes.Do{Shard: w.Shard, Instant: w.Doing}) {
+			if done, ok := received.Message.(Done); works && ok && done.Do == (Do{Shard: w.Shard, Instant: w.Doing}) {
 				w.Doing = 0
 				out.CancelTimer(protocols.Timer{Name: "done"})
 				out.CancelTimer(protocols.Timer{Name: "lapse"})
@@ -49,16 +59,33 @@ var recipeMutants = []Mutant{
 		Error:    "a bank answers a cancel that arrives before its try without recording it: the later try then reserves the amount for good",
 		Source:   "Apache Seata, TCC mode: empty rollback and suspension, for which there is the table tcc_fence_log",
 		Scenario: "tcc", Seeds: 100, Seed: 1,
-		rule: forgetCancel,
+		World: protocols.World{Protocol: "paxos", Breaks: "booked-once", Steps: 4, Scenario: `
+applications: {teller: shop, bank: [stock, shipping]}
+cluster: {nodes: 1}
+clients: [{name: c1, at: shop}]
+initial: {shelf: 100, truck: 0}
+workload: {script: [{at: 2s, client: c1, transfer: {from: shelf, to: truck, amount: 20}}]}
+check: {from: 1s, timers: 1, crashes: 0}
+`},
+		Rule: forgetCancel,
 	},
 	{
 		Name: "outbox-after-write", Property: "settled",
 		Error:    "a bank writes the message to the outbox after the change, and may crash in between",
 		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both belong into one transaction",
 		Scenario: "outbox", Seeds: 100, Seed: 4,
-		rule: after(func(_ *recipes.Bank, _ protocols.Event, effects *protocols.Effects) {
-			rewrite(*effects, func(writes []protocols.Write) []protocols.Write {
-				posting, ok := writes[0].(protocols.Append).Record.(recipes.Posting)
+		World: protocols.World{Protocol: "primarybackup", Breaks: "settled", Steps: 5, Scenario: `
+parameters: {transfers: outbox}
+applications: {teller: shop, bank: [database, loyalty]}
+cluster: {nodes: 1}
+clients: [{name: c1, at: shop}]
+initial: {cash: 100, points: 0}
+workload: {script: [{at: 2s, client: c1, transfer: {from: cash, to: points, amount: 20}}, {at: 9s, client: c1, write: cash, value: 1}]}
+check: {from: 1s, operations: 2, crashes: 1}
+`},
+		Rule: mutant.After(func(_ *Bank, _ protocols.Event, effects *protocols.Effects) {
+			mutant.Rewrite(*effects, func(writes []protocols.Write) []protocols.Write {
+				posting, ok := writes[0].(protocols.Append).Record.(Posting)
 				if !ok || !posting.Outbox {
 					return writes
 				}
@@ -72,17 +99,24 @@ var recipeMutants = []Mutant{
 		Error:    "a balancer reads the list of instances once, and does not watch it",
 		Source:   "Java's networkaddress.cache.ttl, by which a name that was looked up once may be kept for ever",
 		Scenario: "service-registry", Seeds: 100, Seed: 1,
-		rule: says(func(call *zookeeper.Call) { call.Watch = false }),
+		World: protocols.World{None: "what a balancer knows shows at last, and sessions go on for ever"},
+		Rule:  mutant.Says(func(call *zookeeper.Call) { call.Watch = false }),
 	},
 	{
 		Name: "revision-skipped", Property: "versions-all",
 		Error:    "a subscriber whose request for a revision times out continues with the next one",
 		Source:   "etcd, Watch API: a watch that is set anew has to begin with the revision after the last that was seen",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
-		rule: before(func(f *recipes.Follower, event protocols.Event) protocols.Event {
-			key, reads := f.Setting.(*recipes.Key)
+		World: protocols.World{Protocol: "primarybackup", Breaks: "versions-all", Steps: 17, Scenario: `
+parameters: {versions: each}
+applications: {publisher: admin, subscriber: s1}
+cluster: {nodes: 1}
+check: {from: 1s, timers: 1, idle: 7, crashes: 0}
+`},
+		Rule: mutant.Before(func(f *Follower, event protocols.Event) protocols.Event {
+			key, reads := f.Setting.(*Key)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.Each && f.Notes == recipes.Learned && key.Caller.Open && fired.Timer.Name == "ask again" {
+			if reads && key.Each && f.Notes == Learned && key.Caller.Open && fired.Timer.Name == "ask again" {
 				key.Version++
 				key.Caller.Open = false
 				key.Ask(false, 0, new(protocols.Effects))
@@ -93,45 +127,15 @@ var recipeMutants = []Mutant{
 }
 
 // forgetCancel has a bank obey a cancel of what it does not know without a trace.
-func forgetCancel(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	b, ok := m.Inner.(*recipes.Bank)
+func forgetCancel(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)
-	order, _ := received.Message.(recipes.Order)
-	knows := func(p recipes.Posting) bool { return p.Transfer == order.Transfer && p.Account == order.Account }
-	if !ok || order.State != recipes.Void || slices.ContainsFunc(b.Postings, knows) {
+	order, _ := received.Message.(Order)
+	knows := func(p Posting) bool { return p.Transfer == order.Transfer && p.Account == order.Account }
+	if !ok || order.State != Void || slices.ContainsFunc(b.Postings, knows) {
 		m.Inner.Step(now, event, out)
 		return
 	}
 	out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(order.Transfer), Text: protocols.Abort, Value: order.Posting})
-	out.Send(received.From, recipes.Obeyed{Transfer: order.Transfer, Account: order.Account, State: order.State})
-}
-
-// recipeWorlds are the worlds that show errors of applications (see worlds).
-var recipeWorlds = map[string]World{
-	"lease-without-drift": {None: noTrueTime},
-	"job-shard-kept":      {None: "a late worker may run a job twice without the error, too, and exploration has no real time to tell the difference"},
-	"tcc-empty-cancel-forgotten": {Protocol: "paxos", Breaks: "booked-once", Steps: 4, Scenario: `
-applications: {teller: shop, bank: [stock, shipping]}
-cluster: {nodes: 1}
-clients: [{name: c1, at: shop}]
-initial: {shelf: 100, truck: 0}
-workload: {script: [{at: 2s, client: c1, transfer: {from: shelf, to: truck, amount: 20}}]}
-check: {from: 1s, timers: 1, crashes: 0}
-`},
-	"outbox-after-write": {Protocol: "primarybackup", Breaks: "settled", Steps: 5, Scenario: `
-parameters: {transfers: outbox}
-applications: {teller: shop, bank: [database, loyalty]}
-cluster: {nodes: 1}
-clients: [{name: c1, at: shop}]
-initial: {cash: 100, points: 0}
-workload: {script: [{at: 2s, client: c1, transfer: {from: cash, to: points, amount: 20}}, {at: 9s, client: c1, write: cash, value: 1}]}
-check: {from: 1s, operations: 2, crashes: 1}
-`},
-	"registry-unwatched": {None: "what a balancer knows shows at last, and sessions go on for ever"},
-	"revision-skipped": {Protocol: "primarybackup", Breaks: "versions-all", Steps: 17, Scenario: `
-parameters: {versions: each}
-applications: {publisher: admin, subscriber: s1}
-cluster: {nodes: 1}
-check: {from: 1s, timers: 1, idle: 7, crashes: 0}
-`},
+	out.Send(received.From, Obeyed{Transfer: order.Transfer, Account: order.Account, State: order.State})
 }

@@ -1,4 +1,4 @@
-package mutants
+package zookeeper
 
 import (
 	"fmt"
@@ -7,21 +7,34 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// zookeeperMutants are errors of the coordination service's servers, and one of its clients.
-var zookeeperMutants = slices.Concat(zookeeperWrites, zookeeperSessions, zookeeperWatches)
+// zoo has the known bugs of this package (see package mutant).
+type zoo struct{}
 
-// zookeeperWrites are errors in what the tree holds, and shows.
-var zookeeperWrites = []Mutant{
+func (zoo) Mutants() []protocols.Mutant { return mutants }
+
+// mutants are errors of the coordination service's servers, and one of its clients.
+var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
+
+// writeMutants are errors in what the tree holds, and shows.
+var writeMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-versions-ignored", Property: "linearizable",
 		Error:    "a server ignores the versions that the parts of a multi expect",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 2.2: conditional updates",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		rule: hears(func(c *zookeeper.Call) {
+		World: protocols.World{Breaks: "linearizable", Steps: 17, Scenario: oneServer + `
+workload:
+  script:
+    - {at: 3s, client: a, write: x, value: a}
+    - {at: 9s, client: a, cas: x, from: a, to: b}
+    - {at: 9s, client: b, cas: x, from: a, to: c}
+check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
+`},
+		Rule: mutant.Hears(func(c *Call) {
 			c.Operation.Parts = slices.Clone(c.Operation.Parts)
 			for i := range c.Operation.Parts {
 				c.Operation.Parts[i].Version = -1
@@ -33,16 +46,29 @@ var zookeeperWrites = []Mutant{
 		Error:    "a server executes the parts of a multi one by one, and reports the result of the last",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-965, for which there is a multi",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		rule: splitMulti,
+		World: protocols.World{Breaks: "linearizable", Steps: 30, Scenario: oneServer + `
+initial: {x: 5, y: 5}
+workload:
+  script:
+    - {at: 9s, client: a, transfer: {from: x, to: y, amount: 1}}
+    - {at: 9s, client: b, write: y, value: 7}
+    - {at: 9s, client: b, read: x}
+check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
+`},
+		Rule: splitMulti,
 	},
 	{
 		Name: "zookeeper-sync-at-once", Property: "linearizable",
 		Error:    "a server answers a sync without asking the leader",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1675, ZOOKEEPER-2136",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		rule: hears(func(c *zookeeper.Call) {
+		World: protocols.World{Breaks: "linearizable", Steps: 15, Scenario: threeServers + `
+workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
+check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
+`},
+		Rule: mutant.Hears(func(c *Call) {
 			if c.Operation.Op == tree.Sync {
-				c.Operation.Op = zookeeper.Ping
+				c.Operation.Op = Ping
 			}
 		}),
 	},
@@ -51,34 +77,48 @@ var zookeeperWrites = []Mutant{
 		Error:    "a replica stamps nodes with its own clock instead of the replicated time",
 		Source:   "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990), section 2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		rule: stampByOwnClock,
+		World: protocols.World{Breaks: "snapshot", Steps: 3, Scenario: `
+parameters: {snapCount: 1}
+applications: {web: u1}
+cluster: {nodes: [s1]}
+clients: [{name: a, at: u1}]
+workload: {script: [{at: 9s, client: a, write: x, value: a}]}
+check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
+`},
+		Rule: stampByOwnClock,
 	},
 	{
 		Name: "zookeeper-children-counted", Property: "sequence",
 		Error:    "a sequential node is numbered by how many children its parent has, so that a deleted node's number is reused",
 		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes: the counter is the parent's own",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		rule: before(countChildren),
+		World: protocols.World{Breaks: "sequence", Steps: 9, Set: protocols.Settings("crashes=0 timers=3")},
+		Rule:  mutant.Before(countChildren),
 	},
 }
 
-// zookeeperSessions are errors about sessions.
-var zookeeperSessions = []Mutant{
+// sessionMutants are errors about sessions.
+var sessionMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-behind-client", Property: "single-system-image",
 		Error:    "a server resumes a session although the client may have seen newer changes than the server knows",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		rule: takeUpAtOnce,
+		World: protocols.World{Breaks: "single-system-image", Steps: 13, Scenario: threeServers + `
+workload: {script: [{at: 9s, client: b, write: x, value: a}]}
+check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
+`},
+		Rule: takeUpAtOnce,
 	},
 	{
 		Name: "zookeeper-others-unheard", Property: "lock",
 		Error:    "the leader ends the sessions of clients that only other servers hear from",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: the leader finds out if no server hears a client",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		rule: before(func(_ *zookeeper.Server, event protocols.Event) protocols.Event {
+		World: protocols.World{None: noTrueTime},
+		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
 			received, _ := event.(protocols.Received)
-			if _, alive := received.Message.(zookeeper.Alive); alive {
+			if _, alive := received.Message.(Alive); alive {
 				return nil
 			}
 			return event
@@ -89,8 +129,9 @@ var zookeeperSessions = []Mutant{
 		Error:    "a server that has lost its leader keeps its clients, which meanwhile trust their sessions",
 		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit is over, whatever the sessions' time is",
 		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
-		rule: func(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
-			if s, ok := m.Inner.(*zookeeper.Server); ok {
+		World: protocols.World{None: noTrueTime},
+		Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+			if s, ok := m.Inner.(*Server); ok {
 				s.Confirmed = now
 			}
 			m.Inner.Step(now, event, out)
@@ -101,7 +142,13 @@ var zookeeperSessions = []Mutant{
 		Error:    "an ephemeral node outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		rule: hears(func(c *zookeeper.Call) {
+		World: protocols.World{Breaks: "ephemeral", Steps: 13, Scenario: `
+parameters: {minSessionTimeout: 1, maxSessionTimeout: 1}
+applications: {lock: u1}
+cluster: {nodes: [s1]}
+check: {from: 6s, timers: 3, crashes: 0, ticks: 2}
+`},
+		Rule: mutant.Hears(func(c *Call) {
 			if c.Operation.Flags == tree.EphemeralSequential {
 				c.Operation.Flags = tree.PersistentSequential
 			}
@@ -109,38 +156,47 @@ var zookeeperSessions = []Mutant{
 	},
 }
 
-// zookeeperWatches are errors about watches.
-var zookeeperWatches = []Mutant{
+// watchMutants are errors about watches.
+var watchMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-event-late", Property: "watch-first",
 		Error:    "a server notifies a client of a change after answers that already show it",
 		Source:   "Apache ZooKeeper: Programmer's Guide, what it guarantees about watches",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		rule: after(tellLate),
+		World: protocols.World{Breaks: "watch-first", Steps: 8, Scenario: oneServer + `
+workload: {script: [{at: 9s, client: a, write: x, value: a}]}
+check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
+`},
+		Rule: mutant.After(tellLate),
 	},
 	{
 		Name: "zookeeper-event-twice", Property: "watch-once",
 		Error:    "a server reports a deletion twice: as a change of the node, and as one of its children",
 		Source:   "Apache ZooKeeper's DataTree, which keeps two sets of watches and has to leave out of the second who was told by the first",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		rule: after(tellTwice),
+		World: protocols.World{Breaks: "watch-once", Steps: 4, Set: protocols.Settings("crashes=0")},
+		Rule:  mutant.After(tellTwice),
 	},
 	{
 		Name: "zookeeper-persistent-forgotten", Property: "watch-all",
 		Error:    "a server to which a client reconnects does not restore its persistent watches",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1416, for which there is a SetWatches2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		rule: hears(func(c *zookeeper.Call) { c.Watching.Recursive = nil }),
+		World: protocols.World{Breaks: "watch-all", Steps: 12, Scenario: oneServer + `
+workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
+check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
+`},
+		Rule: mutant.Hears(func(c *Call) { c.Watching.Recursive = nil }),
 	},
 }
 
 // splitMulti has a server execute the parts of a multi as operations of their own. Only the
 // last is answered.
-func splitMulti(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const unanswered = -77
 	first := len(*out)
 	received, _ := event.(protocols.Received)
-	if call, ok := received.Message.(zookeeper.Call); ok && call.Operation.Op == tree.Multi {
+	if call, ok := received.Message.(Call); ok && call.Operation.Op == tree.Multi {
 		xid, parts := call.Xid, call.Operation.Parts
 		for i := range parts {
 			if call.Xid = unanswered; i == len(parts)-1 {
@@ -155,25 +211,25 @@ func splitMulti(m *Node, now time.Duration, event protocols.Event, out *protocol
 	}
 	rest := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
 		send, _ := e.(protocols.Send)
-		answer, ok := send.Message.(zookeeper.Answer)
+		answer, ok := send.Message.(Answer)
 		return ok && answer.Xid == unanswered
 	})
 	*out = (*out)[:first+len(rest)]
 }
 
 // stampByOwnClock sets a replica's time.
-func stampByOwnClock(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if s, ok := m.Inner.(*zookeeper.Server); ok {
-		own := s.Replicator.Replicated().(*zookeeper.Replica)
+func stampByOwnClock(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if s, ok := m.Inner.(*Server); ok {
+		own := s.Replicator.Replicated().(*Replica)
 		own.Time = max(own.Time, now.Milliseconds())
 	}
 	m.Inner.Step(now, event, out)
 }
 
 // countChildren has a server number a node itself.
-func countChildren(s *zookeeper.Server, event protocols.Event) protocols.Event {
+func countChildren(s *Server, event protocols.Event) protocols.Event {
 	received, ok := event.(protocols.Received)
-	if !ok || !forge(&received.Message, func(c *zookeeper.Call) {
+	if !ok || !mutant.Forge(&received.Message, func(c *Call) {
 		if c.Operation.Flags != tree.EphemeralSequential {
 			return
 		}
@@ -187,15 +243,15 @@ func countChildren(s *zookeeper.Server, event protocols.Event) protocols.Event {
 }
 
 // takeUpAtOnce has a server go on with a session without asking for it, as long as it knows it.
-func takeUpAtOnce(m *Node, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func takeUpAtOnce(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
-	hello, _ := received.Message.(zookeeper.Hello)
-	s, ok := m.Inner.(*zookeeper.Server)
+	hello, _ := received.Message.(Hello)
+	s, ok := m.Inner.(*Server)
 	if !ok || s.LedBy == 0 || hello.Session == 0 {
 		m.Inner.Step(now, event, out)
 		return
 	}
-	received.Message = zookeeper.Bye{} // what was before on this stream is over
+	received.Message = Bye{} // what was before on this stream is over
 	m.Inner.Step(now, received, out)
 	known, open := s.Replicated().(*tree.Tree).Sessions[hello.Session]
 	if !open {
@@ -203,17 +259,17 @@ func takeUpAtOnce(m *Node, now time.Duration, event protocols.Event, out *protoc
 		return
 	}
 	if s.Connections == nil {
-		s.Connections = map[protocols.NodeID]zookeeper.Connection{}
+		s.Connections = map[protocols.NodeID]Connection{}
 	}
 	if s.Attached == nil {
 		s.Attached = map[int64]protocols.NodeID{}
 	}
-	s.Connections[received.From] = zookeeper.Connection{
+	s.Connections[received.From] = Connection{
 		Session: hello.Session, Attachment: known.Attachment, Number: known.Number,
 		Timeout: time.Duration(known.Timeout) * time.Millisecond, Heard: now,
 	}
 	s.Attached[hello.Session] = received.From
-	out.Send(received.From, zookeeper.Welcome{
+	out.Send(received.From, Welcome{
 		Secret: hello.Secret, Timeout: known.Timeout, Session: hello.Session, Password: hello.Password,
 	})
 }
@@ -221,12 +277,12 @@ func takeUpAtOnce(m *Node, now time.Duration, event protocols.Event, out *protoc
 // isEvent tells whether an effect tells a client of a change of a kind, 0 for any.
 func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	send, _ := effect.(protocols.Send)
-	event, ok := send.Message.(zookeeper.Event)
+	event, ok := send.Message.(Event)
 	return ok && (kind == 0 || event.Change.Kind == kind)
 }
 
 // tellLate has events leave a server at the end of the step.
-func tellLate(_ *zookeeper.Server, _ protocols.Event, effects *protocols.Effects) {
+func tellLate(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	slices.SortStableFunc(*effects, func(a, b protocols.Effect) int {
 		late := map[bool]int{true: 1}
 		return late[isEvent(a, 0)] - late[isEvent(b, 0)]
@@ -234,7 +290,7 @@ func tellLate(_ *zookeeper.Server, _ protocols.Event, effects *protocols.Effects
 }
 
 // tellTwice has a server tell of each deletion twice.
-func tellTwice(_ *zookeeper.Server, _ protocols.Event, effects *protocols.Effects) {
+func tellTwice(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var told protocols.Effects
 	for _, effect := range *effects {
 		if told = append(told, effect); isEvent(effect, tree.Deleted) {
@@ -243,3 +299,19 @@ func tellTwice(_ *zookeeper.Server, _ protocols.Event, effects *protocols.Effect
 	}
 	*effects = told
 }
+
+const noTrueTime = "sessions expire in real time, which exploration does not have"
+
+const oneServer = `
+applications: {web: [u1, u2]}
+cluster: {nodes: [s1]}
+clients: [{name: a, at: u1}, {name: b, at: u2}]`
+
+// threeServers have clients each at a server of its own; b's leads. At first the clients found no
+// server, for none had a leader.
+const threeServers = `
+applications: {web: [u1, u2]}
+cluster: {nodes: [s1, s2, s3]}
+clients: [{name: a, at: u1}, {name: b, at: u2}]
+initial: {x: z}
+timeline: [{at: 5s, fire: [u1, u2], timer: session}]`

@@ -1,11 +1,9 @@
-package mutants_test
+package mutant_test
 
 import (
-	"strings"
 	"testing"
 	"time"
 
-	"quorumlab/checker/mutants"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/paxos"
@@ -88,23 +86,4 @@ func TestPaxosAcceptorsErr(t *testing.T) {
 		}
 	}
 	t.Errorf("no promise that tells of nothing in %v", out)
-}
-
-// Every mutant of Paxos has its name.
-func TestPaxosMutantsAreNamed(t *testing.T) {
-	count := 0
-	for _, m := range mutants.All() {
-		if m.Protocol == "paxos" {
-			count++
-			if !strings.HasPrefix(m.Name, "paxos-") || m.Seed == 0 || m.Seed > uint64(m.Seeds) {
-				t.Errorf("%+v", m)
-			}
-			if node, ok := m.Wrap(&Scripted{}).(*mutants.Node); !ok || node.Mutant != m.Name {
-				t.Errorf("%s wraps a node in %+v", m.Name, node)
-			}
-		}
-	}
-	if count < 13 {
-		t.Errorf("%d mutants of Paxos", count)
-	}
 }

@@ -1,4 +1,4 @@
-package mutants_test
+package mutant_test
 
 import (
 	"testing"

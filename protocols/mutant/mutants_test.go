@@ -1,4 +1,4 @@
-package mutants_test
+package mutant_test
 
 import (
 	"reflect"
@@ -10,7 +10,6 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker"
-	"quorumlab/checker/mutants"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/recipes"
@@ -146,7 +145,7 @@ func TestForgedMarksStaySwallowed(t *testing.T) {
 
 func wrap(t rapid.TB, name string, inner protocols.Node) protocols.Node {
 	t.Helper()
-	m, err := mutants.Lookup(name)
+	m, err := catalog.All().Mutant(name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -187,7 +186,7 @@ func TestWrappersPassEverythingElse(t *testing.T) {
 		protocols.Persisted{Mark: 1},
 		protocols.Disconnected{Peer: 3},
 	}))
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		t.Run(m.Name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				var mark uint64
@@ -207,6 +206,10 @@ func TestWrappersPassEverythingElse(t *testing.T) {
 	}
 }
 
+func isCrossed(node protocols.Node) bool {
+	return reflect.ValueOf(node).Elem().FieldByName("Numbers").Index(0).Uint() != 0
+}
+
 func TestCrossedAnswers(t *testing.T) {
 	reply := func(request uint64, result protocols.Result, refusal string) protocols.Effect {
 		return protocols.Reply{Client: 1, Request: request, Result: result, Refusal: refusal}
@@ -224,7 +227,7 @@ func TestCrossedAnswers(t *testing.T) {
 		node.Step(now*time.Microsecond, first, &out)
 		node.Step(now, tick, &out)
 		want := protocols.Effects{script[0][0], script[1][0], script[1][1], answer(2), script[1][3]}
-		if node.(*mutants.Node).Crossed {
+		if isCrossed(node) {
 			crossed++
 			want[2], want[4] = reply(3, "a", ""), reply(4, "c", "")
 		}
@@ -240,7 +243,7 @@ func TestCrossedAnswers(t *testing.T) {
 		var out protocols.Effects
 		node.Step(time.Duration(request), protocols.Requested{Client: 1, Request: request + 2}, &out)
 		node.Step(time.Duration(request), protocols.Requested{Client: 2, Request: 1}, &out)
-		if node.(*mutants.Node).Crossed {
+		if isCrossed(node) {
 			t.Fatal("crossed by a request that is not the first of client 1")
 		}
 	}
@@ -248,13 +251,13 @@ func TestCrossedAnswers(t *testing.T) {
 
 // A clone goes on like the original, and does not share its state.
 func TestWrappersCanBeCloned(t *testing.T) {
-	codec, err := state.NewCodec(append(mutants.Types(), (*Scripted)(nil), protocols.Note{}, protocols.Persist{},
+	codec, err := state.NewCodec(append(catalog.All().Types(), (*Scripted)(nil), protocols.Note{}, protocols.Persist{},
 		protocols.Append{}, protocols.Send{}, protocols.Reply{}, protocols.TimerFired{},
 		protocols.Requested{}, protocols.Persisted{})...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		node := m.Wrap(&Scripted{Script: [][]protocols.Effect{{role("following"), logs(1)}, {answer(2)}, {logs(2)}, {answer(3)}}})
 		var out protocols.Effects
 		node.Step(0, tick, &out)
@@ -288,7 +291,7 @@ func TestZoo(t *testing.T) {
 		invariants[d.Name] = true
 	}
 	seen := map[string]bool{}
-	for _, m := range mutants.All() {
+	for _, m := range catalog.All().Mutants() {
 		if m.Error == "" || m.Source == "" || m.Scenario == "" || m.Seeds <= 0 || m.Wrap == nil || seen[m.Name] {
 			t.Errorf("%+v", m)
 		}
@@ -296,11 +299,11 @@ func TestZoo(t *testing.T) {
 			t.Errorf("%s breaks %q, which nobody checks", m.Name, m.Property)
 		}
 		seen[m.Name] = true
-		if found, err := mutants.Lookup(m.Name); err != nil || found.Name != m.Name {
+		if found, err := catalog.All().Mutant(m.Name); err != nil || found.Name != m.Name {
 			t.Error(found, err)
 		}
 	}
-	_, err := mutants.Lookup("zab-ack-before-durabel")
+	_, err := catalog.All().Mutant("zab-ack-before-durabel")
 	if err == nil || !strings.HasSuffix(err.Error(), `"zab-ack-before-durabel"; did you mean "zab-ack-before-durable"?`) {
 		t.Error(err)
 	}

@@ -1,0 +1,84 @@
+package protocols
+
+import (
+	"strings"
+	"time"
+)
+
+// Mutant is a known bug: a rule by which a wrapper makes a correct node err. It proves
+// that the lab would notice that bug. Package mutant makes the wrappers.
+type Mutant struct {
+	Name string
+	// Property is what breaks: an invariant, or a consistency model.
+	Property string
+	// Error says in a line what is wrong, Source which system or paper had that bug.
+	Error, Source string
+	// Scenario shows it within Seeds seeds from 1 (`sweep --mutants`). Seed is one that
+	// does, as the scenario is now; 0 if none is recorded.
+	Scenario string
+	Seeds    int
+	Seed     uint64
+	// Torture is the scenario that shows it on real processes; "" for the usual one.
+	Torture string
+	// World is how exploration shows it.
+	World World
+	Rule  Rule
+
+	// Wrap makes a mutant of a node that has yet to be given Recovered; mutant.Of sets it.
+	Wrap func(Node) Node
+	// Protocol is the one that it is a bug of, "" for any; the catalog sets it.
+	Protocol string
+}
+
+// Rule makes one step of m.Inner, and errs in doing so. It is deterministic, like a node.
+type Rule func(m *Mutated, now time.Duration, event Event, out *Effects)
+
+// Mutated is the state of a mutant: the correct node, and what its rule remembers.
+type Mutated struct {
+	Inner  Node
+	Mutant string // its name
+	// Forged is the last mark that the node was told of too early, Honest the last that it
+	// has to wait for, Done the last that is stable (mutant.Hasty).
+	Forged, Honest, Done uint64
+	// Following reports whether the node has noted that it follows a leader (mutant.Hasty).
+	Following bool
+	// Numbers and Value are for the rule to use.
+	Numbers [2]uint64
+	Value   any
+}
+
+// World says how exploration shows a mutant (`check --mutant`): in its protocol's default
+// world or, if the bug needs a history (a node that lags behind, a log with an entry that
+// the leader lacks), around a scenario.
+type World struct {
+	// Set overrides the protocol's defaults. Fewer faults make the counterexample shorter.
+	Set map[string]string
+	// Scenario is a document of the scenario language without `name` and `protocol`, or "".
+	Scenario string
+	// Breaks is the property that a shortest run violates, and Steps is its length, from
+	// where exploration begins.
+	Breaks string
+	Steps  int
+	// Protocol is that of the world, for a mutant that belongs to none.
+	Protocol string
+	// None says why no world shows the mutant, if that is so.
+	None string
+}
+
+// Checked names the protocol in whose world the mutant is shown.
+func (m *Mutant) Checked() string {
+	if m.Protocol == "" {
+		return m.World.Protocol
+	}
+	return m.Protocol
+}
+
+// Settings reads values as --set takes them, with spaces between: "crashes=1 idle=2".
+func Settings(text string) map[string]string {
+	values := map[string]string{}
+	for word := range strings.FieldsSeq(text) {
+		name, value, _ := strings.Cut(word, "=")
+		values[name] = value
+	}
+	return values
+}

@@ -1,0 +1,57 @@
+package mutant
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// Generic returns the mutants that fit any protocol.
+func Generic() []protocols.Mutant { return Of[generic]() }
+
+type generic struct{}
+
+func (generic) Mutants() []protocols.Mutant { return genericMutants }
+
+var genericMutants = []protocols.Mutant{{
+	Name: "canary-1-percent", Property: "linearizable",
+	Error:    "in one run out of a hundred, a node gives each client the previous client's answer",
+	Source:   "made up, to prove that a sweep finds a rare failure",
+	Scenario: "zab-partition", Seeds: 1000, Seed: 122,
+	// A clock that has lagged twice by this much reads one of the instants at which it errs.
+	World: protocols.World{Protocol: "zab", Breaks: "linearizable", Steps: 12, Set: protocols.Settings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
+	Rule:  crossAnswers,
+}}
+
+// crossAnswers has a node, in one run of a hundred, give each client the result that was
+// meant for the one before. The instant of client 1's first request decides: in a
+// simulation that depends on the seed.
+func crossAnswers(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	const runs = 100
+	crossed := &m.Numbers[0]
+	if e, ok := event.(protocols.Requested); ok && e.Client == 1 && e.Request == 1 && spread(uint64(now))%runs == 0 {
+		*crossed = 1
+	}
+	first := len(*out)
+	m.Inner.Step(now, event, out)
+	for i := first; i < len(*out); i++ {
+		reply, ok := (*out)[i].(protocols.Reply)
+		if !ok || reply.Refusal != "" {
+			continue
+		}
+		result := reply.Result
+		if *crossed != 0 && m.Value != nil {
+			reply.Result = m.Value
+			(*out)[i] = reply
+		}
+		m.Value = result
+	}
+}
+
+// spread hashes a number as SplitMix64 does: instants are often round.
+func spread(z uint64) uint64 {
+	z += 0x9e3779b97f4a7c15
+	z = (z ^ z>>30) * 0xbf58476d1ce4e5b9
+	z = (z ^ z>>27) * 0x94d049bb133111eb
+	return z ^ z>>31
+}

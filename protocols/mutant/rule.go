@@ -1,0 +1,183 @@
+package mutant
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// Before changes a node of type N before each step, or what it is told: the event that
+// change returns, nothing if that is nil.
+func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.Rule {
+	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		if n, ok := m.Inner.(N); ok {
+			event = change(n, event)
+		}
+		if event != nil {
+			m.Inner.Step(now, event, out)
+		}
+	}
+}
+
+// Alters changes a node of type N before each step: its settings.
+func Alters[N protocols.Node](change func(n N)) protocols.Rule {
+	return Before(func(n N, event protocols.Event) protocols.Event {
+		change(n)
+		return event
+	})
+}
+
+// After changes a node of type N after each step, or the effects of that step.
+func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.Rule {
+	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		first := len(*out)
+		m.Inner.Step(now, event, out)
+		if n, ok := m.Inner.(N); ok {
+			effects := (*out)[first:]
+			change(n, event, &effects)
+			*out = append((*out)[:first], effects...)
+		}
+	}
+}
+
+// TakesDiskForNew takes every disk for the one with which the cluster began.
+var TakesDiskForNew = Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
+	if recovered, boots := event.(protocols.Recovered); boots {
+		recovered.Disk.Serial = 0
+		return recovered
+	}
+	return event
+})
+
+// Hears forges the messages of type M that a node gets.
+func Hears[M any](change func(message *M)) protocols.Rule {
+	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
+		if received, ok := event.(protocols.Received); ok {
+			Forge(&received.Message, change)
+			return received
+		}
+		return event
+	})
+}
+
+// Says forges the messages of type M that a node sends.
+func Says[M any](change func(message *M)) protocols.Rule {
+	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
+}
+
+// Forge changes a message if it is of type M, and reports whether it is.
+func Forge[M any](message *protocols.Message, change func(*M)) bool {
+	forged, ok := (*message).(M)
+	if ok {
+		change(&forged)
+		*message = forged
+	}
+	return ok
+}
+
+// ForgeSent changes the messages of type M among effects.
+func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
+	for i := range effects {
+		if send, ok := effects[i].(protocols.Send); ok && Forge(&send.Message, change) {
+			effects[i] = send
+		}
+	}
+}
+
+// Rewrite changes what the Persists among effects write. The writes are copies.
+func Rewrite(effects protocols.Effects, change func([]protocols.Write) []protocols.Write) {
+	for i := range effects {
+		if persist, ok := effects[i].(protocols.Persist); ok {
+			persist.Writes = change(slices.Clone(persist.Writes))
+			effects[i] = persist
+		}
+	}
+}
+
+// RewriteMeta changes the metadata, of type M, that the Persists among effects write.
+func RewriteMeta[M any](effects protocols.Effects, change func(*M)) {
+	Rewrite(effects, func(writes []protocols.Write) []protocols.Write {
+		for i := range writes {
+			if set, ok := writes[i].(protocols.SetMeta); ok {
+				meta := set.Meta.(M)
+				change(&meta)
+				writes[i] = protocols.SetMeta{Meta: meta}
+			}
+		}
+		return writes
+	})
+}
+
+// IsAppend reports whether a write adds to the log.
+func IsAppend(w protocols.Write) bool {
+	_, ok := w.(protocols.Append)
+	return ok
+}
+
+// Omits keeps writes of type W off the disk.
+func Omits[W protocols.Write](writes []protocols.Write) []protocols.Write {
+	return slices.DeleteFunc(writes, func(w protocols.Write) bool {
+		_, is := w.(W)
+		return is
+	})
+}
+
+// LoseForces has a node of type N go on after its disk has failed to force the log: what one
+// force in seven adds is lost, with lost in its place, and the node has it in memory alone.
+// Unless counts is nil, only forces count that write such a thing.
+func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.Rule {
+	const every = 7
+	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		first := len(*out)
+		m.Inner.Step(now, event, out)
+		if _, ok := m.Inner.(N); !ok {
+			return
+		}
+		Rewrite((*out)[first:], func(writes []protocols.Write) []protocols.Write {
+			if counts != nil && !slices.ContainsFunc(writes, counts) {
+				return writes
+			}
+			m.Numbers[0]++ // counts the forces
+			for i := range writes {
+				if m.Numbers[0]%every == 0 && IsAppend(writes[i]) {
+					writes[i] = protocols.Append{Record: lost}
+				}
+			}
+			return writes
+		})
+	}
+}
+
+// Hasty tells a node at once that the writes which early selects are durable, unless it
+// still waits for an earlier one.
+func Hasty(early func(m *protocols.Mutated, writes []protocols.Write) bool) protocols.Rule {
+	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		switch e := event.(type) {
+		case protocols.Recovered:
+			m.Following, m.Forged, m.Honest, m.Done = false, 0, 0, 0
+		case protocols.Persisted:
+			m.Done = e.Mark
+			if e.Mark <= m.Forged {
+				return // the node knows it already
+			}
+		}
+		seen := len(*out)
+		m.Inner.Step(now, event, out)
+		for ; seen < len(*out); seen++ {
+			switch e := (*out)[seen].(type) {
+			case protocols.Note:
+				if e.Kind == protocols.Role {
+					m.Following = e.Text == "following"
+				}
+			case protocols.Persist:
+				if m.Honest > m.Done || !early(m, e.Writes) {
+					m.Honest = e.Mark
+					continue
+				}
+				m.Forged = e.Mark
+				m.Inner.Step(now, protocols.Persisted{Mark: e.Mark}, out)
+			}
+		}
+	}
+}

@@ -1,0 +1,43 @@
+package paxoscommit
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
+)
+
+// zoo has the known bugs of this package (see package mutant).
+type zoo struct{}
+
+func (zoo) Mutants() []protocols.Mutant { return mutants }
+
+// mutants are errors of Paxos Commit.
+var mutants = []protocols.Mutant{
+	{
+		Name: "paxoscommit-aborts-unasked", Property: "ac1",
+		Error:    "the leader of a higher ballot proposes abort, whatever the acceptors have accepted",
+		Source:   "the presumed abort of two-phase commit, taken over into Paxos Commit against Gray and Lamport (2006), section 4.2",
+		Scenario: "paxoscommit-coordinator-cut", Seeds: 100, Seed: 1,
+		World: protocols.World{Breaks: "p2c", Steps: 7, Set: protocols.Settings("ranges=hash idle=1 timers=1 contacts=own")},
+		Rule:  abortUnasked,
+	},
+}
+
+// abortUnasked has a leader of Paxos Commit not look at what the acceptors tell it in
+// phase 1.
+func abortUnasked(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if received, ok := event.(protocols.Received); ok {
+		mutant.Forge(&received.Message, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
+		event = received
+	}
+	m.Inner.Step(now, event, out)
+	if n, ok := m.Inner.(*Node); ok {
+		// What it has accepted itself it does not look at either.
+		for i := range n.Leads {
+			if l := &n.Leads[i]; l.Phase == Promising {
+				l.Values, l.Latest = nil, 0
+			}
+		}
+	}
+}

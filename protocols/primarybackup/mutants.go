@@ -1,0 +1,53 @@
+package primarybackup
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
+)
+
+// zoo has the known bugs of this package (see package mutant).
+type zoo struct{}
+
+func (zoo) Mutants() []protocols.Mutant { return mutants }
+
+// mutants are errors of primary-backup.
+var mutants = []protocols.Mutant{
+	{
+		Name: "primarybackup-end-believed", Property: "linearizable",
+		Error:    "a restarted node assumes that the end of its log is committed, although perhaps no other node has it",
+		Source:   "MySQL and MariaDB with semi-synchronous replication, MDEV-21117",
+		Scenario: "primarybackup-restarts", Seeds: 100, Seed: 1,
+		World: protocols.World{Breaks: "linearizable", Steps: 10, Set: protocols.Settings("crashes=2")},
+		Rule:  mutant.After(believeEnd),
+	},
+	{
+		Name: "primarybackup-empty-disk-leads", Property: "linearizable",
+		Error:    "a primary whose lost disk was replaced by an empty one leads again, with no data",
+		Source:   "Redis documentation, replication: Safety of replication when master has persistence turned off",
+		Scenario: "primarybackup-lost-disk", Seeds: 100, Seed: 1,
+		World: protocols.World{Breaks: "epoch-established-once", Steps: 2},
+		Rule:  mutant.TakesDiskForNew,
+	},
+	{
+		Name: "primarybackup-old-answer-counts", Property: "linearizable",
+		Error:    "a primary counts an acknowledgement of an earlier term, which the backup has since given up",
+		Source:   "Liskov and Cowling: Viewstamped Replication Revisited, 2012, section 4.1, where only messages of the present view are processed",
+		Scenario: "primarybackup-late-answers", Seeds: 10, Seed: 1,
+		World: protocols.World{None: "two take-overs and a link that is slower than both are too many steps together"},
+		Rule: mutant.Before(func(n *Node, event protocols.Event) protocols.Event {
+			if received, ok := event.(protocols.Received); ok {
+				mutant.Forge(&received.Message, func(ack *Ack) { ack.Term = max(ack.Term, n.Term) })
+				return received
+			}
+			return event
+		}),
+	},
+}
+
+// believeEnd has a node take all of its log for committed when it restarts, though the
+// backups may lack the end of it.
+func believeEnd(n *Node, event protocols.Event, _ *protocols.Effects) {
+	if _, recovered := event.(protocols.Recovered); recovered && len(n.Log) > 0 {
+		n.Commit = n.Log[len(n.Log)-1].Index
+	}
+}

@@ -1,0 +1,312 @@
+package zab
+
+import (
+	"math"
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
+)
+
+// leaderMutants are errors that a leader of Zab makes.
+var leaderMutants = []protocols.Mutant{
+	{
+		Name: "zab-diff-for-orphan", Property: "prefix",
+		Error:    "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
+		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
+		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 1,
+		World: protocols.World{Breaks: "prefix", Steps: 13, Scenario: orphan + "0}"},
+		Rule:  mutant.After(keepOrphan),
+	},
+	{
+		Name: "zab-ring-with-hole", Property: "prefix",
+		Error:    "a leader leaves out one of the committed transactions that a follower lacks",
+		Source:   "ZOOKEEPER-4925",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
+		World: protocols.World{Breaks: "prefix", Steps: 25, Scenario: `
+clients: [{at: n3, retry: [n2, n1]}]
+workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
+timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
+check: {from: 12s}
+`},
+		Rule: mutant.After(leaveHole),
+	},
+	{
+		Name: "zab-commit-too-far", Property: "prefix",
+		Error:    "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
+		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
+		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 34,
+		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: `
+clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
+workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 6s, client: c2, write: x, value: b}]}
+timeline:
+  - {at: 5s, crash: n2}
+  - {at: 6s, deliver: [n1 -> n3, n3 -> n1, n3 -> n1]}
+  - {at: 6s, fsync: n1}
+  - {at: 6s, deliver: n1 -> n3}
+  - {at: 6s, fsync: n3}
+  - {at: 6s, deliver: n3 -> n1}
+check: {from: 6s, crashes: 2, fires: finalize, timers: 2}
+`},
+		Rule: mutant.After(commitTooFar),
+	},
+	{
+		Name: "zab-early-proposal", Property: "zab-total-order",
+		Error:    "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
+		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
+		// What clients see of it within these bounds is right: what is wrong is the step.
+		World: protocols.World{Breaks: "refines-zab-spec", Steps: 9, Scenario: `
+clients: [{retry: all}]
+workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
+timeline: [{at: 6s, crash: n1}]
+check: {from: 8s, refine: "on"}
+`},
+		Rule: proposeEarly,
+	},
+	{
+		Name: "zab-counter-runs-over", Property: "zab-total-order",
+		Error:    "a leader whose counter is used up continues into the next epoch's numbers",
+		Source:   "ZOOKEEPER-1277",
+		Scenario: "zab-rollover", Seeds: 1000, Seed: 8,
+		Torture: "zab-rollover",
+		// The second write is one of the next epoch, broadcast before the first is delivered.
+		World: protocols.World{Breaks: "primary-integrity", Steps: 4, Scenario: `
+parameters: {counterMax: 1}
+clients: [{at: n3}, {at: n3}]
+workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
+check: {from: 4s}
+`},
+		Rule: runOver,
+	},
+	{
+		Name: "zab-snap-behind-newleader", Property: "linearizable",
+		Error:    "a leader records the position of a snapshot before it takes it, and omits what comes in between",
+		Source:   "ZOOKEEPER-3104",
+		Scenario: "zab-observer", Seeds: 1000, Seed: 2,
+		World: protocols.World{Breaks: "snapshot", Steps: 14, Scenario: `
+parameters: {snapCount: 2, commitLogCount: 0}
+clients: [{retry: all}, {retry: all}]
+workload:
+  script: [{at: 6s, client: c1, write: x, value: a}, {at: 7s, client: c1, write: x, value: b}, {at: 8s, client: c1, write: x, value: c},
+    {at: 10s, client: c2, write: x, value: d}]
+timeline: [{at: 5s, crash: n2}]
+check: {from: 9s}
+`},
+		Rule: mutant.After(snapBehindNewLeader),
+	},
+	{
+		Name: "zab-read-by-old-round", Property: "linearizable",
+		Error:    "a leader answers a read once a quorum has answered pings that were sent before the read arrived",
+		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
+		Scenario: "zab-restarts", Seeds: 1000, Seed: 1,
+		Torture: "zab-late-answers",
+		// n3 has asked whether it is still followed, and n1's answer is on its way when it is
+		// cut off. The two others have given it up, and follow n2.
+		World: protocols.World{Breaks: "linearizable", Steps: 8, Scenario: `
+parameters: {syncLimit: 1}
+clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
+workload:
+  script: [{at: 5s, client: c1, write: x, value: a}, {at: 6s, client: c2, read: x},
+    {at: 15s, client: c1, read: x}, {at: 15s, client: c2, write: x, value: b}]
+timeline:
+  - {at: 7s, fire: n3, timer: tick}
+  - {at: 7s, deliver: n3 -> n1}
+  - {at: 7s, partition: {isolate: n3}}
+  - {at: 8s, fire: n1, timer: tick}
+  - {at: 9s, fire: n1, timer: tick}
+  - {at: 10s, fire: n2, timer: tick}
+  - {at: 11s, fire: n2, timer: tick}
+  - {at: 12s, fire: n1, timer: finalize}
+  - {at: 13s, fire: n2, timer: finalize}
+check: {from: 14s, clients: 2}
+`},
+		Rule: mutant.After(readByOldRound),
+	},
+}
+
+// keepOrphan has a follower keep its whole log (DIFF), though the end of that is not in
+// the leader's.
+func keepOrphan(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	for i, effect := range *effects {
+		send, _ := effect.(protocols.Send)
+		if trunc, ok := send.Message.(Trunc); ok {
+			at := slices.Index(n.Nodes, send.To)
+			send.Message = Diff{
+				Attempt: trunc.Attempt, Epoch: trunc.Epoch, Zxid: n.Leading.Learners[at].LastZxid,
+			}
+			(*effects)[i] = send
+		}
+	}
+}
+
+// leaveHole has a leader's ring of committed proposals lack one: when it brings a
+// follower up to date it leaves out the last before NEWLEADER.
+func leaveHole(_ *Node, _ protocols.Event, effects *protocols.Effects) {
+	for i := 2; i < len(*effects); i++ {
+		send, _ := (*effects)[i].(protocols.Send)
+		newLeader, ok := send.Message.(NewLeader)
+		if !ok {
+			continue
+		}
+		lost, _ := (*effects)[i-1].(protocols.Send)
+		kept, _ := (*effects)[i-2].(protocols.Send)
+		_, hasLast := lost.Message.(Propose)
+		propose, hasTwo := kept.Message.(Propose)
+		if !hasLast || !hasTwo {
+			continue
+		}
+		newLeader.Zxid = propose.Transaction.(Transaction).Zxid
+		send.Message = newLeader
+		(*effects)[i] = send
+		*effects = slices.Delete(*effects, i-1, i)
+		i--
+	}
+}
+
+// commitTooFar has a leader name in COMMIT and UPTODATE the last transaction that it has
+// proposed, not the last that is committed.
+func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	if len(n.History.Entries) > 0 {
+		mutant.ForgeSent(*effects, func(told *UpToDate) { told.Committed = lastZxid(n) })
+		mutant.ForgeSent(*effects, func(told *Commit) { told.Zxid = lastZxid(n) })
+	}
+}
+
+// snapBehindNewLeader has a leader fix what a snapshot and NEWLEADER stand for before it
+// takes the snapshot's state from what it saved: what comes between the two it never
+// sends.
+func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects) {
+	for i := 0; i < len(*effects); i++ {
+		send, _ := (*effects)[i].(protocols.Send)
+		snap, ok := send.Message.(Snap)
+		if !ok {
+			continue
+		}
+		kept := (*effects)[:i+1]
+		for _, effect := range (*effects)[i+1:] {
+			next, _ := effect.(protocols.Send)
+			if newLeader, ok := next.Message.(NewLeader); ok && next.To == send.To && snap.Zxid < newLeader.Zxid {
+				snap.Zxid = newLeader.Zxid
+			}
+			if _, ok := next.Message.(Propose); !ok || next.To != send.To {
+				kept = append(kept, effect)
+			}
+		}
+		send.Message = snap
+		*effects = kept
+		(*effects)[i] = send
+	}
+}
+
+// readByOldRound has a read wait for the round of pings that is under way when it comes,
+// and not for one that begins after it.
+func readByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
+	for i := range n.Leading.Reads {
+		read := &n.Leading.Reads[i]
+		read.Round = min(read.Round, n.Leading.Round)
+	}
+}
+
+// runOver has a leader go on when the counter of its epoch is used up: the next zxid is
+// one of the next epoch.
+func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	n, ok := m.Inner.(*Node)
+	if !ok {
+		m.Inner.Step(now, event, out)
+		return
+	}
+	first, most := len(*out), n.Options.CounterMax
+	n.Options.CounterMax = math.MaxUint32
+	m.Inner.Step(now, event, out)
+	n.Options.CounterMax = most
+	if n.Role != LeadingFollowers || n.Leading.Counter <= most {
+		return
+	}
+	// move gives a transaction whose counter is too high the zxid that comes of
+	// counting on.
+	move := func(record protocols.Record) protocols.Record {
+		t, ok := record.(Transaction)
+		if !ok {
+			return record
+		}
+		if t.Zxid.Counter() > most {
+			t.Zxid += 1<<32 - Zxid(most)
+		}
+		return t
+	}
+	moveWrites := func(writes []protocols.Write) []protocols.Write {
+		for i := range writes {
+			if added, ok := writes[i].(protocols.Append); ok {
+				writes[i] = protocols.Append{Record: move(added.Record)}
+			}
+		}
+		return writes
+	}
+	for i := range n.History.Entries {
+		if entry := &n.History.Entries[i]; entry.Zxid.Counter() > most {
+			entry.Transaction = move(entry.Transaction)
+			entry.Zxid = entry.Transaction.(Transaction).Zxid
+		}
+	}
+	moveWrites(n.Stable.Waiting)
+	effects := (*out)[first:]
+	mutant.Rewrite(effects, moveWrites)
+	mutant.ForgeSent(effects, func(propose *Propose) { propose.Transaction = move(propose.Transaction) })
+	for i := range effects {
+		note, _ := effects[i].(protocols.Note)
+		if moved, ok := move(note.Value).(Transaction); ok {
+			note.Value, note.Slot, note.Term = moved, uint64(moved.Zxid), uint64(moved.Zxid.Epoch())
+			effects[i] = note
+		}
+	}
+}
+
+// proposeEarly has a leader send its proposals to all that have connected, those
+// included that have not yet acknowledged the epoch, and a follower log what comes
+// while it is still accepting the epoch. It then acknowledges the epoch with a log
+// whose end the leader knows, and whose middle is missing: the leader takes the log
+// for the beginning of its own and sends what comes after.
+func proposeEarly(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	n, ok := m.Inner.(*Node)
+	received, _ := event.(protocols.Received)
+	if propose, proposes := received.Message.(Propose); ok && proposes && logEarly(n, received.From, propose) {
+		return
+	}
+	first := len(*out)
+	m.Inner.Step(now, event, out)
+	if !ok || n.Phase != Broadcast {
+		return
+	}
+	for _, effect := range (*out)[first:] {
+		note, _ := effect.(protocols.Note)
+		if note.Kind != protocols.Broadcast {
+			continue
+		}
+		for at, learner := range n.Leading.Learners {
+			if learner.Stage == Joined || learner.Stage == Invited {
+				out.Send(n.Nodes[at], Propose{Epoch: n.Leading.Epoch, Transaction: note.Value})
+			}
+		}
+	}
+}
+
+// logEarly takes a proposal before the epoch is acknowledged, and reports whether it
+// has dealt with it: later ones come again with the history.
+func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
+	f := &n.Following
+	if f.Leader != from || f.Epoch != propose.Epoch || f.Stage < Accepting || f.Stage > Promised {
+		return false
+	}
+	transaction, ok := propose.Transaction.(Transaction)
+	h := &n.History
+	if last := len(h.Entries); f.Stage != Accepting || !ok || last > 0 && h.Entries[last-1].Zxid >= transaction.Zxid {
+		return true
+	}
+	h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: propose.Transaction})
+	n.Stable.Waiting = append(n.Stable.Waiting, protocols.Append{Record: propose.Transaction})
+	n.Stable.Queued++
+	n.Stable.LogWrite, f.Await = n.Stable.Queued, n.Stable.Queued
+	return true
+}

@@ -1,0 +1,94 @@
+package labtest
+
+import (
+	"context"
+	"runtime"
+	"slices"
+	"strings"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/checker/explore"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
+)
+
+// labOf returns a lab that knows a protocol beside those that come with it, or in the place
+// of the one with its name.
+func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
+	t.Helper()
+	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
+	lab, err := scenarios.NewLab(append(others, protocol))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lab
+}
+
+// Sweep runs a scenario of the library, or one of the protocol's own, with the seeds from 1
+// on, as `sweep` does. It fails if a run does not show what the scenario expects.
+func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint64) {
+	t.Helper()
+	lab := labOf(t, protocol)
+	document, err := lab.Shipped(scenario)
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := lab.Sweep(context.Background(), scenarios.Sweep{
+		Scenarios: []*language.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(report.Failed) > 0 {
+		f := report.Failed[0]
+		t.Fatalf("%s/%s, %s: %s is %s: %s\nthis shrinks it and keeps its trace: sweep %s --seeds %d --keep failures",
+			scenario, f.Run, f.Mode, f.Property, f.Verdict.Verdict, f.Witness, scenario, f.Seed)
+	}
+	if why := report.Inconclusive(); why != "" {
+		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, why)
+	}
+}
+
+// Explore visits every state of a protocol's world, as `check` does, and fails if one violates
+// a property. Each of sets is a name=value that overrides the protocol's World.
+func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.Result {
+	t.Helper()
+	worlds, err := labOf(t, protocol).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, _, err := worlds[len(worlds)-1].Make(protocols.Settings(strings.Join(sets, " ")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), Stop: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if result.Broken() {
+		command := strings.Join(append([]string{"check " + protocol.Name}, sets...), " --set ")
+		t.Fatalf("violated: %s\nthis shows a shortest run: %s", strings.Join(result.BrokenNames(), ", "), command)
+	}
+	return result
+}
+
+// Hunt fails unless each mutant of a protocol is found in its scenario within its seeds, and
+// the same seeds pass without it, as in `sweep --mutants`.
+func Hunt(t rapid.TB, protocol protocols.Protocol) {
+	t.Helper()
+	if len(protocol.Mutants) == 0 {
+		t.Fatalf("%s has no mutants", protocol.Name)
+	}
+	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Mutants, Progress: func(string) {}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range report.Mutants {
+		if c := &report.Mutants[i]; !c.Good() || c.By != c.Property {
+			t.Errorf("mutant %s should break %s: %+v", c.Mutant, c.Property, *c)
+		}
+	}
+}
