@@ -149,7 +149,7 @@ func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
 	at := slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })
 	switch {
 	case at >= 0 && mutant != "":
-		return &all[at], ofAnother(mutant, name)
+		return &all[at], l.ofAnother(mutant, name)
 	case at >= 0:
 		return &all[at], nil
 	case mutant != "" && slices.Contains(l.checkedNames(), name):

@@ -28,8 +28,8 @@ type zooReport struct {
 }
 
 // zoo does `check --mutant all`.
-func (l *lab) zoo(ctx context.Context, protocols []string, flags checkFlags) error {
-	for _, name := range protocols {
+func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
+	for _, name := range names {
 		if _, err := l.checkedEntry(name, ""); err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func (l *lab) zoo(ctx context.Context, protocols []string, flags checkFlags) err
 		}
 	}
 	wanted := slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
-		return m.World.None != "" || len(protocols) > 0 && !slices.Contains(protocols, m.Checked())
+		return m.World.None != "" || len(names) > 0 && !slices.Contains(names, m.Checked())
 	})
 	line := newProgress(l.streams)
 	defer line.clear()

@@ -58,7 +58,7 @@ type clusterFlags struct {
 func (f *clusterFlags) add(cmd *cobra.Command) {
 	dirFlag(cmd, &f.dir)
 	cmd.Flags().IntVar(&f.nodes, "nodes", 3, "`number` of nodes")
-	cmd.Flags().StringVar(&f.protocol, "protocol", "zookeeper", "the `protocol`: zookeeper for its clients, or zab or paxos for the lab")
+	cmd.Flags().StringVar(&f.protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
 	cmd.Flags().DurationVar(&f.tick, "tick", cluster.DefaultTick, "the unit of the protocol's timeouts")
 	cmd.Flags().BoolVar(&f.trace, "trace", false, "have each node write its trace to DIR/nN/"+nodeTraceName)

@@ -3,6 +3,7 @@ package command
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 )
@@ -67,6 +69,9 @@ func newClusterBackup(l *lab) *cobra.Command {
 			asked, path = admins[local-1:local], "/backup?local=yes"
 		}
 		body, err := door.Operate(ctx, http.MethodGet, asked, path, nil)
+		if fault, told := errors.AsType[*door.Fault](err); told && fault.Kind == protocols.Unsupported {
+			return usage("", "%s", fault.Message)
+		}
 		if err != nil || local != 0 {
 			l.tellCopies(ctx, admins)
 		}
@@ -85,7 +90,7 @@ func (l *lab) keepBackup(from io.Reader, name string) error {
 		if err != nil {
 			return err
 		}
-		if first.Protocol == "zookeeper" {
+		if cluster.Znodes(first.Protocol) {
 			l.hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
 		} else {
 			l.hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)

@@ -132,7 +132,7 @@ func (l *lab) tellCluster(dir string) error {
 	}
 	fmt.Fprintf(l.out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
 	try, scheme := "  quorumlab kv put a 1\n  quorumlab kv get a\n", ""
-	if layout.Protocol != "zookeeper" {
+	if !cluster.Znodes(layout.Protocol) {
 		scheme = "http://"
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}

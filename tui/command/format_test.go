@@ -19,11 +19,7 @@ import (
 func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
 	now := map[string]string{}
-	for _, protocol := range served() {
-		p, err := catalog.All().Lookup(protocol)
-		if err != nil {
-			t.Fatal(err)
-		}
+	for _, p := range catalog.All() {
 		for _, value := range p.Types {
 			if of := reflect.TypeOf(value); of.Kind() != reflect.Pointer { // those are nodes
 				shape(now, of)

@@ -15,6 +15,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/zookeeper/tree"
@@ -65,7 +66,7 @@ func serversOf(ctx context.Context, given []string, dir string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	if c.Protocol != "zookeeper" {
+	if !cluster.Znodes(c.Protocol) {
 		return nil, otherProtocol(c.Nodes[0].Clients, c.Protocol)
 	}
 	return c.Doors(), c.runs(ctx)
@@ -82,7 +83,7 @@ const (
 func (f *kvFlags) ask(ctx context.Context, ask func(context.Context, real.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	if c, err := locate(f.dir); len(f.servers) == 0 && err == nil && c.Protocol != "zookeeper" {
+	if c, err := locate(f.dir); len(f.servers) == 0 && err == nil && !cluster.Znodes(c.Protocol) {
 		if err := c.runs(ctx); err != nil {
 			return err
 		}

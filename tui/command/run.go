@@ -30,7 +30,7 @@ type played struct {
 }
 
 // add adds all but --refine.
-func (p *played) add(cmd *cobra.Command) {
+func (p *played) add(l *lab, cmd *cobra.Command) {
 	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of everything random")
 	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "run every node with a known `error`")
@@ -82,7 +82,7 @@ func newRun(l *lab) *cobra.Command {
 		ValidArgsFunction: complete(l.scenarioNames),
 		RunE:              func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), args[0], flags) },
 	}
-	flags.add(cmd)
+	flags.add(l, cmd)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", false, "check every step of Zab against the specification, zab-spec")
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")

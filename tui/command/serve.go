@@ -75,7 +75,7 @@ func newServe(l *lab) *cobra.Command {
 
 const serveExample = `  id: 1
   cluster: my-cluster          # the same at all nodes
-  protocol: zookeeper          # or zab, or paxos
+  protocol: zookeeper          # or any other of quorumlab list protocols
   parameters: {syncLimit: 20}  # see quorumlab list protocols --json
   tick: 100ms                  # the unit of timeouts
   data: /var/lib/quorumlab
@@ -184,6 +184,7 @@ type server struct {
 	config  *cluster.Config
 	options serveOptions
 	log     *slog.Logger
+	machine string // the state machine, as a trace names it
 	door    *door.Door
 	port    *zookeeper.Port // of the clients, if they are ZooKeeper's
 	clients net.Listener
@@ -203,22 +204,24 @@ type server struct {
 func (s *server) open(ctx context.Context) error {
 	c := s.config
 	s.failed, s.reloads = make(chan error, 3), make(chan chan<- error)
-	_, parameters, err := s.lab.serveProtocol(c)
+	protocol, parameters, err := s.lab.serveProtocol(c)
 	if err != nil {
 		return err
 	}
 	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
+	doors.Fixed = !protocol.Reconfigures
+	if s.machine, err = s.machineOf(protocol, parameters); err != nil { // before anything is there
+		return err
+	}
+	doors.Bare = s.machine == "kv"
 	curl := newHandedOn()
-	if c.Protocol == "zookeeper" {
+	if cluster.Znodes(c.Protocol) {
 		if s.port, err = s.newPort(parameters, curl.add); err != nil {
 			return err
 		}
 		doors.Figures, doors.Execute = s.port.Figures, s.execute
 	}
 	s.door = door.New(doors)
-	if _, err := s.newNode(s.lifeOf(parameters)); err != nil { // before anything is there
-		return err
-	}
 	if s.port != nil {
 		s.closers = append(s.closers, curl)
 		s.run(curl, s.door.Guard(s.door.Clients()))
@@ -271,7 +274,7 @@ func (l *lab) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 	if given == nil {
 		given = map[string]string{}
 	}
-	if c.Protocol == "zookeeper" {
+	if cluster.Znodes(c.Protocol) {
 		given["servers"] = c.Servers()
 	}
 	maps.Copy(given, c.Parameters)
@@ -389,7 +392,9 @@ func (s *server) tellRole(step tcp.Step) {
 		case zab.Left:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
 		case protocols.Diverged:
-			s.setAside(step.Node)
+			if s.machine == "journal" {
+				s.setAside(step.Node)
+			}
 		case protocols.Lost:
 			if note.Value == nil {
 				s.log.Warn("the node has lost its disk, and rejoins with a new one", "reason", note.Text)

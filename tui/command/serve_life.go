@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/live"
 	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
 	"quorumlab/sim/trace"
 )
@@ -67,8 +68,20 @@ func (s *server) live(ctx context.Context) error {
 func (s *server) lifeOf(parameters map[string]string) *trace.Live {
 	c := s.config
 	return &trace.Live{
-		Cluster: c.Cluster, Protocol: c.Protocol, Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: "journal", Tick: c.Tick, Parameters: parameters,
+		Cluster: c.Cluster, Protocol: c.Protocol, Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: s.machine, Tick: c.Tick, Parameters: parameters,
 	}
+}
+
+// machineOf names the state machine for a protocol: a journal if it has one log that it can show, else
+// the plain store that all protocols accept. The error says why no node can be made.
+func (s *server) machineOf(protocol protocols.Protocol, parameters map[string]string) (string, error) {
+	life := s.lifeOf(parameters)
+	life.Machine = "kv"
+	node, err := s.newNode(life)
+	if _, logs := protocols.As[protocols.Unsettled](node); cluster.Znodes(protocol.Name) || logs && protocol.Machine == nil {
+		return "journal", err
+	}
+	return "kv", err
 }
 
 // newNode makes the node of a life.

@@ -65,7 +65,7 @@ func newStep(l *lab) *cobra.Command {
 			return l.step(cmd.Context(), strings.Join(args, ""), flags, cmd.Flags().Changed("seed"))
 		},
 	}
-	flags.add(cmd)
+	flags.add(l, cmd)
 	f := cmd.Flags()
 	f.StringVar(&flags.run, "run", "", "open this `run` of the scenario")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
@@ -140,7 +140,7 @@ func (l *lab) stepOpen(argument string, flags stepFlags, seeded bool) (*stepped,
 			}
 			files = append(files, timeline.File{Name: name, Data: data})
 		}
-		return openLives(files...)
+		return l.openLives(files...)
 	}
 	return l.stepTrace(argument, data)
 }
@@ -157,7 +157,7 @@ func (l *lab) stepTrace(argument string, data []byte) (*stepped, error) {
 		}
 		return l.stepModel(argument, t)
 	case kind == ofNode:
-		return openLives(timeline.File{Name: argument, Data: data})
+		return l.openLives(timeline.File{Name: argument, Data: data})
 	}
 	subject, runs, err := timeline.FromTrace(l.Lab, bytes.NewReader(data))
 	if err != nil {

@@ -62,7 +62,7 @@ func (l *lab) modelOf(name string, t *explore.Trace) (explore.Model, error) {
 }
 
 // openLives opens what the nodes of one cluster did.
-func openLives(files ...timeline.File) (*stepped, error) {
+func (l *lab) openLives(files ...timeline.File) (*stepped, error) {
 	subject, err := timeline.NewLived(l.Lab, files)
 	if err != nil {
 		return nil, err

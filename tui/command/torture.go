@@ -52,8 +52,8 @@ func newTorture(l *lab) *cobra.Command {
 			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), cut\n" +
 			"and slow links, slow and full disks, clocks that jump. At the end it judges what\n" +
 			"happened against the scenario's `expect`, in the words of `run`. Faults that real\n" +
-			"processes cannot have are left out, and reported. It plays scenarios\n" +
-			"of " + strings.Join(l.served(), ", ") + "; with zookeeper clients and applications have sessions of ZooKeeper's own.\n\n" +
+			"processes cannot have are left out, and reported. With the protocol\n" +
+			"zookeeper, clients and applications have sessions of ZooKeeper's own.\n\n" +
 			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks. A scenario\n" +
 			"without scripted faults is always played like that. If none is named it plays `" + tortureScenario + "`; with --mutant\n" +
 			"it plays `" + mutantScenario + "`, or another one that shows the mutant on real processes.\n\n" +
@@ -114,7 +114,12 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		Judge: func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
-		Services: map[string]real.Service{"zookeeper": zookeeperClients{}},
+		Services: map[string]real.Service{},
+	}
+	for _, name := range l.served() {
+		if cluster.Znodes(name) {
+			stage.Services[name] = zookeeperClients{}
+		}
 	}
 	play := stage.Stage(ctx)
 	report, ended := l.Run(ctx, scenario, scenarios.Options{Seed: flags.seed, Stage: func(p scenarios.Play) (scenarios.Stage, error) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
@@ -113,7 +114,7 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 	defer cancel()
 	for _, server := range servers {
 		// A node of zookeeper answers this, too, also while it has no leader.
-		if status, err := door.AskStatus(ctx, server); err == nil && status.Protocol != "zookeeper" {
+		if status, err := door.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
 			return otherProtocol(server, status.Protocol)
 		}
 	}

@@ -201,7 +201,7 @@ func (s *Supervisor) configure(node NodeLayout) error {
 			c.Peers[other.ID], clients[other.ID] = s.reaches(node, other), other.Clients
 		}
 	}
-	if c.Protocol == "zookeeper" {
+	if Znodes(c.Protocol) {
 		c.ZooKeeper.Clients, c.ZooKeeper.PerAddress = clients, -1 // all clients are on this machine
 	}
 	if s.options.Secure {

@@ -344,3 +344,9 @@ func (c *Config) Servers() string {
 	}
 	return strings.Join(all, ",")
 }
+
+// Znodes reports whether a protocol is the coordination service, whose clients are ZooKeeper's, on
+// whichever protocol it replicates.
+func Znodes(protocol string) bool {
+	return protocol == "zookeeper" || strings.HasPrefix(protocol, "zookeeper-")
+}

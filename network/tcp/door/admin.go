@@ -19,6 +19,7 @@ const readyWithin = time.Second
 // Admin returns what serves the operators, behind a Guard.
 func (d *Door) Admin() http.Handler {
 	mux := http.NewServeMux()
+	bare, fixed := d.config.Bare, d.config.Fixed
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		node := d.node.Load()
 		if node == nil {
@@ -40,9 +41,9 @@ func (d *Door) Admin() http.Handler {
 		fmt.Fprintln(w, "ok")
 	})
 	mux.Handle("GET /v1/status", d.handle(d.status)) // as the clients have it: they may speak another protocol
-	mux.Handle("POST /v1/session", d.handle(d.session))
-	mux.Handle("PUT /members", d.handle(d.reconfigure))
-	mux.Handle("PUT /leader", d.handle(d.transfer))
+	mux.Handle("POST /v1/session", d.handle(d.unless(fixed, "changes of members", d.session))) // which it names
+	mux.Handle("PUT /members", d.handle(d.unless(fixed, "changes of members", d.reconfigure)))
+	mux.Handle("PUT /leader", d.handle(d.unless(fixed, "handover of leadership", d.transfer)))
 	mux.HandleFunc("POST /reload", func(w http.ResponseWriter, r *http.Request) {
 		err := errors.New("there is nothing to reload")
 		if d.config.Reload != nil {
@@ -54,12 +55,12 @@ func (d *Door) Admin() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
-	mux.Handle("GET /backup", d.handle(d.backup))
+	mux.Handle("GET /backup", d.handle(d.unless(bare, "backups", d.backup)))
 	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // of any length
-		d.answer(&request{Request: r, w: w}, d.restore)
+		d.answer(&request{Request: r, w: w}, d.unless(bare, "backups", d.restore))
 	})
-	mux.Handle("POST /mark", d.handle(d.mark))
-	mux.Handle("GET /digest", d.handle(d.digestAt))
+	mux.Handle("POST /mark", d.handle(d.unless(bare, "log at which to compare copies", d.mark)))
+	mux.Handle("GET /digest", d.handle(d.unless(bare, "log at which to compare copies", d.digestAt)))
 	mux.Handle("GET /metrics", promhttp.HandlerFor(d.metrics.registry, promhttp.HandlerOpts{}))
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
@@ -77,7 +78,7 @@ func (d *Door) ready(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
-	a := node.Request(ctx, 0, d.request.Add(1), machine.Command{Op: machine.Get, Key: sessionKey})
+	a := d.unnamed(ctx, node, machine.Command{Op: machine.Get, Key: sessionKey})
 	switch {
 	case a.Err != nil:
 		return a.Err

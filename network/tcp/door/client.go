@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"net/http"
 	"sync"
 	"time"
@@ -65,15 +66,25 @@ const (
 	pauseMax = 200 * time.Millisecond
 )
 
+// unrepeatable stands for the name of a write to a protocol without sessions: it is not sent again
+// once a node may have got it.
+const unrepeatable = "-"
+
 // name returns the name of the client's next request. To have asked for a session in vain is
 // harmless.
 func (c *Client) name(ctx context.Context) (string, error) {
 	if c.session == "" {
 		var given Session
-		if err := c.pose(ctx, "/v1/session", "", nil, &given); err != nil {
+		err := c.pose(ctx, "/v1/session", "", nil, &given)
+		if fault, told := errors.AsType[*Fault](err); told && fault.Kind == protocols.Unsupported {
+			given.Session = unrepeatable
+		} else if err != nil {
 			return "", err
 		}
 		c.session, c.request = given.Session, 0
+	}
+	if c.session == unrepeatable {
+		return unrepeatable, nil
 	}
 	c.request++
 	return fmt.Sprintf("%s/%d", c.session, c.request), nil
@@ -143,16 +154,34 @@ func (c *Client) pose(ctx context.Context, path, name string, body []byte, into 
 			patience = min(patience*3/2, max(c.attempt, attemptMost))
 		}
 		answer, err := ask(ctx, http.MethodPost, node, path, name, bytes.NewReader(body))
-		if err != nil {
-			return err
+		if err == nil {
+			err = readJSON(answer, into)
 		}
-		defer answer.Close()
-		text, err := io.ReadAll(io.LimitReader(answer, 2*bodyMost)) // to its end: the connection is kept
-		if err != nil {
-			return err
+		if err != nil && name == unrepeatable {
+			return lastAttempt(err)
 		}
-		return json.Unmarshal(text, into)
+		return err
 	})
+}
+
+func readJSON(answer io.ReadCloser, into any) error {
+	defer answer.Close()
+	text, err := io.ReadAll(io.LimitReader(answer, 2*bodyMost)) // to its end: the connection is kept
+	if err != nil {
+		return err
+	}
+	return json.Unmarshal(text, into)
+}
+
+// lastAttempt makes the error of an unrepeatable request final, unless it surely had no effect.
+func lastAttempt(err error) error {
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
+		return unasked{err}
+	}
+	if fault, told := errors.AsType[*Fault](err); told && !fault.Unknown() {
+		return err
+	}
+	return &Fault{Kind: "unanswered", Done: "unknown", Message: err.Error()}
 }
 
 // retry asks one node after the other. Where the asking names the request (named) an

@@ -15,10 +15,12 @@ import (
 // trees reports whether it is the latter.
 func (d *Door) trees() bool { return d.config.Figures != nil }
 
-// held returns the state machine that a node replicates.
+// held returns the state machine that a node replicates, nil if it does not show one.
 func held(node protocols.Node) protocols.StateMachine {
-	replica, _ := protocols.As[protocols.Replica](node)
-	return replica.Replicated()
+	if replica, ok := protocols.As[protocols.Replica](node); ok {
+		return replica.Replicated()
+	}
+	return nil
 }
 
 // copyFrom returns a state machine with what a snapshot has of another one like it.

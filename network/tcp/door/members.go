@@ -84,7 +84,7 @@ func (d *Door) transfer(r *request) (any, error) {
 func (d *Door) HandOver(ctx context.Context) {
 	node := d.node.Load()
 	before, _ := d.view.now()
-	if node == nil || !before.leading {
+	if node == nil || !before.leading || d.config.Fixed {
 		return
 	}
 	if a := node.Request(ctx, 0, d.request.Add(1), protocols.TransferLeadership{}); a.Err != nil || a.Refusal != "" {

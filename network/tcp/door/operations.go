@@ -128,11 +128,17 @@ func (d *Door) transact(r *request) (any, error) {
 func (d *Door) status(r *request) (any, error) {
 	s := Status{Schema: 1, ID: d.config.ID, Cluster: d.config.Cluster, Protocol: d.config.Protocol}
 	looked := r.node.Look(r.Context(), func(n protocols.Node, _ time.Duration) {
+		if d.config.Bare {
+			if kv, ok := held(n).(*machine.KV); ok {
+				s.Keys = len(kv.Values)
+			}
+			return
+		}
 		if copied, ok := held(n).(*tree.Tree); ok {
 			s.Revision, s.Keys = uint64(copied.Zxid), copied.Nodes.Count
 			return
 		}
-		journal := journalOf(n)
+		journal := held(n).(*machine.Journal)
 		s.Revision, s.Keys = journal.Revision, journal.Values.Count
 		for _, key := range []string{sessionKey, secretKey} {
 			if own(journal, key).Found {
@@ -158,10 +164,4 @@ func (d *Door) status(r *request) (any, error) {
 func own(journal *machine.Journal, key string) machine.Result {
 	result, _ := journal.Query(machine.Command{Op: machine.Get, Key: key})
 	return result.(machine.Result)
-}
-
-// journalOf returns what a node replicates.
-func journalOf(node protocols.Node) *machine.Journal {
-	replica, _ := protocols.As[protocols.Replica](node)
-	return replica.Replicated().(*machine.Journal)
 }

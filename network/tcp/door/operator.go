@@ -72,8 +72,11 @@ func ask(ctx context.Context, method, node, path, name string, body io.ReadSeeke
 	}
 	// Over a connection that has broken since it was used last what has a name is asked again, and
 	// so is what needs none, for which the header is there without a value.
-	request.Header[nameHeader] = []string{}
-	if name != "" {
+	switch name {
+	case "":
+		request.Header[nameHeader] = []string{}
+	case unrepeatable:
+	default:
 		request.Header.Set(nameHeader, name)
 	}
 	response, err := web.Do(request)

@@ -21,6 +21,11 @@ import (
 type Config struct {
 	ID                protocols.NodeID
 	Cluster, Protocol string
+	// Bare says that the node holds neither znodes nor a machine.Journal that a log orders. It
+	// then serves commands, but has no sessions, backups or digests.
+	Bare bool
+	// Fixed says that its members cannot change, and that its leader cannot hand over.
+	Fixed bool
 	// Hosts are names of the node, beside its addresses; Login is NAME:PASSWORD, "" if nobody needs
 	// one.
 	Hosts []string
@@ -47,6 +52,7 @@ type Door struct {
 	digests atomic.Pointer[[2]*Digest]
 	marked  string
 	view    view
+	callers chan caller // the idle ones, of a bare protocol
 	node    atomic.Pointer[tcp.Driver]
 	// request numbers the requests that have no name of their own. It begins
 	// anywhere, so that no two nodes, or lives, have the same.
@@ -60,7 +66,7 @@ func New(config Config) *Door {
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Door{config: config, places: make(chan struct{}, largeMost)}
+	d := &Door{config: config, places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
 	d.metrics = newMetrics(d)
 	d.digests.Store(new([2]*Digest))
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
@@ -71,7 +77,9 @@ func New(config Config) *Door {
 func (d *Door) Observe(step tcp.Step) {
 	d.view.observe(step)
 	d.metrics.observe(step)
-	d.compare(held(step.Node))
+	if !d.config.Bare {
+		d.compare(held(step.Node))
+	}
 }
 
 // ObserveFsync takes note of how long the disk took to force what was written.
@@ -301,7 +309,7 @@ func (d *Door) ask(
 	if client != 0 || kind == "session" || kind == "load" { // a number more, or a part that was loaded, is harmless
 		a = d.insist(ctx, r.node, client, request, command)
 	} else {
-		a = r.node.Request(ctx, client, request, command)
+		a = d.unnamed(ctx, r.node, command)
 	}
 	if err := faultOfAnswer(a); err != nil {
 		return nil, err

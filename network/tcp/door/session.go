@@ -36,6 +36,9 @@ type Session struct {
 }
 
 func (d *Door) session(r *request) (any, error) {
+	if d.config.Bare {
+		return nil, d.unsupported("sessions")
+	}
 	client, err := d.open(r)
 	if err != nil {
 		return nil, err
@@ -98,6 +101,9 @@ func (d *Door) identity(r *request) (protocols.ClientID, uint64, error) {
 	name := r.Header.Get(nameHeader)
 	if name == "" {
 		return 0, d.request.Add(1), nil
+	}
+	if d.config.Bare {
+		return 0, 0, d.unsupported("sessions, and so no " + nameHeader)
 	}
 	session, number, _ := strings.Cut(name, "/")
 	text, _, _ := strings.Cut(session, "-")
