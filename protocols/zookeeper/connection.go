@@ -46,7 +46,7 @@ func (s *Server) greet(now time.Duration, id protocols.NodeID, hello Hello, out 
 	}
 	put(&s.Greeting, hello.Secret, id)
 	timeout := time.Duration(hello.Timeout) * time.Millisecond
-	put(&s.Connections, id, Connection{Secret: hello.Secret, Hello: hello, Timeout: timeout, Heard: now})
+	put(&s.Connections, id, Connection{Secret: hello.Secret, Hello: hello, Timeout: timeout, Greeted: now, Heard: now})
 	s.attach(hello, s.tree().Sessions[hello.Session].Attachment)
 }
 
@@ -80,7 +80,7 @@ func (s *Server) welcome(id protocols.NodeID, o *tree.Outcome, out *protocols.Ef
 	}
 	out.Send(id, Welcome{Secret: o.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
 	s.Connections[id] = Connection{
-		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, Heard: c.Heard, Waiting: c.Waiting,
+		Session: r.Session, Attachment: r.Attachment, Timeout: c.Timeout, Greeted: c.Greeted, Heard: c.Heard, Waiting: c.Waiting,
 	}
 	put(&s.Attached, r.Session, id)
 }

@@ -300,3 +300,15 @@ func TestTooManyWatches(t *testing.T) {
 		t.Errorf("disconnected: %v; watches: %+v", over, b.server.Watches)
 	}
 }
+
+// TestConnectionAfterAnElection: a client that connects as soon as there is a leader again is not
+// disconnected for the time in which there was none.
+func TestConnectionAfterAnElection(t *testing.T) {
+	b := newBench(t)
+	b.now += time.Second
+	b.connect(5, "a")
+	b.now += 100 * time.Millisecond
+	if b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}}); len(b.got[5]) > 0 {
+		t.Errorf("the client gets %+v", b.got[5])
+	}
+}

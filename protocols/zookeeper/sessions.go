@@ -20,7 +20,8 @@ import (
 // A client trusts its session as long as it hears its server, and for two thirds of the time
 // after that. So a server that has no answer from a leader for the other third hangs up. (One
 // of ZooKeeper's serves on until it finds out by itself that it has lost the leader; with a
-// session that is shorter, a lock can have two holders.)
+// session that is shorter, a lock can have two holders.) A Hello goes through the log and so
+// counts as such an answer for its own connection, which may begin right after an election.
 
 // Alive tells the leader of sessions whose clients were heard.
 type Alive struct{ Sessions []int64 }
@@ -39,7 +40,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			if now-c.Heard > c.Timeout {
 				s.hangUp(id, out)
 			}
-		case now-s.Confirmed > c.Timeout/3:
+		case now-max(s.Confirmed, c.Greeted) > c.Timeout/3:
 			s.hangUp(id, out)
 		case c.Session != 0 && now-c.Heard <= c.Timeout/3:
 			heard = append(heard, c.Session)

@@ -83,8 +83,8 @@ type Connection struct {
 	Attachment uint64
 	Secret     string
 	Hello      Hello
-	// Timeout is the session's, Heard when the client was heard last.
-	Timeout, Heard time.Duration
+	// Timeout is the session's, Greeted when its Hello came, Heard when the client was heard last.
+	Timeout, Greeted, Heard time.Duration
 	// Number is that of the last operation that was handed on.
 	Number uint64
 	// Waiting are the calls that have no answer yet, in order.

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"time"
@@ -69,7 +70,9 @@ func (p *Port) shed() {
 		own[c] = c.own
 		c.mu.Unlock()
 	}
-	slices.SortFunc(all, func(a, b *connection) int { return own[b] - own[a] })
+	slices.SortFunc(all, func(a, b *connection) int {
+		return cmp.Or(own[b]-own[a], b.since.Compare(a.since))
+	})
 	for _, c := range all {
 		if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
 			return
@@ -136,6 +139,10 @@ func (c *connection) write() error {
 		}
 		now, batch := time.Now(), figures{}
 		c.mu.Lock()
+		if c.givenUp {
+			c.mu.Unlock()
+			return errSlow
+		}
 		out, c.out = c.out, out[:0]
 		unsent, own := c.unsent, c.own
 		for i := range out {
@@ -177,7 +184,7 @@ func (c *connection) append(packets *[]byte, r *reply) (last bool) {
 		} else if r.asked.op == jute.SASL { // as from a ZooKeeper without a login module: no token
 			m.Zxid, m.Result = 0, tree.Result{Op: jute.SASL, NoData: true}
 		}
-		*packets = jute.AppendAnswer(*packets, &m)
+		*packets = jute.AppendAnswer(slices.Grow(*packets, m.Result.Size()), &m)
 	case zookeeper.Event:
 		*packets = jute.AppendEvent(*packets, m)
 	case zookeeper.Bye:

@@ -63,7 +63,9 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 			result.Children = append(result.Children, strings.Clone(name)) // without the parent's path
 		}
 	case CountChildren:
-		result.Count = int32(t.below(o.Path, func(string) {}))
+		if result.Count = int32(t.below(o.Path, func(string) {})); o.Path == "" {
+			result.Count++ // as in ZooKeeper, where "/" is below ""
+		}
 	}
 	return result
 }

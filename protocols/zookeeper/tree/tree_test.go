@@ -141,6 +141,7 @@ var semantics = map[string][]step{
 		{"ann", at(GetChildren, "/"), "[zookeeper] v0 c-1 a0 n1"},
 		{"ann", at(GetChildrenStat, "/zookeeper"), "[config quota] v0 c-2 a0 n2"},
 		{"ann", at(CountChildren, "/"), "v0 c-1 a0 n1 3"},
+		{"ann", at(CountChildren, ""), "v0 c-1 a0 n1 4"},
 		{"ann", at(Delete, "/zookeeper/quota"), "-8"},
 		{"ann", at(Delete, "/"), "-8"},
 		{"ann", at(SetData, "/zookeeper/config"), "-102"},
