@@ -16,11 +16,11 @@ import (
 // nobody. So the node comes back when all others are there, and nothing strikes until they
 // have met.
 
-// known tells whether all nodes but one run, and can reach it.
+// known reports whether all servers but one run, and can reach it. Applications know nothing of disks.
 func (s *stage) known(id protocols.NodeID) bool {
 	w := s.play.Ledger.World
 	for _, pair := range network.All(len(w.Nodes)) {
-		if pair.From != id {
+		if pair.From != id || s.uses(pair.To) {
 			continue
 		}
 		peer := &w.Nodes[pair.To-1]
