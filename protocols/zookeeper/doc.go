@@ -42,8 +42,9 @@
 //     give a vote only to a server that they know.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
-//   - SASL logins are not supported. A client that tries one is answered as by a ZooKeeper
-//     without a JAAS configuration: it gets no token, and stays anonymous.
+//   - SASL logins are not supported. A client that tries one gets AuthFailed and is
+//     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
+//     configuration answers with no token instead, and kazoo then asks again forever.
 //   - Certificates are read from PEM files only, not from the key stores of Java.
 //   - The times in a Stat are from the clock of the server that was asked, not the leader's,
 //     and never go back.

@@ -181,8 +181,6 @@ func (c *connection) append(packets *[]byte, r *reply) (last bool) {
 	case zookeeper.Answer:
 		if r.asked.code != tree.OK {
 			m.Result = tree.Result{Code: r.asked.code}
-		} else if r.asked.op == jute.SASL { // as from a ZooKeeper without a login module: no token
-			m.Zxid, m.Result = 0, tree.Result{Op: jute.SASL, NoData: true}
 		}
 		*packets = jute.AppendAnswer(slices.Grow(*packets, m.Result.Size()), &m)
 	case zookeeper.Event:

@@ -242,14 +242,14 @@ func (c *connection) read() error {
 			call, err := jute.DecodeCall(packet)
 			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: len(packet), at: now, audited: c.port.audited(&call.Operation)}
 			if err != nil {
-				if err == jute.ErrHeader || a.op == tree.Authenticate || a.op == jute.SASL {
+				if err == jute.ErrHeader || a.op == tree.Authenticate {
 					return err
 				}
 				a.code = tree.MarshallingError
 			} else if a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Change) {
 				a.code = tree.BadArguments
 			}
-			if a.code != tree.OK || a.op == jute.SASL {
+			if a.code != tree.OK {
 				call = zookeeper.Call{Xid: call.Xid, Operation: tree.Operation{Op: zookeeper.Ping}}
 			}
 			if a.op == tree.Authenticate {

@@ -8,7 +8,6 @@ import (
 	"encoding/binary"
 	"io"
 	"net"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -77,17 +76,14 @@ func TestCertificate(t *testing.T) {
 	}
 }
 
-// A login by SASL gets the bytes that ZooKeeper 3.9.5 sends without a JAAS configuration, and the
-// connection goes on.
+// A login by SASL fails as a wrong password does in ZooKeeper.
 func TestSASL(t *testing.T) {
-	c, _ := newStage(t, zookeeper.Config{}).connect(service.Hello{})
-	c.write(slices.Concat(call(1, jute.SASL), call(2, tree.GetData)))
-	if got, want := string(c.read()), "\x00\x00\x00\x01"+strings.Repeat("\x00", 12)+"\xff\xff\xff\xff"; got != want {
-		t.Errorf("%q, want %q", got, want)
-	}
-	if got := c.answer(tree.GetData); got.Xid != 2 || got.Result.Code != tree.OK {
+	c := newService(t, zookeeper.Config{}).session()
+	c.write([]byte("\x00\x00\x00\x0c\x00\x00\x00\x01\x00\x00\x00\x66\x00\x00\x00\x00"))
+	if got := c.answer(0); got.Xid != 1 || got.Zxid != 0 || got.Result.Code != tree.AuthFailed {
 		t.Errorf("%+v", got)
 	}
+	c.ends()
 }
 
 // unread connects a client that has no buffer, and asks for many lists at once. It returns when

@@ -88,8 +88,6 @@ func (c *coder) result(r *tree.Result) {
 	case tree.GetData, tree.Reconfigure:
 		c.buffer(&r.Data, &r.NoData)
 		c.stat(&r.Stat)
-	case SASL:
-		c.buffer(&r.Data, &r.NoData)
 	case tree.GetACL:
 		c.acl(&r.ACL)
 		c.stat(&r.Stat)

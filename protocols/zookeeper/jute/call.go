@@ -107,8 +107,8 @@ func (c *coder) request(call *zookeeper.Call) {
 	w := &call.Watching
 	switch call.Operation.Op {
 	case zookeeper.Ping, tree.CloseSession, tree.WhoAmI:
-	case SASL:
-		c.buffer(&call.Operation.Data, &call.Operation.NoData)
+	case sasl: // no mechanism is served: so it is an Authenticate that proves nothing
+		call.Operation = tree.Operation{Op: tree.Authenticate, Identities: []tree.Identity{{Scheme: "sasl"}}}
 	case tree.Check: // which clients can only ask for as a part of a Multi
 		if !c.writing {
 			call.Operation.Op = 0
@@ -179,9 +179,8 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 	}
 }
 
-// SASL is one step of a login that takes several. The Data of its Operation and of its Result
-// are tokens.
-const SASL tree.Op = 102
+// sasl asks to prove an identity in several steps, of which this is one.
+const sasl tree.Op = 102
 
 // authentication has one identity, which is yet to be proved: of scheme digest it is the
 // user's name, a colon and the password.
