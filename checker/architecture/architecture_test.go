@@ -156,7 +156,7 @@ func TestUnreadable(t *testing.T) {
 // TestTable checks the table itself: each package once, and no arrow to a
 // package that the table does not have.
 func TestTable(t *testing.T) {
-	standard := []string{"compress/gzip", "hash/adler32", "io/fs", "net/netip", "sync", "sync/atomic", "testing", "unsafe"}
+	standard := []string{"compress/gzip", "embed", "hash/adler32", "io/fs", "net/netip", "sync", "sync/atomic", "testing", "unsafe"}
 	rows := architecture.Rows()
 	var folders []string
 	for _, row := range rows {

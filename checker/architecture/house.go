@@ -49,6 +49,8 @@ protocols/resource pure: protocols protocols/state protocols/machine
 protocols/commitment pure: protocols protocols/state protocols/machine protocols/resource
 # Wrappers that give a node one known bug; the bugs stand with their protocols.
 protocols/mutant pure: protocols
+# What "new protocol" writes.
+protocols/skeleton pure: protocols protocols/mutant protocols/machine embed
 protocols/catalog pure: protocols/...
 protocols/primarybackup pure: protocols protocols/mutant protocols/state protocols/machine
 protocols/quorumstore pure: protocols protocols/mutant protocols/state protocols/machine

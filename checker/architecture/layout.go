@@ -25,7 +25,8 @@ func (m *module) checkRoot() error {
 	}
 	for _, entry := range entries {
 		name := entry.Name()
-		free := strings.HasPrefix(name, ".") || slices.Contains(inRoot, name) ||
+		_, noModule := os.Stat(filepath.Join(m.root, name, "go.mod")) // one that `new protocol` wrote is its owner's
+		free := strings.HasPrefix(name, ".") || noModule == nil || slices.Contains(inRoot, name) ||
 			slices.ContainsFunc(ignored, func(pattern string) bool {
 				hit, err := path.Match(pattern, name)
 				return err == nil && hit

@@ -45,7 +45,7 @@ func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
 	family(root, "",
 		newList(l), newRun(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l), newBench(l), newReport(l), newExport(l), newSite(l),
 		newServe(l), newCluster(l), newKV(l), newRecipe(l), newMan(l), newSchema(l),
-		newTorture(l),
+		newTorture(l), newNew(l),
 	)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()

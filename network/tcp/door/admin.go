@@ -10,6 +10,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 )
 
@@ -82,6 +83,7 @@ func (d *Door) ready(ctx context.Context) error {
 	switch {
 	case a.Err != nil:
 		return a.Err
+	case a.Refusal == protocols.NotLeader && d.config.Bare: // its followers may never serve
 	case a.Refusal != "":
 		return fmt.Errorf("%s: %s", a.Refusal, refusals[a.Refusal])
 	}

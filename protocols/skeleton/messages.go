@@ -1,0 +1,39 @@
+package skeleton
+
+import "quorumlab/protocols"
+
+// Messages and records are structs of exported plain data. They are shared, not copied: never
+// change one after it was sent or persisted.
+
+// Entry is a client's request: a record of the log, and the message by which a follower forwards it.
+type Entry struct {
+	Via     protocols.NodeID // the node that the client asked
+	Client  protocols.ClientID
+	Request uint64
+	Command protocols.Command
+}
+
+// Origin implements protocols.Originated: it tells the lab whose request this is.
+func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
+
+// Append gives a follower the entries after an index, and says how many are committed.
+type Append struct {
+	After     uint64
+	Entries   []Entry
+	Committed uint64
+}
+
+// Ack tells the leader how many entries a follower has on its disk.
+type Ack struct{ Durable uint64 }
+
+// Kept implements protocols.Vow: the invariant force-order fails if an Ack is sent too early.
+func (a Ack) Kept(disk protocols.Disk) string {
+	return protocols.Unless(a.Durable < disk.Next(), "entry %d is not on the disk", a.Durable)
+}
+
+// Answer takes a result back to the node that the client asked.
+type Answer struct {
+	Client  protocols.ClientID
+	Request uint64
+	Result  protocols.Result
+}

@@ -1,0 +1,30 @@
+package skeleton
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// A mutant is a bug on purpose. If `sweep --mutants NAME` does not find it, the scenario would
+// not find the real one either. Package quorumlab/protocols/mutant has parts for rules.
+type zoo struct{}
+
+func (zoo) Mutants() []protocols.Mutant { return mutants }
+
+var mutants = []protocols.Mutant{{
+	Name: "skeleton-local-reads", Property: "linearizable",
+	Error:    "every node answers reads from its own copy, which may be stale",
+	Source:   "etcd before 2.0 and Consul; Kingsbury: Jepsen: etcd and Consul, 2014",
+	Scenario: "skeleton", Seeds: 100,
+	World: protocols.World{Breaks: "linearizable", Set: protocols.Settings("clients=2 operations=1 crashes=0")},
+	Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		if r, ok := event.(protocols.Requested); ok {
+			if result, reads := m.Inner.(*Node).Sessions.Query(r.Command); reads {
+				out.Reply(r.Client, r.Request, result)
+				return
+			}
+		}
+		m.Inner.Step(now, event, out)
+	},
+}}

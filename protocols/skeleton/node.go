@@ -1,0 +1,163 @@
+package skeleton
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/machine"
+)
+
+// Node is one participant. All its fields are exported plain data, so the lab can copy, compare
+// and show it. A crash loses them: only what was persisted comes back, in Recovered.
+type Node struct {
+	Self  protocols.NodeID
+	Nodes []protocols.NodeID
+	Tick  time.Duration
+	Batch uint64
+
+	// Log holds the entries; the first has index 1. Durable of them are on this node's disk, and
+	// Committed of them on a majority's, and applied.
+	Log                []Entry
+	Durable, Committed uint64
+	// Acked is how many entries each follower has on disk, as far as the leader knows.
+	Acked map[protocols.NodeID]uint64
+	// Sessions is the state machine. It executes a request once, however often it is in the log.
+	Sessions machine.Sessions
+	Halted   bool
+}
+
+var resend = protocols.Timer{Name: "resend"}
+
+// Step takes one event, and says in out what is to be done. It must be deterministic: no clock
+// but now, no random numbers, no goroutines, no loop over a map.
+func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
+	if n.Halted {
+		return
+	}
+	switch e := event.(type) {
+	case protocols.Recovered:
+		n.onRecovered(e.Disk, out)
+	case protocols.Requested:
+		n.onEntry(Entry{Via: n.Self, Client: e.Client, Request: e.Request, Command: e.Command}, out)
+	case protocols.Persisted:
+		n.onPersisted(e.Mark, out)
+	case protocols.TimerFired:
+		n.sendAll(out)
+		out.SetTimer(resend, n.Tick, n.Tick)
+	case protocols.Received:
+		switch m := e.Message.(type) {
+		case Entry:
+			n.onEntry(m, out)
+		case Append:
+			n.onAppend(m, out)
+		case Ack:
+			n.onAck(e.From, m, out)
+		case Answer:
+			out.Reply(m.Client, m.Request, m.Result)
+		}
+	}
+}
+
+// Replicated implements protocols.Replica: the stepper shows the keys, and judges compare them.
+func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
+
+func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }
+
+// onRecovered handles the first boot and every restart alike.
+func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
+	if disk.Serial != 0 || disk.Unreadable() != "" { // it no longer has what it acknowledged
+		n.Halted = true
+		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the disk was replaced or is damaged"})
+		return
+	}
+	for _, record := range disk.Log {
+		n.Log = append(n.Log, record.(Entry))
+	}
+	n.Durable = uint64(len(n.Log))
+	if n.Self == n.leader() {
+		out.Note(protocols.Note{Kind: protocols.Leading, Term: 1})
+		out.SetTimer(resend, n.Tick, n.Tick)
+	}
+}
+
+// onEntry takes a request. Reads go through the log, too: that makes them linearizable.
+func (n *Node) onEntry(entry Entry, out *protocols.Effects) {
+	if n.Self == n.leader() {
+		n.append(entry, out)
+	} else {
+		out.Send(n.leader(), entry)
+	}
+}
+
+// append starts to write an entry. It is on the disk only when Persisted comes, with the mark.
+func (n *Node) append(entry Entry, out *protocols.Effects) {
+	n.Log = append(n.Log, entry)
+	out.Persist(uint64(len(n.Log)), protocols.Append{Record: entry})
+}
+
+func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
+	n.Durable = mark
+	if n.Self != n.leader() {
+		out.Send(n.leader(), Ack{Durable: n.Durable})
+		return
+	}
+	n.sendAll(out)
+	n.commit(out)
+}
+
+// sendAll sends each follower what it may lack. It sends only entries that are on the leader's
+// disk, so no follower ever has one that the leader could forget.
+func (n *Node) sendAll(out *protocols.Effects) {
+	for _, follower := range n.Nodes[1:] {
+		after := n.Acked[follower]
+		entries := slices.Clone(n.Log[after:min(after+n.Batch, n.Durable)])
+		out.Send(follower, Append{After: after, Entries: entries, Committed: n.Committed})
+	}
+}
+
+func (n *Node) onAppend(m Append, out *protocols.Effects) {
+	before := len(n.Log)
+	for i, entry := range m.Entries {
+		if m.After+uint64(i) == uint64(len(n.Log)) {
+			n.append(entry, out)
+		}
+	}
+	if len(m.Entries) > 0 && len(n.Log) == before { // the leader has missed an Ack
+		out.Send(n.leader(), Ack{Durable: n.Durable})
+	}
+	n.apply(min(m.Committed, uint64(len(n.Log))), out)
+}
+
+func (n *Node) onAck(from protocols.NodeID, m Ack, out *protocols.Effects) {
+	n.Acked[from] = max(n.Acked[from], m.Durable)
+	n.commit(out)
+}
+
+// commit applies what a majority has on disk.
+func (n *Node) commit(out *protocols.Effects) {
+	durable := []uint64{n.Durable}
+	for _, follower := range n.Nodes[1:] {
+		durable = append(durable, n.Acked[follower])
+	}
+	slices.Sort(durable)
+	majority := len(n.Nodes)/2 + 1
+	n.apply(durable[len(durable)-majority], out)
+}
+
+// apply executes the log up to an index. The leader answers the clients.
+func (n *Node) apply(index uint64, out *protocols.Effects) {
+	for n.Committed < index {
+		entry := n.Log[n.Committed]
+		n.Committed++
+		out.Note(protocols.Note{Kind: protocols.Delivered, Term: 1, Slot: n.Committed, Value: entry})
+		result, _ := n.Sessions.Apply(entry.Client, entry.Request, entry.Command)
+		switch {
+		case n.Self != n.leader() || result == nil: // nil: the client has moved on
+		case entry.Via == n.Self:
+			out.Reply(entry.Client, entry.Request, result)
+		default:
+			out.Send(entry.Via, Answer{Client: entry.Client, Request: entry.Request, Result: result})
+		}
+	}
+}

@@ -1,0 +1,97 @@
+// Package skeleton is a small replicated log to start from. The first node always leads: it
+// orders all commands, and a command is committed once a majority has it on disk.
+//
+// It is correct, but it stops whenever its leader is down, and its log only grows. Read node.go
+// first, then messages.go and this file. Then change it, for example in this order:
+//
+//  1. Break it: let one disk be enough in commit, and see which tests notice, and why.
+//  2. Elect a leader. Keep the term and the vote on disk with protocols.SetMeta, and set the
+//     election timer with a range: the lab chooses the instant.
+//  3. Shorten the log with protocols.SaveSnapshot.
+//  4. Add "disk" to the faults in skeleton.yaml, and recover a lost disk instead of halting.
+//
+// `go doc quorumlab/protocols` explains the contract; quorumlab/protocols/raft is a complete
+// protocol written in the same way.
+package skeleton
+
+import (
+	"embed"
+	"fmt"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
+)
+
+//go:embed *.yaml
+var scenarios embed.FS
+
+// Protocol tells the lab everything about this protocol. Only Name, Links, Types and New are
+// required.
+func Protocol() protocols.Protocol {
+	return protocols.Protocol{
+		Name:    "skeleton",
+		Summary: "a replicated log with a fixed leader",
+		Links:   protocols.Datagram, // they lose, duplicate and reorder messages
+		// Add every new message and record here.
+		Types:      []any{(*Node)(nil), Entry{}, Append{}, Ack{}, Answer{}},
+		New:        newNode,
+		Parameters: parameters,
+		// The stepper shows these fields of every node.
+		Glance:     []string{"log=Log", "on disk=Durable", "committed=Committed"},
+		Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
+		Rare:       []protocols.NoteKind{protocols.Halted},
+		// Linearizability is always judged. `list invariants` has those that can be shared.
+		Invariants: append(protocols.Shared("force-order"), protocols.Invariant{
+			Name:     "same-order",
+			Sentence: "All nodes apply the same request at the same index of the log.",
+			Source:   "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
+			Notes:    []protocols.NoteKind{protocols.Delivered},
+			Watch:    func() protocols.Watcher { return &SameOrder{} },
+		}),
+		// Progress is due whenever a majority is well, unless this says that more is needed.
+		Suffices: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
+		// What `check skeleton` explores; `list models --json` has all the settings.
+		World:     protocols.Settings("links=stream operations=2 crashes=1"),
+		Mutants:   mutant.Of[zoo](),
+		Scenarios: scenarios,
+		Contenders: []protocols.Contender{{
+			ID: "skeleton", Title: "skeleton", About: "A fixed leader orders reads and writes, and waits for a majority.",
+		}},
+	}
+}
+
+// Scenarios and --set choose values for these.
+var parameters = []protocols.Parameter{
+	{Name: "batch", Default: "64", Varied: []string{"2"}, Help: "the most entries in one message"},
+}
+
+func newNode(config protocols.Config) (protocols.Node, error) {
+	read := config.Read(parameters)
+	return &Node{
+		Self: config.Self, Nodes: config.Nodes, Tick: config.Tick, Batch: read.Number("batch", 1),
+		Acked: map[protocols.NodeID]uint64{}, Sessions: *machine.New(config.Machine),
+	}, read.Err
+}
+
+// SameOrder watches the notes of all nodes. Like a node it is exported plain data.
+type SameOrder struct {
+	First map[uint64]protocols.Asker // whose request was applied first, by index
+}
+
+// Hear implements protocols.Watcher.
+func (w *SameOrder) Hear(said protocols.Said) (tested bool, violation string) {
+	var now protocols.Asker
+	now.Client, now.Request = said.Value.(Entry).Origin()
+	first, known := w.First[said.Slot]
+	switch {
+	case w.First == nil:
+		w.First = map[uint64]protocols.Asker{said.Slot: now}
+	case !known:
+		w.First[said.Slot] = now
+	case first != now:
+		violation = fmt.Sprintf("%s applies request %d of client %d at index %d, where request %d of client %d was applied before",
+			said.Name, now.Request, now.Client, said.Slot, first.Request, first.Client)
+	}
+	return known, violation
+}

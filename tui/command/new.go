@@ -1,0 +1,173 @@
+package command
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"go/format"
+	"go/token"
+	"go/types"
+	"io/fs"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/checker/explore"
+	"quorumlab/protocols/skeleton"
+	"quorumlab/reports"
+	"quorumlab/scenarios/language"
+)
+
+// newNew makes `new`, which writes what a person starts from.
+func newNew(l *lab) *cobra.Command {
+	var dir, checkout string
+	protocol := &cobra.Command{
+		Use:   "protocol NAME",
+		Short: "Write a Go module with a small working protocol to start from",
+		Long: "It writes a module with a node, its messages, an invariant, a mutant, a story, a scenario and\n" +
+			"tests, all of which pass. Its main.go is this program with your protocol added, so every verb\n" +
+			"works on it. The comments in NAME/protocol.go lead on from there.\n\n" +
+			"The module uses a checkout of quorumlab through a replace directive in its go.mod.\n\n" + exitCodes,
+		Example: "  quorumlab new protocol mine && cd mine && go test ./... && go run . step mine",
+		Args:    exactlyOne("a name"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return l.newProtocol(cmd.Context(), args[0], dir, checkout)
+		},
+	}
+	protocol.Flags().StringVar(&dir, "dir", "", "the new or empty `folder` of the module (default: NAME)")
+	protocol.Flags().StringVar(&checkout, "lab", "", "the `folder` of quorumlab's source (default: the one that go finds, or this program was built from)")
+	return family(&cobra.Command{Use: "new", Short: "Start a protocol of your own"}, " of new", protocol)
+}
+
+const ownMain = `// This is quorumlab with one more protocol: try go run . step skeleton.
+package main
+
+import (
+	"quorumlab/protocols/skeleton"
+	"quorumlab/tui/command"
+)
+
+func main() { command.Main(skeleton.Protocol()) }
+`
+
+func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error {
+	pkg := strings.ReplaceAll(name, "-", "")
+	if err := l.checkNewName(name, pkg); err != nil {
+		return err
+	}
+	if dir == "" {
+		dir = name
+	}
+	if there, _ := os.ReadDir(dir); len(there) > 0 {
+		return usage("choose another name, or another folder with --dir", "%s is not empty", dir)
+	}
+	module := "example.com/" + name
+	files, err := moduleFiles(ctx, module, dir, checkout)
+	if err != nil {
+		return err
+	}
+	rename := strings.NewReplacer("quorumlab/protocols/skeleton", module+"/"+pkg,
+		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
+	files["main.go"] = rename.Replace(ownMain)
+	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && file != "source.go" {
+			var text []byte
+			text, err = skeleton.Source.ReadFile(file)
+			files[filepath.Join(pkg, rename.Replace(file))] = rename.Replace(string(text))
+		}
+		return err
+	})
+	if err != nil {
+		return internal(err)
+	}
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		path := filepath.Join(dir, file)
+		if err := writeSource(path, []byte(files[file])); err != nil {
+			return fileError(path, err)
+		}
+		fmt.Fprintln(l.out, path)
+	}
+	l.hint("try:\n  cd %s\n  go test ./...\n  go run . step %s\nthen read %s", quoteArgument(dir), name, filepath.Join(pkg, "protocol.go"))
+	return nil
+}
+
+var newName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
+
+// checkNewName refuses a name that the lab has already, or that makes no name of a package.
+func (l *lab) checkNewName(name, pkg string) error {
+	imported := strings.Fields("main init testdata internal vendor command labtest language story testing t")
+	models, err := l.checked("")
+	switch {
+	case err != nil:
+		return err
+	case !newName.MatchString(name):
+		return usage("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
+	case token.IsKeyword(pkg) || types.Universe.Lookup(pkg) != nil || slices.Contains(imported, pkg):
+		return usage("try my-"+name, "a package cannot be called %s here", pkg)
+	case name == language.Alone || slices.Contains(l.scenarioNames(), name) || slices.Contains(reports.Names(l.Lab), name) ||
+		slices.ContainsFunc(models, func(e explore.Entry) bool { return e.Name == name }):
+		return usage("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
+	}
+	return nil
+}
+
+// moduleFiles returns the go.mod and go.sum of a module in dir that uses a checkout of the lab. They
+// require what the checkout requires, so that the module builds at once.
+func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]string, error) {
+	if checkout == "" {
+		checkout = findCheckout(ctx)
+	}
+	mod, err := os.ReadFile(filepath.Join(checkout, "go.mod"))
+	requires, isLab := strings.CutPrefix(string(mod), "module quorumlab\n")
+	if err != nil || !isLab {
+		return nil, usage("name its folder with --lab", "quorumlab's source is not in %s", cmp.Or(checkout, "this folder"))
+	}
+	sum, err := os.ReadFile(filepath.Join(checkout, "go.sum"))
+	if err != nil {
+		return nil, fileError(filepath.Join(checkout, "go.sum"), err)
+	}
+	to, err := filepath.Abs(checkout)
+	if err != nil {
+		return nil, err
+	}
+	if from, _ := filepath.Abs(dir); filepath.Dir(from) == to { // the two move together
+		to = ".."
+	}
+	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
+	return map[string]string{
+		"go.mod": fmt.Sprintf("module %s\n%s\nrequire quorumlab v0.0.0\n\nreplace quorumlab => %q\n", module, requires, filepath.ToSlash(to)),
+		"go.sum": string(sum),
+	}, nil
+}
+
+// findCheckout returns the folder of the lab's source as the go command knows it here, else as the
+// compiler knew it; "" if neither did.
+func findCheckout(ctx context.Context) string {
+	if out, err := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", programName).Output(); err == nil {
+		return strings.TrimSpace(string(out))
+	}
+	if _, file, _, _ := runtime.Caller(0); filepath.IsAbs(file) {
+		return filepath.Join(file, "..", "..", "..")
+	}
+	return ""
+}
+
+// writeSource writes a file with its folders. Go is formatted, since a name changes the order of imports.
+func writeSource(path string, text []byte) (err error) {
+	if filepath.Ext(path) == ".go" {
+		if text, err = format.Source(text); err != nil {
+			return err
+		}
+	}
+	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o666)
+}

@@ -1,0 +1,13 @@
+package main
+
+import (
+	"testing"
+
+	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/language"
+)
+
+func TestSolo(t *testing.T) {
+	labtest.Check(t, labtest.Space{Protocol: Solo, Nodes: []int{1, 3}, Faults: []language.FaultKind{language.FaultCrash, language.FaultPartition}})
+	labtest.Explore(t, Solo, "operations=2", "crashes=1")
+}
