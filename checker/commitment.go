@@ -64,9 +64,13 @@ func newCommitment() *commitment {
 func (c *commitment) begin(s *Set) {
 	step := s.step
 	c.trouble, c.faulty = c.troubled(step)
-	if step.Client.Invoked {
+	command, asks := step.Client.Command, step.Client.Invoked
+	if requested, ok := step.Event.(protocols.Requested); ok { // real nodes know no more of their clients
+		command, asks = requested.Command, true
+	}
+	if asks {
 		for _, r := range s.told[transactions] {
-			r.begins(step.Client.Command)
+			r.begins(command)
 		}
 	}
 	c.concerned = c.doubtful(step.Node)

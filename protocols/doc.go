@@ -40,5 +40,17 @@
 // The test of package checker/architecture ensures that nothing below this folder reads a
 // clock, a random source, a file or map order, and checks who may import whom.
 //
-// The package contains no protocol. Read primarybackup first; zab is the hardest.
+// # A protocol of your own
+//
+// A [Protocol] describes everything that belongs to one: constructor, parameters, invariants,
+// mutants, scenarios. `quorumlab new protocol NAME` writes a module with a copy of package
+// skeleton, and a main that has every verb. In a module that exists already, depend on a
+// checkout of the lab with
+//
+//	go mod edit -require quorumlab@v0.0.0 -replace quorumlab=PATH && go mod tidy
+//
+// or with `go work init . PATH`. Then pass the protocol to tui/command.Main, and test it with
+// package scenarios/labtest.
+//
+// This package contains no protocol. Read skeleton first, then raft; zab is the hardest.
 package protocols

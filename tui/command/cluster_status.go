@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -100,7 +101,7 @@ func (s *clusterStatus) print(w io.Writer) {
 		case node.Door != nil:
 			role := node.Door.Role
 			if node.Door.Leading {
-				role += ", established"
+				role = cmp.Or(role, "leading") + ", established"
 			}
 			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, protocols.TermText(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
 		case node.State == "running":

@@ -22,6 +22,12 @@ func Main(own ...protocols.Protocol) {
 		debug.SetGCPercent(garbagePercent)
 		debug.SetMemoryLimit(memoryBytes)
 	}
+	if len(own) > 0 {
+		calledAs = quoteArgument(os.Args[0])
+		if strings.Contains(calledAs, "go-build") {
+			calledAs = "go run ."
+		}
+	}
 	os.Exit(execute(context.Background(), os.Args[1:], processStreams(), own...))
 }
 
@@ -115,7 +121,7 @@ func guard(s streams, args []string, work func() int) (code int) {
 // POSIX shell.
 func commandLine(args ...string) string {
 	words := make([]string, 0, len(args)+1)
-	words = append(words, programName)
+	words = append(words, calledAs)
 	for _, arg := range args {
 		words = append(words, quoteArgument(arg))
 	}
@@ -123,6 +129,9 @@ func commandLine(args ...string) string {
 }
 
 const programName = "quorumlab"
+
+// calledAs begins the commands that repeat a run. A program with protocols of its own must name itself.
+var calledAs = programName
 
 // quoteArgument quotes an argument that a shell would take apart.
 func quoteArgument(arg string) string {

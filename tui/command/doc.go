@@ -1,6 +1,7 @@
 // Package command is the command line of quorumlab: its verbs, their flags, their output
 // and their exit codes. It is the composition root, so it may import every package of the
-// module; none may import it.
+// module. Only main packages import it: the lab's own, and those of people who add a protocol
+// (see [Main]).
 //
 // Each verb has a file of its own; the comment of its constructor (newRun …) says what
 // the verb promises. A verb parses its arguments, calls one method of scenarios.Lab (or

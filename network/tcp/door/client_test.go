@@ -3,9 +3,13 @@ package door_test
 import (
 	"context"
 	"errors"
+	"io"
 	"net"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -137,5 +141,32 @@ func TestClientTellsWhatItKnows(t *testing.T) {
 	_, err = direct.Do(ctx, add)
 	if fault, told := errors.AsType[*door.Fault](err); !told || fault.Kind != "stopped" {
 		t.Errorf("of a node that has stopped: %v", err)
+	}
+}
+
+// A protocol without sessions would execute a write twice, so the client does not send it again
+// once a node may have got it. A node that cannot be reached has not.
+func TestAWriteWithoutASessionIsSentOnce(t *testing.T) {
+	var writes atomic.Int32
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/v1/session" {
+			w.WriteHeader(http.StatusNotImplemented)
+			io.WriteString(w, `{"error": "unsupported", "done": "no"}`)
+			return
+		}
+		writes.Add(1)
+		panic(http.ErrAbortHandler)
+	}))
+	defer node.Close()
+	address := node.Listener.Addr().String()
+	c := door.NewClient([]string{address, address}, door.ClientOptions{Once: true})
+	_, err := c.Do(t.Context(), machine.Command{Op: machine.Add, Key: "a", Value: "1"})
+	if _, unknown := errors.AsType[*door.UnknownError](err); !unknown || writes.Load() != 1 {
+		t.Errorf("%d writes, and then: %v", writes.Load(), err)
+	}
+	node.Close()
+	_, err = c.Do(t.Context(), machine.Command{Op: machine.Add, Key: "a", Value: "1"})
+	if _, unknown := errors.AsType[*door.UnknownError](err); unknown || err == nil {
+		t.Errorf("of a node that is down: %v", err)
 	}
 }

@@ -1,0 +1,43 @@
+package labtest
+
+import (
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/skeleton"
+)
+
+// stopped is a test that keeps why it was stopped.
+type stopped struct {
+	rapid.TB
+	why string
+}
+
+func (s *stopped) Fatalf(format string, _ ...any) {
+	s.why = format
+	panic(s)
+}
+
+func TestABrokenProtocolFails(t *testing.T) {
+	broken := skeleton.Protocol()
+	broken.New = func(config protocols.Config) (protocols.Node, error) {
+		node, err := skeleton.Protocol().New(config)
+		return broken.Mutants[0].Wrap(node), err
+	}
+	for hint, test := range map[string]func(rapid.TB){
+		"this shrinks it":           func(t rapid.TB) { Sweep(t, broken, "skeleton", 3) },
+		"this shows a shortest run": func(t rapid.TB) { Explore(t, broken, "clients=2", "operations=1") },
+	} {
+		s := &stopped{TB: t}
+		func() {
+			defer func() { _ = recover() }()
+			test(s)
+		}()
+		if !strings.Contains(s.why, hint) {
+			t.Errorf("it ended with %q, want %q", s.why, hint)
+		}
+	}
+}
