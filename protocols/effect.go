@@ -59,6 +59,9 @@ const (
 	// SessionGone: the client's session has ended, and with it the knowledge of which of
 	// its requests were executed. An earlier attempt of this one may have been.
 	SessionGone = "session-gone"
+	// Indefinite begins the one Refusal that promises nothing: a foreign program has told the
+	// client that it does not know the fate of the request.
+	Indefinite = "indefinite error"
 )
 
 func (Send) isEffect()        {}

@@ -105,7 +105,7 @@ func (a *agenda) carryOut(ctx context.Context, until time.Duration) error {
 	if err := a.lendHand(); err != nil {
 		return err
 	}
-	for i := range a.run.Cluster.Nodes {
+	for i := range a.sim.World.Nodes {
 		if err := a.stage.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
 			return err
 		}
@@ -277,7 +277,7 @@ func (a *agenda) rot(f language.DiskRot) error {
 // addLoss adds that a disk is lost and, if an older copy is to take its place, before that
 // the making of one. Only then is it known who leads, so there is one of each disk.
 func (a *agenda) addLoss(at time.Duration, f language.DiskLost, entry int) {
-	copies := make([]protocols.Disk, len(a.run.Cluster.Nodes))
+	copies := make([]protocols.Disk, len(a.sim.World.Nodes))
 	if f.Older > 0 {
 		a.add(item{at: max(0, at-f.Older), do: func() error {
 			for i := range copies {

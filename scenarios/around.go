@@ -31,6 +31,9 @@ func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant stri
 }
 
 func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
+	if run.Program != nil {
+		return nil, errProgram
+	}
 	codec, err := l.worldCodec()
 	if err != nil {
 		return nil, err

@@ -43,6 +43,8 @@ func (r *Result) GivenUp() []string {
 		switch {
 		case v.Property == Strictest() && v.Verdict == verdict.Violated:
 			given = append(given, "isolation (not "+v.Property+")")
+		case v.Property == Workload && v.Verdict == verdict.Violated:
+			given = append(given, "what the workload requires")
 		case v.Property != Linearizable || v.Verdict == verdict.Holds, v.Verdict != verdict.Violated && v.Vacuous():
 		case v.Verdict == verdict.Violated:
 			given = append(given, "consistency (not linearizable)")

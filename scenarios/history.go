@@ -6,8 +6,10 @@ import (
 	"strconv"
 
 	"quorumlab/checker/linear"
+	"quorumlab/checker/workloads"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/maelstrom"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -70,6 +72,9 @@ func (r *recorder) lose(w *sim.World, call uint64) {
 // came fills in what a client got; ok is false if no machine answers that.
 func came(op *linear.Operation, got protocols.Result) (ok bool) {
 	switch result := got.(type) {
+	case maelstrom.Answer:
+		workloads.Answered(op, result)
+		return true
 	case machine.TransactionResult:
 		if op.Kind == linear.Txn {
 			return seen(op, &result)
@@ -103,6 +108,10 @@ func begun(w *sim.World, step *sim.Step) linear.Operation {
 
 // wanted fills in what a client asks.
 func wanted(op *linear.Operation, asked protocols.Command) {
+	if request, ok := asked.(maelstrom.Request); ok {
+		workloads.Asked(op, request)
+		return
+	}
 	if t, ok := asked.(machine.Transaction); ok {
 		if isTransfer(t) {
 			transferred(op, t)

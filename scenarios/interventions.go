@@ -12,7 +12,7 @@ import (
 // no such run can have.
 func (a *agenda) take(interventions []trace.Intervention) error {
 	for i := range interventions {
-		if err := interventions[i].Check(len(a.run.Cluster.Nodes), len(a.sim.World.Clients), len(a.run.Timeline)); err != nil {
+		if err := interventions[i].Check(len(a.sim.World.Nodes), len(a.sim.World.Clients), len(a.run.Timeline)); err != nil {
 			return fmt.Errorf("intervention %d: %w", i+1, err)
 		}
 		if i > 0 && interventions[i].After < interventions[i-1].After {

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
+	"quorumlab/checker/workloads"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -43,7 +44,7 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 	j.seen = Seen{
 		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.Quiet(), Settle: Settle(x.run),
 	}
-	j.isolation(ctx, transactions)
+	j.isolation(ctx, transactions, linear.ListAppend())
 	for _, model := range historyModels(x.run) {
 		j.history(ctx, model)
 	}
@@ -54,6 +55,7 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 		v.Invariant = true
 		j.add(v)
 	}
+	j.workload(ctx)
 	if x.run.Liveness > 0 || j.asked(Termination) {
 		j.whole(Termination, j.termination)
 	}
@@ -67,8 +69,11 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 }
 
 // historyModels returns by which models what the clients of a run saw is judged, as it is
-// and however the run goes on: always whether it is linearizable.
+// and however the run goes on: always whether it is linearizable, if there are registers.
 func historyModels(run *language.Run) []string {
+	if run.Program != nil && run.Program.Workload != workloads.Registers {
+		return nil
+	}
 	models := []string{Linearizable}
 	for _, d := range guarantees() {
 		models = append(models, d.Name)

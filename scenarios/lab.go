@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/maelstrom"
 	"quorumlab/protocols/state"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
@@ -30,6 +31,7 @@ type Lab struct {
 	codec      *state.Codec
 	vocabulary language.Vocabulary // with all protocols
 	mutant     func(name string) (protocols.Mutant, error)
+	open func(path string) (maelstrom.Program, error) // nil: see WithPrograms
 }
 
 // NewLab returns a lab that knows the protocols of a catalog. The error says what is wrong
@@ -38,7 +40,7 @@ func NewLab(known catalog.Catalog) (*Lab, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err
 	}
-	codec, err := state.NewCodec(append(known.Types(), sim.Types()...)...)
+	codec, err := state.NewCodec(slices.Concat(known.Types(), maelstrom.Description().Types, sim.Types())...)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
@@ -119,6 +121,7 @@ type execution struct {
 	stage      Stage
 	sim        *sim.Simulator // the stage itself, or the ledger of another
 	conclusion Conclusion     // of another
+	programs   *maelstrom.Cluster // nil if the nodes run none
 	agenda     *agenda
 	leaders    leaders
 	members    members
@@ -161,8 +164,11 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 		return nil, err
 	}
 	x := &execution{
-		run: run, phases: phases{normal: run.Links.Of}, clients: newRecorder(run),
+		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
 		search: linear.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},
+	}
+	if x.programs, err = l.host(run, setup, options); err != nil {
+		return nil, err
 	}
 	invariants := setup.Protocol.Invariants
 	if options.Stage != nil {
@@ -232,10 +238,7 @@ func header(scenario *language.Scenario, run *language.Run, options Options) tra
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
 		Refine:   options.Refine && !options.Unwritten,
-		Document: json.RawMessage(scenario.Canonical), Code: CodeVersion(),
-	}
-	for _, node := range run.Cluster.Nodes {
-		h.Nodes = append(h.Nodes, node.Name)
+		Document: json.RawMessage(scenario.Canonical), Code: CodeVersion(), Nodes: NodeNames(run),
 	}
 	for _, client := range run.Clients {
 		h.Clients = append(h.Clients, client.Name)

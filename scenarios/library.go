@@ -102,7 +102,7 @@ func (l *Lab) Parse(file string, r io.Reader, sets ...string) (*language.Scenari
 
 func vocabulary(known catalog.Catalog) language.Vocabulary {
 	v := language.Vocabulary{
-		Protocols: known, Applications: recipes.Names(), Around: recipes.Around,
+		Protocols: known, Applications: recipes.Names(), Around: recipes.Around, Programs: programs(),
 		Machine: func() protocols.StateMachine { return machine.NewKV() },
 	}
 	for _, d := range Properties() {

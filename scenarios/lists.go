@@ -108,12 +108,16 @@ func isolationLevels(run *language.Run) []string {
 	return levels
 }
 
-// isolation judges transactions on lists.
-func (j *judgement) isolation(ctx context.Context, transactions linear.History) {
+// isolation judges transactions.
+func (j *judgement) isolation(ctx context.Context, transactions linear.History, model linear.Model) {
 	if len(transactions) == 0 {
 		return
 	}
-	result, err := linear.Check(ctx, transactions, linear.ListAppend(), j.x.search)
+	result, err := linear.Check(ctx, transactions, model, j.x.search)
+	if err != nil && j.x.run.Program != nil { // the language does not look into requests
+		j.add(verdict.Verdict{Property: Strictest(), Verdict: verdict.Unknown, Witness: err.Error()})
+		return
+	}
 	valid(err)
 	for _, level := range result.Levels {
 		if !slices.Contains(isolationLevels(j.x.run), level.Level) {

@@ -40,6 +40,11 @@ func Properties() []checker.Description {
 			Source:   "without a bound and a majority it is impossible: Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty process, JACM 1985",
 		},
 		{
+			Name:     Workload,
+			Sentence: "The clients of a foreign program see what its workload requires: ids are unique, no message or increment is lost, offsets are consistent.",
+			Source:   "Kingsbury: Maelstrom, doc/workloads.md",
+		},
+		{
 			Name:     NoFailure,
 			Sentence: "No node panics, and each is deterministic.",
 			Source:   "this project: the code that was checked is the code that runs",

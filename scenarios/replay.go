@@ -91,6 +91,9 @@ func (l *Lab) replaySection(ctx context.Context, reader *trace.Reader, read trac
 	if err != nil {
 		return nil, reader.Damaged(err)
 	}
+	if _, err := l.program(run); err != nil {
+		return nil, err // the trace is not to blame
+	}
 	options := Options{Seed: read.Seed, Mutant: read.Mutant, Interventions: read.Interventions, Refine: read.Refine}
 	if !fits(read, scenario, run, options) {
 		return nil, reader.Damaged(errors.New("its names are not those of the scenario that it holds"))

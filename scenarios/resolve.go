@@ -76,7 +76,7 @@ func (a *agenda) resolveAmong(t language.Target, may func(protocols.NodeID) bool
 	}
 	var candidates []protocols.NodeID
 	follows := func(id protocols.NodeID) bool { return id != a.stage.Leader() && int(id) <= len(a.run.Servers()) }
-	for i := range a.sim.World.Nodes {
+	for i := range a.run.Cluster.Nodes {
 		cell := &a.sim.World.Nodes[i]
 		if cell.Up && may(cell.ID) && (t.Role != language.Follower || follows(cell.ID)) {
 			candidates = append(candidates, cell.ID)

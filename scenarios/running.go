@@ -43,6 +43,9 @@ func (r *Running) CarryOut(ctx context.Context) error {
 	if _, failed := errors.AsType[*sim.Failure](err); failed {
 		r.failure, err = err, nil
 	}
+	if r.x.programs != nil {
+		r.x.programs.Stop()
+	}
 	var ended error
 	r.x.conclusion, ended = r.x.stage.Conclude(ctx)
 	return errors.Join(err, ended)

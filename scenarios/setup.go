@@ -58,6 +58,10 @@ func clients(run *language.Run) []sim.Client {
 	for i := range made {
 		made[i].Script = slices.Grow(made[i].Script, sizes[i])
 	}
+	command := command
+	if run.Program != nil {
+		command = request
+	}
 	for i := range run.Script {
 		operation := &run.Script[i]
 		client := &made[operation.Client-1]
@@ -93,7 +97,7 @@ func command(o *language.Operation) protocols.Command {
 func config(run *language.Run, seed uint64) sim.Config {
 	return sim.Config{
 		Seed:        seed,
-		Conditions:  run.Links.Of,
+		Conditions:  conditions(run),
 		DiskLatency: func(protocols.NodeID) network.Distribution { return run.Cluster.Disk.Latency },
 		ClientDelay: run.Links.ClientDelay, ClientLoss: run.Links.ClientLoss,
 		StreamTimeout: run.Links.StreamTimeout, DialTimeout: run.Links.DialTimeout, AuditEvery: auditEvery,

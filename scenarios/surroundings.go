@@ -20,6 +20,9 @@ import (
 // its own until the faults are over. For half of the seeds who writes deletes, too.
 func (s *swarm) workload() {
 	run := s.run
+	if run.Program != nil {
+		return // its workload is Maelstrom's
+	}
 	if len(run.Random) == 0 && run.Swarms() {
 		run.Random = alike(run)
 	}
@@ -142,7 +145,7 @@ func (s *swarm) surroundings() {
 		delay = network.LogNormalDelay(least, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
-	if s.below(2) == 0 {
+	if s.below(2) == 0 && s.run.Program == nil { // its clients make their final requests only once
 		s.run.Links.ClientLoss = network.Probability(s.below(30_000))
 	}
 	force := s.between(50*time.Microsecond, 5*time.Millisecond)

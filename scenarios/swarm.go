@@ -85,7 +85,7 @@ func (s *swarm) draw() {
 	w := s.run.Swarm
 	s.busy = make([]time.Duration, s.nodes)
 	from, parts := w.From, s.parts()
-	if s.wide {
+	if s.wide && s.run.Program == nil { // a program may rely on a quiet start
 		from = 0
 	}
 	for i, until := range parts {
@@ -173,6 +173,9 @@ func (s *swarm) settle(at time.Duration) {
 		if !s.gone || id+1 != s.rotten {
 			s.add(at, language.Restart{Node: language.Target{Node: id + 1}})
 		}
+	}
+	if s.run.Program != nil {
+		return // as in Maelstrom, all is healed: the final reads are at every node
 	}
 	outside := order[len(core):]
 	cut := s.allows(language.FaultPartition)
@@ -263,7 +266,7 @@ func (s *swarm) crash(at, lasts time.Duration) {
 		count = 1 + s.below(s.nodes)
 	}
 	onFsync, before := 0, s.below(2) == 0
-	if s.below(2) == 0 {
+	if s.below(2) == 0 && s.run.Program == nil { // which has no disk
 		onFsync = 1 + s.below(4)
 	}
 	power := s.below(3) == 0

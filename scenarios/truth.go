@@ -109,7 +109,7 @@ type asked struct {
 func newTruth(run *language.Run) *omniscientObserver {
 	return &omniscientObserver{
 		clients: len(run.Clients),
-		held:    make([]map[string]string, len(run.Cluster.Nodes)), waiting: map[asked]int{},
+		held:    make([]map[string]string, len(NodeNames(run))), waiting: map[asked]int{},
 	}
 }
 

@@ -29,6 +29,9 @@ func Concrete(run language.Run, seed uint64) language.Run {
 			script = generate(script, generator, client, i, &random)
 		}
 	}
+	if scripted := len(run.Script); run.Program != nil {
+		script = append(script[:scripted], requested(&run, script[scripted:], seed)...)
+	}
 	run.Script, run.Random = byStart(script), nil
 	return run
 }

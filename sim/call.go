@@ -2,6 +2,7 @@ package sim
 
 import (
 	"slices"
+	"strings"
 
 	"quorumlab/protocols"
 )
@@ -131,7 +132,7 @@ func (w *World) answer(client *Client, call Call, step *Step) {
 		step.Client.Result = call.Result
 		return
 	}
-	client.Unknown = client.Unknown || call.Broken
+	client.Unknown = client.Unknown || call.Broken || strings.HasPrefix(call.Refusal, protocols.Indefinite)
 	w.retry(client, call.Refusal, step)
 }
 

@@ -52,6 +52,8 @@ protocols/mutant pure: protocols
 # What "new protocol" writes.
 protocols/skeleton pure: protocols protocols/mutant protocols/machine embed
 protocols/catalog pure: protocols/...
+# Foreign programs as nodes; what runs them is passed in.
+protocols/maelstrom pure: protocols protocols/state
 protocols/primarybackup pure: protocols protocols/mutant protocols/state protocols/machine
 protocols/quorumstore pure: protocols protocols/mutant protocols/state protocols/machine
 protocols/paxos pure: protocols protocols/mutant protocols/state protocols/machine
@@ -91,6 +93,8 @@ network/tcp/load: github.com/prometheus/procfs
 # Records are bytes by the codec for plain data. What a driver asks of a disk it need not
 # know: it is the driver that is given one.
 network/durable: protocols protocols/state
+# It runs foreign programs: WebAssembly, deterministically, or processes.
+network/program: protocols/maelstrom github.com/tetratelabs/wazero github.com/prometheus/procfs
 sim pure: protocols protocols/state network
 # What happens in a run in words, for all who tell of one: it shows any plain data.
 sim/narrate pure reflection: protocols protocols/hint protocols/machine sim
@@ -111,6 +115,8 @@ checker/explore/reference: checker/explore checker/verdict sync sync/atomic unsa
 # Real nodes as models: it looks at what they do, by the simulator's own network and disks.
 checker/explore/world: protocols protocols/state network sim sim/narrate checker checker/verdict checker/linear checker/explore
 checker/linear pure: checker/cycles checker/shrink checker/verdict github.com/anishathalye/porcupine
+# What clients ask of foreign programs, and must then see.
+checker/workloads pure: protocols/maelstrom network checker/linear checker/verdict
 checker/cost pure: protocols protocols/hint protocols/state network sim sim/trace checker/verdict
 # Figures of runs: functions of histories and of what was seen.
 checker/measure pure: checker/linear
@@ -125,7 +131,7 @@ checker/live: protocols protocols/hint protocols/state protocols/catalog protoco
 checker/shrink pure:
 
 # The scenario language and the stages on which it is played.
-scenarios: protocols protocols/hint protocols/machine protocols/recipes protocols/state protocols/catalog network sim sim/narrate sim/trace
+scenarios: protocols protocols/hint protocols/machine protocols/maelstrom protocols/recipes protocols/state protocols/catalog network sim sim/narrate sim/trace
 	checker/... scenarios/language
 # Scenarios on processes.
 scenarios/real: protocols protocols/machine network network/tcp/cluster network/tcp/door network/tcp/proxy sim

@@ -38,6 +38,9 @@ const (
 	// Txn is a transaction: it does its Steps at once, or is meant to. See Step for
 	// what they are in each model of transactions.
 	Txn Kind = "transaction"
+	// Request is a request to a foreign program, with its JSON in In and that of the reply in
+	// Out. No model has it: package checker/workloads judges it.
+	Request Kind = "request"
 )
 
 // Outcome is what the client learnt of its operation.
@@ -178,18 +181,19 @@ func (h History) ids() map[int]bool {
 	return ids
 }
 
-// Apart returns what is no transaction, and what is. A history without transactions is not
-// copied.
+// Apart returns what is no transaction, and what is; a Request is in neither. A history with
+// nothing to take out is not copied.
 func (h History) Apart() (single, transactions History) {
+	apart := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
+	if !slices.ContainsFunc(h, apart) {
+		return h, nil
+	}
 	for i := range h {
 		if h[i].Kind == Txn {
 			transactions = append(transactions, h[i])
 		}
 	}
-	if transactions == nil {
-		return h, nil
-	}
-	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return op.Kind == Txn }), transactions
+	return slices.DeleteFunc(slices.Clone(h), apart), transactions
 }
 
 // Validate returns the first operation's fault that keeps the history from

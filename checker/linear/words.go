@@ -133,6 +133,8 @@ func (o *Operation) Asks() string {
 		of, to, is = " "+key, " to "+key, " "+key+"="
 	}
 	switch o.Kind {
+	case Request:
+		return o.In.Text
 	case Write:
 		if !o.In.Present {
 			return "delete" + of
@@ -156,6 +158,9 @@ func (o *Operation) Asks() string {
 	return string(o.Kind) + of
 }
 
+// replyMost is how many bytes of the reply to a Request are told.
+const replyMost = 160
+
 // Answer says what the client learned of it.
 func (o *Operation) Answer() string {
 	switch {
@@ -163,6 +168,10 @@ func (o *Operation) Answer() string {
 		return strings.TrimSuffix("refused: "+o.Error, ": ")
 	case o.Outcome == Info:
 		return strings.TrimSuffix("unknown: "+o.Error, ": ")
+	case o.Kind == Request && len(o.Out.Text) > replyMost:
+		return strings.ToValidUTF8(o.Out.Text[:replyMost], "") + "…"
+	case o.Kind == Request:
+		return o.Out.Text
 	case o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire && o.Out.Present:
 		return o.Out.plain()
 	case o.Kind == CAS && !o.Swapped || o.Kind == Transfer && !o.Swapped:

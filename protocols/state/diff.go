@@ -91,6 +91,9 @@ func (d *differ) walk(before, after reflect.Value) {
 	}
 	switch before.Kind() {
 	case reflect.Struct:
+		if before.Type() == handleType {
+			return
+		}
 		d.path = append(d.path, place{of: before.Type()})
 		for i := range before.NumField() {
 			d.path[len(d.path)-1].index = i

@@ -8,7 +8,7 @@
 // else. Floating point is excluded because its results may differ from machine to
 // machine, functions and channels because they can be neither copied nor encoded.
 // [NewCodec] refuses everything else and names the path to it, so that no later call has
-// to.
+// to. A [Handle] is the one way for plain data to refer to anything else.
 //
 // # Invariants
 //

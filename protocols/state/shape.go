@@ -55,6 +55,9 @@ func (c *Codec) shape(t reflect.Type, path string) (shape, error) {
 	if s := c.shapes[t]; s != nil {
 		return s, nil
 	}
+	if t == handleType {
+		return c.keep(t, &handleShape{}), nil
+	}
 	switch t.Kind() {
 	case reflect.Bool:
 		return c.keep(t, &boolShape{}), nil

@@ -50,6 +50,8 @@ const Alone = "none"
 func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool) {
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
+	case run.Program != nil:
+		return v.Programs.Protocol, true
 	case at >= 0:
 		protocol = v.Protocols[at]
 	case run.Protocol != Alone || len(run.Applications) == 0:

@@ -149,6 +149,10 @@ func (d *decoder) value(t *tree, v reflect.Value, syntax string) {
 
 // special fills a value whose type has a syntax of its own; false: it has none.
 func (d *decoder) special(t *tree, target any, syntax string) bool {
+	if syntax == asProtocol && t.kind == kindMapping {
+		d.structure(t, &Program{}) // its form; findProgram reads it
+		return true
+	}
 	switch target := target.(type) {
 	case decodable:
 		target.decode(d, t)

@@ -66,6 +66,10 @@
 // later time. By default exploration begins just before the first fault, and each fault
 // of the timeline may come at any time.
 //
+// `protocol: {program: node.wasm, workload: broadcast}` has the nodes run a program that speaks
+// Maelstrom's protocol (see Program). Random operations are then those of that workload, and the
+// script may have any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
+//
 // All keys and their meanings are in the JSON Schema, which editors can use
 // (scenarios/scenario.schema.json, `quorumlab schema`); scenarios/library has examples.
 //

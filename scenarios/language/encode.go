@@ -91,6 +91,9 @@ func (e encoder) structure(parts ...any) *tree {
 
 // value writes an addressable value. syntax is that of the tag `as`.
 func (e encoder) value(v reflect.Value, syntax string) *tree {
+	if syntax == asProtocol && e.run.Program != nil {
+		return e.structure(e.run.Program)
+	}
 	switch value := v.Addr().Interface().(type) {
 	case encodable:
 		return value.encode(e)

@@ -23,6 +23,8 @@ type Vocabulary struct {
 	// so many of each use those that run a protocol.
 	Applications []string
 	Around       func(service protocols.Protocol, applications map[string]int) protocols.Protocol
+	// Programs is what holds where the nodes are a foreign program.
+	Programs Programs
 	// Machine makes what the nodes replicate. With it the protocols' own
 	// judgement of their parameters is asked for; without it, it is not.
 	Machine func() protocols.StateMachine
@@ -57,6 +59,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 	if root.kind != kindMapping {
 		return nil, Problems{root.place.problem(root.describe(), "a scenario: a mapping with `name`, `protocol` and so on", "")}
 	}
+	anchorPrograms(root, file)
 	for _, argument := range sets {
 		o, problem := parseOverride(argument)
 		if problem == nil {
@@ -167,6 +170,7 @@ func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 	}
 	d.findProtocol()
 	d.structure(document, &run)
+	d.checkProgram()
 	d.checkWorkload()
 	if check := child(document, "check"); check != nil {
 		own := namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name })
@@ -190,6 +194,10 @@ func (d *decoder) findProtocol() {
 	name := child(d.document, "protocol")
 	if name == nil {
 		d.fail(d.document.place, "no `protocol`", "the key \"protocol\", one of "+list(known), "")
+		return
+	}
+	if name.kind == kindMapping {
+		d.findProgram(name)
 		return
 	}
 	d.run.Protocol = name.text

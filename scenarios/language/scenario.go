@@ -65,8 +65,9 @@ type Run struct {
 	// One line: what this run shows.
 	Title string `yaml:"title,omitempty"`
 	// The protocol that the nodes run; `quorumlab list protocols` lists them. `none`:
-	// there are only applications.
-	Protocol string `yaml:"protocol"`
+	// there are only applications. Or your own program: {program: node.wasm}.
+	Protocol string `yaml:"protocol" as:"protocol"`
+	Program  *Program // nil if the nodes run none
 	// Parameters of the protocol; see `quorumlab list protocols`.
 	Parameters map[string]string `yaml:"parameters"`
 	// Nodes that use the others, by kind (see `quorumlab list applications`): a name, a

@@ -140,7 +140,12 @@ func (m *schemaMaker) of(t reflect.Type, syntax string) *jsonschema.Schema {
 // special returns the schema of a type that has a syntax of its own, nil if it has none.
 func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 	time, integer, name := m.scalar("duration"), m.scalar("whole"), m.scalar(asName)
+	if syntax == asProtocol {
+		return anyOf(m.scalar("text"), m.ref(Program{}))
+	}
 	switch value.(type) {
+	case Body:
+		return &jsonschema.Schema{Type: "object", Required: []string{"type"}}
 	case network.Distribution:
 		return anyOf(time, m.ref(distributionForm{}))
 	case Span:

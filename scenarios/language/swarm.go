@@ -29,7 +29,7 @@ type Swarm struct {
 func (s *Swarm) decode(d *decoder, t *tree) {
 	nodes := len(d.run.Cluster.Nodes)
 	span := Span{200 * time.Millisecond, 3 * time.Second}
-	*s = Swarm{From: time.Second, Until: d.run.Until * 2 / 3, Every: span, Last: span, Down: (nodes - 1) / 2, Nodes: nodes}
+	*s = Swarm{From: time.Second, Until: min(d.run.Until*2/3, d.busyUntil()), Every: span, Last: span, Down: (nodes - 1) / 2, Nodes: nodes}
 	if !d.structure(t, s) {
 		return
 	}

@@ -32,13 +32,15 @@ const (
 	Transfer OperationKind = "transfer"
 	// Transaction appends to lists and reads them, all in one.
 	Transaction OperationKind = "transaction"
+	// Request is any request to a Program.
+	Request OperationKind = "request"
 )
 
 // AnyOperation in Condition.Operation stands for every kind.
 const AnyOperation OperationKind = "any"
 
 // operationKinds lists the kinds.
-func operationKinds() []string { return texts(Read, Write, CAS, Delete, Transfer, Transaction) }
+func operationKinds() []string { return texts(Read, Write, CAS, Delete, Transfer, Transaction, Request) }
 
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 
@@ -74,6 +76,8 @@ type Operation struct {
 	Lists []ListStep
 	// Look is a third key that a Transfer looks at, "" if it does not.
 	Look string
+	// Body is the JSON of a Request.
+	Body Body
 }
 
 // operationForms are the keys that each kind of operation has for the fields of Operation.
@@ -84,6 +88,12 @@ var operationForms = []form{
 	{"delete", deleteForm{}},
 	{"transfer", transferForm{}},
 	{"transaction", transactionForm{}},
+	{"request", requestForm{}},
+}
+
+type requestForm struct {
+	// The body of a message to a program, without msg_id, such as {type: broadcast, message: 7}. A poll or a commit_offsets with `keys` in place of `offsets` goes on from where the client's last poll ended.
+	Body Body `yaml:"request" jsonschema:"required"`
 }
 
 type readForm struct {
@@ -221,7 +231,7 @@ type Generator struct {
 	Gap time.Duration `yaml:"rate" jsonschema:"required" as:"rate"`
 	// How many keys (named k1, k2, …), or a list of their names. Default 3.
 	Keys keys `yaml:"keys"`
-	// Weights of the kinds of operation, such as {read: 50, write: 40, cas: 10}. Default {read: 1, write: 1}. A transfer moves 1 to 9 between two of the keys, which should hold numbers (`initial`) and not be written otherwise. A transaction appends to the keys, which are then lists, and reads them, 1 to 4 times in all.
+	// Weights of the kinds of operation, such as {read: 50, write: 40, cas: 10}. Default {read: 1, write: 1}. A transfer moves 1 to 9 between two of the keys, which should hold numbers (`initial`) and not be written otherwise. A transaction appends to the keys, which are then lists, and reads them, 1 to 4 times in all. With a program, write stands for whatever its workload does besides reading.
 	Mix mix `yaml:"mix"`
 	// How many of the transfers also read a third key. Default 0%.
 	Look network.Probability `yaml:"look,omitempty"`
@@ -241,7 +251,7 @@ const (
 )
 
 func (g *Generator) decode(d *decoder, t *tree) {
-	*g = Generator{Until: d.run.Until, Keys: numbered("k", 3), Mix: mix{{Read, 1}, {Write, 1}}}
+	*g = Generator{Until: d.busyUntil(), Keys: d.numberedKeys(3), Mix: mix{{Read, 1}, {Write, 1}}}
 	if !d.structure(t, g) {
 		return
 	}
@@ -285,7 +295,15 @@ func (k *keys) decode(d *decoder, t *tree) {
 		d.fail(t.place, plural(count, "key"), "1 to "+strconv.Itoa(keysMax)+" keys", "")
 		return
 	}
-	*k = numbered("k", min(count, keysMax))
+	*k = d.numberedKeys(min(count, keysMax))
+}
+
+// numberedKeys returns k1, k2, …; a program expects plain numbers.
+func (d *decoder) numberedKeys(count int) keys {
+	if d.run.Program != nil {
+		return numbered("", count)
+	}
+	return numbered("k", count)
 }
 
 // mix is written as a mapping from kinds to weights.

@@ -29,7 +29,7 @@ func TestScripts(t *testing.T) {
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
-			"exits": exits, "field": field, "edit": edit, "halve": halve, "sparse": sparse,
+			"exits": exits, "field": field, "edit": edit, "halve": halve, "sparse": sparse, "wasi": buildWASI,
 		},
 		Condition: func(name string) (bool, error) {
 			if name == "root" {
@@ -61,6 +61,18 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	if said := ts.ReadFile("stderr"); strings.Contains(said, "panic") || strings.Contains(said, "goroutine ") {
 		ts.Fatalf("it panics")
+	}
+}
+
+// wasi FILE builds testdata/node for WASI.
+func buildWASI(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) != 1 {
+		ts.Fatalf("usage: wasi FILE")
+	}
+	build := exec.Command("go", "build", "-buildvcs=false", "-o", ts.MkAbs(args[0]), "./testdata/node")
+	build.Env = append(os.Environ(), "GOOS=wasip1", "GOARCH=wasm")
+	if said, err := build.CombinedOutput(); err != nil {
+		ts.Fatalf("%v: %s", err, said)
 	}
 }
 

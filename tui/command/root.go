@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/program"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
@@ -20,6 +21,9 @@ import (
 type lab struct {
 	streams
 	*scenarios.Lab
+	programs *program.Host
+	// native: some program of the command is not WebAssembly.
+	native bool
 }
 
 // newRoot builds the tree of verbs.
@@ -28,7 +32,8 @@ func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
 	if err != nil {
 		return nil, err
 	}
-	l := &lab{streams: s, Lab: made}
+	host := newHost()
+	l := &lab{streams: s, Lab: made.WithPrograms(host.Open), programs: host}
 	root := &cobra.Command{
 		Use:   programName,
 		Short: "A lab for consensus protocols",

@@ -27,6 +27,7 @@ type played struct {
 	mutant string
 	refine bool
 	lang   string
+	foreign foreignFlags
 }
 
 // add adds all but --refine.
@@ -40,7 +41,7 @@ func (p *played) add(l *lab, cmd *cobra.Command) {
 
 // arguments returns what a command must have to play it so again, but for the seed.
 func (p *played) arguments() []string {
-	var args []string
+	args := p.foreign.arguments()
 	for _, set := range p.sets {
 		args = append(args, "--set", set)
 	}
@@ -74,15 +75,17 @@ func newRun(l *lab) *cobra.Command {
 		Short: "Run a scenario with one seed, and judge it against what it expects",
 		Long: "Run executes all runs of a scenario with one seed, tells the story of each, and judges\n" +
 			"it against the scenario's `expect`. The scenario is a shipped one (`quorumlab list\n" +
-			"scenarios`) or a file.\n\n" + exitCodes,
+			"scenarios`) or a file.\n\n" + foreignHelp + exitCodes,
 		Example: "  quorumlab run cap-partition\n" +
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
-			"  quorumlab run my.yaml --set cluster.nodes=5 --json",
-		Args:              exactlyOne("a scenario"),
+			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
+			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
+		Args:              flags.foreign.or(exactlyOne("a scenario")),
 		ValidArgsFunction: complete(l.scenarioNames),
-		RunE:              func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), args[0], flags) },
+		RunE:              func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), strings.Join(args, ""), flags) },
 	}
 	flags.add(l, cmd)
+	flags.foreign.add(cmd, noFaults)
 	f := cmd.Flags()
 	f.BoolVar(&flags.refine, "refine", false, "check every step of Zab against the specification, zab-spec")
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
@@ -93,7 +96,7 @@ func newRun(l *lab) *cobra.Command {
 }
 
 func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
-	scenario, err := l.scenario(argument, flags.sets...)
+	scenario, err := l.single(argument, &flags.played)
 	if err != nil {
 		return err
 	}
@@ -126,7 +129,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		}
 		l.hint("saved in %s", folder)
 	}
-	if flags.trace != "" && ctx.Err() == nil {
+	if flags.trace != "" && ctx.Err() == nil && !l.native {
 		last = commandLine("replay", flags.trace)
 	}
 	l.show(flags.json, report, func() {
@@ -144,7 +147,15 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 
 // again returns the command that runs the same once more.
 func again(argument string, p *played) string {
-	return commandLine(append([]string{"run", argument, "--seed", strconv.FormatUint(p.seed, 10)}, p.arguments()...)...)
+	return commandLine(append(verbWith("run", argument, "--seed", strconv.FormatUint(p.seed, 10)), p.arguments()...)...)
+}
+
+// verbWith returns a verb with its scenario, unless --node stands for that, and some flags.
+func verbWith(verb, scenario string, flags ...string) []string {
+	if scenario == "" {
+		return append([]string{verb}, flags...)
+	}
+	return append([]string{verb, scenario}, flags...)
 }
 
 // record runs a scenario and writes its trace to a file, if one is named.

@@ -17,9 +17,17 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// scenario returns the scenario that an argument means: a file if it looks
-// like a path, else one that is shipped.
+// scenario returns the scenario that an argument means, and opens its programs.
 func (l *lab) scenario(argument string, sets ...string) (*language.Scenario, error) {
+	scenario, err := l.readScenario(argument, sets)
+	if err != nil {
+		return nil, err
+	}
+	return scenario, l.admit(scenario)
+}
+
+// readScenario reads a file if the argument looks like a path, else a scenario that is shipped.
+func (l *lab) readScenario(argument string, sets []string) (*language.Scenario, error) {
 	if !isPath(argument) {
 		scenario, err := l.Shipped(argument, sets...)
 		if err == nil || slices.Contains(l.scenarioNames(), argument) {

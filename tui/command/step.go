@@ -53,19 +53,21 @@ func newStep(l *lab) *cobra.Command {
 		Example: "  quorumlab step\n" +
 			"  quorumlab step cap-partition\n" +
 			"  quorumlab step cap-partition --run figure-3-answer --at violation\n" +
-			"  quorumlab step cap-partition --run figure-3-answer | grep asks",
-		Args: func(cmd *cobra.Command, args []string) error {
+			"  quorumlab step cap-partition --run figure-3-answer | grep asks\n" +
+			"  quorumlab step --node node.wasm --workload broadcast --faults partition --at violation",
+		Args: flags.foreign.or(func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return nil
 			}
 			return exactlyOne("a scenario or a trace")(cmd, args)
-		},
+		}),
 		ValidArgsFunction: complete(l.scenarioNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.step(cmd.Context(), strings.Join(args, ""), flags, cmd.Flags().Changed("seed"))
 		},
 	}
 	flags.add(l, cmd)
+	flags.foreign.add(cmd, noFaults)
 	f := cmd.Flags()
 	f.StringVar(&flags.run, "run", "", "open this `run` of the scenario")
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
@@ -81,7 +83,7 @@ func (l *lab) step(ctx context.Context, argument string, flags stepFlags, seeded
 	if err := scenarios.CheckLanguage(flags.lang); err != nil {
 		return usage("", "--lang: %w", err)
 	}
-	if argument == "" {
+	if argument == "" && flags.foreign.node == "" {
 		return l.stepCourse(ctx, flags)
 	}
 	opened, err := l.stepOpen(argument, flags, seeded)
@@ -231,7 +233,7 @@ func branched(s *timeline.Subject, run int, branch string) error {
 	}
 	r := &s.Scenario.Runs[run]
 	for i := range acts {
-		if err := acts[i].Check(len(r.Cluster.Nodes), len(r.Clients), len(r.Timeline)); err != nil {
+		if err := acts[i].Check(len(scenarios.NodeNames(r)), len(r.Clients), len(r.Timeline)); err != nil {
 			return usage("step prints it when a branch is left", "--branch: %w", err)
 		}
 	}
@@ -252,7 +254,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 		if t.Scenario != first { // it was chosen on the screen
 			name = t.Scenario.Name
 		}
-		args := []string{"step", name}
+		args := verbWith("step", name)
 		if t.Simulated() && !isTrace {
 			args = append(args, "--seed", strconv.FormatUint(t.Seed, 10))
 		}
@@ -270,7 +272,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 		return commandLine(append(args, "--at", strconv.Itoa(step))...)
 	}
 	options.In, options.Out, options.Exporters, options.At, options.Lang = l.in, os.Stdout, exporters(), flags.at, flags.lang
-	if argument == "" || slices.Contains(l.scenarioNames(), argument) {
+	if argument == "" && flags.foreign.node == "" || slices.Contains(l.scenarioNames(), argument) {
 		course, err := l.Course(flags.lang)
 		if err != nil {
 			return err

@@ -21,7 +21,7 @@ func (l *lab) stepByName(argument string, flags stepFlags) (*stepped, error) {
 			Check: explore.TraceVersion, Model: argument, Parameters: set, Mutant: flags.mutant, Steps: []string{},
 		})
 	}
-	scenario, err := l.scenario(argument, flags.sets...)
+	scenario, err := l.single(argument, &flags.played)
 	if err != nil {
 		return nil, err
 	}

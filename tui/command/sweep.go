@@ -1,7 +1,6 @@
 package command
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -30,6 +29,8 @@ type sweepFlags struct {
 	json    bool
 	// all: what is never reached or tested counts.
 	all bool
+	// once: each seed is run only as a swarm, if there is one.
+	once bool
 }
 
 // newSweep makes `sweep`: many seeds, on all cores; what fails is made small
@@ -52,18 +53,23 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep zab-leader-crash --seeds 1..1000 --mutant zab-ack-before-durable\n" +
 			"  quorumlab sweep zab-partition --seeds 1..100000 --shard 3/16 --json > 3.json\n" +
 			"  quorumlab sweep zab-reconfigure --refine --seeds 1..500\n" +
+			"  quorumlab sweep --node node.wasm --workload lin-kv --faults partition,pause --keep failures\n" +
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return huntsAlone(cmd, args)
 			}
-			return atLeast(1, "a scenario")(cmd, args)
+			return flags.foreign.or(atLeast(1, "a scenario"))(cmd, args)
 		},
 		ValidArgsFunction: complete(l.scenarioNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return l.hunt(cmd.Context(), flags)
 			}
+			if flags.foreign.node != "" {
+				args = []string{""}
+			}
+			flags.once = flags.foreign.node != "" && !cmd.Flags().Changed("mode")
 			return l.sweep(cmd.Context(), args, flags)
 		},
 	}
@@ -79,6 +85,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.StringArrayVar(&flags.sets, "set", nil, "set a value of every scenario, as `path=value`; may be repeated")
 	f.BoolVar(&flags.all, "reach-all", false, "exit with 3 if something was never reached or never put to the test")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
+	flags.foreign.add(cmd, string(language.FaultPartition))
 	completeFlag(cmd, "mutant", l.mutantNames)
 	completeFlag(cmd, "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
@@ -92,7 +99,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	}
 	arguments := map[string]string{}
 	for _, argument := range names {
-		scenario, err := l.scenario(argument, flags.sets...)
+		scenario, err := l.chosen(argument, &flags.played)
 		if err != nil {
 			return err
 		}
@@ -101,6 +108,12 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	}
 	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*language.Scenario).Swarms) {
 		sweep.Mode = scenarios.Scripted // no other has anything to draw
+	}
+	if flags.once && sweep.Mode == scenarios.BothModes {
+		sweep.Mode = scenarios.Swarming
+	}
+	if flags.keep != "" && l.native {
+		return usage("", "--keep needs runs that can be repeated: compile the program to WASI")
 	}
 	if flags.keep != "" {
 		if err := os.MkdirAll(flags.keep, 0o777); err != nil {
@@ -157,14 +170,17 @@ func reproduce(f *scenarios.Failure, arguments map[string]string, flags sweepFla
 	if f.Trace != "" {
 		return commandLine("replay", f.Trace)
 	}
-	argument := cmp.Or(arguments[f.Scenario], f.Scenario)
+	argument, named := arguments[f.Scenario]
+	if !named {
+		argument = f.Scenario
+	}
 	how := flags.played
 	how.seed, how.mutant = f.Seed, f.Mutant
-	if f.Mode == scenarios.Scripted {
+	if f.Mode == scenarios.Scripted && flags.foreign.node == "" { // run would draw its --faults
 		return again(argument, &how)
 	}
 	seed := strconv.FormatUint(f.Seed, 10)
-	args := []string{"sweep", argument, "--seeds", seed + ".." + seed, "--mode", string(f.Mode), "--keep", "failures"}
+	args := verbWith("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
 	return commandLine(append(args, how.arguments()...)...)
 }
 

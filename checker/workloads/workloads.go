@@ -1,0 +1,282 @@
+// Package workloads has the workloads of Maelstrom (Kingsbury: github.com/jepsen-io/maelstrom,
+// doc/workloads.md): what clients ask of a foreign node, and what they must then have seen.
+//
+// Reads, writes and cas of lin-kv become operations on registers, and are judged like those of
+// any protocol. All other requests stay in the history as JSON (linear.Request). Transactions are
+// converted for the judge of isolation in package linear; the remaining judges are here.
+//
+// No judge relies on which requests were drawn, so any part of a script can be judged, as
+// shrinking needs. A read counts as final by its time alone: see Seen.
+//
+// The judges are stricter than Maelstrom's in three respects. In lin-kv, "key does not exist" and
+// "precondition failed" are answers that must be linearizable, not failures to be ignored. A
+// transaction must read null, not 0, from a key that was never written. And a poll must not skip a
+// message even if some other poll returns it.
+//
+// The package is pure.
+package workloads
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/checker/linear"
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
+	"quorumlab/protocols/maelstrom"
+)
+
+// Workload is one of Maelstrom's.
+type Workload struct {
+	Name string
+	// Draw returns the requests that a client makes in its turn; nil for Registers.
+	Draw func(Turn) []string
+	// Final returns the requests that each client makes at the end of a run, when all nodes
+	// should agree; nil if there are none. There are so many keys.
+	Final func(keys int) []string
+	// Model is that of its transactions, nil if it has none.
+	Model func() linear.Model
+	judge func(*judging)
+}
+
+// The workloads that others have to tell apart.
+const (
+	Registers = "lin-kv"
+	Broadcast = "broadcast"
+)
+
+// Turn is what a request is drawn from.
+type Turn struct {
+	// Number is different for each turn of a run, and grows with time.
+	Number int
+	// Reads: the client is to read, not to change something.
+	Reads bool
+	// Keys is how many keys are in use at a time.
+	Keys   int
+	Random network.Source
+}
+
+func (t Turn) below(n int) int { return int(network.Below(t.Random, uint64(n))) }
+
+// All returns the workloads, in the order of Maelstrom's tutorial and challenges.
+func All() []Workload {
+	const read = `{"type":"read"}`
+	final := func(int) []string { return []string{read} }
+	orRead := func(format string, value func(Turn) int) func(Turn) []string {
+		return func(t Turn) []string {
+			if t.Reads {
+				return []string{read}
+			}
+			return []string{fmt.Sprintf(format, value(t))}
+		}
+	}
+	number := func(t Turn) int { return t.Number }
+	const add = `{"type":"add","delta":%d}`
+	return []Workload{
+		{Name: "echo", judge: echo, Draw: func(t Turn) []string {
+			return []string{fmt.Sprintf(`{"type":"echo","echo":"Please echo %d"}`, t.Number)}
+		}},
+		{Name: "unique-ids", judge: uniqueIDs, Draw: func(Turn) []string { return []string{`{"type":"generate"}`} }},
+		{Name: Broadcast, judge: set("broadcast", "message", "messages"), Draw: orRead(`{"type":"broadcast","message":%d}`, number), Final: final},
+		{Name: "g-set", judge: set("add", "element", "value"), Draw: orRead(`{"type":"add","element":%d}`, number), Final: final},
+		{Name: "g-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(5) }), Final: final},
+		{Name: "pn-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(10) - 5 }), Final: final},
+		{Name: Registers, judge: func(j *judging) { j.checked = j.succeeded }},
+		{Name: "txn-list-append", judge: transactions, Draw: drawTransaction("append"), Model: linear.ListAppend},
+		{Name: "txn-rw-register", judge: transactions, Draw: drawTransaction("w"), Model: linear.RWRegister},
+		{Name: "kafka", judge: kafka, Draw: drawKafka, Final: finalKafka},
+	}
+}
+
+// Names returns the names of All.
+func Names() (names []string) {
+	for _, w := range All() {
+		names = append(names, w.Name)
+	}
+	return names
+}
+
+// Named returns the workload of one of the Names.
+func Named(name string) Workload { return All()[slices.Index(Names(), name)] }
+
+// Seen is what the clients of a run saw.
+type Seen struct {
+	History linear.History // in the order of invocation
+	// Quiet is when the last fault ended. A read is final if it begins Settle after that, and must
+	// then reflect all that was known Settle before it began.
+	Quiet, Settle time.Duration
+}
+
+// Judge judges what clients saw. It also returns their transactions, for the judge of the Model.
+func (w Workload) Judge(seen Seen) (found linear.Result, transactions linear.History) {
+	j := &judging{Seen: seen}
+	for i := range seen.History {
+		op := &seen.History[i]
+		if op.Outcome == linear.OK {
+			j.succeeded++
+		}
+		if op.Kind == linear.Request {
+			j.calls = append(j.calls, call{op, fieldsOf(op.In.Text)})
+		}
+	}
+	w.judge(j)
+	found = linear.Result{Verdict: verdict.Holds, Statements: j.checked, Explanation: j.explanation}
+	switch {
+	case j.offender != nil:
+		found.Verdict, found.Offender, found.Statements = verdict.Violated, j.offender.ID, max(1, j.checked)
+	case j.succeeded == 0 && len(seen.History) > 0:
+		first := &seen.History[0]
+		found.Verdict, found.Explanation = verdict.Unknown, "no request succeeded; the first was "+first.Asks()+" → "+first.Answer()
+	case j.explanation != "":
+		found.Verdict = verdict.Unknown
+	}
+	return found, j.transactions
+}
+
+// judging is the work of one Judge.
+type judging struct {
+	Seen
+	calls              []call
+	succeeded, checked int
+	// offender is the first operation to end that shows a violation. Without one, an
+	// explanation says why the verdict is unknown.
+	offender     *linear.Operation
+	explanation  string
+	transactions linear.History
+}
+
+// fields are those of a JSON object.
+type fields map[string]json.RawMessage
+
+func fieldsOf(object string) (f fields) {
+	_ = json.Unmarshal([]byte(object), &f) // bodies are objects
+	return f
+}
+
+// call is an operation with the fields of its request.
+type call struct {
+	*linear.Operation
+	asked fields
+}
+
+func (c call) is(kind string) bool { return string(c.asked["type"]) == `"`+kind+`"` }
+
+// String says who asked what, and when.
+func (c call) String() string {
+	return fmt.Sprintf("%s by %s at %s (invoked %v)", c.Asks(), c.Client, c.Node, time.Duration(c.Invoke))
+}
+
+// answered returns the calls of a type that succeeded.
+func (j *judging) answered(kind string) []call {
+	return slices.DeleteFunc(slices.Clone(j.calls), func(c call) bool { return !c.is(kind) || c.Outcome != linear.OK })
+}
+
+// violate reports what is wrong with a call; the text has the call as its subject.
+func (j *judging) violate(c call, format string, args ...any) {
+	if j.offender == nil || c.Return < j.offender.Return {
+		j.offender, j.explanation = c.Operation, c.String()+" "+fmt.Sprintf(format, args...)
+	}
+}
+
+// reply reads a field of the reply to a call, and reports a violation if it is not what it must be.
+func (j *judging) reply(c call, field string, into any, must string) bool {
+	if json.Unmarshal(fieldsOf(c.Out.Text)[field], into) != nil {
+		j.violate(c, "returned %s, but %q must be %s", c.Answer(), field, must)
+		return false
+	}
+	return true
+}
+
+func echo(j *judging) {
+	for _, c := range j.answered("echo") {
+		j.checked++
+		if maelstrom.Canonical(fieldsOf(c.Out.Text)["echo"]) != maelstrom.Canonical(c.asked["echo"]) {
+			j.violate(c, "returned %s, which does not echo it", c.Answer())
+		}
+	}
+}
+
+func uniqueIDs(j *judging) {
+	first := map[string]call{}
+	for _, c := range j.answered("generate") {
+		var raw json.RawMessage
+		if !j.reply(c, "id", &raw, "there") {
+			continue
+		}
+		id := maelstrom.Canonical(raw)
+		if other, taken := first[id]; taken {
+			j.violate(c, "returned the id %s, and so did %v", short(id), other)
+		} else {
+			first[id] = c
+		}
+	}
+	j.checked = max(0, len(first)-1)
+}
+
+func short(value string) string { return maelstrom.Abridged(value, 60) }
+
+// OnRegister returns the request for a read, a write or a cas. Texts that are whole numbers are
+// sent as numbers, which is what Maelstrom sends.
+func OnRegister(kind linear.Kind, key, expected, value string) maelstrom.Request {
+	body := `{"type":"` + string(kind) + `","key":` + toJSON(key)
+	switch kind {
+	case linear.Write:
+		body += `,"value":` + toJSON(value)
+	case linear.CAS:
+		body += `,"from":` + toJSON(expected) + `,"to":` + toJSON(value)
+	}
+	return maelstrom.Request(body + "}")
+}
+
+func toJSON(text string) string {
+	if n, err := strconv.Atoi(text); err == nil && strconv.Itoa(n) == text {
+		return text
+	}
+	quoted, _ := json.Marshal(text) // every string has JSON
+	return string(quoted)
+}
+
+// fromJSON is the inverse of toJSON; null is the absent value, and other values stay JSON.
+func fromJSON(raw json.RawMessage) linear.Value {
+	value, text := maelstrom.Canonical(raw), ""
+	switch {
+	case value == "null":
+		return linear.Value{}
+	case json.Unmarshal(raw, &text) == nil && toJSON(text) == value:
+		return linear.Some(text)
+	}
+	return linear.Some(value)
+}
+
+// Asked fills in what a client asks.
+func Asked(op *linear.Operation, request maelstrom.Request) {
+	f := fieldsOf(string(request))
+	op.Kind, op.Key = linear.Kind(strings.Trim(string(f["type"]), `"`)), fromJSON(f["key"]).Text
+	switch {
+	case f["key"] != nil && op.Kind == linear.Read:
+	case f["key"] != nil && op.Kind == linear.Write:
+		op.In = fromJSON(f["value"])
+	case f["key"] != nil && op.Kind == linear.CAS:
+		op.Expected, op.In = fromJSON(f["from"]), fromJSON(f["to"])
+	default:
+		op.Kind, op.Key, op.In = linear.Request, "", linear.Some(string(request))
+	}
+}
+
+// Answered fills in what a client got.
+func Answered(op *linear.Operation, answer maelstrom.Answer) {
+	switch op.Kind {
+	case linear.Request:
+		op.In, op.Out = linear.Some(answer.Asked), linear.Some(answer.Body)
+	case linear.Read, linear.CAS:
+		f := fieldsOf(answer.Body)
+		failed := string(f["type"]) == `"error"`
+		if op.Swapped = op.Kind == linear.CAS && !failed; op.Kind == linear.Read && !failed {
+			op.Out = fromJSON(f["value"])
+		}
+	}
+}

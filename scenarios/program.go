@@ -1,0 +1,170 @@
+package scenarios
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"quorumlab/checker/linear"
+	"quorumlab/checker/verdict"
+	"quorumlab/checker/workloads"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/maelstrom"
+	"quorumlab/scenarios/language"
+	"quorumlab/sim"
+)
+
+// This file has what is special about runs whose nodes are a foreign program: see package
+// protocols/maelstrom. Their world has one node more than the scenario, the services, which is
+// why no fault of a timeline strikes it.
+
+// Workload is the property that clients see what the workload of a program requires.
+const Workload = "workload"
+
+// WithPrograms returns a lab that can run programs, which a function opens by their paths.
+func (l *Lab) WithPrograms(open func(path string) (maelstrom.Program, error)) *Lab {
+	with := *l
+	with.open = open
+	return &with
+}
+
+func programs() language.Programs {
+	known := language.Programs{
+		Protocol: maelstrom.Description(), Workloads: map[string]bool{}, Registers: workloads.Registers, Reserved: maelstrom.Reserved,
+	}
+	for _, w := range workloads.All() {
+		known.Workloads[w.Name] = w.Final != nil
+	}
+	return known
+}
+
+// errProgram is why a run with a program is neither explored nor played on real processes.
+var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
+
+// program opens the program of a run; nil if it has none.
+func (l *Lab) program(run *language.Run) (maelstrom.Program, error) {
+	switch {
+	case run.Program == nil:
+		return nil, nil
+	case l.open == nil:
+		return nil, fmt.Errorf("the program %s cannot be run here\n  hint: `quorumlab run` can", run.Program.Path)
+	}
+	return l.open(run.Program.Path)
+}
+
+// host has the nodes of a setup run the run's program, and adds the services. It returns nil if
+// the run has no program.
+func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maelstrom.Cluster, error) {
+	program, err := l.program(run)
+	if program == nil {
+		return nil, err
+	}
+	if options.Stage != nil {
+		return nil, errProgram
+	}
+	c := &maelstrom.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}
+	if run.Program.Workload == workloads.Broadcast {
+		c.Topology = run.Program.Topology
+	}
+	for _, client := range run.Clients {
+		c.Homes = append(c.Homes, client.Nodes[0])
+	}
+	setup.Protocol, setup.Names = c.Protocol(), NodeNames(run)
+	return c, nil
+}
+
+// NodeNames returns the names of the nodes in the world of a run.
+func NodeNames(run *language.Run) (names []string) {
+	for _, node := range run.Cluster.Nodes {
+		names = append(names, node.Name)
+	}
+	if run.Program != nil {
+		names = append(names, maelstrom.ServicesName)
+	}
+	return names
+}
+
+// conditions returns those of a run's links at the start. The links of the services only delay.
+func conditions(run *language.Run) func(from, to protocols.NodeID) network.Conditions {
+	return func(from, to protocols.NodeID) network.Conditions {
+		if int(max(from, to)) > len(run.Cluster.Nodes) {
+			return network.Conditions{Delay: run.Links.Default.Delay}
+		}
+		return run.Links.Of(from, to)
+	}
+}
+
+// request returns what a client asks of a program.
+func request(o *language.Operation) protocols.Command {
+	if o.Kind == language.Request {
+		return maelstrom.Request(o.Body)
+	}
+	return workloads.OnRegister(linear.Kind(o.Kind), o.Key, o.Expect, o.Value)
+}
+
+// requested turns the operations that were drawn for a run into those of its program's workload,
+// and adds the final requests. Values are small numbers, as in Maelstrom.
+func requested(run *language.Run, drawn []language.Operation, seed uint64) (script []language.Operation) {
+	w, random := workloads.Named(run.Program.Workload), sim.Stream(seed, "requests", 0)
+	turn := workloads.Turn{Random: &random}
+	if len(run.Script) > 0 {
+		turn.Number = 1000 // leaves the numbers below to the script
+	}
+	for i := range run.Random {
+		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
+	}
+	ask := func(at time.Duration, client protocols.ClientID, bodies []string) {
+		for _, body := range bodies {
+			script = append(script, language.Operation{At: at, Client: client, Kind: language.Request, Body: language.Body(body)})
+		}
+	}
+	written := map[string][]string{}
+	for _, o := range byStart(drawn) {
+		turn.Number, turn.Reads = turn.Number+1, o.Kind == language.Read
+		if w.Draw != nil {
+			ask(o.At, o.Client, w.Draw(turn))
+			continue
+		}
+		values, op := written[o.Key], language.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
+		switch {
+		case o.Kind == language.CAS && len(values) > 0: // one of the last values, so that it often succeeds
+			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
+		case o.Kind == language.CAS:
+			op.Kind = language.Write
+		}
+		if !turn.Reads {
+			op.Value = fmt.Sprint(turn.Number)
+			written[o.Key] = append(values, op.Value)
+		}
+		script = append(script, op)
+	}
+	for i := 0; w.Final != nil && i < len(run.Clients); i++ {
+		ask(max(0, run.Until-language.FinalFor), run.Clients[i].ID, w.Final(turn.Keys))
+	}
+	return script
+}
+
+// workload judges what the clients of a program saw.
+func (j *judgement) workload(ctx context.Context) {
+	p := j.x.run.Program
+	if p == nil {
+		return
+	}
+	w := workloads.Named(p.Workload)
+	found, transactions := w.Judge(workloads.Seen{History: j.result.History, Quiet: time.Duration(j.result.Quiet()), Settle: p.Settle})
+	j.add(verdict.Verdict{
+		Property: Workload, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements),
+		Operation: found.Offender, Step: j.over(found.Offender),
+	})
+	if w.Model != nil {
+		j.isolation(ctx, transactions, w.Model())
+	}
+}
+
+// Drawn returns a scenario of one run with the faults that a seed draws for it: what a sweep
+// runs as a swarm.
+func (l *Lab) Drawn(scenario *language.Scenario, seed uint64) *language.Scenario {
+	return alone(scenario, l.Swarm(scenario.Runs[0], seed))
+}

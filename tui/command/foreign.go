@@ -1,0 +1,199 @@
+package command
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"quorumlab/checker/workloads"
+	"quorumlab/network/program"
+	"quorumlab/protocols/hint"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
+)
+
+// foreignHelp is the part of `help run` about --node.
+const foreignHelp = "With --node the nodes are your own program, in any language. It speaks the protocol of\n" +
+	"Maelstrom (github.com/jepsen-io/maelstrom): JSON messages on standard input and output. The\n" +
+	"workloads are echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv,\n" +
+	"txn-list-append, txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso\n" +
+	"are always there. Compiled to WASI (GOOS=wasip1 GOARCH=wasm go build; cargo build --target\n" +
+	"wasm32-wasip1, which has no threads) it runs in virtual time and is deterministic, so sweep,\n" +
+	"step, replay and shrink work as for any protocol. Any other executable runs in real time,\n" +
+	"and its runs cannot be repeated. A program has no disk: a crash loses all its state.\n\n" +
+	"In a scenario, write `protocol: {program: node.wasm, workload: broadcast}`. The script may\n" +
+	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
+	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
+
+// foreignFlags make a scenario around a program, much as the options of Maelstrom do.
+type foreignFlags struct {
+	node, workload, consistency string
+	nodes, rate                 int
+	limit                       time.Duration
+	faults                      []string
+	set                         *pflag.FlagSet
+}
+
+// noFaults is the value of --faults for none.
+const noFaults = "none"
+
+// faultNames lists the kinds of fault that mean something to a program.
+func faultNames() []string {
+	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
+}
+
+// add adds the flags; faults is the default of --faults.
+func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
+	f.set = pflag.NewFlagSet("", pflag.ContinueOnError)
+	f.set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
+	f.set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
+	f.set.IntVar(&f.nodes, "nodes", 3, "with --node: how many nodes there are, named n0, n1, …")
+	f.set.IntVar(&f.rate, "rate", 50, "with --node: requests per second, of all clients together; about half are reads")
+	f.set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
+	f.set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
+	f.set.StringVar(&f.consistency, "consistency", scenarios.Strictest(), "with --node: the isolation `level` that transactions must keep")
+	cmd.Flags().AddFlagSet(f.set)
+	completeFlag(cmd, "workload", workloads.Names)
+	completeFlag(cmd, "faults", faultNames)
+	completeFlag(cmd, "consistency", levelNames)
+}
+
+// arguments returns the flags that were given.
+func (f *foreignFlags) arguments() (args []string) {
+	if f.set == nil {
+		return nil
+	}
+	f.set.SortFlags = false
+	f.set.VisitAll(func(flag *pflag.Flag) {
+		switch {
+		case flag.Name == "faults" && flag.Changed:
+			args = append(args, "--faults", strings.Join(f.faults, ","))
+		case flag.Changed:
+			args = append(args, "--"+flag.Name, flag.Value.String())
+		}
+	})
+	return args
+}
+
+// or accepts --node without arguments, or else what other accepts.
+func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch given := f.arguments(); {
+		case f.node == "" && len(given) > 0:
+			return usage(helpHint(cmd), "%s needs --node with a program", given[0])
+		case f.node == "":
+			return other(cmd, args)
+		case len(args) > 0:
+			return usage("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
+				"--node takes the place of a scenario, but found %q", args[0])
+		}
+		return f.check()
+	}
+}
+
+func (f *foreignFlags) check() error {
+	switch {
+	case !slices.Contains(workloads.Names(), f.workload):
+		return usage("", "no workload %q; %s", f.workload, hint.For(f.workload, workloads.Names()))
+	case !slices.Contains(levelNames(), f.consistency):
+		return usage("", "no isolation level %q; %s", f.consistency, hint.For(f.consistency, levelNames()))
+	case f.nodes < 1 || f.nodes > 99:
+		return usage("", "--nodes %d: expected a number from 1 to 99", f.nodes)
+	case f.limit < 2*time.Second || f.limit > time.Hour:
+		return usage("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
+	case f.rate < 1 || float64(f.rate)*f.limit.Seconds() > 200_000:
+		return usage("", "--rate %d: expected at least 1, and at most 200000 requests within --time-limit", f.rate)
+	}
+	for _, kind := range f.faults {
+		if !slices.Contains(faultNames(), kind) {
+			return usage("", "--faults: no kind %q; %s", kind, hint.For(kind, faultNames()))
+		}
+	}
+	return nil
+}
+
+// document returns the scenario that the flags stand for. Nodes are named as in Maelstrom, and
+// each has two clients.
+func (f *foreignFlags) document() string {
+	names := make([]string, f.nodes)
+	for i := range names {
+		names[i] = "n" + strconv.Itoa(i)
+	}
+	w := workloads.Named(f.workload)
+	clients, timeout, mix, until := 2*f.nodes, "5s", "read: 1, write: 1", f.limit+2*time.Second
+	if w.Name == workloads.Registers {
+		timeout, mix = "1s", "read: 2, write: 1, cas: 1"
+	}
+	if w.Final != nil {
+		until += 10 * time.Second
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.node)+" on "+plural(f.nodes, "node"))
+	fmt.Fprintf(&b, "protocol: {program: %q, workload: %s}\ncluster: {nodes: [%s]}\n", f.node, w.Name, strings.Join(names, ", "))
+	fmt.Fprintf(&b, "clients: [{count: %d, timeout: %s}]\nuntil: %v\n", clients, timeout, until)
+	fmt.Fprintf(&b, "workload: {random: {rate: %d/%ds, until: %v, mix: {%s}}}\n", f.rate, clients, f.limit, mix)
+	if kinds := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.faults))), func(kind string) bool { return kind == noFaults }); len(kinds) > 0 {
+		fmt.Fprintf(&b, "swarm: {faults: [%s], until: %v}\n", strings.Join(kinds, ", "), f.limit)
+	}
+	if w.Model != nil && f.consistency != scenarios.Strictest() {
+		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, scenarios.Strictest())
+	}
+	return b.String()
+}
+
+// chosen returns the scenario that an argument names, or the one around --node.
+func (l *lab) chosen(argument string, p *played) (*language.Scenario, error) {
+	if p.foreign.node == "" {
+		return l.scenario(argument, p.sets...)
+	}
+	scenario, err := l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
+	if err != nil {
+		return nil, err
+	}
+	return scenario, l.admit(scenario)
+}
+
+// single is chosen for verbs with one seed, which draws the faults of --faults.
+func (l *lab) single(argument string, p *played) (*language.Scenario, error) {
+	scenario, err := l.chosen(argument, p)
+	if err == nil && p.foreign.node != "" && scenario.Swarms() {
+		scenario = l.Drawn(scenario, p.seed)
+	}
+	return scenario, err
+}
+
+// admit opens the programs of a scenario that the user has named, and warns of native ones.
+func (l *lab) admit(scenario *language.Scenario) error {
+	for i := range scenario.Runs {
+		p := scenario.Runs[i].Program
+		if p == nil {
+			continue
+		}
+		native, err := l.programs.Admit(p.Path)
+		if err != nil {
+			return err
+		}
+		if native && !l.native {
+			l.native = true
+			l.hint("warning: %s is not WebAssembly. It runs as a process, in real time, and is not deterministic:\n"+
+				"the same seed gives another run, and its traces cannot be replayed or shrunk", p.Path)
+		}
+	}
+	return nil
+}
+
+// newHost returns what opens programs, with a cache in the user's folder for caches.
+func newHost() *program.Host {
+	folder, err := os.UserCacheDir()
+	if err != nil {
+		return &program.Host{}
+	}
+	return &program.Host{Cache: filepath.Join(folder, programName, "programs")}
+}
