@@ -31,7 +31,7 @@ type Lab struct {
 	codec      *state.Codec
 	vocabulary language.Vocabulary // with all protocols
 	mutant     func(name string) (protocols.Mutant, error)
-	open func(path string) (maelstrom.Program, error) // nil: see WithPrograms
+	open       func(path string) (maelstrom.Program, error) // nil: see WithPrograms
 }
 
 // NewLab returns a lab that knows the protocols of a catalog. The error says what is wrong
@@ -119,8 +119,8 @@ func (r *Report) add(result Result) {
 type execution struct {
 	run        *language.Run
 	stage      Stage
-	sim        *sim.Simulator // the stage itself, or the ledger of another
-	conclusion Conclusion     // of another
+	sim        *sim.Simulator     // the stage itself, or the ledger of another
+	conclusion Conclusion         // of another
 	programs   *maelstrom.Cluster // nil if the nodes run none
 	agenda     *agenda
 	leaders    leaders

@@ -136,8 +136,8 @@ func TestBadExecutablesFail(t *testing.T) {
 		t.Skip("they are shell scripts")
 	}
 	for content, want := range map[string]string{
-		"#!/bin/sh\nexit 3\n":   "exits with code 3",
-		"#!/bin/sh\nkill $$\n":  "is ended (signal: terminated)",
+		"#!/bin/sh\nexit 3\n":  "exits with code 3",
+		"#!/bin/sh\nkill $$\n": "is ended (signal: terminated)",
 		"#!/no/such/program\n": "cannot be started",
 	} {
 		p, got := start(t, []byte(content)), maelstrom.Output{}

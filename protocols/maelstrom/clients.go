@@ -106,7 +106,9 @@ func (n *Node) greeted(reply head, body string, out *protocols.Effects) {
 
 // consume moves a client's positions past what a poll returned. The judge reports what is malformed.
 func (n *Node) consume(client protocols.ClientID, body string) {
-	var reply struct{ Msgs map[string][][2]json.RawMessage }
+	var reply struct {
+		Msgs map[string][][2]json.RawMessage
+	}
 	_ = json.Unmarshal([]byte(body), &reply)
 	for _, key := range slices.Sorted(maps.Keys(reply.Msgs)) {
 		for _, pair := range reply.Msgs[key] {

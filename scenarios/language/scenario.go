@@ -66,7 +66,7 @@ type Run struct {
 	Title string `yaml:"title,omitempty"`
 	// The protocol that the nodes run; `quorumlab list protocols` lists them. `none`:
 	// there are only applications. Or your own program: {program: node.wasm}.
-	Protocol string `yaml:"protocol" as:"protocol"`
+	Protocol string   `yaml:"protocol" as:"protocol"`
 	Program  *Program // nil if the nodes run none
 	// Parameters of the protocol; see `quorumlab list protocols`.
 	Parameters map[string]string `yaml:"parameters"`

@@ -40,7 +40,9 @@ const (
 const AnyOperation OperationKind = "any"
 
 // operationKinds lists the kinds.
-func operationKinds() []string { return texts(Read, Write, CAS, Delete, Transfer, Transaction, Request) }
+func operationKinds() []string {
+	return texts(Read, Write, CAS, Delete, Transfer, Transaction, Request)
+}
 
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 

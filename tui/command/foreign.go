@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"github.com/spf13/pflag"
 
 	"quorumlab/checker/workloads"
 	"quorumlab/network/program"
@@ -38,7 +37,7 @@ type foreignFlags struct {
 	nodes, rate                 int
 	limit                       time.Duration
 	faults                      []string
-	set                         *pflag.FlagSet
+	verb                        *cobra.Command // that has the flags; nil if none has
 }
 
 // noFaults is the value of --faults for none.
@@ -51,15 +50,15 @@ func faultNames() []string {
 
 // add adds the flags; faults is the default of --faults.
 func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
-	f.set = pflag.NewFlagSet("", pflag.ContinueOnError)
-	f.set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
-	f.set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
-	f.set.IntVar(&f.nodes, "nodes", 3, "with --node: how many nodes there are, named n0, n1, …")
-	f.set.IntVar(&f.rate, "rate", 50, "with --node: requests per second, of all clients together; about half are reads")
-	f.set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
-	f.set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
-	f.set.StringVar(&f.consistency, "consistency", scenarios.Strictest(), "with --node: the isolation `level` that transactions must keep")
-	cmd.Flags().AddFlagSet(f.set)
+	f.verb = cmd
+	set := cmd.Flags()
+	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
+	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
+	set.IntVar(&f.nodes, "nodes", 3, "with --node: how many nodes there are, named n0, n1, …")
+	set.IntVar(&f.rate, "rate", 50, "with --node: requests per second, of all clients together; about half are reads")
+	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
+	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
+	set.StringVar(&f.consistency, "consistency", scenarios.Strictest(), "with --node: the isolation `level` that transactions must keep")
 	completeFlag(cmd, "workload", workloads.Names)
 	completeFlag(cmd, "faults", faultNames)
 	completeFlag(cmd, "consistency", levelNames)
@@ -67,18 +66,15 @@ func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
 
 // arguments returns the flags that were given.
 func (f *foreignFlags) arguments() (args []string) {
-	if f.set == nil {
-		return nil
-	}
-	f.set.SortFlags = false
-	f.set.VisitAll(func(flag *pflag.Flag) {
+	for _, name := range []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"} {
 		switch {
-		case flag.Name == "faults" && flag.Changed:
+		case f.verb == nil || !f.verb.Flags().Changed(name):
+		case name == "faults":
 			args = append(args, "--faults", strings.Join(f.faults, ","))
-		case flag.Changed:
-			args = append(args, "--"+flag.Name, flag.Value.String())
+		default:
+			args = append(args, "--"+name, f.verb.Flag(name).Value.String())
 		}
-	})
+	}
 	return args
 }
 

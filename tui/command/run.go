@@ -22,11 +22,11 @@ import (
 
 // played is how a scenario is played: the flags that several verbs have.
 type played struct {
-	seed   uint64
-	sets   []string
-	mutant string
-	refine bool
-	lang   string
+	seed    uint64
+	sets    []string
+	mutant  string
+	refine  bool
+	lang    string
 	foreign foreignFlags
 }
 
@@ -82,7 +82,9 @@ func newRun(l *lab) *cobra.Command {
 			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
 		Args:              flags.foreign.or(exactlyOne("a scenario")),
 		ValidArgsFunction: complete(l.scenarioNames),
-		RunE:              func(cmd *cobra.Command, args []string) error { return l.run(cmd.Context(), strings.Join(args, ""), flags) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return l.run(cmd.Context(), strings.Join(args, ""), flags)
+		},
 	}
 	flags.add(l, cmd)
 	flags.foreign.add(cmd, noFaults)
