@@ -119,8 +119,12 @@ func sideOf(t *testing.T, p *reports.PhaseReport, side string) map[linear.Kind]f
 // others the minority side.
 func TestContestHasTheShapeOfTheory(t *testing.T) {
 	r := wholeContest(t).report
-	if len(r.Rows) != 9 || len(r.Bugs) != 0 {
-		t.Fatalf("%d rows, bugs %v", len(r.Rows), r.Bugs)
+	contenders := 0
+	for _, protocol := range catalog.All() {
+		contenders += len(protocol.Contenders)
+	}
+	if len(r.Rows) != contenders || len(r.Bugs) != 0 {
+		t.Fatalf("%d rows for %d contenders, bugs %v", len(r.Rows), contenders, r.Bugs)
 	}
 	for i := range r.Rows {
 		row := &r.Rows[i]
