@@ -58,6 +58,7 @@ protocols/primarybackup pure: protocols protocols/mutant protocols/state protoco
 protocols/quorumstore pure: protocols protocols/mutant protocols/state protocols/machine
 protocols/paxos pure: protocols protocols/mutant protocols/state protocols/machine
 protocols/zab pure: protocols protocols/mutant protocols/state protocols/machine
+protocols/raft pure: protocols protocols/mutant protocols/machine
 # The coordination service is a node around one that replicates; which, it is told. Its tree
 # is the state machine, jute what its clients' bytes mean.
 protocols/zookeeper pure: protocols protocols/mutant protocols/machine protocols/zookeeper/tree

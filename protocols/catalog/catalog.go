@@ -19,6 +19,7 @@ import (
 	"quorumlab/protocols/paxoscommit"
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/protocols/quorumstore"
+	"quorumlab/protocols/raft"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/threepc"
 	"quorumlab/protocols/twopc"
@@ -34,6 +35,7 @@ func All() Catalog {
 	return Catalog{
 		primarybackup.Protocol(),
 		quorumstore.Protocol(),
+		raft.Protocol(),
 		twopc.Protocol(),
 		threepc.Protocol(),
 		paxoscommit.Protocol(),

@@ -1,0 +1,42 @@
+// Package raft is the Raft consensus algorithm as a production system needs it. Section
+// numbers refer to Ongaro, "Consensus: Bridging Theory and Practice" (Stanford, 2014).
+//
+// It is also the example to read before writing a protocol of your own: everything that the
+// lab knows about Raft is in this folder.
+//
+// # The protocol in a page
+//
+// Time is divided into terms, each with at most one leader. The leader appends commands to
+// its log and copies it to the others. An entry of its term that a majority has on disk is
+// committed, and so is everything before it. Only a server that has all committed entries
+// can be elected. Every server applies the committed entries, in order, to its state machine.
+//
+//   - election.go: terms, votes, pre-vote and check-quorum (sections 3.4, 3.6.1, 6.2, 9.6).
+//   - replication.go, log.go: AppendEntries with batching and pipelining, and the commit rule
+//     (sections 3.5, 3.6.2, 10.2).
+//   - storage.go: what must be on disk before which message (section 3.8).
+//   - transfer.go: leadership transfer (section 3.10).
+//   - membership.go: learners, single-server changes and joint consensus (chapter 4).
+//   - snapshot.go: log compaction, and snapshots sent in chunks (chapter 5).
+//   - client.go: forwarding to the leader, and exactly-once sessions (sections 6.2, 6.3).
+//   - read.go: linearizable reads by read index or by lease (section 6.4).
+//   - recovery.go: restarts, lost disks and damaged records.
+//
+// # How it fits into the lab
+//
+//   - node.go has Step, through which every event arrives. Start reading there.
+//   - state.go and messages.go have the plain data. Messages that depend on the disk are
+//     [protocols.Vow]s, which the checker compares with the sender's disk as they are sent.
+//   - protocol.go has the description that the catalogue lists.
+//   - invariants.go checks election safety, log matching, leader completeness and state
+//     machine safety, from the notes that nodes emit.
+//   - mutants.go has well-known bugs, which prove that the checks can fail.
+//   - testdata has stories: small scripted runs that read as prose.
+//
+// # What it assumes
+//
+// Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
+// clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose
+// their disks at a time without the loss of an acknowledged write, provided that a replaced
+// disk, even an older copy of the same one, has a new [protocols.Disk.Serial].
+package raft

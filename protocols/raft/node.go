@@ -1,0 +1,124 @@
+package raft
+
+import (
+	"time"
+
+	"quorumlab/protocols"
+)
+
+// The timers.
+var (
+	electionTimer  = protocols.Timer{Name: "election"}  // of everybody but the leader
+	heartbeatTimer = protocols.Timer{Name: "heartbeat"} // of the leader, every tick
+	retryTimer     = protocols.Timer{Name: "retry"}     // every tick while clients wait
+)
+
+// Step implements protocols.Node. Handlers record what an event means; whatever has become
+// possible as a result is done at the end, in one place.
+func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if n.Halted {
+		return
+	}
+	switch e := event.(type) {
+	case protocols.Recovered:
+		n.onRecovered(now, e.Disk, out)
+	case protocols.Received:
+		n.receive(now, e.From, e.Message, out)
+	case protocols.Persisted:
+		n.onPersisted(now, e.Mark, out)
+	case protocols.Requested:
+		n.onRequested(now, e, out)
+	case protocols.TimerFired:
+		switch e.Timer {
+		case electionTimer:
+			n.onElectionTimeout(now, out)
+		case heartbeatTimer:
+			n.onHeartbeatTimeout(now, out)
+		case retryTimer:
+			n.onRetryTimeout(now, out)
+		}
+	case protocols.Disconnected: // whatever was lost is sent again
+	}
+	if n.Role == Leader {
+		n.advanceCommit(out)
+		n.advanceMembership(out)
+		n.confirmReads(out)
+		n.replicate(out)
+		n.handOver(out)
+	}
+	n.serveClients(out)
+}
+
+func (n *Node) receive(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
+	if m, ok := message.(termed); ok && !n.checkTerm(now, from, m, out) {
+		return
+	}
+	switch m := message.(type) {
+	case PreVote:
+		n.onPreVote(now, from, m, out)
+	case PreVoteReply:
+		n.onBallot(now, PreCandidate, Server{from, m.Disk}, m.Granted, out)
+	case RequestVote:
+		n.onRequestVote(from, m, out)
+	case Vote:
+		n.onBallot(now, Candidate, Server{from, m.Disk}, m.For == n.Self, out)
+	case TimeoutNow:
+		n.onTimeoutNow(out)
+	case AppendEntries:
+		n.follow(now, from, out)
+		n.onAppendEntries(m, out)
+	case AppendReply:
+		n.onAppendReply(from, m, out)
+	case InstallSnapshot:
+		n.follow(now, from, out)
+		n.onInstallSnapshot(m, out)
+	case SnapshotReply:
+		n.onSnapshotReply(from, m, out)
+	case Forward:
+		n.onForward(from, m.Command, out)
+	case ReadIndex:
+		n.onReadIndex(now, from, m.Ticket, out)
+	case ReadIndexReply:
+		n.onReadIndexReply(m)
+	case Fetch:
+		n.onFetch(from, m.At, out)
+	case Fetched:
+		n.onFetched(m.Entry, out)
+	}
+}
+
+// checkTerm applies the rules for all servers (section 3.3): a later term is adopted, and a
+// message from an earlier one is rejected. It reports whether to handle the message.
+func (n *Node) checkTerm(now time.Duration, from protocols.NodeID, m termed, out *protocols.Effects) bool {
+	if request, ok := m.(RequestVote); ok && !request.Transfer && n.boundByLease(now) {
+		return false
+	}
+	if m.term() > n.Meta.Term {
+		n.Meta.Term, n.Meta.VotedFor = m.term(), Server{}
+		n.saveMeta(out)
+		n.become(Follower, out)
+	}
+	if m.term() == n.Meta.Term {
+		return true
+	}
+	switch m.(type) {
+	case PreVote, RequestVote, AppendEntries:
+		out.Send(from, StaleTerm{Term: n.Meta.Term})
+	}
+	return false
+}
+
+// others returns all nodes but this one.
+func (n *Node) others(yield func(protocols.NodeID) bool) {
+	for _, id := range n.Nodes {
+		if id != n.Self.Node && !yield(id) {
+			return
+		}
+	}
+}
+
+// halt stops the node until it is restarted: silence is safe, a wrong vote is not.
+func (n *Node) halt(why string, out *protocols.Effects) {
+	n.Halted = true
+	out.Note(protocols.Note{Kind: protocols.Halted, Text: why})
+}

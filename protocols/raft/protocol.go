@@ -1,0 +1,123 @@
+package raft
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/machine"
+	"quorumlab/protocols/mutant"
+)
+
+// Protocol describes Raft to the lab.
+func Protocol() protocols.Protocol {
+	return protocols.Protocol{
+		Name:       "raft",
+		Summary:    "Raft: an elected leader replicates its log; snapshots, membership changes, linearizable reads",
+		Links:      protocols.Datagram,
+		Parameters: parameters(),
+		New:        newNode,
+		Learners:   true, Reconfigures: true,
+		Types: append(machine.Types(),
+			(*Node)(nil), Meta{}, Entry{}, Snapshot{}, Noop{}, Command{}, Configuration{}, Position{},
+			protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
+			PreVote{}, PreVoteReply{}, RequestVote{}, Vote{}, TimeoutNow{}, StaleTerm{},
+			AppendEntries{}, AppendReply{}, InstallSnapshot{}, SnapshotReply{},
+			Forward{}, ReadIndex{}, ReadIndexReply{}, Fetch{}, Fetched{}),
+		Glance: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
+		Invariants: append(invariants(), protocols.Shared(
+			"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
+		Milestones: slices.Concat(
+			protocols.Role.With(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
+			protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
+			protocols.Milestones(protocols.Restored, protocols.Configured, protocols.Lost, protocols.Leased, protocols.Lapsed),
+			protocols.Synchronized.With(bySnapshot, byFetching), SteppedDown.With(noQuorum, handedOver),
+		),
+		Rare: []protocols.NoteKind{protocols.Halted},
+		// A write in a cluster with a leader, an election at any moment, and a crash that may cost the disk.
+		World:   protocols.Settings("start=leader links=stream prevote=off asks=writes fires=election timers=1 crashes=1 losses=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "raft", Title: "Raft", About: "Reads are confirmed by a round of heartbeats (read index).",
+		}},
+	}
+}
+
+func parameters() []protocols.Parameter {
+	return []protocols.Parameter{
+		{
+			Name: "reads", Default: "index", Choices: []string{"index", "lease", "local"},
+			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; local: may be stale",
+		},
+		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease"},
+		{Name: "electionTimeout", Default: "5", Help: "ticks of silence before an election, at least; at most twice as many"},
+		{
+			Name: "prevote", Default: "on", Choices: []string{"on", "off"}, Varied: []string{"off"},
+			Help: "before starting an election, ask whether a quorum would vote",
+		},
+		{
+			Name: "membership", Default: "joint", Choices: []string{"joint", "single"}, Varied: []string{"single"},
+			Help: "joint: every change of members goes through a joint configuration; single: adding or removing one server takes a single entry",
+		},
+		{Name: "batch", Default: "64", Varied: []string{"1"}, Help: "maximum number of entries in a message"},
+		{Name: "pipeline", Default: "8", Varied: []string{"1"}, Help: "maximum number of unacknowledged batches per follower"},
+		{Name: "snapshot", Default: "10000", Varied: []string{"3"}, Help: "entries between two snapshots"},
+		{Name: "retain", Default: "500", Varied: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
+		{Name: "chunk", Default: "65536", Varied: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
+	}
+}
+
+// Options are the parameters of a node.
+type Options struct {
+	Tick                               time.Duration // between two heartbeats
+	Election                           uint64        // the shortest election timeout, in ticks
+	Lease                              time.Duration // how long the leader relies on a lease; 0: no leases
+	PreVote, SingleChanges, LocalReads bool
+	Batch, Pipeline, Chunk             int
+	Snapshot, Retain                   uint64
+}
+
+func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
+
+func readOptions(config protocols.Config) (Options, error) {
+	r, value := config.Read(parameters()), config.Parameters
+	o := Options{
+		Tick: config.Tick, Election: r.Between("electionTimeout", 2, 65535),
+		PreVote: value["prevote"] == "on", SingleChanges: value["membership"] == "single", LocalReads: value["reads"] == "local",
+		Batch: int(r.Between("batch", 1, 1<<15)), Pipeline: int(r.Between("pipeline", 1, 1<<15)), Chunk: int(r.Number("chunk", 64)),
+		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0),
+	}
+	number, percent := strings.CutSuffix(value["drift"], "%")
+	drift, err := strconv.ParseFloat(number, 64)
+	if !percent || err != nil || !(drift >= 0 && drift < 100) {
+		r.Fail("drift", "a percentage below 100, such as 1% or 0.02%")
+	} else if value["reads"] == "lease" {
+		o.Lease = time.Duration(float64(o.timeout()) * (100 - drift) / (100 + drift))
+	}
+	return o, r.Err
+}
+
+func newNode(config protocols.Config) (protocols.Node, error) {
+	options, err := readOptions(config)
+	if err != nil {
+		return nil, err
+	}
+	if config.Machine == nil {
+		return nil, errors.New("a state machine is needed")
+	}
+	n := &Node{
+		Self: Server{Node: config.Self}, Nodes: slices.Clone(config.Nodes), Options: options,
+		Sessions: *machine.New(config.Machine), Configurations: make([]Configuration, 1),
+	}
+	if !n.validMembers(config.Voters()) {
+		return nil, fmt.Errorf("the members %v are not some of the nodes %v in increasing order", config.Voters(), config.Nodes)
+	}
+	for _, id := range config.Voters() {
+		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})
+	}
+	return n, nil
+}

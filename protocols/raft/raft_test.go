@@ -1,0 +1,44 @@
+package raft_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/checker/effort"
+	"quorumlab/protocols/raft"
+	"quorumlab/protocols/state/statetest"
+	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/language"
+	"quorumlab/sim/story"
+)
+
+func TestMain(m *testing.M) { effort.Main(m, 30) }
+
+func TestStories(t *testing.T) { story.Run(t, raft.Protocol(), "testdata") }
+
+func TestTypesArePlainData(t *testing.T) { statetest.Check(t, raft.Protocol().Types...) }
+
+func parameters(reads string) map[string][]string {
+	return map[string][]string{
+		"reads": {reads}, "prevote": {"on", "off"}, "membership": {"joint", "single"}, "electionTimeout": {"5", "3"},
+		"batch": {"64", "1"}, "pipeline": {"8", "1"}, "snapshot": {"10000", "3"}, "retain": {"500", "0"}, "chunk": {"65536", "100"},
+	}
+}
+
+func faultsBut(kind language.FaultKind) []language.FaultKind {
+	return slices.DeleteFunc(language.FaultKinds(), func(k language.FaultKind) bool { return k == kind })
+}
+
+// TestProperties: under random faults Raft is linearizable and keeps its invariants, and once
+// they are over it serves again.
+func TestProperties(t *testing.T) {
+	for name, space := range map[string]labtest.Space{
+		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds()},
+		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: faultsBut(language.FaultMembership), Shape: labtest.LoseDisks},
+		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(language.FaultClock)},
+	} {
+		space.Protocol, space.Liveness = raft.Protocol(), 14*time.Second
+		t.Run(name, func(t *testing.T) { labtest.Check(t, space) })
+	}
+}
