@@ -1,6 +1,9 @@
 package protocols
 
-import "time"
+import (
+	"fmt"
+	"time"
+)
 
 // Effect is what a node wants done: one of Send, SetTimer, CancelTimer,
 // Persist, Reply and Note. The effects of one step are independent of each
@@ -15,6 +18,17 @@ type Effects []Effect
 type Send struct {
 	To      NodeID
 	Message Message
+}
+
+// Misdirected says what is wrong with the address if a node of so many sends this, "" if nothing.
+func (s Send) Misdirected(from NodeID, nodes int) string {
+	switch {
+	case s.To == from:
+		return "it sends a message to itself; handle that with a call instead"
+	case s.To < 1 || int(s.To) > nodes:
+		return fmt.Sprintf("it sends a message to node %d, but the nodes are 1 to %d", s.To, nodes)
+	}
+	return ""
 }
 
 // SetTimer starts a timer, or restarts it. It fires once, after a time between Min and

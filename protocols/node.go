@@ -45,6 +45,13 @@ type Node interface {
 	Step(now time.Duration, event Event, out *Effects)
 }
 
+// Breach is what the lab panics with when a protocol breaks the contract in a way that leaves
+// nothing to judge. It says what the protocol's author has to change.
+type Breach string
+
+// Error implements error.
+func (b Breach) Error() string { return string(b) }
+
 // As returns a node as a T, another interface that it implements: the node itself or, if
 // it wraps another one (it has a method Unwrap), that one.
 func As[T Node](node Node) (t T, ok bool) {

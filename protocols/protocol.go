@@ -59,7 +59,8 @@ type Protocol struct {
 	World map[string]string
 	// Mutants are its known bugs; see package mutant.
 	Mutants []Mutant
-	// Contenders are the configurations that `report` compares with other protocols.
+	// Contenders are the configurations that `report` compares with other protocols; nil:
+	// the one with the default parameters.
 	Contenders []Contender
 	// Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
 	Scenarios fs.FS

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/template"
 
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
@@ -40,6 +41,9 @@ func contenders(lab *scenarios.Lab) []Contender {
 		}
 		if p.Sharded {
 			data = "one node holds a key, without a copy; each node holds about a fifth"
+		}
+		if p.Contenders == nil && p.Machine == nil && p.LabOnly == "" { // it stores keys, as the contest needs
+			p.Contenders = []protocols.Contender{{ID: p.Name, Title: p.Name, About: p.Summary}}
 		}
 		for _, c := range p.Contenders {
 			all = append(all, Contender{

@@ -2,9 +2,21 @@ package scenarios
 
 import (
 	"context"
+	"errors"
 	"sync"
 	"sync/atomic"
+
+	"quorumlab/protocols"
 )
+
+// Breached returns the protocols.Breach that a panic is about, nil if it is about something else.
+func Breached(recovered any) error {
+	err, _ := recovered.(error)
+	if breach, is := errors.AsType[protocols.Breach](err); is {
+		return breach
+	}
+	return nil
+}
 
 // Each does n things, numbered from 0, in so many goroutines, at least one. The first
 // error ends all: what was not begun by then is left out. It is returned, or the
@@ -16,6 +28,14 @@ func Each(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, 
 	var workers sync.WaitGroup
 	for range max(1, jobs) {
 		workers.Go(func() {
+			defer func() {
+				switch r := recover(); {
+				case Breached(r) != nil:
+					cancel(Breached(r))
+				case r != nil:
+					panic(r)
+				}
+			}()
 			for i := begun.Add(1) - 1; i < n && ctx.Err() == nil; i = begun.Add(1) - 1 {
 				if err := do(ctx, i); err != nil {
 					cancel(err)

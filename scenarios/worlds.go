@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/hint"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/state"
@@ -87,6 +88,20 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 // worldParameters are those of the worlds of a protocol, but for its own.
 func worldParameters(protocol protocols.Protocol) []explore.Parameter {
 	return slices.Concat(shapeParameters(protocol.Links), membership(protocol), boundParameters(protocol))
+}
+
+// checkWorld reports a setting in a protocol's World that does not exist.
+func checkWorld(protocol protocols.Protocol) error {
+	var names []string
+	for _, p := range slices.Concat(worldParameters(protocol), ownParameters(protocol)) {
+		names = append(names, p.Name)
+	}
+	for _, name := range sortedKeys(protocol.World) {
+		if !slices.Contains(names, name) {
+			return fmt.Errorf("the World of %s sets %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
+		}
+	}
+	return nil
 }
 
 // Worlds lists the models of worlds: one a protocol that replicates a store,

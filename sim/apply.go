@@ -147,8 +147,8 @@ func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 }
 
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
-	if e.To == from || e.To < 1 || int(e.To) > len(w.Nodes) {
-		panic("sim: a node sends to itself or to nobody")
+	if why := e.Misdirected(from, len(w.Nodes)); why != "" {
+		panic(why)
 	}
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)
 	switch {

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"sync"
 	"unsafe"
+
+	"quorumlab/protocols"
 )
 
 // depthMax bounds how deeply slices, maps and interfaces may be nested in a
@@ -108,11 +110,11 @@ func (c *Codec) of(t reflect.Type) *concrete {
 	}
 	if c.open {
 		if err := c.register(t); err != nil {
-			panic(&fault{err.Error()})
+			panic(&fault{err})
 		}
 		return c.concrete[t]
 	}
-	panic(&fault{fmt.Sprintf("state: type %s is not registered with the codec", fullName(t))})
+	panic(&fault{protocols.Breach(fmt.Sprintf("the type %s is unknown; add a value of it to the Types of its Protocol", fullName(t)))})
 }
 
 // Clone returns a deep copy of v, which may be nil. The copy shares nothing
@@ -234,15 +236,15 @@ func (c *Codec) AppendJSON(dst []byte, v any) []byte {
 
 // fault is what a walk panics with when a value is not what the codec was
 // made for.
-type fault struct{ text string }
+type fault struct{ error }
 
-// Error says what is wrong with the value.
-func (f *fault) Error() string { return f.text }
+// Unwrap returns the error, which may be a protocols.Breach.
+func (f *fault) Unwrap() error { return f.error }
 
 // deeper returns depth+1, or panics if that is too deep.
 func deeper(depth int) int {
 	if depth >= depthMax {
-		panic(&fault{fmt.Sprintf("state: nested more than %d deep, perhaps a cycle", depthMax)})
+		panic(&fault{fmt.Errorf("state: nested more than %d deep, perhaps a cycle", depthMax)})
 	}
 	return depth + 1
 }

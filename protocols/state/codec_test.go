@@ -99,7 +99,7 @@ func TestUnregisteredTypeIsNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "state: type quorumlab/protocols/state_test.put is not registered with the codec"
+	const want = "the type quorumlab/protocols/state_test.put is unknown; add a value of it to the Types of its Protocol"
 	v := labelled{Inner: put{}}
 	dst, err := codec.AppendCanonical([]byte("kept"), v)
 	if err == nil || err.Error() != want || string(dst) != "kept" {

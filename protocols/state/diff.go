@@ -250,7 +250,7 @@ func (d *differ) shape(t reflect.Type) shape {
 	}
 	s, err := codec.shape(t, t.String())
 	if err != nil {
-		panic(&fault{err.Error()})
+		panic(&fault{err})
 	}
 	return s
 }

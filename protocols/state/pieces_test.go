@@ -31,7 +31,7 @@ func TestPiecesStopAtAnError(t *testing.T) {
 			t.Errorf("a piece of %d bytes of 300 was taken", len(piece))
 		}
 	}
-	if err := codec.AppendPieces(func() {}, 16, take); err == nil || !strings.Contains(err.Error(), "not registered") {
+	if err := codec.AppendPieces(func() {}, 16, take); err == nil || !strings.Contains(err.Error(), "is unknown") {
 		t.Errorf("error %v", err)
 	}
 	var got []byte

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/scenarios"
 )
 
 // Main runs the command line of the process and exits with its code. Every verb knows the
@@ -105,10 +106,13 @@ func tellError(s streams, err error) {
 	fmt.Fprintf(s.err, "%s %v\n", s.errPaint.violated("error:"), err)
 }
 
-// guard turns a panic into the code of an internal error.
+// guard turns a panic into the code of an internal error, unless a protocol is to blame.
 func guard(s streams, args []string, work func() int) (code int) {
 	defer func() {
-		if r := recover(); r != nil {
+		if r := recover(); scenarios.Breached(r) != nil {
+			tellError(s, scenarios.Breached(r))
+			code = exitUsage
+		} else if r != nil {
 			fmt.Fprintf(s.err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",
 				r, debug.Stack(), commandLine(args...))
 			code = exitInternal

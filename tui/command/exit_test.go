@@ -9,9 +9,12 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/skeleton"
 	"quorumlab/protocols/state"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
@@ -160,6 +163,58 @@ func TestCheckSays(t *testing.T) {
 		}
 		if !strings.Contains(stderr.String(), test.want) {
 			t.Errorf("%s: %q is not in %s", test.args, test.want, stderr.String())
+		}
+	}
+}
+
+// careless is the skeleton's node with one of the mistakes that authors of protocols make first.
+type careless struct {
+	skeleton.Node
+	Mistake string
+}
+
+type unlisted struct{}
+
+func (n *careless) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	r, asked := event.(protocols.Requested)
+	switch {
+	case !asked:
+		n.Node.Step(now, event, out)
+	case n.Mistake == "type":
+		out.Persist(1, protocols.Append{Record: unlisted{}})
+	case n.Mistake == "result":
+		out.Reply(r.Client, r.Request, "ok")
+	case n.Mistake == "address":
+		out.Send(9, 1)
+	}
+}
+
+func TestMistakesInAProtocolAreExplained(t *testing.T) {
+	for _, test := range []struct {
+		mistake, args string
+		code          int
+		want          string
+	}{
+		{"type", "run skeleton", exitUsage, "add a value of it to the Types"},
+		{"type", "check skeleton", exitUsage, "add a value of it to the Types"},
+		{"result", "run skeleton", exitUsage, "reply with what the state machine returns"},
+		{"result", "sweep skeleton", exitUsage, "reply with what the state machine returns"},
+		{"address", "check skeleton", exitViolated, "sends a message to node 9"},
+		{"crashs=1", "check skeleton", exitUsage, `did you mean "crashes"`},
+	} {
+		own := skeleton.Protocol()
+		own.Types = append(own.Types, (*careless)(nil))
+		own.New = func(config protocols.Config) (protocols.Node, error) {
+			node, err := skeleton.Protocol().New(config)
+			return &careless{*node.(*skeleton.Node), test.mistake}, err
+		}
+		if strings.Contains(test.mistake, "=") {
+			own.World = protocols.Settings(test.mistake)
+		}
+		var said strings.Builder
+		code := execute(t.Context(), strings.Fields(test.args), streams{out: &said, err: &said}, own)
+		if code != test.code || !strings.Contains(said.String(), test.want) {
+			t.Errorf("%s, %s: code %d\n%s", test.mistake, test.args, code, &said)
 		}
 	}
 }

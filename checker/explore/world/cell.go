@@ -296,7 +296,13 @@ func (m *Model) replaceDisk(c *content, how int) {
 // the effects. It returns the notes with those of the step.
 func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []protocols.Note) []protocols.Note {
 	var effects protocols.Effects
-	if failure := handle(c.Node, m.clock(c), event, &effects); failure != "" {
+	failure := handle(c.Node, m.clock(c), event, &effects)
+	for _, effect := range effects {
+		if e, sends := effect.(protocols.Send); sends && failure == "" {
+			failure = e.Misdirected(c.ID, len(m.config.Names))
+		}
+	}
+	if failure != "" {
 		o.broken, o.hits = fmt.Sprintf("node %s panics: %s", m.name(c.ID), failure), hitsPanic
 		c.Up, c.Node, c.Timers, c.Waits, c.Shadow = false, nil, nil, nil, nil
 		return notes
