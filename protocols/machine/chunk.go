@@ -211,6 +211,8 @@ func (s *Sessions) unite(parts []protocols.Record) (whole SessionsSnapshot, err 
 type Weight struct {
 	// Bytes were executed since then; Room is how many may be, 0 for weightRoom.
 	Bytes, Room int
+	// State is the size of that snapshot, 0 if it has less than a megabyte.
+	State int
 }
 
 const (
@@ -246,8 +248,12 @@ func (w *Weight) Due(enough bool) bool { return enough && w.Bytes >= w.Room/4 ||
 // become as large as it is until the next.
 func (w *Weight) Begin(snapshot protocols.Record) {
 	*w = Weight{}
-	if size := SizeOf(snapshot); size > weightRoom {
+	size := SizeOf(snapshot)
+	if size > weightRoom {
 		w.Room = size
+	}
+	if size >= 1<<20 {
+		w.State = size
 	}
 }
 

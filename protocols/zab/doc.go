@@ -31,7 +31,7 @@
 //     of the new.
 //   - Snapshots (history.go): after snapCount transactions a node writes a snapshot to
 //     disk and drops the beginning of the log, except commitLogCount transactions for
-//     nodes that lag behind.
+//     nodes that lag behind, or more if the state is large.
 //   - Sessions (client.go) are part of the replicated state. Only the leader ends those
 //     of silent clients, by a transaction.
 //   - A leader without recent contact to a quorum, and a follower without contact to its

@@ -266,13 +266,14 @@ func (n *Node) present() Snapshot {
 }
 
 // shed lets go of delivered transactions that nobody needs who lags behind by little. The disk
-// has them. Where the state is large, an eighth of it is worth to be kept: who lags more has to get
-// it all.
+// has them. A node that lags by more has to get the whole state, so beyond commitLogCount the log
+// is kept as long as it is shorter than that, up to 4 MiB or an eighth of the state.
 func (n *Node) shed() {
 	h := &n.History
 	count, most := 0, max(machine.WeightKept, h.Weight.Room/8)
 	for last := min(h.Applied, n.Stable.IndexDurable); h.First <= last; h.First++ {
-		if h.Applied+1-h.First <= n.Options.CommitLogCount && h.Delivered <= most {
+		kept := h.Applied + 1 - h.First
+		if kept <= n.Options.CommitLogCount && h.Delivered <= most || h.Delivered+int(kept)*entryBytes <= min(most, h.Weight.State) {
 			break
 		}
 		let := h.Entries[count].Transaction.(Transaction)
@@ -283,6 +284,9 @@ func (n *Node) shed() {
 	clear(h.Entries[:count])
 	h.Entries = h.Entries[count:]
 }
+
+// entryBytes is about how much memory an entry takes beside its command.
+const entryBytes = 256
 
 // snapPatience is how many times as long as else a leader keeps the log and goes on without
 // a new snapshot while it sends one: who gets that needs the log from there on.

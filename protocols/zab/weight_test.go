@@ -25,3 +25,25 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 		t.Errorf("up to %d MiB were in the log, which goes from %d to %d", most, h.First, h.next())
 	}
 }
+
+// TestLogShorterThanTheStateIsKept: a follower that has missed a few thousand small writes gets
+// those, and not megabytes of state.
+func TestLogShorterThanTheStateIsKept(t *testing.T) {
+	e := newEnsemble(t)
+	put := func(key, value string, times int) {
+		for range times {
+			e.step(3, protocols.Requested{Request: uint64(e.steps), Command: machine.Command{Op: machine.Put, Key: key, Value: value}})
+			e.drain()
+		}
+	}
+	e.nodes[3].Sessions.Machine = machine.NewJournal() // its snapshots know their size
+	h := &e.nodes[3].History
+	put("large", strings.Repeat("v", 1<<20), 40) // enough for a snapshot
+	before := h.last()
+	if put("small", "v", 2000); h.Base > before {
+		t.Errorf("of 2000 transactions the log has %d", len(h.Entries))
+	}
+	if put("small", "v", 4000); len(h.Entries)*entryBytes > 1<<20 {
+		t.Errorf("the log has %d transactions, which is more than the state", len(h.Entries))
+	}
+}

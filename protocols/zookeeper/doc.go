@@ -42,6 +42,7 @@
 //     give a vote only to a server that they know.
 //   - A new ensemble begins only when all its servers have been up, so that none with an
 //     empty disk can be mistaken for one that has voted. ZooKeeper needs only a majority.
+//     Until then no server serves read-only clients either.
 //   - SASL logins are not supported. A client that tries one gets AuthFailed and is
 //     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
 //     configuration answers with no token instead, and kazoo then asks again forever.
