@@ -21,7 +21,8 @@ const (
 )
 
 // Cut returns at least one part, always the same for equal shelves. The canonical bytes of
-// each are at most size, if that is not tiny; pages that are too long are cut.
+// each are at most size, if that is not tiny; pages that are too long are cut. The parts share
+// shelves with the map, which must not be changed afterwards.
 func (p *Map) Cut(size int) []Part {
 	most := max(size-partHead-pageHead, 1)
 	var parts []Part
@@ -36,6 +37,14 @@ func (p *Map) Cut(size int) []Part {
 		}
 	}
 	for _, shelf := range p.Shelves {
+		bytes := 0
+		for _, page := range shelf {
+			bytes += len(page) + pageHead
+		}
+		if bytes < room { // shared, for the same reason as in Copy
+			part.Shelves, room = append(part.Shelves, slices.Clip(shelf)), room-bytes
+			continue
+		}
 		part.Shelves = append(part.Shelves, nil)
 		for i, page := range shelf {
 			for {
