@@ -67,6 +67,9 @@ func newRecipeSchedule(l *lab, flags *recipeFlags) *cobra.Command {
 			if err != nil {
 				return usage("for example --at '30 3 * * *', or --at '@every 90s'", "--at %q: %v", at, err)
 			}
+			if late < 0 {
+				return usage("", "--late %v: it cannot be negative", late)
+			}
 			worker := &recipes.Worker{
 				Shards: []recipes.Shard{{Key: flags.name}}, Times: calendar{times}, Latest: true, Late: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
 			}
@@ -155,7 +158,7 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 			if !change(&row) {
 				return nil
 			}
-			got, err = client.Do(ctx, machine.Command{Op: machine.CAS, Key: key, Expect: text, Absent: text == "", Value: row.Text()})
+			got, err = client.Do(ctx, machine.Command{Op: machine.CAS, Key: key, Expect: text, Absent: !got.(machine.Result).Found, Value: row.Text()})
 			if err != nil || got.(machine.Result).Swapped {
 				return err
 			}

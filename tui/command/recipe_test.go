@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -154,18 +153,17 @@ func TestWatchMissesNotTheLatest(t *testing.T) {
 // again. That fails: an alarm, the history and an operator who has it done once more follow.
 func TestJobGoesOnElsewhere(t *testing.T) {
 	c := newTown(t, "--nodes", "1")
+	c.must("recipe", "lock", "--name", "backup", "--", "true") // leaves an empty node of the same name
 	schedule := func(command string) *worker {
 		return startWorker(t, c, "schedule", "--name", "backup", "--at", "@every 1s", "--session", "1s", "--alert", "echo alert: $QUORUMLAB_ALERT", "--", "sh", "-c", command)
 	}
-	first := schedule(`echo begins $$ $QUORUMLAB_DUE; exec tail -f /dev/null`)
+	first := schedule(`echo begins $QUORUMLAB_DUE; tail -f /dev/null | cat`)
 	begins := strings.Fields(first.says("begins"))
 	second := schedule(`echo begins $QUORUMLAB_DUE; exit 3`)
 	second.says("backup is due")
 	first.Process.Kill()
-	if job, err := strconv.Atoi(begins[1]); err != nil || syscall.Kill(job, syscall.SIGKILL) != nil {
-		t.Fatalf("it says %q", begins)
-	}
-	if again := second.says("begins"); !strings.HasSuffix(again, begins[2]) {
+	first.ends(-1) // and so has its job, which holds the same output open
+	if again := second.says("begins"); !strings.HasSuffix(again, begins[1]) {
 		t.Errorf("the first %s, the second %s", begins, again)
 	}
 	second.says("alert: backup of")

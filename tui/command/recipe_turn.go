@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -112,9 +113,13 @@ func (l *lab) command(ctx context.Context, args []string, grace time.Duration, i
 		return cmd.Process.Signal(which)
 	}
 	cmd.Cancel, cmd.WaitDelay = func() error { return signal(syscall.SIGTERM) }, grace
-	err := cmd.Run()
+	err := cmd.Start()
+	if err == nil {
+		defer killIfOrphaned(cmd.Process.Pid, own)()
+		err = cmd.Wait()
+	}
 	if ctx.Err() != nil && cmd.Process != nil {
-		_ = signal(syscall.SIGKILL) // whoever of the group is still there
+		_ = signal(syscall.SIGKILL) // whatever is left of the group
 	}
 	if cmd.ProcessState == nil {
 		return usage("", "%s cannot be run: %v", args[0], errors.Unwrap(err))
@@ -124,4 +129,22 @@ func (l *lab) command(ctx context.Context, args []string, grace time.Duration, i
 		return finished(128 + int(status.Signal())) // as shells count
 	}
 	return finished(status.ExitStatus())
+}
+
+// killIfOrphaned has a process, or its group, killed if this process dies before it calls release, say by
+// SIGKILL: the lock is then about to go to somebody else. A shell waits for that at a pipe, which closes
+// however its writer ends. Where there is no shell, only the fencing token protects.
+func killIfOrphaned(pid int, group bool) (release func()) {
+	if group {
+		pid = -pid
+	}
+	guard := exec.Command("sh", "-c", `read -r never || kill -s KILL -- "$0"`, strconv.Itoa(pid))
+	guard.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // out of reach of the terminal's signals
+	if _, err := guard.StdinPipe(); err != nil || guard.Start() != nil {
+		return func() {}
+	}
+	return func() {
+		_ = guard.Process.Kill()
+		_ = guard.Wait()
+	}
 }
