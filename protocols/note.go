@@ -165,6 +165,15 @@ const (
 	Performed NoteKind = "performed"
 )
 
+// The kinds of a configuration that subscribers follow. Slot is its version.
+const (
+	// Published: the version is in force.
+	Published NoteKind = "published"
+	// Learned: a subscriber uses the version from now on, 0 if it has just booted. Term is how many
+	// milliseconds out of date it may be, 0 if nothing is promised.
+	Learned NoteKind = "learned"
+)
+
 // The kinds of membership.
 const (
 	// Configured: from Slot on the node uses the members in Value, a Reconfigure. Term is

@@ -40,7 +40,7 @@ type Place struct {
 // All returns all recipes, in the order of their names.
 func All() []Recipe {
 	dump, publisher, subscriber := configuration()
-	return []Recipe{auditor(), balancer(), bank(), dump, job(), lock(), outside(), publisher, resource(), subscriber, teller(), web()}
+	return []Recipe{auditor(), balancer(), bank(), broker(), dump, job(), lock(), outside(), publisher, resource(), subscriber, teller(), web()}
 }
 
 // Names returns their names.
@@ -85,7 +85,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 // create makes a node of the service, or an application.
 func create(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Place{
-		Config: config, Applications: map[string][]protocols.NodeID{}, Servers: servers(config.Nodes, count),
+		Config: config, Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
 		Znodes: slices.ContainsFunc(service.Types, func(t any) bool { _, is := t.(*zookeeper.Server); return is }),
 	}
 	if slices.Contains(place.Servers, config.Self) {

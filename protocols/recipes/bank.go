@@ -26,6 +26,8 @@ type Bank struct {
 	Mark    uint64
 	// Patience is how long it waits for another bank to take what is in the outbox.
 	Patience time.Duration
+	// Broker takes it in that bank's place, unless it is 0.
+	Broker protocols.NodeID
 }
 
 // TransferID is the client's number, and that of its request: a transfer that is asked for again stays the same.
@@ -103,7 +105,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 		case Order:
 			m.From = e.From
 			b.order(m, out)
-		case Obeyed: // by the other bank
+		case Obeyed: // by the other bank, or the broker
 			if at := b.find(m.Transfer, m.Account, true); at >= 0 && b.Postings[at].State == Booked {
 				b.order(Order{Posting: b.Postings[at].at(Delivered), Presumed: Booked}, out)
 			}
@@ -149,14 +151,13 @@ func (b *Bank) find(transfer TransferID, account string, other bool) int {
 
 // order has an order wait for its turn.
 func (b *Bank) order(o Order, out *protocols.Effects) {
-	if b.Queue = append(b.Queue, o); !b.Writing {
-		b.next(out)
-	}
+	b.Queue = append(b.Queue, o)
+	b.next(out)
 }
 
 // next turns to the orders that wait, up to one that takes a write.
 func (b *Bank) next(out *protocols.Effects) {
-	for len(b.Queue) > 0 {
+	for len(b.Queue) > 0 && !b.Writing {
 		posting, refused := b.obey(&b.Queue[0])
 		if posting.State != Unknown {
 			b.Writing, b.Queue[0].Posting = true, posting
@@ -249,23 +250,29 @@ func note(p Posting, out *protocols.Effects) {
 
 // answer is done with the first order.
 func (b *Bank) answer(refused bool, out *protocols.Effects) {
-	if o := &b.Queue[0]; o.From != 0 {
-		out.Send(o.From, Obeyed{o.Transfer, o.Account, o.State, refused})
-	}
+	o := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
+	switch obeyed := (Obeyed{o.Transfer, o.Account, o.State, refused}); o.From {
+	case 0:
+	case b.Self:
+		b.Step(0, protocols.Received{From: b.Self, Message: obeyed}, out)
+	default:
+		out.Send(o.From, obeyed)
+	}
 }
 
 // relay sends what is in the outbox, until the other bank has it.
 func (b *Bank) relay(out *protocols.Effects) {
-	waits := false
 	for _, p := range b.Postings {
-		if p.Outbox && p.State == Booked {
-			waits = true
-			out.Send(p.Beyond, p.opposite(b.Self))
+		if !p.Outbox || p.State != Booked {
+			continue
 		}
-	}
-	if waits {
 		out.SetTimer(timerOutbox, b.Patience, b.Patience)
+		if p.Beyond == b.Self && b.Broker == 0 { // it keeps both accounts
+			b.Step(0, protocols.Received{From: b.Self, Message: p.opposite(b.Self)}, out)
+		} else {
+			post(b.Broker, p.Beyond, p.opposite(b.Self), out)
+		}
 	}
 }
 
@@ -319,16 +326,15 @@ func bank() Recipe {
 		{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"},
 	}
 	return Recipe{
-		Name: "bank", Alone: true, Summary: "keeps accounts, each bank a range of their names", Parameters: parameters,
+		Name: "bank", Alone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names", Parameters: parameters,
 		Glance:     []string{"balances=Balances"},
 		Types:      []any{(*Bank)(nil), Posting{}, Order{}, Obeyed{}, Audit{}, Statement{}, (*BookedOnce)(nil), (*Settled)(nil)},
 		Invariants: append(protocols.Shared("ac1", "conservation"), settled()...),
 		Notes:      []protocols.NoteKind{protocols.Voted, protocols.Decided},
 		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
 			banks, balances := p.accounts()
 			maps.DeleteFunc(balances, func(account string, _ int64) bool { return banks[account] != p.Self })
-			return &Bank{Self: p.Self, Guarded: p.Parameters["guards"] == "on", Balances: balances, Patience: 3 * p.Tick}, r.Err
+			return &Bank{Self: p.Self, Guarded: p.Parameters["guards"] == "on", Balances: balances, Patience: 3 * p.Tick, Broker: p.one("broker")}, nil
 		},
 	}
 }

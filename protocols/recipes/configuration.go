@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,10 +14,9 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A configuration is kept in the service, and many subscribers are to follow it without being restarted.
-// They watch it where the coordination service has it (disconf; Apollo pushes, too), or ask for it
-// now and then (diamond; its successor Nacos answers late on purpose, when there is something new). What it says does
-// not matter here: it is the number of its version.
+// A configuration is kept in the service, and many subscribers follow it without being restarted. They
+// watch it (disconf), poll for it (diamond), or ask a server that answers only when there is a change:
+// a long poll (Apollo, Nacos). Here its content is just the number of its version.
 
 // Setting is the configuration as one application reaches it.
 type Setting interface {
@@ -29,9 +29,11 @@ type Setting interface {
 // Key is a Setting that is a key of any service, or of nodes that answer like one.
 type Key struct {
 	Caller Caller
-	// Each has every version kept in a key of its own, as etcd keeps its revisions: whoever reads one after the other misses none.
-	// Version is the last one that it knows of then.
-	Each    bool
+	// Each keeps every version in a key of its own, as etcd keeps its revisions, so a reader misses none.
+	Each bool
+	// Retry, unless 0, makes every read a long poll, which is repeated so long after a connection breaks.
+	Retry time.Duration
+	// Version is the last one that it knows of, in those two cases.
 	Version uint64
 }
 
@@ -56,6 +58,15 @@ func (k *Key) Step(now time.Duration, event protocols.Event, out *protocols.Effe
 	if r.Swapped {
 		version++
 	}
+	broken, _ := event.(protocols.Disconnected)
+	switch {
+	case k.Retry != 0 && told:
+		k.Version = max(k.Version, version) // a server that lags behind has no news
+		k.Ask(false, now, out)
+		return k.Version, true
+	case k.Retry != 0 && broken.Peer == k.Caller.Servers[k.Caller.Asked]:
+		out.SetTimer(timerAgain, k.Retry, k.Retry)
+	}
 	return version, told
 }
 
@@ -70,13 +81,15 @@ func (k *Key) Ask(publishes bool, _ time.Duration, out *protocols.Effects) {
 		k.Caller.Ask(machine.Command{Op: machine.Get, Key: next}, out)
 	case publishes:
 		k.Caller.Ask(machine.Command{Op: machine.Add, Key: settingKey, Value: "1"}, out)
+	case k.Retry != 0:
+		k.Caller.Ask(machine.Command{Op: machine.Get, Key: settingKey, Expect: fmt.Sprint(k.Version)}, out)
 	default:
 		k.Caller.Ask(machine.Command{Op: machine.Get, Key: settingKey}, out)
 	}
 }
 
-// Znode is a Setting that is a node of the coordination service. Whoever has read it is told of the next
-// change, once, and reads it again: what came between the two it never sees.
+// Znode is a Setting that is a node of the coordination service. A reader is notified of the next
+// change, once, and reads it again: it never sees the versions in between.
 type Znode struct {
 	Session zookeeper.Session
 	// Xid is the call that it waits for, 0 for none. Watches: it will be told of the next change.
@@ -131,8 +144,7 @@ func (z *Znode) Ask(publishes bool, now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// Follower follows the configuration, and tells of it whoever asks. A publisher is one that
-// changes it a few times.
+// Follower follows the configuration. A publisher is one that changes it a few times.
 type Follower struct {
 	Setting Setting
 	// Every is the longest time between two looks, or that between changes.
@@ -146,14 +158,6 @@ type Follower struct {
 	Version uint64
 }
 
-const (
-	// Published notes that the version Slot is in force.
-	Published protocols.NoteKind = "published"
-	// Learned notes that a subscriber goes by the version Slot from now on, 0 if it has just booted. Term is
-	// how old that may be, in milliseconds.
-	Learned protocols.NoteKind = "learned"
-)
-
 // Step implements protocols.Node.
 func (f *Follower) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	version, told := f.Setting.Step(now, event, out)
@@ -161,43 +165,71 @@ func (f *Follower) Step(now time.Duration, event protocols.Event, out *protocols
 	if told {
 		f.Version = version
 	}
-	if f.Notes != "" && (told || boots && f.Notes == Learned) {
+	if f.Notes != "" && (told || boots && f.Notes == protocols.Learned) {
 		out.Note(protocols.Note{Kind: f.Notes, Slot: f.Version, Term: f.Within})
 	}
 	if told && f.Changes > 0 {
 		f.Changes--
 	}
-	switch e := event.(type) {
-	case protocols.Requested:
-		if f.Version != 0 {
-			out.Reply(e.Client, e.Request, machine.Result{Value: fmt.Sprint(f.Version), Found: true})
-		}
-	case protocols.TimerFired:
-		if boots = e.Timer == timerLook; boots && (f.Notes != Published || f.Changes > 0) {
-			f.Setting.Ask(f.Notes == Published, now, out)
-		}
+	fired, _ := event.(protocols.TimerFired)
+	looks, publishes := fired.Timer == timerLook, f.Notes == protocols.Published
+	if !looks && !boots || publishes && f.Changes == 0 {
+		return
 	}
-	switch {
-	case !boots || f.Notes == Published && f.Changes == 0:
-	case f.Notes == Published:
+	if looks {
+		f.Setting.Ask(publishes, now, out)
+	}
+	if publishes {
 		out.SetTimer(timerLook, f.Every, f.Every)
-	default:
-		out.SetTimer(timerLook, f.Every/2, f.Every) // lest all ask at the same instant
+	} else {
+		out.SetTimer(timerLook, f.Every/2, f.Every) // so that not all ask at the same instant
 	}
 }
 
+// Dump is a server that follows the configuration, and answers subscribers from its own copy.
+type Dump struct {
+	Follower Follower
+	// Hold is how long a request may wait for a newer version than the one that it names.
+	Hold    time.Duration
+	Waiting []protocols.Requested
+}
+
+const timerHeld = "held"
+
+// Step implements protocols.Node.
+func (d *Dump) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	d.Follower.Step(now, event, out)
+	if e, asks := event.(protocols.Requested); asks {
+		d.Waiting = append(slices.DeleteFunc(d.Waiting, func(r protocols.Requested) bool { return r.Client == e.Client }), e)
+		if d.Hold != 0 {
+			out.SetTimer(protocols.Timer{Name: timerHeld, Key: uint64(e.Client)}, d.Hold, d.Hold)
+		}
+	}
+	fired, _ := event.(protocols.TimerFired)
+	d.Waiting = slices.DeleteFunc(d.Waiting, func(r protocols.Requested) bool {
+		asked, _ := r.Command.(machine.Command)
+		known, _ := strconv.ParseUint(asked.Expect, 10, 64)
+		due := d.Follower.Version > known || fired.Timer == protocols.Timer{Name: timerHeld, Key: uint64(r.Client)}
+		if due {
+			out.Reply(r.Client, r.Request, machine.Result{Value: fmt.Sprint(d.Follower.Version), Found: true})
+		}
+		return due || d.Hold == 0
+	})
+}
+
 // setting returns how an application reaches the configuration.
-func (p *Place) setting(r *protocols.Reader, servers []protocols.NodeID) Setting {
+func (p *Place) setting(r *protocols.Reader) Setting {
 	each := p.Parameters["versions"] == "each"
 	if each && (p.Znodes || len(p.Applications["dump"]) > 0) {
-		r.Fail("versions", "latest, for neither a znode nor a server that dumps the database has each")
+		r.Fail("versions", "latest, because neither a znode nor a server that dumps the database keeps every version")
 	}
 	if p.Znodes {
+		if len(p.Applications["dump"]) > 0 {
+			r.Err = errors.New("subscribers of the coordination service watch it and ask no `dump`: use a database, such as primarybackup")
+		}
 		return &Znode{Session: p.session(20 * p.Tick)}
 	}
-	caller := p.caller()
-	caller.Servers = servers
-	return &Key{Caller: caller, Each: each}
+	return &Key{Caller: p.caller(), Each: each}
 }
 
 // configuration describes the recipes: who publishes, who dumps a database for others, and who subscribes.
@@ -206,35 +238,39 @@ func configuration() (dump, publisher, subscriber Recipe) {
 	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "how often each publisher changes it"}
 	dumps := protocols.Parameter{Name: "dump", Default: "10", Help: "ticks between two dumps of the database"}
 	poll := protocols.Parameter{Name: "poll", Default: "5", Help: "ticks between two polls of a subscriber that does not watch"}
+	long := protocols.Parameter{Name: "long_poll", Default: "0", Help: "ticks for which a dump server holds a request until there is a change, 0: it answers at once"}
 	versions := protocols.Parameter{
 		Name: "versions", Default: "latest", Choices: []string{"latest", "each"},
 		Help: "whether the service keeps only the latest version of the configuration, or every version",
 	}
-	types := []any{(*Follower)(nil), (*Key)(nil), (*Znode)(nil), (*Versions)(nil), (*Latest)(nil)}
+	types := []any{(*Follower)(nil), (*Dump)(nil), (*Key)(nil), (*Znode)(nil), (*Versions)(nil), (*Latest)(nil)}
 	dump = Recipe{
-		Name: "dump", Summary: "reads the configuration periodically, and serves it to subscribers", Parameters: []protocols.Parameter{dumps}, Types: types,
+		Name: "dump", Summary: "reads the configuration periodically, and serves it to subscribers", Parameters: []protocols.Parameter{dumps, long}, Types: types,
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(nil)
-			f := &Follower{Setting: p.setting(r, p.Servers), Every: r.Ticks("dump", 1)}
-			return &Desk{Service: f, Servers: slices.Max(p.Servers)}, r.Err
+			d := &Dump{Follower: Follower{Setting: p.setting(r), Every: r.Ticks("dump", 1)}, Hold: r.Ticks("long_poll", 0)}
+			return &Desk{Service: d, Servers: slices.Max(p.Servers)}, r.Err
 		},
 	}
 	publisher = Recipe{
 		Name: "publisher", Summary: "changes the configuration a few times", Parameters: []protocols.Parameter{every, changes, versions}, Types: types,
-		Notes: []protocols.NoteKind{Published},
+		Notes: []protocols.NoteKind{protocols.Published},
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(nil)
-			return &Follower{Setting: p.setting(r, p.Servers), Every: r.Ticks("publish", 1), Changes: r.Number("changes", 1), Notes: Published}, r.Err
+			return &Follower{Setting: p.setting(r), Every: r.Ticks("publish", 1), Changes: r.Number("changes", 1), Notes: protocols.Published}, r.Err
 		},
 	}
 	subscriber = Recipe{
 		Name: "subscriber", Summary: "uses the configuration, and follows its changes", Parameters: []protocols.Parameter{poll, versions}, Types: types,
-		Glance: []string{"version=Version"}, Notes: []protocols.NoteKind{Learned}, Invariants: followed(),
+		Glance: []string{"version=Version"}, Notes: []protocols.NoteKind{protocols.Learned}, Invariants: followed(),
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(nil)
-			f := &Follower{Setting: p.setting(r, p.Servers), Every: r.Ticks("poll", 1), Notes: Learned}
-			if between := p.Applications["dump"]; len(between) > 0 && !p.Znodes {
-				f.Setting = p.setting(r, between)
+			f := &Follower{Setting: p.setting(r), Every: r.Ticks("poll", 1), Notes: protocols.Learned}
+			if key, polls := f.Setting.(*Key); polls && len(p.Applications["dump"]) > 0 {
+				key.Caller.Servers = p.Applications["dump"]
+				if hold := r.Ticks("long_poll", 0); hold != 0 {
+					key.Retry, key.Caller.Patience = p.Tick, key.Caller.Patience+hold
+				}
 				f.Within = uint64((f.Every + r.Ticks("dump", 1) + p.Tick).Milliseconds()) // a tick for the way
 			}
 			return f, r.Err
@@ -251,7 +287,7 @@ const (
 
 // followed returns what may be wanted of subscribers. Few get all of it.
 func followed() []protocols.Invariant {
-	notes := []protocols.NoteKind{Published, Learned}
+	notes := []protocols.NoteKind{protocols.Published, protocols.Learned}
 	wanted := func(name, sentence, source string) protocols.Invariant {
 		return protocols.Invariant{Name: name, Sentence: sentence, Source: source, Notes: notes, Watch: func() protocols.Watcher { return &Versions{Wanted: name} }, Timed: name == versionsFresh}
 	}
@@ -267,21 +303,21 @@ func followed() []protocols.Invariant {
 func latest() protocols.Invariant {
 	return protocols.Invariant{
 		Name: "versions-latest", Sentence: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
-		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{Published, Learned}, Watch: func() protocols.Watcher { return &Latest{} },
+		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{protocols.Published, protocols.Learned}, Watch: func() protocols.Watcher { return &Latest{} },
 	}
 }
 
 // Versions watches the order and the age of what subscribers learn.
 type Versions struct {
 	Wanted string
-	// Known are the versions by which subscribers go, At when each was published.
+	// Known are the versions that subscribers use, At when each was published.
 	Known map[protocols.NodeID]uint64
 	At    map[uint64]time.Duration
 }
 
 // Hear implements protocols.Watcher.
 func (v *Versions) Hear(said protocols.Said) (tested bool, violation string) {
-	if said.Kind == Published {
+	if said.Kind == protocols.Published {
 		if v.Wanted == versionsFresh {
 			put(&v.At, said.Slot, said.Time)
 		}
@@ -295,17 +331,17 @@ func (v *Versions) Hear(said protocols.Said) (tested bool, violation string) {
 	switch v.Wanted {
 	case versionsMonotone:
 		if said.Slot < known {
-			return true, fmt.Sprintf("%s goes by version %d, and had gone by %d", said.Name, said.Slot, known)
+			return true, fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", said.Name, said.Slot, known)
 		}
 	case versionsAll:
 		if said.Slot > known+1 {
-			return true, fmt.Sprintf("%s learns of version %d, and knew of %d", said.Name, said.Slot, known)
+			return true, fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", said.Name, known, said.Slot)
 		}
 	case versionsFresh:
 		next := min(known, said.Slot) + 1
 		at, published := v.At[next]
-		if age := said.Time - at; said.Term != 0 && published && age > time.Duration(said.Term)*time.Millisecond {
-			return true, fmt.Sprintf("%s went by version %d for %v after there was a newer one, and was promised %d ms", said.Name, next-1, age.Round(time.Millisecond), said.Term)
+		if age, bound := said.Time-at, time.Duration(said.Term)*time.Millisecond; bound != 0 && published && age > bound {
+			return true, fmt.Sprintf("%s still used version %d of the configuration %v after it was replaced; the promised bound is %v", said.Name, next-1, age.Round(time.Millisecond), bound)
 		}
 		return said.Term != 0, ""
 	}
@@ -321,7 +357,7 @@ type Latest struct {
 
 // Hear implements protocols.Watcher.
 func (l *Latest) Hear(said protocols.Said) (tested bool, violation string) {
-	if said.Kind == Published {
+	if said.Kind == protocols.Published {
 		if said.Slot > l.Version {
 			l.Version, l.Since = said.Slot, said.Time
 		}
@@ -335,7 +371,7 @@ func (l *Latest) Hear(said protocols.Said) (tested bool, violation string) {
 func (l *Latest) Owes() (missing string, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.Known)) {
 		if l.Known[name] < l.Version {
-			return fmt.Sprintf("%s has not learned of version %d", name, l.Version), l.Since
+			return fmt.Sprintf("%s had not learned of version %d of the configuration", name, l.Version), l.Since
 		}
 	}
 	return "", 0

@@ -105,11 +105,15 @@ func (c *Caller) Step(now time.Duration, event protocols.Event, out *protocols.E
 		ready, c.Ready = !c.Ready, true
 	case protocols.Received:
 		answer, ok := e.Message.(Answer)
+		if answer.Refusal == protocols.Unsupported { // asking again would not help
+			out.CancelTimer(timerAgain)
+			out.Note(protocols.Note{Kind: protocols.Halted, Text: "its service does not support the operations that it needs"})
+		}
 		if ok && c.Open && answer.Client == c.client() && answer.Request == c.Request && answer.Refusal == "" {
 			c.Open = false
 			out.CancelTimer(timerAgain)
 			return answer.Result, true
-		} // who was refused asks again, when it has waited as long as for any answer
+		} // after a refusal it asks again, as if there had been no answer
 	}
 	return nil, ready
 }
@@ -172,8 +176,3 @@ func (c *Caller) send(out *protocols.Effects) {
 
 // Free reports whether it can ask.
 func (c *Caller) Free() bool { return c.Ready && !c.Open }
-
-// servers returns the first nodes, that are not applications.
-func servers(nodes []protocols.NodeID, applications int) []protocols.NodeID {
-	return slices.Clone(nodes[:len(nodes)-applications])
-}

@@ -15,9 +15,8 @@
 // # Money without a transaction that spans all
 //
 // A Teller moves amounts between accounts of different banks (Bank): in two plain steps,
-// by TCC, as a saga or through an outbox. It is one machine with four switches (Way), and
-// a bank knows five states of a posting. An Auditor finds what was lost all the same.
-// settled.go defines what is left of atomicity.
+// by TCC, as a saga, or through an outbox and a Broker. An Auditor finds what was lost all
+// the same. settled.go defines what is left of atomicity.
 //
 // # What is to be judged
 //

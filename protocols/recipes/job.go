@@ -13,15 +13,14 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// A job is to be done once at each instant of a schedule. A crontab does it on one machine, which
-// nobody replaces. Schedulers for several machines (Quartz, XXL-JOB, ShedLock) keep a row in a
-// database: who changes it from one instant to the next does the job for that. If he
-// is not heard of for a while somebody else does it again, and if he only stood still it is done twice.
-// Nobody can tell the two apart, so what the job does must stand being repeated (Beyer et al., "Site
-// Reliability Engineering", 2016, chapter 24).
+// A job is to run once at each instant of a schedule. A crontab runs it on one machine, which nobody
+// replaces. Schedulers for several machines (Quartz, XXL-JOB, ShedLock) keep a row in a database: the worker
+// that advances it to the next instant runs the job. If that worker falls silent another one runs the job
+// again, and if it was only paused the job runs twice. Nobody can tell the two cases apart, so jobs must be
+// idempotent (Beyer et al., "Site Reliability Engineering", 2016, chapter 24).
 //
-// The row is also what people leave crontab for: it has the last runs, operators write into it that the job
-// is to pause or to be done once more, and whoever changes it raises the alarm if something went wrong.
+// The row also has what people leave crontab for: the last runs, and an operator's orders to pause the job
+// or to run it again. The worker that records a failure raises an alert.
 
 // Worker does a job whenever it is due, by its own clock.
 type Worker struct {
@@ -39,7 +38,7 @@ type Worker struct {
 	Late time.Duration
 	// Alone: it asks and tells nobody (crontab). Latest: of several instants that were missed it makes up for the last.
 	Alone, Latest bool
-	// Clocks: whether another is still at work is judged by the time that he has written into the row.
+	// Clocks: whether another is still at work is judged by the time that it has written into the row.
 	Clocks bool
 
 	// Booted is when it began: of what was due before it knows nothing, unless there is a row.
@@ -82,8 +81,8 @@ type Shard struct {
 type Row struct {
 	// Instant is the last of the schedule that somebody has taken.
 	Instant time.Duration `json:"instant"`
-	// Worker is who is at it, "" if nobody is, Doing for which instant, and Since his last sign of life, by
-	// his clock.
+	// Worker is who is at it, "" if nobody is, Doing for which instant, and Since its last sign of life, by
+	// its own clock.
 	Worker string        `json:"worker,omitempty"`
 	Doing  time.Duration `json:"doing,omitempty"`
 	Since  time.Duration `json:"since"`
@@ -279,7 +278,7 @@ func (w *Worker) obey(out *protocols.Effects) {
 }
 
 // replace asks for another row in the place of the one that it knows. The others count from when they hear of
-// it, so whoever counts from now knows in time that he has lost the job.
+// it, so a worker that counts from now knows in time that it has lost the job.
 func (w *Worker) replace(row Row, out *protocols.Effects) {
 	w.Lapsed = false
 	out.SetTimer(timerLapse, w.TTL/2, w.TTL/2)
@@ -287,7 +286,7 @@ func (w *Worker) replace(row Row, out *protocols.Effects) {
 	w.Caller.Ask(machine.Command{Op: machine.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// learn takes up what the service answered. Whoever has changed the row to his name does the job.
+// learn takes up what the service answered. The worker that has put its name into the row runs the job.
 func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Caller.Command.(machine.Command), r.Value
 	if r.Swapped {
@@ -308,7 +307,7 @@ func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
 		}
 	case mine && won && w.Doing == 0 && !w.Lapsed:
 		w.start(s.Row.Doing, out)
-		w.Told = again != 0 // who has it done once more knows
+		w.Told = again != 0 // the operator who triggered it needs no alert
 	case !mine && w.Doing != 0:
 		if won && w.Failure != "" {
 			w.alert(w.Failure, out)
@@ -343,7 +342,7 @@ func (w *Worker) alert(wrong string, out *protocols.Effects) {
 }
 
 // Outside is where jobs take effect, and somebody waits for them: it knows when they are due.
-// It is no machine, and is not meant to crash.
+// It stands for the world: if it must remember attempts, it halts after a crash.
 type Outside struct {
 	Every Every
 	// Once: it does nothing for an instant for which it has done it already.
@@ -353,12 +352,22 @@ type Outside struct {
 	Shards  int
 	Instant time.Duration // the last that was due
 	Did     map[Do]bool   // what was attempted, and whether it took effect
+	Halted  bool
 }
 
 var timerDue = protocols.Timer{Name: "due"}
 
 // Step implements protocols.Node.
 func (o *Outside) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, boots := event.(protocols.Recovered); boots && (o.Once || o.Fails != 0) {
+		if o.Halted = !e.Disk.Blank(); o.Halted {
+			out.Note(protocols.Note{Kind: protocols.Halted, Text: "it stands for the world outside, and cannot survive a crash"})
+		}
+		out.Persist(1, protocols.SetMeta{Meta: Lives{1}})
+	}
+	if o.Halted {
+		return
+	}
 	switch e := event.(type) {
 	case protocols.Recovered, protocols.TimerFired:
 		next := o.Every.Next(now)

@@ -14,14 +14,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A lock lets one application at a time do something. Three kinds of it are in use: a key of any
-// replicated service that its holder keeps alive (Lease), ephemeral nodes of the coordination
-// service (ZnodeLock), and a variable in the memory of one process, which is none (Mutex).
+// A lock lets one application at a time do something; leader election is a lock that its holder keeps.
+// There are three kinds: a key of any replicated service that its holder renews (Lease), ephemeral nodes
+// of the coordination service (ZnodeLock), and a variable in one process, which excludes nobody (Mutex).
 //
-// None of them can stop a holder that stands still for longer than its lock lives: when it goes
-// on, another one works already, and nobody has told it. Only what the lock protects can refuse it
-// (Resource), by the token that comes with each grant and grows (Kleppmann, "How to do
-// distributed locking", 2016).
+// None of them can stop a holder that pauses for longer than its lock lives: when it resumes, another
+// holder is already at work. Only what the lock protects (Resource) can refuse it, by the fencing token
+// that grows with each grant (Kleppmann, "How to do distributed locking", 2016).
 
 // Lock is a lock as one application sees it.
 type Lock interface {
@@ -37,8 +36,8 @@ type Lock interface {
 type Holder struct {
 	Lock      Lock
 	Resources []protocols.NodeID
-	// Hold is for how long it works, Rest for how long it does without the lock; Tick is the time
-	// between two writes.
+	// Hold is how long it works, 0: until it loses the lock. Rest is how long it then does without the
+	// lock, and Tick the time between two writes.
 	Hold, Rest, Tick time.Duration
 
 	Holds bool
@@ -78,15 +77,18 @@ func (h *Holder) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 	if h.Holds, h.Token = holds, token; holds {
 		out.Note(protocols.Note{Kind: protocols.Acquired, Text: lockName, Term: token})
-		out.SetTimer(timerTurn, h.Hold, h.Hold)
+		if h.Hold != 0 {
+			out.SetTimer(timerTurn, h.Hold, h.Hold)
+		} else {
+			out.CancelTimer(timerTurn)
+		}
 		if len(h.Resources) > 0 {
 			out.SetTimer(timerWork, h.Tick, h.Tick)
 		}
 	}
 }
 
-// work does what the lock is for. It does not ask whether it still has it: whoever does may stand
-// still right after.
+// work does what the lock is for. Checking the lock first would not help: a pause may come right after.
 func (h *Holder) work(out *protocols.Effects) {
 	for _, id := range h.Resources {
 		out.Send(id, Write{Token: h.Token})
@@ -94,10 +96,10 @@ func (h *Holder) work(out *protocols.Effects) {
 	out.SetTimer(timerWork, h.Tick, h.Tick)
 }
 
-// Lease is a lock that is a key of the service: who has it, with which token, and a number that
-// he counts up to show that he is alive. Whoever has seen no change for TTL takes it over. He who
-// cannot show it gives up before that. (So does the leader election of Kubernetes, client-go's
-// leaderelection; the locks of Redis and of databases are the same with fewer precautions.)
+// Lease is a lock that is a key of the service. The key has the holder, its token, and a counter that the
+// holder increments as a sign of life. A client that has seen no change for TTL takes the lock over, and a
+// holder that cannot renew it gives up before that. Kubernetes' leader election (client-go) works like
+// this; the locks of Redis and of databases take fewer precautions.
 type Lease struct {
 	Caller Caller
 	// TTL is how long the lock lives without a sign of life, 0: for ever. Tick is the time between two looks.
@@ -109,7 +111,7 @@ type Lease struct {
 	// Seen is the key's value; Known is false before it was read, and Stale tells that it has not changed for TTL.
 	Known, Stale bool
 	Seen         string
-	// Token is that of the lock, 0 if it has it not. Beat is the last sign of life.
+	// Token is that of the lock, 0 if it does not hold it. Beat is the last sign of life.
 	Token, Beat uint64
 	// Late tells that what it asked for may be of no use any more when the answer comes.
 	Late bool
@@ -216,7 +218,7 @@ func parseLease(value string) (owner protocols.NodeID, token uint64) {
 	return owner, token
 }
 
-// Mutex is a lock in the memory of one process. Of others that want the same it knows nothing.
+// Mutex is a lock in the memory of one process. It knows nothing of other processes.
 type Mutex struct{ Locked bool }
 
 // Step implements Lock.
@@ -228,12 +230,10 @@ func (m *Mutex) Want(wanted bool, _ time.Duration, _ *protocols.Effects) { m.Loc
 // Held implements Lock.
 func (m *Mutex) Held() (token uint64, held bool) { return 0, m.Locked }
 
-// ZnodeLock is a lock of the coordination service, by ZooKeeper's recipe and with the nodes of
-// Apache Curator, so that its clients and this one exclude each other: the lock belongs to the oldest
-// of the ephemeral nodes below Path, and each client watches the one before its own, so that a
-// release wakes one of them. A client that has lost its server keeps the lock for two thirds of its
-// session's time since it heard of one last: so long the session lasts in any case, and it may go on with
-// another server, say when a leader has crashed.
+// ZnodeLock is ZooKeeper's lock recipe with the nodes of Apache Curator, so the two exclude each other. The
+// lock belongs to the oldest ephemeral node below Path, and each client watches the one before its own, so a
+// release wakes only one. A holder that loses its server keeps the lock for two thirds of the session timeout
+// since it last heard from one: the session lasts that long in any case, and may go on at another server.
 type ZnodeLock struct {
 	Session zookeeper.Session
 	// Path is where the lock is. Kind is what Curator calls the nodes below: lock for a lock
@@ -360,18 +360,18 @@ func lock() Recipe {
 	parameters := []protocols.Parameter{
 		{Name: "lock", Default: "kept", Choices: []string{"kept", "blind", "mutex"}, Help: "whether a lock is kept in the service, taken there once for its ttl and released without checking who owns it by then, or only in the holder's memory"},
 		{Name: "ttl", Default: "10", Help: "ticks after which the lock of a silent holder expires, 0: never; with the coordination service, its session timeout"},
-		{Name: "hold", Default: "5", Help: "ticks for which a holder keeps the lock"},
+		{Name: "hold", Default: "5", Help: "ticks for which a holder keeps the lock, 0: until it loses it, as an elected leader does"},
 		{Name: "rest", Default: "1", Help: "ticks before it wants the lock again"},
 	}
 	return Recipe{
-		Name: "lock", Summary: "repeatedly takes a lock, writes to the resources while it holds it, and releases it", Parameters: parameters,
+		Name: "lock", Summary: "takes a lock or becomes the leader, and writes to the resources while it is the holder", Parameters: parameters,
 		Glance:     []string{"has the lock=Holds", "its token=Token"},
 		Types:      []any{(*Holder)(nil), (*Lease)(nil), (*ZnodeLock)(nil), (*Mutex)(nil), Write{}},
 		Invariants: protocols.Shared("lock", "fencing"), Notes: []protocols.NoteKind{protocols.Acquired, protocols.Released},
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(parameters)
 			h := &Holder{
-				Lock: p.lock(r), Resources: p.Applications["resource"], Hold: r.Ticks("hold", 1), Rest: r.Ticks("rest", 1), Tick: p.Tick,
+				Lock: p.lock(r), Resources: p.Applications["resource"], Hold: r.Ticks("hold", 0), Rest: r.Ticks("rest", 1), Tick: p.Tick,
 			}
 			return h, r.Err
 		},
@@ -390,6 +390,9 @@ func (p *Place) lock(r *protocols.Reader) Lock {
 	case p.Znodes:
 		if ttl == 0 {
 			r.Fail("ttl", "a number of ticks from 1: sessions end")
+		}
+		if r.Parameters["lock"] == "blind" {
+			r.Fail("lock", "kept or mutex: a client of the coordination service deletes only its own node")
 		}
 		return &ZnodeLock{Session: p.session(ttl), Path: "/lock", Kind: "lock"}
 	}

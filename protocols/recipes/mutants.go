@@ -116,7 +116,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 		Rule: mutant.Before(func(f *Follower, event protocols.Event) protocols.Event {
 			key, reads := f.Setting.(*Key)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.Each && f.Notes == Learned && key.Caller.Open && fired.Timer.Name == "ask again" {
+			if reads && key.Each && f.Notes == protocols.Learned && key.Caller.Open && fired.Timer.Name == "ask again" {
 				key.Version++
 				key.Caller.Open = false
 				key.Ask(false, 0, new(protocols.Effects))

@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -124,4 +125,37 @@ func TestTriggerRepeatsWhatFailed(t *testing.T) {
 	if row.Obey("tigger") {
 		t.Error("it obeys what is no order")
 	}
+}
+
+// TestBrokerDeliversAtLeastOnce: a message is acknowledged only when it is on the disk, is delivered again
+// after a crash and after each timeout, and no more once its consumer has answered.
+func TestBrokerDeliversAtLeastOnce(t *testing.T) {
+	const producer, consumer = 1, 2
+	var disk protocols.Disk
+	b := &Broker{Patience: time.Second}
+	step := func(event protocols.Event, want ...protocols.NodeID) {
+		t.Helper()
+		var out protocols.Effects
+		var got []protocols.NodeID
+		b.Step(0, event, &out)
+		for _, effect := range out {
+			switch e := effect.(type) {
+			case protocols.Send:
+				got = append(got, e.To)
+			case protocols.Persist:
+				disk.Apply(e.Writes[0])
+			}
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("after %T it sends to %v, want %v", event, got, want)
+		}
+	}
+	step(protocols.Received{From: producer, Message: Publish{To: consumer, Order: Order{Posting: Posting{Transfer: 7}}}})
+	step(protocols.TimerFired{Timer: timerRedeliver})
+	step(protocols.Persisted{Mark: 1}, producer, consumer)
+	step(protocols.TimerFired{Timer: timerRedeliver}, consumer)
+	b = &Broker{Patience: time.Second}
+	step(protocols.Recovered{Disk: disk}, producer, consumer)
+	step(protocols.Received{From: consumer, Message: Obeyed{Transfer: 7}})
+	step(protocols.TimerFired{Timer: timerRedeliver})
 }

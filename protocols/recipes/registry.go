@@ -44,11 +44,11 @@ func (l *Listed) Step(now time.Duration, event protocols.Event, out *protocols.E
 			switch l.Xid, l.Done, l.Rooted = 0, l.Rooted, true; {
 			case l.Done && !finds:
 				if t.Result.Code == tree.OK { // else the node was there already, and nothing has changed
-					out.Note(protocols.Note{Kind: Published, Slot: uint64(t.Zxid)})
+					out.Note(protocols.Note{Kind: protocols.Published, Slot: uint64(t.Zxid)})
 				}
 			case l.Done:
 				instances := listed(t.Result.Children)
-				out.Note(protocols.Note{Kind: Learned, Slot: uint64(t.Zxid)})
+				out.Note(protocols.Note{Kind: protocols.Learned, Slot: uint64(t.Zxid)})
 				out.Note(protocols.Note{Kind: Discovered, Slot: uint64(len(instances)), Text: fmt.Sprint(len(instances))})
 				if len(instances) > 0 || !l.Keeps {
 					relay.Behind = instances

@@ -42,14 +42,14 @@ func (b *BookedOnce) Hear(said protocols.Said) (tested bool, violation string) {
 	name := p.Transfer.String()
 	switch key := name + " " + p.Account; {
 	case p.Change != 0 && p.Change != p.Amount:
-		return true, fmt.Sprintf("transfer %s is to change %s by %+d, and has changed it by %+d", name, p.Account, p.Amount, p.Change)
+		return true, fmt.Sprintf("transfer %s was to change %s by %+d, but has changed it by %+d", name, p.Account, p.Amount, p.Change)
 	case p.State == Void:
 		if b.Void == nil {
 			b.Void = map[string]bool{}
 		}
 		b.Void[key] = true
 	case b.Void[key]:
-		return true, fmt.Sprintf("%s has %d of %s %s for transfer %s, which was cancelled there", said.Name, p.Amount, p.Account, p.State, name)
+		return true, fmt.Sprintf("%s has %s %d on %s for transfer %s, after that was cancelled there", said.Name, p.State, p.Amount, p.Account, name)
 	}
 	return true, ""
 }
@@ -83,9 +83,9 @@ func (s *Settled) Owes() (missing string, since time.Duration) {
 		other := s.Halves[name+" "+h.Other].Change
 		switch {
 		case h.State == Held:
-			return fmt.Sprintf("transfer %s still reserves %d of %s", name, h.Amount, h.Account), h.Since
+			return fmt.Sprintf("transfer %s had not released its reservation of %d on %s", name, h.Amount, h.Account), h.Since
 		case h.Change+other != 0:
-			return fmt.Sprintf("transfer %s has changed %s by %+d and %s by %+d", name, h.Account, h.Change, h.Other, other), h.Since
+			return fmt.Sprintf("the two halves of transfer %s did not match (%s %+d, %s %+d)", name, h.Account, h.Change, h.Other, other), h.Since
 		}
 	}
 	return "", 0

@@ -16,6 +16,8 @@ type Teller struct {
 	// Banks tells where the accounts are.
 	Banks    map[string]protocols.NodeID
 	Patience time.Duration
+	// Broker, unless it is 0, carries the credit of a transfer that is not recorded: a dual write.
+	Broker protocols.NodeID
 
 	// Open are the transfers under way, which Way.Keeps has on the disk; Mark is that of the last write.
 	Open []Transfer
@@ -178,7 +180,11 @@ func (t *Teller) tell(x *Transfer, out *protocols.Effects) {
 		if leg.Done {
 			continue
 		}
-		out.Send(leg.Bank, Order{Posting: leg.Posting.at(state), Presumed: presumed})
+		broker := t.Broker
+		if t.Way.Keeps || leg.Posting.Amount < 0 {
+			broker = 0
+		}
+		post(broker, leg.Bank, Order{Posting: leg.Posting.at(state), Presumed: presumed}, out)
 		if x.Fate == Unknown && !t.Way.Holds {
 			break // one step after the other
 		}
@@ -258,9 +264,8 @@ func teller() Recipe {
 		Name: "teller", Alone: true, Summary: "moves amounts between accounts of different banks for its clients", Parameters: parameters,
 		Types: []any{(*Teller)(nil), Begun{}, protocols.Undertaking{}}, Notes: []protocols.NoteKind{protocols.Begun},
 		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
 			banks, _ := p.accounts()
-			return &Teller{Way: ways[p.Parameters["transfers"]], Banks: banks, Patience: 3 * p.Tick}, r.Err
+			return &Teller{Way: ways[p.Parameters["transfers"]], Banks: banks, Patience: 3 * p.Tick, Broker: p.one("broker")}, nil
 		},
 	}
 }

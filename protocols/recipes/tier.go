@@ -92,7 +92,7 @@ func balancer() Recipe {
 	}, registryParameter()}
 	return Recipe{
 		Name: "balancer", Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
-		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, Learned}, Invariants: []protocols.Invariant{latest()},
+		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.Learned}, Invariants: []protocols.Invariant{latest()},
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(parameters)
 			relay := p.relay(p.Applications["web"])

@@ -60,7 +60,7 @@ func web() Recipe {
 	}
 	return Recipe{
 		Name: "web", Summary: "serves users on the web, who have sessions", Parameters: parameters,
-		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, Published},
+		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, protocols.Published},
 		New: func(p Place) (protocols.Node, error) {
 			r := p.Read(parameters)
 			memory := p.Machine

@@ -1,0 +1,39 @@
+package scenarios
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
+// those of the applications, and an application that cannot work says why.
+func TestApplicationsAsWritten(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		document     string
+		inconclusive bool
+		says         string
+	}{
+		{document: "protocol: zab\napplications: {lock: 2, resource: 1}"},
+		{document: "protocol: quorumstore\napplications: {lock: 2}", inconclusive: true, says: "does not support"},
+		{document: "protocol: zab\napplications: {job: 2, outside: world}\nparameters: {once: on}\ntimeline: [{at: 3s, crash: world}, {at: 4s, restart: world}]", inconclusive: true, says: "cannot survive"},
+		{document: `
+protocol: none
+applications: {teller: shop, bank: 1} # the outbox leads to the same bank
+parameters: {transfers: outbox}
+initial: {a: 5, b: 5}
+clients: [{at: shop}]
+workload: {script: [{at: 1s, transfer: {from: a, to: b, amount: 3}}, {at: 1s, transfer: {from: b, to: a, amount: 1}}]}
+expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node: bank1, count: 4}]}}`},
+	} {
+		report, err := lab.Run(t.Context(), parsed(t, lab, "name: test\nuntil: 15s\n"+test.document)[0], Options{Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		said := slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, test.says) })
+		if !report.Held() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
+			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Story)
+		}
+	}
+}
