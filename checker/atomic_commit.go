@@ -209,8 +209,11 @@ func (r *conservation) lived(s *Set, node protocols.NodeID) {
 		return
 	}
 	if r.open() && sum != r.total {
-		r.violate(s, fmt.Sprintf("the balances sum up to %d, with %d that is committed and under way; at first the sum was %d",
-			sum, flying, r.total))
+		included := ""
+		if flying != 0 {
+			included = fmt.Sprintf(", including %d that is committed but not yet booked", flying)
+		}
+		r.violate(s, fmt.Sprintf("the balances add up to %d%s, but they added up to %d at the start", sum, included, r.total))
 	}
 }
 

@@ -233,14 +233,14 @@ func brokenCommitments() []brokenRun {
 			append(transfer(), knows(1, tx1, commit), decides(2, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 })),
 			[]string{"conservation"},
 			10,
-			"the balances sum up to 305, with 0 that is committed and under way; at first the sum was 300",
+			"the balances add up to 305, but they added up to 300 at the start",
 		},
 		{
 			"money made, where one node holds no accounts",
 			append(slices.Delete(transfer(), 2, 3), knows(1, tx1, commit), decides(2, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 })),
 			[]string{"conservation"},
 			9,
-			"the balances sum up to 205, with 0 that is committed and under way; at first the sum was 200",
+			"the balances add up to 205, but they added up to 200 at the start",
 		},
 	}
 }

@@ -3,6 +3,7 @@ package checker
 import (
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -31,8 +32,8 @@ func (r *exclusion) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 		delete(r.holders, note.Text)
 	case note.Kind != protocols.Acquired || !r.open():
 	case taken && !same:
-		r.violate(s, fmt.Sprintf("%s got lock %q, which %s has held since step %d",
-			s.holderName(own), note.Text, s.holderName(held), held.step))
+		r.violate(s, fmt.Sprintf("there are two holders: %s acquired %s, which %s has held since step %d",
+			s.holderName(own), called("lock", note.Text), s.holderName(held), held.step))
 	case !same:
 		r.holders[note.Text] = own
 	}
@@ -49,6 +50,17 @@ func (s *Set) holderName(h lockHolder) string {
 		return s.name(h.node)
 	}
 	return fmt.Sprintf("session %d at %s", h.session, s.name(h.node))
+}
+
+// called names a lock, a resource or a job without saying its kind twice: the lock, job 1, lock "/a".
+func called(kind, name string) string {
+	switch {
+	case name == kind:
+		return "the " + kind
+	case strings.HasPrefix(name, kind+" "):
+		return name
+	}
+	return fmt.Sprintf("%s %q", kind, name)
 }
 
 // admission is what a resource let in.
@@ -77,16 +89,16 @@ func (r *fencing) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 		if !known {
 			r.granted[token] = own
 		} else if held.node != own.node || held.session != own.session {
-			r.violate(s, fmt.Sprintf("%s got lock %q with token %d, which %s had got at step %d",
-				s.holderName(own), note.Text, note.Term, s.holderName(held), held.step))
+			r.violate(s, fmt.Sprintf("%s acquired %s with token %d, the same token that %s got at step %d",
+				s.holderName(own), called("lock", note.Text), note.Term, s.holderName(held), held.step))
 		}
 	}
 	if note.Kind != protocols.Admitted || !r.open() {
 		return
 	}
 	if before := r.highest[note.Text]; note.Term < before.token {
-		r.violate(s, fmt.Sprintf("%s let token %d in at %q, where token %d had been let in at step %d",
-			s.name(node), note.Term, note.Text, before.token, before.step))
+		r.violate(s, fmt.Sprintf("an earlier holder wrote to %s: %s accepted its token %d, although it had accepted the newer token %d at step %d",
+			called("resource", note.Text), s.name(node), note.Term, before.token, before.step))
 		return
 	}
 	r.highest[note.Text] = admission{note.Term, s.step.Number}
@@ -135,8 +147,8 @@ func (r *jobs) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 		job.step = s.step.Number
 		return
 	}
-	r.violate(s, fmt.Sprintf("%s did job %q, due at %v, once more: it was done at step %d",
-		s.name(node), o.job, inMilliseconds(o.instant), job.step))
+	r.violate(s, fmt.Sprintf("the run of %s that was due at %v took effect twice at %s, first at step %d",
+		called("job", o.job), inMilliseconds(o.instant), s.name(node), job.step))
 }
 
 func (r *jobs) closed(s *Set) verdict.Verdict { return s.ask(r) }
@@ -145,7 +157,7 @@ func (r *jobs) closed(s *Set) verdict.Verdict { return s.ask(r) }
 func (r *jobs) owes() (waits bool, missing string, since time.Duration) {
 	for _, job := range r.all {
 		if job.due && job.done == 0 {
-			return true, fmt.Sprintf("job %q, due at %v, has not been done", job.job, inMilliseconds(job.instant)), job.at
+			return true, fmt.Sprintf("the run of %s that was due at %v had not taken effect", called("job", job.job), inMilliseconds(job.instant)), job.at
 		}
 	}
 	return len(r.all) > 0, "", 0

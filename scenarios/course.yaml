@@ -17,6 +17,6 @@
 - title: {en: "Agreeing: Paxos, Zab", zh: 达成一致：Paxos、Zab}
   lessons: [paxos-duelling-proposers, zab-leader-crash, zab-partition]
 - title: {en: "Locks, transactions and jobs on top", zh: 建立在共识之上：锁、事务和任务}
-  lessons: [locks, lock-queue, paused-owners, fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
+  lessons: [locks, lock-queue, leader-election, paused-owners, fencing, transfer, tcc, outbox, scheduled-jobs, operated-jobs, sharded-jobs]
 - title: {en: When things go wrong, zh: 出错的时候}
   lessons: [audit, isolated-voter, paxos-leader-lease-skew, zab-damaged-log]

@@ -156,7 +156,7 @@ func (l *Lab) Unexplored(property string) string {
 		}
 	}
 	if slices.Contains([]string{Termination, Convergence, Eventual}, property) {
-		return "exploration has no end of a run"
+		return "it is judged when a run ends, and explored runs have no such end"
 	}
 	return ""
 }

@@ -10,6 +10,8 @@ import (
 	"quorumlab/checker/linear"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/language"
 )
 
@@ -54,13 +56,18 @@ func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.V
 		}
 	}
 	tested := slices.ContainsFunc(verdicts, func(v verdict.Verdict) bool { return !v.Vacuous() })
-	if tested && asked || run.Expect.Figures() {
+	if tested && asked || run.Expect.Figures() || len(run.Applications) > 0 && slices.ContainsFunc(verdicts, ofApplication) {
 		return nil
 	}
 	return []verdict.Verdict{{
 		Run: run.Name, Property: Happens, Subject: "operations", Verdict: verdict.Unknown, Expected: string(verdict.Holds),
 		Witness: "no client request put anything to the test, and the scenario expects nothing else",
 	}}
+}
+
+// ofApplication reports whether a verdict is on what applications did: they need no clients to be put to the test.
+func ofApplication(v verdict.Verdict) bool {
+	return !v.Vacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.Named(r.Invariants, v.Property) >= 0 })
 }
 
 // figure adds the verdict on a figure, which only a run that went on to its end has.
@@ -77,12 +84,20 @@ func (j *judgement) figure(property, subject string, v verdict.Verdict) {
 func measured(bound language.Bound, unit string, figure, best int64, fact string) verdict.Verdict {
 	v := verdict.Verdict{
 		Verdict: verdict.Holds, Expected: wants(bound, best), AsExpected: bound.Met(figure),
-		Fact: fact, Wanted: boundInWords(bound, unit), Checked: 1,
+		Fact: fact + within(bound, unit, figure), Wanted: boundInWords(bound, unit), Checked: 1,
 	}
 	if figure != best && !(v.AsExpected && bound.Met(best)) {
 		v.Verdict = verdict.Violated
 	}
 	return v
+}
+
+// within says that a figure is within its tolerance, if it has one and is.
+func within(bound language.Bound, unit string, figure int64) string {
+	if bound.Tolerance == 0 || !bound.Met(figure) {
+		return ""
+	}
+	return " (within " + boundInWords(bound, unit) + ")"
 }
 
 // wants says whether a bound expects the best figure, or that it is not met.
@@ -97,7 +112,7 @@ func wants(bound language.Bound, best int64) string {
 // that is as expected.
 func happened(c language.Condition, n int64, phrase, condition string) verdict.Verdict {
 	v := verdict.Verdict{
-		Verdict: verdict.Holds, AsExpected: c.Count.Met(n), Fact: phrase + ": " + times(n),
+		Verdict: verdict.Holds, AsExpected: c.Count.Met(n), Fact: phrase + ": " + times(n) + within(c.Count, "", n),
 		Wanted: boundInWords(c.Count, ""), Checked: 1,
 	}
 	if !v.AsExpected {

@@ -36,7 +36,7 @@ const DoubtLong = 1
 
 // GivenUp says what a run's protocol gave up: consistency, if its history is
 // not linearizable, or not isolated; availability, where a side was not answered;
-// time, if locks stay in doubt.
+// time, if locks stay in doubt. Where none of that was given up, it names the other promises that were broken.
 func (r *Result) GivenUp() []string {
 	var given []string
 	for _, v := range r.Verdicts {
@@ -64,8 +64,17 @@ func (r *Result) GivenUp() []string {
 	if d := r.InDoubt; d != nil && d.LongestSeconds >= DoubtLong {
 		given = append(given, fmt.Sprintf("time: locks stay in doubt for up to %.1f s", d.LongestSeconds))
 	}
-	if len(given) == 0 {
-		return []string{"nothing"}
+	if len(given) > 0 {
+		return given
 	}
-	return given
+	var broken []string
+	for _, v := range r.Verdicts {
+		if v.Verdict == verdict.Violated && v.Subject == "" {
+			broken = append(broken, v.Property)
+		}
+	}
+	if len(broken) > 0 {
+		return []string{"guarantees (" + strings.Join(broken, ", ") + ")"}
+	}
+	return []string{"nothing"}
 }

@@ -51,7 +51,7 @@ func TestGivenUp(t *testing.T) {
 		{"locks in doubt", scenarios.Result{InDoubt: &scenarios.InDoubt{Branches: 2, LongestSeconds: 2.6}}, []string{"time: locks stay in doubt for up to 2.6 s"}},
 		{"a violation of something else", scenarios.Result{
 			Verdicts: []verdict.Verdict{{Property: scenarios.Termination, Verdict: verdict.Violated}},
-		}, []string{"nothing"}},
+		}, []string{"guarantees (termination)"}},
 	} {
 		if got := c.result.GivenUp(); !slices.Equal(got, c.want) {
 			t.Errorf("%s: given up %q, want %q", c.name, got, c.want)

@@ -79,9 +79,6 @@ func TestRowsExplored(t *testing.T) {
 			if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Untested {
 				why = model.(*world.Model).Waits(property)
 			}
-			if deep := property == "fencing" && row.Scenario == "paused-owners"; deep && !r.Complete() {
-				continue // after the lock has changed hands both owners have to write: that is more than five million states away
-			}
 			if judged[at].Verdict != verdict.Violated && why == "" && (r.Complete() || effort.Long()) {
 				t.Errorf("%s, run %s: %s is %s in %d states", row.Scenario, row.Run, property, judged[at].Verdict, r.Distinct)
 			}

@@ -18,6 +18,9 @@ func boundInWords(b language.Bound, unit string) string {
 	case "ns":
 		value = time.Duration(b.Value).String()
 	}
+	if b.Tolerance != 0 {
+		value += " ± " + boundInWords(language.Bound{Relation: language.Equal, Value: b.Tolerance}, unit)
+	}
 	if b.Relation == language.Equal {
 		return value
 	}

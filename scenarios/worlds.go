@@ -54,11 +54,11 @@ func shapeParameters(links protocols.LinkKind) []explore.Parameter {
 func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 	bounds := []explore.Parameter{
 		{Name: "disks", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: a node receives nothing while its disk is busy"},
-		{Name: "hints", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: messages that do not affect safety (votes of an election) arrive before everything except faults, in one order"},
+		{Name: "hints", Default: "any", Choices: []string{"any", "prompt", "all"}, Help: "prompt: messages that do not affect safety (votes of an election) arrive before everything except faults, in one order; all: so does every message, which leaves the timers and faults to be explored"},
 		{Name: "calls", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: requests and answers arrive at once; this hides nothing that is not linearizable"},
 		explore.Count("timers", 0, 0, world.BudgetMax, "how often a timer may fire at any time"),
 		explore.Count("idle", 0, 0, world.BudgetMax, "how often a timer may fire when nothing except a fault or a restart can happen"),
-		{Name: "fires", Free: true, Help: "the name of the timers that fire within these bounds, such as finalize (the end of a zab election); default: all"},
+		{Name: "fires", Free: true, Help: "the names of the timers that fire within these bounds, separated by commas, such as finalize (the end of a zab election); default: all"},
 		explore.Count("crashes", 0, 0, world.BudgetMax, "how often a node crashes"),
 		explore.Count("losses", 0, 0, world.BudgetMax, "how many disks are lost while their nodes are down, and replaced by an empty one or a copy from before the last force"),
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may also stop the machine, so that only a prefix of what the node sent on a stream arrives; off: all of it does"},
@@ -264,9 +264,9 @@ func boundWorld(config *world.Config, values explore.Values) (explore.Model, err
 		config.Shadow = func(id protocols.NodeID) world.Shadow { return refine.New(id, len(config.Names), config.Members) }
 	}
 	config.Limits = world.Limits{
-		Before: config.Limits.Before, Fires: values["fires"], PromptDisks: values["disks"] == "prompt",
-		PromptHints: values["hints"] == "prompt",
-		Power:       values["power"] == "on", Deathly: values["restarts"] == "never",
+		Before: config.Limits.Before, Fires: strings.FieldsFunc(values["fires"], func(r rune) bool { return r == ',' }), PromptDisks: values["disks"] == "prompt",
+		PromptHints: values["hints"] == "prompt", AllHints: values["hints"] == "all",
+		Power: values["power"] == "on", Deathly: values["restarts"] == "never",
 		PromptCalls: values["calls"] == "prompt", Effectless: values["effectless"] == "skipped",
 	}
 	return world.New(*config)

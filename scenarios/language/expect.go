@@ -27,7 +27,7 @@ func (v Verdict) choices() []string { return texts(Holds, Violated, Any) }
 type Expectation struct {
 	// Properties has the properties' names as keys. They stand beside the keys below.
 	Properties map[string]Verdict
-	// Share of the operations answered in time while there were faults, by side: a bound such as 100% or ">= 99%", or one for each kind {read: 100%, write: 0%}.
+	// Share of the operations answered in time while there were faults, by side: a bound such as 100%, ">= 99%" or "97% ± 0.5%", or one for each kind {read: 100%, write: 0%}.
 	Availability availability `yaml:"availability"`
 	// Bounds on the longest time from when an operation was due to its answer, or on how
 	// long something took to spread.
@@ -108,7 +108,7 @@ var conditionForms = []form{{"note", noteForm{}}, {"operation", outcomeForm{}}, 
 type conditionBase struct {
 	// The condition in words, for reports.
 	Phrase string `yaml:"phrase,omitempty"`
-	// How often, such as 3 or ">= 2". Default ">= 1".
+	// How often, such as 3, ">= 2" or "100 ± 5". Default ">= 1".
 	Count Bound `yaml:"count" as:"whole"`
 }
 
@@ -303,7 +303,7 @@ func (d *Doubts) All() iter.Seq2[string, Bound] {
 }
 
 func (c *Condition) decode(d *decoder, t *tree) {
-	c.Count = Bound{AtLeast, 1}
+	c.Count = Bound{Relation: AtLeast, Value: 1}
 	c.Lost = d.oneOf(t, conditionForms, c) == "lost"
 	if !d.meaning {
 		return

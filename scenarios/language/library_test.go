@@ -21,7 +21,7 @@ func libraryWords() language.Vocabulary {
 			"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable",
 			"sequential", "convergence", "termination",
 		},
-		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires"},
+		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires", "hints"},
 	}
 }
 

@@ -51,7 +51,7 @@ func TestOverrides(t *testing.T) {
 			return plain(s).Expect.Properties["linearizable"] == Any && own(s).Expect.Properties["linearizable"] == Any
 		},
 		"expect.plain.availability.n2=>= 99%": func(s *Scenario) bool {
-			return plain(s).Expect.Availability[0] == AvailabilityExpectation{Side: "n2", Bound: Bound{AtLeast, 990_000}}
+			return plain(s).Expect.Availability[0] == AvailabilityExpectation{Side: "n2", Bound: Bound{AtLeast, 990_000, 0}}
 		},
 		"timeline=[]":                            func(s *Scenario) bool { return len(plain(s).Timeline)+len(own(s).Timeline) == 0 },
 		`title="a: b"`:                           func(s *Scenario) bool { return s.Title == "a: b" },

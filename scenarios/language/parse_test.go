@@ -240,7 +240,7 @@ func TestEverything(t *testing.T) {
 	if len(wild.Timeline) != 41 || wild.Timeline[0].At != 0 || wild.Timeline[40].At != 10*time.Second {
 		t.Errorf("timeline of %d: %+v", len(wild.Timeline), wild.Timeline)
 	}
-	if a := wild.Expect.Availability; len(a) != 3 || a[0].Bound != (Bound{AtLeast, 995_000}) || a[2].Kind != Write {
+	if a := wild.Expect.Availability; len(a) != 3 || a[0].Bound != (Bound{AtLeast, 995_000, 0}) || a[2].Kind != Write {
 		t.Errorf("availability %+v", a)
 	}
 	lists := []ListStep{{"l", "one"}, {Key: "l"}, {"m", "one"}}
@@ -294,9 +294,26 @@ func TestBound(t *testing.T) {
 		Above: {false, false, true}, Below: {true, false, false},
 	} {
 		for i, want := range met {
-			if got := (Bound{relation, 2}).Met(int64(i + 1)); got != want {
+			if got := (Bound{relation, 2, 0}).Met(int64(i + 1)); got != want {
 				t.Errorf("%d %s 2 is %v", i+1, relation, got)
 			}
+		}
+	}
+}
+
+// TestTolerance: a bound with a tolerance is met on both sides of its value, and no further.
+func TestTolerance(t *testing.T) {
+	for text, want := range map[string]Bound{"97% ± 0.5%": {Equal, 970_000, 5_000}, "97%+-1%": {Equal, 970_000, 10_000}, ">= 97% ± 1%": {}, "97% ± -1%": {}, "97% ±": {}} {
+		s, err := Parse("test.yaml", []byte(`{name: t, protocol: zab, expect: {all: {availability: {n1: "`+text+`"}}}}`), words())
+		if (err != nil) != (want == Bound{}) {
+			t.Errorf("%s: %v", text, err)
+		}
+		if err != nil {
+			continue
+		}
+		b, edge := s.Runs[0].Expect.Availability[0].Bound, want.Tolerance
+		if b != want || !b.Met(b.Value-edge) || !b.Met(b.Value+edge) || b.Met(b.Value-edge-1) || b.Met(b.Value+edge+1) {
+			t.Errorf("%s is read as %+v", text, b)
 		}
 	}
 }

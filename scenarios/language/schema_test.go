@@ -250,6 +250,7 @@ func enumerated(words []string) *jsonschema.Schema {
 // scalarSchema returns the schema of a scalar by its syntax.
 func scalarSchema(syntax string) *jsonschema.Schema {
 	const time, fraction, relation = `([0-9]+(\.[0-9]+)?(ns|us|µs|μs|ms|s|m|h))+`, `[0-9]+(\.[0-9]+)?(%|ppm)`, `^((>=|<=|>|<|=) *)?`
+	bound := func(number string) string { return relation + number + `( *(±|\+-) *` + number + ")?$" }
 	pattern := func(p string) *jsonschema.Schema { return &jsonschema.Schema{Type: "string", Pattern: p} }
 	zeroOr := func(p string) *jsonschema.Schema { return anyOf(pattern(p), &jsonschema.Schema{Const: 0}) }
 	integer := &jsonschema.Schema{Type: "integer", Minimum: "0"}
@@ -279,11 +280,11 @@ func scalarSchema(syntax string) *jsonschema.Schema {
 	case "arrow":
 		return pattern(`(->|→|↔)`)
 	case "shareBound":
-		return zeroOr(relation + "(0|" + fraction + ")$")
+		return zeroOr(bound("(0|" + fraction + ")"))
 	case "durationBound":
-		return zeroOr(relation + "(0|" + time + ")$")
+		return zeroOr(bound("(0|" + time + ")"))
 	case "wholeBound":
-		return anyOf(integer, pattern(relation+"[0-9]+$"))
+		return anyOf(integer, pattern(bound("[0-9]+")))
 	}
 	panic("no schema for " + syntax)
 }

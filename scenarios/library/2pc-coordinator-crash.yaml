@@ -175,7 +175,7 @@ expect:
     in-doubt: {longest: "< 500ms", bystanders: 0}
     availability: {North: 100%, South: 100%, Head: 100%}
     happens:
-      - {operation: transfer, outcome: ok, count: 2}
+      - {operation: transfer, outcome: ok, count: 2, phrase: both transfers succeed}
   undecided:
     in-doubt: {longest: ">= 9s", lock-time: ">= 18s", bystanders: 2}
     availability: {North: 0%, South: 0%}
@@ -183,11 +183,11 @@ expect:
       - {side: North, longest: ">= 8s"}
       - {side: South, longest: ">= 8s"}
     happens:
-      - {fault: crash}
+      - {fault: crash, phrase: the coordinator crashes}
       - {operation: transfer, outcome: info, phrase: the clerk never learns the outcome}
       - {note: decided, text: abort, node: North, phrase: North is told to abort once Head is back}
       - {operation: read, value: 90, count: 3, phrase: "10, not 30, have left Anna's account"}
-      - {operation: read, value: 110, count: 2}
+      - {operation: read, value: 110, count: 2, phrase: and 10 have arrived}
   decided:
     in-doubt: {longest: ">= 9s", lock-time: ">= 18s", bystanders: 2}
     availability: {North: 0%, South: 0%}
@@ -211,9 +211,9 @@ expect:
     conservation: any
     in-doubt: {longest: "< 8s", bystanders: 2}
     happens:
-      - {note: heuristic, text: abort, count: 2}
-      - {note: heuristic-damage, node: North}
-      - {note: heuristic-damage, node: Head}
+      - {note: heuristic, text: abort, count: 2, phrase: both participants abort on their own}
+      - {note: heuristic-damage, node: North, phrase: North learns that it was wrong}
+      - {note: heuristic-damage, node: Head, phrase: the coordinator learns of the damage}
   takes-part:
     in-doubt: {longest: ">= 9s"}
     happens:

@@ -139,9 +139,8 @@ expect:
   sentinel:
     linearizable: violated
     happens:
-      # 56% of 200, give or take seven percent of all: of 1,000 seeds two lose 100 or 101.
-      - {lost: ">= 98", phrase: about half of 200 acknowledged writes are lost}
-      - {lost: "<= 126", phrase: "and no more than in reality, 56%, give or take 7%"}
+      # Of 1,000 seeds two lose only 100 or 101.
+      - {lost: "112 ± 14", phrase: "56% of 200 acknowledged writes are lost, as in reality"}
       - {note: leading, node: n3, phrase: n3 becomes the master}
   zookeeper:
     linearizable: violated

@@ -45,7 +45,7 @@ runs:
       - at: 2s
         ask: "The second change comes before a machine has read the first. Will the machine ever see the first one?"
         answer: "No. It learns that something has changed, and reads the current version. If you need every value, use a log, not a watch."
-    check: {idle: 3, timers: 1}
+    check: {idle: 3, timers: 1, hints: all}
   diamond:
     title: servers dump a database, and machines ask them
     lessons:
@@ -60,6 +60,22 @@ runs:
         ask: "How old can a machine's version be?"
         answer: "As old as both intervals together, if the machine asks just before the server reads, and the previous read was just before the change."
       - {at: 6s, say: "The servers read at different times. So a machine that asks the other one next may go back to an older version."}
+  long-poll:
+    title: the servers hold each request until there is a change
+    lessons:
+      diamond: "Nacos, diamond's successor, holds a request for up to 30 s and answers when there is a change: nearly as fast as a watch, with few requests."
+    protocol: primarybackup
+    parameters: {dump: 2, long_poll: 300, publish: 400, changes: 2}
+    applications: {publisher: admin, dump: 2, subscriber: 4}
+    timeline:
+      - {at: 1s, say: "Now a machine says which version it has, and the server does not answer until it has a newer one, or 30 seconds have passed. Then the machine asks again."}
+      - at: 39s
+        ask: "Each machine sends only two requests a minute. How long does it take to learn of a change?"
+        answer: "A fraction of a second: its request is already waiting at the server. This is called long polling."
+      - {at: 60s, crash: dump1}
+      - {at: 65s, restart: dump1}
+      - {at: 85s, say: "When a server crashed, its machines turned to the other one. None went back to an older version, because each request names the version that it has."}
+    until: 95s
   cut:
     title: a server that dumps the database is cut off from it
     lessons:
@@ -100,7 +116,7 @@ runs:
       etcd: "In etcd, the lease of an owner that is cut off expires although the owner is alive. The owner has to stop by its own clock."
     protocol: zab
     cluster: {clocks: {ann: {drift: 5%}, bob: {drift: -5%}}}
-    parameters: {fence: on, hold: 1000, ttl: 30}
+    parameters: {fence: on, hold: 0, ttl: 30}
     applications: {lock: [ann, bob], resource: registry}
     timeline:
       - {at: 1s, say: "Either Ann or Bob is registered, by a key that expires three seconds after its owner was last heard from. The other waits."}
@@ -129,6 +145,13 @@ expect:
     versions-all: any
     versions-latest: holds
     happens: [{note: published, count: 16, phrase: the configuration is changed sixteen times}]
+  long-poll:
+    versions-fresh: holds
+    versions-monotone: holds
+    versions-latest: holds
+    versions-all: any
+    waits: [{since: published, until: learned, longest: "<= 300ms"}]
+    happens: [{note: learned, count: "<= 30", phrase: four machines get by with few answers in 95 seconds}]
   cut:
     versions-fresh: violated
     versions-monotone: holds

@@ -60,7 +60,7 @@ runs:
       lock by MySQL: "A replica that takes over has never heard of the latest lock, and grants it again."
       lock by Redis or memcached: "Redis fails over to a replica that has never heard of the latest lock. Its tokens do not help, because both sides continue from the same number."
     parameters: {takeover: timeout}
-    check: {crashes: 1, idle: 4}
+    check: {crashes: 1, cuts: 0, idle: 3, hints: all}
     timeline:
       - {at: 0s, say: "When the primary falls silent, a replica takes over. It knows only what it had received by then."}
       - {at: 2s, partition: [[db1, ann], [db2, db3, bob, account]], for: 12s}

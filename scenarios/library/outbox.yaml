@@ -1,8 +1,8 @@
 name: outbox
 title: A database and a message, and a crash between the two
 about: |
-  A shop takes money from a customer's wallet in its database, and sends a message to
-  the loyalty service, which credits the same number of points. The shop writes to two
+  A shop takes money from a customer's wallet in its database, and sends a message through
+  a queue to the loyalty service, which credits as many points. The shop writes to two
   systems, and can crash between the two writes: this is a dual write. With an outbox,
   the message is written to the database together with the change, and the database
   makes sure that it is delivered. RocketMQ's transactional messages and Debezium, which
@@ -11,7 +11,7 @@ about: |
 source: Richardson, Microservices Patterns (2018), chapter 3 (transactional outbox); Helland, Life beyond distributed transactions (CIDR 2007)
 
 protocol: none
-applications: {teller: shop, bank: [database, loyalty]}
+applications: {teller: shop, bank: [database, loyalty], broker: queue}
 cluster: {tick: 200ms}
 links: {delay: 100ms, client-delay: 1ms}
 clients: [{name: clerk, at: shop}]
@@ -23,7 +23,7 @@ workload:
 timeline:
   - {at: 1s, say: "The shop writes once, to the database: the new balance, and the message to be sent."}
   - {at: 4250ms, crash: database}
-  - {at: 4250ms, say: "The loyalty service has the message. The database crashes before it receives the acknowledgement."}
+  - {at: 4250ms, say: "The queue has the message. The database crashes before it receives the acknowledgement."}
   - {at: 6s, restart: database}
   - at: 6s
     ask: "The message is still in the outbox. What does the database do?"
@@ -67,7 +67,7 @@ runs:
     timeline:
       - {at: 1s, say: "The shop writes once, to the database: the new balance, and the message to be sent."}
       - {at: 4250ms, crash: database}
-      - {at: 4250ms, say: "The loyalty service has the message. The database crashes before it receives the acknowledgement."}
+      - {at: 4250ms, say: "The queue has the message. The database crashes before it receives the acknowledgement."}
       - {at: 6s, restart: database}
       - at: 6s
         ask: "The message is still in the outbox. What does the database do?"
@@ -77,6 +77,21 @@ runs:
     lessons:
       messages: "With an outbox and a receiver that recognizes duplicates, both sides agree in the end."
     parameters: {transfers: outbox, guards: on}
+  redelivered:
+    title: the same, and the receiver is down for a while
+    lessons:
+      messages: "A broker (RocketMQ, Kafka) keeps a message until its consumer has acknowledged it, so neither side has to wait for the other."
+    parameters: {transfers: outbox, guards: on}
+    timeline:
+      - {at: 3s, crash: loyalty}
+      - {at: 4s, say: "The loyalty service is down. The customer pays all the same, and the queue stores the message."}
+      - {at: 5s, crash: queue}
+      - {at: 6s, restart: queue}
+      - at: 6s
+        ask: "The queue has crashed, too, and is back. The database no longer has the message in its outbox. Is it lost?"
+        answer: "No. The queue had it on its disk before it acknowledged it, and delivers it until the loyalty service answers."
+      - {at: 8s, restart: loyalty}
+      - {at: 10s, say: "The points arrived four seconds late, and once."}
 
 expect:
   all: {linearizable: any, conservation: violated}
@@ -95,3 +110,9 @@ expect:
     booked-once: holds
     settled: holds
     happens: [{note: decided, node: loyalty, count: 2, phrase: the loyalty service credits points}]
+  redelivered:
+    booked-once: holds
+    settled: holds
+    happens:
+      - {operation: transfer, outcome: ok, during: crash, phrase: the customer pays while the loyalty service is down}
+      - {note: decided, node: loyalty, during: after, phrase: the points are credited when it is back}

@@ -10,7 +10,7 @@ about: |
 source: Apache Curator, Tech Note 10; Apache HBase, Reference Guide, on pauses of the garbage collector; Kleppmann, How to do distributed locking (2016)
 
 protocol: zookeeper
-parameters: {ttl: 30, hold: 1000, fence: off}
+parameters: {ttl: 30, hold: 0, fence: off}
 applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: [z1, z2, z3], tick: 100ms}
 links: {delay: {uniform: [1ms, 5ms]}}
@@ -21,7 +21,7 @@ runs:
     title: a ZooKeeper lock with a session timeout of 3 s, and a pause of 10 s
     lessons:
       lock by ZooKeeper: "Curator's lock with a session timeout of 3 s, and a pause of 10 s: there are two owners, and both write."
-    check: {from: 8500ms, fires: sessions}
+    check: {from: 8500ms, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
     timeline:
       - {at: 0s, crash: bob}
       - {at: 3s, restart: bob}
@@ -37,7 +37,7 @@ runs:
     lessons:
       lock by ZooKeeper: "Each grant has a higher number (a zxid). The resource refuses lower ones, and the same pause does no harm."
     parameters: {fence: on}
-    check: {from: 8500ms, fires: sessions}
+    check: {from: 8500ms, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
     timeline:
       - {at: 0s, crash: bob}
       - {at: 3s, restart: bob}
@@ -55,7 +55,7 @@ runs:
     applications: {lock: [server1, server2], resource: region}
     parameters: {ttl: 40}
     cluster: {tick: 1s}
-    check: {from: 70s, fires: sessions}
+    check: {from: 70s, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
     timeline:
       - {at: 0s, crash: server2}
       - {at: 10s, restart: server2}
@@ -74,7 +74,7 @@ runs:
     applications: {lock: [server1, server2], resource: region}
     parameters: {ttl: 40, fence: on}
     cluster: {tick: 1s}
-    check: {from: 70s, fires: sessions}
+    check: {from: 70s, fires: "sessions,work", hints: all, idle: 3, cuts: 1}
     timeline:
       - {at: 0s, crash: server2}
       - {at: 10s, restart: server2}

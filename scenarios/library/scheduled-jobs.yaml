@@ -23,20 +23,21 @@ runs:
       crontab: "A machine that is down runs none of its jobs, nobody is told, and somebody has to run them by hand. Kubernetes' CronJob at least starts them on any machine that is up."
     parameters: {schedule: alone}
     applications: {job: ann}
+    until: 31900ms
     timeline:
       - {at: 0s, say: "Ann's crontab runs the job once a second. The database is not involved."}
-      - {at: 5s, crash: ann}
+      - {at: 5700ms, crash: ann}
       - at: 6s
         ask: "Her machine is down for five seconds. What becomes of the jobs due in that time?"
         answer: "They are not run, and nobody is told. When the machine is back, it starts with the next one."
-      - {at: 10s, restart: ann}
+      - {at: 10700ms, restart: ann}
       - {at: 12s, say: "Somebody who needs those five has to notice, and run them by hand."}
   two-crontabs:
     title: the same crontab on two machines
     lessons:
       crontab: "The same crontab on two machines runs everything twice."
     parameters: {schedule: alone}
-    check: {ticks: 10, idle: 4}
+    check: {every: 1, ticks: 1, idle: 4}
     until: 8s
     timeline:
       - {at: 0s, say: "So that no job is missed, Bob gets the same crontab."}
@@ -63,7 +64,7 @@ runs:
     lessons:
       distributed scheduler: "A paused worker finishes a job that another one has already run. A scheduler that never misses a job sometimes repeats one."
     parameters: {takes: 6}
-    check: {ticks: 10, idle: 8}
+    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6}
     until: 40s
     timeline:
       - {at: 0s, say: "Both take turns, as before. Then one machine after the other pauses for a while."}
@@ -88,7 +89,7 @@ runs:
     lessons:
       distributed scheduler: "With idempotent jobs this does no harm: each takes effect once."
     parameters: {once: on}
-    check: {ticks: 10, idle: 8}
+    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6}
     timeline:
       - {at: 0s, say: "This time the job writes its result under its scheduled time: a second run changes nothing."}
       - {at: 3400ms, pause: ann, for: 2500ms}
@@ -105,6 +106,7 @@ runs:
     lessons:
       Quartz: "Quartz, today often XXL-JOB: schedulers compare clocks, and if one is ahead a job runs twice."
     parameters: {judged: clocks}
+    check: {every: 1, patience: 1, ticks: 2, fires: "look,done", hints: all, idle: 5} # time passes while one works, as if the other's clock were ahead
     timeline:
       - {at: 0s, say: "The machine that runs a job writes the time into the row. The others compare it with their own clocks."}
       - {at: 6200ms, clock: bob, jump: 5s}
@@ -119,7 +121,11 @@ expect:
   all:
     linearizable: any
     happens: [{note: performed, count: ">= 10", phrase: jobs are run}]
-  crontab: {job: violated}
+  crontab:
+    job: violated
+    happens:
+      - {note: due, count: 31, phrase: a run is due every second}
+      - {note: performed, count: 26, phrase: all take effect except the five that were due while the machine was down}
   two-crontabs: {job: violated}
   scheduler: {job: holds}
   pause: {job: violated}

@@ -75,9 +75,10 @@ expect:
     linearizable: holds
     happens:
       - {lost: 0, phrase: no acknowledged write is lost}
+  # Each partition costs its 3 s and about half a second for the election, of 60 s.
   one-cut:
-    availability: {users: ">= 92%"}
+    availability: {users: "94% ± 2.5%"}
   two-cuts:
-    availability: {users: "< 92%"}
+    availability: {users: "88% ± 4%"}
   four-cuts:
-    availability: {users: "< 82%"}
+    availability: {users: "76% ± 6%"}

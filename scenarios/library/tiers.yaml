@@ -74,10 +74,10 @@ runs:
 expect:
   all: {linearizable: holds}
   chain:
-    availability: {users: "<= 20%", behind the balancer: "<= 35%", at the database: "<= 60%"}
+    availability: {users: "12.5% ± 7.5%", behind the balancer: "25% ± 10%", at the database: "50% ± 10%"} # the products
     happens: [{operation: any, side: users, outcome: ok, phrase: users are served now and then}]
   ninety-nine:
-    availability: {users: {read: ">= 96%", write: "<= 98%"}} # 97.0%, give or take one percent
+    availability: {users: "97% ± 0.5%"} # 0.99 x 0.99 x 0.99
     happens: [{fault: crash, count: 3, phrase: each tier is down once}]
   redundant:
     availability: {users: ">= 98%"}

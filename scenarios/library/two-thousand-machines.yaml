@@ -57,5 +57,5 @@ expect:
     happens: [{note: leading, count: 1, phrase: the leader stays}]
   asks:
     waits:
-      - {since: published, until: learned, of: 99%, longest: ">= 4m"}
+      - {since: published, until: learned, of: 99%, longest: "4m30s ± 30s"}
       - {since: published, until: learned, longest: "<= 5m"}

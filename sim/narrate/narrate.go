@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -239,7 +240,8 @@ var verbs = map[protocols.NoteKind]string{
 	protocols.Accepted: "accepts", protocols.Chosen: "learns that it is chosen", protocols.Promised: "promises",
 	protocols.Lost: "reports that", protocols.Leased: "holds the lease", protocols.Lapsed: "gives up the lease",
 	protocols.Acquired: "acquires", protocols.Released: "releases", protocols.Admitted: "admits a request to",
-	protocols.Performed: "performs", protocols.Configured: "has new members",
+	protocols.Published: "publishes", protocols.Learned: "uses",
+	protocols.Due: "waits for", protocols.Performed: "performs", protocols.Configured: "has new members",
 }
 
 // Note tells a milestone, without the node: "leads, term 3".
@@ -250,7 +252,15 @@ func (n *Narrator) Note(note *protocols.Note) string {
 	} else {
 		text += " " + note.Text
 	}
-	if note.Term != 0 {
+	switch {
+	case note.Kind == protocols.Due || note.Kind == protocols.Performed:
+		return fmt.Sprintf("%s, due at %v", text, time.Duration(note.Slot)*time.Millisecond)
+	case note.Kind == protocols.Published || note.Kind == protocols.Learned:
+		return fmt.Sprint(text, " version ", note.Slot)
+	case note.Term == 0:
+	case note.Kind == protocols.Acquired || note.Kind == protocols.Admitted:
+		text += fmt.Sprint(" with token ", note.Term)
+	default:
 		text += ", term " + protocols.TermText(note.Term)
 	}
 	if note.Slot != 0 {

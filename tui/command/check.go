@@ -183,9 +183,9 @@ func (f *checkFlags) subject(l *lab, name string) (entry *explore.Entry, run *la
 		return nil, nil, nil, err
 	}
 	names := runNames(scenario)
-	at := max(0, slices.Index(names, f.run))
-	if f.run != "" && names[at] != f.run {
-		return nil, nil, nil, usage("", "%s has no run %q; %s", scenario.Name, f.run, hint.For(f.run, names))
+	at, err := runIndex(scenario, f.run)
+	if err != nil {
+		return nil, nil, nil, err
 	}
 	if f.run == "" && len(names) > 1 {
 		l.hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
@@ -286,9 +286,10 @@ func (c *checking) warnEndless(l *lab, o explore.Options) {
 
 // warnUnset says that no timer has the name of those that alone may run out.
 func (c *checking) warnUnset(l *lab) {
-	only := c.values["fires"]
-	if w, ok := c.model.(*world.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
-		l.hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.Timers()))
+	for only := range strings.SplitSeq(c.values["fires"], ",") {
+		if w, ok := c.model.(*world.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
+			l.hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.Timers()))
+		}
 	}
 }
 

@@ -67,6 +67,8 @@ type checkVerdict struct {
 	// Reason says what the nodes' steps break where the run ends, or why nothing put it to the test.
 	Reason string         `json:"reason,omitempty"`
 	Run    []explore.Told `json:"run,omitempty"`
+	// Outline has the steps of a long run that matter to the property.
+	Outline []string `json:"outline,omitempty"`
 }
 
 var expectations = [...]string{
@@ -139,7 +141,7 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 	v.Run = explore.Tell(c.model, f.Path)
 	v.Length = len(v.Run)
 	if ok && f.Verdict == verdict.Violated {
-		v.Reason = w.Reason(f.Path, f.Property.Name)
+		v.Reason, v.Outline = w.Reason(f.Path, f.Property.Name), w.Outline(f.Path, f.Property.Name)
 	}
 	if f.Path.Loop > 0 {
 		v.Loop = new(f.Path.Loop - 1)
@@ -283,6 +285,12 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 		fmt.Fprintf(l.out, "      by the run shown for %s\n", shown)
 	} else {
 		l.printSteps(v.Run, f.Path.Loop)
+	}
+	if v.Outline != nil {
+		fmt.Fprintln(l.out, "      in short:")
+	}
+	for _, line := range v.Outline {
+		fmt.Fprintf(l.out, "      %s\n", clip(line, lineMax))
 	}
 	if v.Reason != "" {
 		paragraph(l.out, "      ", "      ", v.Reason)

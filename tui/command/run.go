@@ -60,6 +60,7 @@ func (p *played) arguments() []string {
 // runFlags are the flags of `run`.
 type runFlags struct {
 	played
+	run     string
 	trace   string
 	history string
 	save    bool
@@ -77,6 +78,7 @@ func newRun(l *lab) *cobra.Command {
 			"it against the scenario's `expect`. The scenario is a shipped one (`quorumlab list\n" +
 			"scenarios`) or a file.\n\n" + foreignHelp + exitCodes,
 		Example: "  quorumlab run cap-partition\n" +
+			"  quorumlab run paused-owners --run curator\n" +
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
 			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
 			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
@@ -89,6 +91,7 @@ func newRun(l *lab) *cobra.Command {
 	flags.add(l, cmd)
 	flags.foreign.add(cmd, noFaults)
 	f := cmd.Flags()
+	f.StringVar(&flags.run, "run", "", "execute only this `run` of the scenario")
 	f.BoolVar(&flags.refine, "refine", false, "check every step of Zab against the specification, zab-spec")
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write what the clients saw to a `file`, for linearize")
@@ -105,12 +108,21 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 	if scenario, err = scenarios.Translate(scenario, flags.lang); err != nil {
 		return usage("", "--lang: %w", err)
 	}
+	last, folder := again(argument, &flags.played), ""
+	if flags.run != "" {
+		at, err := runIndex(scenario, flags.run)
+		if err != nil {
+			return err
+		}
+		one := *scenario
+		one.Runs = one.Runs[at : at+1]
+		scenario, last = &one, last+" --run "+flags.run
+	}
 	if flags.refine {
 		if err := scenarios.Refinable(scenario); err != nil {
 			return err
 		}
 	}
-	last, folder := again(argument, &flags.played), ""
 	if flags.save {
 		if folder, err = saved(scenario.Name, &flags); err != nil {
 			return err

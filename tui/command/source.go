@@ -50,6 +50,16 @@ func runNames(scenario *language.Scenario) []string {
 	return mapped(scenario.Runs, func(r language.Run) string { return r.Name })
 }
 
+// runIndex returns the place of the run that --run names, 0 if it names none.
+func runIndex(scenario *language.Scenario, name string) (int, error) {
+	names := runNames(scenario)
+	at := slices.Index(names, name)
+	if at < 0 && name != "" {
+		return 0, usage("", "%s has no run %q; %s", scenario.Name, name, hint.For(name, names))
+	}
+	return max(at, 0), nil
+}
+
 func isPath(argument string) bool {
 	return strings.ContainsAny(argument, `/\`) ||
 		slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(argument))

@@ -53,8 +53,8 @@ func (m *Model) Bounds() []string {
 	} else {
 		add(b.Idle, "timer", " running out when nothing else can happen but a fault or a restart")
 	}
-	if l.Fires != "" && b.Timers+b.Idle > 0 {
-		bounds = append(bounds, "of the timers only "+l.Fires+" runs out")
+	if len(l.Fires) > 0 && b.Timers+b.Idle > 0 {
+		bounds = append(bounds, "the only timers that fire: "+strings.Join(l.Fires, ", "))
 	}
 	add(b.Expirations, "time", " that a client waits no longer")
 	if b.Ticks > 0 {
@@ -66,16 +66,24 @@ func (m *Model) Bounds() []string {
 		bounds = append(bounds, "datagrams arrive in any order")
 	}
 	bounds = append(bounds, m.beginning()...)
-	if l.PromptDisks {
-		bounds = append(bounds, "a node is given nothing while its disk is at work")
-	}
-	if l.PromptHints {
-		bounds = append(bounds, "what only hints (votes of elections) arrives at once, in one order")
-	}
+	bounds = append(bounds, l.prompt()...)
 	for _, i := range m.config.Protocol.Invariants {
 		if why, _ := checker.Missing(i, Lacks()); why != "" && !m.config.AtLast {
 			bounds = append(bounds, i.Name+" is not judged: "+why)
 		}
+	}
+	return bounds
+}
+
+// prompt says in words what takes no time.
+func (l *Limits) prompt() (bounds []string) {
+	if l.PromptDisks {
+		bounds = append(bounds, "a node is given nothing while its disk is at work")
+	}
+	if l.AllHints {
+		bounds = append(bounds, "every message arrives at once, in one order, unless a timer or a fault comes first")
+	} else if l.PromptHints {
+		bounds = append(bounds, "what only hints (votes of elections) arrives at once, in one order")
 	}
 	return bounds
 }

@@ -95,10 +95,11 @@ type Limits struct {
 	PromptCalls bool
 	// PromptHints: what is protocols.Advisory arrives before anything else happens
 	// but a fault, a restart or a timer; of several, in one order. That is a bound.
-	PromptHints bool
-	// Fires, unless "", is the name of the timers that run out; the others do not.
+	// With AllHints so does every message: what is left to explore is when timers fire and faults strike.
+	PromptHints, AllHints bool
+	// Fires, unless empty, are the names of the timers that run out; the others do not.
 	// That is a bound.
-	Fires string
+	Fires []string
 	// Power: a crash may take the machine with it, and what it has not sent yet (power.go).
 	Power bool
 	// Deathly: a node that crashed stays down.

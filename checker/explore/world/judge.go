@@ -58,7 +58,7 @@ func (m *Model) show(set *checker.Set, o *Observation, step *sim.Step) {
 
 // Lacks says what no world shows.
 func Lacks() checker.Lacks {
-	return checker.Lacks{checker.Time: "exploration has no real time; eventually=on checks what must happen in the end"}
+	return checker.Lacks{checker.Time: "exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged"}
 }
 
 // prepareJudge finds out what of the protocol's invariants the set judges, and what is
@@ -246,7 +246,7 @@ func (m *Model) Waits(property string) string {
 	if at := protocols.Named(m.judged, property); at < 0 || !m.first.Waits(at) {
 		return ""
 	}
-	return "this needs time: it is only required once all is well and no timer is set, and no state here is like that; `quorumlab sweep` judges it"
+	return "no state here violates it; but only a run that has come to rest can show that something never happens, and this world has no end: in every state a timer is still set, or a fault lasts; `quorumlab sweep` judges it"
 }
 
 // encode appends the number of a value.

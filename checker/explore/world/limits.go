@@ -1,6 +1,10 @@
 package world
 
-import "quorumlab/protocols"
+import (
+	"slices"
+
+	"quorumlab/protocols"
+)
 
 // What is left out, and why it may be.
 //
@@ -58,7 +62,7 @@ func (x *expander) deliverHint() bool {
 				return true
 			}
 			for n, item := range x.pairOf(x.now[at]).queues[direction] {
-				if datagrams && x.advisory(item-1) && x.deliver(at, from, to, direction, n) {
+				if datagrams && x.hint(item-1) && x.deliver(at, from, to, direction, n) {
 					return true
 				}
 			}
@@ -66,6 +70,9 @@ func (x *expander) deliverHint() bool {
 	}
 	return false
 }
+
+// hint reports whether a message comes first.
+func (m *Model) hint(message uint32) bool { return m.config.Limits.AllHints || m.advisory(message) }
 
 func (m *Model) advisory(message uint32) bool {
 	_, ok := m.messages.At(message).(protocols.Advisory)
@@ -117,7 +124,7 @@ func (x *expander) expandTimers() {
 
 func (x *expander) fire(id protocols.NodeID, field int) {
 	for i, timer := range x.content(id).Timers {
-		if only := x.config.Limits.Fires; only != "" && only != timer.Name && !x.starting {
+		if only := x.config.Limits.Fires; len(only) > 0 && !slices.Contains(only, timer.Name) && !x.starting {
 			continue
 		}
 		s, number := x.begin(), x.timers.Number(timer)

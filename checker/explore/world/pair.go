@@ -91,7 +91,7 @@ func (m *Model) pairWord(p *pair) uint32 {
 		if m.config.Protocol.Links == protocols.Stream {
 			queue = queue[:1]
 		}
-		if slices.ContainsFunc(queue, func(item uint32) bool { return item > 0 && m.advisory(item-1) }) {
+		if slices.ContainsFunc(queue, func(item uint32) bool { return item > 0 && m.hint(item-1) }) {
 			word |= pairHinting << direction
 		}
 	}

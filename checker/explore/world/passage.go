@@ -60,7 +60,7 @@ func (x *expander) passes(words []uint32) bool {
 
 // expandPassage adds that a tick of time passes, and perhaps the clock of a node lags.
 func (x *expander) expandPassage() {
-	if !x.passes(x.now) {
+	if !x.passes(x.now) || x.hinted && x.config.Limits.AllHints {
 		return
 	}
 	for late := range x.nodes + 1 {

@@ -48,3 +48,11 @@ title: "一处修改，人人都要知道"
   "不会。每台都去要它见过的最后一个版本的下一个，不管隔了多久。"
 "All machines have read every version in order. The price is that the service has to store them; etcd does so until it compacts its history.":
   "所有机器都依次读到了每个版本。代价是服务得保留它们；etcd 会一直保留到压缩历史为止。"
+"Now a machine says which version it has, and the server does not answer until it has a newer one, or 30 seconds have passed. Then the machine asks again.":
+  "现在机器在请求里说明自己已有的版本；服务器等到有了更新的版本，或者过了 30 秒，才作回答。随后机器再次发问。"
+"Each machine sends only two requests a minute. How long does it take to learn of a change?":
+  "每台机器每分钟只发两个请求。它要多久才能得知改动？"
+"A fraction of a second: its request is already waiting at the server. This is called long polling.":
+  "不到一秒：它的请求早已等在服务器那里。这叫做长轮询。"
+"When a server crashed, its machines turned to the other one. None went back to an older version, because each request names the version that it has.":
+  "一台服务器崩溃后，它的机器改问另一台。没有一台退回旧版本，因为每个请求都写明了已有的版本。"

@@ -2,8 +2,8 @@
 title: "一个数据库、一条消息，中间发生了宕机"
 "The shop writes once, to the database: the new balance, and the message to be sent.":
   "商店只写一次数据库：新的余额，连同要发送的消息。"
-"The loyalty service has the message. The database crashes before it receives the acknowledgement.":
-  "积分服务已经收到消息。数据库还没得知就崩溃了。"
+"The queue has the message. The database crashes before it receives the acknowledgement.":
+  "消息队列已经收到消息。数据库还没得知就崩溃了。"
 "The message is still in the outbox. What does the database do?":
   "消息还在发件箱里。数据库会怎么做？"
 "It sends the message again, because it cannot know that it arrived. The loyalty service recognizes the duplicate, and credits nothing.":
@@ -26,3 +26,11 @@ title: "一个数据库、一条消息，中间发生了宕机"
   "多出了 10 分，而没有人知道。"
 "It sends the message again, because it cannot know that it arrived. The loyalty service credits the points twice.":
   "它无从知道消息已经送到，所以再发一遍。积分服务又记了一次积分。"
+"The loyalty service is down. The customer pays all the same, and the queue stores the message.":
+  "积分服务宕机了。顾客照样付款，消息由队列保存。"
+"The queue has crashed, too, and is back. The database no longer has the message in its outbox. Is it lost?":
+  "队列也崩溃了一次，现已恢复。数据库的发件箱里已经没有这条消息了。它丢了吗？"
+"No. The queue had it on its disk before it acknowledged it, and delivers it until the loyalty service answers.":
+  "没有。队列先把消息写入磁盘，然后才确认；它会反复投递，直到积分服务回答为止。"
+"The points arrived four seconds late, and once.":
+  "积分晚了四秒到账，而且只记了一次。"
