@@ -47,6 +47,9 @@ func (b *Broker) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			b.Queue = append(b.Queue, m)
 		case Obeyed:
 			b.Queue = slices.DeleteFunc(b.Queue, func(p Publish) bool { return p.Mark == 0 && p.Order.Transfer == m.Transfer })
+			if len(b.Queue) == 0 {
+				out.CancelTimer(timerRedeliver)
+			}
 		}
 		out.Persist(b.Mark, protocols.SetMeta{Meta: slices.Clone(b.Queue)})
 		return
