@@ -16,20 +16,19 @@ type Recipe struct {
 	Parameters    []protocols.Parameter
 	// Types are those that a codec has to know.
 	Types []any
-	// Invariants are what every run with such applications must keep to, and Notes
-	// the kinds of note that they make.
+	// Invariants must hold in every run with such applications. Notes are the kinds of note that they make.
 	Invariants []protocols.Invariant
 	Notes      []protocols.NoteKind
 	// Glance is what of such an application people want to see first, as in protocols.Protocol.
 	Glance []string
-	New    func(Place) (protocols.Node, error)
+	New    func(*Place) protocols.Node
 	// Alone tells that such applications need no service.
 	Alone bool
 }
 
-// Place is where an application finds itself.
+// Place is where an application finds itself. What is wrong with it ends up in Err.
 type Place struct {
-	protocols.Config
+	protocols.Reader
 	// Servers are the nodes of the service, Applications all others by the recipe's name.
 	Servers      []protocols.NodeID
 	Applications map[string][]protocols.NodeID
@@ -85,11 +84,11 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 // create makes a node of the service, or an application.
 func create(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Place{
-		Config: config, Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
+		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
 		Znodes: slices.ContainsFunc(service.Types, func(t any) bool { _, is := t.(*zookeeper.Server); return is }),
 	}
 	if slices.Contains(place.Servers, config.Self) {
-		return serve(service, place)
+		return serve(service, config, place.Servers, place.Znodes)
 	}
 	var mine Recipe
 	next := len(place.Servers)
@@ -107,29 +106,29 @@ func create(service protocols.Protocol, counts map[string]int, count int, config
 	case len(place.Servers) == 0 && !mine.Alone:
 		return nil, fmt.Errorf("%s uses a service, and there is none", mine.Name)
 	}
-	return mine.New(place)
+	place.Reader = *config.Read(mine.Parameters)
+	node := mine.New(&place)
+	return node, place.Err
 }
 
 // serve makes a node of the service.
-func serve(service protocols.Protocol, place Place) (protocols.Node, error) {
-	config := place.Config
-	config.Nodes = place.Servers
-	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(place.Servers, id) })
+func serve(service protocols.Protocol, config protocols.Config, servers []protocols.NodeID, znodes bool) (protocols.Node, error) {
+	config.Nodes = servers
+	config.Members = slices.DeleteFunc(slices.Clone(config.Members), func(id protocols.NodeID) bool { return !slices.Contains(servers, id) })
 	switch {
-	case len(config.Members) == len(place.Servers):
+	case len(config.Members) == len(servers):
 		config.Members = nil
 	case config.Members != nil && !service.Learners:
 		return nil, fmt.Errorf("members are %v, but with %s every node votes", config.Members, service.Name)
 	}
 	node, err := service.New(config)
-	if err != nil || place.Znodes {
+	if err != nil || znodes {
 		return node, err
 	}
-	return &Desk{Service: node, Servers: slices.Max(place.Servers)}, nil
+	return &Desk{Service: node, Servers: slices.Max(servers)}, nil
 }
 
-// Types returns a zero value of every type that applications put where the contract says Node,
-// Message, Record or Note.Value.
+// Types returns a zero value of every type that applications use as a Node, Message, Record or Note.Value.
 func Types() []any {
 	types := []any{(*Desk)(nil), Ask{}, Answer{}, Lives{}}
 	for _, r := range All() {

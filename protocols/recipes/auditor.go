@@ -19,11 +19,11 @@ type Auditor struct {
 	Found []Posting
 }
 
-// Audit asks a bank for its books, the Statement.
-type Audit struct{}
-
-// Statement is the answer.
-type Statement struct{ Postings []Posting }
+// Audit asks a bank for its books, and Statement is the answer.
+type (
+	Audit     struct{}
+	Statement struct{ Postings []Posting }
+)
 
 // Found notes that the auditor has found the half of a transfer that is missing, the Value.
 const Found protocols.NoteKind = "found-missing"
@@ -79,13 +79,12 @@ func (a *Auditor) compare(out *protocols.Effects) {
 
 // auditor describes the recipe.
 func auditor() Recipe {
-	parameters := []protocols.Parameter{{Name: "audit", Default: "10", Help: "ticks between two audits"}}
 	return Recipe{
-		Name: "auditor", Alone: true, Summary: "compares the books of the banks, and books what is missing", Parameters: parameters,
-		Types: []any{(*Auditor)(nil)}, Notes: []protocols.NoteKind{Found},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
-			return &Auditor{Banks: p.Applications["bank"], Every: r.Ticks("audit", 1)}, r.Err
+		Name: "auditor", Alone: true, Summary: "compares the books of the banks, and books what is missing",
+		Parameters: []protocols.Parameter{{Name: "audit", Default: "10", Help: "ticks between two audits"}},
+		Types:      []any{(*Auditor)(nil)}, Notes: []protocols.NoteKind{Found},
+		New: func(p *Place) protocols.Node {
+			return &Auditor{Banks: p.Applications["bank"], Every: p.Ticks("audit", 1)}
 		},
 	}
 }

@@ -24,18 +24,13 @@ type Bank struct {
 	Queue   []Order
 	Writing bool
 	Mark    uint64
-	// Patience is how long it waits for another bank to take what is in the outbox.
+	// Patience is how long it waits for another bank, or the Broker if that is not 0, to take what is in the outbox.
 	Patience time.Duration
-	// Broker takes it in that bank's place, unless it is 0.
-	Broker protocols.NodeID
+	Broker   protocols.NodeID
 }
 
 // TransferID is the client's number, and that of its request: a transfer that is asked for again stays the same.
 type TransferID uint64
-
-func transferID(client protocols.ClientID, request uint64) TransferID {
-	return TransferID(uint64(client)<<48 | request)
-}
 
 // String returns such as 1.2, for the second request of the first client.
 func (id TransferID) String() string { return protocols.SlotText(uint64(id)) }
@@ -97,22 +92,22 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 		b.boot(&e.Disk, out)
 	case protocols.Persisted:
 		b.carryOut(out)
-		b.next(out)
 	case protocols.TimerFired:
 		b.relay(out)
 	case protocols.Received:
 		switch m := e.Message.(type) {
 		case Order:
 			m.From = e.From
-			b.order(m, out)
+			b.Queue = append(b.Queue, m)
 		case Obeyed: // by the other bank, or the broker
 			if at := b.find(m.Transfer, m.Account, true); at >= 0 && b.Postings[at].State == Booked {
-				b.order(Order{Posting: b.Postings[at].at(Delivered), Presumed: Booked}, out)
+				b.Queue = append(b.Queue, Order{Posting: b.Postings[at].at(Delivered), Presumed: Booked})
 			}
 		case Audit:
 			out.Send(e.From, Statement{slices.Clone(b.Postings)})
 		}
 	}
+	b.next(out)
 }
 
 // boot reads the journal. Its last line may have got there without the bank's knowing, so it is noted again.
@@ -123,8 +118,7 @@ func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 		return
 	}
 	for i, record := range disk.Log {
-		b.take(record.(Posting))
-		if i == len(disk.Log)-1 {
+		if b.take(record.(Posting)); i == len(disk.Log)-1 {
 			note(record.(Posting), out)
 		}
 	}
@@ -149,12 +143,6 @@ func (b *Bank) find(transfer TransferID, account string, other bool) int {
 	})
 }
 
-// order has an order wait for its turn.
-func (b *Bank) order(o Order, out *protocols.Effects) {
-	b.Queue = append(b.Queue, o)
-	b.next(out)
-}
-
 // next turns to the orders that wait, up to one that takes a write.
 func (b *Bank) next(out *protocols.Effects) {
 	for len(b.Queue) > 0 && !b.Writing {
@@ -171,14 +159,12 @@ func (b *Bank) next(out *protocols.Effects) {
 
 // obey returns what is to be written to obey an order: nothing if it is refused, or was obeyed before.
 func (b *Bank) obey(o *Order) (posting Posting, refused bool) {
-	state, change := o.Presumed, int64(0)
+	state, change := Unknown, int64(0)
 	if at := b.find(o.Transfer, o.Account, false); at >= 0 {
-		change = b.Postings[at].Change
-		if b.Guarded {
-			state = b.Postings[at].State
-		}
-	} else if b.Guarded {
-		state = Unknown
+		state, change = b.Postings[at].State, b.Postings[at].Change
+	}
+	if !b.Guarded {
+		state = o.Presumed
 	}
 	switch {
 	case b.Guarded && state == Void && o.State != Void:
@@ -223,13 +209,12 @@ func (b *Bank) free(account string) int64 {
 
 // carryOut does what is on the disk now.
 func (b *Bank) carryOut(out *protocols.Effects) {
-	o := &b.Queue[0]
+	o := b.Queue[0]
 	b.take(o.Posting)
 	note(o.Posting, out)
 	b.Writing = false
-	relays := o.State == Booked && o.Outbox
 	b.answer(false, out)
-	if relays {
+	if o.State == Booked && o.Outbox {
 		b.relay(out)
 	}
 }
@@ -280,13 +265,11 @@ func (b *Bank) relay(out *protocols.Effects) {
 func (b *Bank) Resource() protocols.Resource { return b }
 
 // Locked implements protocols.Resource.
-func (b *Bank) Locked(transfer uint64) (count int) {
-	for _, p := range b.Postings {
-		if p.State == Held && uint64(p.Transfer) == transfer {
-			count++
-		}
-	}
-	return count
+func (b *Bank) Locked(transfer uint64) int { return len(b.held(transfer)) }
+
+// held returns the reservations of a transfer.
+func (b *Bank) held(transfer uint64) []Posting {
+	return slices.DeleteFunc(slices.Clone(b.Postings), func(p Posting) bool { return p.State != Held || uint64(p.Transfer) != transfer })
 }
 
 // Balance implements protocols.Resource.
@@ -299,10 +282,8 @@ func (b *Bank) Balance() (sum int64) {
 
 // Pending implements protocols.Resource.
 func (b *Bank) Pending(transfer uint64) (sum int64) {
-	for _, p := range b.Postings {
-		if p.State == Held && uint64(p.Transfer) == transfer {
-			sum += p.Amount
-		}
+	for _, p := range b.held(transfer) {
+		sum += p.Amount
 	}
 	return sum
 }
@@ -322,19 +303,17 @@ func (p *Place) accounts() (banks map[string]protocols.NodeID, balances map[stri
 
 // bank describes the recipe.
 func bank() Recipe {
-	parameters := []protocols.Parameter{
-		{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"},
-	}
 	return Recipe{
-		Name: "bank", Alone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names", Parameters: parameters,
+		Name: "bank", Alone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",
+		Parameters: []protocols.Parameter{{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"}},
 		Glance:     []string{"balances=Balances"},
 		Types:      []any{(*Bank)(nil), Posting{}, Order{}, Obeyed{}, Audit{}, Statement{}, (*BookedOnce)(nil), (*Settled)(nil)},
 		Invariants: append(protocols.Shared("ac1", "conservation"), settled()...),
 		Notes:      []protocols.NoteKind{protocols.Voted, protocols.Decided},
-		New: func(p Place) (protocols.Node, error) {
+		New: func(p *Place) protocols.Node {
 			banks, balances := p.accounts()
 			maps.DeleteFunc(balances, func(account string, _ int64) bool { return banks[account] != p.Self })
-			return &Bank{Self: p.Self, Guarded: p.Parameters["guards"] == "on", Balances: balances, Patience: 3 * p.Tick, Broker: p.one("broker")}, nil
+			return &Bank{Self: p.Self, Guarded: p.Parameters["guards"] == "on", Balances: balances, Patience: 3 * p.Tick, Broker: p.one("broker")}
 		},
 	}
 }

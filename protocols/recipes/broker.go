@@ -84,6 +84,6 @@ func broker() Recipe {
 	return Recipe{
 		Name: "broker", Alone: true, Summary: "carries the credit of a transfer by steps or by an outbox, and delivers it at least once",
 		Types: []any{(*Broker)(nil), Backlog{}, Publish{}},
-		New:   func(p Place) (protocols.Node, error) { return &Broker{Patience: 3 * p.Tick}, nil },
+		New:   func(p *Place) protocols.Node { return &Broker{Patience: 3 * p.Tick} },
 	}
 }

@@ -55,11 +55,9 @@ func (k *Key) Step(now time.Duration, event protocols.Event, out *protocols.Effe
 		return k.Version, reads || r.Swapped // else another publisher has made it
 	}
 	version, _ = strconv.ParseUint(r.Value, 10, 64)
-	if r.Swapped {
+	switch broken, _ := event.(protocols.Disconnected); {
+	case r.Swapped:
 		version++
-	}
-	broken, _ := event.(protocols.Disconnected)
-	switch {
 	case k.Retry != 0 && told:
 		k.Version = max(k.Version, version) // a server that lags behind has no news
 		k.Ask(false, now, out)
@@ -163,13 +161,10 @@ func (f *Follower) Step(now time.Duration, event protocols.Event, out *protocols
 	version, told := f.Setting.Step(now, event, out)
 	_, boots := event.(protocols.Recovered)
 	if told {
-		f.Version = version
+		f.Version, f.Changes = version, max(f.Changes, 1)-1
 	}
 	if f.Notes != "" && (told || boots && f.Notes == protocols.Learned) {
 		out.Note(protocols.Note{Kind: f.Notes, Slot: f.Version, Term: f.Within})
-	}
-	if told && f.Changes > 0 {
-		f.Changes--
 	}
 	fired, _ := event.(protocols.TimerFired)
 	looks, publishes := fired.Timer == timerLook, f.Notes == protocols.Published
@@ -179,11 +174,11 @@ func (f *Follower) Step(now time.Duration, event protocols.Event, out *protocols
 	if looks {
 		f.Setting.Ask(publishes, now, out)
 	}
+	least := f.Every / 2 // so that not all ask at the same instant
 	if publishes {
-		out.SetTimer(timerLook, f.Every, f.Every)
-	} else {
-		out.SetTimer(timerLook, f.Every/2, f.Every) // so that not all ask at the same instant
+		least = f.Every
 	}
+	out.SetTimer(timerLook, least, f.Every)
 }
 
 // Dump is a server that follows the configuration, and answers subscribers from its own copy.
@@ -218,15 +213,14 @@ func (d *Dump) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 }
 
 // setting returns how an application reaches the configuration.
-func (p *Place) setting(r *protocols.Reader) Setting {
+func (p *Place) setting() Setting {
 	each := p.Parameters["versions"] == "each"
-	if each && (p.Znodes || len(p.Applications["dump"]) > 0) {
-		r.Fail("versions", "latest, because neither a znode nor a server that dumps the database keeps every version")
-	}
-	if p.Znodes {
-		if len(p.Applications["dump"]) > 0 {
-			r.Err = errors.New("subscribers of the coordination service watch it and ask no `dump`: use a database, such as primarybackup")
-		}
+	switch dumped := p.one("dump") != 0; {
+	case dumped && p.Znodes:
+		p.Err = errors.New("subscribers of the coordination service watch it and ask no `dump`: use a database, such as primarybackup")
+	case each && (dumped || p.Znodes):
+		p.Fail("versions", "latest, because neither a znode nor a server that dumps the database keeps every version")
+	case p.Znodes:
 		return &Znode{Session: p.session(20 * p.Tick)}
 	}
 	return &Key{Caller: p.caller(), Each: each}
@@ -246,34 +240,31 @@ func configuration() (dump, publisher, subscriber Recipe) {
 	types := []any{(*Follower)(nil), (*Dump)(nil), (*Key)(nil), (*Znode)(nil), (*Versions)(nil), (*Latest)(nil)}
 	dump = Recipe{
 		Name: "dump", Summary: "reads the configuration periodically, and serves it to subscribers", Parameters: []protocols.Parameter{dumps, long}, Types: types,
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(nil)
-			d := &Dump{Follower: Follower{Setting: p.setting(r), Every: r.Ticks("dump", 1)}, Hold: r.Ticks("long_poll", 0)}
-			return &Desk{Service: d, Servers: slices.Max(p.Servers)}, r.Err
+		New: func(p *Place) protocols.Node {
+			d := &Dump{Follower: Follower{Setting: p.setting(), Every: p.Ticks("dump", 1)}, Hold: p.Ticks("long_poll", 0)}
+			return &Desk{Service: d, Servers: slices.Max(p.Servers)}
 		},
 	}
 	publisher = Recipe{
 		Name: "publisher", Summary: "changes the configuration a few times", Parameters: []protocols.Parameter{every, changes, versions}, Types: types,
 		Notes: []protocols.NoteKind{protocols.Published},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(nil)
-			return &Follower{Setting: p.setting(r), Every: r.Ticks("publish", 1), Changes: r.Number("changes", 1), Notes: protocols.Published}, r.Err
+		New: func(p *Place) protocols.Node {
+			return &Follower{Setting: p.setting(), Every: p.Ticks("publish", 1), Changes: p.Number("changes", 1), Notes: protocols.Published}
 		},
 	}
 	subscriber = Recipe{
 		Name: "subscriber", Summary: "uses the configuration, and follows its changes", Parameters: []protocols.Parameter{poll, versions}, Types: types,
 		Glance: []string{"version=Version"}, Notes: []protocols.NoteKind{protocols.Learned}, Invariants: followed(),
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(nil)
-			f := &Follower{Setting: p.setting(r), Every: r.Ticks("poll", 1), Notes: protocols.Learned}
+		New: func(p *Place) protocols.Node {
+			f := &Follower{Setting: p.setting(), Every: p.Ticks("poll", 1), Notes: protocols.Learned}
 			if key, polls := f.Setting.(*Key); polls && len(p.Applications["dump"]) > 0 {
 				key.Caller.Servers = p.Applications["dump"]
-				if hold := r.Ticks("long_poll", 0); hold != 0 {
+				if hold := p.Ticks("long_poll", 0); hold != 0 {
 					key.Retry, key.Caller.Patience = p.Tick, key.Caller.Patience+hold
 				}
-				f.Within = uint64((f.Every + r.Ticks("dump", 1) + p.Tick).Milliseconds()) // a tick for the way
+				f.Within = uint64((f.Every + p.Ticks("dump", 1) + p.Tick).Milliseconds()) // a tick for the way
 			}
-			return f, r.Err
+			return f
 		},
 	}
 	return dump, publisher, subscriber
@@ -328,16 +319,12 @@ func (v *Versions) Hear(said protocols.Said) (tested bool, violation string) {
 	if known == 0 || said.Slot == 0 {
 		return false, ""
 	}
-	switch v.Wanted {
-	case versionsMonotone:
-		if said.Slot < known {
-			return true, fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", said.Name, said.Slot, known)
-		}
-	case versionsAll:
-		if said.Slot > known+1 {
-			return true, fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", said.Name, known, said.Slot)
-		}
-	case versionsFresh:
+	switch {
+	case v.Wanted == versionsMonotone && said.Slot < known:
+		return true, fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", said.Name, said.Slot, known)
+	case v.Wanted == versionsAll && said.Slot > known+1:
+		return true, fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", said.Name, known, said.Slot)
+	case v.Wanted == versionsFresh:
 		next := min(known, said.Slot) + 1
 		at, published := v.At[next]
 		if age, bound := said.Time-at, time.Duration(said.Term)*time.Millisecond; bound != 0 && published && age > bound {

@@ -7,20 +7,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Ask is what an application asks of a node of the service, as a client of it.
-type Ask struct {
-	Client  protocols.ClientID
-	Request uint64
-	Command protocols.Command
-}
+// Ask is an application's request to a node of the service, as a message.
+type Ask protocols.Requested
 
-// Answer is what it is told: the fields are those of a protocols.Reply.
-type Answer struct {
-	Client  protocols.ClientID
-	Request uint64
-	Result  protocols.Result
-	Refusal string
-}
+// Answer is the reply, as a message.
+type Answer protocols.Reply
 
 // Desk is a node of the service at which applications can ask.
 type Desk struct {
@@ -39,11 +30,8 @@ func (d *Desk) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	switch e := event.(type) {
 	case protocols.Received:
 		if ask, ok := e.Message.(Ask); ok {
-			if d.Askers == nil {
-				d.Askers = map[protocols.ClientID]protocols.NodeID{}
-			}
-			d.Askers[ask.Client] = e.From
-			event = protocols.Requested{Client: ask.Client, Request: ask.Request, Command: ask.Command}
+			put(&d.Askers, ask.Client, e.From)
+			event = protocols.Requested(ask)
 		}
 	case protocols.Disconnected:
 		if e.Peer > d.Servers {

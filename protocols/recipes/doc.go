@@ -8,9 +8,7 @@
 // through its Caller, the desk forwards that as a client's request, and turns the reply
 // into an Answer. So the service knows nothing of applications, and they need only its
 // commands. With the coordination service they have ZooKeeper sessions
-// (zookeeper.Session), and use the same znodes as Apache Curator.
-//
-// Some need no service (Recipe.Alone).
+// (zookeeper.Session), and use the same znodes as Apache Curator. Some need no service.
 //
 // # Money without a transaction that spans all
 //

@@ -31,7 +31,7 @@ type Worker struct {
 	// Shards are the parts of the job, each with a row of its own: whoever is free takes the next.
 	Shards []Shard
 	// Times tells when the job is due, Work is how long a part takes, Tick the time between two looks. After
-	// TTL without a sign of life somebody else does it, and whoever cannot give one stops before that.
+	// TTL without a sign of life another worker takes over, and one that cannot give a sign stops before that.
 	Times           Times
 	Work, Tick, TTL time.Duration
 	// Late is how long after it was due a part may take effect without an alarm, 0: for ever.
@@ -46,8 +46,7 @@ type Worker struct {
 	// Shard is the one that it looks at or does, Doing the instant for which it does that, 0 for none.
 	Shard int
 	Doing time.Duration
-	// Over: that is done, or has failed, and the row must say so. Lapsed: its last sign of life is too old. Told:
-	// there was an alarm.
+	// Over: the row must say that it has ended. Lapsed: its last sign of life is too old. Told: there was an alert.
 	Over, Lapsed, Told bool
 	Failure            string
 	// Orders are those of operators; Obeys tells that it carries out the first.
@@ -105,9 +104,7 @@ const runsKept = 20
 
 // ParseRow reads a row, which is empty before anybody has written it.
 func ParseRow(text string) (r Row, err error) {
-	if text != "" {
-		err = json.Unmarshal([]byte(text), &r)
-	}
+	err = json.Unmarshal([]byte(cmp.Or(text, "{}")), &r)
 	return r, err
 }
 
@@ -415,20 +412,19 @@ func job() Recipe {
 		Name: "job", Summary: "runs a job whenever it is due, alone or in turn with others", Parameters: parameters,
 		Glance: []string{"runs the job of=Doing"},
 		Types:  []any{(*Worker)(nil), Every(0), Do{}, Done{}}, Invariants: protocols.Shared("job"), Notes: []protocols.NoteKind{Alerted, Operated},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
+		New: func(p *Place) protocols.Node {
 			w := &Worker{
-				Caller: p.caller(), Name: fmt.Sprint(uint64(p.Self)), Outside: p.one("outside"), Shards: make([]Shard, r.Between("shards", 1, 100)),
-				Times: Every(r.Ticks("every", 1)), Work: r.Ticks("takes", 1), Tick: p.Tick, TTL: r.Ticks("patience", 1), Late: r.Ticks("late", 0),
+				Caller: p.caller(), Name: fmt.Sprint(uint64(p.Self)), Outside: p.one("outside"), Shards: make([]Shard, p.Between("shards", 1, 100)),
+				Times: Every(p.Ticks("every", 1)), Work: p.Ticks("takes", 1), Tick: p.Tick, TTL: p.Ticks("patience", 1), Late: p.Ticks("late", 0),
 				Alone: p.Parameters["schedule"] == "alone", Clocks: p.Parameters["judged"] == "clocks",
 			}
 			for i := range w.Shards {
 				w.Shards[i].Key = shardName(i)
 			}
 			if w.Outside == 0 {
-				return nil, errors.New("a job needs an application `outside`, where it takes effect")
+				p.Err = errors.New("a job needs an application `outside`, where it takes effect")
 			}
-			return w, r.Err
+			return w
 		},
 	}
 }
@@ -443,12 +439,8 @@ func outside() Recipe {
 		Name: "outside", Summary: "is where jobs take effect", Parameters: parameters,
 		Glance: []string{"last due=Instant"},
 		Types:  []any{(*Outside)(nil)}, Notes: []protocols.NoteKind{protocols.Due, protocols.Performed},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
-			o := &Outside{
-				Every: Every(r.Ticks("every", 1)), Shards: int(r.Between("shards", 1, 100)), Once: p.Parameters["once"] == "on", Fails: r.Number("fails", 0),
-			}
-			return o, r.Err
+		New: func(p *Place) protocols.Node {
+			return &Outside{Every: Every(p.Ticks("every", 1)), Shards: int(p.Between("shards", 1, 100)), Once: p.Parameters["once"] == "on", Fails: p.Number("fails", 0)}
 		},
 	}
 }

@@ -63,7 +63,7 @@ func (h *Holder) Step(now time.Duration, event protocols.Event, out *protocols.E
 		case timerWork:
 			h.work(out)
 		case timerTurn:
-			h.Lock.Want(!h.Holds, now, out)
+			h.Lock.Want(!h.Holds || h.Hold == 0, now, out)
 		}
 	}
 	token, holds := h.Lock.Held()
@@ -79,8 +79,6 @@ func (h *Holder) Step(now time.Duration, event protocols.Event, out *protocols.E
 		out.Note(protocols.Note{Kind: protocols.Acquired, Text: lockName, Term: token})
 		if h.Hold != 0 {
 			out.SetTimer(timerTurn, h.Hold, h.Hold)
-		} else {
-			out.CancelTimer(timerTurn)
 		}
 		if len(h.Resources) > 0 {
 			out.SetTimer(timerWork, h.Tick, h.Tick)
@@ -104,8 +102,8 @@ type Lease struct {
 	Caller Caller
 	// TTL is how long the lock lives without a sign of life, 0: for ever. Tick is the time between two looks.
 	TTL, Tick time.Duration
-	// Blind has it take the lock once for TTL, and give it up without looking whose it is by then.
-	Blind bool
+	// Once takes the lock for TTL and never renews it. Careless releases it without checking whose it is by then.
+	Once, Careless bool
 
 	Wanted bool
 	// Seen is the key's value; Known is false before it was read, and Stale tells that it has not changed for TTL.
@@ -120,8 +118,7 @@ type Lease struct {
 var (
 	timerLook  = protocols.Timer{Name: "look"}
 	timerStale = protocols.Timer{Name: "stale"}
-	// timerLapse runs out when the holder has not shown for two thirds of TTL that it is alive. It is set when it
-	// tries to, and the others count from when they hear of that: so it gives up before they take over.
+	// timerLapse fires two thirds of TTL after a renewal is sent. The others count from when they see it, which is later.
 	timerLapse = protocols.Timer{Name: "lapse"}
 )
 
@@ -166,14 +163,14 @@ func (l *Lease) look(out *protocols.Effects) {
 	owner, token := parseLease(l.Seen)
 	command := machine.Command{Op: machine.CAS, Key: leaseKey, Expect: l.Seen, Absent: l.Seen == ""}
 	switch {
-	case l.Token != 0 && l.Wanted && l.Blind:
+	case l.Token != 0 && l.Wanted && l.Once:
 		return
 	case l.Token != 0 && l.Wanted:
 		l.Beat++
 		command.Value = leaseValue(l.Caller.Self, l.Token, l.Beat)
 	case l.Token != 0:
 		command.Value = leaseValue(0, l.Token, 0)
-		if l.Blind {
+		if l.Careless {
 			command = machine.Command{Op: machine.Put, Key: leaseKey, Value: command.Value}
 		}
 		l.Token = 0 // another may have it before the answer comes
@@ -182,7 +179,7 @@ func (l *Lease) look(out *protocols.Effects) {
 	default:
 		command.Value = leaseValue(l.Caller.Self, token+1, 0)
 	}
-	if l.Late = false; command.Op != machine.Get && l.TTL != 0 && !l.Blind {
+	if l.Late = false; command.Op != machine.Get && l.TTL != 0 && !l.Once {
 		out.SetTimer(timerLapse, l.TTL*2/3, l.TTL*2/3)
 	}
 	l.Caller.Ask(command, out)
@@ -241,8 +238,7 @@ type ZnodeLock struct {
 	Path, Kind string
 
 	Wanted, Has bool
-	// Token is the zxid that created its node. The number in the node's name would begin anew when
-	// somebody deletes Path, as servers do with Curator's as soon as nobody waits there.
+	// Token is the zxid that created its node: sequence numbers restart when Path is deleted, as Curator's is when empty.
 	Token uint64
 	// Own is its node, "" if it knows of none; Watched is that whose end it waits for: the one before
 	// its own, or its own if there is none.
@@ -358,7 +354,7 @@ func turn(name string) uint64 {
 // lock describes the recipe.
 func lock() Recipe {
 	parameters := []protocols.Parameter{
-		{Name: "lock", Default: "kept", Choices: []string{"kept", "blind", "mutex"}, Help: "whether a lock is kept in the service, taken there once for its ttl and released without checking who owns it by then, or only in the holder's memory"},
+		{Name: "lock", Default: "kept", Choices: []string{"kept", "once", "blind", "mutex"}, Help: "whether a lock is kept alive in the service, taken there once for its ttl, the same and released without checking who owns it by then (blind), or only in the holder's memory"},
 		{Name: "ttl", Default: "10", Help: "ticks after which the lock of a silent holder expires, 0: never; with the coordination service, its session timeout"},
 		{Name: "hold", Default: "5", Help: "ticks for which a holder keeps the lock, 0: until it loses it, as an elected leader does"},
 		{Name: "rest", Default: "1", Help: "ticks before it wants the lock again"},
@@ -368,33 +364,26 @@ func lock() Recipe {
 		Glance:     []string{"has the lock=Holds", "its token=Token"},
 		Types:      []any{(*Holder)(nil), (*Lease)(nil), (*ZnodeLock)(nil), (*Mutex)(nil), Write{}},
 		Invariants: protocols.Shared("lock", "fencing"), Notes: []protocols.NoteKind{protocols.Acquired, protocols.Released},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
-			h := &Holder{
-				Lock: p.lock(r), Resources: p.Applications["resource"], Hold: r.Ticks("hold", 0), Rest: r.Ticks("rest", 1), Tick: p.Tick,
-			}
-			return h, r.Err
+		New: func(p *Place) protocols.Node {
+			return &Holder{Lock: p.lock(), Resources: p.Applications["resource"], Hold: p.Ticks("hold", 0), Rest: p.Ticks("rest", 1), Tick: p.Tick}
 		},
 	}
 }
 
 // lock returns the lock that the parameters want.
-func (p *Place) lock(r *protocols.Reader) Lock {
-	ttl := r.Ticks("ttl", 0)
-	if ttl != 0 && ttl < 4*p.Tick {
-		r.Fail("ttl", "0, or a number from 4, because its holder gives a sign of life every tick")
-	}
+func (p *Place) lock() Lock {
+	ttl, kind := p.Ticks("ttl", 0), p.Parameters["lock"]
 	switch {
-	case r.Parameters["lock"] == "mutex":
+	case ttl != 0 && ttl < 4*p.Tick:
+		p.Fail("ttl", "0, or a number from 4, because its holder gives a sign of life every tick")
+	case kind == "mutex":
 		return &Mutex{}
+	case p.Znodes && ttl == 0:
+		p.Fail("ttl", "a number of ticks from 4, because sessions end")
+	case p.Znodes && kind != "kept":
+		p.Fail("lock", "kept or mutex: a client of the coordination service keeps its session alive, and deletes only its own node")
 	case p.Znodes:
-		if ttl == 0 {
-			r.Fail("ttl", "a number of ticks from 1: sessions end")
-		}
-		if r.Parameters["lock"] == "blind" {
-			r.Fail("lock", "kept or mutex: a client of the coordination service deletes only its own node")
-		}
 		return &ZnodeLock{Session: p.session(ttl), Path: "/lock", Kind: "lock"}
 	}
-	return &Lease{Caller: p.caller(), TTL: ttl, Tick: p.Tick, Blind: r.Parameters["lock"] == "blind"}
+	return &Lease{Caller: p.caller(), TTL: ttl, Tick: p.Tick, Once: kind != "kept", Careless: kind == "blind"}
 }

@@ -17,10 +17,32 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 // Mutants returns the known bugs of applications.
 func Mutants() []protocols.Mutant { return mutant.Of[zoo]() }
 
-// mutants are errors of applications, whatever service they use. What people choose is no error but a
-// parameter, and some scenario compares it with what is better: a resource without a fence (fence), a lock that
-// is deleted whosever it is (lock), a bank without guards (guards), a message that is sent after the write (transfers).
+// mutants are errors of applications, whatever service they use. Lessons show some of them as parameters.
 var mutants = []protocols.Mutant{
+	{
+		Name: "resource-without-fence", Property: "fencing",
+		Error:    "a resource accepts every fencing token, even that of a holder whose lock has expired",
+		Source:   "Kleppmann, How to do distributed locking (2016)",
+		Scenario: "fencing", Seeds: 100, Seed: 1,
+		World: protocols.World{Protocol: "primarybackup", Breaks: "fencing", Steps: 15, Scenario: `
+applications: {lock: [ann, bob], resource: account}
+cluster: {nodes: 1}
+check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
+`},
+		Rule: mutant.Alters(func(r *Resource) { r.Fenced = false }),
+	},
+	{
+		Name: "delete-without-owner-check", Property: "lock",
+		Error:    "a holder releases a lease without checking that it still owns it, and so releases the next holder's",
+		Source:   "Redis, Distributed Locks: DEL is not safe, the owner has to be compared first",
+		Scenario: "locks", Seeds: 100, Seed: 1,
+		World: protocols.World{None: "leases expire in real time, which exploration does not have"},
+		Rule: mutant.Alters(func(h *Holder) {
+			if lease, ok := h.Lock.(*Lease); ok {
+				lease.Careless = true
+			}
+		}),
+	},
 	{
 		Name: "lease-without-drift", Property: "lock",
 		Error:    "the holder of a lease goes on until it expires by its own clock, which may be slower than the others'",
@@ -29,7 +51,7 @@ var mutants = []protocols.Mutant{
 		World: protocols.World{None: "leases expire in real time, which exploration does not have"},
 		Rule: mutant.After(func(_ *Holder, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
-				if set, ok := effect.(protocols.SetTimer); ok && set.Timer.Name == "lapse" {
+				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLapse {
 					set.Min, set.Max = set.Min*3/2, set.Max*3/2
 					(*effects)[i] = set
 				}
@@ -47,8 +69,8 @@ var mutants = []protocols.Mutant{
 			received, _ := event.(protocols.Received)
 			if done, ok := received.Message.(Done); works && ok && done.Do == (Do{Shard: w.Shard, Instant: w.Doing}) {
 				w.Doing = 0
-				out.CancelTimer(protocols.Timer{Name: "done"})
-				out.CancelTimer(protocols.Timer{Name: "lapse"})
+				out.CancelTimer(timerDone)
+				out.CancelTimer(timerLapse)
 				return
 			}
 			m.Inner.Step(now, event, out)
@@ -116,7 +138,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 		Rule: mutant.Before(func(f *Follower, event protocols.Event) protocols.Event {
 			key, reads := f.Setting.(*Key)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.Each && f.Notes == protocols.Learned && key.Caller.Open && fired.Timer.Name == "ask again" {
+			if reads && key.Each && f.Notes == protocols.Learned && key.Caller.Open && fired.Timer == timerAgain {
 				key.Version++
 				key.Caller.Open = false
 				key.Ask(false, 0, new(protocols.Effects))

@@ -90,21 +90,19 @@ func listed(names []string) (instances []protocols.NodeID) {
 }
 
 // registered returns a node as it is or, if the parameters want that, in the registry or going by it.
-func (p *Place) registered(node protocols.Node, r *protocols.Reader) protocols.Node {
+func (p *Place) registered(node protocols.Node) protocols.Node {
 	registry := p.Parameters["registry"]
 	if registry == "off" {
 		return node
 	}
 	if !p.Znodes || p.Parameters["sessions"] == "central" {
-		r.Fail("registry", "off: it is for the protocol zookeeper, and for web servers with sessions=sticky or replicated")
+		p.Fail("registry", "off: it is for the protocol zookeeper, and for web servers with sessions=sticky or replicated")
 	}
 	return &Listed{Node: node, Session: p.session(20 * p.Tick), Keeps: registry == "kept"}
 }
 
 // registryParameter is one of web servers and of balancers.
-func registryParameter() protocols.Parameter {
-	return protocols.Parameter{
-		Name: "registry", Default: "off", Choices: []string{"off", "obeyed", "kept"},
-		Help: "whether a balancer finds the web servers in a registry, and if so, whether it obeys an empty list or keeps the last one",
-	}
+var registryParameter = protocols.Parameter{
+	Name: "registry", Default: "off", Choices: []string{"off", "obeyed", "kept"},
+	Help: "whether a balancer finds the web servers in a registry, and if so, whether it obeys an empty list or keeps the last one",
 }

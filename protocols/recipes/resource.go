@@ -10,18 +10,15 @@ import (
 type Write struct{ Token uint64 }
 
 // Resource is what a lock protects: a file server, an account, a printer. It is outside the service.
-// If it is fenced it lets in no token below the highest that it has let in, which it has on its disk
-// before it does anything.
+// If it is fenced, it refuses tokens below the highest that it has seen, and it writes that one to its
+// disk before it accepts it.
 type Resource struct {
 	Fenced  bool
 	Highest uint64
-	// Writing are tokens on their way to the disk, with the marks by which they will have got there.
-	Writing []Entry
+	// Writing are the tokens on their way to the disk, a write each. Mark is that of the last write.
+	Writing []uint64
 	Mark    uint64
 }
-
-// Entry is one of those.
-type Entry struct{ Mark, Token uint64 }
 
 // Fence is what it has on its disk.
 type Fence struct{ Highest uint64 }
@@ -38,8 +35,8 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 		fence, _ := e.Disk.Meta.(Fence)
 		r.Highest = fence.Highest
 	case protocols.Persisted:
-		for len(r.Writing) > 0 && r.Writing[0].Mark <= e.Mark {
-			r.admit(r.Writing[0].Token, out)
+		for uint64(len(r.Writing)) > r.Mark-e.Mark {
+			r.admit(r.Writing[0], out)
 			r.Writing = r.Writing[1:]
 		}
 	case protocols.Received:
@@ -51,7 +48,7 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 		case r.Fenced && (write.Token > r.Highest || len(r.Writing) > 0):
 			r.Mark++
 			r.Highest = write.Token
-			r.Writing = append(r.Writing, Entry{r.Mark, write.Token})
+			r.Writing = append(r.Writing, write.Token)
 			out.Persist(r.Mark, protocols.SetMeta{Meta: Fence{r.Highest}})
 		default:
 			r.admit(write.Token, out)
@@ -68,8 +65,8 @@ func resource() Recipe {
 	return Recipe{
 		Name: "resource", Alone: true, Summary: "is what a lock protects, outside the service",
 		Parameters: []protocols.Parameter{{Name: "fence", Default: "on", Choices: []string{"on", "off"}, Help: "whether resources refuse tokens below the highest they have accepted"}},
-		Glance:     []string{"let in=Highest"},
+		Glance:     []string{"highest token=Highest"},
 		Types:      []any{(*Resource)(nil), Fence{}}, Notes: []protocols.NoteKind{protocols.Admitted, Refused},
-		New: func(p Place) (protocols.Node, error) { return &Resource{Fenced: p.Parameters["fence"] == "on"}, nil },
+		New: func(p *Place) protocols.Node { return &Resource{Fenced: p.Parameters["fence"] == "on"} },
 	}
 }

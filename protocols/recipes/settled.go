@@ -44,10 +44,7 @@ func (b *BookedOnce) Hear(said protocols.Said) (tested bool, violation string) {
 	case p.Change != 0 && p.Change != p.Amount:
 		return true, fmt.Sprintf("transfer %s was to change %s by %+d, but has changed it by %+d", name, p.Account, p.Amount, p.Change)
 	case p.State == Void:
-		if b.Void == nil {
-			b.Void = map[string]bool{}
-		}
-		b.Void[key] = true
+		put(&b.Void, key, true)
 	case b.Void[key]:
 		return true, fmt.Sprintf("%s has %s %d on %s for transfer %s, after that was cancelled there", said.Name, p.State, p.Amount, p.Account, name)
 	}

@@ -67,10 +67,8 @@ func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Recovered:
 		kept, _ := e.Disk.Meta.(Begun)
 		t.Open = slices.Clone(kept.Open)
-		for i := range t.Open {
-			t.Open[i].Mark = 0
-		}
 		for _, x := range kept.Open {
+			t.Open[t.find(x.Number)].Mark = 0
 			t.again(x.Number, out)
 		}
 	case protocols.Requested:
@@ -98,7 +96,7 @@ func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
 	}
-	x := Transfer{Number: transferID(e.Client, e.Request), Client: e.Client, Request: e.Request}
+	x := Transfer{Number: TransferID(uint64(e.Client)<<48 | e.Request), Client: e.Client, Request: e.Request}
 	if t.find(x.Number) >= 0 {
 		return
 	}
@@ -245,15 +243,6 @@ func (t *Teller) close(number TransferID, out *protocols.Effects) {
 	}
 }
 
-// ways are the values of the parameter.
-var ways = map[string]Way{
-	"steps":  {},
-	"ahead":  {Ahead: true},
-	"tcc":    {Holds: true, Keeps: true},
-	"saga":   {Keeps: true},
-	"outbox": {Outbox: true},
-}
-
 // teller describes the recipe.
 func teller() Recipe {
 	parameters := []protocols.Parameter{{
@@ -263,9 +252,11 @@ func teller() Recipe {
 	return Recipe{
 		Name: "teller", Alone: true, Summary: "moves amounts between accounts of different banks for its clients", Parameters: parameters,
 		Types: []any{(*Teller)(nil), Begun{}, protocols.Undertaking{}}, Notes: []protocols.NoteKind{protocols.Begun},
-		New: func(p Place) (protocols.Node, error) {
+		New: func(p *Place) protocols.Node {
 			banks, _ := p.accounts()
-			return &Teller{Way: ways[p.Parameters["transfers"]], Banks: banks, Patience: 3 * p.Tick, Broker: p.one("broker")}, nil
+			how := p.Parameters["transfers"]
+			way := Way{Holds: how == "tcc", Keeps: how == "tcc" || how == "saga", Outbox: how == "outbox", Ahead: how == "ahead"}
+			return &Teller{Way: way, Banks: banks, Patience: 3 * p.Tick, Broker: p.one("broker")}
 		},
 	}
 }

@@ -89,17 +89,16 @@ func balancer() Recipe {
 	parameters := []protocols.Parameter{{
 		Name: "list", Default: "down", Choices: []string{"down", "removed"},
 		Help: "whether a failed web server stays on a balancer's list, marked as down, or is removed, so that all users are redistributed",
-	}, registryParameter()}
+	}, registryParameter}
 	return Recipe{
 		Name: "balancer", Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
 		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.Learned}, Invariants: []protocols.Invariant{latest()},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
+		New: func(p *Place) protocols.Node {
 			relay := p.relay(p.Applications["web"])
 			if relay.Rehash = p.Parameters["list"] == "removed"; len(relay.Behind) == 0 {
-				return nil, errors.New("a balancer needs web servers: applications: {web: 2}")
+				p.Err = errors.New("a balancer needs web servers: applications: {web: 2}")
 			}
-			return p.registered(relay, r), r.Err
+			return p.registered(relay)
 		},
 	}
 }

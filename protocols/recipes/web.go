@@ -56,13 +56,12 @@ func web() Recipe {
 		},
 		{Name: "capacity", Default: "0", Help: "how many requests a web server can serve per tick, 0: unlimited"},
 		{Name: "overload", Default: "wait", Choices: []string{"wait", "plain"}, Help: "what happens to readers that it cannot serve at once: they wait, or get a plain page"},
-		registryParameter(),
+		registryParameter,
 	}
 	return Recipe{
 		Name: "web", Summary: "serves users on the web, who have sessions", Parameters: parameters,
 		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, protocols.Published},
-		New: func(p Place) (protocols.Node, error) {
-			r := p.Read(parameters)
+		New: func(p *Place) protocols.Node {
 			memory := p.Machine
 			if p.Znodes {
 				memory = machine.NewKV()
@@ -78,14 +77,14 @@ func web() Recipe {
 					node = &zookeeper.Client{Session: users, Stale: p.Parameters["reads"] == "local"}
 				}
 			}
-			if capacity := r.Number("capacity", 0); capacity > 0 {
+			if capacity := p.Number("capacity", 0); capacity > 0 {
 				gate := &Gate{Service: node, Takes: p.Tick / time.Duration(capacity)}
 				if p.Parameters["overload"] == "plain" {
 					gate.Line = int(capacity)
 				}
 				node = gate
 			}
-			return &Desk{Service: p.registered(node, r), Servers: slices.Max(p.Servers)}, r.Err
+			return &Desk{Service: p.registered(node), Servers: slices.Max(p.Servers)}
 		},
 	}
 }

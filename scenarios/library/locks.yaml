@@ -54,6 +54,21 @@ runs:
         answer: "The first to try once the two seconds are over."
       - {at: 12s, say: "They take turns as before. Nobody had to repair anything."}
     swarm: {faults: [crash, partition, slow], from: 1s, until: 14s, down: 1}
+  late-release:
+    title: a release that arrives after the key has expired
+    lessons:
+      lock by Redis or memcached: "Redisson releases a key only if it still has the owner's name, in one script, so a late release does no harm."
+    parameters: {lock: once}
+    until: 8s
+    timeline:
+      - {at: 0s, crash: bob}
+      - {at: 500ms, restart: bob}
+      - {at: 500ms, say: "Ann has set a key that expires after two seconds. She is done in time, but by then she cannot reach the database."}
+      - {at: 1s, partition: {cut: [ann <-> db1, ann <-> db2, ann <-> db3]}, for: 2500ms}
+      - at: 3400ms
+        ask: "The key has expired, and Bob has the lock. Now Ann's release arrives. What does it do?"
+        answer: "Nothing, because the key is no longer hers. A plain DEL would free Bob's lock while he works."
+      - {at: 7s, say: "To see that happen, run this with --mutant delete-without-owner-check."}
   fail-over:
     title: the database fails over
     lessons:
@@ -82,6 +97,10 @@ expect:
     lock: holds
     fencing: holds
     happens: [{note: acquired, count: ">= 6", phrase: the lock keeps changing hands}]
+  late-release:
+    lock: holds
+    fencing: holds
+    happens: [{note: acquired, node: bob, during: partition, phrase: Bob takes over the expired key}]
   fail-over:
     lock: violated
     fencing: violated

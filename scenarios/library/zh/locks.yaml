@@ -32,3 +32,11 @@ title: "四种没有共识协议的锁"
   "两人都有。旧主库授出了什么，新主库一无所知，于是把同样的编号又发了一遍。"
 "If every grant had a number of its own, the account could refuse the older one. These numbers do not help: both primaries continue from the same one.":
   "如果每次授锁的编号都不重复，账户就能拒绝较旧的那个。这里的编号帮不上忙：两边都从同一个数往下数。"
+"Ann has set a key that expires after two seconds. She is done in time, but by then she cannot reach the database.":
+  "Ann 设置了一个两秒后过期的键。她按时做完了工作，可那时已经连不上数据库。"
+"The key has expired, and Bob has the lock. Now Ann's release arrives. What does it do?":
+  "键已经过期，锁到了 Bob 手里。这时 Ann 的释放请求才到达。它会起什么作用？"
+"Nothing, because the key is no longer hers. A plain DEL would free Bob's lock while he works.":
+  "什么作用也没有，因为键已经不是她的了。如果直接用 DEL，就会在 Bob 工作时释放他的锁。"
+"To see that happen, run this with --mutant delete-without-owner-check.":
+  "想看到那种情形，请加上 --mutant delete-without-owner-check 再运行一次。"
