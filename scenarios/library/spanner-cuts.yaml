@@ -75,10 +75,11 @@ expect:
     linearizable: holds
     happens:
       - {lost: 0, phrase: no acknowledged write is lost}
-  # Each partition costs its 3 s and about half a second for the election, of 60 s.
+  # Each partition costs its 3 s and about a quarter of a second for the election, of 60 s.
+  # Now and then an election has to be repeated, which costs up to two seconds more.
   one-cut:
-    availability: {users: "94% ± 2.5%"}
+    availability: {users: "94% ± 4%"}
   two-cuts:
-    availability: {users: "88% ± 4%"}
+    availability: {users: "88% ± 5%"}
   four-cuts:
-    availability: {users: "76% ± 6%"}
+    availability: {users: "77% ± 7%"}

@@ -74,7 +74,7 @@ runs:
 expect:
   all: {linearizable: holds}
   chain:
-    availability: {users: "12.5% ± 7.5%", behind the balancer: "25% ± 10%", at the database: "50% ± 10%"} # the products
+    availability: {users: "12.5% ± 3%", behind the balancer: "25% ± 3.5%", at the database: "50% ± 4%"} # the products
     happens: [{operation: any, side: users, outcome: ok, phrase: users are served now and then}]
   ninety-nine:
     availability: {users: "97% ± 0.5%"} # 0.99 x 0.99 x 0.99
