@@ -16,6 +16,8 @@ type Row struct {
 	// Expected has the verdicts that it must come to, holds or violated, by what they are on: a
 	// property, a figure, or what must happen.
 	Expected map[string]string `json:"expected"`
+	// Story has those of them that must happen, in the order in which the scenario tells them.
+	Story []string `json:"-"`
 }
 
 // Rows lists the lessons of the library in the order of the source.
@@ -33,7 +35,7 @@ func (l *Lab) Rows() ([]Row, error) {
 		for i := range scenario.Runs {
 			run := &scenario.Runs[i]
 			for row, lesson := range run.Lessons {
-				rows = append(rows, Row{row, name, run.Name, lesson, demanded(run)})
+				rows = append(rows, Row{row, name, run.Name, lesson, demanded(run), phrases(run)[:len(run.Expect.Happens)]})
 			}
 		}
 	}

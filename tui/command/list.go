@@ -324,16 +324,17 @@ func (i *inventory) print(w io.Writer, paint paint) {
 	for _, name := range language.Rows() {
 		runs := slices.DeleteFunc(slices.Clone(i.Rows), func(r scenarios.Row) bool { return r.Row != name })
 		section(name, mapped(runs, func(r scenarios.Row) [2]string {
-			return [2]string{r.Scenario + ", " + r.Run, r.Lesson + "\n    " + expectedText(r.Expected)}
+			return [2]string{r.Scenario + ", " + r.Run, r.Lesson + "\n    " + expectedText(r)}
 		}))
 	}
 }
 
 // expectedText is what a list says of the verdicts expected.
-func expectedText(expected map[string]string) string {
+func expectedText(r scenarios.Row) string {
 	var marks []string
-	for _, of := range slices.Sorted(maps.Keys(expected)) {
-		marks = append(marks, map[bool]string{true: "✓ ", false: "✗ "}[expected[of] == string(language.Holds)]+of)
+	judged := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return slices.Contains(r.Story, of) })
+	for _, of := range append(judged, r.Story...) {
+		marks = append(marks, map[bool]string{true: "✓ ", false: "✗ "}[r.Expected[of] == string(language.Holds)]+of)
 	}
 	return strings.Join(marks, "  ")
 }
