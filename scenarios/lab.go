@@ -40,6 +40,11 @@ func NewLab(known catalog.Catalog) (*Lab, error) {
 	if err := known.Validate(); err != nil {
 		return nil, err
 	}
+	for _, protocol := range known {
+		if err := checkWorld(protocol); err != nil {
+			return nil, err
+		}
+	}
 	codec, err := state.NewCodec(slices.Concat(known.Types(), maelstrom.Description().Types, sim.Types())...)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)

@@ -147,7 +147,7 @@ scenarios/labtest tests: protocols protocols/catalog protocols/machine protocols
 
 # What meets terminals and people.
 .: tui/command
-reports: sim/trace checker/... scenarios scenarios/language scenarios/timeline reports/charts reports/film
+reports: protocols sim/trace checker/... scenarios scenarios/language scenarios/timeline reports/charts reports/film
 # Plots, of anything.
 reports/charts: gonum.org/v1/plot
 # A film of a run shows what no trace holds: states, messages under way.

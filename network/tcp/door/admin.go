@@ -41,7 +41,7 @@ func (d *Door) Admin() http.Handler {
 		}
 		fmt.Fprintln(w, "ok")
 	})
-	mux.Handle("GET /v1/status", d.handle(d.status)) // as the clients have it: they may speak another protocol
+	mux.Handle("GET /v1/status", d.handle(d.status))                                           // as the clients have it: they may speak another protocol
 	mux.Handle("POST /v1/session", d.handle(d.unless(fixed, "changes of members", d.session))) // which it names
 	mux.Handle("PUT /members", d.handle(d.unless(fixed, "changes of members", d.reconfigure)))
 	mux.Handle("PUT /leader", d.handle(d.unless(fixed, "handover of leadership", d.transfer)))
