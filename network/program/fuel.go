@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+
+	"quorumlab/protocols/maelstrom"
 )
 
 // This file rewrites a module so that it counts its own work, in a global variable, and traps
@@ -17,8 +19,8 @@ import (
 
 const (
 	fuelName = "quorumlab.fuel"
-	// fuelPerStep lasts for about a second.
-	fuelPerStep = 400_000_000
+	// fuelAtStart is for the first step, in which an interpreter may have to load.
+	fuelAtStart = 4 * maelstrom.WorkMost
 )
 
 // The sections that are changed.
@@ -86,8 +88,8 @@ func metered(module []byte) ([]byte, error) {
 	if !is {
 		return nil, errors.New("is not a core module of WebAssembly; it may be a component for WASI preview 2")
 	}
-	// A mutable i32 with a constant value. The last byte of fuelPerStep has no sign bit.
-	global := append(binary.AppendUvarint([]byte{0x7f, 0x01, 0x41}, fuelPerStep), 0x0b)
+	// A mutable i32 with a constant value. The last byte of fuelAtStart has no sign bit.
+	global := append(binary.AppendUvarint([]byte{0x7f, 0x01, 0x41}, fuelAtStart), 0x0b)
 	globals := slices.Repeat(global, 2)
 	c, out := &cursor{rest: rest}, []byte(header)
 	fuel, declared := uint64(0), false
@@ -132,13 +134,16 @@ func meteredCode(c *cursor, fuel uint64) []byte {
 		from := f.rest
 		f.numbers(2 * f.number()) // the locals
 		body = append(append(body[:0], from[:len(from)-len(f.rest)]...), turn...)
-		for len(f.rest) > 0 {
+		for jumps := new(threader); len(f.rest) > 0; {
 			from = f.rest
 			opcode, sub := f.instruction()
+			if f.err != nil {
+				break
+			}
 			if opcode == 0xfc && (sub == 10 || sub == 11) { // memory.copy, memory.fill
 				body = append(body, bulk...)
 			}
-			if body = append(body, from[:len(from)-len(f.rest)]...); opcode == 0x03 { // loop
+			if body = append(body, jumps.thread(from[:len(from)-len(f.rest)])...); opcode == 0x03 { // loop
 				body = append(body, turn...)
 			}
 		}

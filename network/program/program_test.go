@@ -79,7 +79,7 @@ func TestBlockingReadEndsTheStep(t *testing.T) {
 	// The buffer is described at address 0; the read stores its length there for the write.
 	p := start(t, command(forever(push(0, 64), store, push(4, 1000), store, push(0, 0, 1, 4), callRead, push(1, 0, 1, 8), callWrite)))
 	for _, line := range []string{"", "one\n", "", strings.Repeat("long", 1000) + "\n"} {
-		if got := p.Step(maelstrom.Input{Stdin: line}); got != (maelstrom.Output{Stdout: line}) {
+		if got := p.Step(maelstrom.Input{Stdin: line}); got != (maelstrom.Output{Stdout: line, Work: got.Work}) {
 			t.Errorf("given %.20q: %.200v", line, got)
 		}
 	}

@@ -59,7 +59,7 @@ const (
 	// callFuel is the cost of a call to the host.
 	callFuel = 50
 
-	neverWaits = "never waits for input or a timer: it is still computing after 400 million calls and turns of loops"
+	neverWaits = "never waits for input or a timer: it is still computing after 100 million calls and turns of loops"
 )
 
 // Start implements maelstrom.Program.
@@ -112,11 +112,16 @@ func (p *instance) ended(err error) {
 func (p *instance) Step(in maelstrom.Input) maelstrom.Output {
 	p.stdin = append(p.stdin, in.Stdin...)
 	p.uptime, p.skew = max(p.uptime, in.Uptime), in.Clock-in.Uptime
-	if p.fuel != nil {
-		p.fuel.Set(fuelPerStep)
+	started := p.fuel != nil
+	if started {
+		p.fuel.Set(maelstrom.WorkMost)
 	}
 	wake, _ := p.resume()
-	return p.take(wake, p.failure)
+	out := p.take(wake, p.failure)
+	if started && p.failure == "" {
+		out.Work = maelstrom.WorkMost - int(int32(p.fuel.Get()))
+	}
+	return out
 }
 
 // Stop implements maelstrom.Process.

@@ -32,9 +32,15 @@ type Node struct {
 	Open map[protocols.ClientID]Open
 	// Positions has the offset at which each client's next poll of each key begins.
 	Positions map[Position]int64
-	// Sent counts messages, and Written their bytes. Burst counts those since the Uptime BurstFrom.
-	Sent, Written, Burst int
-	BurstFrom            time.Duration
+	// Sent counts messages, and Written their bytes.
+	Sent, Written int
+	Second        Second
+}
+
+// Second is what a program has done since an Uptime, less than a second ago.
+type Second struct {
+	From                time.Duration
+	Inputs, Lines, Work int
 }
 
 // The phases of a node.
@@ -143,6 +149,7 @@ func (n *Node) run(line string, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: Logged, Text: n.Log[i]})
 	}
 	did, before := &p.at.output, n.Phase
+	n.charge(did, out)
 	n.read(did.Stdout, out)
 	switch {
 	case n.Phase == halted:
@@ -185,21 +192,30 @@ func (n *Node) proceed(out *protocols.Effects) {
 	}
 }
 
-// read takes what the program wrote on standard output.
-func (n *Node) read(written string, out *protocols.Effects) {
-	if n.Uptime-n.BurstFrom >= time.Second {
-		n.Burst, n.BurstFrom = 0, n.Uptime
+// charge halts a program that does too much. Computing takes no virtual time, so nothing else
+// would slow down a storm of messages.
+func (n *Node) charge(did *Output, out *protocols.Effects) {
+	s := &n.Second
+	if n.Uptime-s.From >= time.Second {
+		*s = Second{From: n.Uptime}
 	}
-	n.Written += len(written)
-	n.Burst += strings.Count(written, "\n")
+	s.Inputs, s.Lines, s.Work = s.Inputs+1, s.Lines+strings.Count(did.Stdout, "\n"), s.Work+did.Work
+	n.Written += len(did.Stdout)
 	switch {
-	case n.Burst > burstMost:
+	case s.Lines > burstMost:
 		n.halt(out, "floods the network: it writes more than %d lines within a second", burstMost)
+	case s.Work > WorkMost:
+		n.halt(out, "floods or is flooded: within a second it handles %d events and sends %d messages, which is more than a processor can compute",
+			s.Inputs, s.Lines)
 	case n.Written > writtenMost:
 		n.halt(out, "floods the network: it has written more than %d MiB", writtenMost>>20)
 	case len(n.Unfinished) > OutputMost:
 		n.halt(out, "floods its output: it writes more than %d MiB without a newline", OutputMost>>20)
 	}
+}
+
+// read takes what the program wrote on standard output.
+func (n *Node) read(written string, out *protocols.Effects) {
 	for rest := n.Unfinished + written; n.Phase != halted; {
 		line, after, whole := strings.Cut(rest, "\n")
 		if !whole {

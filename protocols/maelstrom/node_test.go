@@ -106,6 +106,7 @@ func TestOutputBecomesEffects(t *testing.T) {
 		{says("n0", `{}`), `to "n0", but the nodes are n1, n2`},
 		{says("n2", `7`), "not a JSON message"},
 		{Output{Stdout: strings.Repeat(says("n2", `{}`).Stdout, burstMost)}, "floods the network"},
+		{Output{Work: WorkMost + 1}, "more than a processor can compute"},
 		{Output{Failure: "traps", Stderr: "thread 'main' panicked at a.rs:1:\nno\nnote: …\n"}, "traps; its log says: thread 'main' panicked at a.rs:1: no}"},
 	} {
 		n := booted(&script{does: func([]string) Output { return c.does }})

@@ -39,6 +39,8 @@ type Output struct {
 	Stdout, Stderr string
 	// Wake is the Uptime at which it wants to run again, 0 if it waits only for input.
 	Wake time.Duration
+	// Work is how much it computed, in calls and turns of loops; 0 if that is not known.
+	Work int
 	// Failure says why it cannot go on, with the program as subject: "exits with code 1".
 	Failure string
 }
@@ -48,6 +50,10 @@ const (
 	OutputMost = 16 << 20
 	MemoryMost = 256 << 20
 )
+
+// WorkMost is the Work that a process may do in one step, and in one second of virtual time. It
+// takes a processor a second or two.
+const WorkMost = 100_000_000
 
 // The failures of a process that exceeds them.
 const (
