@@ -30,7 +30,7 @@ type Protocol struct {
 	// Sharded says that each key is on one node only, so that no node can be spared.
 	Sharded bool
 	// Glance names the fields of a node that people want to see first, each by a word and
-	// the path of a field, such as "epoch=CurrentEpoch".
+	// the path of a field or method, such as "epoch=CurrentEpoch" or "last zxid=History.Last()".
 	Glance []string
 	// Users is how many of the nodes, the last ones, are applications that use the others.
 	Users int

@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/xml"
 	"errors"
+	"fmt"
 	"io"
 	"regexp"
 	"runtime"
@@ -231,6 +232,9 @@ func TestWitnessesCanBeStepped(t *testing.T) {
 			if w.Step > replayed[w.Trace] || w.Words == "" || len(w.Operations) == 0 {
 				t.Errorf("%s: step %d of %d, %d operations: %q", w.Trace, w.Step, replayed[w.Trace], len(w.Operations), w.Words)
 			}
+			if !bytes.Contains(m.files[w.Replay], fmt.Appendf(nil, `"at":%d,`, w.Step)) {
+				t.Errorf("%s does not open at step %d", w.Replay, w.Step)
+			}
 			if !strings.Contains(string(m.files["report.html"]), w.Command) || !strings.Contains(string(m.files["report.md"]), w.Command) {
 				t.Errorf("the line %q is not on the pages", w.Command)
 			}
@@ -241,7 +245,7 @@ func TestWitnessesCanBeStepped(t *testing.T) {
 	}
 	pages := 0
 	for name := range m.files {
-		if strings.HasSuffix(name, ".html") && name != "report.html" {
+		if strings.HasSuffix(name, ".html") && name != "report.html" && !strings.Contains(name, "/not-") {
 			pages++
 		}
 	}
@@ -276,8 +280,8 @@ func TestFilesAreWellFormed(t *testing.T) {
 			t.Errorf("report.html loads something: %s", loads)
 		}
 	}
-	if strings.Count(page, `class="spacetime"`) < 3 || strings.Count(page, "@font-face") != 1 || !strings.Contains(page, "prefers-color-scheme: dark") {
-		t.Error("report.html lacks diagrams, its font once, or darkness")
+	if strings.Count(page, `>Go to this moment<`) < 3 || !strings.Contains(page, "prefers-color-scheme: dark") {
+		t.Error("report.html lacks the buttons that lead to violations, or a dark theme")
 	}
 	for _, bad := range []string{"NaN", "+Inf", "%!"} {
 		for _, name := range []string{"report.md", "report.html", "report.json"} {
@@ -343,6 +347,26 @@ func TestFaultsStrikeWhereItHurts(t *testing.T) {
 					t.Errorf("%s, %s: %s crashes, which holds data: %v; %s leads", row.ID, run.Name, fault.Node, holders[fault.Node], leader)
 				}
 			}
+		}
+	}
+}
+
+// TestChinese finds no English sentence in the Chinese report, apart from what a contender says
+// about itself and what is quoted from witnesses.
+func TestChinese(t *testing.T) {
+	r := *wholeContest(t).report
+	r.Lang, r.Rows = "zh", slices.Clone(r.Rows)
+	r.Rows = slices.DeleteFunc(r.Rows, func(row reports.RowReport) bool {
+		return !slices.Contains([]string{"async-primary-backup", "sync-primary-backup", "strict-quorum", "2pc", "3pc-quorum", "zab"}, row.ID)
+	})
+	var page strings.Builder
+	if err := r.Markdown(&page, nil); err != nil {
+		t.Fatal(err)
+	}
+	english := regexp.MustCompile(`(?i)(^|[^-\w])(the|of|is|are|and|in|not|that)([^-\w]|$)`)
+	for line := range strings.Lines(page.String()) {
+		if english.MatchString(line) && !strings.Contains(line, "发起") {
+			t.Errorf("not translated (scenarios/phrases-zh.yaml): %s", line)
 		}
 	}
 }

@@ -170,7 +170,7 @@ func (h *judged) level(name string) judgement {
 	at := slices.IndexFunc(h.isolation.Levels, func(v linear.LevelVerdict) bool { return v.Level == name })
 	found := h.isolation.Levels[at]
 	if found.Verdict == verdict.Holds && h.isolation.Statements == 0 {
-		return unknown("no transaction on lists was answered of which another tells", true)
+		return unknown("no list transaction observed another one", true)
 	}
 	return judgement{Result: linear.Result{Verdict: found.Verdict, Witness: found.Witness, Explanation: found.Explanation, Statements: h.isolation.Statements}}
 }
@@ -221,7 +221,7 @@ func plainOf(history linear.History) linear.History {
 	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return moved[op.Key] })
 }
 
-// transact tells whether clients of some run are to do transactions on lists.
+// transact reports whether clients of some run are to do transactions on lists.
 func transact(rows []Row) bool {
 	for _, row := range rows {
 		for i := range row.Scenario.Runs {

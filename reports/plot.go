@@ -2,12 +2,14 @@ package reports
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 
 	"quorumlab/checker/linear"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/reports/charts"
+	"quorumlab/scenarios"
 )
 
 // Plot is one plot of a report.
@@ -23,6 +25,9 @@ const (
 	largeWidth, largeHeight = 640, 330
 	smallColumns            = 3
 )
+
+// svgText matches the labels of a plot, which are translated after it is drawn.
+var svgText = regexp.MustCompile(`>[^<]*</text>`)
 
 // Plots draws the plots of what was collected.
 func (c *Collected) Plots(r *Report) ([]Plot, error) {
@@ -81,6 +86,9 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", p.file, err)
 		}
+		svg = svgText.ReplaceAllFunc(svg, func(text []byte) []byte {
+			return []byte(">" + scenarios.Phrases(r.Lang).Say(string(text[1:len(text)-len("</text>")])) + "</text>")
+		})
 		plots = append(plots, Plot{Title: p.title, Note: p.note, File: p.file, SVG: svg})
 	}
 	return plots, nil

@@ -43,7 +43,7 @@ func (r *RowReport) cut() *PhaseReport {
 // foremost returns the phase that the row is summed up by: that with a cut, else the first.
 func (r *RowReport) foremost() *PhaseReport { return cmp.Or(r.cut(), &r.Phases[0]) }
 
-// Tested tells whether anything that clients asked shows what the row gives up.
+// Tested reports whether anything that clients asked shows what the row gives up.
 func (r *RowReport) Tested() bool {
 	return slices.ContainsFunc(r.Verdicts, func(v VerdictReport) bool { return v.Runs > 0 }) ||
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
@@ -77,7 +77,7 @@ func (s *SideReport) ratio(kind linear.Kind) (float64, bool) {
 	return k.Available.Ratio()
 }
 
-// available tells whether a side answers enough, of each kind that is offered.
+// available reports whether a side answers enough, of each kind that is offered.
 func (s *SideReport) available() bool {
 	if s == nil {
 		return true // nobody was there to ask
@@ -90,7 +90,7 @@ func (s *SideReport) available() bool {
 	return true
 }
 
-// full tells whether it answered all, and something.
+// full reports whether it answered all, and something.
 func (s *SideReport) full() bool { return s != nil && s.All.All() }
 
 // verdict returns that on a model, in one phase.
@@ -202,7 +202,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 			gave = append(gave, fmt.Sprintf("time, in the %s phase: locks stay in doubt for %.1f s (median of the longest)", p.Name, d.Longest.Median/1000))
 		}
 	}
-	for _, level := range linear.Levels() { // the weakest first: who is not that is none above
+	for _, level := range linear.Levels() { // the weakest first: violating it violates all stronger ones
 		at := slices.IndexFunc(row.Verdicts, func(v VerdictReport) bool { return v.Model == level.Name && v.Verdict == verdict.Violated })
 		if at >= 0 {
 			gave = append(gave, "isolation: its transactions are not "+level.Name+row.Verdicts[at].where())
@@ -260,7 +260,7 @@ func (r *Report) impossible(row *RowReport) []string {
 	return bugs
 }
 
-// fullyWritable tells whether both sides answered everything, reads and writes.
+// fullyWritable reports whether both sides answered everything, reads and writes.
 func fullyWritable(cut *PhaseReport) bool {
 	for _, name := range []string{SideMinority, SideMajority} {
 		side := cut.side(name)

@@ -8,7 +8,9 @@ import (
 
 // Report is what a report says. Its JSON form is report.json.
 type Report struct {
-	Schema int `json:"schema"` // Version
+	// Lang is the language of its pages; "" is English.
+	Lang   string `json:"-"`
+	Schema int    `json:"schema"` // Version
 	// Command makes it again; Code is the version of the program.
 	Command string `json:"command"`
 	Code    string `json:"code"`
@@ -205,10 +207,10 @@ type Witness struct {
 	Key        string         `json:"key,omitempty"`
 	Step       uint64         `json:"step,omitempty"`
 	Trace      string         `json:"trace,omitempty"`   // file, beside the report
+	Replay     string         `json:"replay,omitempty"`  // the page that opens at Step
 	Page       string         `json:"page,omitempty"`    // porcupine's
 	Command    string         `json:"command,omitempty"` // that opens there
 	history    linear.History // of the operations
-	diagram    string         // SVG
 }
 
 // SteadyReport is the latency of a kind of operation without faults.

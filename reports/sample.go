@@ -115,7 +115,7 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 	return ops
 }
 
-// isCut tells whether a fault left the nodes in groups.
+// isCut reports whether a fault left the nodes in groups.
 func isCut(f scenarios.FaultSpan) bool { return f.Kind == language.FaultPartition && len(f.Groups) > 1 }
 
 // lastingOf returns the windows in which availability is measured. Cuts have their own:

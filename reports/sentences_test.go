@@ -32,7 +32,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		givenUp = append(givenUp, result.GivenUp())
+		givenUp = append(givenUp, result.GivenUp(0))
 	}
 	report := collected.Summary("quorumlab report", "test")
 	if err := collected.Write(context.Background(), lab, report, files{}.create); err != nil {

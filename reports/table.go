@@ -16,8 +16,6 @@ type Table struct {
 	Note    string // what the columns are
 	Columns []string
 	Rows    [][]string
-	// Wide: it has many columns; a narrow screen shows a card a row.
-	Wide bool
 }
 
 // headline is the table that answers the question of the report.
@@ -26,8 +24,8 @@ func (r *Report) headline() Table {
 		return r.headlineRecorded()
 	}
 	t := Table{
-		Title: "What each gave up", Wide: true,
-		Note: fmt.Sprintf("Availability: answered ok within the deadline, of what was due while the fault lasted, also of what waited behind an operation without an answer; all runs together [quartiles of the runs]. Latency: p50 / p99 in ms from the intended start, before any fault; n operations. Failover: ms from the cut to the first write answered where it goes on. Recovery: ms from the heal until answers are back at 95 %% of what they were. Median [quartiles] of %d seeds; in all %d runs a phase.", r.Seeds.N, r.Seeds.N),
+		Title: "At a glance",
+		Note:  "Sides: the share of operations that succeeded within the deadline, among those due during the fault, over all runs. Latency: p50 / p99 from the intended start, before any fault. Fail-over: from the cut to the first write that succeeds. Recovery: from the heal until throughput is back at 95 %.",
 		Columns: []string{
 			"protocol", "linearizable", "minority side", "majority side", "others, while an owner of data is down", "read p50 / p99, ms", "write p50 / p99, ms",
 			"fail-over, ms", "recovery, ms", "in doubt after a crash, lock-seconds", "PACELC",
@@ -78,7 +76,7 @@ func (r *Report) struck() Table {
 // headlineRecorded is that of histories from elsewhere.
 func (r *Report) headlineRecorded() Table {
 	t := Table{
-		Title: "What the histories show", Wide: true,
+		Title:   "What the histories show",
 		Note:    "Answered: share of operations that succeeded, within a second if the history has times. Latency: p50 / p99 in ms, n operations. Stale reads: those that missed a write acknowledged before they began; k: how many at most.",
 		Columns: []string{"history", "linearizable", "strongest that is not violated", "answered", "read p50 / p99, ms", "write p50 / p99, ms", "stale reads", "k, at most"},
 	}
@@ -137,7 +135,7 @@ func kindsShort(s *SideReport) string {
 			text += "\n"
 		}
 		if k.Offered {
-			text += string(kind) + "s " + k.Available.short()
+			text += string(kind) + "s " + percentOf(k.Available)
 		} else {
 			text += string(kind) + "s not offered"
 		}
@@ -173,23 +171,14 @@ func (r *Report) tables() []Table {
 			}
 		}
 	}
-	if t := r.latencyTable(); len(t.Rows) > 0 {
-		tables = append(tables, t)
-	}
-	if t := r.doubtTable(); len(t.Rows) > 0 {
-		tables = append(tables, t)
-	}
-	if t := r.costTable(); len(t.Rows) > 0 {
-		tables = append(tables, t)
-	}
-	return tables
+	return slices.DeleteFunc(append(tables, r.latencyTable(), r.doubtTable(), r.costTable()), func(t Table) bool { return len(t.Rows) == 0 })
 }
 
 // phaseTable tells what was answered in a phase, and how soon.
 func (r *Report) phaseTable(name string) Table {
 	t := Table{
-		Title: "Phase " + name + ": what was answered", Wide: true,
-		Note: "Answered: ok within the deadline, of how many were due while the fault lasted [quartiles over the runs, in %]. Latency: p50 / p99 / p99.9 in ms from the intended start, ok only, those that came too late included [quartiles of the runs' medians]; p99.9 of 1000 operations and more. CAP availability (Gilbert and Lynch): requests that reached a node which did not crash and eventually got an answer that is not an error.",
+		Title: "Phase " + name + ": what was answered",
+		Note:  "Answered: succeeded within the deadline, among the operations due during the fault [quartiles over the runs, in %]. Latency: p50 / p99 / p99.9 in ms from the intended start, of all that succeeded, however late [quartiles of the runs' medians]; p99.9 needs 1000 operations. CAP availability (Gilbert and Lynch): requests that reached a node which did not crash and eventually got an answer that is not an error.",
 		Columns: []string{
 			"protocol", "side", "kind", "answered", "latency during the fault", "CAP availability",
 			"ok/s before → during → after", "errors (fail + unknown)",
@@ -231,8 +220,8 @@ func errorsShort(p *PhaseReport) string {
 // dataTable tells what became of the data in a phase.
 func (r *Report) dataTable(name string) Table {
 	t := Table{
-		Title: "Phase " + name + ": what happened to the data", Wide: true,
-		Note: "Failover: cut or crash → first write or transfer answered on the majority side. Stale reads: by the clients' history (by the true order of versions). k: how many newer acknowledged versions a read missed, at most; t: for how long the oldest of them had been acknowledged. Divergence: different values of a key among its copies, less one, at most, while the fault lasts. Convergence: heal → the last instant at which copies differ, of keys nobody writes any more. Lost: acknowledged, never overwritten, and gone at the end (outrun: a concurrent write won).",
+		Title: "Phase " + name + ": what happened to the data",
+		Note:  "Fail-over: from the cut or crash to the first write or transfer answered on the majority side. Stale reads: according to the clients' history (in brackets: to the true order of versions). k: the most acknowledged versions that a read missed; t: how long ago the oldest of them was acknowledged. Divergence: the most distinct values of one key during the fault, minus one. Convergence: from the heal to the last instant at which copies differ, for keys that are no longer written. Lost: acknowledged, never overwritten, and gone at the end (outrun: a concurrent write won).",
 		Columns: []string{
 			"protocol", "fail-over, ms", "recovery, ms", "stale reads", "k, at most", "t p50 / p99 / max, ms",
 			"divergence", "convergence, ms", "lost of acknowledged writes", "transactions with mixed outcome",
@@ -284,7 +273,7 @@ func lostShort(l LostReport) string {
 // latencyTable tells how latency grows with the delay.
 func (r *Report) latencyTable() Table {
 	t := Table{
-		Title: "Without a fault: latency and the delay of the network", Wide: true,
+		Title:   "Without a fault: latency and the delay of the network",
 		Note:    "p50 / p99 / p99.9 in ms [quartiles of the runs' medians]. Sensitivity: by how much the median grows for each millisecond of one-way delay: the number of successive messages that half of the operations wait for.",
 		Columns: []string{"protocol", "kind", "sensitivity, ms/ms"},
 	}

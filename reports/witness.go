@@ -14,7 +14,7 @@ import (
 
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
-	"quorumlab/reports/film"
+	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/timeline"
@@ -26,14 +26,14 @@ type Create func(name string, write func(io.Writer) error) error
 
 // Write writes all files of a report, and beside them what proves it: the runs in which
 // something was violated are executed again. Of each row there are the scenario and a
-// history; of each witness the trace, and porcupine's page for each key that is not
+// history; of each witness the trace, a page that opens at it, and porcupine's page for each key that is not
 // linearizable. It fills in where the witnesses are to be seen.
 func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create Create) error {
 	for i := range r.Rows {
 		if c.rows[i].Scenario == nil {
 			continue
 		}
-		if err := c.evidence(ctx, lab, &c.rows[i], &r.Rows[i], create); err != nil {
+		if err := c.evidence(ctx, lab, &c.rows[i], &r.Rows[i], r.Lang, create); err != nil {
 			return fmt.Errorf("%s: %w", c.rows[i].ID, err)
 		}
 	}
@@ -66,7 +66,7 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 	return nil
 }
 
-func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, report *RowReport, create Create) error {
+func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, report *RowReport, lang string, create Create) (err error) {
 	report.File = path.Join(row.ID, "scenario.yaml")
 	if err := create(report.File, func(w io.Writer) error {
 		_, err := io.WriteString(w, row.Scenario.Text)
@@ -75,7 +75,8 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		return err
 	}
 	shown, first := row.Phases[0], c.seeds[0]
-	done := map[string]bool{} // a run may be the witness of several verdicts
+	done := map[string]*timeline.Timeline{} // a run may be the witness of several verdicts
+	replays := map[string]string{}          // and so may the same operations
 	for v := range report.Verdicts {
 		w := report.Verdicts[v].Witness
 		if w == nil {
@@ -83,18 +84,25 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		}
 		run := fmt.Sprintf("%s-seed%d", w.Phase, w.Seed)
 		w.Trace = path.Join(row.ID, run+".trace.jsonl")
-		result, err := c.again(ctx, lab, row, w, create, done[run])
-		if err != nil {
-			return err
-		}
-		w.locate(result)
-		if w.diagram, err = diagramOf(ctx, lab, row, w, result); err != nil {
-			return err
-		}
 		if len(done) == 0 {
 			shown, first = w.Phase, w.Seed
 		}
-		done[run] = true
+		if done[run] == nil {
+			if done[run], err = again(ctx, lab, row, w, create); err != nil {
+				return err
+			}
+		}
+		model, result := report.Verdicts[v].Model, done[run].Line().Result()
+		w.locate(result)
+		if w.Replay = replays[run+w.Words]; w.Replay != "" {
+			continue
+		}
+		w.Replay = path.Join(row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
+		replays[run+w.Words] = w.Replay
+		cut := site.Cut{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.GlyphViolated + " " + w.Words, Lang: lang}
+		if err := create(w.Replay, func(out io.Writer) error { return site.Formats()[0].Write(done[run], cut, out) }); err != nil {
+			return err
+		}
 		if v == 0 {
 			if w.Page, err = pages(ctx, row.ID, run, w.Key, result, create); err != nil {
 				return err
@@ -102,23 +110,6 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		}
 	}
 	return c.writeHistory(ctx, lab, row, shown, first, create)
-}
-
-// again executes the run of a witness once more, and writes its trace if that was
-// not done before.
-func (c *Collected) again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create, written bool) (*scenarios.Result, error) {
-	options := scenarios.Options{Seed: w.Seed}
-	if written {
-		options.Hashless = true
-		return lab.Execute(ctx, row.Scenario, row.run(w.Phase), options)
-	}
-	var result *scenarios.Result
-	err := create(w.Trace, func(out io.Writer) (err error) {
-		options.Trace = out
-		result, err = lab.Execute(ctx, row.Scenario, row.run(w.Phase), options)
-		return err
-	})
-	return result, err
 }
 
 // locate finds the step by which the last operation of the witness was over.
@@ -135,37 +126,20 @@ func (w *Witness) locate(result *scenarios.Result) {
 	w.Command = "quorumlab step " + w.Trace + " --at " + strconv.FormatUint(w.Step, 10)
 }
 
-// aroundMost bounds the steps that a diagram shows of one operation.
-const aroundMost = 60
+// The page of a witness has this many steps before and after it.
+const stepsBefore, stepsAfter = 40, 5
 
-// diagramOf draws what happened while the operations of a witness were under way,
-// and the faults between them.
-func diagramOf(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, result *scenarios.Result) (string, error) {
-	keep, clients := map[uint64]bool{}, map[string]bool{}
-	for i := range result.History {
-		if !slices.Contains(w.Operations, result.History[i].ID) {
-			continue
-		}
-		clients[result.History[i].Client] = true
-		from, to := result.Moments[i].Invoke, result.Moments[i].Return
-		if to == 0 {
-			to = from + aroundMost
-		}
-		for step := from; step <= to; step++ {
-			if step < from+aroundMost/2 || step+aroundMost/2 > to {
-				keep[step] = true
-			}
-		}
-	}
+// again executes the run of a witness once more, for the stepper, and writes its trace.
+func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*timeline.Timeline, error) {
 	phase := slices.IndexFunc(row.Scenario.Runs, func(run language.Run) bool { return run.Name == w.Phase })
 	t, err := timeline.New(ctx, &timeline.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
-	if err != nil {
-		return "", err
+	if err == nil {
+		err = t.Line().Judge(ctx)
 	}
-	made := film.Shoot(t.Subject, t.Line(), film.Take{Bare: true, Clients: clients, Keep: func(step uint64) bool { return keep[step] }})
-	var svg strings.Builder
-	err = made.Diagram(&svg, true)
-	return svg.String(), err
+	if err == nil {
+		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Line(), out) })
+	}
+	return t, err
 }
 
 func (c *Collected) writeHistory(ctx context.Context, lab *scenarios.Lab, row *Row, phase string, seed uint64, create Create) error {

@@ -36,8 +36,9 @@ const DoubtLong = 1
 
 // GivenUp says what a run's protocol gave up: consistency, if its history is
 // not linearizable, or not isolated; availability, where a side was not answered;
-// time, if locks stay in doubt. Where none of that was given up, it names the other promises that were broken.
-func (r *Result) GivenUp() []string {
+// time, if locks stay in doubt. Where none of that was given up, it names the other promises that
+// were broken. If sides is not 0, only that many sides are named, the worst ones.
+func (r *Result) GivenUp(sides int) []string {
 	var given []string
 	for _, v := range r.Verdicts {
 		switch {
@@ -53,10 +54,13 @@ func (r *Result) GivenUp() []string {
 		}
 	}
 	var unavailable []string
-	for _, side := range r.Sides() {
-		if side.All.Answered < side.All.Of {
-			unavailable = append(unavailable, r.Answered(side.Name, "", side.All))
-		}
+	short := slices.DeleteFunc(r.Sides(), func(s Side) bool { return s.All.Answered == s.All.Of })
+	if sides > 0 && len(short) > sides {
+		slices.SortStableFunc(short, func(a, b Side) int { return a.All.Answered*b.All.Of - b.All.Answered*a.All.Of })
+		short = short[:sides]
+	}
+	for _, side := range short {
+		unavailable = append(unavailable, r.Answered(side.Name, "", side.All))
 	}
 	if len(unavailable) > 0 {
 		given = append(given, "availability: "+strings.Join(unavailable, ", "))

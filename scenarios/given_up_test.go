@@ -53,7 +53,7 @@ func TestGivenUp(t *testing.T) {
 			Verdicts: []verdict.Verdict{{Property: scenarios.Termination, Verdict: verdict.Violated}},
 		}, []string{"guarantees (termination)"}},
 	} {
-		if got := c.result.GivenUp(); !slices.Equal(got, c.want) {
+		if got := c.result.GivenUp(0); !slices.Equal(got, c.want) {
 			t.Errorf("%s: given up %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -50,7 +50,12 @@ func TestTranslations(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		lines := append(narration(scenario), language.TranslatedTitle)
+		lines := append(narration(scenario), "title", "about")
+		for _, run := range scenario.Runs {
+			if run.Title != "" {
+				lines = append(lines, "run "+run.Name)
+			}
+		}
 		for _, line := range lines {
 			if !strings.ContainsFunc(translation[line], func(r rune) bool { return unicode.Is(unicode.Han, r) }) {
 				t.Errorf("%s: %q is not translated: %q", name, line, translation[line])
@@ -150,4 +155,19 @@ func narration(s *language.Scenario) []string {
 		}
 	}
 	return lines
+}
+
+func TestPhrasebook(t *testing.T) {
+	for english, want := range map[string]string{
+		"epoch":           "纪元",
+		"epoch-1 crashes": "epoch-1 崩溃", // a label is not translated inside a name
+		"✗ N2 answered 0 of 1 while it was cut off: given up":      "✗ N2：1 个请求中 0 个得到应答（它被隔离期间）：已放弃",
+		`x, but "my lock", with which it began, is older than "b"`: `x，但初始值 "my lock" 比 "b" 旧`,
+		"the longest wait of reads at B was 4.001s":                "B 上读的最长等待为 4.001s",
+		"unknown $1 words": "unknown $1 words",
+	} {
+		if got := Phrases("zh").Say(english); got != want || Phrases(English).Say(english) != english {
+			t.Errorf("%q becomes %q, want %q", english, got, want)
+		}
+	}
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // newNodeChooser offers the nodes for something to be done with one of them: that
-// of the selected item at first, or of the step where one stands.
+// of the selected item at first, or of the current step.
 func newNodeChooser(m *Model, title string, intervention func(protocols.NodeID) (trace.Intervention, string)) *chooser {
 	c := &chooser{title: title + " which node?", at: -1}
 	for i := range m.t.World().Nodes {
@@ -69,7 +69,7 @@ func newPartitionChooser(m *Model) *chooser {
 			c.choices = append(c.choices, choice{text: fmt.Sprintf("%s is in group %c", m.nodeText(id), 'A'+groups[i])})
 		}
 		intervention, why := m.t.Split(groups)
-		c.choices = append(c.choices, choice{text: "cut these groups from each other", why: why, then: func(m *Model) tea.Cmd { return m.do(intervention, "") }})
+		c.choices = append(c.choices, choice{text: "separate these groups", why: why, then: func(m *Model) tea.Cmd { return m.do(intervention, "") }})
 		for _, p := range m.t.Presets(around, m.t.Leader()) {
 			why := p.Why
 			c.choices = append(c.choices, choice{text: p.Name, why: why, then: func(m *Model) tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
@@ -148,15 +148,4 @@ func branchText(l *timeline.Line) string {
 		text += "  " + glyphHolds + " all hold"
 	}
 	return text
-}
-
-// newExportChooser offers the forms in which a line can be written.
-func newExportChooser(m *Model) *chooser {
-	c := &chooser{title: "export the line on which you stand as"}
-	for _, x := range m.exporters() {
-		c.choices = append(c.choices, choice{text: x.Name, then: func(m *Model) tea.Cmd {
-			return m.ask("file: ", m.fileName(x.Extension), func(m *Model, text string) tea.Cmd { return m.export(x, text) })
-		}})
-	}
-	return c
 }

@@ -29,16 +29,16 @@ func commands() []spoken {
 		{"time", "DURATION", "go to an instant, such as 5s", (*Model).sayTime},
 		{"run", "NAME", "go to a run of the scenario", (*Model).sayRun},
 		{"pause", "NODE", "pause a node: what reaches it waits", sayFault(func(t *timeline.Timeline, n protocols.NodeID) (trace.Intervention, string) { return t.Pause(n, true) })},
-		{"resume", "NODE", "let a node go on", sayFault(func(t *timeline.Timeline, n protocols.NodeID) (trace.Intervention, string) { return t.Pause(n, false) })},
-		{"cut", "NODES | NODES", "cut groups of nodes from each other", (*Model).sayCut},
-		{"break", "NODE NODE", "break the stream of two nodes", (*Model).sayBreak},
-		{"diff", "step | MARK | BRANCH", "compare with something", (*Model).sayDiff},
-		{"theme", "light | dark", "colours for such a background", (*Model).sayTheme},
+		{"resume", "NODE", "resume a node", sayFault(func(t *timeline.Timeline, n protocols.NodeID) (trace.Intervention, string) { return t.Pause(n, false) })},
+		{"cut", "NODES | NODES", "separate groups of nodes", (*Model).sayCut},
+		{"break", "NODE NODE", "break the stream between two nodes", (*Model).sayBreak},
+		{"diff", "step | MARK | BRANCH", "compare with the previous step, a mark or a branch", (*Model).sayDiff},
+		{"theme", "light | dark", "use colours for this background", (*Model).sayTheme},
 		{"help", "", "these commands", (*Model).sayHelp},
 	}
 }
 
-// command does what was typed behind the colon. A name may be cut short.
+// command does what was typed behind the colon. Names may be abbreviated.
 func (m *Model) command(text string) tea.Cmd {
 	words := strings.Fields(text)
 	if len(words) == 0 {
@@ -54,7 +54,7 @@ func (m *Model) command(text string) tea.Cmd {
 			continue
 		}
 		if c.args != "" && len(words) == 1 {
-			m.message = "it takes an argument: " + c.name + " " + c.args
+			m.message = "usage: " + c.name + " " + c.args
 			return nil
 		}
 		cmd, err := c.do(m, words[1:])
@@ -70,7 +70,7 @@ func (m *Model) command(text string) tea.Cmd {
 func (m *Model) sayGo(args []string) (tea.Cmd, error) {
 	step, err := strconv.Atoi(args[0])
 	if err != nil {
-		return nil, fmt.Errorf("%q is no step", args[0])
+		return nil, fmt.Errorf("%q is not a step number", args[0])
 	}
 	m.t.Go(step)
 	return nil, nil
@@ -79,7 +79,7 @@ func (m *Model) sayGo(args []string) (tea.Cmd, error) {
 func (m *Model) sayTime(args []string) (tea.Cmd, error) {
 	at, err := time.ParseDuration(args[0])
 	if err != nil {
-		return nil, fmt.Errorf("%q is no time such as 5s", args[0])
+		return nil, fmt.Errorf("%q is not a time, such as 5s", args[0])
 	}
 	m.t.Go(m.t.Line().StepAt(at))
 	return nil, nil
@@ -192,6 +192,6 @@ func (m *Model) sayHelp([]string) (tea.Cmd, error) {
 	for _, c := range commands() {
 		fmt.Fprintf(&text, ":%-30s %s\n", c.name+" "+c.args, c.help)
 	}
-	m.overlay = &reader{title: "commands (a name may be cut short)", text: text.String()}
+	m.overlay = &reader{title: "commands (names may be abbreviated)", text: text.String()}
 	return nil, nil
 }

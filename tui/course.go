@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/timeline"
 )
 
 // newContents is the first screen if nothing was named: the course, at the first lesson that is
@@ -96,7 +98,7 @@ func (m *Model) leave() tea.Cmd {
 	return nil
 }
 
-// remember keeps how to come back to where one stands.
+// remember keeps how to return to the current position.
 func (m *Model) remember() {
 	m.stop()
 	if m.options.Again != nil && m.t != nil {
@@ -109,7 +111,6 @@ func (m *Model) remember() {
 func (m *Model) next() tea.Cmd {
 	if at := m.t.Step(); at < m.t.Last() {
 		m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last()))
-		m.finish()
 		return nil
 	}
 	if run := m.run() + 1; run < len(m.t.Runs()) {
@@ -127,13 +128,16 @@ func (m *Model) run() int { return slices.Index(m.t.Runs(), m.t.Origin().Line) }
 
 // finish notes that a lesson is done, once one has seen the end of a run of it.
 func (m *Model) finish() {
+	if m.t == nil || m.t.Step() < m.t.Last() {
+		return
+	}
 	name := m.t.Scenario.Name
-	if lesson, _ := scenarios.FindLesson(m.options.Course, name); lesson == nil || m.t.Step() < m.t.Last() || slices.Contains(m.options.Done, name) {
+	if lesson, _ := scenarios.FindLesson(m.options.Course, name); lesson == nil || slices.Contains(m.options.Done, name) {
 		return
 	}
 	m.options.Done = append(m.options.Done, name)
 	if err := m.options.Keep(m.options.Done); err != nil {
-		m.message = "your progress is not kept: " + err.Error()
+		m.message = "your progress could not be saved: " + err.Error()
 	}
 }
 
@@ -142,7 +146,7 @@ func (m *Model) opening(width int) []string {
 	s, run := m.t.Scenario, m.t.Line().Run
 	title := s.Title
 	if run.Title != "" {
-		title += fmt.Sprintf(" – %d of %d: %s", m.run()+1, len(s.Runs), run.Title)
+		title += fmt.Sprintf(" – %d/%d: %s", m.run()+1, len(s.Runs), run.Title)
 	}
 	lines := folded(title, width)
 	for i := range lines {
@@ -196,10 +200,10 @@ func (m *Model) whoIsWho(width int) []string {
 		if len(servers) > 0 {
 			text += map[bool]string{true: " uses ", false: " use "}[len(users) == 1] + several(servers)
 		}
-		lines = append(lines, "  "+text)
+		lines = append(lines, "  "+m.say(text))
 	}
 	if len(outside) > 0 {
-		lines = append(lines, "  "+several(outside)+": outside the network; no partition cuts them off")
+		lines = append(lines, "  "+several(outside)+m.say(": outside the network; no partition cuts them off"))
 	}
 	return lines
 }
@@ -214,33 +218,18 @@ func several(names []string) string {
 
 // closing is the last page of a run: what was given up, what comes next, and what to try.
 func (m *Model) closing(width int) []string {
-	var lines []string
-	switch result := m.t.Line().Result(); {
-	case result == nil:
-		lines = []string{"The run is being judged …"}
-	case m.t.Simulated():
-		lines = folded(m.theme.strong.Render("Given up: ")+strings.Join(result.GivenUp(), "; "), width)
+	if m.t.Line().Result() == nil {
+		return []string{m.say(beingJudged)}
 	}
-	if len(lines) > 3 {
-		lines = append(lines[:2], fit(lines[2], width-2)+" …")
-	}
-	lines = append(lines, "")
-	try := func(a act, text string) {
-		lines = append(lines, fit(m.theme.key.Render(bindingOf(a).keys[0])+"  "+text, width))
-	}
+	givenUp, try := m.t.Ending()
+	lines := folded(m.say(givenUp), width)
 	if run := m.run() + 1; run > 0 && run < len(m.t.Runs()) {
-		try(actNext, "goes to the next run: "+m.t.Scenario.Runs[run].Title)
+		try = append(try, timeline.Suggestion{Key: "n", Text: "Next run: " + cmp.Or(m.t.Scenario.Runs[run].Title, m.t.Scenario.Runs[run].Name)})
 	} else if _, next := scenarios.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
-		try(actNext, "goes to the next lesson: "+next.Title)
+		try = append(try, timeline.Suggestion{Key: "n", Text: "Next lesson: " + next.Title})
 	}
-	lines = append(lines, "Try:")
-	if _, _, fault := m.t.Line().Prevent(m.t.Step()); fault > 0 {
-		try(actPrevent, "What if this had never happened: "+m.t.Row(fault).Text)
-	} else {
-		try(actCrash, "Go back with N and crash a node. Who notices?")
-	}
-	if len(m.t.Nodes()) > 1 {
-		try(actPartition, "Go back with N and cut the nodes from each other. Who still answers?")
+	for _, s := range try {
+		lines = append(lines, fit(m.theme.key.Render(s.Key)+"  "+m.say(s.Text), width))
 	}
 	return lines
 }
@@ -258,9 +247,14 @@ func newTerms(m *Model) *chooser {
 			if term.In(screen) == here {
 				c.choices = append(c.choices, choice{
 					text: m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + term.Meaning,
-					head: map[bool]string{true: "on the screen", false: "others"}[here],
+					head: map[bool]string{true: "on the screen", false: "other terms"}[here],
 					then: func(*Model) tea.Cmd { return nil },
 				})
+			}
+		}
+		if here {
+			for _, s := range timeline.Legend() {
+				c.choices = append(c.choices, choice{text: string(s.Glyph) + " " + s.Meaning, head: "signs", then: func(*Model) tea.Cmd { return nil }})
 			}
 		}
 	}

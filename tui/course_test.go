@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
 	"testing"
 
@@ -11,8 +12,8 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// TestDecisiveMoments shows, of each lesson, the moment that decides: what is violated first in the first run in
-// which something is, or the end. What each node holds and why the verdict is what it is are on one screen.
+// TestDecisiveMoments shows, of each lesson, the moment that decides (timeline.Line.Decisive), in the
+// first run that violates something, or else in its first run. What each node holds and why the verdict is what it is are on one screen.
 func TestDecisiveMoments(t *testing.T) {
 	made, err := lab()
 	if err != nil {
@@ -29,8 +30,12 @@ func TestDecisiveMoments(t *testing.T) {
 				for run := 1; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
 					s.press("R")
 				}
-				if s.press("v"); len(s.t.Violations()) == 0 {
-					s.press("G")
+				if len(s.t.Violations()) == 0 {
+					s.press("R") // back to the first
+				}
+				s.to(s.t.Line().Decisive())
+				for _, v := range s.t.Violations()[:min(1, len(s.t.Violations()))] {
+					translated(t, v.Line())
 				}
 				for _, size := range [][2]int{{80, 24}, {120, 40}} {
 					s.send(tea.WindowSizeMsg{Width: size[0], Height: size[1]})
@@ -83,4 +88,32 @@ func TestCourse(t *testing.T) {
 	s.shows("type to filter")
 	s.press("zxid")
 	s.shows("The number of a Zab transaction")
+}
+
+// translated fails if the Chinese for a text lacks Chinese, or still has an English sentence in it.
+func translated(t *testing.T, english string) {
+	t.Helper()
+	got := scenarios.Phrases("zh").Say(english)
+	if !regexp.MustCompile(`\p{Han}`).MatchString(got) || regexp.MustCompile(`\b(the|of|is|was|at|to|by|a|violated)\s`).MatchString(got) {
+		t.Errorf("%q is not translated (scenarios/phrases-zh.yaml): %q", english, got)
+	}
+}
+
+// TestChinese checks the keys, and shows a lesson's first page, its violation and its end.
+func TestChinese(t *testing.T) {
+	for _, b := range keyMap {
+		translated(t, b.help)
+		if b.foot != "" {
+			translated(t, b.foot)
+		}
+	}
+	scenario, err := scenarios.Translate(show(t, "cap-partition", 1, 80, 24).t.Scenario, "zh")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := showScenario(t, scenario, 1, 80, 24)
+	s.say = scenarios.Phrases("zh").Say
+	s.golden("chinese_start")
+	s.press("v").golden("chinese_violation")
+	s.press("G").golden("chinese_end")
 }

@@ -17,10 +17,14 @@ type lanes struct {
 	nodes              int
 }
 
-func newLanes(width, nodes, steps int) lanes {
+func newLanes(width int, names []string, steps int) lanes {
+	nodes, widest := len(names), len("client")
+	for _, name := range names {
+		widest = max(widest, Columns(name))
+	}
 	l := lanes{number: len(fmt.Sprint(steps)), time: 8, nodes: nodes}
 	room := width - l.number - l.time - 16
-	l.lane = max(3, min(10, room/(nodes+1)))
+	l.lane = max(3, min(10, widest+1, room/(nodes+1)))
 	l.nodes = max(1, min(nodes, room/l.lane-1)) // the others have no lane: what they do is told
 	return l
 }
@@ -33,12 +37,12 @@ func (l *lanes) at(node protocols.NodeID) int {
 	return (int(node)-1)*l.lane + l.lane/2
 }
 
-// diagramLines draws the space-time diagram: a line a step, time downward. The step
-// where one stands has a pointer; those in its causal past are bold, with a dot
+// diagramLines draws the space-time diagram: a line a step, time downward. The current
+// step has a pointer; those in its causal past are bold, with a dot
 // before them; what is still to come is faint.
 func (m *Model) diagramLines(b box) []string {
 	names := m.t.Nodes()
-	l := newLanes(b.width, len(names), m.t.Last())
+	l := newLanes(b.width, names, m.t.Last())
 	if m.t.Line().Until() == 0 {
 		l.time = 1
 	}
@@ -46,11 +50,11 @@ func (m *Model) diagramLines(b box) []string {
 	for _, name := range names[:l.nodes] {
 		head += center(initials(name, l.lane-1), l.lane)
 	}
-	head += center("client", l.lane)
+	head += center(m.say("client"), l.lane)
 	lines := []string{m.theme.strong.Render(head)}
 	steps := m.stepsShown(b.height - 1)
 	if len(steps) == 0 {
-		return append(lines, m.emptyDiagram())
+		return append(lines, m.say(m.emptyDiagram()))
 	}
 	past := m.t.Line().Past(m.t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
@@ -59,27 +63,24 @@ func (m *Model) diagramLines(b box) []string {
 	return lines
 }
 
-// initials shortens a name of several words that is too wide: server 0 to s0.
+// initials shortens a name that is too wide, and keeps its number: subscriber12 becomes sub12.
 func initials(name string, width int) string {
-	words := strings.Fields(name)
-	if len(words) < 2 || Columns(name) <= width {
+	stem := strings.TrimRight(name, "0123456789")
+	number := name[len(stem):]
+	if Columns(name) <= width || number == "" || len(number) >= width {
 		return name
 	}
-	short := ""
-	for _, word := range words[:len(words)-1] {
-		short += word[:1]
-	}
-	return short + words[len(words)-1]
+	return cut(strings.TrimSpace(stem), width-len(number)) + number
 }
 
 func (m *Model) emptyDiagram() string {
 	if m.filter != "" {
-		return "no step is like that; esc shows all"
+		return "no step matches; esc shows all steps"
 	}
 	return "nothing happens in this run"
 }
 
-// stepsShown returns the steps that are on the screen, growing: around where one
+// stepsShown returns the steps that are on the screen, in ascending order: around where one
 // stands, two thirds of them before it.
 func (m *Model) stepsShown(height int) []int {
 	at, last := m.t.Step(), m.t.Last()
@@ -106,7 +107,7 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	}
 	clock, margin := "", " "
 	if l.time > 1 {
-		clock = strings.TrimSuffix(Seconds(m.t.Line().Time(step)), "s")
+		clock = strings.TrimSuffix(timeline.Seconds(m.t.Line().Time(step)), "s")
 	}
 	band := m.t.Line().BandAt(step)
 	if len(band.Cut) > 0 {
@@ -116,9 +117,9 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	}
 	row := m.t.Row(step)
 	text := fmt.Sprintf("%s%*d %*s%s %s", pointer, l.number, step, l.time-1, clock, margin, string(m.laneCells(l, &row, &band)))
-	name := row.Name
-	if row.Mark == timeline.Asks || row.Mark == timeline.Requests || row.Mark == timeline.Answers || int(max(row.Node, row.From)) > l.nodes {
-		name = row.Text // who asks whom
+	name := m.say(row.Name)
+	if int(max(row.Node, row.From)) > l.nodes { // the lanes do not show who takes part
+		name = m.say(row.Text)
 	}
 	label := fit(name, width-Columns(text))
 	switch {

@@ -2,31 +2,13 @@ package tui
 
 import (
 	"bytes"
-	"context"
-	"io"
 	"os"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/reports/site"
 )
-
-// Exporter is a form in which a line can be written.
-type Exporter struct {
-	Name      string // for people: what it is
-	Extension string // of its files, with the dot
-	// Write writes a line of a subject; at is the step at which it opens.
-	Write func(ctx context.Context, s *timeline.Subject, l *timeline.Line, at uint64, w io.Writer) error
-}
-
-// exporters returns the trace itself, and what else there is.
-func (m *Model) exporters() []Exporter {
-	trace := func(ctx context.Context, s *timeline.Subject, l *timeline.Line, _ uint64, w io.Writer) error {
-		return s.Save(ctx, l, w)
-	}
-	return append([]Exporter{{"trace, which replay and step accept", ".trace.jsonl", trace}}, m.options.Exporters...)
-}
 
 // fileName proposes a name for a file.
 func (m *Model) fileName(extension string) string {
@@ -38,19 +20,34 @@ func (m *Model) fileName(extension string) string {
 	return strings.ReplaceAll(name, " ", "-") + extension
 }
 
-// export writes the line on which one stands into a file, in the background.
-func (m *Model) export(x Exporter, file string) tea.Cmd {
-	if file == "" {
-		m.message = "a file needs a name"
+// newExportChooser offers the forms in which a line can be written: a trace, and those of `export`.
+func newExportChooser(m *Model) *chooser {
+	c := &chooser{title: "export this branch as"}
+	for _, format := range append([]site.Format{{Title: "trace, which replay and step accept", Extension: ".trace.jsonl"}}, site.Formats()...) {
+		c.choices = append(c.choices, choice{text: format.Title, then: func(m *Model) tea.Cmd {
+			return m.ask("file: ", m.fileName(format.Extension), func(m *Model, file string) tea.Cmd { return m.export(format, file) })
+		}})
+	}
+	return c
+}
+
+// export writes the current line to a file, in the background. The format without a name is the trace.
+func (m *Model) export(format site.Format, file string) tea.Cmd {
+	if file == "" || m.t.Line().Result() == nil {
+		m.message = map[bool]string{true: "a file needs a name", false: "the run is still being judged"}[file == ""]
 		return nil
 	}
 	ctx, generation := m.begin("writing " + file)
-	at := uint64(m.t.Step())
-	t, line := m.t, m.t.Line() // of what is read here nothing changes any more
+	t, cut := m.t.Apart(), site.Cut{At: m.t.Step(), Lang: m.options.Lang}
 	return func() tea.Msg {
 		var out bytes.Buffer
-		err := x.Write(ctx, t.Subject, line, at, &out)
-		if err == nil { // else no file is left
+		var err error
+		if format.Name == "" {
+			err = t.Save(ctx, t.Line(), &out)
+		} else {
+			err = format.Write(t, cut, &out)
+		}
+		if err == nil { // a failure leaves no file
 			err = os.WriteFile(file, out.Bytes(), 0o666)
 		}
 		return savedMsg{generation, file, err}

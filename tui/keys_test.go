@@ -84,7 +84,7 @@ func TestLesson(t *testing.T) {
 	s.press("t")
 	s.shows("linearizable: violated, as this run is meant to show")
 	s.press("esc", "X")
-	s.shows("✓ branch 1: nothing is violated any more; figure-3-answer violates linearizable")
+	s.shows("✓ nothing is violated any more; before, linearizable was")
 	s.press("G")
 	if v := s.t.Violations(); len(v) > 0 {
 		t.Errorf("found %+v", v)
@@ -93,7 +93,7 @@ func TestLesson(t *testing.T) {
 	s.shows("cap-partition/figure-3-answer  ")
 	s.press("v", "V", "v")
 	s.press("v")
-	s.shows("no violation that way")
+	s.shows("no violation in that direction")
 	s.press("ctrl+r")
 	s.shows("⑂ branch 1")
 	s.press("b")
@@ -107,7 +107,7 @@ func TestPlan(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("1", "j", "j")
 	s.shows("▸ ! partition: N1 | N2")
 	s.press("enter")
-	s.shows("not possible: it comes when it is due")
+	s.shows("not possible: it happens when it is due")
 	s.press("x")
 	s.shows("nothing is violated any more")
 	s.press("R")
@@ -275,10 +275,10 @@ func TestCommandLine(t *testing.T) {
 		{"cut n1 | n2 n3", "leaves"},
 		{"pause n9", `no node "n9"`},
 		{"pause n2", "branch 1"},
-		{"pause n2", "not possible: n2 is paused already"},
+		{"pause n2", "not possible: n2 is already paused"},
 		{"resume n2", "branch 1"},
 		{"diff three", "difference with three"},
-		{"go", "it takes an argument: go STEP"},
+		{"go", "usage: go STEP"},
 		{"nonsense", `no command "nonsense"`},
 		{"theme light", "branch"},
 		{"help", ":cut NODES | NODES"},

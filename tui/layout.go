@@ -56,7 +56,7 @@ func divide(width, height, facts int, focus, shown panel, zoomed bool) layout {
 		l.columns = [][]box{{{focus, width, l.body - 1}}}
 		return l
 	}
-	l.nodes = []box{{panelNodes, width, min(facts, l.body/2)}}
+	l.nodes = []box{{panelNodes, width, min(facts, l.body-7)}}
 	rest := l.body - l.nodes[0].height - 1
 	if width < fiveWidth || height < fiveHeight {
 		l.columns = [][]box{{{shown, width, rest - 1}}}

@@ -9,7 +9,7 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// looks does what changes how one looks at things.
+// looks handles the keys that change the view.
 func (m *Model) looks(a act) tea.Cmd {
 	switch a {
 	case actEnter:
@@ -33,7 +33,9 @@ func (m *Model) looks(a act) tea.Cmd {
 	case actPredict:
 		return m.predict()
 	case actTell:
-		m.overlay = &reader{title: "what is told here", text: m.told()}
+		m.overlay = &reader{title: "narration", text: m.told()}
+	case actState:
+		m.overlay = &reader{title: "the whole state", text: m.wholeState()}
 	case actMark:
 		m.overlay = &letter{title: "mark this place with a letter", then: func(m *Model, name string) tea.Cmd {
 			m.t.Mark(name)
@@ -41,7 +43,7 @@ func (m *Model) looks(a act) tea.Cmd {
 			return nil
 		}}
 	case actJump:
-		m.overlay = &letter{title: "jump to the mark of a letter", then: (*Model).jump}
+		m.overlay = &letter{title: "jump to a mark", then: (*Model).jump}
 	case actFilter:
 		return m.ask("/", m.filter, func(m *Model, text string) tea.Cmd { return m.setFilter(text) })
 	case actCommand:
@@ -62,7 +64,7 @@ func (m *Model) looks(a act) tea.Cmd {
 	return nil
 }
 
-// cancel ends what is under way or, if nothing is, the filter.
+// cancel ends what is in progress or, if nothing is, the filter.
 func (m *Model) cancel() tea.Cmd {
 	m.playing = false
 	if m.work.what != "" {
@@ -120,11 +122,11 @@ func (m *Model) search() tea.Cmd {
 	}
 }
 
-// takeFound takes up what a search found, and goes to the next of it.
+// takeFound records what a search found, and goes to the next of it.
 func (m *Model) takeFound(steps []int) {
 	m.found = steps
 	if len(m.found) == 0 {
-		m.message = "no step is like that; esc shows all"
+		m.message = "no step matches; esc shows all steps"
 	} else if step := m.t.Step(); !slices.Contains(m.found, step) {
 		m.t.Go(nextOf(m.found, step, m.found[len(m.found)-1]))
 	}
@@ -134,7 +136,7 @@ func (m *Model) takeFound(steps []int) {
 func (m *Model) predict() tea.Cmd {
 	cue, ok := m.t.Line().CueAt(m.t.Step())
 	if !ok || cue.Answer == "" {
-		m.message = "nothing is asked here"
+		m.message = "there is no question here"
 		return nil
 	}
 	line := m.t.Line()
@@ -154,12 +156,12 @@ func (m *Model) reason() *timeline.Property {
 	return nil
 }
 
-// told is what is to be read where one stands, as a whole.
+// told is what is to be read at the current step, as a whole.
 func (m *Model) told() string {
 	text := ""
 	for _, v := range m.t.Violations() {
 		if v.First == m.t.Step() {
-			text += v.Line() + "\n\n"
+			text += m.say(v.Line()) + "\n\n"
 		}
 	}
 	return text + m.toldHere()

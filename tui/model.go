@@ -10,6 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 )
 
@@ -18,7 +19,8 @@ type Model struct {
 	options Options
 	ctx     context.Context
 	theme   theme
-	t       *timeline.Timeline // nil while a lesson is being chosen, or executed
+	say     func(string) string // translates the program's own words
+	t       *timeline.Timeline  // nil while a lesson is being chosen, or executed
 	quiz    timeline.Quiz
 
 	width, height int
@@ -28,7 +30,7 @@ type Model struct {
 	zoomed       bool
 	scroll       map[panel]int
 
-	items    []timeline.Item // the inbox where one stands
+	items    []timeline.Item // the inbox at the current step
 	itemsAt  timeline.Position
 	selected int
 	node     int // whose inbox is shown; 0: of all nodes
@@ -36,7 +38,7 @@ type Model struct {
 	playing bool
 	speed   int // place in speeds
 	plays   int // counts the times that playing was begun, to know a stale tick
-	// work is what is under way, if anything.
+	// work is what is in progress, if anything.
 	work work
 	// found are the steps that the filter lets through, if there is one.
 	filter  string
@@ -64,7 +66,7 @@ var speeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 // NewModel returns the screen at its start.
 func NewModel(ctx context.Context, options Options) *Model {
 	m := &Model{
-		ctx: ctx, options: options, theme: newTheme(true), width: 80, height: 24, speed: 2,
+		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
 		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, quiz: timeline.Quiz{},
 	}
 	m.divide()
@@ -128,7 +130,7 @@ func (m *Model) stop() {
 	m.work = work{generation: m.work.generation + 1}
 }
 
-// current tells whether what some work brings is still wanted, and ends it.
+// current reports whether what some work brings is still wanted, and ends it.
 func (m *Model) current(generation int) bool {
 	if generation != m.work.generation {
 		return false
@@ -192,7 +194,7 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 	return nil
 }
 
-// arrived takes up what the background brings.
+// arrived records what the background brings.
 func (m *Model) arrived(msg tea.Msg) tea.Cmd {
 	switch msg := msg.(type) {
 	case openedMsg:
@@ -203,7 +205,9 @@ func (m *Model) arrived(msg tea.Msg) tea.Cmd {
 		if msg.err == nil && msg.line.Result() == nil {
 			msg.line.Judged(msg.judgement)
 			m.standAtViolation(msg.line)
-			m.compareVerdicts(msg.line)
+			if consequence := msg.line.Consequence(); consequence != "" && m.t != nil && m.t.Line() == msg.line {
+				m.message = consequence + " (n next, z undo)"
+			}
 		}
 	case verifiedMsg:
 		m.message = "the trace is reproduced, to the same hash"
@@ -224,7 +228,7 @@ func (m *Model) arrived(msg tea.Msg) tea.Cmd {
 	case tickMsg:
 		return m.tick(msg)
 	case hashMsg:
-		if m.hashing = false; msg.at == m.t.At() {
+		if m.hashing = false; m.t != nil && msg.at == m.t.At() {
 			m.t.Hash()
 		}
 	}
@@ -270,7 +274,7 @@ func (m *Model) judge(l *timeline.Line) tea.Cmd {
 
 // standAtViolation goes to the first violation, if that is where one wants to be.
 func (m *Model) standAtViolation(l *timeline.Line) {
-	if m.options.At != AtViolation || m.t.Line() != l {
+	if m.options.At != AtViolation || m.t == nil || m.t.Line() != l {
 		return
 	}
 	m.options.At = ""
@@ -278,20 +282,6 @@ func (m *Model) standAtViolation(l *timeline.Line) {
 		m.t.Go(v.First)
 	} else {
 		m.message = "nothing is violated in this run"
-	}
-}
-
-// compareVerdicts says what a branch changed in the verdicts.
-func (m *Model) compareVerdicts(l *timeline.Line) {
-	if l.Parent == nil || m.t.Line() != l {
-		return
-	}
-	was, is := l.Parent.Violations(), l.Violations()
-	switch {
-	case len(is) > 0:
-		m.message = fmt.Sprintf("%s %s: %s is violated at step %d (v goes there, z back)", glyphViolated, l.Name, is[0].Property, is[0].First)
-	case len(was) > 0:
-		m.message = fmt.Sprintf("%s %s: nothing is violated any more; %s violates %s", glyphHolds, l.Name, l.Parent.Name, was[0].Property)
 	}
 }
 
@@ -309,7 +299,7 @@ func (m *Model) drafted(msg draftedMsg) tea.Cmd {
 	}
 	m.t.Adopt(msg.line)
 	if l := msg.line; l.Parent != nil {
-		m.message = fmt.Sprintf("%s leaves %s after step %d (z: back)", l.Name, l.Parent.Name, l.Fork)
+		m.message = fmt.Sprintf("%s leaves %s after step %d (n next, z undo)", l.Name, l.Parent.Name, l.Fork)
 	}
 	return tea.Batch(m.judge(msg.line), m.search())
 }
@@ -353,7 +343,7 @@ func (m *Model) divide() {
 	m.layout = divide(m.width, m.height, facts, m.focus, m.shown, m.zoomed || m.opens())
 }
 
-// opens tells whether the first page is shown: until one goes on, or looks at another panel.
+// opens reports whether the first page is shown: until one goes on, or looks at another panel.
 func (m *Model) opens() bool {
 	return m.t != nil && m.t.Step() == 0 && m.focus == panelDiagram && m.filter == ""
 }

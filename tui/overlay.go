@@ -94,23 +94,23 @@ func (c *chooser) choose(m *Model, one choice) tea.Cmd {
 }
 
 func (c *chooser) lines(m *Model, width, height int) []string {
-	title := m.theme.title.Render(c.title)
+	title := m.theme.title.Render(m.say(c.title))
 	if c.typing {
-		title += "  type to filter: " + c.filter + "▏"
+		title += m.say("  type to filter: ") + c.filter + "▏"
 	}
 	var lines []string
 	at, head := 0, ""
 	for i, one := range c.left() {
 		if one.head != head {
 			head = one.head
-			lines = append(lines, m.theme.strong.Render(head))
+			lines = append(lines, m.theme.strong.Render(m.say(head)))
 		}
-		text := one.text
+		text := m.say(one.text)
 		if !c.typing && c.choices[0].head == "" { // a digit chooses it
 			text = fmt.Sprintf("%-2s%s", map[bool]string{true: strconv.Itoa(i + 1)}[i < 9], text)
 		}
 		if one.why != "" {
-			text += " – " + one.why
+			text += " – " + m.say(one.why)
 		}
 		if i == c.at {
 			at = len(lines)
@@ -132,9 +132,9 @@ func (c *chooser) lines(m *Model, width, height int) []string {
 
 func (c *chooser) hint() string {
 	if c.typing {
-		return "type to filter  ↓ ↑ choose  enter take  esc leave" + c.keys
+		return "type to filter  ↓ ↑ move  enter choose  esc close" + c.keys
 	}
-	return "j k choose  enter take  esc leave" + c.keys
+	return "↓ ↑ move  enter choose  esc close" + c.keys
 }
 
 // line is one entry of a list: a pointer and inverse colours show the one that is
@@ -180,7 +180,7 @@ func (r *reader) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 func (r *reader) lines(m *Model, width, height int) []string {
 	all := folded(r.text, width)
 	r.top = max(0, min(r.top, len(all)-height+1))
-	return append([]string{m.theme.title.Render(r.title)}, all[r.top:]...)
+	return append([]string{m.theme.title.Render(m.say(r.title))}, all[r.top:]...)
 }
 
 func (r *reader) hint() string { return "j k scroll  any other key: back" }
@@ -200,14 +200,15 @@ func (l *letter) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 }
 
 func (l *letter) lines(m *Model, _, _ int) []string {
-	lines := []string{m.theme.title.Render(l.title)}
+	lines := []string{m.theme.title.Render(m.say(l.title))}
 	for _, mark := range m.t.Marks() {
-		lines = append(lines, fmt.Sprintf("  %s  step %d of %s", mark.Name, mark.Step, mark.Line))
+		p, _ := m.t.Marked(mark)
+		lines = append(lines, fmt.Sprintf("  %s  step %d of %s", mark, p.Step, p.Line.Name))
 	}
 	return lines
 }
 
-func (l *letter) hint() string { return "a letter  esc leave" }
+func (l *letter) hint() string { return "a letter  esc close" }
 
 // prompt is a line to type. It takes the footer; the screen stays as it is.
 type prompt struct {
@@ -218,7 +219,7 @@ type prompt struct {
 // ask has a line typed.
 func (m *Model) ask(lead, text string, then func(*Model, string) tea.Cmd) tea.Cmd {
 	input := textinput.New()
-	input.Prompt = lead
+	input.Prompt = m.say(lead)
 	input.SetValue(text)
 	input.SetVirtualCursor(true)
 	input.Focus() // its command would have the cursor blink
@@ -239,19 +240,19 @@ func (p *prompt) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	return nil
 }
 
-// typed takes up a key, or what was pasted.
+// typed handles a key, or what was pasted.
 func (p *prompt) typed(msg tea.Msg) { p.input, _ = p.input.Update(msg) }
 
 func (p *prompt) lines(*Model, int, int) []string { return nil }
 
 func (p *prompt) hint() string { return "" }
 
-// newHelp is the list of all keys. Who takes one does what it does.
+// newHelp is the list of all keys. Choosing one presses it.
 func newHelp(m *Model) *chooser {
 	c := &chooser{title: "keys", typing: true}
 	for _, b := range keyMap {
 		c.choices = append(c.choices, choice{
-			text: m.theme.key.Render(fit(b.show, 7)) + " " + b.help, head: b.area,
+			text: m.theme.key.Render(fit(b.show, 7)) + " " + m.say(b.help), head: b.area,
 			then: func(m *Model) tea.Cmd { return m.acting(b.act, b.keys[0]) },
 		})
 	}

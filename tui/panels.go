@@ -3,6 +3,7 @@ package tui
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,7 +19,7 @@ import (
 func (m *Model) inboxLines(b box) []string {
 	items := m.inbox()
 	if len(items) == 0 {
-		return []string{"nothing is to come"}
+		return []string{m.say("no events are pending")}
 	}
 	m.selected = max(0, min(m.selected, len(items)-1))
 	foot := 0
@@ -42,7 +43,7 @@ func (m *Model) inboxLines(b box) []string {
 	if _, why := item.Intervention(timeline.Deliver); why != "" {
 		about = "× " + why
 	}
-	return append(lines, fill(folded(string(item.Kind)+": "+about, b.width), b.width, foot)...)
+	return append(lines, fill(folded(m.say(string(item.Kind))+": "+m.say(about), b.width), b.width, foot)...)
 }
 
 // itemText shows an item: its glyph, where from and to, its name, and when it is to
@@ -56,22 +57,8 @@ func (m *Model) itemText(i *timeline.Item, width int) string {
 	case i.Node != 0:
 		text += name(i.Node) + " "
 	}
-	when := ""
-	if i.At > 0 {
-		when = " " + short(i.At-m.t.Line().Time(m.t.Step()))
-	}
-	return fit(text+i.Name, width-Columns(when)) + when
-}
-
-// short shows how long it is until something in few characters.
-func short(d time.Duration) string {
-	switch {
-	case d < time.Millisecond:
-		return "now"
-	case d < time.Second:
-		return fmt.Sprintf("+%dms", d.Milliseconds())
-	}
-	return fmt.Sprintf("+%.1fs", d.Seconds())
+	when := strings.TrimRight(" "+i.In(m.t.Line().Time(m.t.Step())), " ")
+	return fit(text+m.say(i.Name), width-Columns(when)) + when
 }
 
 // inspectorLines shows the step that led here, or the selected item of the inbox,
@@ -87,7 +74,7 @@ func (m *Model) inspectorLines(b box) []string {
 	l, step := m.t.Line(), m.t.Step()
 	row := m.t.Row(step)
 	name := m.t.World().Setup().Name
-	lines := folded(fmt.Sprintf("step %d at %s: %s", step, Seconds(l.Time(step)), row.Name), b.width)
+	lines := folded(fmt.Sprintf("step %d at %s: %s", step, timeline.Seconds(l.Time(step)), row.Name), b.width)
 	switch {
 	case row.From != 0 && row.Node != 0:
 		lines = append(lines, fmt.Sprintf("from %s to %s", name(row.From), name(row.Node)))
@@ -98,15 +85,15 @@ func (m *Model) inspectorLines(b box) []string {
 	}
 	if row.Cause > 0 {
 		sent := l.Time(row.Cause)
-		lines = append(lines, fmt.Sprintf("set going by step %d at %s, %v before", row.Cause, Seconds(sent), (l.Time(step)-sent).Round(time.Microsecond)))
+		lines = append(lines, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, timeline.Seconds(sent), (l.Time(step)-sent).Round(time.Microsecond)))
 	}
 	if made.Node != 0 {
-		lines = append(lines, fmt.Sprintf("its clock: %s (%+v off)", Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
+		lines = append(lines, fmt.Sprintf("its clock: %s (%+v off)", timeline.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
 	}
 	whole := narrate.Of(m.t.World().Setup())
 	whole.Most = 0
 	for _, text := range append([]string{whole.Event(made)}, whole.Effects(made.Effects)...) {
-		lines = append(append(lines, ""), folded(text, b.width)...)
+		lines = append(append(lines, ""), folded(m.say(text), b.width)...)
 	}
 	return lines
 }
@@ -120,9 +107,9 @@ func (m *Model) itemLines(b box, i *timeline.Item) []string {
 	}
 	switch {
 	case i.Next > 0:
-		lines = append(lines, fmt.Sprintf("comes by step %d at %s", i.Next, Seconds(i.At)))
+		lines = append(lines, fmt.Sprintf("happens at step %d, at %s", i.Next, timeline.Seconds(i.At)))
 	default:
-		lines = append(lines, "does not come in the steps ahead")
+		lines = append(lines, "does not happen in the next steps")
 	}
 	keys := map[timeline.Verb]string{timeline.Deliver: "enter", timeline.Drop: "x", timeline.Duplicate: "D", timeline.Delay: "w"}
 	for _, verb := range timeline.Verbs() {
@@ -154,9 +141,11 @@ const changesMost = 400
 func (m *Model) verdictLines(b box) []string {
 	all := m.t.Properties()
 	if all == nil {
-		return []string{"the run is being judged …"}
+		return []string{m.say(beingJudged)}
 	}
 	var lines []string
+	order := []timeline.State{timeline.Violated, timeline.Open, timeline.Holds}
+	slices.SortStableFunc(all, func(a, b timeline.Property) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
 	for _, p := range all {
 		style := m.theme.open
 		switch p.State {
@@ -165,7 +154,7 @@ func (m *Model) verdictLines(b box) []string {
 		case timeline.Violated:
 			style = m.theme.violated
 		}
-		for _, line := range folded(p.Line(), b.width) {
+		for _, line := range folded(m.say(p.Line()), b.width) {
 			lines = append(lines, style.Render(line))
 		}
 	}
@@ -178,11 +167,11 @@ func (m *Model) verdictLines(b box) []string {
 func (m *Model) historyLines(b box) []string {
 	l, step := m.t.Line(), m.t.Step()
 	if l.Result() == nil {
-		return []string{"the run is being judged …"}
+		return []string{m.say(beingJudged)}
 	}
 	ops := l.Operations(step, b.height)
 	if len(ops) == 0 {
-		return []string{"no client has asked anything yet"}
+		return []string{m.say("no client has sent a request yet")}
 	}
 	first := ops[0].Invoke
 	for _, o := range ops {
@@ -231,7 +220,7 @@ func (m *Model) operationLine(o *timeline.Operation, name int, places [3]int, wi
 	if o.Outcome != "" {
 		text += " → " + o.Outcome
 	}
-	if o.Offends != "" {
+	if text = m.say(text); o.Offends != "" {
 		return m.theme.violated.Render(fit(glyphViolated+" "+text, name)) + " " + m.theme.violated.Render(string(bar))
 	}
 	return fit("  "+text, name) + " " + m.theme.client.Render(string(bar))
@@ -256,7 +245,7 @@ type diffCache struct {
 func (m *Model) nextBase() {
 	all := []diffBase{{}}
 	for _, mark := range m.t.Marks() {
-		all = append(all, diffBase{mark: mark.Name})
+		all = append(all, diffBase{mark: mark})
 	}
 	for _, l := range m.t.Branches() {
 		if l != m.t.Line() {
@@ -319,15 +308,12 @@ func (m *Model) differenceLines(b box) []string {
 func (m *Model) changeLines(changes []state.Change, width int) []string {
 	var lines []string
 	for _, c := range changes {
-		before, after, style := narrate.Plain(c.Before), narrate.Plain(c.After), m.theme.changed
-		text := c.Kind.String() + " " + c.Path + ": "
+		text, style := timeline.Change(c), m.theme.changed
 		switch c.Kind {
 		case state.Added:
-			text, style = text+after, m.theme.added
+			style = m.theme.added
 		case state.Removed:
-			text, style = text+before, m.theme.removed
-		default:
-			text += before + " → " + after
+			style = m.theme.removed
 		}
 		for i, line := range folded(text, max(4, width-2)) {
 			if i > 0 {
@@ -340,7 +326,7 @@ func (m *Model) changeLines(changes []state.Change, width int) []string {
 		}
 	}
 	if len(lines) == 0 {
-		lines = []string{"nothing differs"}
+		lines = []string{m.say("no differences")}
 	}
 	return lines
 }

@@ -9,7 +9,7 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// press takes up a key.
+// press handles a key.
 func (m *Model) press(msg tea.KeyPressMsg) tea.Cmd {
 	key := msg.String()
 	if key == "ctrl+c" {
@@ -28,7 +28,7 @@ func (m *Model) press(msg tea.KeyPressMsg) tea.Cmd {
 	return m.acting(actOf(key), key)
 }
 
-// acting does what a key means.
+// acting carries out a key.
 func (m *Model) acting(a act, key string) tea.Cmd {
 	if a == actPanel {
 		m.attend(panel(key[0] - '0'))
@@ -48,7 +48,7 @@ func (m *Model) quit() tea.Cmd {
 	return tea.Quit
 }
 
-// walk does what moves.
+// walk handles the keys that move.
 func (m *Model) walk(a act) (cmd tea.Cmd, done bool) {
 	half := max(1, m.layout.body/2)
 	switch a {
@@ -86,6 +86,7 @@ func (m *Model) walk(a act) (cmd tea.Cmd, done bool) {
 	if a != actFaster && a != actSlower {
 		m.playing = false
 	}
+	m.finish()
 	return cmd, true
 }
 
@@ -106,13 +107,13 @@ func (m *Model) violation(forward bool) {
 	v, ok := timeline.NextViolation(violations, m.t.Step(), forward)
 	switch {
 	case m.t.Line().Result() == nil:
-		m.message = "the run is being judged; a moment"
+		m.message = "the run is still being judged"
 	case ok:
 		m.t.Go(v.First)
 	case len(violations) == 0:
 		m.message = "nothing is violated in this run"
 	default:
-		m.message = "no violation that way; v and V go to and fro"
+		m.message = "no violation in that direction; v goes forward, V back"
 	}
 }
 
@@ -147,14 +148,14 @@ func (m *Model) tick(msg tickMsg) tea.Cmd {
 	return nil
 }
 
-// asks tells whether a question is told here first, and not answered yet.
+// asks reports whether a question is told here first, and not answered yet.
 func (m *Model) asks() bool {
 	cue, told := m.t.Line().CueAt(m.t.Step())
 	_, answered := m.quiz.Predicted(m.t.Line(), cue)
 	return told && cue.Step == m.t.Step() && cue.Answer != "" && !answered
 }
 
-// acts does what makes a branch, or undoes it.
+// acts handles the keys that create a branch or undo one.
 func (m *Model) acts(a act) (cmd tea.Cmd, done bool) {
 	verbs := map[act]timeline.Verb{
 		actEnter: timeline.Deliver, actDrop: timeline.Drop, actDuplicate: timeline.Duplicate, actDelay: timeline.Delay,
@@ -201,13 +202,13 @@ func (m *Model) undo(back bool) tea.Cmd {
 func (m *Model) withItem(verb timeline.Verb) tea.Cmd {
 	items := m.inbox()
 	if m.selected >= len(items) {
-		m.message = "nothing is to come"
+		m.message = "no events are pending"
 		return nil
 	}
 	return m.do(items[m.selected].Intervention(verb))
 }
 
-// prevent keeps the last planned fault before where one stands from happening.
+// prevent keeps the last planned fault before at the current step from happening.
 func (m *Model) prevent() tea.Cmd {
 	if p, intervention, fault := m.t.Line().Prevent(m.t.Step()); fault > 0 {
 		return m.execute(p, intervention)
@@ -216,7 +217,7 @@ func (m *Model) prevent() tea.Cmd {
 	return nil
 }
 
-// do does something where one stands or, if it cannot be done, says why.
+// do does something at the current step or, if it cannot be done, says why.
 func (m *Model) do(intervention trace.Intervention, why string) tea.Cmd {
 	if why != "" {
 		m.message = "not possible: " + why

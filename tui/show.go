@@ -27,10 +27,8 @@ type Options struct {
 	Keep   func(done []string) error
 	// Verify makes sure of a trace, in the background; nil if there is none.
 	Verify func(context.Context) error
-	// Again returns the command line that opens where one stands.
+	// Again returns the command line that opens the current position.
 	Again func(*timeline.Timeline) string
-	// Exporters are forms in which lines can be written, beside the trace.
-	Exporters []Exporter
 	// In and Out are the terminal.
 	In  io.Reader
 	Out io.Writer

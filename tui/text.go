@@ -44,7 +44,7 @@ func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
 	for i := range violations { // of a run without steps
 		text.violation(&violations[i], l.Until())
 	}
-	text.printf("%d steps, %s of virtual time\n", l.Len(), Seconds(l.Until()))
+	text.printf("%d steps, %s of virtual time\n", l.Len(), timeline.Seconds(l.Until()))
 	return text.err
 }
 
@@ -67,7 +67,7 @@ func (t *textWriter) event(number string, at time.Duration, sign, text string) {
 	if utf8.RuneCountInString(text) > textMax {
 		text = string([]rune(text)[:textMax]) + "…"
 	}
-	t.printf("%7s %10s  %s %s\n", number, Seconds(at), sign, strings.ReplaceAll(text, "\n", " "))
+	t.printf("%7s %10s  %s %s\n", number, timeline.Seconds(at), sign, strings.ReplaceAll(text, "\n", " "))
 }
 
 // cues writes the narration that is told up to a step, and takes it away.
@@ -87,9 +87,4 @@ func (t *textWriter) cues(cues *[]timeline.Cue, step int) {
 func (t *textWriter) violation(p *timeline.Property, at time.Duration) {
 	glyph, text, _ := strings.Cut(p.Line(), " ")
 	t.event("", at, glyph, text)
-}
-
-// Seconds shows virtual time to the millisecond.
-func Seconds(d time.Duration) string {
-	return fmt.Sprintf("%d.%03ds", d/time.Second, d%time.Second/time.Millisecond)
 }

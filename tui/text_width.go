@@ -9,7 +9,7 @@ import (
 // Columns returns how wide a text is on the screen.
 func Columns(text string) int { return lipgloss.Width(text) }
 
-// fit makes a text exactly so many columns wide: cut with an ellipsis, or padded.
+// fit makes a text exactly the given number of columns wide: cut with an ellipsis, or padded.
 func fit(text string, width int) string {
 	if width <= 0 {
 		return ""
@@ -22,7 +22,7 @@ func fit(text string, width int) string {
 	return text + strings.Repeat(" ", width-w)
 }
 
-// cut cuts a text that is wider than so many columns.
+// cut cuts a text that is wider than the given number of columns.
 func cut(text string, width int) string {
 	if width <= 0 {
 		return ""
@@ -30,7 +30,7 @@ func cut(text string, width int) string {
 	return lipgloss.NewStyle().MaxWidth(width).Render(text)
 }
 
-// fill makes a block of exactly so many lines of so many columns.
+// fill makes a block of exactly so many lines of the given number of columns.
 func fill(lines []string, width, height int) []string {
 	block := make([]string, 0, height)
 	for i := range height {
@@ -43,7 +43,7 @@ func fill(lines []string, width, height int) []string {
 	return block
 }
 
-// folded breaks a text into lines of at most so many columns. A text with Chinese in it
+// folded breaks a text into lines of at most the given number of columns. A text with Chinese in it
 // has no escapes.
 func folded(text string, width int) []string {
 	if width < 1 {

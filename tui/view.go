@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -23,7 +24,7 @@ func (m *Model) View() tea.View {
 // wide as it is.
 func (m *Model) Screen() []string {
 	if m.t == nil {
-		return m.before0()
+		return m.blank()
 	}
 	m.divide()
 	lines := []string{m.status()}
@@ -38,34 +39,30 @@ func (m *Model) Screen() []string {
 	return fill(lines, m.width, m.height)
 }
 
-// before0 is the screen while there is no timeline yet.
-func (m *Model) before0() []string {
+// blank is the screen while there is no timeline yet.
+func (m *Model) blank() []string {
 	if m.overlay != nil {
 		lines := fill(m.overlay.lines(m, m.width, m.height-1), m.width, m.height-1)
-		return append(lines, fit(m.theme.faint.Render(m.overlay.hint()), m.width))
+		return append(lines, fit(m.theme.faint.Render(m.say(m.overlay.hint())), m.width))
 	}
-	return fill([]string{m.work.what + " …"}, m.width, m.height)
+	return fill([]string{m.say(m.work.what) + " …"}, m.width, m.height)
 }
 
-// status is the first line: what is shown, and where one stands.
+// status is the first line: what is shown, and the current position.
 func (m *Model) status() string {
 	l, step := m.t.Line(), m.t.Step()
-	run := l
-	for run.Parent != nil {
-		run = run.Parent
-	}
 	name := m.theme.title.Render(m.t.Scenario.Name)
 	if len(m.t.Scenario.Runs) > 1 {
-		name += "/" + run.Name
+		name += "/" + l.Run.Name
 	}
 	if l.Parent != nil {
-		name += " ⑂ " + m.theme.strong.Render(l.Name)
+		name += " ⑂ " + m.theme.strong.Render(m.say(l.Name))
 	}
 	hash := "········" // in a moment: see hashLater
 	if sum, known := m.t.Hashed(); known {
 		hash = fmt.Sprintf("%08x", uint32(sum>>32))
 	}
-	return m.statusLine(name, fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), Seconds(l.Time(step)), hash))
+	return m.statusLine(name, fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), timeline.Seconds(l.Time(step)), hash))
 }
 
 // statusLine adds to the first line what goes on.
@@ -74,13 +71,13 @@ func (m *Model) statusLine(name, right string) string {
 	case m.playing:
 		right = fmt.Sprintf(" ▶ %d/s", speeds[m.speed]) + right
 	case m.work.what != "":
-		right = " … " + m.work.what + right
+		right = " … " + m.say(m.work.what) + right
 	}
-	return fit(name, m.width-len([]rune(right))) + right
+	return fit(name, m.width-Columns(right)) + right
 }
 
 // scrubber shows the whole line in a row: faults, violations, questions, marks, and
-// where one stands.
+// at the current step.
 func (m *Model) scrubber() string {
 	cells := []rune(strings.Repeat("─", m.width))
 	place := func(step int) int {
@@ -90,26 +87,8 @@ func (m *Model) scrubber() string {
 	for i := range at {
 		cells[i] = '━'
 	}
-	for _, b := range m.t.Line().Bands() {
-		if b.Step > len(m.t.World().Nodes) { // not the first boots
-			cells[place(b.Step)] = glyphOf(timeline.Faults)
-		}
-	}
-	for _, c := range m.t.Line().Cues() {
-		if c.Answer != "" {
-			cells[place(c.Step)] = '?'
-		}
-	}
-	for _, mark := range m.t.Marks() {
-		if mark.Here {
-			cells[place(mark.Step)] = []rune(mark.Name)[0]
-		}
-	}
-	if l := m.t.Line(); l.Parent != nil {
-		cells[place(l.Fork)] = '⑂'
-	}
-	for _, v := range m.t.Violations() {
-		cells[place(v.First)] = []rune(glyphViolated)[0]
+	for _, l := range m.t.Landmarks() {
+		cells[place(l.Step)] = l.Glyph
 	}
 	return m.theme.frame.Render(string(cells[:at])) + m.theme.selected.Render("┃") + m.theme.frame.Render(string(cells[at+1:]))
 }
@@ -147,14 +126,14 @@ func (m *Model) heading(b box) string {
 	case b.panel == panelDifference:
 		name += "with " + m.baseText() + " "
 	}
-	name = fmt.Sprintf(" %d %s %s", b.panel, title, name)
+	name = fmt.Sprintf(" %d %s %s", b.panel, m.say(title), m.say(name))
 	lead := "─"
 	style := m.theme.frame
 	if b.panel == m.focus {
 		lead, style = "═", m.theme.focus
 	}
-	name = strings.TrimRight(fit(name, min(b.width-2, len([]rune(name)))), " ") + " "
-	rest := max(0, b.width-1-len([]rune(name)))
+	name = strings.TrimRight(fit(name, min(b.width-2, Columns(name))), " ") + " "
+	rest := max(0, b.width-1-Columns(name))
 	if b.panel == m.focus {
 		return style.Render(lead) + m.theme.strong.Render(name) + style.Render(strings.Repeat(lead, rest))
 	}
@@ -194,23 +173,23 @@ func (m *Model) scrolled(b box, lines []string) []string {
 	return lines[top:]
 }
 
-// narration is what is told where one stands: a violation and its reason before
+// narration is what is told at the current step: a violation and its reason before
 // all, then the scenario's words or, where it has none, what happened.
 func (m *Model) narration() []string {
 	if v := m.reason(); v != nil {
-		return m.narrationLines(m.theme.violated, v.Line())
+		return m.narrationLines(m.theme.violated, m.say(v.Line()))
 	}
 	return m.narrationLines(m.theme.strong, m.toldHere())
 }
 
-// toldHere is what is told where one stands: the scenario's words or, where it has none or
-// somebody acted, what happened. A question is answered by whoever predicts, or goes on.
+// toldHere is what is told at the current step: the scenario's words or, where it has none or
+// the user intervened, what happened. A question is answered by whoever predicts, or goes on.
 func (m *Model) toldHere() string {
 	l, step := m.t.Line(), m.t.Step()
 	cue, ok := l.CueAt(step)
 	switch {
 	case !ok && step > 0:
-		return m.t.Row(step).Text
+		return m.say(m.t.Row(step).Text)
 	case !ok:
 		return ""
 	case cue.Answer == "":
@@ -219,11 +198,11 @@ func (m *Model) toldHere() string {
 	prediction, predicted := m.quiz.Predicted(l, cue)
 	switch {
 	case prediction != "":
-		prediction = "You said: " + prediction + ". "
+		prediction = m.say("You said: ") + prediction + ". "
 	case !predicted && step == cue.Step:
-		return "? " + cue.Text + " (a: predict, n: see)"
+		return "? " + cue.Text + m.say(" (a: predict, n: reveal)")
 	}
-	return "» " + prediction + "In fact: " + cue.Answer
+	return "» " + prediction + m.say("In fact: ") + cue.Answer
 }
 
 // narrationLines breaks a text into the lines that there are for it; t shows the rest.
@@ -232,7 +211,7 @@ func (m *Model) narrationLines(style interface{ Render(...string) string }, text
 	if n := m.layout.narration; len(lines) > n {
 		more := " … (t)"
 		lines = lines[:n]
-		lines[n-1] = strings.TrimRight(cut(lines[n-1], m.width-len([]rune(more))), " ") + more
+		lines[n-1] = strings.TrimRight(cut(lines[n-1], m.width-Columns(more)), " ") + more
 	}
 	for i := range lines {
 		lines[i] = style.Render(lines[i])
@@ -240,12 +219,14 @@ func (m *Model) narrationLines(style interface{ Render(...string) string }, text
 	return lines
 }
 
+const beingJudged = "the run is being judged …"
+
 // verdictLine says how the properties stand: what is violated by name, the rest as
 // numbers.
 func (m *Model) verdictLine() string {
 	all := m.t.Properties()
 	if all == nil {
-		return fit(m.theme.open.Render(glyphOpen+" the run is being judged …"), m.width)
+		return fit(m.theme.open.Render(m.say(glyphOpen+" "+beingJudged)), m.width)
 	}
 	holds, open := 0, 0
 	var violated []string
@@ -255,20 +236,22 @@ func (m *Model) verdictLine() string {
 		case timeline.Holds:
 			holds++
 			if p.Property == scenarios.Linearizable {
-				linear = "  linearizable so far"
+				linear = m.say("  linearizable so far")
 			}
 		case timeline.Violated:
-			violated = append(violated, glyphViolated+" "+p.Property)
+			if name := glyphViolated + " " + m.say(p.Property); !slices.Contains(violated, name) {
+				violated = append(violated, name)
+			}
 		default:
 			open++
 		}
 	}
-	text := m.theme.holds.Render(fmt.Sprintf("%s %d hold", glyphHolds, holds))
+	text := m.theme.holds.Render(m.say(fmt.Sprintf("%s %d hold", glyphHolds, holds)))
 	if len(violated) > 0 {
-		text += "  " + m.theme.violated.Render("violated: "+strings.Join(violated, "  "))
+		text += "  " + m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  "))
 	}
 	if open > 0 {
-		text += "  " + m.theme.open.Render(fmt.Sprintf("%s %d open", glyphOpen, open))
+		text += "  " + m.theme.open.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open)))
 	}
 	return fit(text+linear, m.width)
 }
@@ -276,28 +259,31 @@ func (m *Model) verdictLine() string {
 // hintOf shows a key and what it does, in a word.
 func (m *Model) hintOf(a act) string {
 	b := bindingOf(a)
-	return m.theme.key.Render(strings.Fields(b.show)[0]) + " " + b.foot
+	return m.theme.key.Render(strings.Fields(b.show)[0]) + " " + m.say(b.foot)
 }
 
 // footer is the last line: what was said last, or the keys that matter here.
 func (m *Model) footer() string {
 	switch o := m.overlay.(type) {
 	case *prompt:
-		o.input.SetWidth(max(1, m.width-len(o.input.Prompt)-1))
+		o.input.SetWidth(max(1, m.width-Columns(o.input.Prompt)-1))
 		return fit(o.input.View(), m.width)
 	case nil:
 	default:
 		if m.message == "" {
-			return fit(m.theme.faint.Render(o.hint()), m.width)
+			return fit(m.theme.faint.Render(m.say(o.hint())), m.width)
 		}
 	}
 	if m.message != "" {
-		return fit(m.theme.strong.Render(m.message), m.width)
+		return fit(m.theme.strong.Render(m.say(m.message)), m.width)
 	}
 	text, last := "", m.hintOf(actHelp)+"  "+m.hintOf(actLeave)
 	hints := footers[m.focus == panelInbox]
-	if m.asks() {
+	switch {
+	case m.asks():
 		hints = append([]act{actPredict}, hints...)
+	case m.focus == panelNodes:
+		hints = append([]act{actState}, hints...)
 	}
 	for _, a := range hints {
 		one := m.hintOf(a) + "  "

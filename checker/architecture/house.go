@@ -147,17 +147,15 @@ scenarios/labtest tests: protocols protocols/catalog protocols/machine protocols
 
 # What meets terminals and people.
 .: tui/command
-reports: protocols sim/trace checker/... scenarios scenarios/language scenarios/timeline reports/charts reports/film
+reports: protocols sim/trace checker/... scenarios scenarios/language scenarios/timeline reports/charts reports/site
 # Plots, of anything.
 reports/charts: gonum.org/v1/plot
-# A film of a run shows what no trace holds: states, messages under way.
-reports/film: protocols sim sim/narrate checker/verdict scenarios scenarios/timeline
+# Pages and other portable forms of a run; and the simulator as a program for browsers.
+reports/site: protocols network sim/trace scenarios scenarios/language scenarios/timeline
+reports/site/wasm: protocols/catalog scenarios reports/site
 # What people act on are the nodes, links and choices of a world.
-tui: protocols protocols/hint protocols/state network sim sim/narrate sim/trace checker/... scenarios scenarios/language scenarios/timeline
+tui: protocols protocols/hint protocols/state network sim sim/narrate sim/trace checker/... scenarios scenarios/language scenarios/timeline reports/site
 	charm.land/bubbletea/v2 charm.land/bubbles/v2/textinput charm.land/lipgloss/v2
-# The same for a browser, where all that is to be seen and done is JSON; and the program that runs there.
-tui/web: protocols protocols/catalog network sim/trace scenarios scenarios/language scenarios/timeline
-tui/web/wasm: tui/web
 tui/command: ... github.com/go-zookeeper/zk github.com/robfig/cron/v3 github.com/spf13/cobra github.com/spf13/pflag
 `
 

@@ -96,6 +96,12 @@ func (h *History) last() Zxid {
 	return h.Entries[len(h.Entries)-1].Zxid
 }
 
+// Last returns the zxid of the last transaction in the log, for people (Protocol.Glance).
+func (h *History) Last() Zxid { return h.last() }
+
+// Committed returns the zxid of the last transaction that was applied.
+func (h *History) Committed() Zxid { return h.zxidAt(h.Applied) }
+
 // next returns the disk's index of the next entry.
 func (h *History) next() uint64 { return h.First + uint64(len(h.Entries)) }
 

@@ -30,7 +30,7 @@ func Protocol() protocols.Protocol {
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
 		New:        newNode,
 		Rare:       []protocols.NoteKind{protocols.Configured, HandingOver, Mended},
-		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "log=History.Entries", "phase=Phase", "promised=AcceptedEpoch"},
+		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 		Milestones: milestones(),
 		Invariants: protocols.Shared(
 			"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",

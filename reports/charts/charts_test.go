@@ -78,8 +78,8 @@ func TestTheSamePanelsGiveTheSameBytes(t *testing.T) {
 	if !bytes.Equal(first, second) {
 		t.Error("two drawings differ")
 	}
-	if !bytes.Contains(first, []byte("@font-face")) {
-		t.Error("no font is within the SVG")
+	if !bytes.Contains(first, []byte(",sans-serif;")) {
+		t.Error("the SVG names no font that every system has")
 	}
 }
 

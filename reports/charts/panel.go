@@ -321,9 +321,7 @@ func Draw(panels []Panel, columns int, width, height float64) ([]byte, error) {
 		}
 		grid[i/columns][i%columns] = made
 	}
-	canvas := vgsvg.NewWith(
-		vgsvg.UseWH(vg.Length(width)*vg.Length(columns), vg.Length(height)*vg.Length(rows)), vgsvg.EmbedFonts(true),
-	)
+	canvas := vgsvg.New(vg.Length(width)*vg.Length(columns), vg.Length(height)*vg.Length(rows))
 	tiles := draw.Tiles{Rows: rows, Cols: columns, PadX: 8, PadY: 8, PadTop: 6, PadBottom: 6, PadLeft: 6, PadRight: 8}
 	places := plot.Align(grid, tiles, draw.New(canvas))
 	for i := range grid {
@@ -337,5 +335,5 @@ func Draw(panels []Panel, columns int, width, height float64) ([]byte, error) {
 	if _, err := canvas.WriteTo(&svg); err != nil {
 		return nil, fmt.Errorf("charts: %w", err)
 	}
-	return svg.Bytes(), nil
+	return bytes.ReplaceAll(svg.Bytes(), []byte("Liberation Sans"), []byte("Liberation Sans,Arial,Helvetica,sans-serif")), nil
 }

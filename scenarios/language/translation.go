@@ -1,13 +1,13 @@
 package language
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
-// Translation is a scenario's narration in another language: of a line of it, as the
-// scenario has it, that line. Its title stands under TranslatedTitle.
+// Translation is a scenario's text in another language. Lines of narration are keyed by the English
+// line; the title and the introduction by "title" and "about"; the title of a run by "run NAME".
 type Translation map[string]string
-
-// TranslatedTitle is the key of a translation's title.
-const TranslatedTitle = "title"
 
 // ParseTranslation reads a translation: a mapping from lines to lines. file is its name
 // for messages. The error is Problems.
@@ -29,25 +29,18 @@ func ParseTranslation(file string, data []byte) (Translation, error) {
 	return t, nil
 }
 
-// Line returns a line in the other language, or as it is if there is none.
-func (t Translation) Line(text string) string {
-	if other, ok := t[text]; ok {
-		return other
-	}
-	return text
-}
+// Line returns a line in the other language, or unchanged if there is no translation.
+func (t Translation) Line(text string) string { return cmp.Or(t[text], text) }
 
 // Tell returns a scenario that tells its story in the other language. What happens in
 // it, and what its traces say of it, stays the same.
 func (t Translation) Tell(s *Scenario) *Scenario {
 	told := *s
-	if title := t[TranslatedTitle]; title != "" {
-		told.Title = title
-	}
+	told.Title, told.About = cmp.Or(t["title"], s.Title), cmp.Or(t["about"], s.About)
 	told.Runs = slices.Clone(s.Runs)
 	for i := range told.Runs {
 		run := &told.Runs[i]
-		run.Timeline = slices.Clone(run.Timeline)
+		run.Title, run.Timeline = cmp.Or(t["run "+run.Name], run.Title), slices.Clone(run.Timeline)
 		for k := range run.Timeline {
 			entry := &run.Timeline[k]
 			switch a := entry.Action.(type) {

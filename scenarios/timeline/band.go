@@ -17,10 +17,10 @@ type Band struct {
 	Down, Paused []protocols.NodeID
 }
 
-// Broken tells whether anything is.
+// Broken reports whether anything is.
 func (b *Band) Broken() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
 
-// band takes up what a step broke, or made whole.
+// band records what a step broke, or made whole.
 func (r *recording) band(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {
@@ -49,6 +49,3 @@ func (l *Line) BandAt(step int) Band {
 	}
 	return l.bands[at-1]
 }
-
-// Bands returns all changes of what is broken, in order.
-func (l *Line) Bands() []Band { return l.bands }

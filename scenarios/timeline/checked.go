@@ -135,7 +135,7 @@ func (c *Checked) onward(w *sim.World, path *explore.Path, upTo int, interventio
 	return nil, fmt.Errorf("%w within the bounds of the model", ErrImpossible)
 }
 
-// isIntervention tells whether a step of the model is what somebody wants to do.
+// isIntervention reports whether a step of the model is what somebody wants to do.
 func isIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {
@@ -172,9 +172,9 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		v := verdict.Verdict{Run: "check", Property: p.Name, Verdict: verdict.Holds, Expected: expected, Invariant: true, AsExpected: true}
 		if never {
 			v.Verdict, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
-			v.Witness = "not kept, and nothing else can happen: " + p.Sentence
+			v.Witness = "nothing else can happen, against the rule: " + p.Sentence
 			if l.path.Loop > 0 {
-				v.Witness = fmt.Sprintf("not kept, for the steps from %d on come again for ever: %s", l.ends[l.path.Loop-1]+1, p.Sentence)
+				v.Witness = fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence)
 			}
 			result.Verdicts = append(result.Verdicts, v)
 			continue
@@ -182,7 +182,7 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		for step, state := range l.path.States {
 			if expander.Hits(state)>>i&1 != 0 {
 				v.Verdict, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.ends[step])
-				v.Witness = "not kept: " + p.Sentence
+				v.Witness = "the rule is: " + p.Sentence
 				break
 			}
 		}

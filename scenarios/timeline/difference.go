@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/state"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
 // Difference returns what differs between two worlds of a timeline: changed leaves
@@ -72,4 +73,16 @@ func (t *Timeline) Touched() []protocols.NodeID {
 		touched = append(touched, made.Fault.Node)
 	}
 	return touched
+}
+
+// Change puts a difference into words, after its sign: "~ n1.Term: 1 → 2".
+func Change(c state.Change) string {
+	text := c.Kind.String() + " " + c.Path + ": "
+	switch c.Kind {
+	case state.Added:
+		return text + narrate.Plain(c.After)
+	case state.Removed:
+		return text + narrate.Plain(c.Before)
+	}
+	return text + narrate.Plain(c.Before) + " → " + narrate.Plain(c.After)
 }

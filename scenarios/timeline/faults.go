@@ -17,7 +17,7 @@ func injectFault(f sim.Fault) trace.Intervention { return trace.Intervention{Inj
 // the node that are not on its disk yet are lost.
 func (t *Timeline) Crash(node protocols.NodeID) (intervention trace.Intervention, why string) {
 	if !t.World().Nodes[node-1].Up {
-		return intervention, t.nodeName(node) + " is down already: r restarts it"
+		return intervention, t.nodeName(node) + " is already down: r restarts it"
 	}
 	return injectFault(sim.Fault{Kind: sim.CrashNode, Node: node}), ""
 }
@@ -25,7 +25,7 @@ func (t *Timeline) Crash(node protocols.NodeID) (intervention trace.Intervention
 // Restart returns the intervention that restarts a node or, if it cannot, why.
 func (t *Timeline) Restart(node protocols.NodeID) (intervention trace.Intervention, why string) {
 	if t.World().Nodes[node-1].Up {
-		return intervention, t.nodeName(node) + " runs: c crashes it"
+		return intervention, t.nodeName(node) + " is running: c crashes it"
 	}
 	return injectFault(sim.Fault{Kind: sim.RestartNode, Node: node}), ""
 }
@@ -36,7 +36,7 @@ func (t *Timeline) Pause(node protocols.NodeID, on bool) (intervention trace.Int
 	case !cell.Up:
 		return intervention, t.nodeName(node) + " is down"
 	case cell.Paused == on && on:
-		return intervention, t.nodeName(node) + " is paused already"
+		return intervention, t.nodeName(node) + " is already paused"
 	case cell.Paused == on:
 		return intervention, t.nodeName(node) + " is not paused"
 	case on:
@@ -59,7 +59,7 @@ func (t *Timeline) Heal(pairs ...network.Pair) (intervention trace.Intervention,
 // Cut returns the intervention that cuts ordered pairs.
 func (t *Timeline) Cut(pairs []network.Pair) (intervention trace.Intervention, why string) {
 	if len(pairs) == 0 {
-		return intervention, "nothing is to be cut"
+		return intervention, "there is no link to cut"
 	}
 	name := fmt.Sprintf("by hand %d", t.at.Step)
 	return injectFault(sim.Fault{Kind: sim.CutLinks, Cut: name, Pairs: pairs}), ""
@@ -119,7 +119,7 @@ func (t *Timeline) Presets(node, leader protocols.NodeID) []Preset {
 	}
 }
 
-// Leader returns the node that leads where one stands, 0 if none does: the last of the
+// Leader returns the node that leads at the current step, 0 if none does: the last of the
 // highest term to note it, unless it has stopped since. So scenarios have it, too.
 func (t *Timeline) Leader() protocols.NodeID {
 	reigns := t.at.Line.reigns

@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -10,23 +11,23 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Fact is what the nodes have of something that a person wants to see first.
+// Fact is a row in the table of nodes: one field, on every node.
 type Fact struct {
 	Name string
-	// Values has one for each node, "" if it is down; of a model without nodes it has one. Changed are those that the step which
-	// led here changed.
+	// Values has one entry for each node, "" if the node is down; a model without nodes has a
+	// single entry. Changed marks those that the last step changed.
 	Values  []string
 	Changed []bool
 }
 
-// keysMost is of how many keys the values are facts, beforeKeys how many of the protocol's come
-// before these: a small screen shows no more.
+// keysMost is how many keys get a row, beforeKeys how many of the protocol's fields come first:
+// a small screen has room for no more.
 const (
 	keysMost   = 4
 	beforeKeys = 3
 )
 
-// Glance returns the facts where one stands: what the protocol names, and the value of each key.
+// Glance returns the facts at the current step: what the protocol names, and the value of each key.
 func (t *Timeline) Glance() []Fact {
 	w, before := t.World(), t.Before()
 	tell := narrate.Of(w.Setup())
@@ -64,7 +65,34 @@ func (t *Timeline) Glance() []Fact {
 		})
 	}
 	named(fields[first:])
-	return facts
+	waits := Fact{Name: "waits for", Changed: make([]bool, len(w.Nodes))}
+	for i := range w.Nodes {
+		waits.Values = append(waits.Values, waitsFor(&w.Nodes[i]))
+	}
+	return append(facts, waits)
+}
+
+// waitsFor names what a node waits for besides messages: its disk, or else its next timer.
+func waitsFor(cell *sim.Cell) string {
+	switch {
+	case !cell.Up:
+		return "a restart"
+	case cell.Disk.Syncing > 0:
+		return "its disk"
+	case len(cell.Timers) == 0:
+		return "messages"
+	}
+	return string(Fires.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.Armed) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
+}
+
+// stateMost is how many characters State shows of one field.
+const stateMost = 1000
+
+// State lists the whole state of a node at the current step; nothing if the node is down.
+func (t *Timeline) State(node protocols.NodeID) []string {
+	tell := narrate.Of(t.World().Setup())
+	tell.Most = stateMost
+	return tell.State(t.World().Nodes[node-1].Node)
 }
 
 // keysOf returns the first keys that clients ask for.

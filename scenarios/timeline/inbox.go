@@ -41,7 +41,7 @@ const (
 	Request Kind = "request"
 	Answer  Kind = "answer"
 	Start   Kind = "operation" // the next one of a client
-	Waits   Kind = "time-out"  // of a client
+	Waits   Kind = "timeout"   // of a client
 	Planned Kind = "planned"   // by the scenario
 	OfModel Kind = "step"      // of one without nodes
 )
@@ -78,13 +78,27 @@ func (i *Item) Intervention(v Verb) (intervention trace.Intervention, why string
 	return i.interventions[v], ""
 }
 
+// In says in a few characters how long after now the item happens; "" if that is not known.
+func (i *Item) In(now time.Duration) string {
+	switch d := i.At - now; {
+	case i.At == 0:
+		return ""
+	case d < time.Millisecond:
+		return "now"
+	case d < time.Second:
+		return fmt.Sprintf("+%dms", d.Milliseconds())
+	default:
+		return fmt.Sprintf("+%.1fs", d.Seconds())
+	}
+}
+
 // DelayBy is by how much Delay puts off.
 const DelayBy = 500 * time.Millisecond
 
 // lookAhead is how many steps are looked at for when an item comes.
 const lookAhead = 5000
 
-// Inbox returns all that may happen next where one stands: the earliest to come
+// Inbox returns all that may happen next at the current step: the earliest to come
 // first, then what does not come in the steps that are looked at.
 func (t *Timeline) Inbox() []Item {
 	w, l := t.World(), t.at.Line
@@ -177,7 +191,7 @@ func (b *inbox) packet(link *network.Link, at int) {
 	if p.Break {
 		item.Kind, item.Name = News, "broken stream"
 	} else {
-		item.Name = b.tell.Value(p.Message)
+		item.Name, item.Detail = b.tell.Gist(p.Message), b.tell.Value(p.Message)
 	}
 	why := map[Verb]string{}
 	stream := link.Kind == protocols.Stream
@@ -186,9 +200,9 @@ func (b *inbox) packet(link *network.Link, at int) {
 	case receiver.Up && receiver.Paused:
 		why[Deliver] = b.name(link.To) + " is paused"
 	case stream && at > 0:
-		why[Deliver] = "a stream keeps its order: others are before it"
+		why[Deliver] = "a stream keeps its order: other messages come first"
 	case stream && !reachable && link.Breaks == 0:
-		why[Deliver] = "the link is cut: a stream holds it until it is whole, or breaks"
+		why[Deliver] = "the link is cut: the stream holds the message until the link is healed or the stream breaks"
 	}
 	if stream {
 		why[Drop] = "a stream loses nothing: cut the link (P)"
@@ -213,7 +227,7 @@ func (b *inbox) nodes() {
 			armed := &cell.Timers[k]
 			c := sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}
 			no := maps.Clone(why)
-			no[Drop] = "a timer is not lost: delay it (w), or pause the node"
+			no[Drop] = "a timer cannot be lost: delay it (w), or pause the node"
 			detail := fmt.Sprintf("runs out %v to %v after it was set", armed.Min, armed.Max)
 			b.add(Item{Kind: Timer, Node: cell.ID, Name: armed.Timer.Name, Detail: detail, choice: c},
 				map[Verb]trace.Intervention{Deliver: choose(c)}, no)
@@ -222,7 +236,7 @@ func (b *inbox) nodes() {
 			continue
 		}
 		if cell.Disk.Full || cell.Disk.Failing {
-			why[Deliver] = "the disk is full, or fails: it will end in an error"
+			why[Deliver] = "the disk is full or failing, so this fsync will fail"
 		}
 		c := sim.Choice{Kind: sim.Sync, Node: cell.ID}
 		b.add(Item{Kind: Disk, Node: cell.ID, Name: "fsync", Detail: fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unforced()), choice: c},
@@ -238,14 +252,14 @@ func (b *inbox) clients() {
 		switch {
 		case c.Open:
 			choice := sim.Choice{Kind: sim.Expire, Client: c.ID, ID: c.Call}
-			b.add(Item{Kind: Waits, Name: c.Name + " waits", Detail: "enter: it waits no longer", choice: choice},
+			b.add(Item{Kind: Waits, Name: c.Name + " waits", Detail: "enter: the client times out", choice: choice},
 				map[Verb]trace.Intervention{Deliver: choose(choice)},
-				map[Verb]string{Drop: "a time-out is not lost: delay it (w)", Duplicate: once})
+				map[Verb]string{Drop: "a timeout cannot be lost: delay it (w)", Duplicate: once})
 		case c.Next < len(c.Script):
 			choice := sim.Choice{Kind: sim.Invoke, Client: c.ID}
 			b.add(Item{Kind: Start, Node: c.Contacts[0], Name: c.Name + " " + b.tell.Value(c.Script[c.Next].Command), Detail: "what the client asks next", choice: choice},
 				map[Verb]trace.Intervention{Deliver: choose(choice)},
-				map[Verb]string{Drop: "what a client asks is the scenario's: delay it (w)", Duplicate: once})
+				map[Verb]string{Drop: "the scenario decides what clients ask: delay it (w)", Duplicate: once})
 		}
 	}
 	for i := range b.w.Calls {
@@ -288,8 +302,8 @@ func (t *Timeline) plan() []Item {
 			Kind: Planned, Name: entry.Notation(l.Run), At: entry.At, Next: l.StepAt(entry.At) + 1,
 			interventions: map[Verb]trace.Intervention{Drop: {Cancel: i + 1}},
 			why: map[Verb]string{
-				Deliver: "it comes when it is due: x keeps it from happening, P, c and H strike now",
-				Delay:   "it comes when it is due: x keeps it from happening", Duplicate: "it happens once",
+				Deliver: "it happens when it is due: x prevents it; P, c and H act at once",
+				Delay:   "it happens when it is due: x prevents it", Duplicate: "it happens once",
 			},
 		})
 	}
@@ -327,7 +341,7 @@ func (l *Line) preventAt(step int) (p Position, intervention trace.Intervention,
 	return Position{}, trace.Intervention{}, false
 }
 
-// narrates tells whether an entry of a timeline only says something.
+// narrates reports whether an entry of a timeline only says something.
 func narrates(action language.Action) bool {
 	switch action.(type) {
 	case language.Say, language.Ask:
@@ -336,7 +350,7 @@ func narrates(action language.Action) bool {
 	return false
 }
 
-// mends tells whether an entry of a timeline ends a fault.
+// mends reports whether an entry of a timeline ends a fault.
 func mends(action language.Action) bool {
 	switch action.(type) {
 	case language.Heal, language.Restart:

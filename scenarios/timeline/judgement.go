@@ -19,13 +19,13 @@ const (
 	Open     State = "open"     // nobody can tell yet, or at all
 )
 
-// Property is how a property stands where one is, and in the end.
+// Property is how a property stands at the current step, and in the end.
 type Property struct {
 	verdict.Verdict
 	State State
 	// First is the step with which it is violated, 0 if it is not.
 	First int
-	// Known: the verdict is reached where one stands, and nothing changes it.
+	// Known: the verdict is reached at the current step, and nothing changes it.
 	Known bool
 }
 
@@ -56,10 +56,10 @@ func (l *Line) Properties(step int) []Property {
 	all := make([]Property, 0, len(l.result.Verdicts))
 	for _, v := range l.result.Verdicts {
 		if len(l.Interventions) > 0 {
-			if v.Property == scenarios.Happens { // of a run in which somebody acted nobody wants it
+			if v.Property == scenarios.Happens { // it was expected only of the run as planned
 				continue
 			}
-			if v.Fact != "" && !v.AsExpected && v.Property != scenarios.AvailableAs { // of a time there is a best, and a good enough
+			if v.Fact != "" && !v.AsExpected && v.Property != scenarios.AvailableAs { // a time is judged by the bound that the scenario sets
 				v.Verdict = map[bool]verdict.Judgement{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
 			}
 			v.Expected, v.AsExpected = "", true
@@ -71,14 +71,17 @@ func (l *Line) Properties(step int) []Property {
 	return all
 }
 
-// first returns the step with which a property is violated: what is judged of the
-// whole run is violated by its end.
+// first returns the step at which a property is violated. Unanswered requests, long waits and
+// locks in doubt are shown while the outage that causes them still lasts; other properties of
+// the whole run are violated at its end.
 func (l *Line) first(v *verdict.Verdict) int {
 	switch {
 	case v.Verdict != verdict.Violated:
 		return 0
 	case v.Step > 0 && int(v.Step) <= l.Len():
 		return int(v.Step)
+	case v.Property == scenarios.AvailableAs || v.Property == scenarios.WaitsAs || v.Property == scenarios.InDoubtAs:
+		return l.lastBroken()
 	}
 	return l.Len()
 }
@@ -92,10 +95,10 @@ func stateOf(v *verdict.Verdict, first, step, last int) State {
 	case v.Invariant || v.Property == scenarios.Linearizable || v.Property == scenarios.NoFailure || step >= last:
 		return Holds
 	}
-	return Open // it is a matter of the whole run
+	return Open // it depends on the whole run
 }
 
-// Violations returns what is violated on the line, the first first.
+// Violations returns what is violated on the line, the earliest first.
 func (l *Line) Violations() []Property {
 	all := slices.DeleteFunc(l.Properties(l.Len()), func(p Property) bool { return p.State != Violated })
 	slices.SortStableFunc(all, func(a, b Property) int { return cmp.Compare(a.First, b.First) })

@@ -24,7 +24,7 @@ type Line struct {
 	Fork   int
 	// continued: somebody went on from its end, to a line that is the same branch.
 	continued bool
-	// Interventions is all that was done by hand on it, in order.
+	// Interventions is all that was done by the user on it, in order.
 	Interventions []trace.Intervention
 	// Run is the run, its random operations drawn.
 	Run *language.Run
@@ -41,8 +41,8 @@ type Line struct {
 	reigns    []reign
 	bands     []Band
 	until     time.Duration // when the run ended
-	// frontier is the step up to which everything was done by hand or before;
-	// seen is the last step that somebody looked at.
+	// frontier is the step up to which everything was done by the user or before;
+	// seen is the last step that the user looked at.
 	frontier, seen int
 	running        *scenarios.Running // until it is judged
 	result         *scenarios.Result  // nil until it is judged
@@ -91,7 +91,7 @@ type Judgement struct {
 }
 
 // Judging returns a function that judges a line which is not judged yet, for
-// another goroutine; Judged takes up what it returns.
+// another goroutine; Judged records what it returns.
 func (l *Line) Judging() func(context.Context) (*Judgement, error) {
 	running, initial := l.running, scenarios.Initial(l.Run)
 	return func(ctx context.Context) (*Judgement, error) {
@@ -115,7 +115,7 @@ const (
 	pointsSteps = 200_000
 )
 
-// Judged takes up what Judging's function returned.
+// Judged records what Judging's function returned.
 func (l *Line) Judged(j *Judgement) { l.result, l.points, l.running = j.result, j.points, nil }
 
 // Result returns what the run showed; nil until it is judged.
@@ -124,7 +124,7 @@ func (l *Line) Result() *scenarios.Result { return l.result }
 // recording is the observer that writes a line down.
 type recording struct {
 	line *Line
-	skip int // so many steps are written down already
+	skip int // the given number of steps are written down already
 }
 
 // Observe implements sim.Observer.
@@ -160,7 +160,7 @@ func (r *recording) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// reign takes up that another node leads, or none does any longer.
+// reign records that another node leads, or none does any longer.
 func (r *recording) reign(step *sim.Step) {
 	var last reign
 	if n := len(r.line.reigns); n > 0 {
@@ -176,7 +176,7 @@ func (r *recording) reign(step *sim.Step) {
 	}
 }
 
-// worldAt returns a world of its own after so many steps.
+// worldAt returns a world of its own after the given number of steps.
 func (l *Line) worldAt(step int) *sim.World {
 	from := l.snapshots.before(step)
 	w := from.state.Clone()

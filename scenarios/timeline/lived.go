@@ -21,7 +21,7 @@ type File struct {
 	Data []byte
 }
 
-// Lived is what the nodes of a real cluster did: it can be looked at only.
+// Lived is what the nodes of a real cluster did: it cannot be changed.
 type Lived struct {
 	files []File
 	steps []lived
@@ -33,7 +33,7 @@ type lived struct {
 	fresh protocols.Node // that begins with it; nil if none does
 }
 
-var errLived = errors.New("this has happened, at real nodes: it can be looked at only")
+var errLived = errors.New("this is a recording of real nodes, so it cannot be changed")
 
 // NewLived returns the subject of what the nodes of one cluster did, from the traces that
 // they left. The error is a *trace.Problem, behind the file's name.
@@ -97,7 +97,7 @@ func (v *Lived) step(run *live.Run, step *sim.Step) lived {
 	kept := lived{Step: *step}
 	kept.Effects = nil
 	if step.Node > protocols.NodesMost {
-		kept.Node, kept.Words = 0, protocols.PeerName(step.Node)+" is told something by the service"
+		kept.Node, kept.Words = 0, protocols.PeerName(step.Node)+" hears from the service"
 	}
 	if _, boots := step.Event.(protocols.Recovered); boots {
 		kept.fresh = run.Fresh(step.Node)

@@ -23,7 +23,7 @@ type rowCache struct {
 	rows map[int]Row
 }
 
-// Rows returns the steps from first to last of the line on which one stands: those
+// Rows returns the steps from first to last of the current line: those
 // of them that there are.
 func (t *Timeline) Rows(first, last int) []Row {
 	l := t.at.Line
@@ -43,7 +43,7 @@ func (t *Timeline) Rows(first, last int) []Row {
 	return rows
 }
 
-// Row returns a step of the line on which one stands.
+// Row returns a step of the current line.
 func (t *Timeline) Row(step int) Row { return t.Rows(step, step)[0] }
 
 // makeRows makes the steps from first to last again, and remembers their rows.
@@ -64,7 +64,7 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 	if of < 1 || of > l.Len() {
 		return past
 	}
-	// caused are steps that are in it for what they set going; upTo is, for each node, the last step of it that is in the past.
+	// caused are steps that are in it for what they caused; upTo is, for each node, the last step of it that is in the past.
 	upTo := map[protocols.NodeID]int{}
 	caused := map[int]bool{of: true}
 	for step := of; step >= max(first, 1); step-- {
@@ -85,7 +85,7 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 	return past
 }
 
-// Matches tells whether a step has all words that somebody looks for, in small letters:
+// Matches reports whether a step has all words that the user looks for, in lower case:
 // node:NAME, type:NAME (of a message, a timer, a kind of step), key:NAME, and others that
 // stand in the step's sentence. name names nodes.
 func (r *Row) Matches(name func(protocols.NodeID) string, words []string) bool {
@@ -111,31 +111,29 @@ type Search struct {
 	words []string
 }
 
-// Search returns a search of the line on which one stands for steps that have all words
-// of a text. Capital letters do not matter.
+// Search returns a search of the current line for steps that have all words
+// of a text. Case does not matter.
 func (t *Timeline) Search(text string) *Search {
 	return &Search{words: strings.Fields(strings.ToLower(text)), line: t.at.Line.apart()}
 }
 
-// apart returns what of the line it takes to make its steps, for another goroutine.
+// apart returns a copy of the line that another goroutine may read.
 func (l *Line) apart() *Line {
-	kept := snapshots{kept: slices.Clone(l.snapshots.kept), spacing: l.Len() + 1}
-	return &Line{steps: l.steps, unseen: l.unseen, again: l.again, snapshots: kept}
+	apart := *l
+	apart.snapshots = snapshots{kept: slices.Clone(l.snapshots.kept), spacing: l.Len() + 1}
+	return &apart
 }
 
-// Replay makes the steps from first to last again, and shows each with the world after it. It may
-// be used by another goroutine than that of the Timeline.
-func (l *Line) Replay(first, last int, show func(*sim.World, *sim.Step)) {
-	l = l.apart()
-	w := l.worldAt(max(first-1, 0))
-	for step := first; step <= last; step++ {
-		var made sim.Step
-		l.redo(w, step, &made)
-		show(w, &made)
+// Apart returns a timeline that has only the current line, for use by another goroutine.
+func (t *Timeline) Apart() *Timeline {
+	l := t.at.Line.apart()
+	if l.Parent != nil {
+		l.Parent = l.Parent.apart()
 	}
+	return &Timeline{Subject: t.Subject, at: Position{l, t.at.Step}}
 }
 
-// Run returns the steps found, growing. The error is the context's.
+// Run returns the steps found, in ascending order. The error is the context's.
 func (s *Search) Run(ctx context.Context) ([]int, error) {
 	var found []int
 	w := s.line.worldAt(0)

@@ -13,13 +13,13 @@ const (
 	SpacingMin   = 256
 )
 
-// snapshot is the world after so many steps.
+// snapshot is the world after the given number of steps.
 type snapshot struct {
 	step  int
 	state *sim.World
 }
 
-// snapshots are those of one run, growing.
+// snapshots are those of one run, in ascending order.
 type snapshots struct {
 	kept    []snapshot
 	spacing int
@@ -30,7 +30,7 @@ func newSnapshots(start *sim.World) snapshots {
 	return snapshots{kept: []snapshot{{0, start}}, spacing: SpacingMin}
 }
 
-// due tells whether a snapshot is wanted after a step.
+// due reports whether a snapshot is wanted after a step.
 func (s *snapshots) due(step int) bool {
 	return step >= s.kept[len(s.kept)-1].step+s.spacing
 }
@@ -53,7 +53,7 @@ func (s *snapshots) add(step int, state *sim.World) {
 	s.kept = thinned
 }
 
-// wants tells whether the state after a step is worth keeping on a way that was
+// wants reports whether the state after a step is worth keeping on a way that was
 // longer than it should be: snapshots were forgotten.
 func (s *snapshots) wants(step int) bool {
 	return step%s.spacing == 0 && len(s.kept) < SnapshotsMax

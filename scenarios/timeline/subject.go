@@ -111,7 +111,7 @@ func (s *Subject) options(interventions []trace.Intervention) scenarios.Options 
 	return scenarios.Options{Seed: s.Seed, Mutant: s.Mutant, Hashless: true, Interventions: interventions, Refine: s.Refine}
 }
 
-// settle takes up what became of the interventions: the last one must have been done.
+// settle records what became of the interventions: the last one must have been done.
 func (l *Line) settle(done []scenarios.Done) error {
 	if len(l.Interventions) == 0 {
 		return nil
@@ -181,7 +181,7 @@ func FromTrace(lab *scenarios.Lab, r io.Reader) (*Subject, []string, error) {
 	var runs []string
 	for i, h := range headers {
 		if h.Seed != s.Seed || h.Mutant != s.Mutant || string(h.Document) != string(first.Document) || slices.Contains(runs, h.Run) {
-			return nil, nil, fmt.Errorf("section %d of the trace is not a run more of scenario %s with seed %d", i+1, scenario.Name, s.Seed)
+			return nil, nil, fmt.Errorf("section %d of the trace is not another run of scenario %s with seed %d", i+1, scenario.Name, s.Seed)
 		}
 		if !slices.ContainsFunc(scenario.Runs, func(r language.Run) bool { return r.Name == h.Run }) {
 			return nil, nil, fmt.Errorf("section %d of the trace is of run %q, which its scenario does not have", i+1, h.Run)

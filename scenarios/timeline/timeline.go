@@ -8,7 +8,7 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Timeline is the tree of all lines of a subject, and where somebody stands in it.
+// Timeline is the tree of all lines of a subject, and the current position in it.
 type Timeline struct {
 	*Subject
 	lines []*Line
@@ -33,7 +33,7 @@ func New(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
 	return t, nil
 }
 
-// visited takes note of where somebody came.
+// visited takes note of a visit.
 func (t *Timeline) visited() {
 	l := t.at.Line
 	l.seen = max(l.seen, t.at.Step)
@@ -61,7 +61,7 @@ func (t *Timeline) forget() {
 }
 
 // DraftRun executes a run of the scenario as planned, with the interventions that the
-// subject has for it. It changes nothing: Adopt takes the line up. A run that was
+// subject has for it. It changes nothing: Adopt adds the line. A run that was
 // adopted before is returned as it is.
 func (t *Timeline) DraftRun(ctx context.Context, run int) (*Line, error) {
 	if t.roots[run] != nil {
@@ -83,7 +83,7 @@ func (t *Timeline) Draft(p Position, intervention trace.Intervention) *Draft {
 	return t.draft(p.Line.root, p, append(p.Line.interventionsUpTo(p.Step), intervention))
 }
 
-// Adopt takes up a line that was drafted, and goes to it: to the start of a run,
+// Adopt adds a line that was drafted, and goes to it: to the start of a run,
 // or behind the intervention by which it leaves its parent. A line that was adopted
 // before is only gone to.
 func (t *Timeline) Adopt(l *Line) {
@@ -97,7 +97,7 @@ func (t *Timeline) Adopt(l *Line) {
 	t.GoTo(Position{l, l.arrival()})
 }
 
-// arrival is where one stands after the intervention by which a line came to be.
+// arrival is at the current step after the intervention by which a line came to be.
 func (l *Line) arrival() int {
 	if l.Parent == nil {
 		return 0
@@ -120,7 +120,7 @@ func (t *Timeline) place(l *Line) {
 // not executed yet.
 func (t *Timeline) Runs() []*Line { return t.roots }
 
-// Hash returns the hash of all that the world is where one stands.
+// Hash returns the hash of all that the world is at the current step.
 func (t *Timeline) Hash() uint64 { return t.view.hash(t.at) }
 
 // Hashed returns Hash if it is known, or is known quickly: that of a large world
@@ -135,7 +135,7 @@ func (t *Timeline) Hashed() (hash uint64, ok bool) {
 // Nodes returns the names of the nodes.
 func (t *Timeline) Nodes() []string { return t.World().Setup().Names }
 
-// World returns the world where one stands. It is not to be changed.
+// World returns the world at the current step. It is not to be changed.
 func (t *Timeline) World() *sim.World { return t.view.now(t.at).after }
 
 // Before returns the world before the step that led here; nil at the start.

@@ -284,7 +284,7 @@ func TestInboxTellsWhyNot(t *testing.T) {
 			}
 		}
 	}
-	for _, want := range []string{"a stream loses nothing: cut the link (P)", "a stream keeps its order: others are before it", "it happens once"} {
+	for _, want := range []string{"a stream loses nothing: cut the link (P)", "a stream keeps its order: other messages come first", "it happens once"} {
 		if !reasons[want] {
 			t.Errorf("nobody says %q", want)
 		}

@@ -2,12 +2,12 @@ package timeline
 
 import "quorumlab/sim"
 
-// view holds the worlds before and after the step that led to where one stands.
+// view holds the worlds before and after the step that led to at the current step.
 type view struct {
 	at            Position
 	before, after *sim.World
-	// near is a world some steps before those that were looked at last: who goes
-	// back goes on doing so.
+	// near is a world some steps before those that were looked at last: a user
+	// who steps back usually continues to.
 	near     snapshot
 	nearLine *Line
 	step     sim.Step // that led from before to after
@@ -42,7 +42,7 @@ func (v *view) now(p Position) *view {
 	return v
 }
 
-// nearby is how many steps before where somebody came the view keeps a world.
+// nearby is how many steps before a visit the view keeps a world.
 const nearby = 128
 
 // worldAt is that of the line, but quicker near to where one was.

@@ -6,22 +6,22 @@ import (
 	"slices"
 )
 
-// Position is a place on a line: after so many steps.
+// Position is a place on a line: after the given number of steps.
 type Position struct {
 	Line *Line
 	Step int
 }
 
-// At returns where one stands.
+// At returns the current position.
 func (t *Timeline) At() Position { return t.at }
 
-// Line returns the line on which one stands, Step the step after which, and Last how many
+// Line returns the current line, Step the step after which, and Last how many
 // steps it has.
 func (t *Timeline) Line() *Line { return t.at.Line }
 func (t *Timeline) Step() int   { return t.at.Step }
 func (t *Timeline) Last() int   { return t.at.Line.Len() }
 
-// Properties returns how all properties stand where one is, Violations what the line
+// Properties returns how all properties stand at the current step, Violations what the line
 // violates.
 func (t *Timeline) Properties() []Property { return t.at.Line.Properties(t.at.Step) }
 func (t *Timeline) Violations() []Property { return t.at.Line.Violations() }
@@ -38,7 +38,7 @@ func (t *Timeline) GoTo(p Position) {
 	t.Go(p.Step)
 }
 
-// Origin returns where one stands or, on a branch, where that leaves a line that was there
+// Origin returns the current position or, on a branch, where that leaves a line that was there
 // from the beginning.
 func (t *Timeline) Origin() Position {
 	p := t.at
@@ -48,7 +48,7 @@ func (t *Timeline) Origin() Position {
 	return p
 }
 
-// Add takes up a line. One without a name is called branch 1, 2 …
+// Add adds a line. One without a name is called branch 1, 2 …
 func (t *Timeline) Add(l *Line) {
 	for n := 1; l.Name == ""; n++ {
 		if name := fmt.Sprintf("branch %d", n); t.Named(name) == nil {
@@ -59,7 +59,7 @@ func (t *Timeline) Add(l *Line) {
 }
 
 // Branches returns the lines that people see: those that nobody went on from, and
-// the one on which one stands.
+// the current one.
 func (t *Timeline) Branches() []*Line {
 	return slices.DeleteFunc(slices.Clone(t.lines), func(l *Line) bool { return l.continued && l != t.at.Line })
 }
@@ -74,7 +74,7 @@ func (t *Timeline) Named(name string) *Line {
 	return nil
 }
 
-// Rename gives the branch on which one stands another name.
+// Rename gives the current branch another name.
 func (t *Timeline) Rename(name string) error {
 	if other := t.Named(name); other != nil && other != t.at.Line || name == "" {
 		return fmt.Errorf("there is a branch %q already", name)
@@ -83,7 +83,7 @@ func (t *Timeline) Rename(name string) error {
 	return nil
 }
 
-// Leave remembers where one stands, for Undo, before one acts.
+// Leave remembers the current position, for Undo, before one acts.
 func (t *Timeline) Leave() { t.back, t.forth = append(t.back, t.at), nil }
 
 // Undo goes to where one stood before one last acted. It reports false if one did
@@ -104,7 +104,7 @@ func (t *Timeline) swap(from, to *[]Position) bool {
 	return true
 }
 
-// Mark remembers where one stands under a name.
+// Mark remembers the current position under a name.
 func (t *Timeline) Mark(name string) {
 	if t.marks == nil {
 		t.marks = map[string]Position{}
@@ -127,19 +127,40 @@ func (t *Timeline) Jump(name string) bool {
 	return ok
 }
 
-// Landmark is a place that was marked.
+// Marks returns the names of all marks, sorted.
+func (t *Timeline) Marks() []string { return slices.Sorted(maps.Keys(t.marks)) }
+
+// Landmark is a sign on the scrubber.
 type Landmark struct {
-	Name, Line string
-	Step       int
-	Here       bool // on the line on which one stands
+	Step  int
+	Glyph rune
+	Name  string
 }
 
-// Marks returns all marks, sorted by name.
-func (t *Timeline) Marks() []Landmark {
-	var all []Landmark
-	for _, name := range slices.Sorted(maps.Keys(t.marks)) {
-		p := t.marks[name]
-		all = append(all, Landmark{name, p.Line.Name, p.Step, p.Line == t.at.Line})
+// Landmarks returns the faults, questions, marks, fork and violations of the current line, in
+// that order: where two meet on a screen, the later one matters more.
+func (t *Timeline) Landmarks() (all []Landmark) {
+	l := t.at.Line
+	for _, b := range l.bands {
+		if b.Step > len(t.Nodes()) { // not the first boots
+			all = append(all, Landmark{b.Step, Faults.Glyph(), "fault"})
+		}
+	}
+	for _, c := range l.Cues() {
+		if c.Answer != "" {
+			all = append(all, Landmark{c.Step, '?', "question"})
+		}
+	}
+	for _, name := range t.Marks() {
+		if p := t.marks[name]; p.Line == l {
+			all = append(all, Landmark{p.Step, []rune(name)[0], "mark"})
+		}
+	}
+	if l.Parent != nil {
+		all = append(all, Landmark{l.Fork, '⑂', "fork"})
+	}
+	for _, v := range l.Violations() {
+		all = append(all, Landmark{v.First, '✗', "violation"})
 	}
 	return all
 }

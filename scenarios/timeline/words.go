@@ -1,6 +1,10 @@
 package timeline
 
 import (
+	"fmt"
+	"slices"
+	"time"
+
 	"quorumlab/protocols"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
@@ -28,22 +32,47 @@ const (
 	Faults     Mark = "fault" // a partition and other changes of the environment
 )
 
-// Glyph is the sign of such a step on every screen: one column wide, and of a shape of its own.
-func (m Mark) Glyph() rune { return glyphs[m] }
+// Glyph returns the sign of such a step on every screen: one column wide, with a shape of its own.
+func (m Mark) Glyph() rune {
+	return signs[slices.IndexFunc(signs, func(s Sign) bool { return s.Mark == m })].Glyph
+}
 
-var glyphs = map[Mark]rune{
-	Receives: '●', Fires: '◷', Forces: '■', Boots: '▲', Stops: '✖', Pauses: '‖', Resumes: '▶', Asks: '?', Requests: '◆',
-	Answers: '◇', Loses: '○', Duplicates: '⧉', Corrupts: '≁', Breaks: '╫', Faults: '!',
+// Sign is an entry in the legend of diagrams.
+type Sign struct {
+	Mark    Mark
+	Glyph   rune
+	Meaning string
+}
+
+// Legend returns the signs of all kinds of steps.
+func Legend() []Sign { return signs }
+
+var signs = []Sign{
+	{Receives, '●', "a message arrives"},
+	{Loses, '○', "a message is lost"},
+	{Duplicates, '⧉', "a message is duplicated"},
+	{Corrupts, '≁', "a message is corrupted"},
+	{Breaks, '╫', "a connection breaks"},
+	{Asks, '?', "a client starts an operation"},
+	{Requests, '◆', "a request reaches a node"},
+	{Answers, '◇', "an answer reaches its client"},
+	{Fires, '◷', "a timer fires"},
+	{Forces, '■', "a write reaches the disk"},
+	{Stops, '✖', "a node crashes"},
+	{Boots, '▲', "a node starts"},
+	{Pauses, '‖', "a node is paused"},
+	{Resumes, '▶', "a node resumes"},
+	{Faults, '!', "a fault, or its end"},
 }
 
 // Row is one step as people see it.
 type Row struct {
 	Step  int
 	Entry // what kind of step
-	// Name names what happened: the type of a message, a timer, an operation.
-	Name string
-	// Text says it in a sentence, its consequences too.
-	Text string
+	// Name labels the step in a diagram; Text is a sentence that also has its effects.
+	Name, Text string
+	// Client is the client that acted or got an answer, "" if none did.
+	Client string
 }
 
 // Entry is the outline of a step.
@@ -52,7 +81,7 @@ type Entry struct {
 	// Node is where it happened, 0 if at no node; From the sender of what
 	// arrived or was lost on the way to Node, 0 if there is none.
 	Node, From protocols.NodeID
-	// Cause is the step that set it going, 0 if it is not known.
+	// Cause is the step that caused it, 0 if it is not known.
 	Cause int
 }
 
@@ -107,8 +136,17 @@ var marks = map[sim.Kind]Mark{
 	sim.Pause: Pauses, sim.Resume: Resumes, sim.Invoke: Asks, sim.Arrive: Requests, sim.Expire: Asks, sim.Lose: Loses,
 }
 
-// row tells of a step that was just made in a world.
+// row describes the step that a world has just taken.
 func (l *Line) row(w *sim.World, s *sim.Step, number int) Row {
 	n := narrate.Of(w.Setup())
-	return Row{Step: number, Entry: l.outline(number), Name: n.Brief(s), Text: n.Step(s)}
+	row := Row{Step: number, Entry: l.outline(number), Name: n.Brief(s), Text: n.Step(s)}
+	if s.Client.Client != 0 {
+		row.Client = n.Who(s.Client.Client)
+	}
+	return row
+}
+
+// Seconds shows virtual time to the millisecond.
+func Seconds(d time.Duration) string {
+	return fmt.Sprintf("%d.%03ds", d/time.Second, d%time.Second/time.Millisecond)
 }

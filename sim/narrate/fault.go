@@ -48,11 +48,11 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 	case sim.LoseDisk:
 		switch {
 		case f.By > 0:
-			return fmt.Sprintf("%s: a copy of the disk that is %v old takes its place", name, f.By)
+			return fmt.Sprintf("%s: the disk is replaced by a copy that is %v old", name, f.By)
 		case !f.Disk.Blank():
-			return name + ": an older copy of the disk takes its place"
+			return name + ": the disk is replaced by an older copy"
 		}
-		return name + ": the disk is lost, an empty one takes its place"
+		return name + ": the disk is lost and replaced by an empty one"
 	case sim.ExchangeDisks:
 		return fmt.Sprintf("%s and %s: their disks are exchanged", name, n.Node(f.Peer))
 	}

@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"reflect"
@@ -12,7 +13,7 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Follow returns what is at a path such as Meta.Epoch in plain data.
+// Follow returns the value at a path in plain data, such as Meta.Epoch or History.Last().
 func Follow(root any, path string) (reflect.Value, error) {
 	v := reflect.ValueOf(root)
 	for name := range strings.SplitSeq(path, ".") {
@@ -23,7 +24,9 @@ func Follow(root any, path string) (reflect.Value, error) {
 			return v, fmt.Errorf("there is nothing that has a field %s", name)
 		}
 		of := v.Type()
-		if v = v.FieldByName(name); !v.IsValid() {
+		if method, is := strings.CutSuffix(name, "()"); is && v.CanAddr() && v.Addr().MethodByName(method).IsValid() {
+			v = v.Addr().MethodByName(method).Call(nil)[0]
+		} else if v = v.FieldByName(name); !v.IsValid() {
 			var known []string
 			for _, f := range reflect.VisibleFields(of) {
 				known = append(known, f.Name)
@@ -34,8 +37,9 @@ func Follow(root any, path string) (reflect.Value, error) {
 	return v, nil
 }
 
-// Glance tells in a word or two what a node has at a path (see protocols.Protocol.Glance): of a
-// map its keys, with their values if these are numbers, of a list how long it is; "" of a node without that.
+// Glance summarizes a field of a node (see protocols.Protocol.Glance): a map by its keys, with
+// their values if those are numbers, and a list by its length, or by the State of its only
+// element. It is "" if the node has no such field.
 func (n *Narrator) Glance(node protocols.Node, path string) string {
 	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
 		node = wrapper.Unwrap()
@@ -55,14 +59,19 @@ func (n *Narrator) Glance(node protocols.Node, path string) string {
 			keys = append(keys, key)
 		}
 		slices.Sort(keys)
-		return strings.Join(keys, " ")
+		return cmp.Or(strings.Join(keys, " "), None)
 	case reflect.Slice:
+		if v.Len() == 1 {
+			if state, err := Follow(v.Index(0).Interface(), "State"); err == nil {
+				return n.value(state, false)
+			}
+		}
 		return fmt.Sprint(v.Len())
 	}
 	return n.value(v, false)
 }
 
-// Holds tells which value a node has for a key; ok is false if it can have none.
+// Holds tells the value that a node holds for a key; ok is false if it stores no keys.
 func (n *Narrator) Holds(node protocols.Node, key string) (value string, ok bool) {
 	var holds protocols.StateMachine
 	if replica, is := protocols.As[protocols.Replica](node); is {
@@ -74,10 +83,13 @@ func (n *Narrator) Holds(node protocols.Node, key string) (value string, ok bool
 		return "", false
 	}
 	if part, is := protocols.As[protocols.Partial](node); is && !part.Keeps(key) {
-		return "–", true
+		return "", true
 	}
 	get := machine.Command{Op: machine.Get, Key: key}
 	result, known := holds.Query(get)
+	if r, is := result.(machine.Result); is && !r.Found {
+		return None, known
+	}
 	return n.result(get, result), known
 }
 
@@ -95,4 +107,71 @@ func Keys(commands []protocols.Command) []string {
 		}
 	}
 	return slices.Sorted(maps.Keys(keys))
+}
+
+// None stands for an empty set or a missing value in a table.
+const None = "–"
+
+// State lists the whole state of a node, one "path: value" for each field that is not zero.
+func (n *Narrator) State(node protocols.Node) (lines []string) {
+	n.leaves(reflect.ValueOf(node), "", false, func(path string, v reflect.Value) {
+		lines = append(lines, path[min(1, len(path)):]+": "+n.Value(v.Interface()))
+	})
+	return lines
+}
+
+// decisive are the fields of messages that decide what a receiver does.
+var decisive = strings.Fields("Ballot Epoch Term Zxid LastZxid Slot Transaction Vote Decision Leader Promised Commit Committed Chosen Granted Key Value")
+
+// gistWhole is how many fields a message may have for all of them to be shown.
+const gistWhole = 3
+
+// Gist labels an arrow: the type of a message with its ballot, epoch or term, and the command or
+// value that it carries. Small messages, and those without such fields, are shown in full.
+func (n *Narrator) Gist(message protocols.Message) string {
+	var names, all, chosen []string
+	n.leaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
+		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
+		switch v.Interface().(type) {
+		case protocols.Nonce:
+		case machine.Command, machine.Transaction:
+			all, chosen = append(all, text), append(chosen, text)
+		default:
+			if all = append(all, strings.ToLower(name)+" "+text); slices.Contains(decisive, name) && !slices.Contains(names, name) {
+				names, chosen = append(names, name), append(chosen, all[len(all)-1])
+			}
+		}
+	})
+	if len(chosen) == 0 {
+		return n.Value(message)
+	}
+	if len(all) <= gistWhole {
+		chosen = append(chosen, slices.DeleteFunc(all, func(text string) bool { return slices.Contains(chosen, text) })...)
+	}
+	return TypeName(message) + " " + strings.Join(chosen, ", ")
+}
+
+// leaves visits the fields of nested structs that are not zero. If into is set it also enters the
+// last element of each list.
+func (n *Narrator) leaves(v reflect.Value, path string, into bool, visit func(path string, v reflect.Value)) {
+	if !v.IsValid() || v.IsZero() || !v.CanInterface() {
+		return
+	}
+	switch v.Interface().(type) {
+	case machine.Command, machine.Transaction, worded, fmt.Stringer:
+		visit(path, v)
+		return
+	}
+	switch kind := v.Kind(); {
+	case kind == reflect.Pointer || kind == reflect.Interface:
+		n.leaves(v.Elem(), path, into, visit)
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			n.leaves(v.Field(i), path+"."+v.Type().Field(i).Name, into, visit)
+		}
+	case kind == reflect.Slice && into && v.Len() > 0 && v.Type().Elem().Kind() != reflect.Uint8:
+		n.leaves(v.Index(v.Len()-1), path, into, visit)
+	default:
+		visit(path, v)
+	}
 }

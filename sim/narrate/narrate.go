@@ -23,8 +23,8 @@ type Narrator struct {
 // Short is a good Most where a value stands in a line among others.
 const Short = 160
 
-// Of returns a Narrator that has the names from a setup. Who has none there, as in a real
-// cluster, is called by number.
+// Of returns a Narrator that takes the names from a setup. Nodes and clients without a name
+// there, as in a real cluster, are called by number.
 func Of(setup *sim.Setup) *Narrator {
 	return &Narrator{
 		Most: Short,
@@ -64,10 +64,19 @@ func joined(lead, what string) string {
 	return lead + what
 }
 
-// Brief tells only what it was that happened: a message, a timer, what a client asks.
+// Brief labels a step in a diagram, where the lanes already show which nodes take part.
 func (n *Narrator) Brief(s *sim.Step) string {
-	lead, what := n.event(s)
-	return cmp.Or(what, lead)
+	switch e := s.Event.(type) {
+	case protocols.Received:
+		return n.Gist(e.Message)
+	case protocols.TimerFired:
+		return "timer: " + protocols.TimerText(e.Timer)
+	case protocols.Persisted:
+		return fmt.Sprintf("write %d is on disk", e.Mark)
+	case protocols.Disconnected:
+		return "disconnected from " + n.Node(e.Peer)
+	}
+	return n.Event(s)
 }
 
 func (n *Narrator) event(s *sim.Step) (lead, what string) {
@@ -98,9 +107,6 @@ func (n *Narrator) event(s *sim.Step) (lead, what string) {
 	return n.client(&s.Client)
 }
 
-// Client tells what a client did, or learned.
-func (n *Narrator) Client(c *sim.ClientStep) string { return joined(n.client(c)) }
-
 func (n *Narrator) client(c *sim.ClientStep) (lead, what string) {
 	switch {
 	case c.Invoked:
@@ -127,7 +133,7 @@ func (n *Narrator) disk(d *protocols.Disk) string {
 	return strings.Join(kept, ", ")
 }
 
-// Change tells what befell nodes, links and messages in a step: a fault, or the end of one.
+// Change tells what happened to nodes, links or messages in a step: a fault, or its end.
 func (n *Narrator) Change(s *sim.Step) string {
 	c := &s.Choice
 	node, way := n.Node(c.Node), n.Node(c.Node)+"→"+n.Node(c.Peer)
@@ -164,7 +170,7 @@ func (n *Narrator) Change(s *sim.Step) string {
 	return c.Kind.String()
 }
 
-// Answer tells what came of a client's request.
+// Answer tells the outcome of a client's request.
 func (n *Narrator) Answer(c *sim.ClientStep) string {
 	switch c.Outcome {
 	case sim.Fail:
@@ -229,15 +235,14 @@ func (n *Narrator) write(w protocols.Write) string {
 	return n.Value(w)
 }
 
-// verbs say what a node does that makes a note of a kind. Of other kinds it is told that the
-// node notes them.
+// verbs describe each kind of note. Kinds that are missing here read "notes KIND".
 var verbs = map[protocols.NoteKind]string{
 	protocols.Role: "is now", protocols.Leading: "leads", protocols.Broadcast: "broadcasts", protocols.Delivered: "delivers",
 	protocols.Restored: "restores its state:", protocols.Synchronized: "synchronizes by", protocols.Diverged: "discards its own history",
 	protocols.Halted: "halts:", protocols.Begun: "asks for votes", protocols.Voted: "votes", protocols.Decided: "decides",
 	protocols.Blocked: "has a request blocked by a lock, which", protocols.Heuristic: "decides alone:",
 	protocols.Damage: "learns that the transaction was decided otherwise:", protocols.Proposed: "proposes",
-	protocols.Accepted: "accepts", protocols.Chosen: "learns that it is chosen", protocols.Promised: "promises",
+	protocols.Accepted: "accepts", protocols.Chosen: "learns the chosen value", protocols.Promised: "promises",
 	protocols.Lost: "reports that", protocols.Leased: "holds the lease", protocols.Lapsed: "gives up the lease",
 	protocols.Acquired: "acquires", protocols.Released: "releases", protocols.Admitted: "admits a request to",
 	protocols.Published: "publishes", protocols.Learned: "uses",

@@ -26,7 +26,7 @@ func (n *Narrator) Value(v any) string {
 // worded is a value that says itself in words.
 type worded interface{ Words() string }
 
-// value shows a value; named tells whether a struct shows its type.
+// value shows a value; named reports whether a struct shows its type.
 func (n *Narrator) value(v reflect.Value, named bool) string {
 	if !v.IsValid() {
 		return "nothing"

@@ -3,9 +3,13 @@ package command
 import (
 	"bytes"
 	"context"
+	"net/http"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+
+	"quorumlab/sim"
 )
 
 // command runs a command line, which must end with a code.
@@ -32,107 +36,108 @@ func sound(t *testing.T, b *browser, where string) {
 	}
 }
 
-func TestReplayPageInABrowser(t *testing.T) {
+// text returns the visible text of the first element that a selector finds.
+func (b *browser) text(selector string) string {
+	b.t.Helper()
+	return ask[string](b, "return document.querySelector('"+selector+"').innerText")
+}
+
+// shows fails unless an element has a text in it.
+func (b *browser) shows(selector, want string) {
+	b.t.Helper()
+	if got := b.text(selector); !strings.Contains(got, want) {
+		b.t.Errorf("%s lacks %q: %.600s", selector, want, got)
+	}
+}
+
+// printed returns how many A4 pages the page takes on paper.
+func (b *browser) printed() int {
+	b.t.Helper()
+	var pdf struct{ Data []byte }
+	b.call(http.MethodPost, "/goog/cdp/execute", map[string]any{"cmd": "Page.printToPDF", "params": map[string]any{"preferCSSPageSize": true}}, &pdf)
+	return len(regexp.MustCompile(`/Type /Page\b`).FindAll(pdf.Data, -1))
+}
+
+// suitsAllMedia checks a page on a phone in the dark, and on paper.
+func suitsAllMedia(t *testing.T, b *browser, name string) {
+	t.Helper()
+	background := func() string { return ask[string](b, `return getComputedStyle(document.body).backgroundColor`) }
+	b.keep(name + "-laptop")
+	sound(t, b, name)
+	light := background()
+	b.screen(390, 844, true, "screen")
+	b.keep(name + "-phone")
+	sound(t, b, name+" on a phone")
+	if background() == light {
+		t.Errorf("%s is as light in the dark as by day: %s", name, light)
+	}
+	if cut := ask[int](b, `return [...document.querySelectorAll("td")].filter((e) => e.getBoundingClientRect().right > 390).length`); cut > 0 {
+		t.Errorf("%s: a phone cuts off %d cells", name, cut)
+	}
+	b.screen(1280, 800, true, "print")
+	if pages := b.printed(); pages < 1 || pages > 12 || background() != light {
+		t.Errorf("%s is printed on %d pages of colour %s", name, pages, background())
+	}
+	b.screen(1280, 800, false, "screen")
+}
+
+func TestExportedPagesInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	folder := t.TempDir()
-	trace, page := filepath.Join(folder, "cap.trace.jsonl"), filepath.Join(folder, "cap.html")
-	mustExit(t, exitHeld, "run", "cap-partition", "--trace", trace)
-	mustExit(t, exitHeld, "export", trace, "--run", "figure-3-answer", "--out", page)
-	b.screen(1280, 900, false, "screen")
-	b.open("file://" + page)
-	where := func() string { return ask[string](b, `return document.getElementById("where").textContent`) }
-	if got := where(); !strings.HasPrefix(got, "step 23 of ") {
-		t.Errorf("it opens at %q, not at the violation", got)
+	export := func(name string, code int, args ...string) {
+		t.Helper()
+		trace, page := filepath.Join(folder, name+".jsonl"), filepath.Join(folder, name+".html")
+		if args != nil {
+			mustExit(t, code, append(args, "--trace", trace)...)
+		}
+		mustExit(t, exitHeld, "export", trace, "--out", page)
+		b.open("file://" + page)
 	}
-	b.press("g", keyRight, "l", "n")
-	if got := where(); !strings.HasPrefix(got, "step 4 of ") {
-		t.Errorf("three steps on it is at %q", got)
-	}
-	b.press("h", "g")
-	if got := where(); !strings.HasPrefix(got, "step 1 of ") {
-		t.Errorf("at the start it is at %q", got)
-	}
-	b.press("v")
-	if got := ask[string](b, `return document.getElementById("what").textContent`); got != "B receives from N2: V0" {
-		t.Errorf("the violation is said to be %q", got)
-	}
-	if got := ask[string](b, `return document.querySelector("#verdicts .violated").textContent`); !strings.HasPrefix(got, "✗ linearizable: violated") {
-		t.Errorf("the verdict is %q", got)
-	}
-	b.keep("replay-violation")
-	// While the link is cut, N1's message to N2 is in N2's inbox; N1's state has V1.
-	state := func(node int) string {
-		return ask[string](b, `document.querySelectorAll("#nodes button")[`+string(rune('0'+node))+`].click();
-			return document.getElementById("inbox").textContent + "|" + document.getElementById("state").textContent`)
-	}
-	if got := state(1); !strings.Contains(strings.Split(got, "|")[0], "from N1: Append") || !strings.Contains(got, "sessions.machine.values.VV0") {
-		t.Errorf("N2's inbox and state: %.300s", got)
-	}
-	if got := state(0); !strings.Contains(got, "sessions.machine.values.VV1") {
-		t.Errorf("N1's state: %.300s", got)
-	}
-	// The slider and a row of the diagram go there too.
-	ask[any](b, `const s = document.getElementById("slider"); s.value = 9; s.oninput(); return null`)
-	if got := where(); !strings.HasPrefix(got, "step 10 of ") {
-		t.Errorf("by the slider it is at %q", got)
-	}
-	ask[any](b, `document.querySelectorAll("#diagram .frame")[4].dispatchEvent(new MouseEvent("click", {bubbles: true})); return null`)
-	if got := where(); !strings.HasPrefix(got, "step 5 of ") {
-		t.Errorf("by the diagram it is at %q", got)
-	}
-	sound(t, b, "desk")
-	b.screen(390, 844, true, "screen")
-	b.keep("replay-phone-dark")
-	sound(t, b, "phone")
+	b.screen(1280, 800, false, "screen")
+	export("cap", exitHeld, "run", "cap-partition")
+	b.shows("#where", "23/")
+	b.shows("#told", "✗ linearizable: violated")
+	b.shows("#facts", "V1\tV0")
+	b.shows("#inbox", "N1→N2 Append")
+	suitsAllMedia(t, b, "export")
+	b.press("g", keyRight, "l", "l", "h")
+	b.shows("#where", "2/")
+	b.shows("#verdicts", "step 23 violates it")
+	b.click("#verdicts button")
+	b.shows("#told", "B receives from N2: V0")
+	b.press("s")
+	b.shows("#state", "N1 Role: primary")
+
+	export("zab", exitHeld, "run", "zab-partition")
+	b.shows("#picture", "✕") // it opens during the partition, thousands of steps into the run
+
+	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
+	export("model", exitViolated, "check", "register-single", "--set", "servers=2")
+	b.shows("#told", "GetOk(4, nothing)")
+	sound(t, b, "model")
+	export("world", exitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
+	b.shows("#told", "linearizable: violated")
+	recordLife(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
+	export("life", 0)
+	b.press("g", "G")
+	b.shows("#told", "n1 crashes")
+	sound(t, b, "life")
 }
 
 func TestReportPageInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	folder := t.TempDir()
 	mustExit(t, exitHeld, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
-	b.screen(1280, 900, false, "screen")
+	b.screen(1280, 800, false, "screen")
 	b.open("file://" + filepath.Join(folder, "report.html"))
-	if got := ask[string](b, `return document.querySelector("#headline + p + div tbody tr td:nth-child(2)").textContent`); !strings.HasPrefix(got, "✗ violated") {
-		t.Errorf("the headline's first verdict is %q", got)
-	}
+	b.shows("tbody td:nth-child(2)", "✗ violated")
 	if n := ask[int](b, `return document.querySelectorAll("figure svg").length`); n < 6 {
 		t.Errorf("%d plots", n)
 	}
-	light := ask[string](b, `return getComputedStyle(document.body).backgroundColor`)
-	b.keep("report-desk")
-	sound(t, b, "desk")
-
-	// The diagram of the first witness is stepped with the keyboard.
-	where := func() string { return ask[string](b, `return document.querySelector(".stepper .where").textContent`) }
-	ask[any](b, `const s = document.querySelector(".stepper"); s.scrollIntoView({behavior: "instant"}); s.focus({preventScroll: true}); return null`)
-	b.press(keyHome)
-	first := where()
-	b.press(keyRight, "l")
-	if got := where(); !strings.Contains(first, "(1 of ") || !strings.Contains(got, "(3 of ") {
-		t.Errorf("from %q two steps lead to %q", first, got)
-	}
-	if n := ask[int](b, `return document.querySelectorAll(".stepper")[0].querySelectorAll(".frame:not(.later)").length`); n != 3 {
-		t.Errorf("%d rows of the diagram are shown, want 3", n)
-	}
+	suitsAllMedia(t, b, "report")
+	reason := strings.TrimSuffix(b.text(".violation p"), ".")
+	b.click(".violation .button")
+	b.shows("#told", reason)
 	b.keep("report-witness")
-
-	b.screen(390, 844, true, "screen")
-	if dark := ask[string](b, `return getComputedStyle(document.body).backgroundColor`); dark == light {
-		t.Errorf("in the dark the page is as light as by day: %s", dark)
-	}
-	if got := ask[string](b, `return getComputedStyle(document.querySelector("figure svg text")).fill`); got != ask[string](b, `return getComputedStyle(document.body).color`) {
-		t.Errorf("in the dark the text of plots is %s", got)
-	}
-	ask[any](b, `document.querySelector("#plots").scrollIntoView({behavior: "instant"}); return null`)
-	b.keep("report-phone-dark")
-	sound(t, b, "phone")
-
-	b.screen(1100, 800, true, "print")
-	if paper := ask[string](b, `return getComputedStyle(document.body).backgroundColor`); paper != "rgb(255, 255, 255)" {
-		t.Errorf("paper is %s", paper)
-	}
-	if shown := ask[string](b, `return getComputedStyle(document.querySelector(".stepper .controls")).display`); shown != "none" {
-		t.Error("buttons are printed")
-	}
-	b.keep("report-print")
+	sound(t, b, "witness")
 }

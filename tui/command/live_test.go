@@ -13,7 +13,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
-	"quorumlab/reports/film"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -137,7 +136,7 @@ func stepLives(t *testing.T, name string) {
 			t.Errorf("code %d: no %q: %s%s", code, want, stdout, stderr)
 		}
 	}
-	for _, format := range film.FormatNames() {
+	for _, format := range formatNames() {
 		stdout, stderr, code := quorumlab(t, "export", name, "--format", format)
 		if code != exitHeld || !strings.Contains(stdout, "receives from client 1") {
 			t.Errorf("%s: code %d: %s", format, code, stderr)

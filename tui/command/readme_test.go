@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -20,10 +21,6 @@ const (
 	// left stands for lines that the transcript leaves out.
 	left = "…"
 )
-
-// among matches the lines that the transcript leaves out: what happens before
-// the link is cut and after it is healed, and what is summed up in "given up".
-var among = regexp.MustCompile(`^ +([01]\.\d+s  |1\d\.\d+s  |answered |side N|✓ N|✓ hold,|–|epoch-)`)
 
 func readme(t *testing.T) string {
 	t.Helper()
@@ -66,47 +63,54 @@ func TestReadme(t *testing.T) {
 	}
 }
 
-// transcript runs the command and returns what the README shows of it: the
-// story of the first run that gives something up, of the next what it gave up,
-// and the sum.
+// transcript runs the command and returns what the README shows of it: the verdicts of the two
+// runs that give something up.
 func transcript(t *testing.T) string {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, strings.Fields(transcribed)...)
 	if code != exitHeld {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}
-	sections := strings.Split(stdout, "\n\n")
-	if len(sections) != 5 {
-		t.Fatalf("found %d sections, want a title, three figures and a summary:\n%s", len(sections), stdout)
+	shown := regexp.MustCompile(`(?m)^(figure-3.*\n|  ✗ .*\n(      .*\n)*|  given up: [ac].*\n|✓ all .*\n)`).FindAllString(stdout, -1)
+	if len(shown) != 8 {
+		t.Fatalf("found %q, want two runs with their violations and what they gave up, and the sum:\n%s", shown, stdout)
 	}
-	next := strings.Split(sections[3], "\n")
-	title, _, _ := strings.Cut(sections[0], "\n")
-	shown := []string{title, left}
-	leave := func(line string) bool { return among.MatchString(line) }
-	shown = append(shown, elided(strings.Split(sections[2], "\n"), leave)...)
-	shown = append(shown, "", next[0])
-	kept := false
-	shown = append(shown, elided(next[1:], func(line string) bool {
-		if !strings.HasPrefix(line, "      ") { // else it goes on
-			kept = strings.HasPrefix(line, "  ✗ N2 answered") || strings.HasPrefix(line, "  given up")
-		}
-		return !kept
-	})...)
-	return strings.Join(append(shown, "", sections[4]), "\n")
+	return left + "\n" + strings.Join(shown, "")
 }
 
-// elided returns lines with a sign in the place of those to be left out.
-func elided(lines []string, leave func(string) bool) []string {
-	var shown []string
-	for _, line := range lines {
-		switch {
-		case !leave(line):
-			shown = append(shown, line)
-		case len(shown) == 0 || shown[len(shown)-1] != left:
-			shown = append(shown, left)
+// TestReadmePictures runs the command that each picture of the README has as its title; with
+// -update it keeps the result. The pictures must have the same words; hashes and curves may
+// drift between updates, for they change with every detail of a protocol.
+func TestReadmePictures(t *testing.T) {
+	pictures := regexp.MustCompile(`<img src="(\S+)" .* title="quorumlab (.*)">`).FindAllStringSubmatch(readme(t), -1)
+	if len(pictures) != 2 {
+		t.Fatalf("the README has %d pictures, want the stepper and a report", len(pictures))
+	}
+	words := func(svg string) string {
+		return regexp.MustCompile(`<[^>]*>|#[0-9a-f]{8}|\s`).ReplaceAllString(svg, "")
+	}
+	for _, picture := range pictures {
+		file, args, folder := "../../"+picture[1], strings.Fields(picture[2]), t.TempDir()
+		if args[0] == "report" {
+			args = append(args, "--out", folder)
+		}
+		made, stderr, code := quorumlab(t, args...)
+		if code != exitHeld {
+			t.Fatalf("%s: exit code %d: %s", picture[2], code, stderr)
+		}
+		if written, err := os.ReadFile(filepath.Join(folder, filepath.Base(file))); err == nil {
+			made = string(written)
+			stepLinesOpen(t, folder) // a report takes seconds, so two tests share this one
+		}
+		if *update {
+			if err := os.WriteFile(file, []byte(made), 0o666); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if kept, err := os.ReadFile(file); err != nil || words(string(kept)) != words(made) || words(made) == "" {
+			t.Errorf("%s is not what `%s` makes (%v): go test ./tui/command -run Readme -update", file, picture[2], err)
 		}
 	}
-	return shown
 }
 
 // verbTable lists the verbs with what their help says of them.

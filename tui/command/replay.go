@@ -83,6 +83,7 @@ func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool,
 		l.show(true, report, nil)
 		return finished(reportCode(report))
 	}
+	l.phrases = scenarios.Phrases(lang)
 	if err := translate(report, lang); err != nil {
 		return err
 	}

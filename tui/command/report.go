@@ -40,7 +40,7 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	if len(result.Unplayed) > 0 {
 		paragraph(l.out, "  not played: ", "    ", strings.Join(result.Unplayed, "; "))
 	}
-	paragraph(l.out, "  given up: ", "    ", strings.Join(result.GivenUp(), "; "))
+	paragraph(l.out, "  ", "    ", l.phrases.Say("given up: "+strings.Join(result.GivenUp(0), "; ")))
 }
 
 // judged shows a judgement as a glyph and with a text, painted.
@@ -74,10 +74,10 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 		}
 	}
 	if len(plain) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphHolds, "✓ hold, as expected:")+" ", "      ", strings.Join(plain, ", "))
+		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphHolds, l.phrases.Say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
 	}
 	if len(untested) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphUntested, "– not put to the test:")+" ", "      ", strings.Join(untested, ", "))
+		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphUntested, l.phrases.Say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
 	}
 }
 
@@ -86,7 +86,11 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 	if v.Fact == "" {
 		lead += " " + v.Property + ":"
 	}
-	paragraph(l.out, "  "+l.paint.glyph(v.Glyph(), lead)+" ", "      ", v.Words())
+	words := v.Words()
+	if l.phrases != nil { // the name and the judgement are translated together
+		lead, words, _ = strings.Cut(l.phrases.Say(v.Line()), " ")
+	}
+	paragraph(l.out, "  "+l.paint.glyph(v.Glyph(), lead)+" ", "      ", words)
 }
 
 // printAvailability prints what was answered, a line a side.
@@ -155,15 +159,15 @@ func (l *lab) printSummary(report *scenarios.Report) {
 	switch {
 	case unexpected > 0:
 		fmt.Fprintln(l.out, l.paint.judged(verdict.Violated,
-			fmt.Sprintf("%d of %d verdicts are not as expected", unexpected, all)))
+			l.phrases.Say(fmt.Sprintf("%d of %d verdicts are not as expected", unexpected, all))))
 	case undecided > 0:
 		fmt.Fprintln(l.out, l.paint.judged(verdict.Unknown,
-			fmt.Sprintf("%d of %d verdicts are unknown", undecided, all)))
+			l.phrases.Say(fmt.Sprintf("%d of %d verdicts are unknown", undecided, all))))
 	default:
 		told := fmt.Sprintf("all %d verdicts are as expected", all)
 		if untested > 0 {
 			told += fmt.Sprintf(", %d of them not put to the test", untested)
 		}
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Holds, told))
+		fmt.Fprintln(l.out, l.paint.judged(verdict.Holds, l.phrases.Say(told)))
 	}
 }

@@ -4,18 +4,11 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"strings"
 	"testing"
-
-	"quorumlab/reports/film"
 )
 
-// TestReportStepLines: the lines under the witnesses of a report open where they say.
-func TestReportStepLines(t *testing.T) {
-	folder := t.TempDir()
-	if _, stderr, code := quorumlab(t, "report", "--protocols", "async-primary-backup", "--seeds", "1", "--out", folder); code != exitHeld {
-		t.Fatalf("exit code %d: %s", code, stderr)
-	}
+// stepLinesOpen checks that the commands under the violations of a report open where they say.
+func stepLinesOpen(t *testing.T, folder string) {
 	text, err := os.ReadFile(filepath.Join(folder, "report.md"))
 	if err != nil {
 		t.Fatal(err)
@@ -47,16 +40,5 @@ func TestReportStepLines(t *testing.T) {
 		if _, stderr, code := quorumlab(t, "export", trace, "--at", line[3], "--out", page); code != exitHeld {
 			t.Errorf("export of %s: exit code %d: %s", line[2], code, stderr)
 		}
-	}
-}
-
-// TestStepperExports: the stepper offers what export writes.
-func TestStepperExports(t *testing.T) {
-	var extensions []string
-	for _, e := range exporters() {
-		extensions = append(extensions, e.Extension)
-	}
-	if len(extensions) != len(film.Formats()) || !strings.Contains(strings.Join(extensions, " "), ".html") {
-		t.Errorf("the stepper offers %v", extensions)
 	}
 }

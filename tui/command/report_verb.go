@@ -28,6 +28,7 @@ type reportFlags struct {
 	initial   string
 	seeds     string
 	out       string
+	lang      string
 	json      bool
 }
 
@@ -45,8 +46,8 @@ func newReport(l *lab) *cobra.Command {
 			"so with the runs of one scenario; with --history it measures recorded histories, in the\n" +
 			"formats that linearize reads, including list transactions. The folder will contain\n" +
 			"report.html (a single self-contained file), report.md with its plots, report.json and\n" +
-			"junit.xml, and for each row its scenario, a history, the traces of violations and\n" +
-			"porcupine's pages. The same seeds give the same bytes.\n\n" + exitCodes,
+			"junit.xml, and for each row its scenario, a history, and for each violation its\n" +
+			"trace, a page that opens at it, and porcupine's page. The same seeds give the same bytes.\n\n" + exitCodes,
 		Example: "  quorumlab report --out /tmp/report\n" +
 			"  quorumlab report --protocols zab,2pc --seeds 1..100\n" +
 			"  quorumlab report --scenario cap-partition\n" +
@@ -62,6 +63,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringVar(&flags.seeds, "seeds", seedsDefault, "the seeds, as `A..B`, both included, or one")
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	f.BoolVar(&flags.json, "json", false, "print what is in report.json")
+	languageFlag(cmd, &flags.lang)
 	completeFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
 	completeFlag(cmd, "scenario", l.scenarioNames)
 	return cmd
@@ -70,6 +72,9 @@ func newReport(l *lab) *cobra.Command {
 func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if flags.scenario != "" && len(flags.histories) > 0 {
 		return usage("use one of them", "--scenario and --history make different reports")
+	}
+	if err := scenarios.CheckLanguage(flags.lang); err != nil {
+		return usage("", "--lang: %w", err)
 	}
 	started := time.Now()
 	undo, err := writable(flags.out)
@@ -83,6 +88,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 		return err
 	}
 	report := collected.Summary(flags.command(), scenarios.CodeVersion())
+	report.Lang, l.phrases = flags.lang, scenarios.Phrases(flags.lang)
 	// What was interrupted is written all the same: that takes a moment.
 	err = collected.Write(context.WithoutCancel(ctx), l.Lab, report, func(name string, write func(io.Writer) error) error {
 		name = filepath.Join(flags.out, filepath.FromSlash(name))
@@ -122,6 +128,9 @@ func (f reportFlags) command() string {
 	}
 	if len(f.histories) == 0 {
 		args = append(args, "--seeds", f.seeds)
+	}
+	if f.lang != scenarios.English {
+		args = append(args, "--lang", f.lang)
 	}
 	return commandLine(args...)
 }
@@ -238,7 +247,7 @@ func writable(folder string) (undo func(), err error) {
 func (l *lab) printSummaryOf(report *reports.Report) {
 	for i := range report.Rows {
 		row := &report.Rows[i]
-		paragraph(l.out, l.paint.strong(row.Title)+" ("+row.Label.Text+"): ", "    ", row.GaveUp)
+		paragraph(l.out, l.paint.strong(l.phrases.Say(row.Title))+" ("+row.Label.Text+"): ", "    ", l.phrases.Say(row.GaveUp))
 	}
 	for _, bug := range report.Bugs {
 		paragraph(l.out, l.paint.violated("✗ bug of the lab: "), "    ", bug)

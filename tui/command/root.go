@@ -23,7 +23,8 @@ type lab struct {
 	*scenarios.Lab
 	programs *program.Host
 	// native: some program of the command is not WebAssembly.
-	native bool
+	native  bool
+	phrases *scenarios.Phrasebook // of --lang; nil is English
 }
 
 // newRoot builds the tree of verbs.

@@ -118,6 +118,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		one.Runs = one.Runs[at : at+1]
 		scenario, last = &one, last+" --run "+flags.run
 	}
+	l.phrases = scenarios.Phrases(flags.lang)
 	if flags.refine {
 		if err := scenarios.Refinable(scenario); err != nil {
 			return err
@@ -230,7 +231,7 @@ func completeFlag(cmd *cobra.Command, flag string, names func() []string) {
 // languageFlag adds the flag that says in which language a scenario tells its story.
 func languageFlag(cmd *cobra.Command, lang *string) {
 	cmd.Flags().StringVar(lang, "lang", scenarios.English,
-		"the `language` of the narration: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
+		"the `language` of narration, titles, verdicts and keys: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
 	completeFlag(cmd, "lang", scenarios.Languages)
 }
 

@@ -6,7 +6,6 @@ import (
 	"context"
 	"encoding/base64"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -14,11 +13,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/tui/web"
+	"quorumlab/reports/site"
 )
 
 // simulatorPackage is what becomes the simulator of the page.
-const simulatorPackage = "quorumlab/tui/web/wasm"
+const simulatorPackage = "quorumlab/reports/site/wasm"
 
 // newSite makes `site`: the lab as a folder that a browser opens.
 func newSite(l *lab) *cobra.Command {
@@ -44,17 +43,12 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	if err != nil {
 		return err
 	}
-	files := map[string][]byte{"simulator.js": simulator, "wasm_exec.js": runtime}
-	err = fs.WalkDir(web.Page, ".", func(name string, entry fs.DirEntry, err error) error {
-		if err == nil && !entry.IsDir() {
-			files[name], err = web.Page.ReadFile(name)
-		}
-		return err
-	})
-	if err == nil {
-		err = os.MkdirAll(folder, 0o777)
+	var index bytes.Buffer
+	if err := site.Stepper("wasm_exec.js", "simulator.js").Write(&index); err != nil {
+		return internal(err)
 	}
-	if err != nil {
+	files := map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime}
+	if err := os.MkdirAll(folder, 0o777); err != nil {
 		return fileError(folder, err)
 	}
 	for name, data := range files {
@@ -117,7 +111,7 @@ func goTool(ctx context.Context, args ...string) ([]byte, error) {
 	cmd.Stderr = &problem
 	out, err := cmd.Output()
 	if err != nil {
-		return nil, usage("it needs Go, and runs in the folder of quorumlab's source", "go %s: %w\n%s", args[0], err, strings.TrimSpace(problem.String()))
+		return nil, usage("it needs Go; run it in quorumlab's source folder", "go %s: %w\n%s", args[0], err, strings.TrimSpace(problem.String()))
 	}
 	return out, nil
 }

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/tui/web"
+	"quorumlab/protocols/catalog"
+	"quorumlab/reports/site"
+	"quorumlab/scenarios"
 )
 
 // click clicks what a selector finds as a person would: it must be there to be seen, and
@@ -37,9 +39,6 @@ func TestSiteInABrowser(t *testing.T) {
 	folder := t.TempDir()
 	mustExit(t, exitHeld, "site", folder)
 	page := "file://" + filepath.Join(folder, "index.html")
-	text := func(selector string) string {
-		return ask[string](b, `return document.querySelector("`+selector+`").innerText`)
-	}
 	for _, screen := range []struct {
 		name          string
 		width, height int
@@ -49,22 +48,18 @@ func TestSiteInABrowser(t *testing.T) {
 		simulating(b, page)
 		b.keep("site-contents-" + screen.name)
 		b.click(`#contents a[href*="cap-partition"]`)
-		ask[any](b, `const s = document.querySelector("#choices select"); s.selectedIndex = 1; s.onchange({target: s}); return null`)
-		b.click(`[data-key="l"]`)
-		b.click(`[data-key="v"]`)
-		if got := text("#told"); !strings.HasPrefix(got, "✗ linearizable: violated") {
-			t.Errorf("%s: the violation is told as %q", screen.name, got)
+		b.shows("#told", "Two nodes, N1 and N2")
+		for clicks := 0; !strings.HasPrefix(b.text("#told"), "✗ linearizable: violated"); clicks++ {
+			if b.click(`[data-key="n"]`); clicks > 30 {
+				t.Fatalf("%s: Next does not lead to the violation: %s", screen.name, b.text("#told"))
+			}
 		}
-		if got := text("#facts"); !strings.Contains(got, "V1") || !strings.Contains(got, "V0") {
-			t.Errorf("%s: the nodes hold %q", screen.name, got)
-		}
+		b.shows("#facts", "V1\tV0")
 		b.keep("site-violation-" + screen.name)
-		b.click("#told button")
-		if got := text("#told"); !strings.Contains(got, "Nothing is violated any more") {
-			t.Errorf("%s: once prevented one is told %q", screen.name, got)
-		}
+		b.click(`[data-does="X"]`)
+		b.shows("#told", "nothing is violated any more")
 		b.click(".node") // crashes N1
-		if got := text("#picture"); !strings.Contains(got, "down") {
+		if got := b.text("#picture"); !strings.Contains(got, "down") {
 			t.Errorf("%s: N1 has crashed and the picture says %q", screen.name, got)
 		}
 		b.keep("site-crash-" + screen.name)
@@ -73,32 +68,81 @@ func TestSiteInABrowser(t *testing.T) {
 		}
 	}
 	b.click("#copy")
-	where, state := ask[string](b, `return location.href`), text("#where")+text("#facts")+text("#diagram")
+	where, state := ask[string](b, `return location.href`), b.text("#where")+b.text("#facts")+b.text("#diagram")
 	var tab struct{ Handle string }
 	b.call(http.MethodPost, "/window/new", map[string]any{"type": "tab"}, &tab)
 	b.call(http.MethodPost, "/window", map[string]any{"handle": tab.Handle}, nil)
 	b.screen(1920, 1080, false, "screen")
 	simulating(b, where)
-	if got := text("#where") + text("#facts") + text("#diagram"); got != state {
+	if got := b.text("#where") + b.text("#facts") + b.text("#diagram"); got != state {
 		t.Errorf("%s shows\n%s\nand was copied from\n%s", where, got, state)
 	}
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=1000000")
-	if got := text("#inbox"); got != "Nothing is to come." {
+	if got := b.text("#inbox"); got != "no events are pending" {
 		t.Errorf("at the end of a run what may happen next is %q", got)
 	}
+	firstLesson(b, page)
 	sameAsHere(t, b)
 	for _, message := range b.errors() {
 		t.Error(message)
 	}
 }
 
+// firstLesson is TestFirstLesson in a browser: start, a prediction, the violation, its
+// prevention and the next lesson, by the buttons on the page. It ends in Chinese.
+func firstLesson(b *browser, page string) {
+	const next = `[data-key="n"]`
+	ask[any](b, `localStorage.clear(); return null`)
+	b.screen(1280, 800, false, "screen")
+	b.click("#home")
+	for _, step := range []struct{ click, then string }{
+		{".here", "begin with one application"},
+		{next, "For how long do the"},
+		{"#prediction", ""},
+		{"#reveal", "You said: six. In fact: "},
+		{next, "n1 crashes"},
+		{next, "✗ clients answered 0 of 122"},
+		{`[data-does="X"]`, "nothing is violated any more"},
+		{next, "Given up: nothing"},
+		{`[data-does="n"]`, "three servers run it"},
+	} {
+		b.click(step.click)
+		if step.click == "#prediction" {
+			b.press("s", "i", "x")
+		}
+		b.shows("#told", step.then)
+	}
+	b.press("G")
+	b.keep("site-ending")
+	b.click(`[data-does="n"]`)
+	b.shows("#title", "A chain of tiers")
+	b.click(`[data-key="i"]`)
+	b.shows("#terms", ": ")
+	b.keep("site-terms")
+	b.click("dialog button")
+	b.click("#home")
+	b.shows("#contents", "✓ One application")
+	b.shows(".here", "next: A chain of tiers")
+	b.click("#contents input")
+	b.shows("#library", "zab-observer")
+
+	b.open("about:blank")
+	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=23&lang=zh")
+	b.shows("#told", "线性一致：被违反")
+	b.shows("#buttons", "下一处")
+	b.keep("site-chinese")
+	b.open("about:blank")
+	simulating(b, page)
+}
+
 // sameAsHere: what the browser shows at the end of a lesson of each chapter, its hash included,
 // is what this machine makes of it.
 func sameAsHere(t *testing.T, b *browser) {
-	here, err := web.NewSession()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
+	here := site.NewSession(lab)
 	var chapters []struct{ Lessons []struct{ Name string } }
 	if err := json.Unmarshal(here.Answer([]byte(`{"do":"contents"}`)), &chapters); err != nil || len(chapters) != 10 {
 		t.Fatalf("%d chapters: %v", len(chapters), err)
@@ -107,7 +151,7 @@ func sameAsHere(t *testing.T, b *browser) {
 		name := chapter.Lessons[0].Name
 		command := `{"do":"open","link":{"scenario":"` + name + `","seed":"1","step":"1000000"}}`
 		want := string(here.Answer([]byte(command)))
-		if got := ask[string](b, "return quorumlab('"+command+"')"); got != want || !strings.Contains(want, `"hash":"`) {
+		if got := ask[string](b, "return quorumlab('"+command+"')"); got != want || !strings.Contains(want, `"Hash":"`) {
 			t.Errorf("%s: the browser shows\n%.2000s\nand this machine\n%.2000s", name, got, want)
 		}
 	}

@@ -33,6 +33,7 @@ type stepFlags struct {
 	at     string
 	branch string
 	json   bool
+	svg    bool
 }
 
 // newStep makes `step`: somebody walks through a run, acts in it, and sees what
@@ -73,6 +74,7 @@ func newStep(l *lab) *cobra.Command {
 	f.StringVar(&flags.at, "at", "", "start after this `step`, or at the first \"violation\"")
 	f.StringVar(&flags.branch, "branch", "", "repeat these `interventions`, as step prints them when you leave a branch")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object, on a terminal too")
+	f.BoolVar(&flags.svg, "svg", false, "print a picture of the screen as SVG, for slides and documents")
 	return cmd
 }
 
@@ -102,6 +104,11 @@ func (l *lab) step(ctx context.Context, argument string, flags stepFlags, seeded
 			return err
 		}
 		all = []int{first}
+	}
+	if flags.svg {
+		picture, err := tui.Picture(ctx, tui.Options{Subject: opened.subject, Run: first, At: flags.at, Lang: flags.lang})
+		fmt.Fprint(l.out, picture)
+		return err
 	}
 	if l.onScreen() && !flags.json {
 		return l.showScreen(ctx, argument, flags, tui.Options{Subject: opened.subject, Run: first, Verify: opened.verify})
@@ -253,6 +260,11 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 		name, line := argument, t.Line()
 		if t.Scenario != first { // it was chosen on the screen
 			name = t.Scenario.Name
+			if lesson, _ := scenarios.FindLesson(options.Course, name); lesson != nil {
+				flags.sets = lesson.Sets
+			} else {
+				flags.sets = nil
+			}
 		}
 		args := verbWith("step", name)
 		if t.Simulated() && !isTrace {
@@ -271,7 +283,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 		}
 		return commandLine(append(args, "--at", strconv.Itoa(step))...)
 	}
-	options.In, options.Out, options.Exporters, options.At, options.Lang = l.in, os.Stdout, exporters(), flags.at, flags.lang
+	options.In, options.Out, options.At, options.Lang = l.in, os.Stdout, flags.at, flags.lang
 	if argument == "" && flags.foreign.node == "" || slices.Contains(l.scenarioNames(), argument) {
 		course, err := l.Course(flags.lang)
 		if err != nil {

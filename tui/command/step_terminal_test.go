@@ -116,7 +116,7 @@ func TestStepOnATerminal(t *testing.T) {
 		{"pgdown", " 8/66 "},
 		{"pgup", " 0/66 "},
 		{"v", "linearizable: violated, as this run is meant to show — read of V by B at N2"},
-		{"V", "no violation that way"},
+		{"V", "no violation in that direction"},
 		{"t", "linearizable: violated, as this run is meant to show"},
 		{"esc", "═ 2 diagram"},
 		{"X", "nothing is violated any more"},
@@ -137,9 +137,10 @@ func TestStepOnATerminal(t *testing.T) {
 		{"7", "═ 7 nodes"},
 		{"tab", "═ 1 inbox"},
 		{"o", "1 inbox of N1"},
-		{"o o w", "not possible: it comes when it is due"},
+		{"o o w", "not possible: it happens when it is due"},
 		{"2 + h", " 22/66 "},
-		{"i", "on the screen"},
+		{"s", "N1 Role: primary"},
+		{"esc i", "on the screen"},
 		{"esc [", "═ 2 diagram"},
 		{"+ c", "crash which node?"},
 		{"esc r", "restart which node?"},
@@ -154,7 +155,7 @@ func TestStepOnATerminal(t *testing.T) {
 		{"enter", "written: cap-partition-figure-3-block.html"},
 		{"?", "type to filter"},
 		{"esc D", "choose an item in the inbox first"},
-		{"1 x", "not possible: what a client asks is the scenario's"},
+		{"1 x", "not possible: the scenario decides what clients ask"},
 		{"enter", "⑂ branch 2"},
 		{"space", "▶ 5/s"},
 		{"space 2", "═ 2 diagram"},
@@ -170,7 +171,7 @@ func TestStepOnATerminal(t *testing.T) {
 		term.shows(step.want)
 	}
 	term.keys("q")
-	term.shows("start here: ")
+	term.shows("next: ", "✓  4 min  The CAP proof") // G has shown the end of this lesson
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
@@ -219,27 +220,28 @@ func colours(screen string) string {
 }
 
 // TestFirstLesson goes from the start to the second lesson by the hints on the screen alone: a prediction, a
-// violation, which is prevented. Who needs four seconds a key is there in less than two minutes.
+// violation, which is prevented. At four seconds a key that takes less than two minutes.
 func TestFirstLesson(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step")
 	term.shows("contents", "start here: ")
 	keys := 0
 	for _, step := range []struct{ hint, key, then string }{
-		{"enter take", "enter", "═ 2 who is who"},
+		{"enter choose", "enter", "═ 2 who is who"},
 		{"n next", "n", "n1 runs the whole application"},
 		{"n next", "n", "For how long do the"},
 		{"a predict", "a", "what do you think?"},
 		{"what do you think?", "six seconds", "six seconds"},
 		{"", "enter", "You said: six seconds. In fact: "},
 		{"n next", "n", "n1 crashes"},
+		{"n next", "n", "✗ clients answered 0 of 122"},
 		{"n next", "n", " 14.000s "},
 		{"n next", "n", "Why: with one server"},
 		{"n next", "n", "Given up: availability: clients answered 0 of 122"},
 		{"X  What if this had never happened: n1 crashes", "X", "nothing is violated any more"},
 		{"", "n", "Given up: nothing"},
-		{"n  goes to the next run", "n", "2 of 2: three servers run"},
+		{"n  Next run", "n", "2/2: three servers run"},
 		{"q leave", "q", "next: "},
-		{"enter take", "enter", "tiers/"},
+		{"enter choose", "enter", "tiers/"},
 	} {
 		term.shows(step.hint)
 		term.keys(step.key)

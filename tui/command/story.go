@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/linear"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/timeline"
 	"quorumlab/tui"
 )
 
@@ -29,7 +30,7 @@ func (l *lab) printStory(story []scenarios.Line) {
 		case "ask", "answer":
 			word = l.paint.holds(word)
 		}
-		paragraph(l.out, l.paint.faint(fmt.Sprintf("%10s", tui.Seconds(at)))+"  "+word+" ", storyIndent, text)
+		paragraph(l.out, l.paint.faint(fmt.Sprintf("%10s", timeline.Seconds(at)))+"  "+word+" ", storyIndent, text)
 	}
 	for _, line := range story {
 		kind := string(line.Kind)

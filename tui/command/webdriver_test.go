@@ -132,7 +132,6 @@ func (b *browser) press(keys ...string) {
 // The keys without a sign.
 const (
 	keyRight = "\ue014"
-	keyHome  = "\ue011"
 )
 
 // devtools sends a command that only Chromium has.

@@ -1,5 +1,13 @@
 # The narration of 2pc-coordinator-crash in Chinese, by the English line.
 title: "协调者宕机时，两阶段提交会阻塞"
+about: "银行的两家分行各管自己的账户，总行用两阶段提交在它们之间转账。分行一旦投了 YES，就既不能自行提交，也不能自行中止。这时总行崩溃了。两家分行都没有问题，两个账户却一直锁着，直到总行恢复：这就是两阶段提交发生阻塞的窗口。"
+run no-crash: "Head 不崩溃，没有人等待"
+run undecided: "Head 在作出决定前崩溃，十秒后恢复"
+run decided: "Head 已把决定写入磁盘，还没通知任何人就崩溃"
+run never-back: "Head 不再恢复，账户一直锁着"
+run heuristic: "分行不再等待而中止，但 Head 已经提交"
+run takes-part: "Head 自己也参与，在作出决定后、执行决定前崩溃"
+run bank: "大量转账和读取，Head 反复崩溃"
 "Anna's account is at North, John's at South; each holds 100. Head moves money between them.":
   "Anna 的账户在 North，John 的在 South，各有 100。Head 负责在两者之间转账。"
 "Head moves 20 from Anna to John. Both branches are in doubt only for one round trip and two forced writes.":

@@ -1,5 +1,10 @@
 # The narration of 3pc-crash in Chinese, by the English line.
 title: "协调者宕机不会阻塞三阶段提交"
+about: "三阶段提交在投 YES 和提交之间增加一个状态，处于该状态的参与者都知道所有人投了 YES。所以协调者崩溃时，幸存者能推断它可能作了什么决定，不必等它就作出同样的决定。代价是第三次往返。而如果所有节点都崩溃，只有最后出故障的节点的状态算数，其他节点要等它。"
+run waiting: "所有人都已投票、还没人得到通知时，协调者崩溃"
+run two-phase: "同样的情况，用两阶段提交"
+run precommitted: "所有人都已预提交时，协调者崩溃"
+run all-die: "所有节点都崩溃，其他节点等最后出故障的那个"
 "The teller asks n1 to move 30 from kim (on n2) to zoe (on n3). Both vote YES, and lock the accounts.":
   "柜员请 n1 从 kim（在 n2）转 30 给 zoe（在 n3）。双方都投 YES，并锁住账户。"
 "n1 crashes before it has received the votes.":

@@ -1,5 +1,9 @@
 # The narration of 3pc-partition in Chinese, by the English line.
 title: "没有声音的节点不一定死了"
+about: "三阶段提交之所以不阻塞，是因为它把沉默的节点当作已死。分区时这是错的。已经预提交的一边提交，另一边中止：一个事务有了两种结局。使用法定人数时，只有一边可以作决定，另一边等到分区恢复。"
+run simple: "把沉默的节点当作已死"
+run quorum: "使用法定人数，节点从不改变立场"
+run e3pc: "使用法定人数，多数派可以采纳较晚的尝试"
 "Watch which nodes have precommitted when the partition begins: each side has nothing else to go by.":
   "注意链路断开时谁已经预提交：每一方能依据的只有这个。"
 "The teller asks n1 to move 30 from kim (on n2) to zoe (on n3). All vote YES.":

@@ -1,5 +1,9 @@
 # The narration of always-available in Chinese, by the English line.
 title: "“始终可用”是什么意思，由谁来定"
+about: "讲义说，系统总能在正常时间内应答，就是可用的。证明 CAP 定理的 Gilbert 和 Lynch 要求的是另一回事：每个未崩溃的节点都必须应答每个请求，不论多晚。两个定义并不一致。对证明来说，迟到的应答照样算数；对已经放弃的用户来说，它毫无价值。而只要有一个活着的节点无法应答，系统在证明的意义上就不可用，哪怕运维人员看到几乎人人都得到了服务。今天这种承诺叫服务等级目标，例如“99.9% 在 500 毫秒内”。它按请求计数，并包含时限。"
+run too-late: "每个节点都应答，其中一个太晚"
+run cut-off: "几乎人人都得到应答，但不是所有人"
+run every-node: "每个节点都及时应答，但不总是正确"
 "Three users each ask the node next to them. An answer counts if it comes within half a second.":
   "三个用户各问自己旁边的节点。半秒之内得到的应答才算数。"
 "The links of n1 become slow: a message now takes 300 ms.":

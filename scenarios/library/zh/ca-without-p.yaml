@@ -1,5 +1,9 @@
 # The narration of ca-without-p in Chinese, by the English line.
 title: "既一致又可用，直到网络断开"
+about: "“要 CA 不要 P”说的是一对数据库，每次写入先复制到对方再应答：它是一致的，只要链路正常也是可用的。但没有人能选择不发生分区。链路断开时，这对数据库要么停下来，失去 A；要么各自继续，失去 C。这就是经典的同步复制关系数据库：今天的 MySQL 半同步复制，或开启 synchronous_commit 的 PostgreSQL。两者都用一项设置决定备库不应答时主库怎么办。"
+run no-cut: "链路正常，无需选择"
+run stalls: "链路断开，两边都停下"
+run diverges: "链路断开，两边各自继续"
 "A and B are a pair of databases. Each write is on both before it is acknowledged. One seat is left on a flight.":
   "A 和 B 是一对数据库，每次写入都要两边都有了才应答。某个航班只剩一个座位。"
 "Anna at A and Ben at B are about to book the same seat. The link works. Who gets it?":

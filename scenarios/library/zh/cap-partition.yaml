@@ -1,5 +1,9 @@
 # The narration of cap-partition in Chinese, by the English line.
 title: "CAP 的证明，逐图讲解"
+about: "两个节点 N1 和 N2 各存一份 V，值为 V0。N1 的客户端写入 V1，N1 用消息 M 通知 N2。然后 N2 的客户端读 V。如果 M 到达，一切正常。如果链路断开，M 到不了，N2 就只有两个选择：用自己手里的副本回答，或者等到知道为止。"
+run figure-1-2: "没有故障：M 到达，两个节点一致"
+run figure-3-answer: "链路断开，N2 用自己的副本回答"
+run figure-3-block: "链路断开，N2 等到链路恢复"
 "N1 and N2 both hold V = V0. Client A talks to N1, client B to N2.":
   "N1 和 N2 各存一份 V，都是 V0。客户端 A 连 N1，客户端 B 连 N2。"
 "A writes V1 at N1. N1 changes its copy and sends N2 the message M.":

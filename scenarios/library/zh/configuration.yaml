@@ -1,5 +1,13 @@
 # The narration of configuration in Chinese, by the English line.
 title: "一处修改，人人都要知道"
+about: "要在不重启的前提下，修改一家商店所有机器上的一个开关。disconf（今天是 Apollo）把它存在 ZooKeeper 里，由 ZooKeeper 通知监听的机器。diamond（今天是 Nacos）把它存在数据库里，服务器定期转储，机器轮询这些服务器。etcd 有租约：机器一旦沉默，它注册的内容就会消失。三者的承诺各不相同，但最终都会送达最新版本。"
+run long-poll: "服务器挂起每个请求，直到有变更"
+run need: "四十台机器，其中一些出故障"
+run disconf: "一次监听只报告一次变更"
+run diamond: "服务器转储数据库，机器来询问"
+run cut: "转储数据库的服务器与数据库断开"
+run watch: "每个版本都有编号，机器按顺序全部读取"
+run etcd: "持有者还活着，租约却过期了"
 "Forty machines share a configuration, which changes five times, every two seconds.":
   "四十台机器依照同一份配置运行。配置每两秒改一次，一共改五次。"
 "Three machines are down, one is cut off, and now a server of the service fails as well. Who tells them what they missed?":

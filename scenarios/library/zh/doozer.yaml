@@ -1,5 +1,9 @@
 # The narration of doozer in Chinese, by the English line.
 title: "共识只在内存里，然后断电了"
+about: "Doozer 是早期的配置存储。它的服务器对每次写入达成一致，但一切都只放在内存里。只要多数服务器不宕机，这就够了：重启的服务器从其他服务器取回数据。如果全部同时重启，就谁都没有数据了。集群从头开始，已确认的写入全部丢失。Doozer 已不再开发。它的后继者 etcd 和 Consul 先写磁盘再应答，就像最后一次运行那样。"
+run one-restarts: "一台服务器丢了内存，但其他服务器还记得"
+run all-restart: "断电，谁都不记得了"
+run on-disk: "断电，但每次写入都在磁盘上"
 "Three servers agree on every write, but keep it only in memory.":
   "三台服务器对每次写入达成一致，但只存在内存里。"
 "The administrator turns a switch on. All three servers have it, and the administrator is told so.":

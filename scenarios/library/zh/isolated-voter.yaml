@@ -1,5 +1,8 @@
 # The narration of isolated-voter in Chinese, by the English line.
 title: "只能发、不能收的投票者会推翻每个领导者，除非它必须先问别人"
+about: "节点 n5 能向所有人发送，却什么也收不到：交换机端口坏了一个方向。它断定领导者已死，就准备一个比所有轮次都高的轮次。其他节点只看到更高的轮次，便作出承诺，于是它们的领导者被废黜。n5 永远收不到承诺，就再试一次。本可以接管的节点徒劳地等着 n5。这并非靠运气：n5 被隔离时不是领导者（此前它的时钟偏慢，还暂停过一阵），此后它的时钟偏快。它至少每 0.8 秒请求一次承诺，而其他节点至少沉默 0.9 秒后才尝试领导。使用预投票时，n5 先问其他节点是否也失去了领导者。它们不会说是；就算说了，n5 也听不到。"
+run without-cure: "n5 一听不到消息就尝试领导"
+run with-prevote: "n5 先问法定人数是否失去了领导者"
 "Five nodes elect a leader, and clients read and write.":
   "五个节点选出领导者，客户端开始读写。"
 "n5 is paused for a while, so that another node leads.":

@@ -1,5 +1,6 @@
 # The narration of lock-queue in Chinese, by the English line.
 title: "十个客户端等一把锁，释放时只唤醒下一个"
+about: "如果所有等锁的客户端都监听同一个节点，每次释放都会唤醒所有人，而除了一个之外都是白醒：这就是惊群效应。在 ZooKeeper 的方案中，每个客户端有一个带编号的节点，只监听紧排在自己前面的那个。所以锁按到达顺序授予，不论十个还是一千个客户端，释放一次的代价都一样。"
 "Ten clients want the lock. Each holds it for half a second, and does not want it again.":
   "十个客户端要同一把锁。每个拿到后干半秒活，之后就不再要了。"
 "One releases the lock, and the others wait. How many of them are notified?":

@@ -1,5 +1,11 @@
 # The narration of locks in Chinese, by the English line.
 title: "四种没有共识协议的锁"
+about: "Ann 和 Bob 想要同一把锁，持锁期间工作，并写入一个账户。第一把锁是各自内存里的变量。其余的锁存在一个副本还不知道就先应答的数据库里，就像 MySQL 和 Redis 那样：一行不删除就一直存在的记录，一个两秒后过期的键，以及数据库发生故障转移时的同一个键。"
+run late-release: "键过期之后才到达的释放"
+run mutex: "锁在每个进程自己的内存里"
+run row: "数据库里的一行，持有者崩溃"
+run lease: "两秒后过期的键"
+run fail-over: "数据库发生故障转移"
 "Ann and Bob each take a mutex, as the threads of one program would. But they are two programs.":
   "Ann 和 Bob 都去拿互斥锁，就像同一个程序里的线程那样。可他们是两个程序。"
 "Nothing fails. Do they exclude each other?":

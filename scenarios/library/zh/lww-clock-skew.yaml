@@ -1,5 +1,9 @@
 # The narration of lww-clock-skew in Chinese, by the English line.
 title: "最后写入者胜，但以谁的时钟为准？"
+about: "两次写入冲突时，这个存储保留时间戳较晚的那次，也就是说它信任节点的时钟。如果某个时钟慢了，经过该节点的写入看起来比之前的写入还旧，所有副本都会丢弃它，尽管客户端已被告知写入成功。用计数器代替时钟（ABD），或用版本向量记录写入者见过什么，就不会丢数据。"
+run lww: "时钟较晚者胜"
+run logical: "计数器较大者胜"
+run siblings: "写入只取代它见过的值，否则两个值都保留"
 "Three replicas. The clock of n2 is ten seconds slow, and nobody knows.":
   "三个副本。n2 的时钟慢了十秒，没有人知道。"
 "Watch the versions of the two writes: the replicas compare nothing else.":

@@ -1,5 +1,10 @@
 # The narration of mysql-ab in Chinese, by the English line.
 title: "在 A 写 2，到 B 去读：强一致、弱一致和最终一致"
+about: "数据库 A 向数据库 B 复制。客户端在 A 写入 2，然后在 B 读取。强一致性下它读到 2，必要时要等待。弱一致性不作任何承诺。最终一致性下，复制延迟期间读到旧值 1，之后读到 2。链路快并不能让复制变成强一致：见 `fast` 这次运行。今天 A 和 B 就是 MySQL 的主库和从库，`fast` 就是半同步复制加从库读。"
+run strong: "B 收到写入后 A 才应答，B 回答前先问 A"
+run fast: "A 等 B 写入磁盘，B 按自己的状态回答"
+run weak: "什么都不传送，B 永远不知道这次写入"
+run eventual: "A 立即应答，之后再传送"
 "x is 1 on A and on B. What A ships takes two seconds to reach B.":
   "x 在 A 和 B 上都是 1。A 发出的数据要两秒才到 B。"
 "Watch when A answers the writer, and when B answers the reader.":

@@ -1,5 +1,8 @@
 # The narration of operated-jobs in Chinese, by the English line.
 title: "人们为什么离开 crontab"
+about: "crontab 不知道任务的结果。在数据库里保存一行记录的调度器则知道：这一行记下最近几次运行，记录到失败或迟到的机器会发出告警，运维人员可以在那里暂停任务或重新触发，不管它在哪台机器上运行。人们使用 XXL-JOB 和 ElasticJob，更多是为了这个，而不是为了分片。`quorumlab recipe schedule` 对你自己的命令做同样的事。"
+run crontab: "任务失败，没有人知道"
+run scheduler: "任务失败，运维人员重新运行它"
 "Ann's crontab runs a job once a second. At 5 s it fails, perhaps because the disk is full.":
   "Ann 的 crontab 每秒执行一次任务。第 5 秒那次失败了，比如磁盘满了。"
 "Who knows that the job has failed?":

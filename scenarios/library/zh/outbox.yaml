@@ -1,5 +1,11 @@
 # The narration of outbox in Chinese, by the English line.
 title: "一个数据库、一条消息，中间发生了宕机"
+about: "商店在自己的数据库里从顾客钱包扣款，并发消息给积分服务，由它记入同样多的积分。商店要写两个系统，可能在两次写入之间崩溃：这叫双写。使用发件箱时，消息和变更一起写入数据库，由数据库保证送达。RocketMQ 的事务消息，以及从数据库日志读取发件箱的 Debezium，都是这样工作的。这样的消息可能到达不止一次，所以接收方必须识别重复。"
+run redelivered: "同上，接收方宕机一段时间"
+run lost: "先写数据库，再发消息"
+run invented: "先发消息，再写数据库"
+run repeated: "发件箱，服务接受所有消息"
+run once: "发件箱，服务识别重复的消息"
 "The shop writes once, to the database: the new balance, and the message to be sent.":
   "商店只写一次数据库：新的余额，连同要发送的消息。"
 "The queue has the message. The database crashes before it receives the acknowledgement.":

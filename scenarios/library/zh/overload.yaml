@@ -1,5 +1,8 @@
 # The narration of overload in Chinese, by the English line.
 title: "十倍的负载，只浏览的人看到简单页面"
+about: "一台 Web 服务器每秒能处理二十个请求，四十个用户却发来两百个。每二十个请求中有一个是下单，其余只是浏览。对所有请求一视同仁的商店，谁都不能及时服务。基本可用（BASE 中的 BA）是指保住重要的部分，其余的给一个简易页面（Hystrix，今天是 Sentinel 和 Resilience4j）。"
+run wait: "所有人排同一个队"
+run plain: "只浏览的用户得到简易页面"
 "Two hundred requests a second come to a shop that can serve twenty.":
   "每秒来两百个请求，而这家商店只能处理二十个。"
 "Nothing is broken. How many orders succeed?":

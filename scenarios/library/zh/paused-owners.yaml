@@ -1,5 +1,13 @@
 # The narration of paused-owners in Chinese, by the English line.
 title: "持有者停顿太久，又回来了"
+about: "垃圾回收或虚拟机迁移能让进程暂停许多秒。其间它的锁过期，被别人拿走。Curator 在一篇技术说明中警告过这一点；HBase 曾有一台服务器睡了 79 秒，醒来后继续写入已经属于另一台服务器的数据。这里有 ZooKeeper 的锁、HBase 的 region 和 Redis 的键，时间取自现实，每种都分资源检查和不检查防护令牌两种情况。"
+run curator: "ZooKeeper 锁，会话超时 3 秒，暂停 10 秒"
+run curator-fenced: "同上，账户检查令牌"
+run hbase: "HBase 的 region 服务器睡了 79 秒"
+run hbase-fenced: "同上，文件系统隔离沉睡的服务器"
+run redis: "3 秒后过期的 Redis 键，暂停 10 秒"
+run redis-fenced: "同上，键旁边加一个计数器"
+run redis-deleted: "持有者删除了已不属于自己的键"
 "Ann has the lock, and Bob waits for it. She keeps it until she has been silent for three seconds.":
   "Ann 拿着锁，Bob 在等。只要三秒内听得到 Ann 的消息，锁就一直归她。"
 "Ann's process is paused, and Bob now has the lock. What does she do first when she resumes?":

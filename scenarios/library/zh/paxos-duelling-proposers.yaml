@@ -1,5 +1,9 @@
 # The narration of paxos-duelling-proposers in Chinese, by the English line.
 title: "两个提议者互相推翻，没完没了，直到各自随机等待一段时间"
+about: "和 Synod 协议一样，每个收到请求的节点都发起自己的投票轮次。它准备好一个轮次，但它的值还没被接受，另一个提议者就准备了更高的轮次；接受者拒绝，前者重新开始。没有任何不安全的事发生，但只要双方都不停地试，就没有进展。FLP 表明没有协议能排除这种情况。不过，随失败次数增长的随机退避仍能结束这场决斗。"
+run without-backoff: "被拒绝后立即重新开始"
+run with-backoff: "等待一段随机时间，每失败一次就更长"
+run one-leader: "其他节点把请求转发给领导者"
 "There is no leader. Two clients ask two nodes at nearly the same time.":
   "没有领导者。两个客户端几乎同时请求两个节点。"
 "Watch the ballots: each refusal makes the next one higher.":

@@ -1,5 +1,9 @@
 # The narration of paxos-leader-lease-skew in Chinese, by the English line.
 title: "租约只和度量它的时钟一样可靠"
+about: "有了租约，领导者不必询问别人，就按自己的状态回答读请求。它可以这样做，是因为其他节点承诺一段时间内不选别人，而领导者在承诺到期之前就不再依赖它。但“之前”是由两个时钟量出来的。它们的偏差可以达到漂移上限；如果领导者的时钟比这还慢，新领导者已经写入之后，旧领导者仍在回答读请求。用一轮心跳确认的读不需要时钟，但要多一次往返。"
+run beyond-the-bound: "领导者的时钟以一半速度运行，远超漂移上限"
+run within-the-bound: "领导者的时钟误差恰好等于漂移上限"
+run read-index: "时钟仍然很慢，但读请求询问法定人数"
 "A leader is elected. It holds a lease, and answers reads at once.":
   "选出了领导者。它持有租约，立刻回答读取。"
 "The leader's clock runs too slowly from now on.":

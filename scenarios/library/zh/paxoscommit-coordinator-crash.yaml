@@ -1,5 +1,9 @@
 # The narration of paxoscommit-coordinator-crash in Chinese, by the English line.
 title: "协调者死了，只有两阶段提交还在等它"
+about: "两个参与者都已承诺提交时，转账的协调者崩溃，并且一直不恢复。两阶段提交中只有协调者知道决定：两个参与者锁着账户等它回来。Paxos Commit 中，它们的投票由多数接受者选定：超时的参与者去问接受者即可。F=0 时只有协调者上的一个接受者，Paxos Commit 就是两阶段提交，同样要等。"
+run paxos: "三个接受者，允许一个出故障"
+run no-spare: "协调者是唯一的接受者"
+run two-phase: "两阶段提交"
 "The teller asks n1 to move 30 from kim (on n2) to zoe (on n3). Both prepare, and lock the accounts.":
   "柜员请 n1 把 30 从 kim（在 n2 上）转给 zoe（在 n3 上）。两边都进入准备状态，并锁住账户。"
 "n1 crashes before it has heard from them.":

@@ -1,5 +1,9 @@
 # The narration of primarybackup-failover in Chinese, by the English line.
 title: "已经确认，却丢了"
+about: "主节点确认了一次写入，还没传送出去就崩溃了；备节点在没有这次写入的情况下接管。异步复制就是这样丢失已确认的写入的，而且客户端毫不知情。同步复制为每次写入付出一次往返，但一次也不丢。"
+run async: "先确认，后传送"
+run sync: "先传送，全部收到后再确认"
+run cut-off: "旧的主节点没有死，只是被隔离，后来又回来了"
 "n1 is the primary; n2 and n3 are its backups, 50 ms away.":
   "n1 是主节点；n2 和 n3 是它的备份，相距 50 毫秒。"
 "The writer writes 200. n1 forces it to its own disk and answers: done.":

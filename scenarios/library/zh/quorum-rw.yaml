@@ -1,5 +1,9 @@
 # The narration of quorum-rw in Chinese, by the English line.
 title: "R + W > N：重叠的多数派保证什么，不保证什么"
+about: "有三个副本；W 个副本收到，写入就完成；R 个副本回答，读取就完成。如果 R + W > N，每次读都会遇到最近完成的写入，很多人以为这就是强一致性。但进行中的写入既非完成也非未做：一个读者可能看到它，下一个却看不到。只有读者在回答前把读到的值写回，这些副本才像一份数据。而 R = W = 1 时，读甚至会漏掉已完成的写入。"
+run without-write-back: "读返回两个副本的说法，下一次读却回到过去"
+run with-write-back: "读先把结果存到两个副本上，不再有读回到过去"
+run one-and-one: "R = W = 1，读漏掉已完成的写入"
 "V is old on n1, n2 and n3. A read needs two answers, a write two disks.":
   "n1、n2、n3 上的 V 都是 old。两个应答算一次读，两个落盘算一次写。"
 "Watch which replicas have \"new\", and which two answer a reader.":

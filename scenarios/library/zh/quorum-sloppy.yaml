@@ -1,5 +1,8 @@
 # The narration of quorum-sloppy in Chinese, by the English line.
 title: "宽松的法定人数：总能写，但不再是法定人数"
+about: "有五个节点，其中三个是这个键的属主。分区后，一边有两个属主，另一边有一个属主和两个替身。Dynamo 让替身也算数：它们替属主保存提示，以后再移交。于是两边都接受写入、回答读取，却互不知情。按严格的规则，只有两个属主的那一边能继续，尽管它的节点更少：法定人数是该键属主的多数。"
+run sloppy: "替身算数，两边各自继续"
+run strict: "只有属主算数，一边等待"
 "Key x belongs to n1, n2 and n3. n4 and n5 are the stand-ins. Two of three make a quorum.":
   "键 x 属于 n1、n2 和 n3。n4 和 n5 是替补。三个中有两个就构成法定人数。"
 "A partition: n1 and n2 on the left, n3 with both stand-ins on the right.":

@@ -1,5 +1,9 @@
 # The narration of scaling-out in Chinese, by the English line.
 title: "三个、五个、七个节点遇到同样的故障"
+about: "讲义把分区容错和扩展联系在一起：节点越多，可能出故障的链路就越多，大系统必须能在缺少部分节点时继续工作。这里 3、5、7 个节点面对同样的故障：丢消息的链路、一次崩溃、一次分区、三个节点同时崩溃。2f + 1 个节点中允许 f 个出故障。节点多并不会更快：每次写入都要到达多数派，而多数派也变大了。需要更高写入量的系统，如今天的 Kafka、CockroachDB 和 TiKV，使用许多三到五个节点的小组，每组负责一部分数据。"
+run three: "三个节点中允许一个出故障"
+run five: "五个节点中允许两个出故障"
+run seven: "七个节点中允许三个出故障"
 "The users are next to n3, and ask another node if it does not answer.":
   "用户在 n3 旁边。n3 不应答时，他们就去问下一个节点。"
 "From now on 3% of all messages are lost.":

@@ -1,5 +1,12 @@
 # The narration of scheduled-jobs in Chinese, by the English line.
 title: "每秒做一次的任务：在一台机器上，在两台机器上"
+about: "crontab 在一台机器上运行任务。面向多台机器的调度器为每个任务在数据库里保存一行：哪台机器把这一行推进到下一个计划时间，就由它运行那一次任务。如果它沉默两秒，就由另一台机器运行。所以不会漏跑，但有些会重复，除非任务本身是幂等的。Quartz、XXL-JOB 和 ElasticJob 都是这样，Kubernetes 的 CronJob 文档也有同样的警告。"
+run crontab: "一台机器，宕机一段时间"
+run two-crontabs: "两台机器上有同样的 crontab"
+run scheduler: "由数据库里的一行决定谁运行任务"
+run pause: "工作节点在任务中途暂停"
+run repeatable: "同上，任务是幂等的"
+run clocks: "时钟被拨快"
 "Ann's crontab runs the job once a second. The database is not involved.":
   "Ann 的 crontab 每秒执行一次任务，不去问数据库。"
 "Her machine is down for five seconds. What becomes of the jobs due in that time?":

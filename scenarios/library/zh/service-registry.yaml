@@ -1,5 +1,10 @@
 # The narration of service-registry in Chinese, by the English line.
 title: "注册中心告诉大家服务在哪里运行"
+about: "服务多、服务器也多时，没有人能手工维护“什么在哪里运行”的列表。所以每个实例自己注册，只要注册中心还能收到它的消息，它就留在列表上。服务的调用方监听这份列表。Dubbo 用 ZooKeeper 做这件事；今天是 Nacos、Consul，或 Kubernetes 中服务的 endpoints。列表反映的是注册中心听到的情况，不一定是事实。"
+run discovery: "实例来来去去，没有人手工改列表"
+run emptied: "注册中心收不到任何实例的消息，负载均衡器信以为真"
+run kept: "同上，但负载均衡器保留最后一份列表"
+run no-quorum: "注册中心自己宕机"
 "Two instances are registered, and the balancer has found them.":
   "两个实例已经注册，负载均衡器找到了它们。"
 "Two more have been started, and now one crashes. Who has to tell the balancer?":

@@ -1,5 +1,9 @@
 # The narration of spanner-cuts in Chinese, by the English line.
 title: "谁也躲不开分区，但可以让它少而短"
+about: "Google 称其全球数据库 Spanner“实际上是 CA”。它是 CP：网络分区时，没有多数派的一边会停下。但数据中心之间的光缆是 Google 自己的，所以分区既少又短。用户的损失约为：每小时的分区次数 ×（分区时长 + 故障转移时间）。每次运行是一分钟的服务，每次分区三秒。分区比现实中频繁得多，这样才看得出代价。五个九（99.999%）意味着每年只能停五分钟。今天 Spanner 以 Google Cloud Spanner 的名字出售；CockroachDB、TiDB 和 YugabyteDB 的构造相同，但运行在别人的网络上。"
+run one-cut: "一分钟一次分区"
+run two-cuts: "分区次数加倍"
+run four-cuts: "分区次数为四倍"
 "Three continents hold the same data, and any two of them are a majority.":
   "三个大洲保存同样的数据，任何两个就是多数派。"
 "All cables between the continents are about to be cut for three seconds. For how long is nobody served?":

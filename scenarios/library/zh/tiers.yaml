@@ -1,5 +1,9 @@
 # The narration of tiers in Chinese, by the English line.
 title: "一串服务层，全部正常才算可用"
+about: "请求经过负载均衡器到达 Web 服务器，再到数据库。三者各有一半时间宕机，时间互不相关。然后每层仍有一个节点这样宕机，但每层都另有节点。（nginx、Tomcat 和数据库；今天是 ingress、pod 和带副本的存储。）"
+run chain: "每层一个节点"
+run redundant: "每层两个或更多节点"
+run ninety-nine: "每层一个节点，各有 99% 的时间在运行"
 "Users ask the balancer lb1. Watch how many of their requests are answered during the faults.":
   "用户询问负载均衡器 lb1。请看故障期间有多少请求得到答复。"
 "Of eight periods of four seconds, lb1, web1 and db1 are each down in four. In how many are all three up?":

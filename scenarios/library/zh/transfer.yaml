@@ -1,5 +1,8 @@
 # The narration of transfer in Chinese, by the English line.
 title: "货物出库，商店宕机"
+about: "商店有两个数据库，一个统计货架上的箱子，另一个统计卡车上的。两个都可靠，但没有事务能同时跨越两者，所以商店得自己保证箱子不在途中丢失。起初它只是简单地分两步做。然后它记下已经开始的事，并撤销做不完的事。这就是 saga。Temporal 等工作流引擎，或 Seata 的 saga 模式，负责保存这份记录。"
+run steps: "分两步，不作任何记录"
+run saga: "分两步，每一步都可以撤销"
 "Twenty boxes move from the shelf to the truck. The shop tells the stock first, and then shipping.":
   "二十箱货从货架搬上卡车。商店先通知库存，再通知配送。"
 "Now ten more. The stock takes them off the shelf.":

@@ -1,5 +1,8 @@
 # The narration of two-thousand-machines in Chinese, by the English line.
 title: "两千台机器都要知道一处修改"
+about: "一家商店运行在两千台机器上，要在不重启的前提下修改所有机器上的一个开关。这就是配置中心的用途。disconf 的后继者 Apollo 在大约一秒内把变更通知给客户端，漏掉通知的客户端每五分钟轮询一次。所以有两个数字：有通知和没有通知时，99% 的机器得知变更各需要多久。"
+run told: "服务通知每台机器"
+run asks: "每台机器每五分钟轮询一次"
 "Each machine is connected to one of three servers, and watches the switch.":
   "每台机器连着三台服务器中的一台，盯着那个开关。"
 "The switch is changed, and at the same moment one of the servers crashes. When do its 667 machines learn of the change?":

@@ -1,5 +1,11 @@
 # The narration of web-sessions in Chinese, by the English line.
 title: "用户的会话放在哪里，谁会丢掉它"
+about: "八个用户在四台 Web 服务器上登录。会话或者存在用户固定访问的那台服务器的内存里（粘性会话：nginx 的 ip_hash，现在用 cookie），或者由它复制给其他所有服务器（Tomcat 的 DeltaManager），或者存在共享缓存里（tomcat-redis-session-manager，现在是 Spring Session 或 Redisson）。然后，一个用户刚付完款，一台机器就崩溃了。"
+run sticky: "存在一台 Web 服务器的内存里"
+run rehashed: "存在一台 Web 服务器的内存里，负载均衡器会重新分配用户"
+run replicated: "每台 Web 服务器把会话复制给其他所有服务器"
+run asynchronous: "存在集中式缓存里，副本还不知道就先应答"
+run synchronous: "存在集中式缓存里，副本知道后才应答"
 "Ann and Lea log in at web1, and two users at each of the other three. Each server knows only its own users.":
   "Ann 和 Lea 在 web1 登录，另外三台各有两个用户登录。每台服务器只认识自己的用户。"
 "web1 crashes, and its users are sent to web2. Who has to log in again?":

@@ -1,5 +1,6 @@
 # The narration of zab-damaged-log in Chinese, by the English line.
 title: "epoch 最高的服务器丢了日志"
+about: "应当由参与过最新纪元的服务器来领导，其中又以日志最长者优先。只要磁盘上的纪元能为随之而来的历史作保，这就是对的。这里 n1 开始了一个没有别人加入的纪元，随后它的日志变得无法读取。它不能用这个纪元参选：否则 n1 会获胜，其他节点会截断自己的日志来与它一致。"
 "n2 is down. n3 leads, and a is told that x is \"new\": n1 and n3 have it.":
   "n2 宕机。n3 是领导者，a 得知 x 是 new：n1 和 n3 都存了它。"
 "n3 crashes, and n2 is back. n1 leads n2 in epoch 2. It has that on its disk, and crashes before n2 has.":

@@ -1,5 +1,6 @@
 # The narration of zab-leader-crash in Chinese, by the English line.
 title: "Zab 集群的领导者宕机，已确认的写入一个不丢"
+about: "领导者在提议和提交之间崩溃。法定人数已写入磁盘的内容会保留下来，因为下一次选举的任何法定人数都与它有交集；只有旧领导者才有的内容可能消失，但它从未被确认过。旧领导者回来后成为跟随者，它的日志被改得与新领导者的一致。"
 "Three nodes elect a leader, and clients write and read.":
   "三个节点选出领导者，客户端开始读写。"
 "Watch the leader: it proposes, waits until a quorum has the proposal on disk, then commits.":

@@ -1,5 +1,8 @@
 # The narration of zab-partition in Chinese, by the English line.
 title: "分区把 Zab 集群分成两半：少数派停下，多数派继续服务"
+about: "领导者和少数节点一起被隔离。它再也得不到法定人数的确认，于是停下；多数派选出新的领导者，继续服务。分区恢复后，少数派追赶上来：旧领导者未获法定人数就记入日志的内容被截断（TRUNC），它错过的内容被补发（DIFF）。已确认的内容一条不丢，也没有读到旧值。"
+run three-nodes: "三个节点：少数派只有领导者"
+run five-nodes: "五个节点：少数派是领导者和一个跟随者"
 "Three nodes elect a leader. Any two of them are a quorum.":
   "三个节点选出领导者。任何两个就是法定人数。"
 "Watch both sides: which nodes still answer, and in which epoch.":

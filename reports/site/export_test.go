@@ -1,4 +1,4 @@
-package film_test
+package site_test
 
 import (
 	"bufio"
@@ -8,18 +8,20 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
+	"reflect"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
 	"quorumlab/protocols/catalog"
-	"quorumlab/reports/film"
+	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 )
 
-// shot films a run of a shipped scenario.
-func shot(t *testing.T, name string, run int, keep func(uint64) bool) *film.Film {
+// judged executes a run of a shipped scenario.
+func judged(t *testing.T, name string, run int) *timeline.Timeline {
 	t.Helper()
 	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
@@ -36,100 +38,80 @@ func shot(t *testing.T, name string, run int, keep func(uint64) bool) *film.Film
 	if err != nil {
 		t.Fatal(err)
 	}
-	return film.Shoot(made.Subject, made.Line(), film.Take{Keep: keep})
-}
-
-func TestFilmTellsTheRun(t *testing.T) {
-	f := shot(t, "cap-partition", 1, nil)
-	if f.Run != "figure-3-answer" || uint64(len(f.Frames)) != f.Steps || strings.Join(f.Nodes, " ") != "N1 N2" {
-		t.Fatalf("run %s, %d frames of %d steps, nodes %v", f.Run, len(f.Frames), f.Steps, f.Nodes)
-	}
-	// What a node's state is at the end, by its changes; and what is under way.
-	values, inbox := map[string]string{}, map[uint64]film.Message{}
-	faults, returns := 0, 0
-	for i, frame := range f.Frames {
-		if frame.Step != uint64(i+1) || frame.Text == "" {
-			t.Fatalf("frame %d is %+v", i, frame)
-		}
-		for _, c := range frame.Changes {
-			if c.After == nil {
-				delete(values, f.Nodes[frame.Node-1]+" "+c.Path)
-			} else {
-				values[f.Nodes[frame.Node-1]+" "+c.Path] = *c.After
-			}
-		}
-		if frame.Received != 0 {
-			if m, known := inbox[frame.Received]; !known || m.To != frame.Node {
-				t.Errorf("step %d receives message %d, which is not under way to node %d", frame.Step, frame.Received, frame.Node)
-			}
-			delete(inbox, frame.Received)
-		}
-		for _, m := range frame.Sent {
-			inbox[m.ID] = m
-		}
-		for _, id := range frame.Gone {
-			delete(inbox, id)
-		}
-		if frame.Fault {
-			faults++
-		}
-		if frame.Client != nil && frame.Client.Does == "return" {
-			returns++
-		}
-	}
-	if values["N1 sessions.machine.values.V"] != "V1" || values["N2 sessions.machine.values.V"] != "V1" {
-		t.Errorf("at the end V is not V1 everywhere: %v", values)
-	}
-	if faults < 2 || returns != 6 {
-		t.Errorf("%d faults, %d returns, want two at least and six", faults, returns)
-	}
-	violated := 0
-	for _, v := range f.Verdicts {
-		if v.Verdict == "violated" && v.Step > 0 {
-			violated++
-		}
-	}
-	if violated != 1 {
-		t.Errorf("the verdicts are %+v", f.Verdicts)
-	}
+	return made
 }
 
 func TestFormats(t *testing.T) {
-	cut := film.Cut{From: 10, To: 120}
-	filmed, again := shot(t, "3pc-crash", 0, cut.Keep), shot(t, "3pc-crash", 0, cut.Keep)
-	for _, format := range film.Formats() {
+	cut := site.Cut{From: 10, To: 120}
+	run, again := judged(t, "3pc-crash", 0), judged(t, "3pc-crash", 0)
+	for _, format := range site.Formats() {
 		var one, two bytes.Buffer
-		if err := format.Write(filmed, cut, &one); err != nil {
+		if err := errors.Join(format.Write(run, cut, &one), format.Write(again, cut, &two)); err != nil {
 			t.Fatalf("%s: %v", format.Name, err)
-		}
-		if err := format.Write(again, cut, &two); err != nil {
-			t.Fatal(err)
 		}
 		if !bytes.Equal(one.Bytes(), two.Bytes()) {
 			t.Errorf("%s: the same trace gives different bytes", format.Name)
 		}
 		check := map[string]func(*testing.T, []byte){"html": checkPage, "svg": checkSVG, "shiviz": checkShiViz, "asciicast": checkCast}[format.Name]
 		t.Run(format.Name, func(t *testing.T) { check(t, one.Bytes()) })
-		if err := format.Write(&film.Film{Steps: 200}, film.Cut{From: 1 << 40, To: 1 << 41}, io.Discard); err == nil {
-			t.Errorf("%s: steps that there are not are written", format.Name)
+		if err := format.Write(run, site.Cut{From: 1 << 20, To: 1 << 21}, io.Discard); err == nil {
+			t.Errorf("%s: steps that do not exist are written", format.Name)
 		}
 	}
 }
 
+// checkPage applies the patches of a page as its script does. The last view must be the one that
+// the simulator shows at that step.
 func checkPage(t *testing.T, page []byte) {
-	for _, loads := range []string{`src=`, `href=`, "url(", "@import", "http-equiv=\"refresh"} {
-		if bytes.Contains(page, []byte(loads)) {
-			t.Errorf("the page loads something: %s", loads)
+	if loads := regexp.MustCompile(`<[^>]* (src|href)="[^#]|url\(|@import`).Find(page); loads != nil {
+		t.Errorf("the page loads something: %s", loads)
+	}
+	var recording struct {
+		First   int
+		Patches []any
+	}
+	match := regexp.MustCompile(`const recording = (.*);</script>`).FindSubmatch(page)
+	if match == nil || json.Unmarshal(match[1], &recording) != nil || recording.First != 10 || len(recording.Patches) != 111 {
+		t.Fatalf("the page has %d steps from %d on", len(recording.Patches), recording.First)
+	}
+	var last any
+	for _, patch := range recording.Patches {
+		last = patched(last, patch)
+	}
+	var got site.View
+	if data, err := json.Marshal(last); err != nil || json.Unmarshal(data, &got) != nil {
+		t.Fatalf("the patches make no view: %v", last)
+	}
+	s := newSession(t)
+	say(t, s, site.Command{Do: "open", Link: site.Link{Scenario: "3pc-crash", Seed: 1, Step: 120}})
+	want := say(t, s, site.Command{Do: "whole", Number: 1})
+	if want.Rows = nil; !reflect.DeepEqual(&got, want) {
+		t.Errorf("the page shows\n%+v\nand the simulator\n%+v", got, want)
+	}
+}
+
+func patched(value, patch any) any {
+	if whole, is := patch.([]any); is {
+		return whole[0]
+	}
+	changes := patch.(map[string]any)
+	if object, is := value.(map[string]any); is {
+		for name, change := range changes {
+			object[name] = patched(object[name], change)
+		}
+		return object
+	}
+	list := value.([]any)
+	if length, changed := changes["length"]; changed {
+		n := int(patched(nil, length).(float64))
+		list = append(list, make([]any, n)...)[:n]
+	}
+	for i := range list {
+		if change, changed := changes[strconv.Itoa(i)]; changed {
+			list[i] = patched(list[i], change)
 		}
 	}
-	match := regexp.MustCompile(`(?s)<script type="application/json" id="film">(.*?)</script>`).FindSubmatch(page)
-	if match == nil {
-		t.Fatal("there is no film in the page")
-	}
-	var f film.Film
-	if err := json.Unmarshal(match[1], &f); err != nil || len(f.Frames) != 111 || f.Frames[0].Step != 10 {
-		t.Errorf("the film: %v, %d frames", err, len(f.Frames))
-	}
+	return list
 }
 
 func checkSVG(t *testing.T, svg []byte) {
@@ -141,7 +123,7 @@ func checkSVG(t *testing.T, svg []byte) {
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if start, ok := token.(xml.StartElement); ok && start.Name.Local == "g" && len(start.Attr) > 0 && start.Attr[0].Value == "frame" {
+		if start, ok := token.(xml.StartElement); ok && start.Name.Local == "g" && len(start.Attr) > 0 && start.Attr[0].Value == "step" {
 			rows++
 		}
 	}

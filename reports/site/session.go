@@ -1,8 +1,8 @@
-package web
+package site
 
 import (
+	"cmp"
 	"context"
-	"embed"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -11,32 +11,27 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/timeline"
 	"quorumlab/sim/trace"
 )
 
-// Page has index.html and what it loads, but for the simulator.
-//
-//go:embed index.html style.css script.js
-var Page embed.FS
-
-// Link says where somebody stands. It is what the address of the page carries.
+// Link identifies a moment in a run. The address of the page carries it.
 type Link struct {
 	Scenario string `json:"scenario"`
 	Run      string `json:"run"` // "": the first
 	Seed     uint64 `json:"seed,string"`
 	Step     int    `json:"step,string"`
-	// Branch is what was done by hand: the interventions of the line, as base64 of their JSON.
-	Branch string `json:"branch,omitempty"`
+	// Branch holds the interventions of the line, as base64 of their JSON.
+	Branch string `json:"branch"`
+	Lang   string `json:"lang"` // "": English
 }
 
-// Command is what somebody wants. Do names it; the other fields are what it is about.
+// Command is a request from the page. Do names it; the other fields are its arguments.
 type Command struct {
 	Do     string           `json:"do"`
-	Link   Link             `json:"link"`   // open
+	Link   Link             `json:"link"`   // open, words
 	Number int              `json:"number"` // of a step, a line, or an item of the inbox
 	Node   protocols.NodeID `json:"node"`
 	Peer   protocols.NodeID `json:"peer"`
@@ -45,53 +40,63 @@ type Command struct {
 // Session is one person's walk through the runs of a scenario.
 type Session struct {
 	lab     *scenarios.Lab
-	course  []scenarios.Chapter
-	t       *timeline.Timeline // nil until something is open
-	items   []timeline.Item    // the inbox that was shown last
+	lang    string
+	say     func(string) string
+	course  []scenarios.Chapter // in lang
+	whole   bool                // views have the whole state of the nodes
+	t       *timeline.Timeline  // nil until something is open
+	before  *View               // of the previous step, while a page is recorded
+	items   []timeline.Item     // the inbox that was shown last
 	message string
 }
 
-// NewSession returns a session in which nothing is open. The error is that of a lab whose
-// course is not sound.
-func NewSession() (*Session, error) {
-	lab, err := scenarios.NewLab(catalog.All())
-	if err != nil {
-		return nil, err
-	}
-	course, err := lab.Course(scenarios.English)
-	return &Session{lab: lab, course: course}, err
+// NewSession returns a session in which nothing is open.
+func NewSession(lab *scenarios.Lab) *Session {
+	return &Session{lab: lab, say: scenarios.Phrases(scenarios.English).Say}
 }
 
-// Answer executes a command and returns a View; or the chapters of the course, while nothing is
-// open; or an object with an error, if the command is none that anybody can give here.
+// Answer executes a command, and returns JSON: Words for "words", which also selects the language;
+// the chapters for "contents"; all scenarios for "library"; otherwise a View. A command that makes
+// no sense is answered by an object with an error.
 func (s *Session) Answer(command []byte) []byte {
 	var c Command
+	var answer any
 	err := json.Unmarshal(command, &c)
 	if err == nil {
-		s.message = ""
-		err = s.do(&c)
+		answer, err = s.answer(&c)
 	}
-	var answer any
-	switch {
-	case err != nil:
-		answer = map[string]string{"error": err.Error()}
-	case s.t == nil:
-		answer = s.course
-	default:
-		answer = s.view()
-	}
-	data, err := json.Marshal(answer)
 	if err != nil {
-		panic(fmt.Sprintf("web: %v", err)) // plain data all of it
+		answer = map[string]string{"error": err.Error()}
 	}
+	data, _ := json.Marshal(answer) // all of it is plain data
 	return data
 }
 
-func (s *Session) do(c *Command) error {
-	if c.Do == "contents" {
-		s.t = nil
-		return nil
+func (s *Session) answer(c *Command) (_ any, err error) {
+	if c.Do == "words" || s.course == nil {
+		if s.course, err = s.lab.Course(cmp.Or(c.Link.Lang, scenarios.English)); err != nil {
+			return nil, err
+		}
+		s.lang, s.say = c.Link.Lang, scenarios.Phrases(c.Link.Lang).Say
 	}
+	switch c.Do {
+	case "words":
+		return s.words(), nil
+	case "contents":
+		return s.course, nil
+	case "library":
+		return s.lab.Library()
+	}
+	s.message = ""
+	if err := s.do(c); err != nil {
+		return nil, err
+	}
+	v := s.view()
+	v.Rows = s.rows(s.t.Step()-rowsBefore, s.t.Step()+rowsAfter)
+	return v, nil
+}
+
+func (s *Session) do(c *Command) error {
 	if c.Do == "open" {
 		return s.open(&c.Link)
 	}
@@ -109,14 +114,14 @@ func (s *Session) do(c *Command) error {
 	}
 	p, intervention, why := s.intervention(c)
 	if why != "" {
-		s.message = "Not possible: " + why
+		s.message = "not possible: " + why
 		return nil
 	}
 	return s.act(p, intervention)
 }
 
-// open opens what a link says: the run as planned, and on it what was done by hand, one branch
-// after the other, so that there is a way back as for the one who made the link.
+// open follows a link: it executes the run as planned and then each intervention in turn, so
+// that the reader can undo them just as the author of the link could.
 func (s *Session) open(link *Link) error {
 	scenario, err := s.lab.Shipped(link.Scenario)
 	if err != nil {
@@ -149,7 +154,7 @@ func (s *Session) open(link *Link) error {
 		p := timeline.Position{Line: s.t.Line(), Step: min(int(intervention.After), s.t.Last())}
 		if err := s.act(p, intervention); err != nil || s.t.Line() == p.Line {
 			*s = before
-			return errors.Join(errors.New("the branch of the link is not one of this run"), err)
+			return errors.Join(errors.New("the branch of the link does not fit this run"), err)
 		}
 	}
 	s.t.Go(link.Step)
@@ -157,7 +162,7 @@ func (s *Session) open(link *Link) error {
 	return s.judge()
 }
 
-// line goes to one of View.Lines: a run from its start, a branch where one stands.
+// line goes to one of View.Lines: a run from its start, a branch at the current step.
 func (s *Session) line(number int) error {
 	runs := len(s.t.Runs())
 	if number >= 0 && number < runs {
@@ -183,48 +188,32 @@ func (s *Session) adopt(line *timeline.Line, err error) error {
 	return s.judge()
 }
 
-// act does something, and tells what it changed.
+// act applies an intervention, and reports what it changed.
 func (s *Session) act(p timeline.Position, intervention trace.Intervention) error {
 	line, err := s.t.Draft(p, intervention).Execute(context.Background())
 	if errors.Is(err, timeline.ErrImpossible) {
-		s.message = "Nothing happens: " + err.Error()
+		s.message = "nothing happens: " + err.Error()
 		return nil
 	}
 	if err := s.adopt(line, err); err != nil {
 		return err
 	}
-	s.message = fmt.Sprintf("This is %s, made after step %d.", line.Name, line.Fork)
-	was, is := line.Parent.Violations(), line.Violations()
-	switch {
-	case len(is) > 0:
-		s.message += fmt.Sprintf(" %s is violated at step %d.", is[0].Property, is[0].First)
-	case len(was) > 0:
-		s.message += fmt.Sprintf(" Nothing is violated any more; before, %s was.", was[0].Property)
-	}
+	s.message = cmp.Or(line.Consequence(), fmt.Sprintf("%s leaves %s after step %d", line.Name, line.Parent.Name, line.Fork))
 	return nil
 }
 
-// walk does what only moves.
+// walk handles the commands that do not intervene.
 func (s *Session) walk(c *Command) bool {
 	t := s.t
 	switch c.Do {
 	case "go":
 		t.Go(c.Number)
-	case "violation":
-		violations := t.Violations()
-		v, ok := timeline.NextViolation(violations, t.Step(), true)
-		if !ok && len(violations) > 0 {
-			v, ok = violations[0], true
-		}
-		if ok {
-			t.Go(v.First)
-		} else {
-			s.message = "Nothing is violated in this run."
-		}
+	case "whole":
+		s.whole = c.Number != 0
 	case "undo", "redo":
 		move := map[string]func() bool{"undo": t.Undo, "redo": t.Redo}[c.Do]
 		if !move() {
-			s.message = "There is nothing to " + c.Do + "."
+			s.message = "there is nothing to undo or redo"
 		}
 	default:
 		return false
@@ -246,6 +235,8 @@ func (s *Session) intervention(c *Command) (p timeline.Position, intervention tr
 		intervention, why = t.Restart(c.Node)
 	case c.Do == "cut" && c.Node > 0 && c.Peer > 0:
 		intervention, why = t.Cut(pairs)
+	case c.Do == "isolate" && c.Node > 0:
+		intervention, why = t.Cut(network.Isolate(len(t.Nodes()), c.Node))
 	case c.Do == "mend" && c.Node > 0 && c.Peer > 0:
 		intervention, why = t.Heal(pairs...)
 	case c.Do == "heal":
@@ -256,7 +247,7 @@ func (s *Session) intervention(c *Command) (p timeline.Position, intervention tr
 			why = "no planned fault has struck yet"
 		}
 	default:
-		why = "there is nothing like that here"
+		why = "there is no such command"
 	}
 	return p, intervention, why
 }

@@ -1,20 +1,23 @@
 //go:build js
 
 // Command wasm is the simulator in a browser: it gives the page a function quorumlab, which
-// takes a command of tui/web and returns the answer, both JSON.
+// takes a command of reports/site and returns the answer, both JSON.
 package main
 
 import (
 	"syscall/js"
 
-	"quorumlab/tui/web"
+	"quorumlab/protocols/catalog"
+	"quorumlab/reports/site"
+	"quorumlab/scenarios"
 )
 
 func main() {
-	session, err := web.NewSession()
+	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
 		panic(err)
 	}
+	session := site.NewSession(lab)
 	js.Global().Set("quorumlab", js.FuncOf(func(_ js.Value, args []js.Value) any {
 		return string(session.Answer([]byte(args[0].String())))
 	}))

@@ -1,0 +1,168 @@
+package reports
+
+import (
+	"fmt"
+
+	"quorumlab/scenarios"
+)
+
+// section is a part of a report. Markdown and HTML both render the same list of sections; each
+// shows the fields that are set, in this order.
+type section struct {
+	Level       int // of the heading
+	Title, Text string
+	Table       Table // its title is not used
+	Plot        *Plot
+	Note        string
+	Items       []string
+	Code        string
+	Links       []link
+	// Class is violation, bug, or detail for the long tables that print leaves out.
+	Class string
+}
+
+type link struct{ Text, To string }
+
+func tableSection(level int, t Table, class string) section {
+	return section{Level: level, Title: t.Title, Table: t, Note: t.Note, Class: class}
+}
+
+// sections returns the report in its language: the answer first, then the evidence, then the details.
+func (r *Report) sections(plots []Plot) []section {
+	all := []section{{Level: 1, Title: r.title(), Note: r.subtitle()}}
+	for _, bug := range r.Bugs {
+		all = append(all, section{Text: "✗ Bug in the lab: " + bug + ".", Class: "bug"})
+	}
+	sentences := section{Level: 2, Title: "In one sentence"}
+	why := []section{{Level: 2, Title: "Why"}}
+	for i := range r.Rows {
+		row := &r.Rows[i]
+		sentences.Items = append(sentences.Items, fmt.Sprintf("%s (%s): %s", row.Title, row.Label.Text, row.GaveUp))
+		why = append(why, section{Level: 3, Title: row.Title, Text: row.About, Items: append([]string{row.Label.Text + ": " + row.Label.Why + "."}, row.Why...)})
+	}
+	all = append(all, tableSection(2, r.headline(), ""), section{Note: legend}, sentences)
+	all = append(append(all, r.violations()...), why...)
+	if len(plots) > 0 {
+		all = append(all, section{Level: 2, Title: "Plots"})
+	}
+	for i, p := range plots {
+		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Note})
+	}
+	ladder := tableSection(2, r.ladder(), "")
+	for _, m := range r.Models {
+		ladder.Items = append(ladder.Items, m.Name+": "+m.Meaning)
+	}
+	all = append(all, ladder, section{Level: 2, Title: "Phase by phase", Note: "These tables are not printed; report.html and report.md have them."})
+	again := section{Level: 2, Title: "How to reproduce it", Text: "Version of the program: " + r.Code + ".", Code: r.Command}
+	if !r.Recorded {
+		all = append(all, tableSection(3, r.struck(), "detail"))
+		again.Note = fmt.Sprintf("%d steps were simulated. The same seeds give the same bytes. Run the `quorumlab step` commands in the folder of this report.", r.Steps)
+		again.Table = Table{Columns: []string{"row", "protocol", "parameters", "scenario"}}
+		for i := range r.Rows {
+			again.Table.Rows = append(again.Table.Rows, []string{r.Rows[i].Title, r.Rows[i].Protocol, r.Rows[i].Parameters, r.Rows[i].File})
+		}
+	}
+	for _, t := range r.tables() {
+		all = append(all, tableSection(3, t, "detail"))
+	}
+	all = append(all, again, section{Level: 2, Title: "Limits", Items: r.limits()})
+	for i := range all {
+		all[i].translate(scenarios.Phrases(r.Lang).Say)
+	}
+	return all
+}
+
+const legend = "Signs: ✓ no run violates it; ✗ violated; ? not decided; – no figure, or not put to the test; [a–b] quartiles; n operations. " +
+	"PACELC: under a Partition it keeps Availability or Consistency; Else it prefers low Latency or Consistency."
+
+// violations lists each witness with its reason, and the page that opens at it.
+func (r *Report) violations() (all []section) {
+	for i := range r.Rows {
+		for _, v := range r.Rows[i].Verdicts {
+			w := v.Witness
+			if w == nil {
+				continue
+			}
+			s := section{Level: 3, Title: "✗ " + r.Rows[i].Title + " is not " + v.Model, Text: w.Words + ".", Code: w.Command, Class: "violation"}
+			if s.Note = fmt.Sprintf("The evidence is %d operations.", len(w.Operations)); w.Replay != "" {
+				s.Note = fmt.Sprintf("Phase %s, seed %d. ", w.Phase, w.Seed) + s.Note
+				s.Links = append(s.Links, link{"Go to this moment", w.Replay})
+			}
+			if w.Page != "" {
+				s.Links = append(s.Links, link{"porcupine's page of key " + w.Key, w.Page})
+			}
+			all = append(all, s)
+		}
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	return append([]section{{Level: 2, Title: "Violations"}}, all...)
+}
+
+func (s *section) translate(say func(string) string) {
+	s.Title, s.Text, s.Note = say(s.Title), say(s.Text), say(s.Note)
+	for _, texts := range append([][]string{s.Items, s.Table.Columns}, s.Table.Rows...) {
+		for i := range texts {
+			texts[i] = say(texts[i])
+		}
+	}
+	for i := range s.Links {
+		s.Links[i].Text = say(s.Links[i].Text)
+	}
+}
+
+func (r *Report) title() string {
+	if r.Recorded {
+		return "What recorded histories show"
+	}
+	return "What each protocol gives up under the same faults"
+}
+
+func (r *Report) subtitle() string {
+	if r.Recorded {
+		return "Recorded histories. What only an observer of all nodes would know (copies, faults, costs) is not known here."
+	}
+	return fmt.Sprintf("%d runs with the seeds %d to %d, %d of each phase. Unless stated otherwise, a figure is the median of the runs.",
+		r.Runs, r.Seeds.First, r.Seeds.Last, r.Seeds.N)
+}
+
+// ladder is the table of verdicts.
+func (r *Report) ladder() Table {
+	t := Table{
+		Title:   "The ladder of verdicts",
+		Note:    "For all runs together, the strongest model first. ✓ means that no run violates it, which is not a proof (chances: operations, or statements that could have been untrue); each ✗ has a witness under Violations. Weaker models are judged on all keys except those of transfers.",
+		Columns: []string{"protocol"},
+	}
+	for _, m := range r.Models {
+		t.Columns = append(t.Columns, m.Name)
+	}
+	for i := range r.Rows {
+		cells := []string{r.Rows[i].Title}
+		for v := range r.Rows[i].Verdicts {
+			verdict := &r.Rows[i].Verdicts[v]
+			cells = append(cells, verdict.Verdict.Glyph()+" "+verdict.words())
+		}
+		t.Rows = append(t.Rows, cells)
+	}
+	return t
+}
+
+// limits says what the report cannot show.
+func (r *Report) limits() []string {
+	tested := 0
+	for i := range r.Rows {
+		tested += r.Rows[i].Verdicts[0].Tested
+	}
+	limits := []string{
+		fmt.Sprintf("Finding no violation in %d operations does not prove that there is none: a ✓ says what was examined. For proofs within bounds use `quorumlab check`.", tested),
+		fmt.Sprintf("A search stops after %d steps (linearizable) or %d (sequential), and the verdict is then unknown.", linearSteps, sequentialSteps),
+	}
+	if !r.Recorded {
+		limits = append(limits,
+			"Times are virtual: computation takes none, and disks take what the scenario says. They compare protocols with each other, not with machines.",
+			"A client asks only the node next to it; one that could ask others would notice less of the partition.",
+			"Quartiles show the spread over seeds, not the effect of other workloads or faults.")
+	}
+	return limits
+}

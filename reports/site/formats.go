@@ -1,0 +1,122 @@
+package site
+
+import (
+	"encoding/json"
+	"fmt"
+	"html"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/scenarios/timeline"
+)
+
+// The functions of this file write to memory (see Format.Write), so they ignore write errors.
+
+// host names where a step happened: a node or a client; "" for a fault of the network.
+func (e *excerpt) host(row *timeline.Row) string {
+	if row.Node == 0 {
+		return row.Client
+	}
+	return e.t.World().Setup().Name(row.Node)
+}
+
+// The measures of a diagram, in pixels.
+const laneWidth, rowHeight, timeWidth, labelWidth = 88, 22, 72, 480
+
+// diagram writes a space-time diagram as SVG: a lane for each node and client, time downward.
+func (e *excerpt) diagram(w io.Writer) error {
+	lanes := slices.Clone(e.t.Nodes())
+	for _, row := range e.rows {
+		if row.Client != "" && !slices.Contains(lanes, row.Client) {
+			lanes = append(lanes, row.Client)
+		}
+	}
+	x := func(host string) int { return timeWidth + laneWidth*slices.Index(lanes, host) + laneWidth/2 }
+	y := func(step int) int { return rowHeight * (max(step-e.From, -1) + 2) }
+	labels, height := timeWidth+laneWidth*len(lanes), y(e.To+1)
+	fmt.Fprintf(w, `<svg xmlns="http://www.w3.org/2000/svg" role="img" width="%d" height="%d" font-family="Menlo,Consolas,monospace" font-size="11" dominant-baseline="central">`+
+		`<title>%s</title><marker id="head" refX="14" refY="3" markerWidth="8" markerHeight="6" orient="auto"><path d="M0 0l8 3l-8 3z" fill="#0072B2"/></marker>`+
+		`<rect width="100%%" height="100%%" fill="#fff"/>`, labels+labelWidth, height, html.EscapeString(e.title()))
+	for _, host := range lanes {
+		fmt.Fprintf(w, `<text x="%d" y="12" text-anchor="middle" font-weight="bold">%s</text><path d="M%[1]d %[3]dV%d" stroke="#bbb"/>`, x(host), html.EscapeString(host), rowHeight, height)
+	}
+	for _, row := range e.rows {
+		host, level := e.host(&row), y(row.Step)
+		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, timeline.Seconds(e.t.Line().Time(row.Step)))
+		if row.Mark == timeline.Faults || row.Mark == timeline.Stops {
+			fmt.Fprintf(w, `<rect y="%d" width="100%%" height="%d" fill="#D55E0030"/>`, level-rowHeight/2, rowHeight)
+		}
+		from, sent := "", level
+		if row.Cause > 0 {
+			cause := e.t.Row(row.Cause)
+			from, sent = e.host(&cause), y(row.Cause)
+		} else if row.From != 0 { // real nodes do not record which step sent a message
+			from = e.t.World().Setup().Name(row.From)
+		}
+		if from != host && slices.Contains(lanes, from) && slices.Contains(lanes, host) {
+			fmt.Fprintf(w, `<path d="M%d %dL%d %d" stroke="#0072B2" marker-end="url(#head)"/>`, x(from), sent, x(host), level)
+		}
+		if slices.Contains(lanes, host) {
+			fmt.Fprintf(w, `<text x="%d" y="%d" text-anchor="middle" font-size="14">%c</text>`, x(host), level, row.Mark.Glyph())
+		}
+		fmt.Fprintf(w, `<text x="%d" y="%d">%s</text></g>`, labels, level, html.EscapeString(e.say(row.Name)))
+	}
+	fmt.Fprintln(w, "</svg>")
+	return nil
+}
+
+// shiViz writes a log for ShiViz (Beschastnikh et al., "Debugging Distributed Systems", CACM
+// 2016): for each event a line with the host and its vector clock, and a line of text.
+func (e *excerpt) shiViz(w io.Writer) error {
+	latest, after := map[string]map[string]int{}, map[int]map[string]int{} // clocks, by host and by step
+	for _, row := range e.rows {
+		host := strings.ReplaceAll(e.host(&row), " ", "_")
+		if host == "" {
+			continue
+		}
+		clock := map[string]int{}
+		maps.Copy(clock, latest[host])
+		if row.Mark == timeline.Receives || row.Mark == timeline.Requests || row.Mark == timeline.Answers {
+			for other, n := range after[row.Cause] {
+				clock[other] = max(clock[other], n)
+			}
+		}
+		clock[host]++
+		latest[host], after[row.Step] = clock, clock
+		vector, _ := json.Marshal(clock) // a map of numbers always marshals, its keys in order
+		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), timeline.Seconds(e.t.Line().Time(row.Step)))
+	}
+	return nil
+}
+
+// The shortest and the longest pause between two lines of a recording, in seconds.
+const pauseLeast, pauseMost = 0.05, 1.5
+
+// asciicast writes a recording for asciinema (asciicast v2): a line for each step, with the
+// pauses of virtual time, long ones shortened.
+func (e *excerpt) asciicast(w io.Writer) error {
+	encoder := json.NewEncoder(w)
+	err := encoder.Encode(map[string]any{"version": 2, "width": 100, "height": 30, "title": e.title()})
+	line, now := e.t.Line(), 0.0
+	show := func(pause float64, style int, text string) {
+		if now += min(max(pause, pauseLeast), pauseMost); err == nil {
+			err = encoder.Encode([]any{json.Number(fmt.Sprintf("%.3f", now)), "o", fmt.Sprintf("\x1b[%dm%s\x1b[0m\r\n", style, text)})
+		}
+	}
+	const bold, italic = 1, 3
+	colours := map[timeline.Mark]int{timeline.Faults: 33, timeline.Stops: 33, timeline.Asks: 35, timeline.Answers: 35, timeline.Receives: 36}
+	show(0, bold, e.title())
+	for _, row := range e.rows {
+		if cue, told := line.CueAt(row.Step - 1); told && cue.Step == row.Step-1 {
+			show(0, italic, "    "+cue.Text+" "+cue.Answer)
+		}
+		at := line.Time(row.Step)
+		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Mark], fmt.Sprintf("%10s %5d  %.81s", timeline.Seconds(at), row.Step, e.say(row.Text)))
+	}
+	for _, violated := range line.Violations() {
+		show(0, bold, e.say(violated.Line()))
+	}
+	return err
+}

@@ -1,0 +1,241 @@
+package site
+
+import (
+	"cmp"
+	"encoding/base64"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/timeline"
+)
+
+// View is everything that the page shows at one step, in the reader's language.
+type View struct {
+	Link Link
+	// Title and About introduce the scenario, Run the run; Source is its seed or its model.
+	Title, About, Run, Source string
+	// Lines are the runs of the scenario, then the branches; Line is the index of the current one.
+	Lines   []string
+	Line    int
+	Message string // the outcome of the last command
+
+	Last       int
+	Time, Hash string
+	Signs      []Sign // on the scrubber
+	Moments    []int  // see timeline.Line.Moments
+
+	// Happened describes the last step, and Reasons what it violates. Cue is the narration on
+	// display; its Text is "" if there is none.
+	Happened string
+	Reasons  []string
+	Cue      timeline.Cue
+	// GivenUp and Try are set at the end of a run, Next at the end of a lesson.
+	GivenUp string
+	Try     []timeline.Suggestion
+	Next    *scenarios.Lesson
+
+	Nodes      []Node
+	Facts      []timeline.Fact
+	Cut        []network.Pair
+	Inbox      []Item
+	Verdicts   []Verdict
+	Operations []timeline.Operation
+	Changes    []string // by the last step
+	// Rows are the steps around this one, and Past those in its causal past.
+	Rows []Row
+	Past []int
+}
+
+// Sign marks a step on the scrubber, or explains a glyph in the legend.
+type Sign struct {
+	Step        int
+	Glyph, Text string
+}
+
+// Node is a node in the picture. Fields is its whole state, if that was asked for.
+type Node struct {
+	Name   string
+	State  string // down, paused, leads or ""
+	Fields []string
+}
+
+// Item is an event that may happen next. Verbs are what can be done with it.
+type Item struct {
+	Kind                      timeline.Kind
+	Node, From                protocols.NodeID
+	Glyph, Name, Detail, When string
+	Verbs                     []timeline.Verb
+}
+
+// Row is a step in the space-time diagram. Cut says whether any link is cut; Down are the nodes that are down.
+type Row struct {
+	Step int
+	timeline.Entry
+	Time, Glyph, Name string
+	Cut               bool
+	Down              []protocols.NodeID
+}
+
+// Verdict is the state of a property. First is the step that violates it, if any does.
+type Verdict struct {
+	State timeline.State
+	Text  string
+	First int
+}
+
+// Words is what the page needs once: translations of its own labels, the glossary, and the legend.
+type Words struct {
+	Labels map[string]string
+	Terms  []scenarios.Term
+	Legend []Sign
+}
+
+// How much a view shows: rows before and after the current step, operations, changes, events.
+const rowsBefore, rowsAfter, operationsMost, changesMost, itemsMost = 40, 30, 8, 30, 40
+
+func (s *Session) words() Words {
+	var w Words
+	w.Terms, _ = s.lab.Glossary(cmp.Or(s.lang, scenarios.English)) // it is embedded for each language
+	if book := scenarios.Phrases(s.lang); book != nil {
+		w.Labels = maps.Clone(book.Exact)
+		maps.DeleteFunc(w.Labels, func(english, _ string) bool {
+			return !strings.Contains(stepperScript, english) && !strings.Contains(stepperBody, english)
+		})
+	}
+	for _, sign := range timeline.Legend() {
+		w.Legend = append(w.Legend, Sign{Glyph: string(sign.Glyph), Text: s.say(sign.Meaning)})
+	}
+	return w
+}
+
+// view returns the view of the current step, except for Rows.
+func (s *Session) view() *View {
+	t := s.t
+	line, step := t.Line(), t.Step()
+	v := &View{
+		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: s.say(t.Source()), Message: s.say(s.message),
+		Last: t.Last(), Time: timeline.Seconds(line.Time(step)),
+		Signs: s.signs(), Moments: line.Moments(), Cut: line.BandAt(step).Cut, Operations: line.Operations(step, operationsMost),
+		Link: Link{Scenario: t.Scenario.Name, Run: line.Run.Name, Seed: t.Seed, Step: step, Branch: branch(line), Lang: s.lang},
+		Past: slices.Sorted(maps.Keys(line.Past(step, step-rowsBefore, step))),
+	}
+	if _, cheap := t.Hashed(); cheap || s.course != nil { // a recording does without the hashes of large worlds
+		v.Hash = fmt.Sprintf("#%08x", uint32(t.Hash()>>32))
+	}
+	for _, run := range t.Scenario.Runs {
+		v.Lines = append(v.Lines, run.Name)
+	}
+	v.Line = slices.Index(v.Lines, line.Run.Name)
+	for _, l := range branches(t) {
+		if v.Lines = append(v.Lines, "↳ "+s.say(l.Name)); l == line {
+			v.Line = len(v.Lines) - 1
+		}
+	}
+	v.Cue, _ = line.CueAt(step)
+	if step > 0 {
+		v.Happened = s.say(t.Row(step).Text)
+		changes := timeline.Difference(t.Before(), t.World(), t.Touched())
+		for _, c := range changes[:min(len(changes), changesMost)] {
+			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", timeline.Change(c)))
+		}
+	}
+	for _, p := range t.Properties() {
+		v.Verdicts = append(v.Verdicts, Verdict{p.State, s.say(p.Line()), p.First})
+		if p.First == step && p.State == timeline.Violated {
+			v.Reasons = append(v.Reasons, s.say(p.Line()))
+		}
+	}
+	if step == t.Last() {
+		v.GivenUp, v.Try = t.Ending()
+		v.GivenUp = s.say(v.GivenUp)
+		for i := range v.Try {
+			v.Try[i].Text = s.say(v.Try[i].Text)
+		}
+		if line.Run.Name == t.Scenario.Runs[len(t.Scenario.Runs)-1].Name {
+			_, v.Next = scenarios.FindLesson(s.course, t.Scenario.Name)
+		}
+	}
+	s.showNodes(v)
+	s.items = t.Inbox()
+	for i := range s.items[:min(len(s.items), itemsMost)] {
+		v.Inbox = append(v.Inbox, s.item(&s.items[i], line.Time(step)))
+	}
+	return v
+}
+
+func (s *Session) showNodes(v *View) {
+	for i, name := range s.t.Nodes() {
+		cell, node := &s.t.World().Nodes[i], Node{Name: name}
+		switch {
+		case !cell.Up:
+			node.State = "down"
+		case cell.Paused:
+			node.State = "paused"
+		case s.t.Leader() == cell.ID:
+			node.State = "leader"
+		}
+		if s.before != nil && s.t.Simulated() && !slices.Contains(s.t.Touched(), cell.ID) {
+			node.Fields = s.before.Nodes[i].Fields
+		} else if s.whole {
+			node.Fields = s.t.State(cell.ID)
+		}
+		v.Nodes = append(v.Nodes, node)
+	}
+	for _, f := range s.t.Glance() {
+		for i := range f.Values {
+			f.Values[i] = s.say(f.Values[i])
+		}
+		f.Name = s.say(f.Name)
+		v.Facts = append(v.Facts, f)
+	}
+}
+
+// branches returns the lines that have interventions.
+func branches(t *timeline.Timeline) []*timeline.Line {
+	return slices.DeleteFunc(t.Branches(), func(l *timeline.Line) bool { return l.Parent == nil })
+}
+
+// branch encodes the interventions of a line for a link.
+func branch(line *timeline.Line) string {
+	if len(line.Interventions) == 0 {
+		return ""
+	}
+	data, _ := json.Marshal(line.Interventions) // plain data, which traces contain too
+	return base64.RawURLEncoding.EncodeToString(data)
+}
+
+func (s *Session) signs() (all []Sign) {
+	for _, l := range s.t.Landmarks() {
+		all = append(all, Sign{l.Step, string(l.Glyph), s.say(l.Name)})
+	}
+	return all
+}
+
+func (s *Session) item(i *timeline.Item, now time.Duration) Item {
+	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Name), Detail: s.say(i.Detail), When: i.In(now)}
+	for _, verb := range timeline.Verbs() {
+		if _, why := i.Intervention(verb); why == "" {
+			item.Verbs = append(item.Verbs, verb)
+		}
+	}
+	return item
+}
+
+func (s *Session) rows(first, last int) (all []Row) {
+	line := s.t.Line()
+	for _, r := range s.t.Rows(first, last) {
+		band := line.BandAt(r.Step)
+		if r.Step < len(s.t.Nodes()) { // the others are about to start
+			band.Down = nil
+		}
+		all = append(all, Row{r.Step, r.Entry, timeline.Seconds(line.Time(r.Step)), string(r.Mark.Glyph()), s.say(r.Name), len(band.Cut) > 0, band.Down})
+	}
+	return all
+}
