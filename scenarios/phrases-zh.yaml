@@ -31,6 +31,7 @@
 "given up: nothing": "什么也没有放弃"
 "consistency (not linearizable)": "一致性（不是线性一致的）"
 "perhaps consistency (not known to be linearizable)": "也许是一致性（不知道是否线性一致）"
+"guarantees ({*})": "保证（{}）"
 "isolation (not {})": "隔离性（不满足 {}）"
 "availability: {}": "可用性：{}"
 "time: locks stay in doubt for up to {} s": "时间：锁处于存疑状态最长 {} 秒"

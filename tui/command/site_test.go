@@ -26,6 +26,7 @@ func (b *browser) click(selector string) {
 // simulating opens a page of the site, and waits until the simulator runs.
 func simulating(b *browser, url string) {
 	b.t.Helper()
+	b.call(http.MethodPost, "/timeouts", map[string]any{"script": 120_000}, nil) // a busy machine takes long to compile it
 	b.open(url)
 	b.call(http.MethodPost, "/execute/async", map[string]any{"args": []any{}, "script": `
 		const done = arguments[0], look = () => document.getElementById("loading") ? setTimeout(look, 10) : done();
