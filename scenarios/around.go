@@ -44,6 +44,9 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(p
 	}
 	protocol := setup.Protocol
 	protocol.Links = run.Links.Kind
+	if len(run.Applications) > 0 {
+		protocol.World = nil // those bounds suit the service alone, and are far too wide with applications
+	}
 	course := newCourse(run, protocol)
 	from := course.start()
 	if given, err := time.ParseDuration(run.Check["from"]); err == nil {
