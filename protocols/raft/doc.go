@@ -38,5 +38,7 @@
 // Links may lose, duplicate, delay and reorder messages, but not forge them. Safety depends on
 // clocks only with reads=lease; read.go states the bound. Any minority of the voters may lose
 // their disks at a time without the loss of an acknowledged write, provided that a replaced
-// disk, even an older copy of the same one, has a new [protocols.Disk.Serial].
+// disk, even an older copy of the same one, has a new [protocols.Disk.Serial]. If a disk goes
+// back in time unnoticed, a node halts when its leader contradicts a committed entry; it cannot
+// notice a different entry with the same term and index.
 package raft

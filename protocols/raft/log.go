@@ -103,15 +103,15 @@ func (l *Log) upTo(p Position) (Position, bool) {
 func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.discardDamage(out)
 	writes := make([]protocols.Write, 0, len(entries))
-	if term := entries[len(entries)-1].At.Term; term > n.Meta.LogTerm {
-		n.Meta.LogTerm = term
-		writes = append(writes, protocols.SetMeta{Meta: n.Meta})
-	}
 	if first := entries[0].At.Index; first <= n.Log.last().Index {
 		writes = append(writes, protocols.CutTail{From: n.Storage.record(first)})
 		// Clipped, because messages in flight may share the entries that are cut.
 		n.Log.Entries = slices.Clip(n.Log.Entries[:first-n.Log.Base.Index-1])
 		n.Configurations = slices.DeleteFunc(n.Configurations, func(c Configuration) bool { return c.Index >= first })
+	}
+	if term := entries[len(entries)-1].At.Term; term > n.Meta.LogTerm {
+		n.Meta.LogTerm = term
+		writes = append(writes, protocols.SetMeta{Meta: n.Meta})
 	}
 	for _, e := range entries {
 		n.extend(e)

@@ -57,8 +57,6 @@ type AppendReply struct {
 	Rejected uint64
 	// Match is up to where the logs match or, after a rejection, may match at most.
 	Match Position
-	// Needs is how far the sender's log must go to be whole again (recovery.go).
-	Needs Position
 	Round uint64
 	Lease time.Duration
 }

@@ -63,7 +63,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Error:    "a vote is kept in memory only, so a server that restarts may vote twice in a term",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 2, Set: protocols.Settings("start=rest crashes=0")},
+		World: protocols.World{Breaks: "force-order", Steps: 2, Set: protocols.Settings("start=rest operations=1 crashes=0")},
 		Rule: mutant.After(func(_ *Node, _ protocols.Event, out *protocols.Effects) {
 			mutant.RewriteMeta(*out, func(m *Meta) { m.VotedFor = Server{} })
 		}),
@@ -73,7 +73,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Error:    "a follower acknowledges entries before they are on its disk",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 4, Set: protocols.Settings("start=rest crashes=0")},
+		World: protocols.World{Breaks: "force-order", Steps: 4, Set: protocols.Settings("start=rest operations=1 crashes=0")},
 		Rule: mutant.Hasty(func(m *protocols.Mutated, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
 			return ok && n.Role == Follower && slices.ContainsFunc(writes, mutant.IsAppend)
@@ -84,7 +84,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Error:    "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
 		Scenario: "raft-leader-crash", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "leader-completeness", Steps: 6, Set: protocols.Settings("crashes=0")},
+		World: protocols.World{Breaks: "leader-completeness", Steps: 6, Set: protocols.Settings("operations=1 crashes=0")},
 		Rule:  mutant.Hears(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
 	{
@@ -105,7 +105,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Error:    "a node that has lost its disk votes as if it were starting for the first time",
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
 		Scenario: "raft-lost-disk", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "election-safety", Steps: 6},
+		World: protocols.World{Breaks: "election-safety", Steps: 6, Set: protocols.Settings("operations=1")},
 		Rule:  mutant.TakesDiskForNew,
 	},
 	{

@@ -38,9 +38,12 @@ func Protocol() protocols.Protocol {
 			protocols.Synchronized.With(bySnapshot, byFetching), SteppedDown.With(noQuorum, handedOver),
 		),
 		Rare: []protocols.NoteKind{protocols.Halted},
-		// A write in a cluster with a leader, an election at any moment, and a crash that may cost the disk.
-		World:   protocols.Settings("start=leader links=stream prevote=off asks=writes fires=election timers=1 crashes=1 losses=1"),
+		// A write and a read in a cluster with a leader, an election at any moment, and a crash
+		// that may cost the disk.
+		World:   protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1"),
 		Mutants: mutant.Of[zoo](),
+		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
+		Served: protocols.Settings("electionTimeout=10"),
 		Contenders: []protocols.Contender{{
 			ID: "raft", Title: "Raft", About: "Reads are confirmed by a round of heartbeats (read index).",
 		}},

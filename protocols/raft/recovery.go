@@ -17,10 +17,10 @@ import (
 //
 // Entries or the snapshot are damaged. The node keeps its identity, and records how far its
 // log went at most (Meta.Had). Until the log is that long again it does not stand for
-// election, and votes as if it were. A leader repairs it by ordinary replication, with
-// no-ops if Had overestimates. Without a leader it fetches the missing entries from any node,
-// so that damage on several disks does no harm as long as each entry is whole somewhere
-// (Alagappan et al., "Protocol-aware recovery for consensus-based storage", FAST 2018).
+// election, and votes as if it were. A leader repairs it by ordinary replication. Without a
+// leader it fetches the missing entries from any node, so that damage on several disks does no
+// harm as long as each entry is whole somewhere (Alagappan et al., "Protocol-aware recovery for
+// consensus-based storage", FAST 2018).
 
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	meta, known := disk.Meta.(Meta)
@@ -98,7 +98,8 @@ func (n *Node) discardDamage(out *protocols.Effects) {
 }
 
 // mend follows the salvaged entries back from Meta.Had, and asks for the first one missing.
-// Once they reach the end of the log, they are appended.
+// Once they reach the end of the log, they are appended. A crash while they are rewritten
+// loses this node's copies, but not Had, so it cannot lead to a wrong vote.
 func (n *Node) mend(out *protocols.Effects) {
 	if !n.damaged() {
 		return

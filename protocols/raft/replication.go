@@ -92,9 +92,6 @@ func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
 	if n.Commit >= m.Commit {
 		n.checkAdmitted(out)
 	}
-	if n.damaged() {
-		reply.Needs = n.Meta.Had
-	}
 	n.sendWhenDurable(n.Leader, reply, out)
 }
 
@@ -107,9 +104,6 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		*p = Peer{Server: Server{from, m.Disk}, Next: p.Next, Probing: true, Awaits: p.Awaits}
 	}
 	p.Silence, p.Round, p.Lease = 0, max(p.Round, m.Round), max(p.Lease, m.Lease)
-	if n.Log.last().before(m.Needs) {
-		n.propose(Noop{}, out)
-	}
 	switch {
 	case m.Rejected == 0:
 		p.Match = max(p.Match, m.Match.Index)
