@@ -188,9 +188,13 @@ func (n *Node) arm(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerElection}, 0, longest)
 }
 
-// repeatAttempt asks those again who have not answered.
+// repeatAttempt asks those again who have not answered, and asks again for the chosen slots that
+// the candidate still lacks.
 func (n *Node) repeatAttempt(out *protocols.Effects) {
 	g := &n.Leading
+	if n.Chosen < g.Known && n.Catching.From == 0 {
+		n.askAround(out)
+	}
 	switch {
 	case g.Stage == Canvassing:
 		n.sendCanvass(out)
