@@ -1,10 +1,12 @@
 package protocols
 
 import (
+	"cmp"
 	"fmt"
 	"io/fs"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -180,9 +182,33 @@ type Parameter struct {
 	// Varied holds other values that a swarm may draw: the protocol's guarantees are the
 	// same with them.
 	Varied []string
+	// Fixed says that safety depends on all nodes having the same value, for as long as
+	// their cluster exists. Any other parameter may differ between nodes and between starts.
+	Fixed bool
+	// Timed is the value, if any, with which the length of a tick is fixed as well: one node
+	// relies on how long another waits.
+	Timed string
 }
 
-// Config is a node's configuration, the same at every boot.
+// Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3 q2=1",
+// and "" if there are none. Parameters that are not given have their defaults. Drivers do not
+// let a node take part whose terms differ from those with which its cluster began.
+func (p Protocol) Terms(tick time.Duration, parameters map[string]string) string {
+	var terms []string
+	for _, parameter := range p.Parameters {
+		value := cmp.Or(parameters[parameter.Name], parameter.Default)
+		if parameter.Fixed {
+			terms = append(terms, parameter.Name+"="+value)
+		}
+		if parameter.Timed != "" && value == parameter.Timed {
+			terms = append(terms, "tick="+tick.String())
+		}
+	}
+	return strings.Join(terms, " ")
+}
+
+// Config is a node's configuration. Members and the Terms are the same at all nodes and at
+// every boot.
 type Config struct {
 	Self NodeID
 	// Nodes holds all participants, including Self, in increasing order.

@@ -209,6 +209,8 @@ func (a *agenda) do(action language.Action) error {
 		return a.rot(f)
 	case language.DisksExchanged:
 		return a.exchange(f)
+	case language.Edit:
+		return a.injectFault(sim.Fault{Kind: sim.EditConfig, Edit: sim.Edit{Tick: f.Tick, Parameters: f.Parameters}}, f.Node)
 	case language.Reconfigure:
 		a.reconfigure(f)
 		return nil

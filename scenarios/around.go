@@ -291,7 +291,7 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 			before = min(before, a.For)
 		}
 		return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(before/c.run.Cluster.Tick)), nil
-	case language.DiskLost, language.DisksExchanged, language.DiskRot, language.DiskFull, language.DiskFsyncFails, language.Reconfigure, language.Core:
+	case language.DiskLost, language.DisksExchanged, language.DiskRot, language.DiskFull, language.DiskFsyncFails, language.Edit, language.Reconfigure, language.Core:
 		return nil, fmt.Errorf("there is a %s, which exploration does not support", strings.TrimPrefix(fmt.Sprintf("%T", a), "language."))
 	}
 	return nil, nil

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"quorumlab/checker/verdict"
@@ -82,6 +83,28 @@ func TestEditedMembers(t *testing.T) {
 		})
 		if got := judgedAs(t, result, "prefix", ""); got.Verdict != want {
 			t.Errorf("believes its file %t: %+v", believes, got)
+		}
+	}
+}
+
+// TestEditedTerms: a node does not start with quorums of its own. If it did, it would confirm
+// reads alone, and answer with a value that the others have long replaced.
+func TestEditedTerms(t *testing.T) {
+	s := newScene(t, "{name: tiny, title: tiny, protocol: paxos, cluster: {nodes: 3, tick: 100ms}, until: 12s, "+
+		"clients: [{at: n1}, {at: n3}], workload: {script: [{at: 8s, client: c1, write: x, value: a}, {at: 10s, client: c2, read: x}]}, "+
+		"timeline: [{at: 1s, edit: n3, parameters: {q1: 3, q2: 1, electionTimeout: 1}}, {at: 1s, crash: all}, {at: 2s, restart: all}, "+
+		"{at: 5s, partition: [[n3], [rest]]}]}", Options{})
+	for _, compares := range []bool{true, false} {
+		refusal := ""
+		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
+			if !compares {
+				r.World().Setup().Protocol.Parameters = nil
+			}
+			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
+		})
+		got := judgedAs(t, result, Linearizable, "")
+		if (got.Verdict == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
+			t.Errorf("compares %t: %+v, %q", compares, got, refusal)
 		}
 	}
 }

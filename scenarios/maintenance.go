@@ -1,6 +1,8 @@
 package scenarios
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -8,7 +10,7 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// This file has what only long swarms have. One that goes on for minutes with the same few
+// This file has what operators do in a swarm, and how a long swarm is divided. One that goes on for minutes with the same few
 // kinds of fault, at one pace, learns little from the second minute on, and one disk in all may
 // be lost. So it is parted: each part draws anew what it has, and in each an operator does all
 // his jobs once. Between two parts everything is whole for a while, so that a node whose disk
@@ -125,5 +127,57 @@ func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 		s.add(at, language.DisksExchanged{Node: node, With: other})
 		s.add(at+lasts/2, language.Restart{Node: node})
 		s.add(at+lasts/2, language.Restart{Node: other})
+	}
+}
+
+// membership draws a change of the members: one is replaced, joins or leaves. It
+// never asks for fewer than three, unless there are fewer to begin with: what
+// the smallest cluster loses is lost by design.
+func (s *swarm) membership() language.Reconfigure {
+	members := s.nodes
+	if s.run.Cluster.Members != nil {
+		members = len(s.run.Cluster.Members)
+	}
+	change := language.Reconfigure{Least: min(3, members)}
+	out := []language.Role{language.Leader, language.Follower, language.AnyNode}[s.below(3)]
+	kind := s.below(4) // a replacement is drawn twice as often
+	if kind != 0 {
+		change.Remove = []language.Target{{Role: out}}
+	}
+	if kind != 1 {
+		change.Add = []language.Target{{Role: language.Spare}}
+	}
+	return change
+}
+
+// edit restarts a node with another tick, from half the cluster's to twice that, and with other
+// values for parameters that the run leaves open. If the node refuses to start with those, the
+// operator notices and restores its configuration.
+func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
+	if !s.take(node.Node, at, lasts) {
+		return
+	}
+	tick := s.run.Cluster.Tick
+	edit := language.Edit{Node: node}
+	if s.below(2) == 0 {
+		edit.Tick = s.between(tick/2, 2*tick)
+	}
+	edited := map[string]string{}
+	maps.Copy(edited, s.run.Parameters)
+	for _, p := range s.protocol.Parameters {
+		if _, set := edited[p.Name]; !set && len(p.Varied) > 0 && s.below(3) == 0 {
+			if edit.Parameters == nil {
+				edit.Parameters = map[string]string{}
+			}
+			edit.Parameters[p.Name] = p.Varied[s.below(len(p.Varied))]
+		}
+	}
+	maps.Copy(edited, edit.Parameters)
+	s.add(at, edit)
+	s.add(at, language.Crash{Node: node, Keep: language.KeepAll})
+	s.add(at+lasts/2, language.Restart{Node: node})
+	if s.protocol.Terms(cmp.Or(edit.Tick, tick), edited) != s.protocol.Terms(tick, s.run.Parameters) {
+		s.add(at+lasts, language.Edit{Node: node})
+		s.add(at+lasts, language.Restart{Node: node})
 	}
 }

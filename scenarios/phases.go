@@ -115,6 +115,8 @@ func (p *phases) fault(w *sim.World, f *sim.Fault, now time.Duration) {
 		p.strike(language.FaultDisk, at, now)
 	case sim.JumpClock, sim.DriftClock:
 		p.strike(language.FaultClock, at, now)
+	case sim.EditConfig:
+		p.strike(language.FaultEdit, at, now)
 	}
 }
 

@@ -227,27 +227,9 @@ func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
 		s.add(at, language.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
 	case language.FaultMembership:
 		s.add(at, s.membership())
+	case language.FaultEdit:
+		s.edit(node, at, lasts)
 	}
-}
-
-// membership draws a change of the members: one is replaced, joins or leaves. It
-// never asks for fewer than three, unless there are fewer to begin with: what
-// the smallest cluster loses is lost by design.
-func (s *swarm) membership() language.Reconfigure {
-	members := s.nodes
-	if s.run.Cluster.Members != nil {
-		members = len(s.run.Cluster.Members)
-	}
-	change := language.Reconfigure{Least: min(3, members)}
-	out := []language.Role{language.Leader, language.Follower, language.AnyNode}[s.below(3)]
-	kind := s.below(4) // a replacement is drawn twice as often
-	if kind != 0 {
-		change.Remove = []language.Target{{Role: out}}
-	}
-	if kind != 1 {
-		change.Add = []language.Target{{Role: language.Spare}}
-	}
-	return change
 }
 
 // crash draws a crash of one node, or of several at once.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"quorumlab/network"
@@ -95,6 +96,7 @@ func generate(script []language.Operation, g *language.Generator, client protoco
 		switch o.Kind {
 		case language.Write:
 			o.Value = unique(client, number, len(script)-before)
+			o.Value += strings.Repeat("_", max(0, g.Size-len(o.Value)))
 		case language.CAS:
 			o.Value, o.Expect = unique(client, number, len(script)-before), written[o.Key]
 			o.Absent = o.Expect == ""

@@ -103,20 +103,21 @@ func (w *World) crash(c Choice, step *Step) {
 	}
 }
 
-// restart boots a node. It stops at once if its disk is another node's, as a real one does
-// (network/durable): with that it would give votes that the other has given.
+// restart boots a node. It stops at once if its disk is another node's, or if its configuration
+// was edited in a way that its cluster does not allow, as a real one does (network/durable).
 func (w *World) restart(c Choice, step *Step) {
 	cell := w.cell(c.Node)
 	if cell.Up {
 		return
 	}
 	if cell.DiskOf != cell.ID {
-		step.Done, step.Stopped = true, c.Node
+		step.Done, step.Stopped, step.Refusal = true, c.Node, "its disk is another node's"
 		return
 	}
 	node, err := w.newNode(c.Node)
 	if err != nil {
-		panic("sim: a configuration that was good is not any more: " + err.Error())
+		step.Done, step.Stopped, step.Refusal = true, c.Node, err.Error()
+		return
 	}
 	step.Done = true
 	w.Network.Restart(c.Node)

@@ -118,6 +118,8 @@ type Step struct {
 	Effects protocols.Effects
 	// Stopped is the node that went down by this step, or did not even boot, 0 if none.
 	Stopped protocols.NodeID
+	// Refusal says why it did not boot.
+	Refusal string
 	// Lost counts messages that this step lost: dropped, cut off, corrupted
 	// or sent to a node that is down.
 	Lost int
@@ -156,7 +158,7 @@ type Armed struct {
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]
-	s.Stopped, s.Lost, s.Syncing = 0, 0, false
+	s.Stopped, s.Refusal, s.Lost, s.Syncing = 0, "", 0, false
 	if s.Client.Client != 0 {
 		s.Client = ClientStep{}
 	}

@@ -33,12 +33,27 @@
 //
 //   - disks: unforced writes reach the disk in order, each as a whole; a torn one is
 //     always recognized by its length, and counts as not written; a force that succeeds
-//     never lies (except in a mutant); every damaged record is detected by its checksum;
+//     never lies (except in a mutant); every damaged record is detected by its checksum, and
+//     every older copy of a disk at once (in reality only when a peer that knows better is up);
 //   - links: a corrupted packet is always detected; queues are unbounded; a client's
 //     connection is never half open, and only loss, cuts and crashes affect it: no
 //     damage, no limited bandwidth; its clock is exact;
 //   - nodes: a step takes no time unless the node is slowed down, memory is unlimited,
 //     and a node stops as a whole or not at all.
+//
+// # What operators do
+//
+// Faults replace, roll back and exchange disks, and edit a node's tick and parameters
+// (EditConfig). Three more mistakes have no fault of their own, because the real driver (package
+// network/tcp) does not let them reach a node:
+//
+//   - an edited list of members is ignored: a node is always given the members with which its
+//     cluster began (TestEditedMembers in package scenarios, TestFound in network/tcp);
+//   - a peer that is missing from a node's list, or has a wrong address, is refused in the
+//     handshake: to both nodes that is a cut link;
+//   - another version of the program is refused in the handshake, too, or else its additional
+//     fields and messages are dropped before a node sees them (TestMessagesOfOtherVersions in
+//     package scenarios; TestRollingUpgrade in tui/command runs two real builds side by side).
 //
 // The package is pure: no clock, no randomness but that of its streams, no input
 // or output, no goroutine. It may import protocols, protocols/state and network;

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"time"
 
 	"quorumlab/network"
@@ -40,6 +41,15 @@ type Fault struct {
 	// Disk is what takes the place of the disk that LoseDisk takes: nothing, or what
 	// the disk held By ago.
 	Disk protocols.Disk `json:"disk,omitzero"`
+	// Edit is what EditConfig changes.
+	Edit Edit `json:"edit,omitzero"`
+}
+
+// Edit is how a node's configuration differs from the one with which its cluster began.
+type Edit struct {
+	// Tick is 0 if it is unchanged.
+	Tick       time.Duration     `json:"tick,omitzero"`
+	Parameters map[string]string `json:"parameters,omitempty"`
 }
 
 // FaultKind names a Fault in traces.
@@ -77,6 +87,9 @@ const (
 	// ExchangeDisks gives Node and Peer, if both are down, what the other has: neither boots
 	// until it has its own disk back, or another one.
 	ExchangeDisks FaultKind = "disks-exchanged"
+	// EditConfig gives Node the configuration that Edit describes, from its next boot on. It does not
+	// boot with one that is invalid or has other terms (protocols.Protocol.Terms).
+	EditConfig FaultKind = "edit"
 )
 
 // injectFault makes the part of a fault that changes the world.
@@ -115,6 +128,11 @@ func (w *World) injectFault(f *Fault, step *Step) {
 		if step.Done = !a.Up && !b.Up; step.Done {
 			a.Disk.Durable, a.DiskOf, b.Disk.Durable, b.DiskOf = b.Disk.Durable, b.DiskOf, a.Disk.Durable, a.DiskOf
 		}
+	case EditConfig:
+		edits := map[protocols.NodeID]Edit{}
+		maps.Copy(edits, w.edits)
+		edits[f.Node] = f.Edit
+		w.edits = edits
 	}
 }
 

@@ -1,7 +1,9 @@
 package sim
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -65,6 +67,9 @@ type Cell struct {
 type World struct {
 	State
 	setup *Setup
+	// edits are shared by clones, and never changed in place. Only a fault makes them, so they
+	// are no part of the State that an explorer compares.
+	edits map[protocols.NodeID]Edit
 }
 
 // NewWorld returns a world in which every node is down and nothing is under
@@ -93,7 +98,7 @@ func (w *World) Setup() *Setup { return w.setup }
 
 // Clone returns a world that shares nothing changeable with w.
 func (w *World) Clone() *World {
-	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup}
+	return &World{State: w.setup.Codec.Clone(w.State).(State), setup: w.setup, edits: w.edits}
 }
 
 // Name returns the name of a node.
@@ -112,6 +117,15 @@ func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] 
 func (w *World) newNode(id protocols.NodeID) (protocols.Node, error) {
 	config := protocols.Config{
 		Self: id, Members: slices.Clone(w.setup.Members), Tick: w.setup.Tick, Parameters: w.setup.Parameters,
+	}
+	if edit, edited := w.edits[id]; edited {
+		config.Tick, config.Parameters = cmp.Or(edit.Tick, config.Tick), map[string]string{}
+		maps.Copy(config.Parameters, w.setup.Parameters)
+		maps.Copy(config.Parameters, edit.Parameters)
+		p := &w.setup.Protocol
+		if own, began := p.Terms(config.Tick, config.Parameters), p.Terms(w.setup.Tick, w.setup.Parameters); own != began {
+			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
+		}
 	}
 	for i := range w.setup.Names {
 		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))

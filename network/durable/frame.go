@@ -127,7 +127,8 @@ func judgeIdentity(payload []byte, want string) error {
 		return fmt.Errorf("it has format %d, and this program knows %d\n  hint: run the version of quorumlab that wrote it; to change to this one, take a backup there and restore it into a new cluster", version, FormatVersion)
 	}
 	if identity := string(payload[8:]); identity != want {
-		return fmt.Errorf("it belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct what the configuration says: cluster, id, protocol or data", identity, want)
+		return fmt.Errorf("it belongs to %q, and not to %q\n  hint: move each folder to the node that it belongs to, or correct what the configuration says: cluster, id, protocol or data."+
+			"\n        Settings named here are fixed when a cluster begins; to change one, restore a backup into a new cluster", identity, want)
 	}
 	return nil
 }

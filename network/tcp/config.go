@@ -16,7 +16,7 @@ import (
 // Config is what a Driver runs, and with whom.
 type Config struct {
 	// Cluster names the cluster: nodes of another one are turned away. Format
-	// names what the peers' bytes mean, such as the protocol.
+	// names what the peers' bytes mean, such as the protocol and its terms.
 	Cluster, Format string
 	Self            protocols.NodeID
 	// Peers holds where the other nodes can be reached, as host:port; "" is where one was that is
@@ -122,8 +122,11 @@ const RequestBytes = 64 << 20
 // frameLeast is the least that the limit of a frame may be.
 const frameLeast = 1 << 10
 
-// nameMost is the longest name of a cluster or a format, in bytes.
-const nameMost = 64
+// The most bytes of the name of a cluster, and of a format.
+const (
+	nameMost   = 64
+	formatMost = 255
+)
 
 // defaults fills in what is not given.
 func (c Config) defaults() Config {
@@ -149,8 +152,8 @@ func (c Config) checked() (Config, error) {
 		return c, fmt.Errorf("tcp: the node has no id")
 	case c.Node == nil || c.Codec == nil || c.Disk == nil:
 		return c, fmt.Errorf("tcp: a node, a codec and a disk are needed")
-	case c.Cluster == "" || len(c.Cluster) > nameMost || len(c.Format) > nameMost:
-		return c, fmt.Errorf("tcp: the names of the cluster and of the format have at most %d bytes, that of the cluster at least one", nameMost)
+	case c.Cluster == "" || len(c.Cluster) > nameMost || len(c.Format) > formatMost:
+		return c, fmt.Errorf("tcp: the name of the cluster has 1 to %d bytes, that of the format at most %d", nameMost, formatMost)
 	case c.Links != protocols.Stream && c.Links != protocols.Datagram:
 		return c, fmt.Errorf("tcp: links of kind %q", c.Links)
 	case selfAmongPeers:

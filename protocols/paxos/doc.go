@@ -38,6 +38,14 @@
 //     votes there that are at least as late. If most disks are lost, or have damaged
 //     votes that nobody else has, the nodes wait for them, even if all are up.
 //
+// # Lost disks
+//
+// No acknowledged write is lost as long as the disks that are left form both quorums: with
+// majorities, any minority of the disks may be lost or replaced by older copies, and the next
+// one once these have been readmitted ("Paxos made live", section 5.1; "Reconfiguring a state
+// machine"). An older copy is noticed only when a peer that knows better is up; diverged.go
+// says what happens if that is too late.
+//
 // # Single-decree Paxos
 //
 // With slots=1 there is only one slot, and so one decree: the first command that is

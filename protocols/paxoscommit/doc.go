@@ -55,4 +55,11 @@
 //     announced, and so is a ballot that a manager leads: it is never led again.
 //
 // It works over datagrams: a node that awaits an answer asks again each tick.
+//
+// # Lost disks
+//
+// Nothing is replicated, so a node whose disk was lost or replaced by an older copy halts and
+// says so: it never contradicts a vote or a decision (package commitment has the reasons and
+// the sources). Its keys are unavailable from then on; the others finish its
+// transactions as long as F+1 acceptors have their disks.
 package paxoscommit

@@ -51,7 +51,7 @@ func Protocol() protocols.Protocol {
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
-			Name: "faults", Default: "1",
+			Name: "faults", Default: "1", Fixed: true,
 			Help: "F: how many of the 2F+1 acceptors (the first nodes) may fail; with 0 the coordinator is the only acceptor: two-phase commit",
 		},
 		{

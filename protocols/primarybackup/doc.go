@@ -41,7 +41,10 @@
 // per term; every log has a prefix of each term's entries.
 //
 // And a node whose disk was lost, or replaced by an older copy, neither leads nor
-// acknowledges nor answers before it has got its log back from a primary (recovery.go).
+// acknowledges nor answers before it has got its log back from a primary (recovery.go; Liskov
+// and Cowling, "Viewstamped Replication Revisited", 2012, section 4.3). So with sync and
+// wait=all an acknowledged write survives as long as one disk does; with async it may be lost
+// with the primary's.
 // Consensus (packages paxos, zab) goes on without waiting for the node that knows more:
 // there a quorum remembers.
 //

@@ -78,11 +78,11 @@ func milestones() []protocols.Milestone {
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
-			Name: "replication", Default: replicationSync, Choices: []string{replicationAsync, replicationSync, replicationNone},
+			Name: "replication", Default: replicationSync, Fixed: true, Choices: []string{replicationAsync, replicationSync, replicationNone},
 			Help: "acknowledge a write before it is shipped to the backups, after they have it on disk, or never ship it",
 		},
 		{
-			Name: "wait", Default: waitAll, Choices: []string{waitAll, waitAlive},
+			Name: "wait", Default: waitAll, Fixed: true, Choices: []string{waitAll, waitAlive},
 			Help: "sync replication waits for all backups, or only for those heard from within takeover_after",
 		},
 		{
@@ -90,7 +90,7 @@ func parameters() []protocols.Parameter {
 			Help: "a backup answers reads from its own state at once, or once it has caught up with the position that the primary reports",
 		},
 		{
-			Name: "takeover", Default: takeoverOff, Choices: []string{takeoverOff, takeoverTimeout},
+			Name: "takeover", Default: takeoverOff, Fixed: true, Choices: []string{takeoverOff, takeoverTimeout},
 			Help: "a backup never takes over, or when it has not heard from the primary for takeover_after",
 		},
 		{

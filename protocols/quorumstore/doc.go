@@ -67,7 +67,10 @@
 //     kept by W owners. Before that, all nodes must have heard of the loss, so that no
 //     coordinator counts on what the node has forgotten. If fewer are left (too many disks
 //     are lost, or W = 1), it waits for all other owners, and reports that something may
-//     be gone. Hints that are lost with a disk are lost.
+//     be gone. Hints that are lost with a disk are lost. So with strict quorums an
+//     acknowledged write survives the loss of W-1 of its owners' disks between two repairs
+//     (Gifford, "Weighted voting for replicated data", 1979; Michael et al., "Recovering
+//     shared objects without stable storage", DISC 2017).
 //
 // # What it cannot do
 //

@@ -62,11 +62,11 @@ func Protocol() protocols.Protocol {
 func parameters() []protocols.Parameter {
 	switches := []string{on, off}
 	return []protocols.Parameter{
-		{Name: "n", Default: "3", Help: "how many nodes own each key"},
-		{Name: "r", Default: "2", Help: "owners that must answer a read, at most n"},
-		{Name: "w", Default: "2", Help: "owners that must have a write on disk before it is acknowledged, at most n"},
+		{Name: "n", Default: "3", Fixed: true, Help: "how many nodes own each key"},
+		{Name: "r", Default: "2", Fixed: true, Help: "owners that must answer a read, at most n"},
+		{Name: "w", Default: "2", Fixed: true, Help: "owners that must have a write on disk before it is acknowledged, at most n"},
 		{
-			Name: "conflicts", Default: conflictsLogical, Choices: []string{conflictsLogical, conflictsLWW, conflictsSiblings},
+			Name: "conflicts", Default: conflictsLogical, Fixed: true, Choices: []string{conflictsLogical, conflictsLWW, conflictsSiblings},
 			Help: "of two writes, the one with the higher logical timestamp wins, or the one with the later wall-clock time, or both stay if neither has seen the other",
 		},
 		{
@@ -78,7 +78,7 @@ func parameters() []protocols.Parameter {
 			Help: "after a read has answered, it sends its result to owners that lack it",
 		},
 		{
-			Name: "sloppy", Default: off, Choices: switches,
+			Name: "sloppy", Default: off, Fixed: true, Choices: switches,
 			Help: "stand-ins count towards r and w when owners do not answer; off: they keep hints, which do not count",
 		},
 		{Name: "handoff_after", Default: "1", Varied: []string{"5"}, Help: "ticks after which stand-ins are asked instead of owners, at least 1"},

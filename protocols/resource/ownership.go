@@ -24,7 +24,7 @@ const RangesHash = "hash"
 // RangesParameter describes the parameter that NewOwnership takes.
 func RangesParameter() protocols.Parameter {
 	return protocols.Parameter{
-		Name: "ranges", Default: RangesHash,
+		Name: "ranges", Default: RangesHash, Fixed: true,
 		Help: `which node owns a key: "hash" spreads them; "h,p" gives the second node those from h, the third those from p`,
 	}
 }

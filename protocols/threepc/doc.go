@@ -59,4 +59,11 @@
 //     of balances is constant. simple: only as long as silent processes are dead.
 //
 // It works over datagrams: a process that awaits an answer asks again each tick.
+//
+// # Lost disks
+//
+// Nothing is replicated, so a node whose disk was lost or replaced by an older copy halts and
+// says so: it never contradicts a vote or a decision (package commitment has the reasons and
+// the sources). Its keys are unavailable from then on; the others finish its
+// transactions as if it were dead.
 package threepc

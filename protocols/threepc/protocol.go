@@ -54,7 +54,7 @@ func Protocol() protocols.Protocol {
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
-			Name: "termination", Default: terminationSimple, Choices: []string{terminationSimple, terminationQuorum, terminationE3PC},
+			Name: "termination", Default: terminationSimple, Fixed: true, Choices: []string{terminationSimple, terminationQuorum, terminationE3PC},
 			Help: "without the coordinator: decide with any reachable nodes, with a quorum whose members never change sides, or with any majority",
 		},
 		{
@@ -62,7 +62,7 @@ func parameters() []protocols.Parameter {
 			Help: "ticks of silence after which a node is presumed dead, at least 2",
 		},
 		{
-			Name: "commit_quorum", Default: "0",
+			Name: "commit_quorum", Default: "0", Fixed: true,
 			Help: "processes of a transaction that must be ready before it is committed, 0 for a majority (termination=quorum)",
 		},
 	}, commitment.Parameters()...)

@@ -54,4 +54,11 @@
 // linearizable; each request is executed once. Links may lose, repeat and reorder
 // messages. What does not hold: progress while a coordinator is down. The coordinator's
 // clock only determines how old a transaction is, for fairness.
+//
+// # Lost disks
+//
+// Nothing is replicated, so a node whose disk was lost or replaced by an older copy halts and
+// says so: it never contradicts a vote or a decision (package commitment has the reasons and
+// the sources). Its keys are unavailable from then on, and a participant in doubt may
+// block for ever if the lost node was its coordinator.
 package twopc

@@ -66,7 +66,7 @@ func settles(parameters map[string]string) int {
 func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
-			Name: "presume", Default: presumeAbort, Choices: []string{presumeNothing, presumeAbort, presumeCommit},
+			Name: "presume", Default: presumeAbort, Fixed: true, Choices: []string{presumeNothing, presumeAbort, presumeCommit},
 			Varied: []string{presumeNothing, presumeCommit},
 			Help:   "what a coordinator answers about a transaction that it does not know; the presumed outcome is neither forced to disk nor acknowledged",
 		},

@@ -92,9 +92,18 @@
 //     committed with its help; the leader's history contains all of it, and replaces what
 //     is damaged. ZooKeeper refuses to start. With damaged metadata a node halts: nobody
 //     can tell it what it promised.
-//   - A member whose disk was lost has no vote with its new one, which may be an older
-//     copy, until the others have accepted that disk, by a configuration (membership.go).
-//     If most disks are lost or damaged the nodes wait for them, even if all are up.
+//
+// # Lost disks
+//
+// Any minority of the members' disks may be lost, or replaced by older copies, without
+// losing an acknowledged write. A member has no vote with its new disk until a quorum of the
+// others has accepted that disk by a configuration (membership.go; ZOOKEEPER-261 is the bug,
+// Kafka's KIP-853 the rule). After that the next minority may be lost.
+//
+// If a majority of the disks is lost or damaged, the nodes wait for them, even if all nodes
+// are up: the survivor cannot know whether it missed writes that only the others had. Going
+// on without them is an operator's decision. An older copy is noticed only when a peer that
+// knows better is up; diverged.go says what happens if that is too late.
 //
 // # Invariants
 //

@@ -16,10 +16,10 @@ func (s *Space) memberships() bool {
 	return s.Protocol.Learners && s.Protocol.Reconfigures && slices.Contains(s.Faults, language.FaultMembership)
 }
 
-// kinds returns the faults that are drawn.
+// kinds returns the faults that are drawn. Edited configurations are left to swarms.
 func (s *Space) kinds() []language.FaultKind {
 	return slices.DeleteFunc(slices.Clone(s.Faults), func(kind language.FaultKind) bool {
-		return kind == language.FaultMembership && !s.memberships()
+		return kind == language.FaultEdit || kind == language.FaultMembership && !s.memberships()
 	})
 }
 

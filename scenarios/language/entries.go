@@ -24,6 +24,7 @@ var entryForms = []form{
 	{"slow", Slow{}},
 	{"links", LinksChange{}},
 	{"reconfigure", reconfigureForm{Reconfigure{Least: 1}}},
+	{"edit", Edit{}},
 	{"core", Core{Size: 1, Keep: KeepRandom}},
 	{"deliver", Deliver{}},
 	{"fire", Fire{}},
@@ -246,6 +247,8 @@ func (f *diskForm) check(d *decoder, t *tree) {
 		d.fail(other.place, "the node itself", "another node", "")
 	}
 }
+
+func (*Edit) check(d *decoder, t *tree) { d.checkParameters(child(t, "parameters")) }
 
 func (c *LinksChange) check(d *decoder, t *tree) {
 	if c.Change == (ConditionsChange{}) {

@@ -208,7 +208,12 @@ func (d *decoder) findProtocol() {
 		d.unknown(name.place, "protocol", name.text, known)
 		return
 	}
-	given := child(d.document, "parameters")
+	d.checkParameters(child(d.document, "parameters"))
+}
+
+// checkParameters reports parameters that the protocol does not have, and values that are not
+// among their choices.
+func (d *decoder) checkParameters(given *tree) {
 	if given == nil {
 		return
 	}

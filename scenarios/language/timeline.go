@@ -137,6 +137,18 @@ type DiskLost struct {
 // another node's disk.
 type DisksExchanged struct{ Node, With Target }
 
+// Edit changes a node's configuration, as an operator does by hand. The node reads it at its next
+// boot, and refuses to boot if it disagrees with its cluster about a fixed setting. An edit
+// replaces all earlier ones of the node, so one without settings undoes them.
+type Edit struct {
+	// The node whose configuration is edited, a list, or a role. It takes effect at the next restart.
+	Node Target `yaml:"edit" jsonschema:"required" as:"each"`
+	// The node's new tick. Default: the cluster's.
+	Tick time.Duration `yaml:"tick,omitempty" above0:"a length"`
+	// Parameters that differ from the cluster's from now on. Default: none.
+	Parameters map[string]string `yaml:"parameters,omitempty"`
+}
+
 // Deliver, Fire and Fsync have something happen now that was to happen at some time. Where
 // there is nothing to choose they do nothing.
 type Deliver struct {
@@ -193,13 +205,14 @@ const (
 	FaultDisk       FaultKind = "disk"
 	FaultMembership FaultKind = "membership"
 	FaultLinks      FaultKind = "links"
+	FaultEdit       FaultKind = "edit"
 )
 
 // FaultKinds lists all kinds of fault.
 func FaultKinds() []FaultKind {
 	return []FaultKind{
 		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks,
-		FaultMembership,
+		FaultMembership, FaultEdit,
 	}
 }
 
@@ -225,6 +238,7 @@ func (DiskRot) Kind() FaultKind        { return FaultDisk }
 func (DiskLost) Kind() FaultKind       { return FaultDisk }
 func (DisksExchanged) Kind() FaultKind { return FaultDisk }
 func (LinksChange) Kind() FaultKind    { return FaultLinks }
+func (Edit) Kind() FaultKind           { return FaultEdit }
 func (Reconfigure) Kind() FaultKind    { return FaultMembership }
 
 // Kind returns the kind of fault that the nodes outside the core suffer.

@@ -237,6 +237,8 @@ type Generator struct {
 	Mix mix `yaml:"mix"`
 	// How many of the transfers also read a third key. Default 0%.
 	Look network.Probability `yaml:"look,omitempty"`
+	// Size in bytes to which the values of writes are padded, up to 1048576. Default: a few bytes.
+	Size int `yaml:"size,omitempty"`
 	// The clients that start them, by name. Default: all.
 	Clients []protocols.ClientID `yaml:"clients" as:"several"`
 }
@@ -250,6 +252,8 @@ type Weight struct {
 const (
 	keysMax       = 10_000
 	operationsMax = 500_000
+	sizeMax       = 1 << 20  // of a value
+	bytesMax      = 16 << 20 // of all padded values of a run
 )
 
 func (g *Generator) decode(d *decoder, t *tree) {
@@ -259,6 +263,9 @@ func (g *Generator) decode(d *decoder, t *tree) {
 	}
 	if g.Look > 0 && len(g.Keys) < 3 {
 		d.fail(t.at("look"), "transfers that look at a third of "+plural(len(g.Keys), "key"), "at least three keys", "")
+	}
+	if g.Size > sizeMax {
+		d.fail(t.at("size"), "values of "+plural(g.Size, "byte"), "at most "+strconv.Itoa(sizeMax), "")
 	}
 	if g.From >= g.Until {
 		d.fail(t.place, "a workload that ends before it begins", "`from` before `until`", "")
@@ -334,9 +341,15 @@ func (m *mix) encode(encoder) *tree {
 
 // checkWorkload checks the operations of a run together, and puts them in order.
 func (d *decoder) checkWorkload() {
-	operations := 0
+	operations, bytes := 0, int64(0)
 	for i, g := range d.run.Random {
-		operations += int(min((g.Until-g.From)/max(1, g.Gap), operationsMax)) * len(g.Clients)
+		count := int(min((g.Until-g.From)/max(1, g.Gap), operationsMax)) * len(g.Clients)
+		operations += count
+		if bytes += int64(count+len(g.Clients)) * int64(g.Size); bytes > bytesMax {
+			where := d.items(d.workload("random"), true)[i].at("size")
+			d.fail(where, "values of "+strconv.FormatInt(bytes, 10)+" bytes in all", "at most "+strconv.Itoa(bytesMax), "lower the size or the rate, or end it sooner with `until`")
+			break
+		}
 		if operations > operationsMax {
 			where := d.items(d.workload("random"), true)[i].at("rate")
 			d.fail(where, "a workload of "+strconv.Itoa(operations)+" operations or more", "at most "+strconv.Itoa(operationsMax), "lower the rate, or end it sooner with `until`")

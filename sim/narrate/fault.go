@@ -2,6 +2,7 @@ package narrate
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -55,8 +56,24 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 		return name + ": the disk is lost and replaced by an empty one"
 	case sim.ExchangeDisks:
 		return fmt.Sprintf("%s and %s: their disks are exchanged", name, n.Node(f.Peer))
+	case sim.EditConfig:
+		return name + ": " + edited(f.Edit)
 	}
 	return fmt.Sprintf("%s: %s", name, f.Kind)
+}
+
+func edited(edit sim.Edit) string {
+	var settings []string
+	for _, name := range slices.Sorted(maps.Keys(edit.Parameters)) {
+		settings = append(settings, name+"="+edit.Parameters[name])
+	}
+	if edit.Tick != 0 {
+		settings = append(settings, "tick="+edit.Tick.String())
+	}
+	if settings == nil {
+		return "the original configuration is restored"
+	}
+	return "the configuration is edited: " + strings.Join(settings, " ")
 }
 
 func longer(by time.Duration) string {

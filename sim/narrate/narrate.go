@@ -143,7 +143,7 @@ func (n *Narrator) Change(s *sim.Step) string {
 	case s.Stopped != 0 && c.Kind == sim.FailSync:
 		return n.Node(s.Stopped) + " stops: its disk fails"
 	case s.Stopped != 0 && c.Kind == sim.Restart:
-		return n.Node(s.Stopped) + " does not start: its disk is another node's"
+		return n.Node(s.Stopped) + " does not start: " + s.Refusal
 	case s.Stopped != 0:
 		return n.Node(s.Stopped) + " crashes"
 	}

@@ -117,8 +117,12 @@ func TypeName(v any) string {
 // word is a text that needs no quotes.
 var word = regexp.MustCompile(`^[^\s"]+$`)
 
-// Text shows a text: in quotes unless it is one word.
+// Text shows a text: in quotes unless it is one word, and only its beginning if it is very long.
 func Text(text string) string {
+	const most, shown = 1000, 20 // bytes
+	if len(text) > most {
+		return fmt.Sprintf("%s… (%d bytes)", Text(strings.ToValidUTF8(text[:shown], "")), len(text))
+	}
 	if word.MatchString(text) {
 		return text
 	}

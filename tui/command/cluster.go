@@ -32,7 +32,7 @@ func newCluster(l *lab) *cobra.Command {
 		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
 		l.faultVerb(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		l.nodeVerb("stop", "Shut a node down cleanly", func(id protocols.NodeID) cluster.Order { return cluster.Order{Stop: id} }),
-		l.faultVerb(sim.RestartNode, "Start a node that was killed or stopped"),
+		newClusterRestart(l),
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
 		l.faultVerb(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -21,6 +22,45 @@ func (l *lab) faultVerb(kind sim.FaultKind, short string, aliases ...string) *co
 	})
 	cmd.Aliases = aliases
 	return cmd
+}
+
+// newClusterRestart makes `cluster restart`.
+func newClusterRestart(l *lab) *cobra.Command {
+	var id protocols.NodeID
+	return l.changingVerb(&cobra.Command{
+		Use: "restart NODE", Short: "Start a node that was killed or stopped", Args: exactlyOne("the number of a node"),
+		Example: "  quorumlab cluster restart 1",
+		PreRunE: func(_ *cobra.Command, args []string) (err error) {
+			id, err = nodeNumber(args[0])
+			return err
+		},
+	}, func(ctx context.Context, c located, _ []string) error {
+		if _, err := cluster.Send(ctx, c.dir, cluster.Order{Fault: &sim.Fault{Kind: sim.RestartNode, Node: id}}); err != nil {
+			return err
+		}
+		return l.awaitStart(ctx, c.dir, id)
+	})
+}
+
+// startWithin is how long `cluster restart` waits for a node that neither answers nor ends. One
+// with an empty disk stays silent until it reaches a peer.
+const startWithin = 3 * time.Second
+
+// awaitStart waits until a node answers, and returns what it said if it refuses to start.
+func (l *lab) awaitStart(ctx context.Context, dir string, id protocols.NodeID) error {
+	for limit := time.Now().Add(startWithin); time.Now().Before(limit); time.Sleep(20 * time.Millisecond) {
+		s, err := l.status(ctx, dir)
+		at := slices.IndexFunc(s.Nodes, func(n nodeStatus) bool { return n.ID == id })
+		switch {
+		case err != nil || at < 0:
+			return err
+		case s.Nodes[at].State == "exited":
+			return failure(nodeEnded(dir, s.Nodes[at].ProcessStatus))
+		case s.Nodes[at].Door != nil || s.Nodes[at].State != "running":
+			return nil
+		}
+	}
+	return nil
 }
 
 // nodeVerb makes a verb that does something to one node.

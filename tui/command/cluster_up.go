@@ -147,6 +147,12 @@ func background(dir, program string, flags *clusterFlags) (<-chan error, error) 
 // upWithin is how long a cluster may take to serve.
 const upWithin = 60 * time.Second
 
+// nodeEnded tells how a node has ended, with the end of its log.
+func nodeEnded(dir string, node cluster.ProcessStatus) error {
+	return fmt.Errorf("node %d has ended (%s). Its output:\n%s",
+		node.ID, node.Last, cluster.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
+}
+
 // awaitCluster waits until all nodes answer a read.
 func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) error {
 	ctx, cancel := context.WithTimeout(ctx, upWithin)
@@ -162,8 +168,7 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 			for _, node := range report.Nodes {
 				if node.State == "exited" {
 					gone = append(gone, node.ID)
-					said = errors.Join(said, fmt.Errorf("node %d has ended (%s). Its output:\n%s",
-						node.ID, node.Last, cluster.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10)))
+					said = errors.Join(said, nodeEnded(dir, node))
 				}
 			}
 			switch {

@@ -59,6 +59,8 @@ type listedParameter struct {
 	Help    string   `json:"help"`
 	Choices []string `json:"choices,omitempty"`
 	Varied  []string `json:"varied,omitempty"`
+	Fixed   bool     `json:"fixed,omitempty"`
+	Timed   string   `json:"timed,omitempty"`
 }
 
 // listedModel is a model of histories, for `linearize`, or of a system, for

@@ -7,6 +7,7 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/checker/live"
@@ -32,13 +33,15 @@ func (s *server) live(ctx context.Context) error {
 	if err != nil {
 		return internal(err)
 	}
+	// Both the folder and the peers refuse a node whose terms have been edited.
+	format := strings.TrimSpace(protocol.Name + " " + protocol.Terms(c.Tick, parameters))
 	disk := durable.Options{
-		Codec: codec, Identity: fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, protocol.Name),
+		Codec: codec, Identity: fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, format),
 		Forced:  func(took time.Duration, _, _ int) { s.door.ObserveFsync(took) },
 		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
-		Cluster: c.Cluster, Format: protocol.Name, Self: c.ID, Peers: c.Peers, Links: protocol.Links,
+		Cluster: c.Cluster, Format: format, Self: c.ID, Peers: c.Peers, Links: protocol.Links,
 		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log, Limits: c.DriverLimits(),
 	}
 	s.options.suffer(&driver, &disk)
@@ -103,6 +106,10 @@ func (s *server) found(ctx context.Context, driver *tcp.Config) ([]protocols.Nod
 	var err error
 	if driver.Founding, err = tcp.Found(ctx, *driver, members); err != nil {
 		return nil, failure(err)
+	}
+	if began := driver.Founding.Members(); c.Members != nil && !slices.Equal(c.Members, began) {
+		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
+			"configured", c.Members, "first", began, "hint", "to change who votes: PUT /members at the admin address")
 	}
 	if gone := driver.Founding.Gone(c.ID, c.Peers); len(gone) > 0 {
 		s.log.Info("nodes of this cluster are missing from the peers: they are presumed gone for good", "nodes", gone,
