@@ -185,23 +185,28 @@ type Parameter struct {
 	// Fixed says that safety depends on all nodes having the same value, for as long as
 	// their cluster exists. Any other parameter may differ between nodes and between starts.
 	Fixed bool
-	// Timed is the value, if any, with which the length of a tick is fixed as well: one node
-	// relies on how long another waits.
-	Timed string
+	// Timed lists the values with which one node relies on how long another waits, as with
+	// leases. For each it names the parameter that sets this time: that parameter and the
+	// length of a tick are then fixed as well.
+	Timed map[string]string
 }
 
 // Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3 q2=1",
 // and "" if there are none. Parameters that are not given have their defaults. Drivers do not
 // let a node take part whose terms differ from those with which its cluster began.
 func (p Protocol) Terms(tick time.Duration, parameters map[string]string) string {
+	values := map[string]string{}
+	for _, parameter := range p.Parameters {
+		values[parameter.Name] = cmp.Or(parameters[parameter.Name], parameter.Default)
+	}
 	var terms []string
 	for _, parameter := range p.Parameters {
-		value := cmp.Or(parameters[parameter.Name], parameter.Default)
+		value := values[parameter.Name]
 		if parameter.Fixed {
 			terms = append(terms, parameter.Name+"="+value)
 		}
-		if parameter.Timed != "" && value == parameter.Timed {
-			terms = append(terms, "tick="+tick.String())
+		if wait, timed := parameter.Timed[value]; timed {
+			terms = append(terms, parameter.Name+"="+value, wait+"="+values[wait], "tick="+tick.String())
 		}
 	}
 	return strings.Join(terms, " ")

@@ -114,9 +114,11 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 		disks[id] = protocols.NodeID(id)
 	}
 	var parts [][]language.Target // at the end
+	// Rot and edits show when a node boots.
+	restarts := slices.Contains(s.Faults, language.FaultDisk) || slices.Contains(s.Faults, language.FaultEdit)
 	for _, entry := range run.Timeline {
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
-			!(kind == language.FaultCrash && slices.Contains(s.Faults, language.FaultDisk)) { // rot shows when a node boots
+			!(kind == language.FaultCrash && restarts) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
 		if entry.At > s.Until {

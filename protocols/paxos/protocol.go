@@ -65,10 +65,10 @@ func parameters() []protocols.Parameter {
 	onOff := []string{"on", "off"}
 	return []protocols.Parameter{
 		{
-			Name: "reads", Default: "index", Fixed: true, Timed: "lease", Choices: []string{"index", "lease", "log", "local"},
+			Name: "reads", Default: "index", Timed: map[string]string{"lease": "lease"}, Choices: []string{"index", "lease", "log", "local"},
 			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; log: through the log, like a write; local: may be stale",
 		},
-		{Name: "lease", Default: "2", Fixed: true, Help: "ticks for which a lease is granted"},
+		{Name: "lease", Default: "2", Help: "ticks for which a lease is granted"},
 		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease, such as 1% or 200ppm"},
 		{Name: "electionTimeout", Default: "5", Help: "ticks of silence after which a leader is presumed dead"},
 		{Name: "prevote", Default: "on", Varied: []string{"off"}, Choices: onOff, Help: "before trying to lead, ask whether a quorum has lost its leader, too"},

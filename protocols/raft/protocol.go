@@ -53,7 +53,7 @@ func Protocol() protocols.Protocol {
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
-			Name: "reads", Default: "index", Choices: []string{"index", "lease", "local"},
+			Name: "reads", Default: "index", Timed: map[string]string{"lease": "electionTimeout"}, Choices: []string{"index", "lease", "local"},
 			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; local: may be stale",
 		},
 		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease"},

@@ -26,6 +26,7 @@ until: 10s
 runs:
   zab: {protocol: zab, parameters: {syncLimit: 20, finalizeWait: 20ms}}
   paxos: {protocol: paxos, parameters: {electionTimeout: 10}}
+  raft: {protocol: raft, parameters: {electionTimeout: 10}}
 
 expect:
   all:

@@ -43,6 +43,7 @@ runs:
       - {at: 6s, edit: n3}
       - {at: 6s, restart: n3}
   zab: {protocol: zab}
+  raft: {protocol: raft}
   2pc: {protocol: twopc}
   3pc: {protocol: threepc, parameters: {termination: e3pc}}
   paxoscommit: {protocol: paxoscommit}

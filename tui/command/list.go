@@ -54,13 +54,13 @@ type listedApplication struct {
 }
 
 type listedParameter struct {
-	Name    string   `json:"name"`
-	Default string   `json:"default"`
-	Help    string   `json:"help"`
-	Choices []string `json:"choices,omitempty"`
-	Varied  []string `json:"varied,omitempty"`
-	Fixed   bool     `json:"fixed,omitempty"`
-	Timed   string   `json:"timed,omitempty"`
+	Name    string            `json:"name"`
+	Default string            `json:"default"`
+	Help    string            `json:"help"`
+	Choices []string          `json:"choices,omitempty"`
+	Varied  []string          `json:"varied,omitempty"`
+	Fixed   bool              `json:"fixed,omitempty"`
+	Timed   map[string]string `json:"timed,omitempty"`
 }
 
 // listedModel is a model of histories, for `linearize`, or of a system, for

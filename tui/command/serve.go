@@ -46,10 +46,10 @@ func newServe(l *lab) *cobra.Command {
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
 			"next when its /readyz says that it serves.\n\n" +
 			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
-			"quorums (\"fixed\" in `quorumlab list protocols --json`): a node refuses to run with other values\n" +
-			"than its cluster began with. Editing `peers` or `members` never changes who votes; see `quorumlab\n" +
-			"help cluster add`. A node with an empty or outdated data folder catches up from the others, and\n" +
-			"votes again once they have agreed to that.\n\n" +
+			"quorums and the length of leases (\"fixed\" and \"timed\" in `quorumlab list protocols --json`): a node\n" +
+			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
+			"changes who votes; see `quorumlab help cluster add`. A replica with an empty or outdated data\n" +
+			"folder catches up from the others, and votes again once they have agreed to that.\n\n" +
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
 			"ZooKeeper's admin server.\n\n" +
 			"The configuration file:\n\n" + serveExample,
