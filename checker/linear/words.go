@@ -114,11 +114,15 @@ func wayOf(op *Operation) string {
 // labelOf names an operation and its answer in one short line.
 func labelOf(op *Operation) string { return who(op) + ": " + op.Asks() + " → " + op.Answer() }
 
-// plain shows a value that stands by itself: in quotes only where it needs them.
+// plain shows a value that stands by itself: in quotes only where it needs them, and only
+// its beginning if it is very long.
 func (v Value) plain() string {
+	const most, shown = 1000, 20 // bytes
 	switch {
 	case !v.Present:
 		return "nothing"
+	case len(v.Text) > most:
+		return fmt.Sprintf("%s… (%d bytes)", Some(strings.ToValidUTF8(v.Text[:shown], "")).plain(), len(v.Text))
 	case v.Text == "" || v.Text == "nothing" || strings.ContainsAny(v.Text, " \t\n\""):
 		return strconv.Quote(v.Text)
 	}
