@@ -107,6 +107,9 @@ func (n *Narrator) event(s *sim.Step) (lead, what string) {
 	return n.client(&s.Client)
 }
 
+// Client tells what a client did or learned.
+func (n *Narrator) Client(c *sim.ClientStep) string { return joined(n.client(c)) }
+
 func (n *Narrator) client(c *sim.ClientStep) (lead, what string) {
 	switch {
 	case c.Invoked:
