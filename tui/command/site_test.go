@@ -98,6 +98,7 @@ func firstLesson(b *browser, page string) {
 	b.click("#home")
 	for _, step := range []struct{ click, then string }{
 		{".here", "begin with one application"},
+		{next, "n1 runs the whole application"},
 		{next, "For how long do the"},
 		{"#prediction", ""},
 		{"#reveal", "You said: six. In fact: "},
