@@ -31,6 +31,9 @@
 //     the protocols' milestones; a sweep lists what no seed has reached, and the
 //     invariants that nothing in any run could have violated.
 //
+// The nodes may also be a foreign program (program.go), if the lab was given a way to open one:
+// see Lab.WithPrograms and package protocols/maelstrom.
+//
 // # Library and regressions
 //
 // library/ has the shipped scenarios: part of the program, one file each.
@@ -49,6 +52,7 @@
 // # Imports
 //
 // The package may import protocols, protocols/hint, protocols/machine, protocols/state,
+// protocols/maelstrom,
 // protocols/catalog, network, sim, sim/trace, checker/… and scenarios/language. It has
 // goroutines (Sweep) and reads the clock to report how long a sweep took, never to decide
 // anything; it opens no file.

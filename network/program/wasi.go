@@ -44,6 +44,7 @@ type instance struct {
 	random      *rand.ChaCha8
 	// uptime is the monotonic clock, and skew what the node's clock shows more.
 	uptime, skew time.Duration
+	yields       int // in this step
 	failure      string
 }
 
@@ -101,7 +102,9 @@ func (p *instance) ended(err error) {
 	case exits:
 		p.failure = fmt.Sprintf("exits with code %d", exit.ExitCode())
 	case p.fuel != nil && int32(p.fuel.Get()) < 0:
-		p.failure = neverWaits
+		if p.failure = neverWaits; p.yields > 1000 {
+			p.failure += " (it yields in a loop, as Go does under WASI after signal.Notify)"
+		}
 	default:
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		p.failure = "traps (" + strings.TrimPrefix(first, "wasm error: ") + ")"
@@ -112,6 +115,7 @@ func (p *instance) ended(err error) {
 func (p *instance) Step(in maelstrom.Input) maelstrom.Output {
 	p.stdin = append(p.stdin, in.Stdin...)
 	p.uptime, p.skew = max(p.uptime, in.Uptime), in.Clock-in.Uptime
+	p.yields = 0
 	started := p.fuel != nil
 	if started {
 		p.fuel.Set(maelstrom.WorkMost)
@@ -212,7 +216,10 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 	replace("path_create_directory", always(success), i32, i32, i32)
 	replace("fd_close", always(success), i32)
 	replace("fd_sync", always(success), i32)
-	replace("sched_yield", always(success))
+	replace("sched_yield", func(p *instance, _ []uint64) errno {
+		p.yields++
+		return success
+	})
 	_, err := b.Instantiate(ctx)
 	return err
 }

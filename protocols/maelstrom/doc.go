@@ -33,8 +33,8 @@
 //
 // A node halts if its program exits, traps, never waits, exceeds its memory, writes anything
 // but messages, floods the network, computes more in a second than a processor could, or does
-// not answer `init`. That violates the invariant
-// well-behaved, whose verdict names the step and the reason. The other nodes go on.
+// not answer `init`. That violates the invariant well-behaved, whose verdict names the step and
+// the reason. The other nodes go on.
 //
 // The package is pure, provided that the Program is deterministic. The nodes of one Cluster,
 // and all their copies, must be used by one goroutine at a time.

@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker/workloads"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
@@ -136,6 +137,9 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 	if flags.history != "" && ctx.Err() == nil {
 		if err := writeHistories(flags.history, report); err != nil {
 			return err
+		}
+		if p := scenario.Runs[0].Program; p != nil && p.Workload != workloads.Registers {
+			l.hint("a history holds only the operations of lin-kv; the requests of %s are in the trace", p.Workload)
 		}
 	}
 	if folder != "" {
