@@ -184,18 +184,22 @@ func (c *Config) checkSize() error {
 			Hint: "`quorumlab serve --help` shows a configuration",
 		}
 	}
-	depth := 0
+	depth, dashes := 0, 0
 	for _, t := range lexer.Tokenize(string(c.source)) {
 		message := ""
+		if dashes++; t.Type != token.SequenceEntryType && t.Type != token.MappingKeyType {
+			dashes = 0 // "- - -" and "? ? ?" nest without brackets
+		}
 		switch t.Type {
 		case token.SequenceStartType, token.MappingStartType:
-			if depth++; depth > depthMost {
-				message = fmt.Sprintf("more than %d levels of nesting", depthMost)
-			}
+			depth++
 		case token.SequenceEndType, token.MappingEndType:
 			depth--
 		case token.AnchorType, token.AliasType, token.MergeKeyType:
 			message = "a configuration has no anchors and aliases"
+		}
+		if depth+dashes > depthMost {
+			message = fmt.Sprintf("more than %d levels of nesting", depthMost)
 		}
 		if message != "" {
 			p := t.Position

@@ -123,3 +123,13 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// TestNestingWithoutBrackets: it is refused before the parser has spent memory on it.
+func TestNestingWithoutBrackets(t *testing.T) {
+	for _, level := range []string{"- ", "? "} {
+		_, err := cluster.Parse("node.yaml", []byte("id:\n"+strings.Repeat(level, 100)))
+		if err == nil || !strings.Contains(err.Error(), "levels of nesting") {
+			t.Errorf("%q: %v", level, err)
+		}
+	}
+}
