@@ -129,10 +129,13 @@ func requested(run *language.Run, drawn []language.Operation, seed uint64) (scri
 		}
 		values, op := written[o.Key], language.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
 		switch {
-		case o.Kind == language.CAS && len(values) > 0: // one of the last values, so that it often succeeds
+		case o.Kind != language.CAS:
+		case len(values) == 0 || turn.Number%8 == 0: // a cas must not create a key
+			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
+			script = append(script, op)
+			continue
+		default: // one of the last values, so that it often succeeds
 			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
-		case o.Kind == language.CAS:
-			op.Kind = language.Write
 		}
 		if !turn.Reads {
 			op.Value = fmt.Sprint(turn.Number)

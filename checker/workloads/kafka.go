@@ -74,7 +74,8 @@ type run struct {
 
 // kafka judges append-only logs, by the anomalies of Jepsen's test of Kafka: an offset with two
 // messages, a message with two offsets, one that nobody sent, offsets that do not grow, and polls
-// that skip a message. A message may stay unobserved as long as no later one is polled.
+// that skip a message. A message may stay unobserved as long as no later one is polled, but if all
+// do the verdict is unknown.
 func kafka(j *judging) {
 	l := logs{j, map[string]*partition{}}
 	l.sends()
@@ -93,7 +94,10 @@ func kafka(j *judging) {
 			next = e.offset + 1
 		}
 	}
-	l.commits()
+	l.commits(runs)
+	if j.offender == nil && len(j.answered("send")) > 0 && !slices.ContainsFunc(runs, func(r run) bool { return len(r.entries) > 0 }) {
+		j.explanation = "no poll returned any of the messages that were sent"
+	}
 }
 
 // between returns the first known entry from one offset up to, but not including, another.
@@ -175,15 +179,20 @@ func offsetsOf(c call) (offsets map[string]int64) {
 }
 
 // commits checks that a consumer that starts at a listed offset would skip nothing that was
-// not committed. Of a commit that got no answer the history lacks the offsets, so any are possible.
-func (l logs) commits() {
+// not committed. Of a commit that got no answer the history lacks the offsets, so all that its
+// client polled are possible.
+func (l logs) commits(runs []run) {
 	uncommitted := map[string]int64{} // the offset after the highest committed one
 	for _, c := range l.calls {
-		if !c.is("commit_offsets") {
+		if !c.is("commit_offsets") || c.Outcome == linear.Fail {
 			continue
 		}
-		if c.Outcome != linear.OK {
-			return
+		for i := 0; c.Outcome != linear.OK && i < len(runs); i++ {
+			for _, e := range runs[i].entries {
+				if e.by.Session == c.Session {
+					uncommitted[runs[i].key] = max(uncommitted[runs[i].key], e.offset+1)
+				}
+			}
 		}
 		offsets := offsetsOf(c)
 		for _, key := range slices.Sorted(maps.Keys(offsets)) {

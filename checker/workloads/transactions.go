@@ -43,28 +43,39 @@ func (m microOperation) completes(asked microOperation) bool {
 	return same(0) && same(1) && (m.reads() || same(2))
 }
 
-// transactions checks that each reply is the transaction that was asked for, and converts them all.
-func transactions(j *judging) {
-	for _, c := range j.calls {
-		var steps, done []microOperation
-		if !c.is("txn") || json.Unmarshal(c.asked["txn"], &steps) != nil {
-			continue
-		}
-		t := *c.Operation
-		t.Kind, t.In, t.Out = linear.Txn, linear.Value{}, linear.Value{}
-		if c.Outcome == linear.OK {
-			j.checked++
-			if j.reply(c, "txn", &done, "a list of micro-operations") && slices.EqualFunc(done, steps, microOperation.completes) {
-				steps = done
-			} else {
-				j.violate(c, "returned %s, which is another transaction", c.Answer())
-				t.Outcome = linear.Info
+// transactions returns the judge of transactions on lists or on registers. It checks that each
+// reply is the transaction that was asked for, and converts them all.
+func transactions(lists bool) func(*judging) {
+	misshapen := func(m microOperation) bool {
+		value := maelstrom.Canonical(m[2])
+		return m.reads() && m[2] != nil && value != "null" && strings.HasPrefix(value, "[") != lists
+	}
+	return func(j *judging) {
+		for _, c := range j.calls {
+			var steps, done []microOperation
+			if !c.is("txn") || json.Unmarshal(c.asked["txn"], &steps) != nil {
+				continue
 			}
+			t := *c.Operation
+			t.Kind, t.In, t.Out = linear.Txn, linear.Value{}, linear.Value{}
+			if c.Outcome == linear.OK {
+				j.checked++
+				switch {
+				case !j.reply(c, "txn", &done, "a list of micro-operations") || !slices.EqualFunc(done, steps, microOperation.completes):
+					j.violate(c, "returned %s, which is another transaction", c.Answer())
+					t.Outcome = linear.Info
+				case slices.ContainsFunc(done, misshapen):
+					j.violate(c, "returned %s, but a key holds a list in txn-list-append, and a single value in txn-rw-register", c.Answer())
+					t.Outcome = linear.Info
+				default:
+					steps = done
+				}
+			}
+			for _, m := range steps {
+				t.Steps = append(t.Steps, m.step())
+			}
+			j.transactions = append(j.transactions, t)
 		}
-		for _, m := range steps {
-			t.Steps = append(t.Steps, m.step())
-		}
-		j.transactions = append(j.transactions, t)
 	}
 }
 

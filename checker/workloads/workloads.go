@@ -9,7 +9,7 @@
 // shrinking needs. A read counts as final by its time alone: see Seen.
 //
 // The judges are stricter than Maelstrom's in three respects. In lin-kv, "key does not exist" and
-// "precondition failed" are answers that must be linearizable, not failures to be ignored. A
+// "precondition failed" must be linearizable, as a read of nothing or a cas that does not swap. A
 // transaction must read null, not 0, from a key that was never written. And a poll must not skip a
 // message even if some other poll returns it.
 //
@@ -17,6 +17,7 @@
 package workloads
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -86,8 +87,8 @@ func All() []Workload {
 		{Name: "g-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(5) }), Final: final},
 		{Name: "pn-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(10) - 5 }), Final: final},
 		{Name: Registers, judge: func(j *judging) { j.checked = j.succeeded }},
-		{Name: "txn-list-append", judge: transactions, Draw: drawTransaction("append"), Model: linear.ListAppend},
-		{Name: "txn-rw-register", judge: transactions, Draw: drawTransaction("w"), Model: linear.RWRegister},
+		{Name: "txn-list-append", judge: transactions(true), Draw: drawTransaction("append"), Model: linear.ListAppend},
+		{Name: "txn-rw-register", judge: transactions(false), Draw: drawTransaction("w"), Model: linear.RWRegister},
 		{Name: "kafka", judge: kafka, Draw: drawKafka, Final: finalKafka},
 	}
 }
@@ -114,10 +115,16 @@ type Seen struct {
 // Judge judges what clients saw. It also returns their transactions, for the judge of the Model.
 func (w Workload) Judge(seen Seen) (found linear.Result, transactions linear.History) {
 	j := &judging{Seen: seen}
+	var change *linear.Operation // the first request for a change
+	changed := false
 	for i := range seen.History {
 		op := &seen.History[i]
 		if op.Outcome == linear.OK {
 			j.succeeded++
+		}
+		if changes(op) {
+			change = cmp.Or(change, op)
+			changed = changed || op.Outcome == linear.OK && (op.Kind != linear.CAS || op.Swapped)
 		}
 		if op.Kind == linear.Request {
 			j.calls = append(j.calls, call{op, fieldsOf(op.In.Text)})
@@ -131,10 +138,20 @@ func (w Workload) Judge(seen Seen) (found linear.Result, transactions linear.His
 	case j.succeeded == 0 && len(seen.History) > 0:
 		first := &seen.History[0]
 		found.Verdict, found.Explanation = verdict.Unknown, "no request succeeded; the first was "+first.Asks()+" → "+first.Answer()
+	case change != nil && !changed:
+		found.Verdict, found.Explanation = verdict.Unknown, "no change succeeded; the first was "+change.Asks()+" → "+change.Answer()
 	case j.explanation != "":
 		found.Verdict = verdict.Unknown
 	}
 	return found, j.transactions
+}
+
+// changes reports whether an operation asks for a change. A node that refuses them all would
+// otherwise pass, with reads that rightly return nothing.
+func changes(op *linear.Operation) bool {
+	marks := []string{`"type":"broadcast"`, `"type":"add"`, `"type":"send"`, `["append",`, `["w",`}
+	return op.Kind == linear.Write || op.Kind == linear.CAS ||
+		slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(op.In.Text, mark) })
 }
 
 // judging is the work of one Judge.

@@ -71,14 +71,22 @@ func TestJudges(t *testing.T) {
 		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "has it at 10"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "has 8 there"},
 		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "although the earlier"},
-		{"kafka", sent + `commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "no client committed offset 10"},
+		{"kafka", sent + poll + `{}`, "no poll returned any"},
+		{"broadcast", `broadcast "message":1 → ?; wait; read → "messages":[]`, "no change succeeded"},
+		{"lin-kv", `write "key":1,"value":1 → ?; read "key":1 → "type":"error"`, "no change succeeded"},
+		{"txn-rw-register", `txn "txn":[["r",1,null]] → "txn":[["r",1,[]]]`, "a single value"},
+		{"txn-list-append", `txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds a list"},
 		{"kafka", sent + `commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
 
 		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,[5]]]`, "holds"},
 		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,null]]`, "realtime"},
 		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,6]]`, "another transaction"},
-		{"txn-rw-register", `txn "txn":[["w",1,5]] → ?; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds"},
-		{"txn-rw-register", `txn "txn":[["w",1,5]] → !; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "G1a"},
+		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → ?; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds"},
+		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → !; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "G1a"},
 	} {
 		w := Named(c.workload)
 		found, transactions := w.Judge(Seen{History: history(c.history), Settle: 10 * time.Second})

@@ -65,6 +65,9 @@ const buildHint = "\n  hint: build it with `GOOS=wasip1 GOARCH=wasm go build` or
 
 func (h *Host) load(file string, trusted bool) (maelstrom.Program, error) {
 	info, err := os.Stat(file)
+	if errors.Is(err, fs.ErrNotExist) && !trusted && !filepath.IsAbs(file) { // a trace names it
+		return nil, errors.New("no such file\n  hint: a trace names its program as the run did: replay it in the same folder")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/prometheus/procfs"
@@ -51,6 +52,7 @@ func (w writer) Write(text []byte) (int, error) {
 func (n native) Start(uint64) maelstrom.Process {
 	p := &process{command: exec.Command(string(n)), started: time.Now(), wrote: make(chan struct{}, 1), exited: make(chan struct{})}
 	p.command.Stdout, p.command.Stderr, p.command.WaitDelay = writer(p.print), writer(p.log), time.Second
+	p.command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Stop ends its children, too
 	theirs, ours, err := os.Pipe()
 	if err == nil {
 		p.command.Stdin, p.stdin = theirs, ours
@@ -142,9 +144,9 @@ func (p *process) resident() int {
 
 // Stop implements maelstrom.Process.
 func (p *process) Stop() {
-	p.stdin.Close() // which also ends what a script has started
+	p.stdin.Close()
 	if p.command.Process != nil {
-		_ = p.command.Process.Kill() // it may have exited
+		_ = syscall.Kill(-p.command.Process.Pid, syscall.SIGKILL) // it may have exited
 	}
 	<-p.exited
 }

@@ -81,7 +81,7 @@ type instanceKey struct{}
 func (p *instance) run(m *module) error {
 	ctx := context.WithValue(context.Background(), instanceKey{}, p)
 	ctx = experimental.WithMemoryAllocator(ctx, experimental.MemoryAllocatorFunc(func(_, _ uint64) experimental.LinearMemory { return p }))
-	config := wazero.NewModuleConfig().WithName("").WithArgs("node").WithRandSource(p.random).WithStartFunctions()
+	config := wazero.NewModuleConfig().WithName("").WithArgs("node").WithStartFunctions()
 	running, err := m.runtime.InstantiateModule(ctx, m.compiled, config)
 	if err != nil {
 		return err
@@ -160,11 +160,30 @@ func (p *instance) wait(wake time.Duration) {
 	}
 }
 
-// at returns a part of the program's memory.
+// spend takes fuel for what the host does, so that a loop around it ends as soon as any other.
+func (p *instance) spend(fuel uint64) {
+	if p.fuel == nil {
+		return
+	}
+	left := int64(int32(p.fuel.Get())) - int64(fuel)
+	if left < 0 {
+		p.abort(neverWaits)
+	}
+	p.fuel.Set(uint64(left))
+}
+
+// randomGet takes an address and a length.
+func (p *instance) randomGet(args []uint64) errno {
+	_, _ = p.random.Read(p.at(args[0], args[1])) // it never fails
+	return success
+}
+
+// at returns a part of the program's memory, at the cost of touching it.
 func (p *instance) at(address, size uint64) []byte {
 	if address = uint64(uint32(address)); address+size > uint64(len(p.memory)) {
 		p.abort("passes an address outside its memory to WASI")
 	}
+	p.spend(size / 16)
 	return p.memory[address : address+size]
 }
 
@@ -193,9 +212,7 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 			if p.failure != "" {
 				p.abort(p.failure)
 			}
-			if p.fuel != nil {
-				p.fuel.Set(uint64(uint32(p.fuel.Get()) - callFuel))
-			}
+			p.spend(callFuel)
 			for i := range parameters {
 				stack[i] = uint64(uint32(stack[i])) // the upper half is undefined, and no i64 is used
 			}
@@ -203,6 +220,7 @@ func provideWASI(ctx context.Context, r wazero.Runtime) error {
 		}), parameters, []api.ValueType{i32}).Export(name)
 	}
 	replace("clock_time_get", (*instance).clockTimeGet, i32, i64, i32)
+	replace("random_get", (*instance).randomGet, i32, i32)
 	replace("fd_fdstat_get", (*instance).fdstatGet, i32, i32)
 	replace("fd_fdstat_set_flags", (*instance).fdstatSetFlags, i32, i32)
 	replace("fd_read", (*instance).read, i32, i32, i32, i32)
