@@ -68,7 +68,7 @@ func (x *execution) core(from time.Duration) (needed []protocols.NodeID) {
 	for i := range w.Nodes {
 		core := x.around(i, sets)
 		whole := slices.DeleteFunc(slices.Clone(core), func(id protocols.NodeID) bool { return x.phases.lacks(id, from) })
-		if len(whole) < len(core) && repairs(w.Setup(), core, whole, sets) {
+		if len(whole) < len(core) && repairs(w.Setup(), core, whole, sets) && repairs(w.Setup(), core, x.named(whole), x.agenda.open()) {
 			whole = core
 		}
 		if !progresses(w.Setup(), whole, sets) || !progresses(w.Setup(), x.named(whole), x.agenda.open()) {
