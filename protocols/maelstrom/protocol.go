@@ -52,7 +52,7 @@ const (
 )
 
 // WorkMost is the Work that a process may do in one step, and in one second of virtual time. It
-// takes a processor a second or two.
+// takes a processor up to a few seconds.
 const WorkMost = 100_000_000
 
 // The failures of a process that exceeds them.
