@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/machine"
@@ -309,5 +310,29 @@ func TestATraceWithAnOperatorReplays(t *testing.T) {
 	again, err := lab.Replay(context.Background(), &b)
 	if err != nil || again.Hash != report.Hash {
 		t.Errorf("replayed: %v, %+v", err, again)
+	}
+}
+
+// A change of members names the disk of the node that joins. If that one and one more of the four
+// are lost before it is committed, no majority is left: the cluster has to wait.
+func TestAJoinersLostDiskCounts(t *testing.T) {
+	result := judged(t, `
+name: joiner
+title: joiner
+protocol: zab
+cluster: {nodes: 4, members: [n1, n2, n3]}
+timeline:
+  - {at: 2s, crash: n1}
+  - {at: 2s, disk: n4, slow: 1s, for: 500ms}
+  - {at: 2100ms, reconfigure: {add: [n4]}}
+  - {at: 2200ms, crash: [n2, n3, n4]}
+  - {at: 3s, disk: n2, lost: true}
+  - {at: 3s, disk: n4, lost: true}
+  - {at: 4s, restart: all}
+until: 15s
+liveness: {within: 8s}
+`, Options{Seed: 1})
+	if v := judgedAs(t, result, Termination, ""); v.Verdict != verdict.Unknown {
+		t.Errorf("%+v", v)
 	}
 }
