@@ -73,7 +73,7 @@ func newClusterAdd(l *lab) *cobra.Command {
 		}
 		members, leader := before.voters()
 		if leader == nil {
-			return failure(errors.New("there is no leader"))
+			return l.leaderless(c)
 		}
 		if _, err := cluster.Send(ctx, c.dir, cluster.Order{Add: true}); err != nil {
 			return failure(err)
@@ -151,7 +151,7 @@ func newClusterLead(l *lab) *cobra.Command {
 		members, leader := now.voters()
 		switch {
 		case leader == nil:
-			return failure(errors.New("there is no leader"))
+			return l.leaderless(c)
 		case !slices.Contains(members, id):
 			return usage("", "node %d has no vote, so it cannot lead; the voters are %s", id, joinNodes(members))
 		}
@@ -219,4 +219,12 @@ func joinNodes(nodes []protocols.NodeID) string {
 		words[i] = fmt.Sprint(id)
 	}
 	return strings.Join(words, ",")
+}
+
+// leaderless is the error of a verb that needs the leader of a cluster which has none.
+func (l *lab) leaderless(c located) error {
+	if p, err := l.Catalog.Lookup(c.Protocol); err == nil && !p.Reconfigures {
+		return usage("", "the protocol %s has no changes of members, and no handover of leadership", p.Name)
+	}
+	return failure(errors.New("there is no leader"))
 }
