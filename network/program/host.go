@@ -83,7 +83,7 @@ func (h *Host) load(file string, trusted bool) (maelstrom.Program, error) {
 	case !trusted:
 		return nil, errors.New("is not WebAssembly, so its runs cannot be repeated" + buildHint)
 	case info.Mode()&0o111 == 0:
-		return nil, errors.New("is neither WebAssembly nor executable" + buildHint)
+		return nil, errors.New("is neither WebAssembly nor executable" + buildHint + "; a script needs chmod +x")
 	}
 	path, err := filepath.Abs(file)
 	return native(path), err

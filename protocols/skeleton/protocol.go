@@ -4,7 +4,8 @@
 // It is correct, but it stops whenever its leader is down, and its log only grows. Read node.go
 // first, then messages.go and this file. Then change it, for example in this order:
 //
-//  1. Break it: let one disk be enough in commit, and see which tests notice, and why.
+//  1. Break it: have append send a follower's Ack at once, without waiting for the disk. See
+//     which tests notice, and step through what `sweep skeleton --keep failures` leaves.
 //  2. Elect a leader. Keep the term and the vote on disk with protocols.SetMeta, and set the
 //     election timer with a range: the lab chooses the instant.
 //  3. Shorten the log with protocols.SaveSnapshot.

@@ -53,9 +53,12 @@ func (l *lab) judgeCopies(members []protocols.NodeID, digests []door.Digest, err
 	for i := range digests {
 		remark := ""
 		switch count := same[digests[i].SHA256]; {
+		case errs[i] != nil && !slices.Contains(members, protocols.NodeID(i+1)):
+			fmt.Fprintf(l.out, "n%d  is no member, and does not answer\n", i+1)
+			continue
 		case errs[i] != nil:
 			fmt.Fprintf(l.out, "n%d  does not answer: %v\n", i+1, errs[i])
-			missing = missing || slices.Contains(members, protocols.NodeID(i+1))
+			missing = true
 			continue
 		case 2*count <= len(digests) && len(same) > 1:
 			remark = "  differs"

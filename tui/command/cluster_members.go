@@ -59,8 +59,8 @@ func newClusterAdd(l *lab) *cobra.Command {
 		Use:   "add",
 		Short: "Start another node, and give it a vote",
 		Long: "Add starts another node, tells the others where it is, and gives it a vote once it has caught up.\n" +
-			"The cluster keeps serving: the other nodes restart one by one, the leader last. To replace a\n" +
-			"machine, add the new one and then remove the old one.\n\n" +
+			"The cluster keeps serving: the other nodes reload their peers one by one, and the leader hands over\n" +
+			"before it does. To replace a machine, add the new one and then remove the old one.\n\n" +
 			"If the nodes run on machines of their own: start the new one, with all others among its peers; add\n" +
 			"it to the peers in the others' configuration files; POST /reload at the admin address of each, or\n" +
 			"send it SIGHUP; and PUT /members at one of them.",
@@ -82,7 +82,9 @@ func newClusterAdd(l *lab) *cobra.Command {
 			return err
 		}
 		added := c.Nodes[len(c.Nodes)-1]
-		followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n nodeStatus) bool { return n.ID == leader.ID })
+		followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n nodeStatus) bool {
+			return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID) // removed
+		})
 		for _, node := range append(followers, *leader) {
 			if err := door.Reload(ctx, node.Admin); err != nil {
 				l.hint("node %d does not know the new one: %v", node.ID, err)

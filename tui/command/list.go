@@ -109,7 +109,8 @@ func newList(l *lab) *cobra.Command {
 		Use:   "list [" + strings.Join(kindsListed(), "|") + "]...",
 		Short: "Show what there is, a line each",
 		Long: "Show what there is, a line each. Rows are the systems and claims of the lecture notes that this\n" +
-			"project started from, with the runs that demonstrate them and their expected verdicts.",
+			"project started from, with the runs that demonstrate them and their expected verdicts: ✓ holds,\n" +
+			"✗ is violated. The row \"locks, fail-over\" is played by `quorumlab run locks --run fail-over`.",
 		Example: "  quorumlab list\n" +
 			"  quorumlab list protocols --json\n" +
 			"  quorumlab list rows",
