@@ -40,7 +40,7 @@ func (r *oneFate) decided(s *Set, t *undertaking, d fate, first bool) {
 	}
 }
 
-// unanimous (ac3): committed only if all have voted YES before.
+// unanimous (ac3): a commit requires a prior YES vote from all.
 type unanimous struct{ rule }
 
 func (r *unanimous) decided(s *Set, t *undertaking, d fate, first bool) {
@@ -66,8 +66,8 @@ func (r *unanimous) decided(s *Set, t *undertaking, d fate, first bool) {
 	}
 }
 
-// nontrivial (ac4): no abort without a reason. The first decision is judged: it
-// is the one that was made, the others follow it.
+// nontrivial (ac4): no abort without a reason. Only the first decision is judged: it is the
+// real one, and the others follow it.
 type nontrivial struct{ rule }
 
 func (r *nontrivial) decided(s *Set, t *undertaking, d fate, first bool) {
@@ -85,11 +85,11 @@ func (r *nontrivial) decided(s *Set, t *undertaking, d fate, first bool) {
 	}
 }
 
-// settleTicks is how many ticks after the last fault was over, and after the
-// transaction began, ac5 demands a decision, at least.
+// settleTicks is the minimum number of ticks, after the last fault ended and the
+// transaction began, before ac5 demands a decision.
 const settleTicks = 50
 
-// settle is the time that a protocol has, with its parameters.
+// settle is the time a protocol is allowed, given its parameters.
 func settle(setup *sim.Setup) time.Duration {
 	ticks := settleTicks
 	if setup.Protocol.Settles != nil {
@@ -98,8 +98,8 @@ func settle(setup *sim.Setup) time.Duration {
 	return time.Duration(ticks) * setup.Tick
 }
 
-// resolved (ac5): once all is well again, whoever voted YES decides, and whoever has
-// not voted gives the transaction up: it holds no locks for it any more.
+// resolved (ac5): once all faults are over, every node that voted YES decides, and every
+// node that has not voted abandons the transaction: it no longer holds locks for it.
 type resolved struct{ rule }
 
 func (r *resolved) closed(s *Set) verdict.Verdict {
@@ -162,12 +162,12 @@ func (r *doubtfulLocks) lived(s *Set, node protocols.NodeID) {
 	}
 }
 
-// conservation: the sum of all balances stays the same. What a node owns is
-// looked at when it has decided or booted; while it is down it counts as it was.
-// Not every node needs to hold accounts.
+// conservation: the sum of all balances stays the same. A node's holdings are read when it
+// has decided or booted; while it is down, its last value counts. Not every node needs to
+// hold accounts.
 type conservation struct {
 	rule
-	// broken off: a client asks for what does not conserve the sum.
+	// over: checking stopped, as a request does not conserve the sum.
 	over     bool
 	balances []int64
 	known    []bool // whose balance is
@@ -217,8 +217,8 @@ func (r *conservation) lived(s *Set, node protocols.NodeID) {
 	}
 }
 
-// closed: what a node has lost with its disk cannot be counted, so nothing was put to the
-// test to the end.
+// closed: what a node lost with its disk cannot be counted, so the invariant was not tested
+// to the end.
 func (r *conservation) closed(s *Set) verdict.Verdict {
 	f := r.finding
 	for i, name := range s.view.Setup().Names {
@@ -229,8 +229,8 @@ func (r *conservation) closed(s *Set) verdict.Verdict {
 	return f
 }
 
-// transactionName shows the number of a transaction: who coordinates it, and
-// its count there.
+// transactionName formats a transaction number: its coordinator and its sequence number
+// there.
 func transactionName(t *undertaking) string {
 	return protocols.SlotText(t.number)
 }

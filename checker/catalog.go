@@ -18,7 +18,7 @@ type Description struct {
 // entry is an invariant in the catalogue.
 type entry struct {
 	name string
-	// about is what of a run it is told, needs is the evidence without which it is unknown.
+	// about selects the events it receives; needs is the evidence without which it is unknown.
 	about            about
 	needs            needs
 	make             func() invariant
@@ -30,17 +30,17 @@ type (
 	needs []Evidence
 )
 
-// topic is something that happens in runs, of which some invariants are told.
+// topic is a kind of event in a run that some invariants receive.
 type topic int
 
 // The topics.
 const (
 	// deliveries: what is broadcast, and what nodes deliver.
 	deliveries topic = iota
-	// places: where nodes are in the sequences that they deliver. If one has lost its
-	// place, such an invariant is unknown.
+	// places: the nodes' positions in the sequences they deliver. If a node has lost its
+	// position, such an invariant is unknown.
 	places
-	// replays: what executing the sequences comes to.
+	// replays: the results of executing the sequences.
 	replays
 	leaders
 	ballots
@@ -48,11 +48,11 @@ const (
 	transactions
 	// coordination: locks and jobs.
 	coordination
-	// owned: the notes of which invariants of the protocol's own are told.
+	// owned: the notes that the protocol's own invariants receive.
 	owned
 	// messages that are sent.
 	messages
-	// steps: that a node's step with notes or replies is over.
+	// steps: the end of a node's step that had notes or replies.
 	steps
 	topics
 )
@@ -288,8 +288,8 @@ var catalog = []entry{
 	},
 }
 
-// All describes all invariants: those that several protocols may promise, and the own ones
-// of some, each once.
+// All describes all invariants, each once: those that several protocols may promise, and
+// those specific to the given ones.
 func All(some ...protocols.Protocol) []Description {
 	var all []Description
 	for _, e := range catalog {

@@ -8,12 +8,12 @@ import (
 	"quorumlab/sim"
 )
 
-// commitment is what the notes tell of the transactions over several
-// participants, gathered for the rules.
+// commitment gathers, for the rules, what the notes say about transactions with several
+// participants.
 type commitment struct {
 	transactions []*undertaking // in the order in which they were heard of
 	known        map[uint64]*undertaking
-	// open are those in doubt somewhere, or not carried out everywhere.
+	// open holds those in doubt somewhere, or not applied everywhere.
 	open []*undertaking
 	// concerned: the step is about a transaction, or its node is in doubt about one.
 	concerned bool
@@ -34,7 +34,7 @@ type undertaking struct {
 	participants []protocols.NodeID
 	votes        []ballot
 	fates        []fate
-	// timedOut: a timer that is about it has fired somewhere.
+	// timedOut: one of its timers has fired somewhere.
 	timedOut bool
 }
 
@@ -60,7 +60,7 @@ func newCommitment() *commitment {
 	return &commitment{known: map[uint64]*undertaking{}, halted: map[protocols.NodeID]bool{}}
 }
 
-// begin takes up what a step is, before what its node notes.
+// begin records the step itself, before its node's notes.
 func (c *commitment) begin(s *Set) {
 	step := s.step
 	c.trouble, c.faulty = c.troubled(step)
@@ -105,14 +105,14 @@ func (c *commitment) doubtful(node protocols.NodeID) bool {
 	})
 }
 
-// well tells whether all has been well for long enough to demand that nothing is open,
-// and what time it is.
+// well reports whether the run has been fault-free long enough to demand that nothing is
+// open, and the time.
 func (c *commitment) well(s *Set) (bool, time.Duration) {
 	settle, now := settleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
 	return s.view.Whole() && len(c.halted) == 0 && now >= c.trouble+settle, now
 }
 
-// refresh looks at what is under way at a node, which may have carried it out.
+// refresh rechecks the work in progress at a node, which may have completed it.
 func (c *commitment) refresh(v View, node protocols.NodeID) {
 	p := participant(v, node)
 	if p == nil {
@@ -130,8 +130,8 @@ func (t *undertaking) open() bool {
 	return slices.ContainsFunc(t.votes, func(b ballot) bool { return b.doubtful() || b.pending != 0 })
 }
 
-// troubled returns when the last fault struck or ended, and whether there was
-// any. A message that is lost is one; a boot is the end of one.
+// troubled returns when the last fault struck or ended, and whether there was any. A lost
+// message is a fault; a boot ends one.
 func (c *commitment) troubled(step *sim.Step) (time.Duration, bool) {
 	struck := step.Fault != nil || step.Stopped != 0
 	switch step.Choice.Kind {
@@ -196,7 +196,7 @@ type Promise struct {
 	Decided     bool
 }
 
-// Kept reports whether a participant that holds so many locks of it keeps the promise.
+// Kept reports whether a participant holding this many of its locks keeps the promise.
 func (p Promise) Kept(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
 
 // Promises returns all of them.
@@ -216,7 +216,7 @@ func (s *Set) Promises() (promises []Promise) {
 
 func (b *ballot) promise(t *undertaking) Promise { return Promise{b.node, t.number, b.locks, b.over} }
 
-// Committed returns the transactions of which a node has said that they are committed.
+// Committed returns the transactions that some node has reported as committed.
 func (s *Set) Committed() (numbers []uint64) {
 	if s.commitment == nil {
 		return nil
@@ -264,7 +264,7 @@ func (c *commitment) decided(s *Set, t *undertaking, text string) {
 	if first {
 		t.fates = append(t.fates, d)
 	}
-	// A coordinator that takes part as well has decided as both only when its
+	// A coordinator that is also a participant has decided in both roles only once its
 	// locks are gone.
 	if b := t.vote(d.node); b != nil && b.doubtful() {
 		if p := participant(s.view, d.node); p == nil || p.Locked(t.number) == 0 {
@@ -273,7 +273,7 @@ func (c *commitment) decided(s *Set, t *undertaking, text string) {
 	}
 }
 
-// participant returns what a node that runs owns, nil if it is no participant.
+// participant returns a running node's resources, or nil if it is not a participant.
 func participant(v View, node protocols.NodeID) protocols.Resource {
 	if p, ok := protocols.As[protocols.Participant](v.Node(node)); ok {
 		return p.Resource()

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// lockHolder is who has a lock: a session, or the node itself.
+// lockHolder is a lock's owner: a session or the node itself.
 type lockHolder struct {
 	node    protocols.NodeID
 	session uint64
@@ -39,8 +39,8 @@ func (r *exclusion) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// struck takes the locks that a node itself held from it when it goes down: it knows no more
-// of them than anybody else.
+// struck releases the locks that a node itself held when it goes down: it then knows no
+// more about them than any other node.
 func (r *exclusion) struck(s *Set) {
 	maps.DeleteFunc(r.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
@@ -63,7 +63,7 @@ func called(kind, name string) string {
 	return fmt.Sprintf("%s %q", kind, name)
 }
 
-// admission is what a resource let in.
+// admission is an access that a resource let in.
 type admission struct {
 	token uint64
 	step  uint64
@@ -119,7 +119,7 @@ type owed struct {
 	step uint64 // when it was done first
 }
 
-// jobs (job): done once, not twice and not never.
+// jobs (job): each job is done exactly once.
 type jobs struct {
 	rule
 	all   []owed

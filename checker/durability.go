@@ -6,30 +6,30 @@ import (
 	"quorumlab/protocols"
 )
 
-// durability: what a client was told is done has been delivered by every leader
-// that is established later. Later is one of a higher term than all that were
-// established, or had something chosen, when the client was told: one of a lower term may have
-// been deposed before it began, and not know it (its messages were slow). Where disks
-// were lost terms begin anew, and say nothing of what is later: then a leader is
-// later if its term was established before, or if it lacks what it had delivered
-// itself before it lost its disk. A request may have been broadcast more than once,
-// for a client asks again; one of them is enough.
+// durability: every request acknowledged to a client has been delivered by every leader
+// established later. A leader is later if its term is higher than all terms that were
+// established, or had something chosen, at the time of the acknowledgement: a leader of a
+// lower term may have been deposed before it began without knowing it (its messages were
+// slow). After disks are lost, terms restart and no longer show the order: then a leader is
+// later if its term was established before, or if it lacks what it had itself delivered
+// before it lost its disk. A request may have been broadcast more than once, because
+// clients retry; one copy is enough.
 type durability struct {
 	rule
-	// asked holds, by the number of a request, what was first broadcast for it,
-	// again by transaction what was next.
+	// asked maps a request number to its first broadcast; again maps a transaction to the
+	// next one.
 	asked []int32
 	again map[int32]int32
 	acks  []ack
-	// depth is how long a beginning of the trunk has every acknowledged
-	// transaction but those of odd (positions in acks).
+	// depth is the length of the trunk prefix that has every acknowledged transaction
+	// except those in odd (positions in acks).
 	depth int32
 	odd   []int
-	// termMax is the highest term until now that a leader had or something was chosen in, terms
-	// are those of all leaders.
+	// termMax is the highest term so far that had a leader or a chosen value; terms holds
+	// the terms of all leaders.
 	termMax uint64
 	terms   map[uint64]bool
-	// established are the leaders of which this step has told.
+	// established holds the leaders reported in this step.
 	established []reign
 	// forgotten is what nodes had delivered when they lost their disks.
 	forgotten map[protocols.NodeID]place
@@ -64,7 +64,7 @@ func (r *durability) broadcast(s *Set, tx int32) {
 	r.asked[number] = tx
 }
 
-// acknowledged takes up the answer that a client got in this step.
+// acknowledged records the reply that a client got in this step.
 func (r *durability) acknowledged(s *Set) {
 	c := &s.step.Client
 	if int(c.Node) > s.view.Setup().Servers() {
@@ -104,8 +104,8 @@ func (r *durability) changes(s *Set, command protocols.Command) bool {
 	return !query
 }
 
-// decides takes up what was chosen: a leader of Paxos may answer before it has been through all
-// that it inherits, and is established.
+// decides records what was chosen: a Paxos leader may reply before it has processed all it
+// inherits and become established.
 func (r *durability) decides(_ *Set, _ protocols.NodeID, note *protocols.Note) {
 	if note.Kind == protocols.Chosen {
 		r.termMax = max(r.termMax, note.Term)
@@ -114,8 +114,8 @@ func (r *durability) decides(_ *Set, _ protocols.NodeID, note *protocols.Note) {
 
 func (r *durability) leads(_ *Set, leader reign) { r.established = append(r.established, leader) }
 
-// stepped checks the leaders of this step, at its end: what a leader
-// inherits it may deliver in the very step in which it is established.
+// stepped checks this step's leaders at the end of the step: a leader may deliver what it
+// inherits in the very step in which it is established.
 func (r *durability) stepped(s *Set, _ protocols.NodeID) {
 	for _, leader := range r.established {
 		n := s.history.node(leader.node)
@@ -141,7 +141,7 @@ func (r *durability) stepped(s *Set, _ protocols.NodeID) {
 	r.established = r.established[:0]
 }
 
-// booted takes up that a node that had delivered something begins with an empty disk.
+// booted records that a node that had delivered something starts with an empty disk.
 func (r *durability) booted(s *Set, node protocols.NodeID, disk *protocols.Disk) {
 	if had := s.history.node(node).before; had.depth > 0 && disk.Blank() {
 		r.forgotten[node] = had

@@ -12,14 +12,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// Facts appends all that later verdicts depend on, as canonical bytes: sets of the same
-// invariants that know the same facts come to the same verdicts, whatever follows. So
-// the explorer, which meets the same state on many ways, judges it once. When and by
-// whom something was done first is not among them: it is told, and decides nothing. Nor
-// is what can be seen of the nodes at any time (their resources), nor what belongs to
-// Time. encode appends the canonical bytes of a value.
+// Facts appends everything that later verdicts depend on, as canonical bytes: sets with the
+// same invariants and the same facts reach the same verdicts, whatever follows. So the
+// explorer, which reaches the same state by many paths, judges it once. The facts exclude
+// when and by whom something was first done, which is reported but decides nothing. They
+// also exclude what can be read from the nodes at any time (their resources), and what
+// belongs to Time. encode appends the canonical bytes of a value.
 //
-// Facts have no order, so that steps which do not depend on each other lead to the same.
+// Facts are unordered, so that independent steps lead to the same facts.
 func (s *Set) Facts(dst []byte, encode func(dst []byte, value any) []byte) []byte {
 	f := &facts{encode: encode, text: dst, all: make([]span, 0, 16)}
 	for _, r := range s.rules {
@@ -51,7 +51,7 @@ type facts struct {
 	all    []span
 }
 
-// span is where a fact stands in the text.
+// span is a fact's position in the text.
 type span struct{ from, to int }
 
 // add adds a fact.
@@ -92,7 +92,7 @@ func (f *facts) value(v any) {
 	f.all[len(f.all)-1].to = len(f.text)
 }
 
-// sorted returns the text with the facts, which begin at from, in order, each once.
+// sorted returns the text with the facts, which begin at from, sorted and deduplicated.
 func (f *facts) sorted(from int) []byte {
 	fact := func(s span) []byte { return f.text[s.from:s.to] }
 	slices.SortFunc(f.all, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })

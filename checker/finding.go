@@ -5,50 +5,50 @@ import (
 	"quorumlab/protocols"
 )
 
-// invariant is what a Set drives. Each is told of the topics that it is about (see the
-// catalogue), and has those of these methods that it needs; the others are those of rule.
+// invariant is what a Set drives. Each receives the topics it is about (see the catalogue)
+// and implements the methods it needs; it inherits the others from rule.
 type invariant interface {
 	state() *rule
 	// tell adds what later verdicts depend on, unless the invariant is violated.
 	tell(f *facts)
 
-	// Of deliveries. strange: a node delivers what nobody broadcast. broadcast: a
-	// transaction is broadcast for the first time. grew: a node delivers what nobody
-	// delivered before at that place. acknowledged: a client is told
-	// that its request is done.
+	// For deliveries. strange: a node delivers something nobody broadcast. broadcast: a
+	// transaction is broadcast for the first time. grew: a node delivers something nobody
+	// delivered before at that position. acknowledged: a client is told that its request is
+	// done.
 	strange(s *Set, node protocols.NodeID, tx int32)
 	broadcast(s *Set, tx int32)
 	grew(s *Set, g growth)
 	acknowledged(s *Set)
 	// leads: a node says that it is the established leader of an epoch.
 	leads(s *Set, r reign)
-	// decides: a node tells of a ballot, of who votes, or of a lease. The ledger has it
+	// decides: a node reports a ballot, a membership or a lease. The ledger records it
 	// afterwards.
 	decides(s *Set, node protocols.NodeID, note *protocols.Note)
 	// struck: a node has stopped, or something went wrong.
 	struck(s *Set)
 
-	// Of transactions. decided: a node says how one is decided; first tells that it had
-	// not said so before. lived: a node has done a step of atomic commitment, or any step
-	// while it is in doubt, or has booted. begins: a client asks something.
+	// For transactions. decided: a node reports a decision; first means it had not reported
+	// it before. lived: a node has taken an atomic commitment step, or any step while in
+	// doubt, or has booted. begins: a client makes a request.
 	decided(s *Set, t *undertaking, d fate, first bool)
 	lived(s *Set, node protocols.NodeID)
 	begins(command protocols.Command)
-	// closed returns the verdict in view of the end. It is asked as often as the
-	// findings are, and keeps nothing.
+	// closed returns the verdict if the run ended now. It is called whenever the findings
+	// are requested, and stores nothing.
 	closed(s *Set) verdict.Verdict
 
-	// noted: a node speaks of coordination, or of what the protocol's own invariants are
-	// about. booted: it begins a life.
+	// noted: a node makes a note on coordination, or for the protocol's own invariants.
+	// booted: it starts an incarnation.
 	noted(s *Set, node protocols.NodeID, note *protocols.Note)
 	booted(s *Set, node protocols.NodeID, disk *protocols.Disk)
 	// sent: a node sends a message.
 	sent(s *Set, send protocols.Send)
-	// stepped: a node's step is over, in which it noted or replied something.
+	// stepped: a node has finished a step in which it noted or replied.
 	stepped(s *Set, node protocols.NodeID)
 }
 
-// rule is one invariant at work. It is embedded in the type of each, and does nothing.
+// rule is a running invariant. Each invariant's type embeds it; it does nothing.
 type rule struct{ finding verdict.Verdict }
 
 func (r *rule) state() *rule { return r }

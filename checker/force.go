@@ -6,14 +6,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// forceOrder: a message that is true only if something is on its sender's disk
-// is sent only when it is there. It does not take the node's word for it: the
-// message is held against the disk itself. A record that was forced and has
-// since become unreadable counts as forced.
+// forceOrder: a message that is true only if something is on its sender's disk is sent only
+// once it is there. The rule does not trust the node: it checks the message against the
+// disk itself. A record that was forced and has since become unreadable counts as forced.
 type forceOrder struct{ rule }
 
-// sent checks one message. What the step itself wants written is not yet on the
-// disk then: an observer sees the disk as it was when the node spoke.
+// sent checks one message. The step's own writes are not yet on the disk: an observer sees
+// the disk as it was when the node sent the message.
 func (r *forceOrder) sent(s *Set, send protocols.Send) {
 	vow, ok := send.Message.(protocols.Vow)
 	if !ok || !r.open() {

@@ -19,13 +19,13 @@ type history struct {
 	latest    int32    // the primary that broadcast last
 	termMax   uint64   // of all primaries
 	branches  []branch // number 0 is the trunk
-	// repeats holds the places of a transaction beside its first.
+	// repeats holds a transaction's places other than its first.
 	repeats map[int32][]place
 	nodes   []cursor
 }
 
-// key is what a transaction is called by. Should there be another of the same
-// key (with another value) they are chained by transaction.twin.
+// key identifies a transaction. Transactions with the same key (and different values) are
+// chained by transaction.twin.
 type key struct{ term, slot uint64 }
 
 type transaction struct {
@@ -38,7 +38,7 @@ type transaction struct {
 	at       place // where it first stands in the tree; depth 0: nowhere
 }
 
-// reign is what a primary is called by.
+// reign identifies a primary.
 type reign struct {
 	node protocols.NodeID
 	term uint64
@@ -54,13 +54,12 @@ type primary struct {
 	placed bool
 }
 
-// place is a node of the tree: the sequence of the first depth transactions on
-// the way to the end of a branch. Depth 0 is the empty sequence. A place where
-// a branch leaves another is called by the other.
+// place is a node of the tree: the sequence of the first depth transactions on the path to
+// the end of a branch. Depth 0 is the empty sequence. The place where a branch forks off is
+// named after the parent branch.
 type place struct{ branch, depth int32 }
 
-// branch is the part of a sequence after the place where it parts from one
-// that was there before.
+// branch is the part of a sequence after the place where it diverges from an earlier one.
 type branch struct {
 	from  place
 	items []item
@@ -118,8 +117,7 @@ func (h *history) find(note *protocols.Note) int32 {
 	return tx
 }
 
-// requestKey is a request as the key of a map: without a gap between its parts, so
-// that it is hashed as a whole.
+// requestKey is a request as a map key: it has no padding, so it is hashed in one piece.
 type requestKey [2]uint64
 
 // request returns the number of a request, 0 if no transaction stands for it.
@@ -169,7 +167,7 @@ func (h *history) crown(r reign) *primary {
 	return &h.primaries[number]
 }
 
-// next returns what stands in the place's own branch after the place.
+// next returns the item after a place in the place's own branch.
 func (h *history) next(p place) (item, bool) {
 	b := &h.branches[p.branch]
 	if i := int(p.depth - b.from.depth); i < len(b.items) {
@@ -178,7 +176,7 @@ func (h *history) next(p place) (item, bool) {
 	return item{}, false
 }
 
-// item returns what stands at a depth, from 1, of the sequence up to p.
+// item returns the item at a depth, from 1, in the sequence up to p.
 func (h *history) item(p place, depth int32) item {
 	b := &h.branches[p.branch]
 	for depth <= b.from.depth {
@@ -193,7 +191,7 @@ func (h *history) tip(number int) place {
 	return place{int32(number), b.from.depth + int32(len(b.items))}
 }
 
-// above calls a place by the branch in which it lies.
+// above names a place by the branch in which it lies.
 func (h *history) above(branch, depth int32) place {
 	for depth <= h.branches[branch].from.depth && branch != 0 {
 		branch = h.branches[branch].from.branch
@@ -201,7 +199,7 @@ func (h *history) above(branch, depth int32) place {
 	return place{branch, depth}
 }
 
-// onPath tells whether the sequence of p is a beginning of that of end.
+// onPath reports whether p's sequence is a prefix of end's.
 func (h *history) onPath(p, end place) bool {
 	for p.branch < end.branch {
 		end = h.branches[end.branch].from
@@ -209,7 +207,7 @@ func (h *history) onPath(p, end place) bool {
 	return p.branch == end.branch && p.depth <= end.depth
 }
 
-// fork returns how long the common beginning of two sequences is.
+// fork returns the length of two sequences' common prefix.
 func (h *history) fork(a, b place) int32 {
 	for a.branch != b.branch {
 		if a.branch > b.branch {
@@ -231,7 +229,7 @@ func (h *history) holds(end place, tx int32) bool {
 	return slices.ContainsFunc(h.repeats[tx], func(p place) bool { return h.onPath(p, end) })
 }
 
-// missing returns the first that one sequence has and another has not.
+// missing returns the first item that one sequence has and another lacks.
 func (h *history) missing(has, hasNot place) (item, bool) {
 	for depth := h.fork(has, hasNot) + 1; depth <= has.depth; depth++ {
 		if it := h.item(has, depth); !h.holds(hasNot, it.tx) {
@@ -250,7 +248,7 @@ type growth struct {
 	forked bool
 }
 
-// repeated tells whether the transaction stands elsewhere in the tree, too.
+// repeated reports whether the transaction also occurs elsewhere in the tree.
 func (h *history) repeated(g growth) bool { return h.transactions[g.tx].at != g.at }
 
 // extend moves a node on by one delivery, and reports whether the tree grew.
@@ -294,9 +292,8 @@ func (h *history) recover(node protocols.NodeID) {
 	*n = cursor{before: n.before}
 }
 
-// restore puts a node where the state after a slot (of a term, if that is not 0)
-// is: on its own path if that has the slot, else on any. It reports whether there
-// is such a place.
+// restore moves a node to the state after a slot (of a term, if that is not 0): on its own
+// path if that has the slot, otherwise on any. It reports whether there is such a place.
 func (h *history) restore(node protocols.NodeID, term, slot uint64) bool {
 	n := h.node(node)
 	own := n.at

@@ -8,10 +8,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// disjointLeases: the intervals of true time in which nodes may serve by a lease
-// are disjoint. A node may from the step in which it says so until its own clock
-// reads what it named, unless it gives the lease up or stops before. No node can
-// tell what the others' clocks read; who looks from outside can.
+// disjointLeases: the intervals of true time in which nodes may serve under a lease are
+// disjoint. A node may serve from the step in which it says so until its own clock reaches
+// the time it named, unless it gives up the lease or stops earlier. No node can read the
+// others' clocks; an outside observer can.
 type disjointLeases struct {
 	rule
 	holders []holder
@@ -58,7 +58,7 @@ func (r *disjointLeases) struck(s *Set) {
 	}
 }
 
-// compare looks for two who hold a lease now.
+// compare looks for two current lease holders.
 func (r *disjointLeases) compare(s *Set) {
 	var before *holder
 	for i := range r.holders {

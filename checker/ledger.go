@@ -7,16 +7,15 @@ import (
 	"quorumlab/protocols"
 )
 
-// ledger is what the acceptors of a run have told: promises, votes, and who
-// votes. Everything that is decided by ballots can be held against it; a slot is
-// whatever is decided by itself: a place in a log, or an instance of single-decree
-// Paxos.
+// ledger is what the acceptors of a run have reported: promises, votes and membership.
+// Anything decided by ballots can be checked against it; a slot is whatever is decided
+// separately: a position in a log, or an instance of single-decree Paxos.
 type ledger struct {
 	slots map[uint64]*decree
-	// apart tells that promises are given slot by slot, not for all at once.
+	// apart means that promises are given per slot, not for all slots at once.
 	apart bool
-	// promises holds which ballots a node has promised, highest the highest that it
-	// has promised for a slot or, as that of slot 0, promised for all or accepted in any.
+	// promises holds the ballots a node has promised; highest holds its highest promise per
+	// slot or, under slot 0, the highest it promised for all slots or accepted in any.
 	promises map[promise]bool
 	highest  map[scope]uint64
 	// losses counts how often a node has lost what it promised and accepted:
@@ -24,7 +23,7 @@ type ledger struct {
 	losses map[protocols.NodeID]int
 	// configurations are in the order of their slots.
 	configurations []configuration
-	// chosenMax is the highest slot of which a node said that it is chosen.
+	// chosenMax is the highest slot that a node reported as chosen.
 	chosenMax uint64
 }
 
@@ -34,7 +33,7 @@ type promise struct {
 	slot   uint64 // 0: all
 }
 
-// scope is what an acceptor promises by itself: a slot, or 0 for all of them.
+// scope is what a single promise covers: a slot, or 0 for all slots.
 type scope struct {
 	acceptor
 	slot uint64
@@ -50,8 +49,8 @@ type acceptor struct {
 type decree struct {
 	proposals []ballotValue
 	votes     []ballotVote
-	// chosen is the first value of which a node said so, or that a quorum was
-	// seen to have accepted.
+	// chosen is the first value that a node reported as chosen, or that a quorum was seen
+	// to accept.
 	chosen *choice
 }
 
@@ -71,7 +70,7 @@ type choice struct {
 	step uint64
 }
 
-// configuration is who votes from a slot on.
+// configuration is the set of voters from a slot on.
 type configuration struct {
 	from, decided uint64
 	members       []protocols.NodeID
@@ -131,8 +130,8 @@ func (l *ledger) take(s *Set, node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// bound returns the highest ballot that a node, as the acceptor that it is, has promised or
-// accepted in, as far as that binds it in a slot.
+// bound returns the highest ballot that a node's current acceptor has promised or accepted
+// in, as far as that binds it in a slot.
 func (l *ledger) bound(node protocols.NodeID, slot uint64) uint64 {
 	who := acceptor{node, l.losses[node]}
 	if !l.apart {
@@ -166,8 +165,8 @@ func (l *ledger) find(from uint64) (at int, known bool) {
 	})
 }
 
-// members returns who votes on a slot: if nobody said all nodes, or the first 2F+1
-// of them in a protocol that is told how many faults it is to tolerate (F > 0).
+// members returns a slot's voters. If none were reported, these are all nodes, or the first
+// 2F+1 in a protocol that is told how many faults to tolerate (F > 0).
 func (s *Set) members(slot uint64) []protocols.NodeID {
 	at, known := s.ledger.find(slot)
 	if !known {
@@ -194,10 +193,9 @@ func (s *Set) faults() (number int, given bool) {
 	return number, err == nil && number >= 0
 }
 
-// quorum returns how many of some members are a quorum of the first or second
-// phase. It is a majority (one acceptor, where no fault is tolerated), unless the
-// protocol has parameters q1 and q2 (flexible quorums: Howard, Malkhi, Spiegelman,
-// OPODIS 2016).
+// quorum returns the quorum size for the first or second phase among some members. It is a
+// majority (one acceptor if no fault is tolerated), unless the protocol has parameters q1
+// and q2 (flexible quorums: Howard, Malkhi, Spiegelman, OPODIS 2016).
 func (s *Set) quorum(parameter string, members int) int {
 	if faults, given := s.faults(); given {
 		return faults + 1
@@ -222,8 +220,8 @@ func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
 	return voters
 }
 
-// promiser returns as which acceptor a node promised a ballot for a slot, the last
-// one if it did so several times.
+// promiser returns which of a node's acceptors promised a ballot for a slot, the last one
+// if several did.
 func (l *ledger) promiser(node protocols.NodeID, slot, ballot uint64) (who acceptor, promised bool) {
 	if !l.apart {
 		slot = 0

@@ -6,7 +6,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// compare compares a node, at the end of a step, with what its sequence comes to.
+// compare compares a node, at the end of a step, with the result of its sequence.
 func (s *Set) compare(r *rule, node protocols.NodeID, what string) {
 	n := s.history.node(node)
 	if n.lost || !s.replay.able(s) || !r.open() {
@@ -17,7 +17,7 @@ func (s *Set) compare(r *rule, node protocols.NodeID, what string) {
 	}
 }
 
-// snapshotRule (snapshot): a state that is taken over is that of its place.
+// snapshotRule (snapshot): an adopted state must be the state at its place.
 type snapshotRule struct{ rule }
 
 func (r *snapshotRule) stepped(s *Set, node protocols.NodeID) {
@@ -26,11 +26,11 @@ func (r *snapshotRule) stepped(s *Set, node protocols.NodeID) {
 	}
 }
 
-// compareEvery has a node that delivers compared after so many transactions.
+// compareEvery is how many transactions a node delivers between comparisons.
 const compareEvery = 16
 
-// exactlyOnce: of the requests that are delivered more than once only the first
-// changes anything; and what clients are told is its result.
+// exactlyOnce: if a request is delivered more than once, only the first delivery changes
+// anything, and clients get its result.
 type exactlyOnce struct{ rule }
 
 func (r *exactlyOnce) stepped(s *Set, node protocols.NodeID) {

@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file holds the invariants that compare what nodes deliver with each
-// other. They look only when the tree of sequences grows: a delivery that moves
-// along a path that is there cannot break them.
+// This file holds the invariants that compare the nodes' deliveries with each other. They
+// are checked only when the tree of sequences grows: a delivery that follows an existing
+// path cannot break them.
 
 // integrity: whatever a node delivers, some primary has broadcast before.
 type integrity struct{ rule }
@@ -22,11 +22,11 @@ func (r *integrity) strange(s *Set, node protocols.NodeID, tx int32) {
 // totalOrder: if one node delivers a before b, every node that delivers b has
 // delivered a before, and none delivers one twice.
 //
-// That is so if and only if no transaction stands at two places of the tree. If
-// b stands at the ends of two sequences, take the place where they part: what
-// follows it in the one (or b itself is it, and what follows in the other) is
-// before b there, and missing before b in the other – unless it comes later in
-// that one, and then it stands at two places itself, and was found before.
+// This holds if and only if no transaction appears at two places in the tree. If b ends two
+// sequences, take the place where they diverge: the next transaction in one (or, if that is
+// b itself, the next in the other) precedes b there, but is missing before b in the other –
+// unless it comes later in that one, in which case it appears at two places itself and was
+// found earlier.
 type totalOrder struct{ rule }
 
 func (r *totalOrder) grew(s *Set, g growth) {
@@ -52,8 +52,8 @@ func (r *totalOrder) grew(s *Set, g growth) {
 		s.name(g.node), s.words(g.tx), s.words(before.tx), s.who(other)))
 }
 
-// prefix: of the sequences that any two nodes deliver, one is the beginning of
-// the other; the tree has one path.
+// prefix: of the sequences that any two nodes deliver, one is a prefix of the other; the
+// tree has one path.
 type prefix struct{ rule }
 
 func (r *prefix) grew(s *Set, g growth) {

@@ -9,14 +9,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// own is an invariant of a protocol's own: its watcher is told what the notes say.
+// own is a protocol-specific invariant: its watcher is told what the notes say.
 type own struct {
 	rule
 	about   []protocols.NoteKind
 	watcher protocols.Watcher
 }
 
-// ownEntry returns the invariant as if it stood in the catalogue.
+// ownEntry returns the invariant as if it were in the catalogue.
 func ownEntry(i protocols.Invariant) entry {
 	e := entry{
 		name: i.Name, sentence: i.Sentence, source: i.Source, about: about{owned},
@@ -54,7 +54,7 @@ func (r *own) tell(f *facts) {
 	f.value(r.watcher)
 }
 
-// owing is an own invariant whose watcher is a protocols.Debtor.
+// owing is a protocol-specific invariant whose watcher is a protocols.Debtor.
 type owing struct{ own }
 
 func (r *owing) tell(f *facts) {
@@ -74,19 +74,19 @@ func (r *owing) owes() (waits bool, missing string, since time.Duration) {
 // long enough. Nothing else puts it to the test.
 type debtor interface {
 	invariant
-	// owes tells whether it waits for anything or has done so, what is missing, "" if nothing
-	// is, and since when.
+	// owes reports whether it waits or has waited for anything, what is missing ("" if
+	// nothing), and since when.
 	owes() (waits bool, missing string, since time.Duration)
 }
 
-// Waits reports whether the invariant at a place is such a one.
+// Waits reports whether the invariant at an index is a debtor.
 func (s *Set) Waits(at int) bool {
 	_, its := s.rules[at].(debtor)
 	return its
 }
 
-// Owed says of the invariant at a place whether there is anything to ask once nothing more
-// comes, and what would violate it then, "" if nothing would.
+// Owed reports whether the invariant at an index has anything to check once nothing more
+// happens, and what would violate it then, "" if nothing would.
 func (s *Set) Owed(at int) (waits bool, missing string) {
 	if d, its := s.rules[at].(debtor); its && d.state().finding.Verdict != verdict.Violated {
 		waits, missing, _ = d.owes()
@@ -94,7 +94,7 @@ func (s *Set) Owed(at int) (waits bool, missing string) {
 	return waits, missing
 }
 
-// ask returns the verdict in view of the end, where what is missing is asked if all is well.
+// ask returns the verdict at the end of the run, where anything missing is demanded if all is well.
 func (s *Set) ask(d debtor) verdict.Verdict {
 	f := d.state().finding
 	if f.Verdict == verdict.Violated {

@@ -9,9 +9,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file holds the invariants of what is decided by ballots: Paxos in all its
-// forms (single-decree, a log, Paxos Commit with an instance a participant).
-// Each sees a note before the ledger has it.
+// This file holds the invariants for decisions made by ballots: Paxos in all its forms
+// (single-decree, a log, Paxos Commit with one instance per participant). Each sees a note
+// before the ledger has it.
 
 func wholeNumber(text string) (int, bool) {
 	number, err := strconv.Atoi(text)
@@ -34,8 +34,8 @@ func (s *Set) listed(nodes []protocols.NodeID) string {
 	return strings.Join(s.names(nodes), ", ")
 }
 
-// singleChoice: at most one value a slot is ever accepted by a quorum in one
-// ballot, over all ballots.
+// singleChoice: at most one value per slot is ever accepted by a quorum in one ballot, over
+// all ballots.
 type singleChoice struct{ rule }
 
 func (r *singleChoice) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
@@ -66,8 +66,8 @@ func (r *singleChoice) chosen(s *Set, now choice, slot uint64) {
 	}
 }
 
-// validity: what is chosen was proposed before, and if it stands for a request
-// a client has asked it.
+// validity: a chosen value was proposed before, and if it stands for a request, a client
+// has made that request.
 type validity struct{ rule }
 
 func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
@@ -122,7 +122,7 @@ func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	d := s.ledger.slot(note.Slot)
 	members := s.members(note.Slot)
 	wanted := s.quorum("q1", len(members))
-	// Of each that promised, the highest ballot below in which it accepted.
+	// For each node that promised, the highest lower ballot in which it accepted.
 	var lasts []ballotValue
 	for _, member := range members {
 		who, promised := s.ledger.promiser(member, note.Slot, note.Term)
@@ -148,8 +148,8 @@ func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// allowed tells whether some quorum of promisers leaves a value free: none of it
-// accepted anything, or the highest accepted is the value.
+// allowed reports whether some quorum of promisers permits a value: none of them accepted
+// anything, or the highest accepted is that value.
 func allowed(lasts []ballotValue, wanted int, value any) bool {
 	atMost := func(ballot uint64, nothing bool) int {
 		count := 0
@@ -168,9 +168,9 @@ func allowed(lasts []ballotValue, wanted int, value any) bool {
 	})
 }
 
-// keptPromise: the ballot that an acceptor has promised on its disk never falls,
-// whatever happens to it in between, and it accepts in none below. When it boots
-// it may tell what it accepted before.
+// keptPromise: the ballot that an acceptor has promised on its disk never decreases,
+// whatever happens to it in between, and it accepts in no lower ballot. When it boots it
+// may report what it accepted before.
 type keptPromise struct{ rule }
 
 func (r *keptPromise) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
@@ -186,8 +186,8 @@ func (r *keptPromise) decides(s *Set, node protocols.NodeID, note *protocols.Not
 	}
 }
 
-// slotConfiguration: what chooses in a slot is a quorum of the configuration
-// that was decided at least alpha slots before, and known in time.
+// slotConfiguration: a slot's value is chosen by a quorum of the configuration that was
+// decided at least alpha slots before, and known in time.
 type slotConfiguration struct{ rule }
 
 func (r *slotConfiguration) decides(s *Set, node protocols.NodeID, note *protocols.Note) {

@@ -6,12 +6,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file holds the invariants about primaries: what makes an atomic
-// broadcast one of primary order.
+// This file holds the invariants about primaries: those that give an atomic broadcast
+// primary order.
 
-// localOrder: if a primary broadcasts a before b, every node that delivers b
-// has delivered a before. It is enough to look for the one that was broadcast
-// right before b: the same was asked of that one.
+// localOrder: if a primary broadcasts a before b, every node that delivers b has delivered
+// a before. It is enough to look for the transaction broadcast right before b: that one
+// passed the same check.
 type localOrder struct{ rule }
 
 func (r *localOrder) grew(s *Set, g growth) {
@@ -35,8 +35,8 @@ func (r *globalOrder) grew(s *Set, g growth) {
 	if t.primary == 0 || g.from.depth == 0 || !r.open() {
 		return
 	}
-	// What stands last has the highest epoch: the same was asked of it. What
-	// nobody broadcast is not spoken of.
+	// The last entry has the highest epoch: it passed the same check. Entries that nobody
+	// broadcast are ignored.
 	for depth := g.from.depth; depth > 0; depth-- {
 		last := h.item(g.from, depth)
 		if before := &h.transactions[last.tx]; before.primary == 0 {
@@ -49,8 +49,8 @@ func (r *globalOrder) grew(s *Set, g growth) {
 	}
 }
 
-// primaryIntegrity: before a primary broadcasts in its epoch it has delivered
-// all that anybody ever delivers of earlier epochs.
+// primaryIntegrity: before a primary broadcasts in its epoch, it has delivered everything
+// from earlier epochs that any node ever delivers.
 type primaryIntegrity struct{ rule }
 
 // broadcast looks, at the first broadcast of a primary, for what others have
@@ -64,7 +64,7 @@ func (r *primaryIntegrity) broadcast(s *Set, tx int32) {
 	}
 	for i := range h.branches {
 		tip := h.tip(i)
-		// Of each branch only what is its own: the rest is another's.
+		// Only each branch's own part: the rest belongs to another.
 		first := max(h.fork(tip, p.start), h.branches[i].from.depth) + 1
 		for depth := first; depth <= tip.depth; depth++ {
 			it := h.item(tip, depth)
@@ -106,15 +106,15 @@ func (r *primaryIntegrity) missed(s *Set, p *primary, tx int32) bool {
 }
 
 // reignRule (one-leader-an-epoch): no two nodes lead the same epoch. With once
-// (epoch-established-once) no epoch is established twice, not even by the same node: who
-// comes back, or begins anew, takes a new epoch.
+// (epoch-established-once) no epoch is established twice, not even by the same node: a node
+// that comes back or starts over takes a new epoch.
 type reignRule struct {
 	rule
 	leaders map[uint64]reported
 	once    bool
 }
 
-// reported is where a leader told that it leads.
+// reported is where a leader announced that it leads.
 type reported struct {
 	reign
 	step uint64

@@ -10,23 +10,23 @@ import (
 	"quorumlab/protocols/state"
 )
 
-// replay executes the sequences that nodes deliver, on state machines of its own,
-// each request once, and forgets no client. What it comes to is what nodes must
-// come to, whatever they were given instead of the sequence.
+// replay executes the sequences that nodes deliver, on state machines of its own, each
+// request once, and forgets no client. Nodes must reach the same state as it does, whatever
+// they were given instead of the sequence.
 type replay struct {
-	// tips holds what the whole of each branch comes to.
+	// tips holds the state at the end of each branch.
 	tips []*replica
-	// outcomes holds what came of each transaction, executed the first one that
-	// was executed for a request, by the request's number in the history.
+	// outcomes holds the outcome of each transaction; executed holds the first one executed
+	// for each request, by the request's number in the history.
 	outcomes []outcome
 	executed []int32
-	// blind: something was delivered of which nobody can tell the command.
+	// blind: something was delivered whose command cannot be determined.
 	blind   bool
 	encoder state.Encoder
 	// wanted and got are the bytes compared last, wanted is the state of a place.
 	wanted, got []byte
 	place       place
-	// behind holds what a node that is not at a tip was compared with last: it will go on from there.
+	// behind holds, for a node not at a tip, the replica it was last compared with: it will continue from there.
 	behind map[protocols.NodeID]*walker
 }
 
@@ -36,11 +36,11 @@ type walker struct {
 	at place
 }
 
-// outcome is what came of a transaction that stands for a request.
+// outcome is the result of a transaction that stands for a request.
 type outcome struct {
 	executed bool
 	result   protocols.Result
-	// next is what else was executed for the request, on another branch; 0: nothing.
+	// next is another execution of the request, on another branch; 0 if none.
 	next int32
 }
 
@@ -71,8 +71,8 @@ func fresh(s *Set) *replica {
 	return &replica{machine: s.view.Setup().Machine()}
 }
 
-// execute takes a replica on by what was delivered, and reports whether a request
-// was executed now. What stands for no request changes nothing.
+// execute applies a delivered value to a replica, and reports whether a request was
+// executed now. A value that is not a request changes nothing.
 func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	carrier, ok := value.(protocols.Carrier)
 	if !ok {
@@ -101,7 +101,7 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	return result, true
 }
 
-// grew executes what nobody had delivered before at its place.
+// grew executes a transaction delivered at its place for the first time.
 func (p *replay) grew(s *Set, g growth) {
 	t := &s.history.transactions[g.tx]
 	value := t.value
@@ -170,8 +170,8 @@ func (w *walker) walk(s *Set, to place) {
 	}
 }
 
-// follow returns what the sequence of a node comes to that is behind. A life of a node that has much
-// to deliver again would else cost the square of that.
+// follow returns the result of a lagging node's sequence. Without it, a life of a node that
+// has much to redeliver would take quadratic time.
 func (p *replay) follow(s *Set, node protocols.NodeID, at place) *replica {
 	w := p.behind[node]
 	if w == nil || w.at.branch != at.branch || w.at.depth > at.depth {
@@ -185,9 +185,8 @@ func (p *replay) follow(s *Set, node protocols.NodeID, at place) *replica {
 	return w.replica
 }
 
-// differs says in words how a node differs from what its sequence comes to: in
-// its state, or in an answer that it still knows; "" if it does not, or if
-// nobody can tell.
+// differs describes how a node differs from the result of its sequence: in its state, or in
+// an answer that it still knows; "" if it does not, or if that cannot be determined.
 func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
 	replicating, ok := protocols.As[protocols.Replica](s.view.Node(node))
 	if !ok || replicating.Replicated() == nil {
@@ -204,8 +203,8 @@ func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
 		p.wanted, p.place = p.encoder.Append(p.wanted[:0], want.machine), at
 	}
 	p.got = p.encoder.Append(p.got[:0], got)
-	// What a machine does not pass on in a snapshot is no part of its state: a Journal
-	// remembers changes for those who watch.
+	// Anything a machine leaves out of its snapshot is not part of its state: a Journal
+	// remembers changes for watchers.
 	if !bytes.Equal(p.wanted, p.got) && len(state.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
 		change := state.Diff(want.machine, got)[0]
 		return fmt.Sprintf("its %s is %s, not %s", cmp.Or(change.Path, "state"), orNothing(change.After), orNothing(change.Before))

@@ -13,11 +13,11 @@ import (
 type Set struct {
 	asked []entry
 	rules []invariant // of the same places
-	// told are those at work, by what they are told of.
+	// told holds the active invariants, by the topic they follow.
 	told [topics][]invariant
 
-	// What no invariant is about is not kept: history and ledger are empty then, commitment
-	// and replay nil.
+	// State that no invariant needs is not kept: history and ledger are then empty,
+	// commitment and replay nil.
 	history    history
 	ledger     ledger
 	commitment *commitment
@@ -28,15 +28,14 @@ type Set struct {
 	// What is observed now.
 	view View
 	step *sim.Step
-	// said is the note that is taken up, shows what the step's effects have
-	// shown until then.
+	// said is the note being handled; shows is what the step's effects have shown so far.
 	said  protocols.Note
 	shows shown
 }
 
-// shown is what a step shows that rules look for at its end.
+// shown holds the facts about a step that rules check at its end.
 type shown struct {
-	// delivered, and restored to a state after a transaction: the node noted so.
+	// delivered, restored: the node noted a delivery, or a restore to the state after a transaction.
 	delivered, restored bool
 	// repeated: it delivered a request that was executed at another slot.
 	repeated bool
@@ -44,8 +43,8 @@ type shown struct {
 	replied, spoken bool
 }
 
-// NewSet returns a set of these invariants, in this order. An error names the one that
-// there is not, and proposes another.
+// NewSet returns a set of these invariants, in this order. An error names the unknown
+// invariant and suggests another.
 func NewSet(invariants ...protocols.Invariant) (*Set, error) {
 	var asked []entry
 	for _, i := range invariants {
@@ -71,7 +70,7 @@ func newSet(asked []entry) *Set {
 // Anew returns a set of the same invariants that has seen nothing.
 func (s *Set) Anew() *Set { return newSet(s.asked) }
 
-// begin has the rules see a run, but for those that need what it does not show.
+// begin starts the rules on a run, except those that need evidence it does not show.
 func (s *Set) begin(v View) {
 	lacks := v.Lacks()
 	for i, made := range s.rules {
@@ -97,7 +96,7 @@ func (s *Set) begin(v View) {
 	}
 }
 
-// heeds reports whether an invariant is told of a topic.
+// heeds reports whether any invariant follows a topic.
 func (s *Set) heeds(t topic) bool { return len(s.told[t]) > 0 }
 
 // Findings returns the verdict on each invariant, as of now.
@@ -118,8 +117,8 @@ func (s *Set) Findings() []verdict.Verdict {
 // Observe implements sim.Observer.
 func (s *Set) Observe(w *sim.World, step *sim.Step) { s.Judge((*world)(w), step) }
 
-// Judge takes up one step of a run, whoever made it. Steps are numbered, and come in
-// an order in which no message is received before it is sent.
+// Judge processes one step of a run, whoever made it. Steps are numbered, and come in an
+// order in which no message is received before it is sent.
 func (s *Set) Judge(v View, step *sim.Step) {
 	if s.view == nil {
 		s.begin(v)
@@ -145,7 +144,7 @@ func (s *Set) Judge(v View, step *sim.Step) {
 	}
 }
 
-// handled takes up what a node did in a step.
+// handled processes what a node did in a step.
 func (s *Set) handled(node protocols.NodeID) {
 	s.shows = shown{}
 	if _, boots := s.step.Event.(protocols.Recovered); boots {
@@ -199,7 +198,7 @@ func (s *Set) Heeds(kind protocols.NoteKind) bool {
 	return known && s.heeds(t) || slices.ContainsFunc(s.told[owned], func(r invariant) bool { return r.(interface{ heeds(protocols.NoteKind) bool }).heeds(kind) })
 }
 
-// booted takes up that a node begins a life.
+// booted records that a node begins a life.
 func (s *Set) booted(node protocols.NodeID, disk *protocols.Disk) {
 	if s.heeds(deliveries) {
 		s.history.recover(node)
@@ -241,7 +240,7 @@ func (s *Set) note(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// moved takes up a note on what is broadcast and delivered.
+// moved handles a note about a broadcast or delivery.
 func (s *Set) moved(node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered:
@@ -297,7 +296,7 @@ func (s *Set) delivered(node protocols.NodeID, note *protocols.Note) {
 	}
 }
 
-// repeats takes up that a node delivered a transaction.
+// repeats records that a node delivered a transaction.
 func (s *Set) repeats(tx int32) {
 	if s.replay != nil && s.replay.again(s, tx) {
 		s.shows.repeated = true

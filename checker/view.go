@@ -7,10 +7,10 @@ import (
 	"quorumlab/sim"
 )
 
-// View is what a Set asks of a run beside its steps: what nodes and disks hold when
-// it is shown a step. A disk is as it was when the node spoke: what the step itself
-// wants written is not yet there. Whoever makes the steps provides it: the simulator,
-// the explorer, or the recorded lives of a real cluster.
+// View is what a Set needs from a run besides its steps: what nodes and disks hold when it
+// is shown a step. A disk is as it was when the node spoke: the step's own writes are not
+// yet on it. The source of the steps provides the View: the simulator, the explorer, or the
+// recorded lives of a real cluster.
 type View interface {
 	// Setup returns what does not change: names, parameters, the state machine.
 	Setup() *sim.Setup
@@ -23,7 +23,7 @@ type View interface {
 	Durable(protocols.NodeID) protocols.Disk
 	// Asked returns the number of the last request that a client has begun (Clients).
 	Asked(protocols.ClientID) uint64
-	// Now returns the true time, Clock what a node's clock reads at one (Time).
+	// Now returns the true time, Clock what a node's clock reads at a given true time (Time).
 	Now() time.Duration
 	Clock(node protocols.NodeID, at time.Duration) time.Duration
 	// Whole tells whether all nodes run and reach each other (Faults).
@@ -37,7 +37,7 @@ type Evidence int
 const (
 	// Disks: what is on a disk when its node speaks.
 	Disks Evidence = iota
-	// Clients: the steps in which clients ask and are told.
+	// Clients: the steps in which clients ask and are answered.
 	Clients
 	// Time: the true time of a step, and what the nodes' clocks read then.
 	Time
@@ -46,7 +46,7 @@ const (
 	evidences
 )
 
-// Lacks says, for each evidence, why a run does not show it; "" if it does.
+// Lacks says, for each kind of evidence, why a run does not show it; "" if it does.
 type Lacks [evidences]string
 
 // missing says why a run that lacks something does not show whether the invariant holds,

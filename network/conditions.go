@@ -7,9 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Conditions are how one ordered link behaves. The zero value is a perfect
-// link. They are no part of Network: only a scheduler that draws at random
-// has use for them.
+// Conditions describe how one ordered link behaves. The zero value is a perfect link. They
+// are not part of Network: only a scheduler that draws at random needs them.
 type Conditions struct {
 	Delay Distribution
 	// Loss, Duplicate and Reorder apply to datagrams only: a stream
@@ -21,11 +20,11 @@ type Conditions struct {
 	// Corrupt is the chance that a packet arrives with flipped bits. The
 	// checksum finds it: a datagram is discarded, a stream breaks.
 	Corrupt Probability
-	// Bandwidth in bytes a second, 0 for unlimited.
+	// Bandwidth in bytes per second, 0 for unlimited.
 	Bandwidth uint64
 }
 
-// Fate is what befalls one packet, and its duplicate.
+// Fate is what happens to one packet and its duplicate.
 type Fate struct {
 	Delay      time.Duration
 	Lost       bool
@@ -35,10 +34,9 @@ type Fate struct {
 	DuplicateDelay time.Duration
 }
 
-// Fate draws what befalls a packet sent on a link of this kind. All chances
-// are drawn first and always, so that changing one of them changes neither the
-// other outcomes nor, unless a packet is newly reordered or duplicated, the
-// delays that follow.
+// Fate draws what happens to a packet sent on a link of this kind. All chances are always
+// drawn, and drawn first, so that changing one of them changes neither the other outcomes
+// nor, unless a packet is newly reordered or duplicated, the delays that follow.
 func (c *Conditions) Fate(s Source, kind protocols.LinkKind) Fate {
 	var fate Fate
 	reordered := false

@@ -38,8 +38,7 @@ type Distribution struct {
 	Spike Spike
 }
 
-// Spike is a rare extra delay: with Chance, Min to Max, both included,
-// are added.
+// Spike is a rare extra delay: with probability Chance, Min to Max (inclusive) is added.
 type Spike struct {
 	Chance   Probability
 	Min, Max time.Duration

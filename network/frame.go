@@ -16,8 +16,7 @@ import (
 // and does not make the reader wait for bytes that never come.
 const FrameHeader = 12
 
-// Errors of reading a frame. Each means that the rest of the stream is of no
-// use either.
+// Errors from reading a frame. Each means that the rest of the stream is unusable too.
 var (
 	// ErrFrameCorrupt: a checksum is wrong.
 	ErrFrameCorrupt = errors.New("frame is corrupt: checksum mismatch")
@@ -85,8 +84,8 @@ func ReadFrame(r io.Reader, buffer []byte, limit uint32) ([]byte, error) {
 // payloadStep is how much memory a payload gets before any of it has come.
 const payloadStep = 64 << 10
 
-// readPayload reads so many bytes. A long payload gets its memory as it comes:
-// whoever announces much and sends little costs little.
+// readPayload reads length bytes. Memory for a long payload is allocated as it arrives, so
+// a peer that announces much and sends little costs little.
 func readPayload(r io.Reader, buffer []byte, length int) ([]byte, error) {
 	payload := buffer[:0]
 	for len(payload) < length {

@@ -19,7 +19,7 @@ type Packet struct {
 	// Break makes this a marker without a message: delivered, it becomes
 	// protocols.Disconnected. Streams only.
 	Break bool
-	// Corrupted says that bits were flipped under way.
+	// Corrupted says that bits were flipped in transit.
 	Corrupted bool
 }
 
@@ -27,8 +27,8 @@ type Packet struct {
 type Link struct {
 	From, To protocols.NodeID
 	Kind     protocols.LinkKind
-	// Queue holds what is in flight, IDs growing. Of a datagram link any
-	// packet can be taken, of a stream only the first.
+	// Queue holds the packets in flight, by ascending ID. Any packet can be taken from a
+	// datagram link, only the first from a stream.
 	Queue []Packet
 	// Breaks counts the markers in Queue. While it is not 0, what To sends to
 	// From is lost.

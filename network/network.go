@@ -21,9 +21,9 @@ type Network struct {
 	Connections []Connection
 	// Up says of node i, at i-1, whether it runs.
 	Up []bool
-	// Partitions holds the partitions in force, names growing.
+	// Partitions holds the partitions in force, sorted by name.
 	Partitions []Partition
-	// Severed counts, placed as Links, how many partitions cut a link.
+	// Severed counts how many partitions cut each link, indexed like Links.
 	Severed []uint32
 	// LastID is the ID given last to a packet.
 	LastID uint64
@@ -51,16 +51,16 @@ type Outcome uint8
 const (
 	// Absent: no such packet is in flight (any more). Nothing changed.
 	Absent Outcome = iota
-	// Held: the packet is of a stream and cannot arrive now: another is
-	// before it, or the link is cut. It stays in flight; nothing changed.
+	// Held: the packet is on a stream and cannot arrive now: another is ahead of it, or the
+	// link is cut. It stays in flight; nothing changed.
 	Held
 	// Delivered: Packet.Message reached the receiver.
 	Delivered
 	// Broken: the packet was a marker; the receiver is to be given
 	// protocols.Disconnected with From as its Peer.
 	Broken
-	// Dropped: the message is gone: the link is cut or the receiver down. On a
-	// stream, whose connection broke before the cut, so is all behind it.
+	// Dropped: the message is gone: the link is cut or the receiver down. On a stream,
+	// whose connection broke before the cut, everything behind it is gone too.
 	Dropped
 	// Discarded: the packet was corrupted and the receiver's checksum found
 	// it. A datagram is gone; on a stream the receiver closes the connection,
@@ -131,10 +131,10 @@ func (n *Network) nextID() uint64 {
 	return n.LastID
 }
 
-// Send hands a message to the link. A datagram is always in flight then, for
-// what a partition cuts is decided on delivery. On a stream see Connection:
-// the message is in flight, or lost, or lost with a marker to the sender. now
-// is the true virtual time. It panics if the sender is down.
+// Send hands a message to the link. A datagram is then always in flight, because partitions
+// take effect on delivery. On a stream see Connection: the message is in flight, or lost,
+// or lost with a marker to the sender. now is the true virtual time. It panics if the
+// sender is down.
 func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now time.Duration) Sent {
 	link := n.Link(from, to)
 	if !n.Up[from-1] {
@@ -223,13 +223,12 @@ func (n *Network) Restart(node protocols.NodeID) {
 	n.Up[node-1] = true
 }
 
-// Crash stops a node. Datagrams in flight stay so: they may arrive after a
-// restart, or be dropped by a receiver that is down. Of streams, all in flight
-// to the node is gone. What it had sent on a connection and was in flight is
-// cut to the prefix that keep allows (it is called for each peer that has a
-// choice, in increasing order, with the number in flight, and returns how many of
-// the first of them still arrive; nil keeps none), and a marker follows. It
-// returns the new markers, and panics if the node is down.
+// Crash stops a node. Datagrams stay in flight: they may arrive after a restart, or be
+// dropped by a receiver that is down. On streams, everything in flight to the node is lost.
+// Its own messages in flight on a connection are cut to the prefix that keep allows (it is
+// called for each peer that has a choice, in increasing order, with the number in flight,
+// and returns how many of the first of them still arrive; nil keeps none), and a marker
+// follows. It returns the new markers, and panics if the node is down.
 func (n *Network) Crash(node protocols.NodeID, keep func(to protocols.NodeID, inFlight int) int) []Marker {
 	if !n.Up[node-1] {
 		panic(fmt.Sprintf("network: node %d crashes while it is down", node))

@@ -7,10 +7,10 @@ import "math/bits"
 // deviations) are taken for the last entry.
 const normalOctaves = 24
 
-// normal turns a uniform number into a standard normal one: its magnitude in
-// units of 2^-28 and whether it is negative. It inverts the distribution
-// function by linear interpolation, to within 0.0006; integers throughout, for
-// compilers may fuse floating-point operations differently on each machine.
+// normal turns a uniform number into a standard normal one: its magnitude in units of 2^-28
+// and whether it is negative. It inverts the distribution function by linear interpolation,
+// to within 0.0006. It uses only integers, because compilers may fuse floating-point
+// operations differently on each machine.
 func normal(u uint64) (magnitude uint64, negative bool) {
 	negative = u&1 == 1
 	tail := u>>1 | 1 // the probability of lying further out is tail/2^64 < 1/2

@@ -16,12 +16,12 @@ type Pair struct{ From, To protocols.NodeID }
 // only when no partition cuts it, so healing one never heals another.
 type Partition struct {
 	Name string
-	// Pairs grow, by From and then To, without repetition.
+	// Pairs are sorted by From and then To, without duplicates.
 	Pairs []Pair
 }
 
-// Cut puts a partition in force. One of the same name is replaced. An error
-// names a pair that is no link of the network; then nothing changed.
+// Cut puts a partition in force, replacing any of the same name. An error names a pair that
+// is not a link of the network; then nothing has changed.
 func (n *Network) Cut(name string, pairs []Pair) error {
 	for _, p := range pairs {
 		if p.From == p.To || !n.has(p.From) || !n.has(p.To) {
@@ -52,8 +52,8 @@ func (n *Network) Heal(name string) bool {
 	return true
 }
 
-// Mend takes some links out of every partition that cuts them. A partition of
-// which no link is left ends.
+// Mend takes some links out of every partition that cuts them. A partition with no links
+// left ends.
 func (n *Network) Mend(pairs []Pair) {
 	for i := range n.Partitions {
 		partition := &n.Partitions[i]

@@ -6,9 +6,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// The functions below return the links that a partition of a usual shape cuts,
-// growing, for Cut. nodes is the size of the network. They panic if a node is
-// not in it.
+// The functions below return the links cut by a partition of a common shape, sorted, for
+// Cut. nodes is the size of the network. They panic if a node is not in it.
 
 // Split cuts the groups from each other, both ways. Nodes in no group keep all
 // their links.
@@ -43,7 +42,7 @@ func Isolate(nodes int, node protocols.NodeID) []Pair {
 	return Split([]protocols.NodeID{node}, others(nodes, node))
 }
 
-// OneWay cuts what goes from one node to another, and leaves the way back.
+// OneWay cuts the link from one node to another, but not the way back.
 func OneWay(from, to protocols.NodeID) []Pair {
 	return []Pair{{from, to}}
 }
@@ -56,8 +55,8 @@ func Bridge(nodes int, node protocols.NodeID) []Pair {
 	return Split(rest[:half], rest[half:])
 }
 
-// Ring leaves to each node its two neighbours, the last and the first being
-// neighbours too.
+// Ring leaves each node only its two neighbours, the last and the first being neighbours
+// too.
 func Ring(nodes int) []Pair {
 	return slices.DeleteFunc(All(nodes), func(p Pair) bool {
 		distance := (int(p.To) - int(p.From) + nodes) % nodes
@@ -65,15 +64,14 @@ func Ring(nodes int) []Pair {
 	})
 }
 
-// Majority cuts off the largest minority without node: node and its
-// successors, round the end, are the smallest majority. With fewer than three
-// nodes there is nothing to cut.
+// Majority cuts off the largest minority without node: node and its successors, wrapping
+// around, are the smallest majority. With fewer than three nodes there is nothing to cut.
 func Majority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, nodes/2+1)
 }
 
-// Minority cuts off the largest minority with node: node and its successors,
-// round the end; of two nodes, node alone.
+// Minority cuts off the largest minority with node: node and its successors, wrapping
+// around; with two nodes, node alone.
 func Minority(nodes int, node protocols.NodeID) []Pair {
 	return splitAfter(nodes, node, max(1, (nodes-1)/2))
 }
@@ -85,7 +83,7 @@ func splitAfter(nodes int, node protocols.NodeID, size int) []Pair {
 	return Split(group, successors[size-1:])
 }
 
-// others returns all nodes but one, growing.
+// others returns all nodes but one, in order.
 func others(nodes int, node protocols.NodeID) []protocols.NodeID {
 	if node < 1 || int(node) > nodes {
 		panic("network: a partition names a node that does not exist")

@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Source is a stream of uniformly distributed 64-bit numbers. Whoever drives a
-// network brings it; equal streams give equal draws on every machine.
+// Source is a stream of uniformly distributed 64-bit numbers. The network's driver supplies
+// it; equal streams give equal draws on every machine.
 type Source interface{ Uint64() uint64 }
 
 // Probability is a chance in parts per million; an integer, so that a
 // comparison comes out the same everywhere.
 type Probability uint32
 
-// Certain is the chance of what always happens.
+// Certain is the chance of an event that always happens.
 const Certain Probability = 1_000_000
 
 // Validate reports a chance above Certain.

@@ -20,10 +20,10 @@ func (n *Network) Connection(a, b protocols.NodeID) *Connection {
 	return &n.Connections[(high-1)*(high-2)/2+low-1]
 }
 
-// InFlight returns how many messages on the current connection from one node
-// to another could have reached the receiver's machine: what a Break or a
-// Crash may keep. It is 0 while the link is cut, for then all in flight is on
-// the sender's side: else a break would carry messages across a partition.
+// InFlight returns how many messages on the current connection from one node to another
+// could have reached the receiver's machine: what a Break or a Crash may keep. It is 0
+// while the link is cut, since everything in flight is then on the sender's side: otherwise
+// a break would carry messages across a partition.
 func (n *Network) InFlight(from, to protocols.NodeID) int {
 	link := n.Link(from, to)
 	if !n.Reachable(from, to) {
@@ -121,9 +121,9 @@ func (n *Network) deliverStream(link *Link, i int) Delivery {
 	return Delivery{Outcome: Delivered, Packet: link.remove(0)}
 }
 
-// discard has the receiver find the first packet of a stream corrupted: it
-// reads no further on that connection. If this is the current one it closes
-// it; what it had sent itself still arrives (Break gives the other choices).
+// discard has the receiver find the first packet of a stream corrupted: it reads no further
+// on that connection, and closes it if it is the current one. Its own messages still arrive
+// (Break gives the other choices).
 func (n *Network) discard(link *Link) []Marker {
 	if link.Breaks == 0 {
 		return n.Break(link.From, link.To, 0, n.InFlight(link.To, link.From))

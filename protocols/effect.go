@@ -20,7 +20,7 @@ type Send struct {
 	Message Message
 }
 
-// Misdirected says what is wrong with the address if a node of so many sends this, "" if nothing.
+// Misdirected says what is wrong with the address if from sends this in a cluster of the given size, "" if nothing.
 func (s Send) Misdirected(from NodeID, nodes int) string {
 	switch {
 	case s.To == from:

@@ -49,8 +49,8 @@ type Watcher interface {
 }
 
 // Debtor is a Watcher that waits for a note which is due once all has been well for long
-// enough. It is not asked where that cannot be known, and is then untested: its Hear only
-// tells whether there is anything to ask.
+// enough. Where that cannot be known it is not asked, and is untested: its Hear only
+// reports whether there is anything to ask.
 type Debtor interface {
 	Watcher
 	// Owes says in words what has not been noted, "" if nothing is missing, and since

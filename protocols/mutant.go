@@ -26,7 +26,7 @@ type Mutant struct {
 
 	// Wrap makes a mutant of a node that has yet to be given Recovered; mutant.Of sets it.
 	Wrap func(Node) Node
-	// Protocol is the one that it is a bug of, "" for any; the catalog sets it.
+	// Protocol is the protocol that the bug belongs to, "" for any; the catalog sets it.
 	Protocol string
 }
 
@@ -59,7 +59,7 @@ type World struct {
 	// where exploration begins.
 	Breaks string
 	Steps  int
-	// Protocol is that of the world, for a mutant that belongs to none.
+	// Protocol is the world's protocol, for a mutant that belongs to none.
 	Protocol string
 	// None says why no world shows the mutant, if that is so.
 	None string

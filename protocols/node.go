@@ -93,8 +93,8 @@ type Partial interface {
 // Answerer is a Replica that remembers its answers to clients.
 type Answerer interface {
 	Replica
-	// Answered returns the result of a request that was executed, if it is known; over
-	// reports that it never will be executed, or known, any more.
+	// Answered returns the result of an executed request, if it is known; over reports that
+	// the request will never be executed, or its result never be known again.
 	Answered(client ClientID, request uint64) (result Result, answered, over bool)
 }
 
@@ -137,8 +137,8 @@ type Result any
 type StateMachine interface {
 	// Apply executes a command and returns its result.
 	Apply(command Command) Result
-	// Query answers a command that changes nothing. It reports false, and
-	// changes nothing, when the command is not such a one.
+	// Query answers a read-only command. For any other command it reports false and changes
+	// nothing.
 	Query(command Command) (Result, bool)
 	// Snapshot returns the whole state as a record that later changes of the
 	// machine do not touch.

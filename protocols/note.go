@@ -50,9 +50,9 @@ const (
 	// broadcast, which may be over. After Recovered or Restored the node delivers again
 	// from there.
 	Delivered NoteKind = "delivered"
-	// Restored: the node's state machine is now the one after Slot, the number of a
-	// transaction (0: its initial state), not through delivery. Term is that of the
-	// transaction's broadcast; 0: there is only one with this Slot.
+	// Restored: other than by delivery, the node's state machine is now in the state after
+	// Slot, a transaction number (0: the initial state). Term is the term of that
+	// transaction's broadcast; 0: only one transaction has this Slot.
 	Restored NoteKind = "restored"
 	// Synchronized: a peer was brought up to date, or the node was; Text
 	// says how (DIFF, TRUNC, SNAP).
@@ -86,7 +86,7 @@ const (
 	Damage NoteKind = "heuristic-damage"
 )
 
-// Undertaking is the Value of Begun: for whom, and who takes part.
+// Undertaking is the Value of Begun: the client and the participants.
 type Undertaking struct {
 	Client       ClientID
 	Request      uint64
@@ -125,8 +125,8 @@ const (
 	Accepted NoteKind = "accepted"
 	// Chosen: the node knows that Value is chosen.
 	Chosen NoteKind = "chosen"
-	// Promised: an acceptor has on its disk that it accepts nothing below
-	// the ballot, in Slot or, if that is 0, in any.
+	// Promised: an acceptor has durably promised to accept nothing below the ballot, in
+	// Slot or, if that is 0, in any slot.
 	Promised NoteKind = "promised"
 	// Lost: the node has lost what it promised and accepted. From now on it is another
 	// acceptor, whose votes count only once that has been agreed. With a Value it is
@@ -134,9 +134,9 @@ const (
 	Lost NoteKind = "lost"
 )
 
-// MostLost returns the Note of a node that waits, whatever its own disk, because so many
-// of the voting disks are lost or damaged that the others are not a quorum. Value has the
-// nodes whose disks are needed.
+// MostLost returns the Note of a node that waits, whatever the state of its own disk,
+// because so many voting disks are lost or damaged that the rest are not a quorum. Value
+// lists the nodes whose disks are needed.
 func MostLost(whose []NodeID) Note {
 	return Note{Kind: Lost, Value: whose, Text: "most voting disks are missing or damaged: the nodes wait for them"}
 }
@@ -206,8 +206,7 @@ func SlotText(slot uint64) string {
 	return fmt.Sprint(slot)
 }
 
-// Word returns the word for a number that names one of several things, the first for any
-// that has none.
+// Word returns the word for an enumerated value, or the first word if the value has none.
 func Word(number uint8, words ...string) string {
 	if int(number) >= len(words) {
 		return words[0]

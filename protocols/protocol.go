@@ -191,9 +191,9 @@ type Parameter struct {
 	Timed map[string]string
 }
 
-// Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3 q2=1",
-// and "" if there are none. Parameters that are not given have their defaults. Drivers do not
-// let a node take part whose terms differ from those with which its cluster began.
+// Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3
+// q2=1", and "" if there are none. Parameters that are not given have their defaults.
+// Drivers reject a node whose terms differ from those its cluster began with.
 func (p Protocol) Terms(tick time.Duration, parameters map[string]string) string {
 	values := map[string]string{}
 	for _, parameter := range p.Parameters {

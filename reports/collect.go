@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// Collected is what was measured of the rows of a report.
+// Collected holds the measurements for the rows of a report.
 type Collected struct {
 	rows    []Row
 	models  []Model
@@ -23,10 +23,10 @@ type Collected struct {
 	history bool         // it is recorded: there are no seeds
 }
 
-// Collect runs all rows with all seeds, on all cores. If the context ends early
-// the first seeds that are whole are returned with its error. progress, if not nil, is
-// told how many runs are done, by one goroutine at a time. Equal rows and seeds
-// give the same, however many cores there are.
+// Collect runs all rows with all seeds, on all cores. If the context ends early, the first
+// complete seeds are returned with its error. progress, if not nil, is told how many runs
+// are done, by one goroutine at a time. Equal rows and seeds give equal results, whatever
+// the number of cores.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Collected, error) {
 	c := &Collected{rows: rows, models: Models(), seeds: seeds}
 	if transact(rows) {
@@ -74,7 +74,7 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	return c, err
 }
 
-// truncate keeps the first seeds up to one of which a run is left to do.
+// truncate keeps the seeds before the first that still has a run to do.
 func (c *Collected) truncate(left []int) {
 	whole := slices.IndexFunc(left, func(n int) bool { return n > 0 })
 	if whole < 0 {
@@ -88,7 +88,7 @@ func (c *Collected) truncate(left []int) {
 	}
 }
 
-// Seeds returns the seeds with which all was run.
+// Seeds returns the seeds with which everything was run.
 func (c *Collected) Seeds() []uint64 { return c.seeds }
 
 func (c *Collected) one(ctx context.Context, lab *scenarios.Lab, row *Row, phase string, seed uint64) (sample, error) {
@@ -100,7 +100,7 @@ func (c *Collected) one(ctx context.Context, lab *scenarios.Lab, row *Row, phase
 	return measured(ctx, result, seed, c.models), ctx.Err()
 }
 
-// costs tells in which phase the costs of a row are counted.
+// costs reports whether a row's costs are counted in a phase.
 func (r *Row) costs(phase string) bool { return phase == costAt || len(r.Phases) == 1 }
 
 // Recording is a history from elsewhere.
@@ -110,14 +110,14 @@ type Recording struct {
 	// Transactions on lists are judged by the levels of isolation instead.
 	Transactions linear.History
 	Registers    bool // they write registers, and append to no lists
-	// Initial is what keys had before, Faults what struck.
+	// Initial holds the keys' initial values, Faults the faults that struck.
 	Initial map[string]linear.Value
 	Faults  []linear.Fault
 	Clock   linear.Clock
 }
 
-// Recorded measures what histories tell, a row each. What only an onlooker knows
-// stays unknown, and where a history has no times so does all that is a time.
+// Recorded measures histories, one row each. Anything only an observer could know stays
+// unknown, as do all timings if a history has no times.
 func Recorded(ctx context.Context, recordings []Recording) (*Collected, error) {
 	c := &Collected{models: Models(), history: true}
 	if slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil }) {

@@ -13,16 +13,16 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// Contender is a protocol with parameters that takes part in the contest: all
-// are struck by the same faults while they do the same work.
+// Contender is a protocol, with parameters, that takes part in the contest: all suffer the
+// same faults while doing the same work.
 type Contender struct {
 	ID         string `json:"id"`
 	Title      string `json:"title"`
 	Protocol   string `json:"protocol"`
 	Parameters string `json:"parameters"` // as in a scenario
-	// About tells what there is to know of how it is set up.
+	// About describes how it is set up.
 	About string `json:"about"`
-	// Struck is what the cut puts on the side of two nodes, and what crashes.
+	// Struck is the node that the cut puts on the two-node side, and that crashes.
 	Struck string `json:"struck"`
 	// Data tells which nodes hold what.
 	Data string `json:"data"`
@@ -30,8 +30,8 @@ type Contender struct {
 	Target string `json:"-"`
 }
 
-// contenders lists those of all protocols, in the order of the catalog. What is struck is
-// the leader where there is one, else a coordinator.
+// contenders lists the contenders of all protocols, in catalog order. Faults strike the
+// leader if there is one, otherwise a coordinator.
 func contenders(lab *scenarios.Lab) []Contender {
 	var all []Contender
 	for _, p := range lab.Catalog {
@@ -88,16 +88,16 @@ const (
 	itemsReadGap = 40
 	lastRead     = 29300
 	lastReadGap  = 60
-	// crossItem is the item at which the clients look that stand two nodes apart, at
-	// crossRead: each has put its own aside, and looks for the other's. Two who both
-	// find nothing are in no one order (Lamport's own example).
+	// crossItem is the item that clients two nodes apart read at crossRead: each has put
+	// its own aside, and looks for the other's. If both find nothing, no single order
+	// explains it (Lamport's own example).
 	crossItem    = 5
 	crossRead    = 12600
 	crossReadGap = 11
 )
 
-// crossReads has each putter look for the items of those two nodes away: of any two
-// nodes of which a cut makes a side, one at least has one of those on the other.
+// crossReads has each putter look for the items of the putters two nodes away: whichever
+// two nodes a cut isolates, at least one has such a partner on the other side.
 func crossReads(nodes int) []item {
 	var list []item
 	for n := range nodes {
@@ -146,14 +146,14 @@ func (c Contender) scenarioText() (string, error) {
 	return text.String(), err
 }
 
-// nodes is how many there are in the contest, clientsEach how many clients stand
-// beside each who read and write registers.
+// nodes is the number of nodes in the contest, clientsEach the number of clients per node
+// that read and write registers.
 const (
 	nodes       = 5
 	clientsEach = 4
 )
 
-// setting is what the template of the contest is filled in with.
+// setting holds the values that fill in the contest's template.
 type setting struct {
 	Contender
 	Clients []client
@@ -169,8 +169,8 @@ type client struct {
 	Node          int
 }
 
-// clientsOf lists the clients. Those who read and write have a pause about as
-// long as their patience, so that one who is not answered holds up few of its own.
+// clientsOf lists the clients. Those that read and write pause about as long as their
+// timeout, so that an unanswered client delays few of its own operations.
 func clientsOf(nodes int) []client {
 	var list []client
 	for _, kind := range []struct {
@@ -254,7 +254,7 @@ func RunsOf(scenario *language.Scenario, protocols []string) []Row {
 	return rows
 }
 
-// Names returns what Contest may be asked for.
+// Names returns the names that Contest accepts.
 func Names(lab *scenarios.Lab) []string {
 	var names []string
 	for _, c := range contenders(lab) {

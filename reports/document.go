@@ -17,7 +17,7 @@ type section struct {
 	Items       []string
 	Code        string
 	Links       []link
-	// Class is violation, bug, or detail for the long tables that print leaves out.
+	// Class is violation, bug, or detail; detail marks long tables omitted in print.
 	Class string
 }
 

@@ -16,11 +16,11 @@ const Version = 1
 type Figure struct {
 	measure.Spread
 	Unit string `json:"unit"`
-	// Missing counts the runs that gave none: in which it never happened.
+	// Missing counts the runs that gave none because the event never happened.
 	Missing int `json:"missing,omitempty"`
 }
 
-// figureOf sums up the values of some runs, of so many; nil if there is none.
+// figureOf summarizes the values of some runs, out of a total; nil if there are none.
 func figureOf(values []float64, unit string, of int) *Figure {
 	spread, ok := measure.SpreadOf(values)
 	if !ok {
@@ -29,8 +29,8 @@ func figureOf(values []float64, unit string, of int) *Figure {
 	return &Figure{Spread: spread, Unit: unit, Missing: of - spread.N}
 }
 
-// over sums up what some runs gave, a number each or nil, of so many that could; at least
-// those that did.
+// over summarizes a number, or nil, from each of some runs, out of a total that could give
+// one: at least as many as did.
 func over(samples []sample, unit string, of int, number func(*sample) *float64) *Figure {
 	var values []float64
 	for i := range samples {
@@ -41,7 +41,7 @@ func over(samples []sample, unit string, of int, number func(*sample) *float64) 
 	return figureOf(values, unit, max(of, len(values)))
 }
 
-// Available is what was answered, of all runs together, and its spread.
+// Available is the share answered over all runs, and its spread.
 type Available struct {
 	measure.Share
 	// Percent is that of the runs.
@@ -71,7 +71,7 @@ type Timing struct {
 	Median *Figure  `json:"median"`
 }
 
-// timingOf sums up the latencies of some runs, each of them growing.
+// timingOf summarizes the latencies of some runs, each sorted ascending.
 func timingOf(runs [][]int64) Timing {
 	var medians []float64
 	for _, sorted := range runs {
@@ -88,7 +88,7 @@ func timingOf(runs [][]int64) Timing {
 
 func millis(ns int64) float64 { return float64(ns) / 1e6 }
 
-// percentile returns one of growing times in milliseconds, nil if there are too few.
+// percentile returns a percentile of sorted times in milliseconds, or nil if there are too few.
 func percentile(sorted []int64, thousandths int) *float64 {
 	ns, known := measure.Percentile(sorted, thousandths)
 	if !known {
@@ -97,17 +97,17 @@ func percentile(sorted []int64, thousandths int) *float64 {
 	return new(millis(ns))
 }
 
-// merged merges growing lists into one.
+// merged merges sorted lists into one.
 func merged(lists ...[]int64) []int64 {
 	all := slices.Concat(lists...)
 	slices.Sort(all)
 	return all
 }
 
-// none stands where there is no figure.
+// none is shown where there is no figure.
 const none = "–"
 
-// digits rounds to three digits, or to whole numbers above.
+// digits rounds to three digits, or larger values to whole numbers.
 func digits(v float64) string {
 	switch {
 	case v != 0 && v < 0.01 && v > -0.01:
@@ -120,7 +120,7 @@ func digits(v float64) string {
 	return fmt.Sprintf("%.0f", v)
 }
 
-// short shows a figure with its quartiles only; the unit stands at the column.
+// short shows a figure with its quartiles only; the unit is in the column header.
 func (f *Figure) short() string {
 	if f == nil {
 		return none
@@ -135,7 +135,7 @@ func (f *Figure) short() string {
 	return text
 }
 
-// words shows a share with the quartiles of its runs, and of how many it is.
+// words shows a share with the quartiles of its runs, and the total count.
 func (a Available) words() string {
 	if _, ok := a.Ratio(); !ok {
 		return none
@@ -189,7 +189,7 @@ func (v *VerdictReport) short() string {
 	return fmt.Sprintf("%s in all %d runs", verdict.GlyphHolds, v.Runs)
 }
 
-// where tells in which runs it is violated; "" of a single history.
+// where says in which runs it is violated; "" for a single history.
 func (v *VerdictReport) where() string {
 	if v.Runs == 1 {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// junitSuite is a suite of cases, or that of all suites.
+// junitSuite is a suite of cases, or the suite of all suites.
 type junitSuite struct {
 	XMLName  xml.Name
 	Name     string       `xml:"name,attr"`
@@ -32,8 +32,8 @@ type junitMessage struct {
 	Text    string `xml:",chardata"`
 }
 
-// JUnit writes junit.xml: a suite a row, a case a verdict and an invariant that is
-// violated, and one for the bugs of the lab. What is unknown counts as skipped.
+// JUnit writes junit.xml: a suite per row, a case per verdict and per violated invariant,
+// and one for bugs in the lab. Unknown verdicts count as skipped.
 func (r *Report) JUnit(w io.Writer) error {
 	all := junitSuite{XMLName: xml.Name{Local: "testsuites"}, Name: "quorumlab report"}
 	for i := range r.Rows {

@@ -12,12 +12,12 @@ import (
 // Model is a consistency model: a step of the ladder of verdicts.
 type Model struct {
 	Name string
-	// Sticky: it can be had by every node that answers, whatever is cut, as long as
-	// clients stay with their nodes (Bailis et al., "Highly Available Transactions",
-	// VLDB 2013). What is stronger cannot, and who shows it while all is answered
-	// on all sides of a cut is a bug of the lab.
+	// Sticky: every answering node can provide it under any cut, as long as clients stay
+	// with their nodes (Bailis et al., "Highly Available Transactions", VLDB 2013).
+	// Stronger models cannot; seeing one while all sides of a cut answer everything is a
+	// bug in the lab.
 	Sticky bool
-	// Isolation: it is about transactions on lists, and says nothing of others.
+	// Isolation: it applies to transactions on lists, and to nothing else.
 	Isolation bool
 	// Implies names the weaker models that follow from it.
 	Implies []string
@@ -43,8 +43,8 @@ func Models() []Model {
 	return models
 }
 
-// isolationModels returns the levels of isolation as models, the strongest first. What
-// is no transaction says nothing of them.
+// isolationModels returns the isolation levels as models, the strongest first.
+// Non-transactional operations do not test them.
 func isolationModels() []Model {
 	sticky := []string{"read-uncommitted", "read-committed"}
 	var models []Model
@@ -61,7 +61,7 @@ func isolationModels() []Model {
 // judged is a history to be judged.
 type judged struct {
 	scenarios.Seen
-	// plain is the history without transfers, and what touches their keys.
+	// plain is the history without transfers or anything touching their keys.
 	plain linear.History
 	// linearizable is the verdict on that, if it is known already.
 	linearizable *judgement
@@ -87,8 +87,8 @@ const (
 	sequentialSteps = 30_000
 )
 
-// settle is how long it may take until all read the same, in a history of which nothing else
-// is known.
+// settle is how long reads may take to agree, in a history about which nothing else is
+// known.
 const settle = int64(2e9)
 
 // newJudged prepares a history. Its transactions are judged by the model.
@@ -103,7 +103,7 @@ func newJudged(ctx context.Context, single, transactions linear.History, model l
 	return h
 }
 
-// by judges by a model. The weaker ones are asked of the plain keys only.
+// by judges by a model. Weaker models are checked on the plain keys only.
 func (h *judged) by(ctx context.Context, m *Model) judgement {
 	seen := h.Seen
 	seen.History = h.plain
@@ -175,7 +175,7 @@ func (h *judged) level(name string) judgement {
 	return judgement{Result: linear.Result{Verdict: found.Verdict, Witness: found.Witness, Explanation: found.Explanation, Statements: h.isolation.Statements}}
 }
 
-// all judges by all models, the weakest first: who breaks it breaks what implies it.
+// all judges by all models, the weakest first: violating one violates all that imply it.
 func (h *judged) all(ctx context.Context, models []Model) []judgement {
 	found := make([]judgement, len(models))
 	for i := len(models) - 1; i >= 0; i-- {
@@ -196,8 +196,8 @@ func modelAt(models []Model, name string) int {
 	return slices.IndexFunc(models, func(m Model) bool { return m.Name == name })
 }
 
-// readTwice leaves out the keys that were read once only, or never, from an instant
-// on: nobody can disagree about them.
+// readTwice leaves out the keys read at most once after a given instant: nobody can
+// disagree about them.
 func readTwice(history linear.History, from int64) linear.History {
 	reads := map[string]int{}
 	for i := range history {
@@ -208,9 +208,9 @@ func readTwice(history linear.History, from int64) linear.History {
 	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return reads[op.Key] <= 1 })
 }
 
-// plainOf leaves out transfers and all that touches their keys: of balances that
-// nobody wrote the weaker models cannot be judged. What is violated by a part of
-// the keys is violated by all.
+// plainOf leaves out transfers and everything that touches their keys: the weaker models
+// cannot be judged on balances that nobody wrote. A violation on some of the keys is a
+// violation overall.
 func plainOf(history linear.History) linear.History {
 	moved := map[string]bool{}
 	for i := range history {
@@ -221,7 +221,7 @@ func plainOf(history linear.History) linear.History {
 	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return moved[op.Key] })
 }
 
-// transact reports whether clients of some run are to do transactions on lists.
+// transact reports whether any run's clients do transactions on lists.
 func transact(rows []Row) bool {
 	for _, row := range rows {
 		for i := range row.Scenario.Runs {

@@ -19,7 +19,7 @@ type Plot struct {
 	SVG         []byte
 }
 
-// The sizes of panels in points: of one of many, and of one alone.
+// Panel sizes in points: for one of many, and for a single panel.
 const (
 	smallWidth, smallHeight = 270, 165
 	largeWidth, largeHeight = 640, 330
@@ -94,7 +94,7 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 	return plots, nil
 }
 
-// shown is the phase that plots are of: the partition, or the first.
+// shown is the phase that is plotted: the partition, or the first.
 func (c *Collected) shown() string {
 	if slices.Contains(c.rows[0].Phases, PhasePartition) {
 		return PhasePartition
@@ -134,7 +134,7 @@ func styleOfSide(side string) int {
 	return styleThird
 }
 
-// timelines draws availability over time, a panel a row.
+// timelines draws availability over time, one panel per row.
 func (c *Collected) timelines() []charts.Panel {
 	var panels []charts.Panel
 	for i := range c.rows {
@@ -169,7 +169,7 @@ func (c *Collected) timelines() []charts.Panel {
 	return panels
 }
 
-// scatters draws every operation of the first run, a panel a row.
+// scatters draws every operation of the first run, one panel per row.
 func (c *Collected) scatters() []charts.Panel {
 	var panels []charts.Panel
 	for i := range c.rows {
@@ -193,9 +193,9 @@ func (c *Collected) scatters() []charts.Panel {
 	return panels
 }
 
-// tradeoff draws latency against consistency, a point a row. The models are those of
-// single operations, in the order of the ladder of verdicts: of writes the levels of
-// isolation say nothing.
+// tradeoff draws latency against consistency, one point per row. The models are those of
+// single operations, in the order of the ladder of verdicts: isolation levels say nothing
+// about writes.
 func (c *Collected) tradeoff(r *Report) []charts.Panel {
 	panel := charts.Panel{X: "median latency of writes, ms", LogX: true, Names: []string{"none of these"}}
 	for _, model := range slices.Backward(c.models) {
@@ -226,7 +226,7 @@ func (c *Collected) tradeoff(r *Report) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// staleness draws the distribution of the ages of what was read.
+// staleness draws the age distribution of the values read.
 func (c *Collected) staleness() []charts.Panel {
 	panel := charts.Panel{X: "age of what was read, ms", Y: "share of reads", LogX: true, Low: 0, High: 1.02, Legend: true}
 	for i := range c.rows {
@@ -277,8 +277,7 @@ func (c *Collected) visibility(r *Report) []charts.Panel {
 	return []charts.Panel{panel}
 }
 
-// divergence draws how far copies are apart over time, a panel a row that has
-// copies.
+// divergence draws how far apart copies are over time, one panel per row that has copies.
 func (c *Collected) divergence() []charts.Panel {
 	var panels []charts.Panel
 	for i := range c.rows {

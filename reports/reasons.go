@@ -11,11 +11,11 @@ import (
 	"quorumlab/scenarios"
 )
 
-// availableFrom is the share of operations, answered within the deadline, from
-// which a side is called available.
+// availableFrom is the minimum share of operations answered within the deadline for a side
+// to count as available.
 const availableFrom = 0.8
 
-// find returns the first element of which something is true, nil if there is none.
+// find returns the first element that satisfies a predicate, or nil if there is none.
 func find[T any](all []T, is func(*T) bool) *T {
 	for i := range all {
 		if is(&all[i]) {
@@ -25,7 +25,7 @@ func find[T any](all []T, is func(*T) bool) *T {
 	return nil
 }
 
-// entry returns the element of which something is true; it is added if there is none.
+// entry returns the element that satisfies a predicate, adding it if there is none.
 func entry[T any](list *[]T, is func(*T) bool, added T) *T {
 	if one := find(*list, is); one != nil {
 		return one
@@ -40,7 +40,7 @@ func (r *RowReport) cut() *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.side(SideMinority) != nil && p.Struck > 0 })
 }
 
-// foremost returns the phase that the row is summed up by: that with a cut, else the first.
+// foremost returns the phase that summarizes the row: the one with a cut, or else the first.
 func (r *RowReport) foremost() *PhaseReport { return cmp.Or(r.cut(), &r.Phases[0]) }
 
 // Tested reports whether anything that clients asked shows what the row gives up.
@@ -49,7 +49,7 @@ func (r *RowReport) Tested() bool {
 		slices.ContainsFunc(r.Phases, func(p PhaseReport) bool { return len(p.Sides) > 0 })
 }
 
-// named returns the phase of a name, or nil.
+// named returns the phase with a given name, or nil.
 func (r *RowReport) named(name string) *PhaseReport {
 	return find(r.Phases, func(p *PhaseReport) bool { return p.Name == name })
 }
@@ -90,10 +90,10 @@ func (s *SideReport) available() bool {
 	return true
 }
 
-// full reports whether it answered all, and something.
+// full reports whether it answered every request, and at least one.
 func (s *SideReport) full() bool { return s != nil && s.All.All() }
 
-// verdict returns that on a model, in one phase.
+// verdict returns the verdict on a model in one phase.
 func (r *Report) verdict(p *PhaseReport, model string) verdict.Judgement {
 	at := slices.IndexFunc(r.Models, func(m ModelName) bool { return m.Name == model })
 	if at < 0 {
@@ -102,7 +102,7 @@ func (r *Report) verdict(p *PhaseReport, model string) verdict.Judgement {
 	return p.Verdicts[at]
 }
 
-// explain derives from the figures what a row is called and what there is to say.
+// explain derives a row's label and commentary from the figures.
 func (r *Report) explain(row *RowReport) {
 	row.Label, row.GaveUp = r.label(row), r.gaveUp(row)
 	row.Why = append(row.Why, r.reasons(row)...)
@@ -242,9 +242,9 @@ func kindsInWords(s *SideReport) string {
 	return "answered there: " + strings.Join(parts, ", ")
 }
 
-// impossible lists what cannot be, so that the lab must have erred: a model that
-// cannot be had on both sides of a cut, and all was answered on both; and
-// invariants of the protocol itself that are violated.
+// impossible lists results that can only be errors in the lab: a model that cannot hold on
+// both sides of a cut, although both answered everything; and violations of the protocol's
+// own invariants.
 func (r *Report) impossible(row *RowReport) []string {
 	var bugs []string
 	if cut := row.cut(); cut != nil && cut.Struck == cut.Runs && fullyWritable(cut) {

@@ -11,8 +11,8 @@ import (
 // deadEnd is the share below which a side is said to answer next to nothing.
 const deadEnd = 0.1
 
-// reasons says, of figures that may surprise, why they are so. Each is a rule on
-// figures; none knows a protocol.
+// reasons explains figures that may surprise. Each reason is a rule on figures; none is
+// specific to a protocol.
 func (r *Report) reasons(row *RowReport) []string {
 	why := []string{row.notOffered()}
 	if cut := row.cut(); cut != nil {
@@ -26,7 +26,7 @@ func (r *Report) reasons(row *RowReport) []string {
 	return slices.DeleteFunc(why, func(text string) bool { return text == "" })
 }
 
-// parted is a phase with a partition. Of a side that nobody asked nothing is known.
+// parted is a phase with a partition. Nothing is known about a side that got no requests.
 type parted struct {
 	*PhaseReport
 	minority, majority *SideReport
@@ -46,7 +46,7 @@ func (r *RowReport) notOffered() string {
 	return ""
 }
 
-// majorityStops: more than half of the nodes are together and do not go on.
+// majorityStops: more than half of the nodes are connected but make no progress.
 func (c *parted) majorityStops() string {
 	ratio, ok := c.majority.ratio(linear.Write)
 	if !ok || ratio >= deadEnd {
@@ -55,7 +55,7 @@ func (c *parted) majorityStops() string {
 	return fmt.Sprintf("Even on the side with more than half of the nodes only %s of writes are answered: here a write waits for all nodes, including those that are cut off. Only protocols that count a majority benefit from one.", percentWords(ratio))
 }
 
-// failoverGap: what the majority side lacks is the time of a fail-over.
+// failoverGap: the majority side's shortfall is the fail-over time.
 func (c *parted) failoverGap() string {
 	if medianOf(c.Failover) < 300 || c.majority == nil || c.majority.full() || !c.majority.available() {
 		return ""
@@ -63,7 +63,7 @@ func (c *parted) failoverGap() string {
 	return fmt.Sprintf("The majority side answers %s, not all: it took %.0f ms (median) until the first write was answered there. That is the time to notice the silence and elect a new leader.", percentOf(c.majority.All), c.Failover.Median)
 }
 
-// slower is how many times as long as before something takes that is called slow.
+// slower is the slowdown factor at which something is called slow.
 const slower = 5
 
 // majoritySlow: the side that goes on is slow.
@@ -119,7 +119,7 @@ func (r *RowReport) outrunWrites() string {
 	return fmt.Sprintf("%d acknowledged writes are gone because a concurrent one won. Their order was not guaranteed, so they are counted separately from lost updates.", outrun)
 }
 
-// crashBlocks: after a crash locks in doubt are in the way.
+// crashBlocks: after a crash, locks held in doubt block progress.
 func (r *RowReport) crashBlocks() string {
 	p := r.named(PhaseCrash)
 	if p == nil || p.InDoubt == nil || p.InDoubt.Longest == nil || p.InDoubt.Longest.Median < 1000 {

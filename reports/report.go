@@ -11,18 +11,18 @@ type Report struct {
 	// Lang is the language of its pages; "" is English.
 	Lang   string `json:"-"`
 	Schema int    `json:"schema"` // Version
-	// Command makes it again; Code is the version of the program.
+	// Command reproduces it; Code is the version of the program.
 	Command string `json:"command"`
 	Code    string `json:"code"`
 	Seeds   Seeds  `json:"seeds"`
-	// Recorded: it is of histories from elsewhere, of which nothing is known but
-	// what they say.
+	// Recorded: it covers histories from elsewhere, about which nothing is known beyond
+	// their contents.
 	Recorded bool        `json:"recorded"`
 	Steps    uint64      `json:"steps"`
 	Runs     int         `json:"runs"`
 	Models   []ModelName `json:"models"`
 	Rows     []RowReport `json:"rows"`
-	// Bugs are findings that cannot be: they are bugs of the lab.
+	// Bugs are impossible findings: they are bugs in the lab.
 	Bugs []string `json:"bugs"`
 }
 
@@ -40,7 +40,7 @@ type ModelName struct {
 	Sticky  bool   `json:"sticky_available"`
 }
 
-// RowReport is what was found of a row.
+// RowReport holds the findings for a row.
 type RowReport struct {
 	Contender
 	// File is where its scenario is, beside the report; "" if it was recorded.
@@ -56,16 +56,16 @@ type RowReport struct {
 	// Steady is the latency without faults, and how it grows with the delay.
 	Steady []SteadyReport `json:"steady"`
 	Cost   []CostReport   `json:"cost"`
-	// Upkeep is messages a second on account of no request.
+	// Upkeep is messages per second not caused by any request.
 	Upkeep *Figure `json:"upkeep_messages_per_second"`
 	// Failing are the protocol's own invariants that were violated.
 	Failing []string `json:"invariants_violated"`
 }
 
 // Label is where a row stands in PACELC (Abadi, "Consistency Tradeoffs in Modern
-// Distributed Database System Design", 2012): if there is a Partition,
-// Availability or Consistency; Else Latency or Consistency. It is derived from the
-// figures, and says of what.
+// Distributed Database System Design", 2012): if there is a Partition, Availability or
+// Consistency; Else Latency or Consistency. It is derived from the figures, and says from
+// which.
 type Label struct {
 	Text string `json:"text"`
 	P    string `json:"partition"`
@@ -86,7 +86,7 @@ type PhaseReport struct {
 	Broken int          `json:"cut_or_crashed"`
 	Sides  []SideReport `json:"sides"`
 	CAP    Available    `json:"cap_availability"`
-	// Goodput is answers a second before, during and after the fault.
+	// Goodput is answers per second before, during and after the fault.
 	Goodput  [3]*Figure           `json:"goodput_per_second"`
 	Errors   []measure.ErrorCount `json:"errors"`
 	Failover *Figure              `json:"failover"`
@@ -107,7 +107,7 @@ type SideReport struct {
 	Kinds []KindReport `json:"kinds"`
 }
 
-// KindReport is likewise of one kind of operation.
+// KindReport is the same for one kind of operation.
 type KindReport struct {
 	Kind      linear.Kind `json:"kind"`
 	Available Available   `json:"available"`
@@ -121,14 +121,14 @@ type StaleReport struct {
 	Reads int `json:"reads"`
 	Stale int `json:"stale"`
 	KMax  int `json:"k_max"`
-	// AgeP50, AgeP99 and AgeMax are of the stale ones, in milliseconds.
+	// AgeP50, AgeP99 and AgeMax cover the stale ones, in milliseconds.
 	AgeP50 *float64 `json:"t_p50_ms"`
 	AgeP99 *float64 `json:"t_p99_ms"`
 	AgeMax *float64 `json:"t_max_ms"`
 	// Percent is the share of stale reads of the runs.
 	Percent *Figure `json:"percent"`
-	// ByVersion counts the stale reads by the order in which an onlooker saw the
-	// versions, of so many whose version was seen.
+	// ByVersion counts the stale reads by the order in which an observer saw the versions,
+	// out of the reads whose version was seen.
 	ByVersion   int `json:"stale_by_version"`
 	ByVersionOf int `json:"reads_by_version"`
 	// Visible is the chance that a read which starts some time after an
@@ -136,7 +136,7 @@ type StaleReport struct {
 	Visible []VisibleReport `json:"t_visibility"`
 }
 
-// VisibleReport is of the reads that started in a span of time after.
+// VisibleReport covers reads that started in a given span afterward.
 type VisibleReport struct {
 	FromMillis float64 `json:"from_ms"`
 	ToMillis   float64 `json:"to_ms"`
@@ -154,16 +154,16 @@ type CopiesReport struct {
 type LostReport struct {
 	Acknowledged int `json:"acknowledged"`
 	Lost         int `json:"lost"`
-	// Outrun lost to a write that was concurrent.
+	// Outrun counts those lost to a concurrent write.
 	Outrun int `json:"outrun"`
-	// Runs are those in which somebody could tell: all nodes were looked into.
+	// Runs counts those where this could be checked: all nodes were inspected.
 	Runs int `json:"runs"`
-	// ByReads is what the clients' last reads tell: lost of so many.
+	// ByReads is the number lost, out of a total, by the clients' last reads.
 	ByReads   int `json:"lost_by_reads"`
 	ByReadsOf int `json:"told_by_reads"`
 }
 
-// InDoubtReport is what being in doubt cost.
+// InDoubtReport is the cost of being in doubt.
 type InDoubtReport struct {
 	Branches    *Figure `json:"branches"`
 	Longest     *Figure `json:"longest"`
@@ -176,13 +176,13 @@ type InDoubtReport struct {
 type VerdictReport struct {
 	Model   string            `json:"model"`
 	Verdict verdict.Judgement `json:"verdict"`
-	// Runs counts those judged, Violated and Unknown those of them; Tested is
+	// Runs counts the runs judged, Violated and Unknown those with that verdict; Tested is
 	// how many statements, or operations, could have violated it.
 	Runs     int `json:"runs"`
 	Violated int `json:"violated"`
 	Unknown  int `json:"unknown"`
 	Tested   int `json:"tested"`
-	// Where tells in which phases it is violated.
+	// Where lists the phases in which it is violated.
 	Where []PhaseCount `json:"violated_in"`
 	// Witness is nil unless it is violated.
 	Witness *Witness `json:"witness"`
@@ -190,8 +190,8 @@ type VerdictReport struct {
 	Why string `json:"why,omitempty"`
 }
 
-// PhaseCount is how many of the runs of a phase show something: a rate is one of the
-// runs in which it could happen.
+// PhaseCount is how many runs of a phase show something: rates are relative to the runs in
+// which it could happen.
 type PhaseCount struct {
 	Phase string `json:"phase"` // all without a fault are one
 	Shown int    `json:"shown"`
@@ -217,8 +217,8 @@ type Witness struct {
 type SteadyReport struct {
 	Kind   linear.Kind   `json:"kind"`
 	Delays []DelayReport `json:"delays"`
-	// Slope is by how much the median grows with the one-way delay, in
-	// milliseconds a millisecond: message delays an operation.
+	// Slope is how much the median grows with the one-way delay, in milliseconds per
+	// millisecond: message delays per operation.
 	Slope *Figure `json:"slope"`
 }
 

@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// The sides of what is struck. A scenario may name others, but not those of a cut.
+// The sides of a fault. A scenario may name others, but not those of a cut.
 const (
 	SideMajority = "majority" // reached by more than half of the nodes
 	SideMinority = "minority"
@@ -27,8 +27,8 @@ const (
 type sample struct {
 	seed  uint64
 	steps uint64
-	// struck: a fault took effect; during is the time from the first to the last, before
-	// that of the work before the first.
+	// struck: a fault took effect; during spans the first fault to the last, and before
+	// spans the work preceding the first.
 	struck         bool
 	broken         bool // by a cut or a crash: something may have to fail over
 	during, before measure.Window
@@ -41,7 +41,7 @@ type sample struct {
 	errors    []measure.ErrorCount
 	latencies []latencies
 	refused   []linear.Kind // operations that the protocol does not have
-	// In milliseconds; what never happened is nil.
+	// In milliseconds; nil if it never happened.
 	failover, recovery, convergence *float64
 
 	reads             []measure.Read
@@ -60,8 +60,8 @@ type sample struct {
 	faults []scenarios.FaultSpan
 }
 
-// latencies are those of the operations of a kind, of a side, that were to start
-// in a part of the run.
+// latencies are those of one kind of operation on one side, scheduled to start in one part
+// of the run.
 type latencies struct {
 	part, side string
 	kind       linear.Kind
@@ -118,8 +118,8 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 // isCut reports whether a fault left the nodes in groups.
 func isCut(f scenarios.FaultSpan) bool { return f.Kind == language.FaultPartition && len(f.Groups) > 1 }
 
-// lastingOf returns the windows in which availability is measured. Cuts have their own:
-// an answer after the heal says nothing of a side, although something else still lasts.
+// lastingOf returns the windows in which availability is measured. Cuts have their own: an
+// answer after the heal says nothing about a side, even if another fault is still active.
 func lastingOf(result *scenarios.Result) []measure.Window {
 	cuts := *result
 	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f scenarios.FaultSpan) bool { return !isCut(f) || f.To == f.From })
@@ -129,8 +129,8 @@ func lastingOf(result *scenarios.Result) []measure.Window {
 	return append(cuts.Struck(), result.Struck()...)
 }
 
-// sideOf returns the side of a client at an instant: by the faults that last then, or by the
-// first if none does.
+// sideOf returns a client's side at an instant, by the faults active then, or by the first
+// fault if none is.
 func sideOf(result *scenarios.Result, session int, at time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	home := run.Cluster.Nodes[client.Nodes[0]-1].Name
@@ -161,7 +161,7 @@ func sideOf(result *scenarios.Result, session int, at time.Duration) string {
 	return SideAll
 }
 
-// windows finds out when faults lasted. Without one all is before and during.
+// windows finds when faults were active. With no fault, before and during cover all.
 func (s *sample) windows(ops []measure.Operation) {
 	begins := s.end
 	for i := range ops {
@@ -179,7 +179,7 @@ func (s *sample) windows(ops []measure.Operation) {
 	}
 }
 
-// clientSide computes what can be known of a history.
+// clientSide computes what a history alone can show.
 func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	s.shares = measure.Availability(slices.Values(ops), s.lasting, deadline, s.end)
 	s.errors = measure.Errors(ops, s.during)
@@ -252,7 +252,7 @@ func (s *sample) takeLatencies(ops []measure.Operation) {
 	}
 }
 
-// onlooker computes what only who sees all nodes knows.
+// onlooker computes what only an observer of all nodes knows.
 func (s *sample) onlooker(result *scenarios.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
 	truth := result.Truth

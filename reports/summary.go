@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// Summary sums up what was collected; witnesses are not yet traced.
+// Summary summarizes the collected data; witnesses are not yet traced.
 func (c *Collected) Summary(command, code string) *Report {
 	r := &Report{Schema: Version, Command: command, Code: code, Recorded: c.history, Bugs: []string{}}
 	if len(c.seeds) > 0 {
@@ -175,7 +175,7 @@ func sideRank(side string) int {
 	return slices.Index([]string{SideMinority, SideMajority, SideStruck, SideOthers}, side)
 }
 
-// sharesOf returns the shares that counts picks, one a run.
+// sharesOf returns the shares that counts picks, one per run.
 func sharesOf(samples []sample, counts func(measure.SideShare) bool) []measure.Share {
 	shares := make([]measure.Share, len(samples))
 	for i := range samples {
@@ -188,7 +188,7 @@ func sharesOf(samples []sample, counts func(measure.SideShare) bool) []measure.S
 	return shares
 }
 
-// latenciesOf returns those of a part, side and kind; "" picks each.
+// latenciesOf returns the latencies of a part, side and kind; "" matches any.
 func latenciesOf(s *sample, part, side string, kind linear.Kind) []int64 {
 	var lists [][]int64
 	for _, l := range s.latencies {
@@ -294,8 +294,8 @@ func inDoubtReport(samples []sample) *InDoubtReport {
 	return r
 }
 
-// offered returns the kinds of operation that the protocol has: all that it did not
-// refuse as such, or answered at least once, in whatever phase.
+// offered returns the kinds of operation that the protocol supports: those it did not
+// refuse as unsupported, or answered at least once, in any phase.
 func (c *Collected) offered(row int) map[linear.Kind]bool {
 	kinds := map[linear.Kind]bool{}
 	for p := range c.samples[row] {

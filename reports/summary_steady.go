@@ -110,8 +110,8 @@ func meanDelays(delays []cost.Delays) *float64 {
 	return new(float64(sum) / float64(n))
 }
 
-// verdicts sums up the verdicts of all phases, and finds the smallest witness of
-// the first phase in which each is violated: of equal ones that of the first seed.
+// verdicts summarizes the verdicts of all phases, and finds the smallest witness in the
+// first phase that violates each; ties go to the first seed.
 func (c *Collected) verdicts(row int) []VerdictReport {
 	var reports []VerdictReport
 	for m, model := range c.models {
@@ -153,7 +153,7 @@ func (c *Collected) verdicts(row int) []VerdictReport {
 	return reports
 }
 
-// withoutFault is what the phases without a fault are called together.
+// withoutFault is the collective name of the fault-free phases.
 const withoutFault = "no-fault"
 
 // count adds a run of a phase.

@@ -51,7 +51,7 @@ func (r *Report) headline() Table {
 	return t
 }
 
-// struck tells what the faults were, for each row.
+// struck lists the faults of each row.
 func (r *Report) struck() Table {
 	t := Table{
 		Title:   "Where the faults were",
@@ -73,7 +73,7 @@ func (r *Report) struck() Table {
 	return t
 }
 
-// headlineRecorded is that of histories from elsewhere.
+// headlineRecorded is the headline for histories from elsewhere.
 func (r *Report) headlineRecorded() Table {
 	t := Table{
 		Title:   "What the histories show",
@@ -152,7 +152,7 @@ func (r *RowReport) normal(kind linear.Kind) string {
 	return fmt.Sprintf("%s / %s\nn=%d", millisWords(t.P50), millisWords(t.P99), t.N)
 }
 
-// tables returns those of the phases, of latency and of costs.
+// tables returns the phase, latency and cost tables.
 func (r *Report) tables() []Table {
 	var tables []Table
 	seen := map[string]bool{}
@@ -174,7 +174,7 @@ func (r *Report) tables() []Table {
 	return slices.DeleteFunc(append(tables, r.latencyTable(), r.doubtTable(), r.costTable()), func(t Table) bool { return len(t.Rows) == 0 })
 }
 
-// phaseTable tells what was answered in a phase, and how soon.
+// phaseTable shows what was answered in a phase, and how soon.
 func (r *Report) phaseTable(name string) Table {
 	t := Table{
 		Title: "Phase " + name + ": what was answered",
@@ -217,7 +217,7 @@ func errorsShort(p *PhaseReport) string {
 	return cmp.Or(strings.Join(list, ", "), "none")
 }
 
-// dataTable tells what became of the data in a phase.
+// dataTable shows what became of the data in a phase.
 func (r *Report) dataTable(name string) Table {
 	t := Table{
 		Title: "Phase " + name + ": what happened to the data",
@@ -270,7 +270,7 @@ func lostShort(l LostReport) string {
 	return text
 }
 
-// latencyTable tells how latency grows with the delay.
+// latencyTable shows how latency grows with the delay.
 func (r *Report) latencyTable() Table {
 	t := Table{
 		Title:   "Without a fault: latency and the delay of the network",
@@ -294,7 +294,7 @@ func (r *Report) latencyTable() Table {
 	return t
 }
 
-// doubtTable tells what being in doubt cost.
+// doubtTable shows the cost of being in doubt.
 func (r *Report) doubtTable() Table {
 	t := Table{
 		Title:   "Blocking: the cost of having voted YES without knowing the outcome",
@@ -313,7 +313,7 @@ func (r *Report) doubtTable() Table {
 	return t
 }
 
-// costTable tells what an operation costs.
+// costTable shows what an operation costs.
 func (r *Report) costTable() Table {
 	t := Table{
 		Title:   "Cost of an operation",

@@ -24,10 +24,10 @@ import (
 // report's folder and uses slashes.
 type Create func(name string, write func(io.Writer) error) error
 
-// Write writes all files of a report, and beside them what proves it: the runs in which
-// something was violated are executed again. Of each row there are the scenario and a
-// history; of each witness the trace, a page that opens at it, and porcupine's page for each key that is not
-// linearizable. It fills in where the witnesses are to be seen.
+// Write writes all files of a report, and the evidence beside them: runs with a violation
+// are executed again. Each row gets its scenario and a history; each witness gets the
+// trace, a page that opens at it, and porcupine's page for each non-linearizable key. It
+// fills in where the witnesses can be viewed.
 func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, create Create) error {
 	for i := range r.Rows {
 		if c.rows[i].Scenario == nil {
@@ -150,8 +150,8 @@ func (c *Collected) writeHistory(ctx context.Context, lab *scenarios.Lab, row *R
 	return result.WriteHistory(create, path.Join(row.ID, "history.jsonl"), path.Join(row.ID, "transactions.jsonl"))
 }
 
-// pages writes porcupine's page of each key of a run that is not linearizable, and
-// returns the name of that of a key.
+// pages writes porcupine's page for each non-linearizable key of a run, and returns the
+// page name for the given key.
 func pages(ctx context.Context, folder, run, key string, result *scenarios.Result, create Create) (string, error) {
 	single, _ := result.History.Apart()
 	left := append(scenarios.Initial(&result.Run), single...)

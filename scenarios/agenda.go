@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// agenda carries out a timeline: what is due when, the ends of what lasts for
-// a while, and what waits for a leader.
+// agenda carries out a timeline: what is due when, the ends of temporary faults, and items
+// waiting for a leader.
 type agenda struct {
 	run   *language.Run
 	stage Stage
@@ -27,13 +27,13 @@ type agenda struct {
 	// operator is nil if nothing is ever reconfigured.
 	operator *operator
 	items    []item // see add
-	// started counts what was begun on the way: cuts, changes and what lasts
-	// are told apart by that number.
+	// started counts the things begun so far; the number identifies cuts, changes and
+	// lasting faults.
 	started int
 	flaps   []*flap
 	changes []change
 	lasting map[struck][]lasting
-	// interventions are those still to be done by hand; interventionsDone what became of the others.
+	// interventions are the manual ones still pending; interventionsDone holds the outcomes of the others.
 	interventions     []trace.Intervention
 	interventionsDone []Done
 }
@@ -46,8 +46,7 @@ type item struct {
 	leader bool
 	// end: it ends what was begun before.
 	end bool
-	// entry is the number of the timeline's entry, from 1, that it begins; 0 if
-	// it begins none.
+	// entry is the number, from 1, of the timeline entry that it begins, or 0 if none.
 	entry int
 }
 
@@ -73,8 +72,8 @@ func newAgenda(run *language.Run, x *execution, seed uint64) *agenda {
 	return a
 }
 
-// add puts an item in its place: by time; of one instant ends come first, for
-// what lasts from 1s for 2s is over at 3s; else in the order added.
+// add inserts an item by time. At the same instant ends come first, because something that
+// starts at 1s and lasts 2s is over at 3s; other items keep the order added.
 func (a *agenda) add(new item) {
 	at := len(a.items)
 	for at > 0 && (a.items[at-1].at > new.at || a.items[at-1].at == new.at && new.end && !a.items[at-1].end) {
@@ -96,11 +95,11 @@ func (a *agenda) number() int {
 	return a.started
 }
 
-// contextEvery is how many steps pass between two looks at the context.
+// contextEvery is the number of steps between checks of the context.
 const contextEvery = 4096
 
-// carryOut boots the nodes and runs to an instant, doing on the way what is
-// due. The error is a *sim.Failure, or the context's.
+// carryOut boots the nodes and runs to an instant, doing whatever falls due on the way. The
+// error is a *sim.Failure, or the context's.
 func (a *agenda) carryOut(ctx context.Context, until time.Duration) error {
 	if err := a.lendHand(); err != nil {
 		return err
@@ -169,7 +168,7 @@ func (a *agenda) next() int {
 	return slices.IndexFunc(a.items, func(i item) bool { return !a.blocked(i) })
 }
 
-// missed tells what was due and never came, for want of a leader.
+// missed lists what was due but never happened because there was no leader.
 func (a *agenda) missed() (what []string) {
 	for _, i := range a.items {
 		if i.entry > 0 && a.blocked(i) {
@@ -241,9 +240,9 @@ func (a *agenda) crash(f language.Crash) error {
 	return a.stage.InjectFault(fault)
 }
 
-// keep draws how many of its unforced writes a node keeps: of those that it has
-// now or, if it crashes later, of as many as it may then have. A snapshot that is being
-// written beside them counts as one.
+// keep draws how many unforced writes a node keeps, out of those it has now or, if it
+// crashes later, as many as it may have by then. A snapshot being written alongside them
+// counts as one.
 func (a *agenda) keep(node protocols.NodeID, later bool) int {
 	const few = 3 // more are rarely unforced at one time
 	disk := &a.sim.World.Nodes[node-1].Disk
@@ -276,8 +275,8 @@ func (a *agenda) rot(f language.DiskRot) error {
 	return nil
 }
 
-// addLoss adds that a disk is lost and, if an older copy is to take its place, before that
-// the making of one. Only then is it known who leads, so there is one of each disk.
+// addLoss schedules a disk loss and, if an older copy is to replace the disk, the earlier
+// making of that copy. The leader is not known until the loss, so every disk is copied.
 func (a *agenda) addLoss(at time.Duration, f language.DiskLost, entry int) {
 	copies := make([]protocols.Disk, len(a.sim.World.Nodes))
 	if f.Older > 0 {
@@ -318,8 +317,8 @@ func (a *agenda) exchange(f language.DisksExchanged) error {
 	return nil
 }
 
-// spared tells whether the disk of a node can be lost: those of the others that are whole, and
-// known to be, are enough to give it back what it had.
+// spared reports whether a node's disk can be lost: enough other disks are intact, and
+// known to be, to restore what it had.
 func (a *agenda) spared(node protocols.NodeID) bool {
 	var others []protocols.NodeID
 	for i := range a.sim.World.Nodes {
@@ -340,7 +339,7 @@ func (a *agenda) injectFault(fault sim.Fault, target language.Target) error {
 	return a.stage.InjectFault(fault)
 }
 
-// struck is where faults that last strike, and of which kind they are.
+// struck is the place and kind of a lasting fault.
 type struck struct {
 	kind sim.FaultKind
 	node protocols.NodeID
@@ -389,9 +388,9 @@ func (a *agenda) choose(choice sim.Choice) error {
 	return err
 }
 
-// last injects a fault that lasts, and puts its end on the agenda. Of several
-// of a kind that last at one node the latest is in force; when it is over, the
-// latest of those that still last is again.
+// last injects a lasting fault, and puts its end on the agenda. If several of one kind
+// overlap at a node, the latest is in force; when it ends, the latest remaining one takes
+// over again.
 func (a *agenda) last(target language.Target, lasts time.Duration, begin, end sim.Fault) error {
 	node := a.resolve(target)
 	if node == 0 {

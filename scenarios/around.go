@@ -17,11 +17,10 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// Around returns what `check SCENARIO` explores: the run's cluster, clients and
-// operations. Up to an instant, the parameter `from`, its course is played as it is.
-// From there on each fault of the timeline is one that may come at any time, at any
-// node, and every order of events is explored, within the bounds that the parameters
-// set.
+// Around returns what `check SCENARIO` explores: the run's cluster, clients and operations.
+// Up to an instant, the parameter `from`, the run is played as written. From then on each
+// fault of the timeline may come at any time, at any node, and every order of events is
+// explored, within the bounds that the parameters set.
 func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant string) (*explore.Entry, error) {
 	wrap, err := l.wrapper(mutant, run.Protocol)
 	if err != nil {
@@ -101,7 +100,7 @@ func (l *Lab) AroundDocument(document, run, mutant string) (*explore.Entry, erro
 	return l.Around(scenario, found, mutant)
 }
 
-// IsBound reports whether a name is that of a bound of the exploration around scenarios.
+// IsBound reports whether name is a bound on the exploration around scenarios.
 func IsBound(name string) bool {
 	return slices.ContainsFunc(bounds(), func(p explore.Parameter) bool { return p.Name == name })
 }
@@ -111,7 +110,7 @@ func bounds() []explore.Parameter {
 	return append(aroundParameters("0s"), boundParameters(protocols.Protocol{Name: "zab", Reconfigures: true})...)
 }
 
-// aroundParameters say what of a scenario is explored.
+// aroundParameters say which part of a scenario is explored.
 func aroundParameters(from string) []explore.Parameter {
 	return []explore.Parameter{
 		{Name: "from", Free: true, Default: from, Help: "the time up to which the scenario is played as written; later events may happen at any time"},
@@ -120,7 +119,7 @@ func aroundParameters(from string) []explore.Parameter {
 	}
 }
 
-// course is a run as a sequence of what happens at one instant after the other.
+// course is a run as a sequence of events, instant by instant.
 type course struct {
 	run *language.Run
 	// electing: the protocol has leaders, for which the scenario leaves time.
@@ -163,9 +162,9 @@ func (c *course) start() time.Duration {
 // electionTicks is how long a cluster must be left alone to elect a leader.
 const electionTicks = 5
 
-// play returns the clients with what they ask, and what happens up to an instant.
-// Between two instants all that is under way arrives and, if they lie far enough apart, a
-// leader is elected. What clients ask of their own accord after it is bounded.
+// play returns the clients with their requests, and what happens up to an instant. Between
+// two instants everything in flight arrives and, if they are far enough apart, a leader is
+// elected. The clients' own requests after that instant are bounded.
 func (c *course) play(from time.Duration, clients, operations int) ([]world.Client, []world.Act, error) {
 	asked, numbers := c.clients(from, clients, operations)
 	c.jumped = 0
@@ -209,8 +208,8 @@ func (c *course) play(from time.Duration, clients, operations int) ([]world.Clie
 	}
 }
 
-// clients returns who asks what, and their numbers by their ids: all that is scripted up
-// to an instant and, of so many clients, so many operations after it.
+// clients returns the clients with their requests, and their numbers by id: everything
+// scripted up to an instant, then the given numbers of clients and operations after it.
 func (c *course) clients(from time.Duration, clients, operations int) ([]world.Client, map[protocols.ClientID]int) {
 	later := c.later(from, operations)
 	var asked []world.Client
@@ -239,8 +238,8 @@ func (c *course) clients(from time.Duration, clients, operations int) ([]world.C
 	return asked, numbers
 }
 
-// later returns what clients ask after an instant: what is scripted, and of what is drawn
-// enough for so many operations a client.
+// later returns the clients' requests after an instant: the scripted ones, and enough
+// random ones to reach the given number of operations per client.
 func (c *course) later(from time.Duration, operations int) []language.Operation {
 	run := *c.run
 	run.Script = slices.DeleteFunc(slices.Clone(run.Script), func(o language.Operation) bool { return o.At <= from })
@@ -253,8 +252,8 @@ func (c *course) later(from time.Duration, operations int) []language.Operation 
 	return Concrete(run, 1).Script
 }
 
-// acts returns what an action is in a world that is explored: nothing where all orders
-// and delays are explored anyway. It began some time before exploration does.
+// acts translates an action for an explored world; the result is empty where all orders and
+// delays are explored anyway. The action began some time before exploration does.
 func (c *course) acts(action language.Action, before time.Duration) ([]world.Act, error) {
 	node := func(t language.Target) protocols.NodeID { return t.Node } // 0 for the leader
 	act := func(kind world.ActKind, t language.Target) []world.Act {
@@ -328,8 +327,8 @@ func (c *course) isolated(p language.Partition) (alone protocols.NodeID, ok bool
 	return 0, false
 }
 
-// faults returns the budgets that the faults after an instant are, and what else is as
-// the scenario has it.
+// faults returns the faults after an instant as budgets, and the other settings taken from
+// the scenario.
 func (c *course) faults(from time.Duration) map[string]string {
 	set := map[string]string{"clients": "2", "operations": "1"}
 	drift := int64(0)

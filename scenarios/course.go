@@ -17,10 +17,10 @@ type Chapter struct {
 	Lessons []Lesson `json:"lessons"`
 }
 
-// Lesson is a scenario of the library that tells its story, and asks.
+// Lesson is a library scenario that tells its story and asks questions.
 type Lesson struct {
 	Name string `json:"name"`
-	// Sets is what is set in the scenario, as with --set.
+	// Sets are overrides for the scenario, as with --set.
 	Sets  []string `json:"sets,omitempty"`
 	Title string   `json:"title"`
 	// Minutes is how long reading and answering take.
@@ -54,8 +54,8 @@ func (l *Lab) Course(lang string) ([]Chapter, error) {
 	return chapters, nil
 }
 
-// FindLesson returns the lesson of a course that has a name, and the one that follows it; nil if
-// there is none.
+// FindLesson returns the named lesson of a course and the one after it; nil if there is
+// none.
 func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 	for _, chapter := range course {
 		for i := range chapter.Lessons {
@@ -73,7 +73,7 @@ func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 // wordsPerMinute is slow enough to look at the screen as well.
 const wordsPerMinute = 100
 
-// minutes estimates how long a lesson takes by what there is to read: a line of several runs once.
+// minutes estimates a lesson's length from its text; a line shared by several runs counts once.
 func minutes(s *language.Scenario) int {
 	words := len(strings.Fields(s.About))
 	read := map[string]bool{}

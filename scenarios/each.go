@@ -18,9 +18,9 @@ func Breached(recovered any) error {
 	return nil
 }
 
-// Each does n things, numbered from 0, in so many goroutines, at least one. The first
-// error ends all: what was not begun by then is left out. It is returned, or the
-// context's if that ended first.
+// Each runs n tasks, numbered from 0, in jobs goroutines, at least one. The first error
+// stops everything: tasks not yet begun are skipped. Each returns that error, or the
+// context's if it ended first.
 func Each(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

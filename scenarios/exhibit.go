@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Exhibit is what exploring the world of a mutant came to, with and without the mutant.
+// Exhibit is the result of exploring a mutant's world, with and without the mutant.
 type Exhibit struct {
 	Mutant     string            `json:"mutant"`
 	Protocol   string            `json:"protocol"`
@@ -36,8 +36,8 @@ type Twin struct {
 	Broken    []string `json:"broken"`
 }
 
-// Verdict is that the mutant is found, and that its twin is sound: unknown if only a bound
-// was in the way.
+// Verdict judges whether the mutant is found and its twin is sound; it is unknown if only a
+// bound was in the way.
 func (e *Exhibit) Verdict() verdict.Judgement {
 	switch {
 	case e.Breaks != "" && len(e.Twin.Broken) == 0:
@@ -51,9 +51,9 @@ func (e *Exhibit) Verdict() verdict.Judgement {
 // twinStatesMax bounds the states of a twin, unless the options do.
 const twinStatesMax = 5_000_000
 
-// Exhibit explores the world that shows a mutant until it breaks something, and the same
-// without the mutant unless twins has that, to which it adds. The error is the context's,
-// or an internal one: a run that the simulator does not make.
+// Exhibit explores a mutant's world until the mutant breaks something, then the same world
+// without it, unless that result is cached in twins, which it updates. The error is the
+// context's, or an internal one: a run that the simulator cannot reproduce.
 func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.Options, twins map[string]*Twin) (*Exhibit, error) {
 	e := &Exhibit{Mutant: m.Name, Protocol: m.Checked(), Parameters: m.World.Set}
 	options.Stop = true
@@ -114,8 +114,8 @@ func (l *Lab) exploreMutant(
 	return model, result, err
 }
 
-// Remake has the simulator make the runs that were found in a model of real nodes: what
-// a world shows, the simulator must show too.
+// Remake has the simulator reproduce the runs found in a model of real nodes: it must show
+// whatever a world shows.
 func Remake(model explore.Model, r *explore.Result) error {
 	w, ok := model.(*world.Model)
 	if !ok {

@@ -18,11 +18,11 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// This file judges what is explored as runs are judged: what clients saw by the same
-// models, and all that was found beside what a run expects.
+// This file judges explorations the same way as runs: what clients saw by the same models,
+// and all findings against the run's expectations.
 
-// watched returns how what clients see is judged in each state that is explored around a
-// run; nil: around none.
+// watched returns how the clients' view is judged in each state explored around a run; the
+// run is nil if there is none.
 func watched(run *language.Run) *world.Seen {
 	if run == nil {
 		run = &language.Run{}
@@ -78,9 +78,9 @@ func recordClient(op *linear.Operation, asked protocols.Command, answered protoc
 	}
 }
 
-// JudgeExplored holds what exploration found against what a run expects: there is a
-// verdict for each finding, in their order, and then an unknown one for each property that
-// the run names and exploration cannot judge, or for a run that shows nothing.
+// JudgeExplored compares exploration's findings with a run's expectations. It returns a
+// verdict for each finding, in order, then an unknown one for each property that the run
+// names and exploration cannot judge, or for a run that shows nothing.
 func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []verdict.Verdict {
 	var verdicts []verdict.Verdict
 	for i := range findings {
@@ -100,8 +100,8 @@ func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []ver
 	return append(verdicts, idle(run, asked, verdicts)...)
 }
 
-// judgeFinding judges what was found of a property. A violation that is expected and not
-// found may lie beyond the bounds: that is unknown, as is what was never reached.
+// judgeFinding judges the finding for a property. An expected violation that is not found
+// may lie beyond the bounds, so it is unknown, as is anything never reached.
 func judgeFinding(run *language.Run, f *explore.Finding) verdict.Verdict {
 	v := verdict.Verdict{Run: run.Name, Property: f.Property.Name, Verdict: f.Verdict, Checked: 1}
 	expected, asked := run.Expect.Properties[f.Property.Name]
@@ -116,8 +116,8 @@ func judgeFinding(run *language.Run, f *explore.Finding) verdict.Verdict {
 	return v
 }
 
-// Unplayed returns which faults of a run, after the instant from which on exploration plays
-// it, it does not play at all or in another form.
+// Unplayed returns the faults of a run, after the instant where exploration starts, that
+// exploration omits or plays in another form.
 func Unplayed(run *language.Run, from string) (faults []string) {
 	after, _ := time.ParseDuration(from) // it was checked
 	c := &course{run: run}

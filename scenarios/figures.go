@@ -48,7 +48,7 @@ func (j *judgement) figures() {
 	}
 }
 
-// idle returns an unknown verdict if nothing that clients asked was put to the test, in a run of which nothing is expected.
+// idle returns an unknown verdict if a run has no expectations and no client request was put to the test.
 func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdict {
 	for _, expected := range run.Expect.Properties {
 		if expected != language.Any {
@@ -79,8 +79,8 @@ func (j *judgement) figure(property, subject string, v verdict.Verdict) {
 	j.result.Verdicts = append(j.result.Verdicts, v)
 }
 
-// measured judges a figure. What is best (all are answered, nobody waits) is its
-// property: a bound that the best does not meet expects that to be violated.
+// measured judges a figure. Its property is the ideal (all are answered, nobody waits): a
+// bound that the ideal does not meet expects a violation.
 func measured(bound language.Bound, unit string, figure, best int64, fact string) verdict.Verdict {
 	v := verdict.Verdict{
 		Verdict: verdict.Holds, Expected: wants(bound, best), AsExpected: bound.Met(figure),
@@ -100,7 +100,7 @@ func within(bound language.Bound, unit string, figure int64) string {
 	return " (within " + boundInWords(bound, unit) + ")"
 }
 
-// wants says whether a bound expects the best figure, or that it is not met.
+// wants says whether a bound expects the best figure to be met or not.
 func wants(bound language.Bound, best int64) string {
 	if bound.Met(best) {
 		return string(verdict.Holds)
@@ -127,8 +127,8 @@ func happened(c language.Condition, n int64, phrase, condition string) verdict.V
 	return v
 }
 
-// phrases returns what the conditions of a run are called, each differently:
-// those that are expected to happen or, in a swarm, that may.
+// phrases returns a distinct name for each condition of a run: those that are expected to
+// happen or, in a swarm, that may.
 func phrases(run *language.Run) []string {
 	var names []string
 	for _, c := range slices.Concat(run.Expect.Happens, run.Sometimes) {
@@ -208,7 +208,7 @@ func (r *Result) FaultsLasted() bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.To > f.From })
 }
 
-// meanwhile says when the availability of a side was measured, by what was struck.
+// meanwhile says when a side's availability was measured, in terms of the faults.
 func (r *Result) meanwhile(side string) string {
 	if len(r.Faults) == 0 {
 		return ""
@@ -233,8 +233,8 @@ func (r *Result) meanwhile(side string) string {
 	return " while it was cut off"
 }
 
-// cutOff tells whether all nodes beside which the clients of a side stand are in
-// groups that are not larger than all others.
+// cutOff reports whether every home node of a side's clients is in a group that is not
+// larger than all the others.
 func (r *Result) cutOff(side string, groups [][]string) bool {
 	if len(groups) < 2 {
 		return false
@@ -265,8 +265,8 @@ func (r *Result) availability() []Availability {
 	return figures
 }
 
-// Due returns all operations that the clients were to do, those first that they
-// came to. A delete is of its own kind.
+// Due returns all operations that the clients were to do, starting with those they got to.
+// A delete is a kind of its own.
 func (r *Result) Due() iter.Seq[measure.Operation] {
 	return func(yield func(measure.Operation) bool) {
 		begun := make([]bool, len(r.Run.Script))

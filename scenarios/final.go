@@ -14,12 +14,12 @@ import (
 	"quorumlab/sim"
 )
 
-// replica is a node that runs at the end, and what it holds.
+// replica is a node still running at the end, and what it holds.
 type replica struct {
 	id      protocols.NodeID
 	name    string
 	machine protocols.StateMachine
-	// keeps tells whether a key is the node's to keep; nil: all are.
+	// keeps reports whether the node is responsible for a key; nil means all keys.
 	keeps func(key string) bool
 }
 
@@ -43,10 +43,9 @@ func (x *execution) replicas() []replica {
 	return running
 }
 
-// converged judges whether at the end all nodes that run hold the same or, if
-// each keeps a part of the keys, whether those that keep a key hold the same of
-// it. Who is still cut off or impaired does not count, as long as there is a
-// majority that is not.
+// converged judges whether all running nodes hold the same data at the end or, if each
+// keeps only some keys, whether the keepers of each key agree on it. Nodes still cut off or
+// impaired do not count, as long as a majority is not.
 func (x *execution) converged() (verdict.Judgement, string) {
 	if x.sim.World.Setup().Protocol.Sharded {
 		return verdict.Unknown, "no key has more than one copy"
@@ -66,16 +65,16 @@ func (x *execution) converged() (verdict.Judgement, string) {
 	return x.equal(running)
 }
 
-// changes tells whether an operation may change something.
+// changes reports whether an operation may change something.
 func changes(op *linear.Operation) bool {
 	return op.Writes() || op.Kind == linear.Transfer || slices.ContainsFunc(op.Steps, func(s linear.Step) bool { return !s.Read })
 }
 
-// quietFor is how many deadlines must pass without a write until it is quiet.
+// quietFor is how many deadlines must pass without a write for a run to be quiet.
 const quietFor = 3
 
-// restless returns a change beside some nodes that began too late for the run to
-// end in quiet; nil if there is none.
+// restless returns a change near the given nodes that began too late for the run to end
+// quietly, or nil if there is none.
 func (x *execution) restless(nodes []protocols.NodeID) *linear.Operation {
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
@@ -87,8 +86,8 @@ func (x *execution) restless(nodes []protocols.NodeID) *linear.Operation {
 	return nil
 }
 
-// whole returns the nodes that run at the end and are part of a majority of which
-// each reaches all others, or of all nodes that run.
+// whole returns the nodes running at the end that belong to a fully connected group: a
+// majority, or all running nodes.
 func (x *execution) whole() []protocols.NodeID {
 	w := x.sim.World
 	var running []protocols.NodeID
@@ -146,7 +145,7 @@ func keysEqual(running []replica) (verdict.Judgement, string) {
 	return verdict.Holds, ""
 }
 
-// valueAt returns what a node holds of a key.
+// valueAt returns a node's value for a key.
 func valueAt(r *replica, key string) linear.Value {
 	answer, _ := r.machine.Query(machine.Command{Op: machine.Get, Key: key})
 	if result, ok := answer.(machine.Result); ok && result.Found {
@@ -155,10 +154,10 @@ func valueAt(r *replica, key string) linear.Value {
 	return linear.Value{}
 }
 
-// lost counts the acknowledged writes that are gone at the end: no node that
-// runs has the value, and no other write can have replaced it, for all of them
-// were surely over before it began. An element of a list nothing replaces; of transfers the
-// balances do not tell. idle says why none could be missed, "" if one could.
+// lost counts the acknowledged writes that are gone at the end: no running node has the
+// value, and no other write can have replaced it, because all were certainly over before it
+// began. List elements are never replaced, and balances do not reveal lost transfers. idle
+// says why no loss could have been detected, or is "" if one could.
 func (x *execution) lost() (n int64, idle string) {
 	running, written, transferred := x.replicas(), false, false
 	if len(running) == 0 {
@@ -201,7 +200,7 @@ func (x *execution) lost() (n int64, idle string) {
 	return n, idle
 }
 
-// awayWithAll reports whether a node is down that alone keeps some keys.
+// awayWithAll reports whether the sole keeper of some keys is down.
 func (x *execution) awayWithAll() bool {
 	w := x.sim.World
 	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(c sim.Cell) bool { return !c.Up })
@@ -218,14 +217,14 @@ func written(op *linear.Operation) []string {
 	return nil
 }
 
-// latest tells until when the writes of a key may have taken effect: the one
-// for which this is latest, and the others.
+// latest records how late a key's writes may have taken effect: for the latest one, and for
+// the others.
 type latest struct {
 	id           int
 	that, others int64
 }
 
-// but returns until when a write other than op may have taken effect.
+// but returns how late a write other than op may have taken effect.
 func (l latest) but(op *linear.Operation) int64 {
 	if op.ID == l.id {
 		return l.others
@@ -233,8 +232,8 @@ func (l latest) but(op *linear.Operation) int64 {
 	return l.that
 }
 
-// lastWrites returns for each key until when it may have been written. A write
-// whose fate nobody knows may take effect at any time.
+// lastWrites returns how late each key may have been written. A write with an unknown
+// outcome may take effect at any time.
 func lastWrites(history linear.History) map[string]latest {
 	const before = -1 // anything begins
 	last := map[string]latest{}

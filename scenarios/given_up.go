@@ -31,7 +31,7 @@ func (r *Result) Sides() []Side {
 	return sides
 }
 
-// DoubtLong is for how many seconds locks are in doubt that count as time given up.
+// DoubtLong is how many seconds locks must be in doubt to count as time given up.
 const DoubtLong = 1
 
 // GivenUp says what a run's protocol gave up: consistency, if its history is

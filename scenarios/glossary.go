@@ -46,7 +46,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	return terms, nil
 }
 
-// In tells whether a text uses the term: one of its names stands in it as a word. The text is in small letters.
+// In reports whether a text uses the term: one of its names appears as a word. The text is in lower case.
 func (t *Term) In(text string) bool {
 	letter := func(b byte) bool { return b >= 'a' && b <= 'z' || b == '-' }
 	return slices.ContainsFunc(t.Names, func(name string) bool {

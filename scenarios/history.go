@@ -69,7 +69,7 @@ func (r *recorder) lose(w *sim.World, call uint64) {
 	}
 }
 
-// came fills in what a client got; ok is false if no machine answers that.
+// came fills in what a client got; ok is false if no machine gives that answer.
 func came(op *linear.Operation, got protocols.Result) (ok bool) {
 	switch result := got.(type) {
 	case maelstrom.Answer:
@@ -84,8 +84,8 @@ func came(op *linear.Operation, got protocols.Result) (ok bool) {
 			return true
 		}
 	case machine.Result:
-		// A node that errs may answer what was never asked: only what the client
-		// would look at counts.
+		// A faulty node may answer what was never asked: only what the client would look at
+		// counts.
 		if op.Kind == linear.Read && result.Found {
 			op.Out = linear.Some(result.Value)
 		}
@@ -139,8 +139,8 @@ func wanted(op *linear.Operation, asked protocols.Command) {
 	}
 }
 
-// moves fills in what a transfer came to. (A node that errs may give the answer to
-// another one, without what this one looked at.)
+// moves fills in a transfer's result. (A faulty node may return another transfer's answer,
+// without the values this one read.)
 func moves(op *linear.Operation, done machine.TransactionResult) {
 	op.Swapped = !done.Aborted
 	if op.Swapped && op.Look != "" && len(done.Results) == 3 && done.Results[2].Found {
@@ -167,8 +167,8 @@ func transferred(op *linear.Operation, t machine.Transaction) {
 	}
 }
 
-// kindOf returns what the scenario calls an operation: a history knows a delete
-// as the write of the absent value.
+// kindOf returns the scenario's name for an operation: a history represents a delete as a
+// write of the absent value.
 func kindOf(op *linear.Operation) language.OperationKind {
 	if op.Kind == linear.Write && !op.In.Present {
 		return language.Delete

@@ -25,8 +25,8 @@ type Catch struct {
 	Property string `json:"property"` // that is to break
 	Scenario string `json:"scenario"`
 	Budget   int    `json:"budget"` // of seeds, from 1
-	// Found: some seed showed it. By is the property that broke then: Property
-	// or, if the budget showed that nowhere, the first that should have held.
+	// Found: some seed exposed it. By is the property that broke: Property or, if that
+	// never broke within the budget, the first that should have held.
 	Found bool   `json:"found"`
 	By    string `json:"by"`
 	Run   string `json:"run"`
@@ -38,8 +38,7 @@ type Catch struct {
 	Faults     int  `json:"faults"`
 	Operations int  `json:"operations"`
 	Minimal    bool `json:"minimal"`
-	// Twin tells what broke without the mutant with the same seeds, "" if
-	// nothing did.
+	// Twin says what broke with the same seeds without the mutant, or "" if nothing did.
 	Twin string `json:"twin"`
 }
 
@@ -69,8 +68,8 @@ func (r *HuntReport) Good() bool {
 	return true
 }
 
-// Hunt looks for each mutant, shrinks what shows it, and runs the same seeds
-// without it. The error is the context's, or one of usage.
+// Hunt looks for each mutant, shrinks the run that exposes it, and runs the same seeds
+// without it. The error is the context's, or a usage error.
 func (l *Lab) Hunt(ctx context.Context, hunt Hunt) (*HuntReport, error) {
 	report := &HuntReport{Schema: ReportVersion, Mutants: make([]Catch, len(hunt.Mutants))}
 	h := &hunting{lab: l, progress: hunt.Progress, twins: map[string]*twin{}}
@@ -132,8 +131,8 @@ func (h *hunting) hunt(ctx context.Context, m protocols.Mutant) (Catch, error) {
 	return catch, err
 }
 
-// find tries seed after seed, the recorded one first, until the mutant's property breaks. If it breaks
-// nowhere it returns the first failure of another one, nil if there is none.
+// find tries seed after seed, the recorded one first, until the mutant's property breaks.
+// If it never does, find returns the first failure of another property, or nil.
 func (h *hunting) find(ctx context.Context, scenario *language.Scenario, m protocols.Mutant, catch *Catch) (*Failure, error) {
 	var other *Failure
 	for seed := range uint64(m.Seeds) + 1 {
@@ -162,7 +161,7 @@ func (h *hunting) find(ctx context.Context, scenario *language.Scenario, m proto
 	return other, nil
 }
 
-// twin runs the seeds up to one without a mutant, and tells what broke first.
+// twin runs the seeds up to a given one without a mutant, and reports what broke first.
 func (h *hunting) twin(ctx context.Context, scenario *language.Scenario, seed uint64) (string, error) {
 	h.lock.Lock()
 	t := h.twins[scenario.Name]
@@ -188,8 +187,8 @@ func (h *hunting) twin(ctx context.Context, scenario *language.Scenario, seed ui
 	return "", nil
 }
 
-// failures executes all runs of a scenario with one seed, as scripted and as a
-// swarm, and returns all that is violated and should not be.
+// failures executes all runs of a scenario with one seed, as scripted and as a swarm, and
+// returns all unexpected violations.
 func (l *Lab) failures(ctx context.Context, scenario *language.Scenario, options Options) ([]Failure, error) {
 	var found []Failure
 	_, err := l.each(ctx, scenario, BothModes, options, func(result *Result, mode Mode) {
@@ -202,7 +201,7 @@ func (l *Lab) failures(ctx context.Context, scenario *language.Scenario, options
 	return found, err
 }
 
-// failureOf returns the failure that a verdict is.
+// failureOf converts a verdict to a failure.
 func failureOf(scenario *language.Scenario, result *Result, v *verdict.Verdict, mode Mode, options Options) Failure {
 	return Failure{
 		Scenario: scenario.Name, Verdict: *v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: alone(scenario, result.Run),

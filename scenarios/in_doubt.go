@@ -13,17 +13,17 @@ import (
 	"quorumlab/sim"
 )
 
-// InDoubt is what being in doubt cost in a run: between its YES and the decision
-// a participant of an atomic commitment can do nothing about a transaction, and
-// its locks are in everybody's way. While a node is down it is in doubt as well.
+// InDoubt is the cost of being in doubt in a run: between its YES and the decision, a
+// participant in an atomic commitment can do nothing about a transaction, and its locks
+// block everybody. Time spent down also counts as in doubt.
 type InDoubt struct {
 	Run string `json:"run"`
-	// Branches counts the transactions that were in doubt, once a participant;
-	// Open those that still are at the end.
+	// Branches counts the transactions that were in doubt, once per participant; Open
+	// counts those still in doubt at the end.
 	Branches int `json:"branches"`
 	Open     int `json:"open"`
-	// LongestSeconds is the longest time that one was, LockSeconds the sum of
-	// all times, each as often as the branch held locks.
+	// LongestSeconds is the longest time in doubt; LockSeconds is the sum of all such
+	// times, each multiplied by the branch's number of locks.
 	LongestSeconds float64 `json:"longest_seconds"`
 	LockSeconds    float64 `json:"lock_seconds"`
 	// Bystanders counts the requests of others that met such a lock: they
@@ -31,7 +31,7 @@ type InDoubt struct {
 	Bystanders int `json:"bystanders"`
 }
 
-// doubts listens, and measures it from what participants note and own.
+// doubts is an observer that measures it from participants' notes and state.
 type doubts struct {
 	begun    map[branch]doubt
 	longest  time.Duration
@@ -99,7 +99,7 @@ func (d *doubts) end(begun doubt, at time.Duration) {
 	d.locks += time.Duration(begun.locks) * lasted
 }
 
-// total returns what it came to by the end of the run.
+// total returns the totals at the end of the run.
 func (d *doubts) total(now time.Duration) (longest, locks time.Duration) {
 	all := *d
 	for _, b := range d.open() {

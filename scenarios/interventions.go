@@ -8,8 +8,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// take puts what is to be done by hand on the agenda. An error names an intervention that
-// no such run can have.
+// take puts the manual interventions on the agenda. An error names an intervention that is
+// impossible in such a run.
 func (a *agenda) take(interventions []trace.Intervention) error {
 	for i := range interventions {
 		if err := interventions[i].Check(len(a.sim.World.Nodes), len(a.sim.World.Clients), len(a.run.Timeline)); err != nil {
@@ -23,7 +23,7 @@ func (a *agenda) take(interventions []trace.Intervention) error {
 	return nil
 }
 
-// byHand tells whether the next intervention is due.
+// byHand reports whether the next intervention is due.
 func (a *agenda) byHand() bool {
 	return len(a.interventions) > 0 && a.interventions[0].After <= a.sim.Steps
 }

@@ -68,8 +68,8 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 	j.figures()
 }
 
-// historyModels returns by which models what the clients of a run saw is judged, as it is
-// and however the run goes on: always whether it is linearizable, if there are registers.
+// historyModels returns the models by which the clients' history is judged as it stands,
+// however the run goes on. They always include linearizability if there are registers.
 func historyModels(run *language.Run) []string {
 	if run.Program != nil && run.Program.Workload != workloads.Registers {
 		return nil
@@ -98,9 +98,9 @@ func (j *judgement) asked(property string) bool {
 	return asked
 }
 
-// add adds a verdict, and fills in what was expected: what bounds a figure, and
-// all that the scenario does not mention, is expected to hold. Where the scenario
-// mentions a property, it does not hold only because nothing happened.
+// add adds a verdict, and fills in the expectation: bounds on figures, and anything the
+// scenario does not mention, are expected to hold. A property that the scenario mentions
+// cannot hold merely because nothing happened.
 func (j *judgement) add(v verdict.Verdict) {
 	expected := language.Holds
 	if e, asked := j.x.run.Expect.Properties[v.Property]; asked {
@@ -165,7 +165,7 @@ func (j *judgement) history(ctx context.Context, model string) {
 	j.add(v)
 }
 
-// valid panics if a history is not: it was recorded here.
+// valid panics if a history is invalid, since it was recorded here.
 func valid(err error) {
 	if err != nil {
 		panic(fmt.Sprintf("scenarios: a history that was recorded is not valid: %v", err))
@@ -181,8 +181,8 @@ func (j *judgement) over(operation int) uint64 {
 	return j.x.clients.moments[at[operation]].Return
 }
 
-// evident fills in with which operation a history of the clients is evidently
-// wrong: the last of a witness to be over.
+// evident fills in the operation at which a client history becomes evidently wrong: the
+// last one in a witness to finish.
 func (j *judgement) evident(v verdict.Verdict, witness linear.History) verdict.Verdict {
 	for i := range witness {
 		if step := j.over(witness[i].ID); step > v.Step {

@@ -61,27 +61,27 @@ type Options struct {
 	Trace io.Writer
 	// Hashless leaves the hash out, which makes runs faster; Trace is nil.
 	Hashless bool
-	// Cost has measured what operations cost.
+	// Cost enables measuring what operations cost.
 	Cost bool
-	// Interventions is what is done by hand on the way, in order.
+	// Interventions are the manual actions during the run, in order.
 	Interventions []trace.Intervention
-	// Refine has the run, if there is a specification of its protocol, held against
-	// that, step by step.
+	// Refine checks the run step by step against its protocol's specification, if there is
+	// one.
 	Refine bool
-	// Unwritten: the trace does not tell of that, for it is one that did not.
+	// Unwritten: the trace omits that check, because the original trace did.
 	Unwritten bool
-	// Truth has gathered what an onlooker knows who sees all nodes.
+	// Truth enables gathering what an observer of all nodes knows.
 	Truth bool
-	// Stage, if not nil, makes what the run is played on in the place of the simulator.
-	// There is no Trace then, and no hash.
+	// Stage, if not nil, makes the stage that replaces the simulator for the run. There is
+	// then no Trace and no hash.
 	Stage func(Play) (Stage, error)
 	// SearchSteps bounds the search for an order of what clients saw; 0: LinearSteps.
 	SearchSteps int
 }
 
-// Run executes all runs of a scenario. The error is one of usage, of the
-// Trace's writer, or the context's, and the report has the runs before it; that a run does
-// not show what is expected is no error.
+// Run executes all runs of a scenario. The error is a usage error, the Trace writer's or
+// the context's, and the report has the runs before it. A run that misses its expectations
+// is not an error.
 func (l *Lab) Run(ctx context.Context, scenario *language.Scenario, options Options) (*Report, error) {
 	report := &Report{Schema: ReportVersion, Scenario: scenario.Name, Seed: options.Seed, Mutant: options.Mutant}
 	for i := range scenario.Runs {
@@ -143,10 +143,10 @@ type execution struct {
 	search     linear.Options // for an order of what clients saw
 }
 
-// Execute executes one run of a scenario, and judges it. The run may be another
-// than the scenario's own (that of a Swarm, a smaller one), but then its trace
-// does not replay: replaying takes the run from the scenario. The error is one
-// of usage, of the Trace's writer, or the context's.
+// Execute executes one run of a scenario, and judges it. The run need not be the scenario's
+// own (it may be a Swarm's, or a smaller one), but then its trace does not replay:
+// replaying takes the run from the scenario. The error is a usage error, the Trace writer's
+// or the context's.
 func (l *Lab) Execute(ctx context.Context, scenario *language.Scenario, run *language.Run, options Options) (*Result, error) {
 	running, err := l.Begin(scenario, run, options)
 	if err != nil {
@@ -222,7 +222,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	return x, nil
 }
 
-// wrapper returns what makes mutants of nodes, nil if none are wanted.
+// wrapper returns a function that turns nodes into mutants, or nil if none are wanted.
 func (l *Lab) wrapper(mutant, protocol string) (func(protocols.Node) protocols.Node, error) {
 	if mutant == "" {
 		return nil, nil

@@ -77,9 +77,8 @@ func (l *Lab) shipped() (map[string]fs.FS, error) {
 	return byName, nil
 }
 
-// Shipped returns a scenario of the library. Each of sets is a `path=value`
-// that overrides a place of the document. The error proposes another name if
-// there is none of this.
+// Shipped returns a scenario from the library. Each element of sets is a `path=value` that
+// overrides part of the document. If the name is unknown, the error suggests another.
 func (l *Lab) Shipped(name string, sets ...string) (*language.Scenario, error) {
 	shelves, err := l.shipped()
 	if err != nil {

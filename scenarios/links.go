@@ -55,8 +55,8 @@ func (a *agenda) mend(cut string) error {
 	return a.stage.InjectFault(sim.Fault{Kind: sim.HealLinks, Cut: cut})
 }
 
-// heal ends partitions, as a whole or for some pairs, for good: what flaps does
-// not cut these pairs any more.
+// heal permanently ends partitions, entirely or for some pairs: a flapping partition no
+// longer cuts these pairs.
 func (a *agenda) heal(h language.Heal) error {
 	fault := sim.Fault{Kind: sim.HealLinks}
 	if !h.All {
@@ -78,8 +78,8 @@ type change struct {
 	to     language.ConditionsChange
 }
 
-// changeLinks changes links and puts the end on the agenda. Changes lie upon
-// one another in the order in which they began; each ends for itself.
+// changeLinks changes links and schedules the end of the change. Changes stack in the order
+// in which they began; each ends independently.
 func (a *agenda) changeLinks(c language.LinksChange) error {
 	pairs := language.ResolvePairs(c.Pairs, a.resolve)
 	if c.Pairs == nil {
@@ -94,8 +94,8 @@ func (a *agenda) changeLinks(c language.LinksChange) error {
 	return a.setLinks(pairs)
 }
 
-// setLinks gives pairs the conditions that they are to have now. Pairs with
-// equal conditions change in one step.
+// setLinks gives pairs the conditions they should have now. Pairs with equal conditions
+// change in one step.
 func (a *agenda) setLinks(pairs []network.Pair) error {
 	pairs = slices.Clone(pairs)
 	for len(pairs) > 0 {
@@ -119,8 +119,8 @@ func (a *agenda) setLinks(pairs []network.Pair) error {
 	return nil
 }
 
-// conditions returns what a pair is to have now: what it had at the start, with
-// all changes that last.
+// conditions returns a pair's current conditions: its initial ones with all active changes
+// applied.
 func (a *agenda) conditions(pair network.Pair) network.Conditions {
 	conditions := a.run.Links.Of(pair.From, pair.To)
 	for _, c := range a.changes {

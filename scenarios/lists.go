@@ -14,11 +14,11 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// listStepsMax is how much a transaction that is drawn does at most.
+// listStepsMax is the maximum number of steps in a random transaction.
 const listStepsMax = 4
 
-// drawLists draws what a transaction does. The first step is on key; elements are
-// made of a text that nobody else has.
+// drawLists draws the steps of a transaction. The first step is on key; elements are built
+// from a unique string.
 func drawLists(keys []string, key, own string, random network.Source) []language.ListStep {
 	steps := make([]language.ListStep, 1+network.Below(random, listStepsMax))
 	for i := range steps {
@@ -46,7 +46,7 @@ func transaction(steps []language.ListStep) machine.Transaction {
 	return t
 }
 
-// listOps returns what a client wants of lists.
+// listOps returns the list operations that a client requests.
 func listOps(t machine.Transaction) []linear.Step {
 	ops := make([]linear.Step, len(t.Commands))
 	for i, c := range t.Commands {
@@ -62,8 +62,8 @@ func listOps(t machine.Transaction) []linear.Step {
 	return ops
 }
 
-// seen fills in what a transaction read, if it was carried out. A node that errs may
-// answer what was never asked: then the lists stay empty.
+// seen fills in what a transaction read, if it was executed. A faulty node may answer
+// something that was never asked; the lists then stay empty.
 func seen(op *linear.Operation, answer *machine.TransactionResult) bool {
 	if answer.Error != "" || answer.Aborted {
 		return false
@@ -76,12 +76,12 @@ func seen(op *linear.Operation, answer *machine.TransactionResult) bool {
 	return true
 }
 
-// Transacts tells whether clients of a run are to do transactions on lists.
+// Transacts reports whether a run's clients issue list transactions.
 func Transacts(run *language.Run) bool {
 	return requests(run, func(kind language.OperationKind) bool { return kind == language.Transaction })
 }
 
-// requests tells whether clients of a run are to do operations of some kinds.
+// requests reports whether a run's clients issue operations of certain kinds.
 func requests(run *language.Run, of func(language.OperationKind) bool) bool {
 	return slices.ContainsFunc(run.Script, func(o language.Operation) bool { return of(o.Kind) }) ||
 		slices.ContainsFunc(run.Random, func(g language.Generator) bool {
@@ -89,15 +89,14 @@ func requests(run *language.Run, of func(language.OperationKind) bool) bool {
 		})
 }
 
-// Strictest is the level of isolation that is judged wherever there are
-// transactions on lists.
+// Strictest is the isolation level that is checked in every run with list transactions.
 func Strictest() string {
 	levels := linear.Levels()
 	return levels[len(levels)-1].Name
 }
 
-// isolationLevels returns by which levels of isolation transactions of a run are judged:
-// by those that are asked for, and by the strictest in any case.
+// isolationLevels returns the isolation levels against which a run's transactions are
+// judged: those requested, and always the strictest.
 func isolationLevels(run *language.Run) []string {
 	var levels []string
 	for _, level := range linear.Levels() {
@@ -128,7 +127,7 @@ func (j *judgement) isolation(ctx context.Context, transactions linear.History, 
 	}
 }
 
-// levels describes the levels of isolation, the strictest first.
+// levels describes the isolation levels, strictest first.
 func levels() []checker.Description {
 	var all []checker.Description
 	for _, level := range linear.Levels() {

@@ -10,13 +10,13 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// This file has what operators do in a swarm, and how a long swarm is divided. One that goes on for minutes with the same few
-// kinds of fault, at one pace, learns little from the second minute on, and one disk in all may
-// be lost. So it is parted: each part draws anew what it has, and in each an operator does all
-// his jobs once. Between two parts everything is whole for a while, so that a node whose disk
-// was replaced has a vote again before that of another is.
+// This file covers what operators do in a swarm, and how a long swarm is divided. A swarm that runs
+// for minutes with the same few kinds of fault at one pace learns little after the first minute,
+// and may lose only one disk in total. So it is split into parts: each draws its faults afresh, and
+// in each an operator does every job once. Between parts everything is healthy for a while, so that
+// a node whose disk was replaced regains its vote before another disk is replaced.
 
-// partLeast is how long a part is at least.
+// partLeast is the minimum length of a part.
 const partLeast = 30 * time.Second
 
 // parts returns when each part of the swarm ends.
@@ -29,7 +29,7 @@ func (s *swarm) parts() (ends []time.Duration) {
 	return ends
 }
 
-// rest returns how long everything is whole between two parts.
+// rest returns how long everything stays healthy between two parts.
 func (s *swarm) rest() time.Duration {
 	const usual = 5 * time.Second
 	if s.run.Liveness > 0 {
@@ -38,8 +38,8 @@ func (s *swarm) rest() time.Duration {
 	return usual
 }
 
-// repair ends all faults that last. A node that does not know what it promised stays down until
-// an operator gives it another disk.
+// repair ends all ongoing faults. A node that does not know what it promised stays down
+// until an operator gives it another disk.
 func (s *swarm) repair(at time.Duration) {
 	s.add(at, language.Heal{All: true})
 	for _, id := range s.halted {
@@ -52,12 +52,12 @@ func (s *swarm) repair(at time.Duration) {
 	clear(s.busy)
 }
 
-// job has an operator do something at an instant, which lasts. It reports false if that cannot
-// be now.
+// job schedules an operator action with a start and a duration. It reports false if that is
+// not possible now.
 type job func(at, lasts time.Duration) bool
 
-// jobs returns what an operator does in a part, as far as the scenario has such faults. The
-// older copy comes first, and next the rolling restart: they need all nodes.
+// jobs returns the operator's jobs in a part, limited to the faults that the scenario
+// allows. The older copy comes first, then the rolling restart: both need all nodes.
 func (s *swarm) jobs() (all []job) {
 	if s.allows(language.FaultDisk) && s.spares(s.rotten) {
 		all = append(all, func(at, lasts time.Duration) bool {
@@ -91,7 +91,7 @@ func (s *swarm) jobs() (all []job) {
 	return all
 }
 
-// replace has an empty disk, or an older copy, take the place of a node's.
+// replace replaces a node's disk with an empty one or an older copy.
 func (s *swarm) replace(at, lasts, older time.Duration) bool {
 	if !s.take(s.rotten, at, lasts) {
 		return false
@@ -119,8 +119,8 @@ func (s *swarm) restartAll(at, lasts time.Duration) bool {
 	return true
 }
 
-// exchange gives two nodes that are down each other's disk. Neither starts with that, so the
-// operator notices, and exchanges them back.
+// exchange swaps the disks of two nodes that are down. Neither starts with the wrong disk,
+// so the operator notices and swaps them back.
 func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 	node, other := language.Target{Node: a}, language.Target{Node: b}
 	for _, at := range []time.Duration{at, at + lasts/2} {
@@ -130,9 +130,9 @@ func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 	}
 }
 
-// membership draws a change of the members: one is replaced, joins or leaves. It
-// never asks for fewer than three, unless there are fewer to begin with: what
-// the smallest cluster loses is lost by design.
+// membership draws a membership change: one member is replaced, joins or leaves. It never
+// asks for fewer than three, unless there are fewer to begin with: losses in the smallest
+// cluster are by design.
 func (s *swarm) membership() language.Reconfigure {
 	members := s.nodes
 	if s.run.Cluster.Members != nil {

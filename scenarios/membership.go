@@ -8,9 +8,9 @@ import (
 	"quorumlab/sim"
 )
 
-// members listens, and knows by which members the nodes go, from what
-// they note. Which of them are in force nobody can tell from outside: a node may
-// go by members that were never agreed on, or have missed the latest.
+// members is a listener that learns from notes which configuration each node uses. An
+// outside observer cannot tell which is in force: a node may use one that was never agreed
+// on, or may have missed the latest.
 type members struct {
 	first []protocols.NodeID // who voted at the start
 	last  []configuration    // what each node goes by
@@ -18,14 +18,14 @@ type members struct {
 	delivered []uint64
 }
 
-// configuration is who votes from a slot on; at slot 0 it was so at the start. Before are those
-// who vote until then.
+// configuration is the set of voters from a slot on; slot 0 means the initial set. Before
+// holds the voters until then.
 type configuration struct {
 	slot        uint64
 	who, before []protocols.NodeID // growing
 }
 
-// begin takes up who votes at the start.
+// begin records the initial voters.
 func (m *members) begin(run *language.Run) {
 	if m.first = run.Cluster.Members; m.first == nil {
 		for _, node := range run.Cluster.Nodes {
@@ -49,7 +49,7 @@ func (m *members) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// agreed takes up that all nodes will go by some members.
+// agreed records that all nodes will use the given members.
 func (m *members) agreed(who []protocols.NodeID) {
 	slot := uint64(0)
 	for _, c := range m.last {
@@ -60,7 +60,7 @@ func (m *members) agreed(who []protocols.NodeID) {
 	}
 }
 
-// latest returns those of the highest slot that some node goes by.
+// latest returns the highest-slot configuration that any node uses.
 func (m *members) latest() []protocols.NodeID {
 	best := m.last[0]
 	for _, c := range m.last {
@@ -71,9 +71,9 @@ func (m *members) latest() []protocols.NodeID {
 	return best.who
 }
 
-// inForce returns all that may be in force: the latest, and what else those who
-// belong to them go by, or still have to until the slot from which on those vote. What one
-// outside goes by, who was never told, is over.
+// inForce returns all configurations that may be in force: the latest, and any other that
+// its members use, or must still use until the slot where it takes effect. One used only by
+// a non-member that was never told is obsolete.
 func (m *members) inForce() [][]protocols.NodeID {
 	latest := m.latest()
 	all := [][]protocols.NodeID{latest}
@@ -91,13 +91,13 @@ func (m *members) inForce() [][]protocols.NodeID {
 	return all
 }
 
-// configurations returns all members that may be in force, or come into force though the operator
-// was not answered: a leader may have proposed the change, and need the new members for it.
+// configurations returns all member sets that may be in force, or may take effect although the
+// operator got no answer: a leader may have proposed the change, and need the new members for it.
 func (a *agenda) configurations() [][]protocols.NodeID {
 	return append(a.members.inForce(), a.open()...)
 }
 
-// open returns the members that the operator asked for, and that may come into force some day.
+// open returns the member sets that the operator requested and that may yet take effect.
 func (a *agenda) open() [][]protocols.NodeID {
 	if a.operator == nil {
 		return nil
@@ -105,23 +105,23 @@ func (a *agenda) open() [][]protocols.NodeID {
 	return a.operator.open
 }
 
-// progresses reports whether some nodes are enough for progress by each of some sets
-// of members.
+// progresses reports whether the given nodes suffice for progress under each of the given
+// member sets.
 func progresses(setup *sim.Setup, nodes []protocols.NodeID, sets [][]protocols.NodeID) bool {
 	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
 		return !setup.Protocol.Progresses(setup.Parameters, who, nodes)
 	})
 }
 
-// repairs reports whether of some nodes those that are whole give the others back what their
-// disks lost, by each of some sets of members.
+// repairs reports whether the intact nodes among the given ones can restore what the
+// others' disks lost, under each given member set.
 func repairs(setup *sim.Setup, nodes, whole []protocols.NodeID, sets [][]protocols.NodeID) bool {
 	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
 		return !setup.Protocol.Repairs(setup.Parameters, who, nodes, whole)
 	})
 }
 
-// reconfigures reports whether a run has a change of members.
+// reconfigures reports whether a run has a membership change.
 func reconfigures(run *language.Run) bool {
 	return slices.ContainsFunc(run.Timeline, func(e language.Entry) bool {
 		_, is := e.Action.(language.Reconfigure)
@@ -129,7 +129,7 @@ func reconfigures(run *language.Run) bool {
 	})
 }
 
-// reconfigure has the operator ask for the members that an action means now.
+// reconfigure makes the operator request the members that an action now resolves to.
 func (a *agenda) reconfigure(r language.Reconfigure) {
 	current := a.members.latest()
 	who := a.resolveAll(r.Members)
@@ -156,7 +156,7 @@ func (a *agenda) reconfigure(r language.Reconfigure) {
 	a.operator.want(who)
 }
 
-// core leaves only a part of the nodes whole: see language.Core.
+// core leaves only some of the nodes healthy: see language.Core.
 func (a *agenda) core(c language.Core) error {
 	sets := a.configurations()
 	if a.operator != nil {
@@ -189,8 +189,8 @@ func (a *agenda) core(c language.Core) error {
 	return nil
 }
 
-// fetchBack restarts those of some nodes without whom the ones that are up are not enough, even
-// if they were never to return.
+// fetchBack restarts those given nodes that the running ones need in order to suffice, even
+// if they were meant to stay down.
 func (a *agenda) fetchBack(nodes []protocols.NodeID, sets [][]protocols.NodeID) error {
 	w := a.sim.World
 	up := slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool { return !w.Nodes[id-1].Up })

@@ -10,8 +10,8 @@ type listener interface {
 	heard(w *sim.World, step *sim.Step, note *protocols.Note)
 }
 
-// notes is an observer that looks through each step for notes, once for all who
-// listen: few steps have any.
+// notes is an observer that scans each step for notes once, on behalf of all listeners: few
+// steps have any.
 type notes struct {
 	listeners []listener
 	said      protocols.Note

@@ -9,34 +9,33 @@ import (
 	"quorumlab/sim"
 )
 
-// operatorClient is the session of a run's operator. It sits nowhere, so that
-// no partition cuts it off: it is somebody who walks over to the machines.
+// operatorClient is the session of a run's operator. It has no location, so no partition
+// cuts it off: the operator walks over to the machines.
 func operatorClient(run *language.Run, id protocols.ClientID) sim.Client {
 	return sim.Client{
 		ID: id, Name: language.Operator, Side: language.Operator, Contacts: []protocols.NodeID{1}, Timeout: 10 * run.Cluster.Tick,
 	}
 }
 
-// operator is the session that asks for other members: the nodes in turn, the
-// leader first, time and again until it is answered or has something newer to
-// ask. What it does is neither judged nor counted as the clients' operations
-// are.
+// operator is the session that requests membership changes. It asks the nodes in turn,
+// leader first, until it gets an answer or has a newer request. Unlike client operations,
+// its requests are neither judged nor counted.
 type operator struct {
 	agenda *agenda
 	tally  *tally
 	client protocols.ClientID
-	// wanted is what it is to get done, nil if nothing is; asked what it waits
-	// for, nil if it waits for nothing.
+	// wanted is the change to be made, nil if none; asked is the request that awaits an
+	// answer, nil if none.
 	wanted, asked []protocols.NodeID
 	// open holds what was asked for and may come into force some day.
 	open [][]protocols.NodeID
-	// news: it has something to do. failed: the last attempt did, so that it
-	// waits before the next. told: that it failed was told.
+	// news: it has work to do. failed: the last attempt failed, so it waits before the
+	// next. told: the failure was reported.
 	news, failed, told bool
 	count              int
 }
 
-// want has the operator ask for members, as soon as it waits for nothing.
+// want makes the operator request members as soon as no request is pending.
 func (o *operator) want(who []protocols.NodeID) {
 	o.wanted, o.news, o.failed, o.told = who, true, false, false
 	o.tally.tell(o.agenda.sim.World.Now, Strikes, "the operator asks for the members %s", o.names(who))
@@ -105,7 +104,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	case !o.failed:
 		o.tally.tell(step.Time, Shows, "the operator gets the answer: the members are %s", o.names(o.asked))
 		o.open = nil // what this session asked before comes too late
-		// Real nodes tell only when the run is over.
+		// Real nodes report only after the run is over.
 		if _, tells := o.agenda.stage.(simulated); !tells {
 			o.agenda.members.agreed(o.asked)
 		}

@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// phases is an observer that knows when which kind of fault lasted: from what
-// took effect, not from what the timeline wanted.
+// phases is an observer that records when each kind of fault was active, based on what took
+// effect, not on what the timeline planned.
 type phases struct {
 	normal func(from, to protocols.NodeID) network.Conditions // of the links before all changes
 	spans  []span
@@ -20,23 +20,23 @@ type phases struct {
 	cuts   map[string][]network.Pair // what each partition cut, by its name
 }
 
-// loss is of a disk that was lost, or of which something was damaged.
+// loss describes a disk that was lost or partly damaged.
 type loss struct {
 	node protocols.NodeID
-	// repaired is since when the node lacks nothing, sim.Forever if it does.
+	// repaired is when the node was fully repaired, sim.Forever if not yet.
 	repaired time.Duration
 }
 
-// span is a time during which a fault lasted; to is sim.Forever while it still
-// does. Its place is what it struck: a node, a cut by its name, or all links.
+// span is an interval in which a fault was active; to is sim.Forever while it still is. Its
+// place is what it struck: a node, a named cut, or all links.
 type span struct {
 	kind     language.FaultKind
 	place    place
 	from, to time.Duration
 }
 
-// place is where a fault that lasts strikes. A fault that begins where one of
-// its kind still lasts makes that last on: the two are one.
+// place is where a lasting fault strikes. A fault that begins where one of its kind is
+// still active extends that one: the two count as one.
 type place struct {
 	fault sim.FaultKind
 	node  protocols.NodeID
@@ -64,8 +64,8 @@ func (p *phases) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// observe asks a node whether it has got back what its disk lost. One that runs when its disk
-// is damaged lacks nothing before it starts anew; one that gets nothing back halts then.
+// observe asks a node whether it has recovered what its disk lost. A node whose disk is damaged
+// while it runs lacks nothing until it restarts; if it recovers nothing, it then halts.
 func (l *loss) observe(w *sim.World, now time.Duration) {
 	node := w.Nodes[l.node-1].Node
 	if node == nil {
@@ -79,8 +79,8 @@ func (l *loss) observe(w *sim.World, now time.Duration) {
 	}
 }
 
-// heard implements listener. A node that halts is down until it is restarted, as its process
-// would be: it may have lost with its disk what nobody else has.
+// heard implements listener. A node that halts is down until it is restarted, as its
+// process would be: its disk may have lost data that no other node has.
 func (p *phases) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
 		p.begin(language.FaultCrash, place{fault: sim.CrashNode, node: step.Node}, step.Time)
@@ -120,7 +120,7 @@ func (p *phases) fault(w *sim.World, f *sim.Fault, now time.Duration) {
 	}
 }
 
-// strike records a fault of an instant.
+// strike records an instantaneous fault.
 func (p *phases) strike(kind language.FaultKind, at place, now time.Duration) {
 	p.spans = append(p.spans, span{kind: kind, place: at, from: now, to: now})
 }
@@ -145,7 +145,7 @@ func (p *phases) end(at place, now time.Duration) {
 	}
 }
 
-// open returns the position of what still lasts at a place, or -1.
+// open returns the index of the fault still active at a place, or -1.
 func (p *phases) open(at place) int {
 	return slices.IndexFunc(p.spans, func(s span) bool { return s.to == sim.Forever && s.place == at })
 }
@@ -155,7 +155,7 @@ func (p *phases) down(node protocols.NodeID) bool {
 	return p.open(place{fault: sim.CrashNode, node: node}) >= 0
 }
 
-// healed ends the partitions of which no cut link is left.
+// healed ends the partitions that have no cut link left.
 func (p *phases) healed(n *network.Network, now time.Duration) {
 	for i := range p.spans {
 		s := &p.spans[i]
@@ -165,12 +165,12 @@ func (p *phases) healed(n *network.Network, now time.Duration) {
 	}
 }
 
-// cutBy reports whether a partition of a name is in force.
+// cutBy reports whether the named partition is in force.
 func cutBy(n *network.Network, name string) bool {
 	return slices.ContainsFunc(n.Partitions, func(p network.Partition) bool { return p.Name == name })
 }
 
-// bend takes up which links are worse than normal, and which are not any more.
+// bend records which links are worse than normal, and which no longer are.
 func (p *phases) bend(f *sim.Fault) {
 	for _, pair := range f.Pairs {
 		at := slices.Index(p.bent, pair)
@@ -208,8 +208,8 @@ func (p *phases) faults() (from, to time.Duration, ok bool) {
 	return from, to, true
 }
 
-// settled returns when a fault began or ended for the last time; 0 if there was
-// none. From then on all stays as it is, which may be broken.
+// settled returns the last time a fault began or ended; 0 if there was none. From then on
+// nothing changes, though things may stay broken.
 func (p *phases) settled() time.Duration {
 	last := time.Duration(0)
 	for _, s := range p.spans {
@@ -221,17 +221,17 @@ func (p *phases) settled() time.Duration {
 	return last
 }
 
-// lasts reports whether some fault of a kind still lasts.
+// lasts reports whether a fault of the given kind is still active.
 func (p *phases) lasts(kind language.FaultKind) bool {
 	return slices.ContainsFunc(p.spans, func(s span) bool { return s.to == sim.Forever && s.kind == kind })
 }
 
-// impaired reports whether some fault of a node itself still lasts.
+// impaired reports whether a fault in the node itself is still active.
 func (p *phases) impaired(node protocols.NodeID) bool {
 	return slices.ContainsFunc(p.spans, func(s span) bool { return s.to == sim.Forever && s.place.node == node })
 }
 
-// lacks reports whether a node had yet to get back, at an instant, what its disk lost.
+// lacks reports whether, at a given time, a node had yet to recover what its disk lost.
 func (p *phases) lacks(node protocols.NodeID, at time.Duration) bool {
 	return slices.ContainsFunc(p.losses, func(l loss) bool { return l.node == node && l.repaired > at })
 }
@@ -258,7 +258,7 @@ func (p *phases) in(phase language.Phase, at time.Duration) bool {
 	panic("scenarios: no phase " + string(phase))
 }
 
-// came reports whether there was such a phase.
+// came reports whether such a phase occurred.
 func (p *phases) came(phase language.Phase) bool {
 	switch phase {
 	case language.DuringPartition:

@@ -16,14 +16,14 @@ import (
 	"quorumlab/sim"
 )
 
-// This file has what is special about runs whose nodes are a foreign program: see package
-// protocols/maelstrom. Their world has one node more than the scenario, the services, which is
-// why no fault of a timeline strikes it.
+// This file handles runs whose nodes are an external program: see package
+// protocols/maelstrom. Their world has one extra node, for the services; the scenario does
+// not include it, so no timeline fault strikes it.
 
 // Workload is the property that clients see what the workload of a program requires.
 const Workload = "workload"
 
-// WithPrograms returns a lab that can run programs, which a function opens by their paths.
+// WithPrograms returns a lab that can run programs; open opens them by path.
 func (l *Lab) WithPrograms(open func(path string) (maelstrom.Program, error)) *Lab {
 	with := *l
 	with.open = open
@@ -54,8 +54,8 @@ func (l *Lab) program(run *language.Run) (maelstrom.Program, error) {
 	return l.open(run.Program.Path)
 }
 
-// host has the nodes of a setup run the run's program, and adds the services. It returns nil if
-// the run has no program.
+// host makes the nodes of a setup execute the run's program, and adds the services. It
+// returns nil if the run has no program.
 func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maelstrom.Cluster, error) {
 	program, err := l.program(run)
 	if program == nil {
@@ -86,7 +86,7 @@ func NodeNames(run *language.Run) (names []string) {
 	return names
 }
 
-// conditions returns those of a run's links at the start. The links of the services only delay.
+// conditions returns the initial conditions of a run's links. Links to the services only add delay.
 func conditions(run *language.Run) func(from, to protocols.NodeID) network.Conditions {
 	return func(from, to protocols.NodeID) network.Conditions {
 		if int(max(from, to)) > len(run.Cluster.Nodes) {

@@ -5,8 +5,8 @@ import (
 	"quorumlab/checker/linear"
 )
 
-// Properties describes what a scenario may expect beside the invariants of its
-// protocol. They are about a whole run, and judged at its end.
+// Properties describes what a scenario may expect besides its protocol's invariants. These
+// properties concern a whole run and are judged at its end.
 func Properties() []checker.Description {
 	return append(append(guarantees(), levels()...), []checker.Description{
 		{

@@ -11,20 +11,19 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// This file holds runs against a specification of their protocol (package
-// checker/refine), where that is asked for.
+// This file checks runs against a specification of their protocol (package checker/refine),
+// on request.
 
-// Refines reports whether a failure is one of the refinement, which is looked for
-// only if it is asked for.
+// Refines reports whether a failure is a refinement failure; those are looked for only on
+// request.
 func (f *Failure) Refines() bool { return f.Property == refine.Property }
 
-// refinable reports whether some run of a scenario can be held against a
-// specification.
+// refinable reports whether some run of a scenario can be checked against a specification.
 func refinable(s *language.Scenario) bool {
 	return slices.ContainsFunc(s.Runs, func(r language.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 })
 }
 
-// Refinable returns an error if no run of a scenario can be held against a
+// Refinable returns an error if no run of a scenario can be checked against a
 // specification.
 func Refinable(s *language.Scenario) error {
 	if refinable(s) {
@@ -42,8 +41,8 @@ func errUnspecified(s *language.Scenario) error {
 		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
 }
 
-// refinement adds the verdict on the refinement. It comes first: what a run shows
-// otherwise is what came of the step that the specification does not allow.
+// refinement adds the refinement verdict. It comes first: the run's other findings are
+// consequences of the step that the specification does not allow.
 func (j *judgement) refinement() {
 	w := j.x.refinement
 	if w == nil {

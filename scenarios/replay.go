@@ -17,15 +17,14 @@ type section struct {
 	result   *Result
 }
 
-// Replay executes what a trace says again and compares it with the trace, line
-// by line. The error is a *trace.Problem if the file is no sound trace or the
-// runs part.
+// Replay re-executes a trace and compares the result with it, line by line. The error is a
+// *trace.Problem if the file is not a valid trace or the runs diverge.
 func (l *Lab) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 	return l.replayed(ctx, r, false)
 }
 
-// ReplayRefined is Replay, and the runs are held against the specification of their
-// protocol even if the trace does not ask for that.
+// ReplayRefined is like Replay, but checks the runs against their protocol's specification
+// even if the trace does not ask for that.
 func (l *Lab) ReplayRefined(ctx context.Context, r io.Reader) (*Report, error) {
 	return l.replayed(ctx, r, true)
 }
@@ -43,8 +42,8 @@ func (l *Lab) replayed(ctx context.Context, r io.Reader, refine bool) (*Report, 
 	return report, nil
 }
 
-// Sections returns the headers of a trace, and looks at no step of it. The error
-// is a *trace.Problem if it is none.
+// Sections returns a trace's headers without reading its steps. The error is a
+// *trace.Problem if the input is not a trace.
 func (l *Lab) Sections(r io.Reader) ([]trace.Header, error) {
 	reader := trace.NewReader(r)
 	var headers []trace.Header
@@ -119,8 +118,8 @@ func (l *Lab) replaySection(ctx context.Context, reader *trace.Reader, read trac
 	return &section{header: read, scenario: scenario, result: result}, nil
 }
 
-// fits reports whether a header, but for the program's version, is the one that
-// its own scenario gives.
+// fits reports whether a header matches the one its scenario yields, ignoring the program's
+// version.
 func fits(read trace.Header, scenario *language.Scenario, run *language.Run, options Options) bool {
 	made := header(scenario, run, options)
 	made.Document, made.Code = read.Document, read.Code

@@ -10,7 +10,7 @@ import (
 	"quorumlab/sim"
 )
 
-// leaders knows which node leads, from what the nodes note.
+// leaders tracks the leader, based on the nodes' notes.
 type leaders struct {
 	node protocols.NodeID
 	term uint64
@@ -29,12 +29,12 @@ func (l *leaders) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// Leader returns the node that last noted that it leads, of the highest term,
-// unless it has crashed since; 0 if there is none.
+// Leader returns the node that last noted that it leads in the highest term, unless it has
+// crashed since; 0 if there is none.
 func (l *leaders) Leader() protocols.NodeID { return l.node }
 
-// needsLeader reports whether an action, or a part of one, speaks of the leader: then it
-// cannot be carried out without.
+// needsLeader reports whether an action, or part of one, refers to the leader and so cannot
+// be carried out without one.
 func needsLeader(part reflect.Value) bool {
 	switch part.Kind() {
 	case reflect.Slice:

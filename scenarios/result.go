@@ -13,25 +13,25 @@ import (
 // ReportVersion is the version of the JSON forms of Report and SweepReport.
 const ReportVersion = 1
 
-// Report is what executing a scenario, all its runs, with one seed showed. Its
-// JSON form is that of `run --json`.
+// Report is the result of executing all runs of a scenario with one seed. Its JSON form is
+// that of `run --json`.
 type Report struct {
 	Schema   int    `json:"schema"` // ReportVersion
 	Scenario string `json:"scenario"`
 	Seed     uint64 `json:"seed"`
 	Mutant   string `json:"mutant,omitempty"`
-	// Hash is that of the trace: of its only section, or of the hashes of
-	// all sections in order.
+	// Hash is the trace's hash: that of its only section, or of the hashes of all sections
+	// in order.
 	Hash           string            `json:"hash"`
 	Steps          uint64            `json:"steps"`
 	VirtualSeconds float64           `json:"virtual_seconds"`
 	Verdicts       []verdict.Verdict `json:"verdicts"`
 	Availability   []Availability    `json:"availability"`
-	// InDoubt is what being in doubt cost, by run, where anything was.
+	// InDoubt is the cost of being in doubt, for each run where it occurred.
 	InDoubt []InDoubt `json:"in_doubt,omitempty"`
 	// Cost is what operations cost, by run, if it was measured.
 	Cost []RunCost `json:"cost,omitempty"`
-	// Unplayed is what of the scenario never came, and why.
+	// Unplayed lists the scenario's unplayed parts, with reasons.
 	Unplayed []string `json:"unplayed,omitempty"`
 	Runs     []Result `json:"-"`
 }
@@ -56,9 +56,9 @@ func (r *Report) any(is func(verdict.Verdict) bool) bool {
 	return false
 }
 
-// Availability is how many operations of one side were answered ok within the
-// run's deadline, of those that were due while faults lasted (of all, in a run
-// without faults): see measure.Availability.
+// Availability is how many of one side's operations were answered ok within the run's
+// deadline, out of those due during faults (out of all, in a run without faults): see
+// measure.Availability.
 type Availability struct {
 	Run string `json:"run"`
 	measure.SideShare
@@ -83,25 +83,24 @@ type Result struct {
 	Availability []Availability
 	Cost         *cost.Cost // nil if it was not measured
 	InDoubt      *InDoubt   // nil if nothing ever was
-	// Faults are those that took effect, by their beginning.
+	// Faults are the faults that took effect, by start time.
 	Faults []FaultSpan
 	Truth  *Truth // nil if it was not wanted
-	// Unplayed is what of the run never came, and why.
+	// Unplayed lists the run's unplayed parts, with reasons.
 	Unplayed []string
 	// Story is the run's narration, faults and milestones, in order.
 	Story []Line
-	// Reached tells of each thing that was to happen, by phrase, how often it
-	// did.
+	// Reached counts how often each expected event happened, by phrase.
 	Reached map[string]int64
-	// Milestones tells of each of the protocol whether the run came to it (1)
-	// or not (0).
+	// Milestones records, for each protocol milestone, whether the run reached it (1) or
+	// not (0).
 	Milestones map[string]int64
 	// Failure is the error of a node itself (*sim.Failure), nil if none.
 	Failure error
 }
 
-// Moment tells by which steps an operation began and ended; Return is 0 if it
-// never did.
+// Moment holds the steps at which an operation began and ended; Return is 0 if it never
+// ended.
 type Moment struct{ Invoke, Return uint64 }
 
 // Line is one line of the story of a run.

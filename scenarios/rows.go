@@ -7,16 +7,16 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// Row is what a run of the library teaches of a system or claim in the project's source.
+// Row is what a library run teaches about a system or claim in the project's source.
 type Row struct {
 	Row      string `json:"row"`
 	Scenario string `json:"scenario"`
 	Run      string `json:"run"`
 	Lesson   string `json:"lesson"`
-	// Expected has the verdicts that it must come to, holds or violated, by what they are on: a
-	// property, a figure, or what must happen.
+	// Expected has the verdicts it must reach, holds or violated, keyed by subject: a
+	// property, a figure, or a required event.
 	Expected map[string]string `json:"expected"`
-	// Story has those of them that must happen, in the order in which the scenario tells them.
+	// Story lists the required events among them, in the order in which the scenario tells them.
 	Story []string `json:"-"`
 }
 
@@ -44,7 +44,7 @@ func (l *Lab) Rows() ([]Row, error) {
 	return rows, nil
 }
 
-// demanded returns the verdicts that a run must come to.
+// demanded returns the verdicts that a run must reach.
 func demanded(run *language.Run) map[string]string {
 	all := map[string]string{}
 	for property, want := range run.Expect.Properties {

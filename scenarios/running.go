@@ -9,16 +9,16 @@ import (
 	"quorumlab/sim"
 )
 
-// Running is a run that is executed in parts, for who wants to look in between:
-// Begin, Watch, CarryOut, Judge.
+// Running is a run executed in stages, so that callers can inspect it in between: Begin,
+// Watch, CarryOut, Judge.
 type Running struct {
 	x       *execution
 	run     language.Run
 	failure error // of a node
 }
 
-// Begin prepares what Execute executes. The error is one of usage, or of the
-// Trace's writer.
+// Begin prepares the run that Execute would execute. The error is a usage error or comes
+// from the Trace's writer.
 func (l *Lab) Begin(scenario *language.Scenario, run *language.Run, options Options) (*Running, error) {
 	r := &Running{run: Concrete(*run, options.Seed)}
 	var err error
@@ -29,15 +29,14 @@ func (l *Lab) Begin(scenario *language.Scenario, run *language.Run, options Opti
 // Run returns the run, its random operations drawn.
 func (r *Running) Run() *language.Run { return &r.run }
 
-// World returns the world as it is now. It is the run's own: who wants to keep
-// or change it clones it.
+// World returns the current world. It belongs to the run: clone it to keep or change it.
 func (r *Running) World() *sim.World { return r.x.sim.World }
 
 // Watch adds an observer.
 func (r *Running) Watch(o sim.Observer) { r.x.sim.Watch(o) }
 
-// CarryOut executes the run to its end. That a node fails, which ends it early,
-// is no error, but what Judge tells of.
+// CarryOut executes the run to its end. A node failure ends it early but is not an error:
+// Judge reports it.
 func (r *Running) CarryOut(ctx context.Context) error {
 	err := r.x.agenda.carryOut(ctx, r.run.Until)
 	if _, failed := errors.AsType[*sim.Failure](err); failed {
@@ -51,15 +50,15 @@ func (r *Running) CarryOut(ctx context.Context) error {
 	return errors.Join(err, ended)
 }
 
-// Unseen returns the changes of the world of which no step tells, in order.
+// Unseen returns the changes to the world that no step records, in order.
 func (r *Running) Unseen() []sim.Unseen { return r.x.sim.Unseen() }
 
-// Interventions tells what became of each intervention that was come to, in order.
+// Interventions returns the outcome of each intervention that was reached, in order.
 func (r *Running) Interventions() []Done { return r.x.agenda.interventionsDone }
 
 // Done is what became of an intervention.
 type Done struct {
-	// After is the number of steps that were before it.
+	// After is the number of steps that preceded it.
 	After uint64
 	// Done is false if there was nothing (any more) to be done.
 	Done bool

@@ -7,21 +7,21 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// Seen is what clients saw, transactions on lists apart, and what there is to know of it.
+// Seen is what clients saw, excluding list transactions, and the facts needed to judge it.
 type Seen struct {
 	History linear.History
 	Initial map[string]linear.Value // what keys had before it
 	Search  linear.Options
-	// Quiet is when the last fault ended, Settle how long it may take from then on until
-	// all read the same.
+	// Quiet is when the last fault ended; Settle is how long reads may then take to
+	// converge.
 	Quiet, Settle int64
 }
 
-// Settle returns how long it may take in a run until all read the same.
+// Settle returns how long reads may take to converge in a run.
 func Settle(run *language.Run) int64 { return int64(quietFor * run.Deadline) }
 
 // Judge judges it by one of the models Linearizable, Sequential, Causal, Eventual and the
-// session guarantees. The error is that the history is not valid.
+// session guarantees. An error means that the history is invalid.
 func (s Seen) Judge(ctx context.Context, model string) (found linear.Result, err error) {
 	switch model {
 	case Linearizable:
@@ -40,8 +40,8 @@ func (s Seen) Judge(ctx context.Context, model string) (found linear.Result, err
 	return found, err
 }
 
-// observed counts the answers from which a client learned something of the data: no
-// other can contradict the rest of the history.
+// observed counts the answers from which a client learned something about the data: only
+// those can contradict the rest of the history.
 func (s Seen) observed() (n int) {
 	for i := range s.History {
 		if op := &s.History[i]; op.Outcome == linear.OK && op.Kind != linear.Write {
@@ -51,7 +51,7 @@ func (s Seen) observed() (n int) {
 	return n
 }
 
-// Before returns what keys had before a run.
+// Before returns the keys' values before a run.
 func Before(run *language.Run) map[string]linear.Value {
 	values := map[string]linear.Value{}
 	for key, value := range run.Initial {

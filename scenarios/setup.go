@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim"
 )
 
-// auditEvery has one step in so many done twice, to find a node that is not
-// deterministic.
+// auditEvery is the interval at which a step is executed twice, to detect nondeterministic
+// nodes.
 const auditEvery = 4999
 
 // setup makes what a run's worlds share.
@@ -37,8 +37,8 @@ func (l *Lab) setup(run *language.Run, wrap func(protocols.Node) protocols.Node)
 	return s, nil
 }
 
-// clients makes the sessions with all that they will ask. The run must be
-// concrete: its random operations drawn.
+// clients creates the sessions with all their requests. The run must be concrete: its
+// random operations already drawn.
 func clients(run *language.Run) []sim.Client {
 	made := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {

@@ -14,21 +14,20 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Shrunk is the smallest run found that still fails in the same property.
+// Shrunk is the smallest run found that still violates the same property.
 type Shrunk struct {
 	Failure Failure // its Document is the smaller scenario
-	// Faults and Operations are how many lines of the timeline, narration
-	// apart, and how many operations are left. They were FaultsBefore and
-	// OperationsBefore.
+	// Faults and Operations count the remaining timeline lines (excluding narration) and
+	// operations. FaultsBefore and OperationsBefore are the original counts.
 	Faults, FaultsBefore         int
 	Operations, OperationsBefore int
-	// Minimal: without any single one of them it does not fail any more.
+	// Minimal: removing any one of them makes the failure disappear.
 	Minimal bool
 	Tests   int // runs that it took
 }
 
-// focus returns a run of which only what concerns a failure is expected: a
-// smaller run need not show the rest.
+// focus returns a run with only the expectations that concern a failure: a smaller run need
+// not show the rest.
 func focus(run language.Run, failure *Failure) language.Run {
 	if failure.Property != Termination {
 		run.Liveness = 0
@@ -47,11 +46,11 @@ type planned struct {
 	operation *language.Operation
 }
 
-// Shrink makes a failure small: it drops faults and operations as long as the
-// same property fails (ddmin: Zeller and Hildebrandt, "Simplifying and
-// isolating failure-inducing input", 2002), and lets the run end as early as it
-// can. Each try uses the same seed for all that is drawn on the way. The error
-// is the context's, or says that the failure does not fail.
+// Shrink minimizes a failure: it drops faults and operations as long as the same property
+// fails (ddmin: Zeller and Hildebrandt, "Simplifying and isolating failure-inducing input",
+// 2002), and ends the run as early as possible. Each try uses the same seed for all random
+// choices along the way. The error is the context's, or says that the failure does not
+// reproduce.
 func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(string)) (*Shrunk, error) {
 	s := &shrinking{lab: l, ctx: ctx, failure: &failure, run: focus(failure.Document.Runs[0], &failure)}
 	if progress != nil {
@@ -89,7 +88,7 @@ type shrinking struct {
 	run     language.Run // all but what is left out
 	options shrink.Options
 	tests   int
-	// struck: faults took effect in the run that failed, nil before it is made.
+	// struck: whether faults took effect in the failing run; nil until it is executed.
 	struck *bool
 }
 
@@ -151,7 +150,7 @@ func (s *shrinking) witness(run *language.Run) *verdict.Verdict {
 // shrinkBudget bounds the runs of one shrinking.
 const shrinkBudget = 4000
 
-// plan returns all that can be left out of a run.
+// plan returns everything that can be left out of a run.
 func plan(run language.Run) []planned {
 	var items []planned
 	for i := range run.Timeline {
@@ -200,8 +199,8 @@ func fitsIn(items []planned, until time.Duration) bool {
 	})
 }
 
-// FailureOf reads a trace and returns the failure that it ends in, by running
-// its first section that fails again.
+// FailureOf reads a trace and returns the failure that it ends in, by rerunning its first
+// failing section.
 func (l *Lab) FailureOf(ctx context.Context, r io.Reader) (Failure, error) {
 	reports, err := l.replay(ctx, r, false)
 	if err != nil {

@@ -23,15 +23,15 @@ const (
 	speedNodes   = 3
 	speedClients = 12
 	speedKeys    = 16
-	// speedWarm is the part of the steps that comes before the measured ones.
+	// speedWarm is the share of the steps that are run before measuring.
 	speedWarm = 10
-	// speedAnswered is after how many steps it must be seen that clients are answered.
+	// speedAnswered is the number of steps within which clients must get answers.
 	speedAnswered = 20_000
 )
 
-// Speed runs three nodes of a protocol under load for so many steps, on one core, and
-// returns how many it makes in a second, and its allocations a step. What is traced, if
-// that is not nil, gets the trace.
+// Speed runs three nodes of a protocol under load for the given number of steps, on one
+// core, and returns the steps per second and the allocations per step. If traced is not
+// nil, it receives the trace.
 func (l *Lab) Speed(ctx context.Context, protocol string, steps uint64, traced io.Writer) (perSecond, allocations float64, err error) {
 	s, err := l.loaded(protocol, steps, traced)
 	if err != nil {
@@ -88,7 +88,7 @@ type observerFunc func(*sim.Step)
 
 func (f observerFunc) Observe(_ *sim.World, step *sim.Step) { f(step) }
 
-// runSteps runs a simulator until it has done so many steps.
+// runSteps runs a simulator up to the given number of steps.
 func runSteps(s *sim.Simulator, steps uint64) error {
 	const slice, patience = 50 * time.Millisecond, 1000
 	for idle := 0; s.Steps < steps; {
@@ -106,7 +106,7 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 	return nil
 }
 
-// loaded makes a simulator with work for more than so many steps.
+// loaded makes a simulator with work for more than the given steps.
 func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulator, error) {
 	run := &language.Run{Protocol: name, Cluster: language.Cluster{Tick: 200 * time.Millisecond}}
 	setup, err := l.setup(run, nil)
@@ -155,8 +155,8 @@ func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulato
 	return s, nil
 }
 
-// load makes clients that read and write in turn, each as soon as it has its answer. An
-// operation takes several steps, so it lasts.
+// load makes clients that alternate reads and writes, each sent once the last is answered.
+// An operation takes several steps, so the load suffices.
 func load(steps int) []sim.Client {
 	clients := make([]sim.Client, speedClients)
 	for i := range clients {

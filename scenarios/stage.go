@@ -11,30 +11,30 @@ import (
 	"quorumlab/sim"
 )
 
-// Stage is where a run is played. The agenda says what strikes when; a stage has it
-// strike. The simulator is one, and package scenarios/real has another: processes.
+// Stage is where a run is played. The agenda says which fault strikes when; the stage injects it.
+// The simulator is one stage; package scenarios/real has another, made of processes.
 type Stage interface {
-	// InjectFault has a fault strike now, or end. That the stage cannot do it is no error:
-	// Conclude tells of that.
+	// InjectFault starts or ends a fault now. An unsupported fault is not an error:
+	// Conclude reports it.
 	InjectFault(sim.Fault) error
-	// RunUntil lets the run go on to an instant. It returns early, true, when stop says
-	// so, which is asked time and again.
+	// RunUntil advances the run to an instant. It polls stop, and returns true early when
+	// stop says so.
 	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// Reconfigure has a client ask nodes, one after the other, for other members, as its
-	// operation of a number. What comes of it is Related to the run's observers.
+	// Reconfigure makes a client ask nodes in turn for a membership change, as its
+	// operation with the given number. The outcome is Related to the run's observers.
 	Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, number int, members []protocols.NodeID)
 	// Leader returns the node that leads, 0 if there is none.
 	Leader() protocols.NodeID
-	// Conclude ends the run. All that clients and nodes did has been Related to the run's
-	// observers then.
+	// Conclude ends the run. By then, everything clients and nodes did has been Related to
+	// the run's observers.
 	Conclude(ctx context.Context) (Conclusion, error)
 }
 
 // Conclusion is what a Stage other than the simulator knows when a run is over.
 type Conclusion struct {
-	// Findings are those on the protocol's invariants.
+	// Findings are the verdicts on the protocol's invariants.
 	Findings []verdict.Verdict
-	// Unplayed is what of the run could not be played, and why.
+	// Unplayed lists the run's unplayable parts, with reasons.
 	Unplayed []string
 }
 
@@ -43,12 +43,12 @@ type Play struct {
 	Run *language.Run
 	// Service is the protocol of the nodes that are not applications.
 	Service protocols.Protocol
-	// Clients have in their scripts all that they will ask, in order.
+	// Clients have all their requests in their scripts, in order.
 	Clients []sim.Client
-	// Ledger is a simulation of the run in which nodes and clients do nothing. It knows
-	// what is cut, down and paused, for the agenda: a stage injects there what strikes,
-	// and runs it to the instant that it is. What clients and nodes do is Related there.
-	// It may be used by one goroutine at a time.
+	// Ledger is a simulation of the run in which nodes and clients do nothing. It tracks
+	// what is cut, down and paused, for the agenda: a stage injects each fault there too,
+	// and advances it to the current time. What clients and nodes do is Related there. It
+	// may be used by one goroutine at a time.
 	Ledger *sim.Simulator
 }
 
@@ -102,9 +102,8 @@ func (absent) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 // Repaired implements protocols.Repairable: nobody can tell before the run is over.
 func (absent) Repaired() bool { return false }
 
-// Lasting returns the run with another end. What a swarm draws, and the random operations
-// that go on for longest, end as long before that as they did; what is scripted keeps its
-// time.
+// Lasting returns the run with a new end time. The swarm's faults and the longest-running
+// random operations keep their distance from the end; scripted events keep their times.
 func Lasting(run language.Run, until time.Duration) language.Run {
 	later, last := until-run.Until, time.Duration(0)
 	run.Until, run.Random = until, slices.Clone(run.Random)

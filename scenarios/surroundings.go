@@ -12,12 +12,12 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// This file has what a swarm draws before any fault: how many nodes there are, how the
-// protocol is set, and what its links and disks are like.
+// This file holds what a swarm draws before any fault: the number of nodes, the protocol's
+// settings, and how links and disks behave.
 
-// workload draws what clients ask beside the script. Those of a script alone ask now and then,
-// and a fault that meets nothing under way shows nothing: so each goes on with operations like
-// its own until the faults are over. For half of the seeds who writes deletes, too.
+// workload draws client requests in addition to the script. Purely scripted clients ask only now
+// and then, and a fault with nothing in flight shows nothing, so each keeps issuing operations like
+// its own until the faults are over. For half of the seeds, writers also delete.
 func (s *swarm) workload() {
 	run := s.run
 	if run.Program != nil {
@@ -39,11 +39,11 @@ func (s *swarm) workload() {
 	}
 }
 
-// alikeMost is how many operations of a kind each client begins, about, in the phase of faults.
+// alikeMost is roughly how many operations of a kind each client starts in the fault phase.
 const alikeMost = 16
 
-// alike returns generators of operations like those that are scripted: of each client and kind
-// one, with the same keys.
+// alike returns generators of operations like the scripted ones: one per client and kind,
+// with the same keys.
 func alike(run *language.Run) []language.Generator {
 	var generators []language.Generator
 	w := &run.Swarm
@@ -82,9 +82,9 @@ func touched(o *language.Operation) []string {
 	return []string{o.Key}
 }
 
-// size draws how many nodes there are, where the scenario leaves that open. The
-// new ones are like the others; unless all vote they are no members at first, nor for
-// half of the seeds if the protocol has learners.
+// size draws the number of nodes, if the scenario leaves it open. New nodes are like the
+// others; they start as non-members unless all nodes vote, and also for half of the seeds
+// if the protocol has learners.
 func (s *swarm) size() {
 	cluster, few := &s.run.Cluster, s.nodes
 	if s.run.Swarm.Nodes <= few || len(s.run.Applications) > 0 {
@@ -108,8 +108,8 @@ func (s *swarm) size() {
 	}
 }
 
-// server returns one of the servers for any node: those who use them have no disk, and no clock, that
-// counts.
+// server maps any node to one of the servers: the disks and clocks of nodes that use the
+// servers do not matter.
 func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
 	if s.known {
 		return (id-1)%protocols.NodeID(s.nodes-s.protocol.Users) + 1
@@ -117,8 +117,8 @@ func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
 	return id // a protocol of a test
 }
 
-// parameters draws those of the protocol that the scenario leaves open, and that change
-// nothing of what is promised.
+// parameters draws the protocol parameters that the scenario leaves open and that do not
+// affect the guarantees.
 func (s *swarm) parameters() {
 	if !s.known {
 		return // a protocol of a test
@@ -133,8 +133,8 @@ func (s *swarm) parameters() {
 	s.run.Parameters = drawn
 }
 
-// surroundings draws, for half of the seeds, other links and disks than the
-// scenario's: what always takes the same time hides what depends on it.
+// surroundings draws, for half of the seeds, links and disks that differ from the
+// scenario's: constant timing hides timing-dependent behavior.
 func (s *swarm) surroundings() {
 	if s.below(2) == 0 {
 		return
@@ -152,12 +152,12 @@ func (s *swarm) surroundings() {
 	s.run.Cluster.Disk.Latency = network.UniformDelay(force, 4*force)
 }
 
-// spares tells whether the protocol makes progress without a node.
+// spares reports whether the protocol makes progress without a node.
 func (s *swarm) spares(node protocols.NodeID) bool {
 	return s.asks(node, protocols.Protocol.Progresses)
 }
 
-// repairs tells whether the others give a node back what its disk loses.
+// repairs reports whether the other nodes restore what a node's disk loses.
 func (s *swarm) repairs(node protocols.NodeID) bool {
 	return s.asks(node, func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool {
 		return p.Repairs(parameters, members, append(slices.Clone(others), node), others)

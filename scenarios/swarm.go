@@ -13,12 +13,12 @@ import (
 	"quorumlab/sim"
 )
 
-// Swarm returns a run with faults drawn by the seed in the place of the run's
-// own timeline: first a phase of faults of a random subset of the kinds that
-// the scenario allows (Groce et al., "Swarm testing", ISSTA 2012), in which
-// only safety is demanded; then a random majority is healed for good, what is
-// wrong outside it stays so, and progress is demanded. Of the expectations the
-// properties stay: what was expected to be violated may now be or not be.
+// Swarm returns a run whose timeline is replaced with faults drawn by the seed. First comes
+// a phase of faults from a random subset of the kinds that the scenario allows (Groce et
+// al., "Swarm testing", ISSTA 2012), in which only safety is required. Then a random
+// majority is healed for good, faults outside it remain, and progress is required. Of the
+// expectations, the properties are kept; one that was expected to be violated may now hold
+// or not.
 func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), mounts: sim.Stream(seed, "mounts", 0), nodes: len(run.Cluster.Nodes)}
 	s.workload()
@@ -57,22 +57,21 @@ func HasFaults(run *language.Run) bool {
 // swarm draws a timeline.
 type swarm struct {
 	run *language.Run
-	// protocol is what the nodes do; known is false for one of a test.
+	// protocol is the nodes' protocol; known is false for a test protocol.
 	protocol protocols.Protocol
 	known    bool
 	random   sim.Random
 	mounts   sim.Random // draws which disks are exchanged
 	nodes    int
 	kinds    []language.FaultKind // that this seed enables
-	// wide: this seed leaves what is usual, with other parameters, a node that never
-	// returns, and faults from the first instant, some much shorter or longer. The other
-	// half looks deeper.
+	// wide: this seed explores unusual cases: other parameters, a node that never returns,
+	// and faults from the first instant, some much shorter or longer. The other half of the
+	// seeds look deeper.
 	wide    bool
 	entries []language.Entry
-	// busy holds until when each node is down or paused; rotten is the one
-	// node whose records may rot, so that a quorum's disks stay readable, and
-	// rotted tells whether they did, though the node gets nothing back from others, and
-	// gone whether it is down and never comes back.
+	// busy holds until when each node is down or paused. rotten is the one node whose
+	// records may rot, so that a quorum's disks stay readable; rotted is whether they did
+	// although the others restore nothing to it; gone is whether it is down for good.
 	busy   []time.Duration
 	rotten protocols.NodeID
 	rotted bool
@@ -105,8 +104,8 @@ func (s *swarm) draw() {
 	slices.SortStableFunc(s.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// gap draws the time between two faults. Now and then it is of any order of magnitude: what
-// the first leaves half done is over after a round trip.
+// gap draws the time between two faults. Occasionally it has any order of magnitude: work
+// that the first fault interrupts is over after a round trip.
 func (s *swarm) gap(pace time.Duration) time.Duration {
 	every := s.run.Swarm.Every
 	if s.wide && s.below(4) == 0 {
@@ -159,9 +158,9 @@ func (s *swarm) subset(all []language.FaultKind) []language.FaultKind {
 	return chosen
 }
 
-// settle ends the phase of faults: a random majority is whole from now on, and as many
-// more as the protocol needs; what is outside it may be cut off or down for good. (A Restart also calls off the faults that still wait for an
-// fsync.)
+// settle ends the fault phase: from now on a random majority is healthy, plus as many more
+// nodes as the protocol needs; the rest may be cut off or down for good. (A Restart also
+// cancels the faults that still wait for an fsync.)
 func (s *swarm) settle(at time.Duration) {
 	order := s.shuffled()
 	if i := slices.Index(order, s.rotten); s.rotted || s.gone {
@@ -222,7 +221,7 @@ func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
 	case language.FaultDisk:
 		s.disk(node, at, lasts)
 	case language.FaultLinks:
-		// What is under way is to arrive before the phase ends.
+		// Messages in flight must arrive before the phase ends.
 		longest := s.until - at - lasts
 		s.add(at, language.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
 	case language.FaultMembership:
@@ -271,8 +270,8 @@ func (s *swarm) crash(at, lasts time.Duration) {
 	}
 }
 
-// powerFailure stops all nodes at one instant, while their disks are slow: this
-// is when what was acknowledged before it was on disk is lost everywhere.
+// powerFailure stops all nodes at once while their disks are slow, so that anything
+// acknowledged before it reached the disk is lost everywhere.
 func (s *swarm) powerFailure(at, lasts time.Duration) {
 	off := at + s.between(0, lasts)
 	keep := s.keep()
@@ -386,7 +385,7 @@ func (s *swarm) partition(at, lasts time.Duration) {
 	s.add(at, p)
 }
 
-// directions draws which links change: all (nil), those from a node or to one, or one.
+// directions draws which links change: all (nil), those from or to one node, or a single link.
 func (s *swarm) directions() []language.TargetPair {
 	order, shape := known(s.shuffled()), s.below(4)
 	if shape == 0 || s.nodes < 2 {
@@ -406,8 +405,8 @@ func (s *swarm) directions() []language.TargetPair {
 	return pairs
 }
 
-// conditions draws how the links change for a while: a message takes from a part of a
-// round trip to the longest that it may, which can be several reigns.
+// conditions draws a temporary change to the links: message delay ranges from a fraction of
+// a round trip to the maximum allowed, which can span several leader terms.
 func (s *swarm) conditions(longest time.Duration) language.ConditionsChange {
 	share := func(most int) *network.Probability {
 		p := network.Probability(s.below(most + 1))
@@ -470,7 +469,7 @@ func known(nodes []protocols.NodeID) []language.Target {
 
 func (s *swarm) below(n int) int { return int(network.Below(&s.random, uint64(n))) }
 
-// span draws a time, of every order of magnitude alike.
+// span draws a duration; all orders of magnitude are equally likely.
 func (s *swarm) span(least, most time.Duration) time.Duration {
 	least <<= s.below(max(1, bits.Len64(uint64(most/least))))
 	return s.between(least, min(2*least, most))

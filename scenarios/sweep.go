@@ -33,7 +33,7 @@ type Shard struct {
 	Of    int `json:"of"`
 }
 
-// Sweep is a run of scenarios with many seeds.
+// Sweep runs scenarios with many seeds.
 type Sweep struct {
 	Scenarios []*language.Scenario
 	From, To  uint64 // both included
@@ -44,8 +44,8 @@ type Sweep struct {
 	Refine    bool // as in Options
 	// SearchSteps is as in Options.
 	SearchSteps int
-	// Progress, if not nil, is told of each seed that is done. It must be
-	// quick; it is called by one goroutine at a time.
+	// Progress, if not nil, is called for each finished seed. It must be quick; it is
+	// called by one goroutine at a time.
 	Progress func(Progress)
 }
 
@@ -65,8 +65,8 @@ type Failure struct {
 	Mutant string `json:"mutant,omitempty"`
 	// Trace is the file that the trace was saved in, "" if it was not.
 	Trace string `json:"trace"`
-	// Document is the scenario that fails, with the run as its only one and
-	// all that was drawn written out: see Concrete and Swarm.
+	// Document is the failing scenario, reduced to this run, with all random choices
+	// written out: see Concrete and Swarm.
 	Document *language.Scenario `json:"-"`
 }
 
@@ -79,13 +79,13 @@ type SweepReport struct {
 	Mode      Mode      `json:"mode"`
 	Mutant    string    `json:"mutant,omitempty"`
 	Refine    bool      `json:"refine,omitempty"`
-	// Done counts the seeds done; Complete tells that it is all of them.
+	// Done counts the finished seeds; Complete is true if all are finished.
 	Done     uint64    `json:"seeds"`
 	Complete bool      `json:"complete"`
 	Failed   []Failure `json:"failed"` // by seed, scenario, run, mode
-	// Undecided lists verdicts that could not be reached where one was expected, in
-	// the order of Failed. What no run put to the test is there once; what some did
-	// is not. Unknown is their number.
+	// Undecided lists expected verdicts that could not be reached, in the order of Failed.
+	// A property that no run tested is listed once; one that some run tested is not listed.
+	// Unknown is their number.
 	Undecided []Failure `json:"undecided"`
 	Unknown   int       `json:"unknown"`
 	Steps     uint64    `json:"steps"`
@@ -93,16 +93,15 @@ type SweepReport struct {
 	VirtualSeconds float64 `json:"virtual_seconds"`
 	Seconds        float64 `json:"seconds"`
 	SeedsPerHour   float64 `json:"seeds_per_hour"`
-	// Reached counts in how many runs something happened that some run of a
-	// sweep must show: what a scenario expects to happen, as "scenario/run:
-	// phrase", and the protocols' milestones, as "protocol: note". NeverReached
-	// lists what happened in none.
+	// Reached counts, for each event that some run of a sweep must show, the runs in which
+	// it happened: a scenario's expected events, as "scenario/run: phrase", and the
+	// protocols' milestones, as "protocol: note". NeverReached lists those that happened in
+	// no run.
 	NeverReached []string          `json:"never_reached"`
 	Reached      map[string]uint64 `json:"reached"`
-	// Tested counts in how many runs something could have violated an
-	// invariant, as "protocol: invariant", or what else a scenario expects, as
-	// "scenario/run: property". NeverTested lists those that nothing in the whole
-	// sweep put to the test.
+	// Tested counts the runs in which something could have violated an invariant, as
+	// "protocol: invariant", or another expectation of a scenario, as "scenario/run:
+	// property". NeverTested lists those that the whole sweep never tested.
 	NeverTested []string          `json:"never_tested"`
 	Tested      map[string]uint64 `json:"tested"`
 }
@@ -113,8 +112,8 @@ type SeedRange struct {
 	To   uint64 `json:"to"`
 }
 
-// Sweep runs all seeds. If the context ends it returns what is known so far
-// with Complete false; that is no error.
+// Sweep runs all seeds. If the context ends, it returns the results so far with Complete
+// false; that is not an error.
 func (l *Lab) Sweep(ctx context.Context, sweep Sweep) (*SweepReport, error) {
 	if err := sweep.check(); err != nil {
 		return nil, err
@@ -168,9 +167,9 @@ func (s *Sweep) seeds() (first, count uint64) {
 	return first, (s.To-first)/of + 1
 }
 
-// sweepSeeds has Jobs goroutines take seed after seed. What they find is the
-// same however they share the work: the report is put in order at the end. The
-// first error ends all; the end of the context is none.
+// sweepSeeds spreads the seeds over Jobs goroutines. The result does not depend on how they
+// share the work: the report is sorted at the end. The first error stops them all; the end
+// of the context is not an error.
 func (l *Lab) sweepSeeds(ctx context.Context, sweep *Sweep, report *SweepReport) error {
 	first, count := sweep.seeds()
 	var lock sync.Mutex // of the report
@@ -279,7 +278,7 @@ func (r *SweepReport) take(scenario *language.Scenario, result *Result, mode Mod
 	}
 }
 
-// alone returns a scenario with one run only, all drawn and written out.
+// alone returns a single-run scenario with all random choices written out.
 func alone(scenario *language.Scenario, run language.Run) *language.Scenario {
 	run.Swarm = language.Swarm{}
 	s := &language.Scenario{Heading: scenario.Heading, Runs: []language.Run{run}}

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// merge adds what another report, of other seeds, found.
+// merge adds the findings of a report on other seeds.
 func (r *SweepReport) merge(other *SweepReport) {
 	r.Done += other.Done
 	r.Failed = append(r.Failed, other.Failed...)
@@ -48,8 +48,8 @@ func never(counts map[string]uint64) []string {
 	return names
 }
 
-// Inconclusive says why a sweep without a failure shows nothing, or not all that its
-// scenarios are about; "" if it does.
+// Inconclusive says why a sweep without failures shows nothing, or only part of what its
+// scenarios are about; "" if it is conclusive.
 func (r *SweepReport) Inconclusive() string {
 	switch {
 	case r.Done == 0:
@@ -81,8 +81,8 @@ func (r *SweepReport) finish(took time.Duration) {
 	r.NeverReached, r.NeverTested = never(r.Reached), never(r.Tested)
 }
 
-// Merge joins the reports of the shards of one sweep. It is an error if they
-// are not of one sweep, if one is there twice, is missing, or is not complete.
+// Merge joins the reports of the shards of one sweep. It is an error if they come from
+// different sweeps, or if one is duplicated, missing or incomplete.
 func Merge(shards []*SweepReport) (*SweepReport, error) {
 	if len(shards) == 0 {
 		return nil, fmt.Errorf("no reports to merge")
@@ -113,7 +113,7 @@ func Merge(shards []*SweepReport) (*SweepReport, error) {
 	return merged, nil
 }
 
-// fits reports why another report is no shard of the same sweep.
+// fits reports why another report is not a shard of the same sweep.
 func (r *SweepReport) fits(other *SweepReport) error {
 	switch {
 	case other.Schema != r.Schema:

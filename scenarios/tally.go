@@ -25,8 +25,8 @@ type tally struct {
 	notes    []noted                     // of these kinds
 	story    []Line
 	narrator *narrate.Narrator
-	// milestones are those of the protocol, open the places of those that the
-	// run has not come to, by kind.
+	// milestones are the protocol's milestones; open holds the indexes of those not yet
+	// reached, by kind.
 	milestones []protocols.Milestone
 	open       map[protocols.NoteKind][]int
 }
@@ -58,7 +58,7 @@ func newTally(run *language.Run, p *phases, setup *sim.Setup) *tally {
 	return t
 }
 
-// reach takes note of the milestones that a note is of.
+// reach records the milestones that a note matches.
 func (t *tally) reach(note *protocols.Note) {
 	open := t.open[note.Kind]
 	if open == nil {
@@ -72,7 +72,7 @@ func (t *tally) reach(note *protocols.Note) {
 	}
 }
 
-// reached tells of each milestone whether the run came to it.
+// reached reports, for each milestone, whether the run reached it.
 func (t *tally) reached() map[string]int64 {
 	reached := make(map[string]int64, len(t.milestones))
 	for i, m := range t.milestones {
@@ -106,8 +106,8 @@ func (t *tally) tell(at time.Duration, kind LineKind, format string, args ...any
 	t.story = append(t.story, Line{At: at, Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
-// tellOnce tells what is true again and again, such as of a node that learns all from others, once
-// after each fault.
+// tellOnce reports a recurring event, such as a node learning everything from others, only
+// once after each fault.
 func (t *tally) tellOnce(at time.Duration, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	for _, line := range slices.Backward(t.story) {
@@ -141,8 +141,8 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	}
 }
 
-// story returns the narration and what happened, by time; of one instant what
-// is said of a thing comes before it.
+// story returns the narration and the events in time order; within an instant, narration
+// precedes the event it describes.
 func (x *execution) story() []Line {
 	var lines []Line
 	for _, entry := range x.run.Timeline {
@@ -158,8 +158,8 @@ func (x *execution) story() []Line {
 	return lines
 }
 
-// count returns how often what a condition speaks of has happened. If that is never,
-// idle says why it could not have happened, "" if it could.
+// count returns how often a condition's event has happened. If it never has, idle says why
+// it could not have happened, "" if it could.
 func (x *execution) count(c language.Condition) (n int64, idle string) {
 	switch {
 	case c.Note != "":
@@ -238,8 +238,8 @@ func (t *tally) countOperations(c language.Condition, history linear.History) in
 	return n
 }
 
-// touches reports whether an operation is to write a value, or read it, alone or among others;
-// that of a transfer is its amount.
+// touches reports whether an operation writes or reads a value, alone or among others; a
+// transfer's value is its amount.
 func touches(op *linear.Operation, value linear.Value) bool {
 	switch op.Kind {
 	case linear.Read:

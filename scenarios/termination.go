@@ -13,11 +13,11 @@ import (
 	"quorumlab/sim"
 )
 
-// termination judges progress. When the last fault has struck or is over, an operation that
-// begins then must succeed within the run's bound, and nodes must have got back what their
-// disks lost. That is demanded only if the nodes that are whole are enough for the protocol,
-// with its parameters; and of operations only if somebody still asks those nodes in the second
-// half of that time, when no election is under way any more, and the links lose no call.
+// termination judges progress. Once the last fault has struck or ended, an operation that
+// begins must succeed within the run's bound, and nodes must have recovered what their
+// disks lost. This is required only if the healthy nodes are enough for the protocol, with
+// its parameters. For operations, some client must also still ask those nodes in the second
+// half of that time, when elections are over, and the links must lose no call.
 func (j *judgement) termination() (verdict.Judgement, string) {
 	x := j.x
 	if x.run.Liveness == 0 {
@@ -55,13 +55,13 @@ func (j *judgement) termination() (verdict.Judgement, string) {
 	return verdict.Violated, fmt.Sprintf("no operation that began after %v, when the last fault was over, succeeded by %v", from, due)
 }
 
-// core returns the members without whom there is no progress from an instant on; nil if there
-// is none or if it can do without any of them. Enough for it (protocols.Protocol.Progresses)
-// are some who are up, not impaired, reach each other both ways, and lack nothing that
-// their disks lost, or get it back from each other (protocols.Protocol.Repairs). Where that
-// is true of different ones, as with two that are cut from each other and both reach a third,
-// any of them may go on, and leave out who is not among them. (It looks for some around each
-// node; with partitions that split the nodes into groups it finds all.)
+// core returns the members needed for progress from an instant on; nil if there is no progress or
+// no single member is needed. A set that suffices (protocols.Protocol.Progresses) has nodes that
+// are up, not impaired, reach each other both ways, and lack nothing that their disks lost, or
+// recover it from each other (protocols.Protocol.Repairs). If several sets qualify, as when two
+// nodes are cut from each other and both reach a third, any of them may proceed and exclude the
+// nodes outside it. (It looks for a set around each node; with partitions that split the nodes into
+// groups it finds all.)
 func (x *execution) core(from time.Duration) (needed []protocols.NodeID) {
 	w, sets := x.sim.World, x.agenda.configurations()
 	found := false
@@ -82,8 +82,8 @@ func (x *execution) core(from time.Duration) (needed []protocols.NodeID) {
 	return needed
 }
 
-// named returns those of some nodes who surely vote by a change of members that may be under way: of who
-// is to join it names the disk, and that may have been lost before the leader heard of it.
+// named returns those given nodes that are sure to vote under a membership change that may be in progress:
+// the change names a joining node's disk, which may have been lost before the leader heard of it.
 func (x *execution) named(nodes []protocols.NodeID) []protocols.NodeID {
 	members := x.agenda.members.latest()
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
@@ -91,8 +91,8 @@ func (x *execution) named(nodes []protocols.NodeID) []protocols.NodeID {
 	})
 }
 
-// around returns some members who are up and not impaired, and reach each other both ways: the
-// first such node from a position on, and who can join those before it.
+// around returns members that are up, not impaired, and reach each other both ways: the
+// first such node from a position on, plus each node that can join those before it.
 func (x *execution) around(position int, sets [][]protocols.NodeID) (group []protocols.NodeID) {
 	w := x.sim.World
 	for k := range w.Nodes {
@@ -110,8 +110,8 @@ func belongs(node protocols.NodeID, sets [][]protocols.NodeID) bool {
 	return slices.ContainsFunc(sets, func(who []protocols.NodeID) bool { return slices.Contains(who, node) })
 }
 
-// asks reports whether the client of an operation reaches one of some nodes, be it by one that
-// uses them.
+// asks reports whether an operation's client reaches one of the given nodes, possibly via a
+// node that uses them.
 func (x *execution) asks(op *linear.Operation, nodes []protocols.NodeID) bool {
 	w := x.sim.World
 	client := &w.Clients[op.Session-1]

@@ -17,10 +17,10 @@ var translations embed.FS
 // English is the language of the scenarios themselves.
 const English = "en"
 
-// Languages lists those in which lessons tell their story.
+// Languages lists the languages in which lessons are narrated.
 func Languages() []string { return []string{English, "zh"} }
 
-// CheckLanguage returns an error that proposes another if there is none of a name.
+// CheckLanguage returns an error that suggests another language if the name is unknown.
 func CheckLanguage(name string) error {
 	if !slices.Contains(Languages(), name) {
 		return fmt.Errorf("no language %q; %s", name, hint.For(name, Languages()))
@@ -28,8 +28,8 @@ func CheckLanguage(name string) error {
 	return nil
 }
 
-// Translation returns the narration of a scenario, by its name, in a language. It has
-// nothing of a scenario that nobody has translated.
+// Translation returns the named scenario's narration in a language. It is empty for an
+// untranslated scenario.
 func Translation(scenario, to string) (language.Translation, error) {
 	if err := CheckLanguage(to); err != nil || to == English {
 		return nil, err

@@ -17,24 +17,24 @@ import (
 	"quorumlab/sim"
 )
 
-// Truth is what an onlooker who sees all nodes knows of a run and no client
-// does. Reports keep it beside what the clients saw.
+// Truth is what an observer of all nodes knows about a run, and no client does. Reports
+// keep it alongside what the clients saw.
 type Truth struct {
-	// Holdings tells what nodes came to hold, in order; it is empty for a
-	// protocol whose nodes cannot be looked into (protocols.Replica).
+	// Holdings lists what nodes came to hold, in order; it is empty for a protocol whose
+	// nodes cannot be inspected (protocols.Replica).
 	Holdings []measure.Holding
 	// Keepers names, for each key, the nodes that keep a copy of it, if they run at
 	// the end. It is nil where no key has more than one copy (protocols.Protocol.Sharded).
 	Keepers map[string][]string
-	// Requests are those that reached a node, in order.
+	// Requests are the requests that reached a node, in order.
 	Requests []measure.Request
-	// Decisions are those of the nodes on transactions, in order.
+	// Decisions are the nodes' decisions on transactions, in order.
 	Decisions []measure.Decision
-	// Lost and Outrun are the acknowledged writes that no node holds at the end,
-	// by ID. Lost: nobody wrote the key after them. Outrun: a write that was
-	// concurrent to them won, as happens where the last writer wins.
+	// Lost and Outrun are the acknowledged writes that no node holds at the end, by ID.
+	// Lost: nobody wrote the key after them. Outrun: a concurrent write won, as happens
+	// under last-writer-wins.
 	Lost, Outrun []int
-	// LostKnown is false if no node runs at the end that can be looked into.
+	// LostKnown is false if no inspectable node is running at the end.
 	LostKnown bool
 }
 
@@ -46,11 +46,11 @@ type FaultSpan struct {
 	// Groups are the nodes that a cut leaves connected, the largest group first.
 	Groups   [][]string
 	From, To time.Duration
-	// Open: it lasts at the end of the run, which is its To.
+	// Open: it is still active at the end of the run, which is its To.
 	Open bool
 }
 
-// GroupsInWords tells the groups, as "n1 n2 | n3".
+// GroupsInWords formats the groups, as "n1 n2 | n3".
 func (f *FaultSpan) GroupsInWords() string {
 	groups := make([]string, len(f.Groups))
 	for i, group := range f.Groups {
@@ -59,7 +59,7 @@ func (f *FaultSpan) GroupsInWords() string {
 	return strings.Join(groups, " | ")
 }
 
-// Quiet returns when the last fault was over. One that is not lasts to the end of the run.
+// Quiet returns when the last fault ended. A fault that never ends lasts to the end of the run.
 func (r *Result) Quiet() (since int64) {
 	for i := range r.Faults {
 		since = max(since, int64(r.Faults[i].To))
@@ -67,7 +67,7 @@ func (r *Result) Quiet() (since int64) {
 	return since
 }
 
-// FaultsInHistory returns the faults as a history tells them.
+// FaultsInHistory returns the faults as a history records them.
 func (r *Result) FaultsInHistory() []linear.Fault {
 	var faults []linear.Fault
 	for _, f := range r.Faults {
@@ -77,8 +77,8 @@ func (r *Result) FaultsInHistory() []linear.Fault {
 	return faults
 }
 
-// WriteHistory writes what clients saw, and what keys had before: without that nobody could
-// judge it. Transactions on lists, if there are any, go to a file of their own.
+// WriteHistory writes what clients saw, and the keys' initial values, which are needed to
+// judge it. List transactions, if any, go to a separate file.
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.Apart()
 	err := create(file, func(w io.Writer) error {
@@ -165,8 +165,8 @@ func (t *omniscientObserver) stopped(w *sim.World, step *sim.Step) {
 	}
 }
 
-// look compares what a node holds with what it held. What a node holds changes
-// when something is on its disk or when it tells of something.
+// look compares what a node holds with what it held. That changes when something reaches
+// its disk or when it reports something.
 func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 	cell := &w.Nodes[step.Node-1]
 	node, ok := protocols.As[protocols.Replica](cell.Node)
@@ -222,7 +222,7 @@ func (t *omniscientObserver) concluded(x *execution) *Truth {
 	return &t.truth
 }
 
-// keepers tells who keeps which of the keys that anybody ever held.
+// keepers reports which nodes keep each key that any node ever held.
 func (t *omniscientObserver) keepers(running []replica) map[string][]string {
 	found := map[string][]string{}
 	for _, h := range t.truth.Holdings {
@@ -266,8 +266,8 @@ func (x *execution) spansOf() []FaultSpan {
 	return spans
 }
 
-// groups returns the nodes that reach each other, both ways, in spite of cut
-// links, perhaps by way of others: the largest group first.
+// groups returns the nodes that reach each other both ways despite cut links, possibly via
+// other nodes, largest group first.
 func groups(setup *sim.Setup, cut []network.Pair) [][]string {
 	n := len(setup.Names)
 	group := make([]int, n)

@@ -27,7 +27,7 @@ func boundInWords(b language.Bound, unit string) string {
 	return string(b.Relation) + " " + value
 }
 
-// percent shows a share of millionths.
+// percent formats a share given in millionths.
 func percent(millionths int64) string {
 	text := fmt.Sprintf("%d.%04d", millionths/10_000, millionths%10_000)
 	return strings.TrimSuffix(strings.TrimRight(text, "0"), ".") + "%"
@@ -94,7 +94,7 @@ func conditionInWords(c language.Condition, run *language.Run) string {
 	return strings.Join(words, " ")
 }
 
-// rounded leaves out of a duration what nobody reads.
+// rounded drops the insignificant digits of a duration.
 func rounded(d time.Duration) time.Duration {
 	if d >= 10*time.Millisecond {
 		return d.Round(time.Millisecond)

@@ -14,9 +14,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Concrete returns a run in which all random operations are drawn: Random is
-// empty, and Script holds them beside the scripted ones, by their start. Each
-// client draws from a stream of its own.
+// Concrete returns a run in which all random operations are drawn: Random is empty, and
+// Script holds them along with the scripted ones, by start time. Each client draws from its
+// own stream.
 func Concrete(run language.Run, seed uint64) language.Run {
 	if len(run.Random) == 0 {
 		return run
@@ -37,8 +37,8 @@ func Concrete(run language.Run, seed uint64) language.Run {
 	return run
 }
 
-// expected returns about how many operations will be drawn, rather too many, but
-// not more than expectedMax: it saves moving them about as they become more.
+// expected estimates how many operations will be drawn, erring high but at most
+// expectedMax: this avoids copying them as the list grows.
 func expected(random []language.Generator) int {
 	operations := 0
 	for i := range random {
@@ -51,8 +51,8 @@ func expected(random []language.Generator) int {
 
 const expectedMax = 1 << 16
 
-// byStart puts operations in order; of those that start at once the first comes
-// first. It sorts places: to move whole operations about takes far longer.
+// byStart sorts operations by start time, keeping the order of ties. It sorts indexes:
+// moving whole operations takes far longer.
 func byStart(operations []language.Operation) []language.Operation {
 	type start struct {
 		at    time.Duration
@@ -121,7 +121,7 @@ func generate(script []language.Operation, g *language.Generator, client protoco
 	return script
 }
 
-// third draws one of the keys, but neither of two.
+// third draws a key other than the two given.
 func third(keys []string, one, other string, random network.Source) string {
 	rest := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == one || key == other })
 	return rest[network.Below(random, uint64(len(rest)))]
@@ -134,7 +134,7 @@ func unique(client protocols.ClientID, generator, before int) string {
 	return string(strconv.AppendInt(value, int64(before)+1, 10))
 }
 
-// kindAt returns the kind in whose part of all weights a number falls.
+// kindAt returns the kind whose share of the total weight contains a number.
 func kindAt(mix []language.Weight, number int) language.OperationKind {
 	for _, w := range mix {
 		if number < w.Weight {

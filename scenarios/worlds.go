@@ -19,8 +19,7 @@ import (
 	"quorumlab/sim"
 )
 
-// The parameters of a world beside the protocol's own, and the most that they
-// can be.
+// The parameters of a world besides the protocol's own, and their maximum values.
 const (
 	worldNodesMax      = 5
 	worldClientsMax    = 4
@@ -33,7 +32,7 @@ var asks = []string{"turns", "writes", "sides", "parts", "swaps", "moves", "look
 // starts are the values of start.
 var starts = []string{"boot", "rest", "leader"}
 
-// shapeParameters are those of a world that no scenario describes.
+// shapeParameters are the parameters of a world without a scenario.
 func shapeParameters(links protocols.LinkKind) []explore.Parameter {
 	kinds := []string{string(protocols.Datagram), string(protocols.Stream)}
 	if links == protocols.Stream { // such a protocol cannot do with less
@@ -85,7 +84,7 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 	return bounds
 }
 
-// worldParameters are those of the worlds of a protocol, but for its own.
+// worldParameters are the parameters of a protocol's worlds, except its own.
 func worldParameters(protocol protocols.Protocol) []explore.Parameter {
 	return slices.Concat(shapeParameters(protocol.Links), membership(protocol), boundParameters(protocol))
 }
@@ -104,9 +103,8 @@ func checkWorld(protocol protocols.Protocol) error {
 	return nil
 }
 
-// Worlds lists the models of worlds: one a protocol that replicates a store,
-// all nodes wrapped in the mutant of a name unless it is "". The mutant's world is
-// then the default.
+// Worlds lists the world models, one per protocol that replicates a store. Unless mutant is
+// "", all nodes are wrapped in that mutant, and the mutant's world is the default.
 func (l *Lab) Worlds(mutant string) ([]explore.Entry, error) {
 	var found protocols.Mutant
 	if mutant != "" {
@@ -126,8 +124,8 @@ func (l *Lab) Worlds(mutant string) ([]explore.Entry, error) {
 	return entries, nil
 }
 
-// world returns the default world of a protocol: the one that shows a mutant, if that is
-// one of this protocol.
+// world returns a protocol's default world: the one that exposes the mutant, if the mutant
+// belongs to this protocol.
 func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
 	codec, err := l.worldCodec()
 	if err != nil {
@@ -179,8 +177,8 @@ func membership(protocol protocols.Protocol) []explore.Parameter {
 	return []explore.Parameter{explore.Count("members", 0, 0, worldNodesMax, "how many nodes vote at the start, the first ones; 0: all")}
 }
 
-// ownParameters lists the parameters of a protocol, but for those whose name a
-// world has taken.
+// ownParameters lists a protocol's parameters, except those whose names a world already
+// uses.
 func ownParameters(protocol protocols.Protocol) []explore.Parameter {
 	taken := worldParameters(protocol)
 	var own []explore.Parameter
@@ -285,10 +283,10 @@ func share(name, text string) (int64, error) {
 	return int64(value), nil
 }
 
-// rangesNodes is the value of ranges by which every node owns a key.
+// rangesNodes is the value of ranges that gives every node a key.
 const rangesNodes = "nodes"
 
-// eachItsOwn returns the ranges by which node i owns the key ki.
+// eachItsOwn returns the ranges under which node i owns the key ki.
 func eachItsOwn(nodes int) string {
 	var firsts []string
 	for i := 1; i < nodes; i++ {
@@ -328,8 +326,8 @@ func worldClient(i, nodes int, values explore.Values) world.Client {
 	return c
 }
 
-// lookingCommand returns what a client asks that moves between keys of its own, and
-// looks at the next client's: a third one, even if there is no other client.
+// lookingCommand returns the request of a client that transfers between its own keys and
+// reads the next client's key, which is a third key even if there is no other client.
 func lookingCommand(client, n, clients int) protocols.Command {
 	if n == 0 {
 		return machine.Command{Op: machine.Put, Key: worldKey(client), Value: "2"}
@@ -356,8 +354,8 @@ func worldCommand(asks string, client, n int) protocols.Command {
 	return machine.Command{Op: machine.Put, Key: "x", Value: value}
 }
 
-// transact has a client of a commit protocol ask for transactions that write to
-// so many keys, so that most participants take part.
+// transact makes a client of a commit protocol request transactions that write the given
+// number of keys, so that most participants take part.
 func transact(c *world.Client, keys int) {
 	for n := range c.Commands {
 		var writes []machine.Command
@@ -373,7 +371,7 @@ var worldLimits = map[string]string{
 	"start": "rest", "disks": "prompt", "calls": "prompt", "hints": "prompt", "effectless": "skipped",
 }
 
-// withDefaults sets the defaults of parameters; the last that names one counts.
+// withDefaults sets parameter defaults; the last one given for a parameter wins.
 func withDefaults(parameters []explore.Parameter, defaults ...map[string]string) []explore.Parameter {
 	for i := range parameters {
 		for _, some := range defaults {

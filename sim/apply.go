@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// deliver hands the packet to its receiver. A datagram that meets a cut or a
-// node that is down is lost; a stream holds what a cut keeps back.
+// deliver hands the packet to its receiver. A datagram that meets a cut or a node that is
+// down is lost; a stream buffers what a cut blocks.
 func (w *World) deliver(c Choice, step *Step) {
 	receiver := w.cell(c.Peer)
 	if receiver.Up && receiver.Paused {
@@ -28,7 +28,7 @@ func (w *World) deliver(c Choice, step *Step) {
 	}
 }
 
-// disturb does to packets under way what a network may do.
+// disturb applies a network fault to packets in flight.
 func (w *World) disturb(c Choice, step *Step) {
 	switch c.Kind {
 	case Drop:
@@ -182,16 +182,15 @@ func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {
 	cell.Timers = append(cell.Timers, armed)
 }
 
-// launch reports packets that the network itself put under way (the news of a
-// broken stream).
+// launch reports packets that the network itself sent (notices of a broken stream).
 func launch(markers []network.Marker, step *Step) {
 	for _, m := range markers {
 		step.Sent = append(step.Sent, Flight{From: m.From, To: m.To, ID: m.ID, Marker: true})
 	}
 }
 
-// keepAll lets all arrive that a node had sent before it crashed: what is in
-// flight has left it. (What the network loses is the network's choice.)
+// keepAll lets everything arrive that a node sent before it crashed: packets in flight have
+// already left it. (What the network loses is the network's choice.)
 func keepAll(_ protocols.NodeID, inFlight int) int { return inFlight }
 
 func count(b bool) int {

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// auditor has single steps done twice, the second time on a copy of the node,
-// and compares effects and states: a node must be deterministic.
+// auditor executes selected steps twice, the second time on a copy of the node, and
+// compares effects and states: a node must be deterministic.
 type auditor struct {
 	count   uint64
 	node    protocols.NodeID

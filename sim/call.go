@@ -20,8 +20,8 @@ func (w *World) invoke(id protocols.ClientID, step *Step) {
 	step.Client.Invoked = true
 }
 
-// ask sends the open operation to the next contact. A retry carries the same
-// request number, by which the nodes know it.
+// ask sends the open operation to the next contact. A retry carries the same request
+// number, by which the nodes recognize it.
 func (w *World) ask(client *Client, step *Step) {
 	operation := client.Script[client.Next-1]
 	node := client.Contacts[client.Attempt%len(client.Contacts)]
@@ -77,8 +77,8 @@ func (w *World) arrive(id uint64, step *Step) {
 	w.handle(cell, event, step)
 }
 
-// lose loses a request or an answer on its way. The client waits until its
-// timeout: nothing tells it.
+// lose drops a request or an answer in transit. The client is not notified and waits until
+// its timeout.
 func (w *World) lose(id uint64, step *Step) {
 	if at := w.call(id); at >= 0 && (w.Calls[at].Answered || !w.Calls[at].Waiting) {
 		w.Calls = slices.Delete(w.Calls, at, at+1)
@@ -94,7 +94,7 @@ func (w *World) receiver(id uint64) protocols.NodeID {
 	return 0
 }
 
-// call returns where in Calls a call is, -1 if it is over.
+// call returns a call's index in Calls, -1 if it is over.
 func (w *World) call(id uint64) int {
 	for i := range w.Calls {
 		if w.Calls[i].ID == id {
@@ -104,8 +104,8 @@ func (w *World) call(id uint64) int {
 	return -1
 }
 
-// reaches reports whether what a client beside one node sends gets to another;
-// 0 stands for a client that no cut touches.
+// reaches reports whether messages from a client at one node reach another node; 0 stands
+// for a client that no cut affects.
 func (w *World) reaches(from, to protocols.NodeID) bool {
 	return from == to || from == 0 || to == 0 || w.Network.Reachable(from, to)
 }
@@ -121,8 +121,8 @@ func (w *World) reply(node protocols.NodeID, e protocols.Reply, step *Step) {
 	}
 }
 
-// answer gives the client what came back. Only the latest call counts: of the
-// earlier ones it has closed the connection.
+// answer gives the client the response. Only the latest call counts: the client has closed
+// the earlier calls' connections.
 func (w *World) answer(client *Client, call Call, step *Step) {
 	if !client.Open || client.Call != call.ID {
 		return
@@ -136,7 +136,7 @@ func (w *World) answer(client *Client, call Call, step *Step) {
 	w.retry(client, call.Refusal, step)
 }
 
-// expire ends the client's patience with the call.
+// expire times out the client's call.
 func (w *World) expire(c Choice, step *Step) {
 	client := w.client(c.Client)
 	if !client.Open || client.Call != c.ID {
@@ -150,8 +150,8 @@ func (w *World) expire(c Choice, step *Step) {
 	w.retry(client, TimedOut, step)
 }
 
-// retry asks the next contact, or ends the operation: it failed for sure only
-// if no attempt's fate is unknown.
+// retry asks the next contact, or ends the operation: it definitely failed only if no
+// attempt's outcome is unknown.
 func (w *World) retry(client *Client, reason string, step *Step) {
 	if client.Attempt < len(client.Contacts) {
 		w.ask(client, step)

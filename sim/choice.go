@@ -11,7 +11,7 @@ import (
 // Kind is the kind of a Choice.
 type Kind uint8
 
-// The kinds of choice. Behind each stands which fields of Choice it uses.
+// The kinds of choice. Each lists the fields of Choice that it uses.
 const (
 	// Deliver takes packet ID off the link Node→Peer and gives it to Peer.
 	// On a stream ID is that of the oldest packet in flight.
@@ -20,19 +20,18 @@ const (
 	Drop
 	// Duplicate copies packet ID of the datagram link Node→Peer.
 	Duplicate
-	// Corrupt flips bits of packet ID of the link Node→Peer. When it is
-	// delivered the receiver's checksum finds that: a datagram is thrown
-	// away, a stream breaks.
+	// Corrupt flips bits of packet ID of the link Node→Peer. On delivery the receiver's
+	// checksum detects it: a datagram is discarded, a stream breaks.
 	Corrupt
-	// Break breaks the stream between Node and Peer. Of what is in flight
-	// Keep packets of Node→Peer and ID packets of Peer→Node still arrive.
+	// Break breaks the stream between Node and Peer. Of the packets in flight, Keep on
+	// Node→Peer and ID on Peer→Node still arrive.
 	Break
-	// Fire lets the timer that was armed as number ID of Node run out.
+	// Fire fires the timer that Node armed as number ID.
 	Fire
 	// Sync completes the force (fsync) under way on Node's disk.
 	Sync
-	// FailSync ends the force under way on Node's disk in an error. Keep of
-	// the unforced writes are on the disk all the same. It stops the node. ID is as for Crash.
+	// FailSync fails the force in progress on Node's disk, which stops the node. Keep of
+	// the unforced writes reach the disk anyway. ID is as for Crash.
 	FailSync
 	// Crash stops Node. Keep of its unforced writes are on the disk. ID is Torn if the
 	// next one was being written and is torn, Unsaved if a redundant snapshot that
@@ -40,14 +39,14 @@ const (
 	Crash
 	// Restart boots Node from its disk, unless that is another node's.
 	Restart
-	// Pause stops Node's handling of events, Resume lets it go on.
+	// Pause stops Node from handling events; Resume lets it continue.
 	Pause
 	Resume
 	// Invoke lets Client start the next operation of its script.
 	Invoke
 	// Arrive lets call ID of a client, or the answer to it, arrive.
 	Arrive
-	// Expire lets Client wait no longer for the answer to call ID.
+	// Expire makes Client stop waiting for the answer to call ID.
 	Expire
 	// Lose loses call ID of a client, or the answer to it, on the way.
 	Lose
@@ -66,7 +65,7 @@ var kindNames = [...]string{
 	Lose: "lose",
 }
 
-// String returns the kind's name as it stands in traces.
+// String returns the kind's name as it appears in traces.
 func (k Kind) String() string {
 	if int(k) < len(kindNames) && kindNames[k] != "" {
 		return kindNames[k]
@@ -98,8 +97,8 @@ type Choice struct {
 	ID     uint64             `json:"id,omitzero"`
 }
 
-// Step tells what applying one choice or fault did. A caller may use one Step
-// again and again: the slices are emptied, not renewed.
+// Step describes what applying one choice or fault did. A caller may reuse a Step: the
+// slices are emptied, not reallocated.
 type Step struct {
 	// Number counts the steps of a run, from 1. Time is the true virtual
 	// time. Both are the scheduler's.
@@ -108,7 +107,7 @@ type Step struct {
 	// Choice is what was applied; its Kind is 0 if it was a Fault.
 	Choice Choice
 	Fault  *Fault
-	// Done tells that the choice was enabled: something changed.
+	// Done is true if the choice was enabled: something changed.
 	Done bool
 	// Node is the node that handled Event, at its own clock reading Clock,
 	// with Effects; 0 if none did.
@@ -116,7 +115,7 @@ type Step struct {
 	Clock   time.Duration
 	Event   protocols.Event
 	Effects protocols.Effects
-	// Stopped is the node that went down by this step, or did not even boot, 0 if none.
+	// Stopped is the node that went down in this step, or failed to boot; 0 if none.
 	Stopped protocols.NodeID
 	// Refusal says why it did not boot.
 	Refusal string
@@ -125,22 +124,22 @@ type Step struct {
 	Lost int
 	// Client is what a client saw.
 	Client ClientStep
-	// What the step set going, for the scheduler to choose instants for.
+	// What the step started; the scheduler picks the times.
 	Sent  []Flight
 	Armed []Armed
 	Calls []uint64
 	// Syncing: a force began on Node's disk.
 	Syncing bool
-	// Words tell what happened, if it was not in a world: in the run of a model without nodes,
-	// or at a client of real ones. The simulator leaves them empty.
+	// Words describes an event outside any world: in the run of a model without nodes, or
+	// at a client of real nodes. The simulator leaves it empty.
 	Words string
 }
 
-// Flight is a packet under way on the link From→To.
+// Flight is a packet in flight on the link From→To.
 type Flight struct {
 	From, To protocols.NodeID
 	ID       uint64
-	// Marker: it is no message but the news that the stream broke.
+	// Marker: it is not a message but a notice that the stream broke.
 	Marker bool
 }
 
@@ -153,8 +152,8 @@ type Armed struct {
 	Set      time.Duration
 }
 
-// reset makes it a step that did nothing; Number and Time stay. It is done before
-// each step, and to renew the whole costs several times as much as to empty it.
+// reset makes it a step that did nothing; Number and Time stay. It runs before each step,
+// and replacing the whole struct costs several times as much as emptying it.
 func (s *Step) reset() {
 	s.Choice, s.Fault, s.Done = Choice{}, nil, false
 	s.Node, s.Clock, s.Event, s.Effects = 0, 0, nil, s.Effects[:0]

@@ -10,16 +10,15 @@ import (
 type Client struct {
 	ID   protocols.ClientID
 	Name string
-	// Side is a label under which figures are gathered; Place is the node
-	// beside which the client stands: a cut between Place and another node
-	// cuts the client off from that node too. One of Place 0 no cut touches.
+	// Side is a label under which figures are gathered; Place is the node next to which the
+	// client sits: a cut between Place and another node cuts the client off from that node
+	// too. No cut affects a client with Place 0.
 	Side  string
 	Place protocols.NodeID
-	// Contacts are the nodes that it asks, the first first, each for at most
-	// Timeout (true time).
+	// Contacts are the nodes that it asks, in order, each for at most Timeout (true time).
 	Contacts []protocols.NodeID
 	Timeout  time.Duration
-	// Script holds what it will ask; Next is the position of the next one.
+	// Script holds its operations; Next is the index of the next one.
 	Script []Operation
 	Next   int
 	// Open reports whether Script[Next-1] is under way, and how far.
@@ -66,7 +65,7 @@ const (
 	Info Outcome = "info" // nobody knows
 )
 
-// Reasons, beside the protocols' refusals, why an operation did not succeed.
+// Reasons why an operation did not succeed, besides the protocols' refusals.
 const (
 	Crashed  = "crashed"
 	TimedOut = "timeout"

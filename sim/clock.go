@@ -19,7 +19,7 @@ func (c Clock) Read(now time.Duration) time.Duration {
 	return c.Reading + c.Advances(now-c.Base)
 }
 
-// Lasts returns the true time in which the clock advances by d, rounded up.
+// Lasts returns the true time the clock takes to advance by d, rounded up.
 func (c Clock) Lasts(d time.Duration) time.Duration {
 	if c.Drift == 0 {
 		return d
@@ -28,9 +28,8 @@ func (c Clock) Lasts(d time.Duration) time.Duration {
 	return (d/rate)*million + ((d%rate)*million+rate-1)/rate
 }
 
-// Advances returns by how much the reading grows within a true time. The
-// arithmetic is split so that it neither rounds differently nor overflows within
-// a century.
+// Advances returns how much the reading grows in a span of true time. The arithmetic is
+// split so that it neither rounds differently nor overflows within a century.
 func (c Clock) Advances(d time.Duration) time.Duration {
 	return d + (d/million)*time.Duration(c.Drift) + (d%million)*time.Duration(c.Drift)/million
 }

@@ -10,15 +10,14 @@ import (
 // but is not yet forced.
 type Disk struct {
 	Durable protocols.Disk
-	// Pending holds the Persist effects not yet stable, in order. Syncing of
-	// them are covered by the force (fsync) that is under way, if it is not 0.
+	// Pending holds the Persist effects not yet stable, in order. Syncing, if not 0, is how
+	// many of them the force (fsync) in progress covers.
 	Pending []protocols.Persist
 	Syncing int
-	// Saving is the redundant snapshot that is being written beside all that, nil: none.
+	// Saving is the redundant snapshot being written in the background, nil if none.
 	Saving protocols.Write
-	// Full: no force completes; it ends in an error. Failing: the next force
-	// ends in an error (EIO). Either stops the node: after a failed fsync
-	// nobody knows what the disk holds.
+	// Full: every force ends in an error. Failing: the next force ends in an error (EIO).
+	// Either stops the node: after a failed fsync nobody knows what the disk holds.
 	Full, Failing bool
 }
 
@@ -45,7 +44,7 @@ func (d *Disk) Complete() uint64 {
 	return mark
 }
 
-// apply makes one write. Of a redundant snapshot it is only the beginning.
+// apply performs one write. For a redundant snapshot it only starts the write.
 func (d *Disk) apply(write protocols.Write) {
 	save, saves := write.(protocols.SaveSnapshot)
 	if saves && d.Saving != nil {
@@ -59,8 +58,8 @@ func (d *Disk) apply(write protocols.Write) {
 	}
 }
 
-// Saves reports whether a redundant snapshot is being written once so many unforced writes
-// are on the disk.
+// Saves reports whether a redundant snapshot is being written once keep unforced writes are
+// on the disk.
 func (d *Disk) Saves(keep int) bool {
 	saving := d.Saving != nil
 	for _, persist := range d.Pending {
@@ -74,7 +73,7 @@ func (d *Disk) Saves(keep int) bool {
 	return saving
 }
 
-// Unforced returns the number of single writes that a crash may lose, but for Saving.
+// Unforced returns the number of individual writes that a crash may lose, excluding Saving.
 func (d *Disk) Unforced() int {
 	n := 0
 	for _, persist := range d.Pending {
@@ -92,8 +91,8 @@ func (d *Disk) Forced() int {
 	return n
 }
 
-// Crash keeps the first keep unforced writes (all, if there are fewer) and
-// loses the rest. Of a redundant snapshot that is then being written it keeps all or nothing.
+// Crash keeps the first keep unforced writes (all, if there are fewer) and loses the rest.
+// A redundant snapshot being written at that point is kept entirely or not at all.
 func (d *Disk) Crash(keep int, saved bool) {
 	for _, persist := range d.Pending {
 		for _, write := range persist.Writes {
@@ -110,8 +109,8 @@ func (d *Disk) Crash(keep int, saved bool) {
 	d.Pending, d.Syncing, d.Saving, d.Failing = nil, 0, nil, false
 }
 
-// Left returns what a crash leaves that keeps nothing unforced, but the redundant snapshot that
-// is being written if it is saved. It shares no slice with the disk.
+// Left returns what remains after a crash that keeps no unforced writes, except the
+// redundant snapshot being written, if saved is set. It shares no slice with the disk.
 func (d *Disk) Left(saved bool) protocols.Disk {
 	left := Disk{Durable: d.Copy(), Saving: d.Saving}
 	left.Crash(0, saved)
@@ -135,8 +134,8 @@ func (d *Disk) Rot(position uint64) uint64 {
 	return index
 }
 
-// RotMeta makes the durable metadata unreadable. It reports false if there is
-// none that could be read.
+// RotMeta makes the durable metadata unreadable. It reports false if there is no readable
+// metadata.
 func (d *Disk) RotMeta() bool {
 	rots := d.Durable.Meta != nil && !d.Durable.MetaDamaged
 	if rots {
@@ -156,10 +155,10 @@ func (d *Disk) RotSnapshot() bool {
 // Lose makes the disk an empty one: the old one broke, and was replaced.
 func (d *Disk) Lose() { d.Replace(protocols.Disk{}) }
 
-// Replace has a copy of an earlier content take the place of the disk. It has another
-// serial, as it gets it in reality from the node's peers, who know of a later life
-// (network/tcp/founding.go). A copy that nobody can tell from the disk is out of the
-// model: no protocol could be safe with it.
+// Replace replaces the disk with a copy of earlier contents. The copy gets a new serial, as
+// it would in reality from the node's peers, which know of a later incarnation
+// (network/tcp/founding.go). A copy indistinguishable from the disk is outside the model:
+// no protocol could be safe with it.
 func (d *Disk) Replace(earlier protocols.Disk) {
 	serial := d.Durable.Serial + 1
 	d.Durable = (&Disk{Durable: earlier}).Copy()

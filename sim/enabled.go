@@ -5,13 +5,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choices returns every choice that is enabled, each once, in an order that
-// depends on the state alone: links, connections, nodes, clients, calls. Apply
-// makes each of them, and of all others none that differs from these in a
-// field that its kind uses (a Break is listed from the lower node to the
-// higher). Which of the disturbances may happen, and how often, is the
-// caller's to say: all that could are here, so a link with much in flight, or
-// a disk with much unforced, gives many.
+// Choices returns every enabled choice once, in an order that depends only on the state:
+// links, connections, nodes, clients, calls. Apply accepts each of them, and rejects any
+// choice that differs from these in a field that its kind uses (a Break is listed from the
+// lower node to the higher). The caller decides which disturbances may happen, and how
+// often: all possible ones are listed, so a link with many packets in flight, or a disk
+// with many unforced writes, yields many.
 func (w *World) Choices() []Choice {
 	var choices []Choice
 	for i := range w.Network.Links {
@@ -61,7 +60,7 @@ func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 	return choices
 }
 
-// of returns the choice as one of another kind.
+// of returns the choice with its kind changed.
 func (c Choice) of(kind Kind) Choice {
 	c.Kind = kind
 	return c
@@ -131,8 +130,8 @@ func (c *Client) addChoices(choices []Choice) []Choice {
 	return choices
 }
 
-// moves reports whether a call, or the answer to it, can arrive. What a cut
-// loses arrives nowhere, but that too is a step.
+// moves reports whether a call, or the answer to it, can arrive. One lost to a cut arrives
+// nowhere, but that too is a step.
 func (w *World) moves(call *Call) bool {
 	if call.Answered {
 		return true

@@ -13,10 +13,10 @@ import (
 type Fault struct {
 	Kind FaultKind        `json:"kind"`
 	Node protocols.NodeID `json:"node,omitzero"`
-	// Peer is whom Node exchanges its disk with.
+	// Peer is the node that Node swaps disks with.
 	Peer protocols.NodeID `json:"peer,omitzero"`
-	// Pairs are the ordered pairs that CutLinks, HealLinks and SetLinks
-	// concern; nil: all, but none to cut.
+	// Pairs are the ordered pairs that CutLinks, HealLinks and SetLinks affect; nil means
+	// all, but for a cut it means none.
 	Pairs []network.Pair `json:"pairs,omitempty"`
 	// Cut names what CutLinks cuts, so that HealLinks heals just that. ""
 	// in HealLinks heals whatever cuts the pairs.
@@ -26,10 +26,10 @@ type Fault struct {
 	Drift int64         `json:"drift,omitzero"`
 	// Keep is how many unforced writes a crash keeps; -1: all, and a redundant snapshot, too.
 	Keep int `json:"keep,omitzero"`
-	// Torn: the write after them is torn. Before: of CrashAtSync.
+	// Torn: the write after them is torn. Before applies to CrashAtSync.
 	Torn   bool `json:"torn,omitzero"`
 	Before bool `json:"before,omitzero"`
-	// Power: of CrashNode, the node has lost its power: see CrashNode.
+	// Power: the node has lost power; see CrashNode.
 	Power bool `json:"power,omitzero"`
 	// Count is the number of forces until CrashAtSync (1: the next), or the
 	// position of RotRecord.
@@ -38,8 +38,8 @@ type Fault struct {
 	On bool `json:"on,omitzero"`
 	// Conditions are what SetLinks sets.
 	Conditions network.Conditions `json:"conditions,omitzero"`
-	// Disk is what takes the place of the disk that LoseDisk takes: nothing, or what
-	// the disk held By ago.
+	// Disk replaces the disk that LoseDisk removes: it is empty, or holds what the disk
+	// held By ago.
 	Disk protocols.Disk `json:"disk,omitzero"`
 	// Edit is what EditConfig changes.
 	Edit Edit `json:"edit,omitzero"`
@@ -55,15 +55,15 @@ type Edit struct {
 // FaultKind names a Fault in traces.
 type FaultKind string
 
-// The kinds of fault. Behind each stand the fields that it uses.
+// The kinds of fault. Each lists the fields that it uses.
 //
-// A process that crashes leaves a machine that closes its connections: what it
-// had sent still arrives, and its peers learn of the end after
-// Config.DialTimeout, or Config.StreamTimeout later if a cut keeps the news back. One that crashes with its machine's power loses a suffix
-// of what it had sent, and its peers are told nothing: such a connection is half
-// open. A peer learns of it only when it sends and is not answered for
-// Config.StreamTimeout, or is told, by a machine that runs again, that there is
-// no such connection, or when the node connects anew.
+// When a process crashes, its machine closes its connections: what it had sent still
+// arrives, and its peers learn of the crash after Config.DialTimeout, or
+// Config.StreamTimeout later if a cut blocks the notice. When the machine loses power, a
+// suffix of what the process had sent is lost, and its peers are not notified: the
+// connection is half open. A peer finds out only when it sends and gets no answer for
+// Config.StreamTimeout, when the rebooted machine tells it that there is no such
+// connection, or when the node reconnects.
 const (
 	CutLinks    FaultKind = "cut"           // Pairs, Cut
 	HealLinks   FaultKind = "heal"          // Pairs, Cut
@@ -84,15 +84,15 @@ const (
 	RotMeta     FaultKind = "disk-rot-meta"
 	RotSnapshot FaultKind = "disk-rot-snapshot"
 	LoseDisk    FaultKind = "disk-lost" // Node, if it is down: it will boot with an empty disk, or By and Disk
-	// ExchangeDisks gives Node and Peer, if both are down, what the other has: neither boots
-	// until it has its own disk back, or another one.
+	// ExchangeDisks swaps the disks of Node and Peer, if both are down: neither boots until
+	// it has its own disk back, or another one.
 	ExchangeDisks FaultKind = "disks-exchanged"
 	// EditConfig gives Node the configuration that Edit describes, from its next boot on. It does not
 	// boot with one that is invalid or has other terms (protocols.Protocol.Terms).
 	EditConfig FaultKind = "edit"
 )
 
-// injectFault makes the part of a fault that changes the world.
+// injectFault applies the part of a fault that changes the world.
 func (w *World) injectFault(f *Fault, step *Step) {
 	step.reset()
 	step.Choice, step.Fault, step.Done = Choice{}, f, true
@@ -136,7 +136,7 @@ func (w *World) injectFault(f *Fault, step *Step) {
 	}
 }
 
-// heal makes links whole: those of one cut, of some pairs, or all.
+// heal restores links: those of one cut, of some pairs, or all.
 func (w *World) heal(f *Fault) {
 	switch {
 	case f.Cut != "":

@@ -5,12 +5,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// A node that loses its power leaves its connections half open: nobody tells its
-// peers. The marker that tells a peer is in the network at once, as after every
-// break, but has no instant until something makes it due.
+// A node that loses power leaves its connections half open: nobody tells its peers. The
+// marker that notifies a peer enters the network at once, as after every break, but is not
+// scheduled until something makes it due.
 
-// cutPower breaks the connections of a node that is about to lose its power. Of
-// what it had sent on each a suffix, which is drawn, never left it.
+// cutPower breaks the connections of a node that is about to lose power. On each, a random
+// suffix of what it sent never left the node.
 func (s *Simulator) cutPower(node protocols.NodeID) {
 	n := &s.World.Network
 	if n.Kind != protocols.Stream || !s.World.cell(node).Up {
@@ -29,8 +29,8 @@ func (s *Simulator) cutPower(node protocols.NodeID) {
 	s.cutting = false
 }
 
-// probe makes markers due that tell of a power loss: those of peers that have
-// just sent into the void, and those of nodes that have just connected anew.
+// probe schedules the markers that report a power loss: for peers that have just sent into
+// the void, and for nodes that have just reconnected.
 func (s *Simulator) probe() {
 	for _, effect := range s.step.Effects {
 		if send, is := effect.(protocols.Send); is {
@@ -40,7 +40,7 @@ func (s *Simulator) probe() {
 	}
 }
 
-// probed is what the other end of a half-open connection did to learn of it.
+// probed is what the other end of a half-open connection did to discover it.
 type probed uint8
 
 const (
@@ -49,8 +49,8 @@ const (
 	probedAlive        // it sent to one that runs again, which answers
 )
 
-// reveal gives an instant to the marker on the link from a node that lost its
-// power to a peer, one of which has just sent to the other.
+// reveal schedules the marker on the link from a node that lost power to a peer, after one
+// of the two has sent to the other.
 func (s *Simulator) reveal(from, to protocols.NodeID) {
 	l, back := s.link(from, to), s.link(to, from)
 	if l.unheard == 0 {
@@ -77,8 +77,8 @@ func (s *Simulator) reveal(from, to protocols.NodeID) {
 	}
 }
 
-// delayFarewell keeps the news that a node crashed from crossing a cut: the peer
-// learns of it when the link is whole again, or by a timeout of its own.
+// delayFarewell keeps the notice of a node's crash from crossing a cut: the peer learns of
+// it when the link is healed, or through its own timeout.
 func (s *Simulator) delayFarewell(next *due) bool {
 	c := next.choice
 	l := s.link(c.Node, c.Peer)
@@ -94,8 +94,8 @@ func (s *Simulator) delayFarewell(next *due) bool {
 	return true
 }
 
-// redraw gives new instants to the timers that are set at a node whose clock is
-// about to run at another rate: what is left of them is left on that clock.
+// redraw reschedules the timers of a node whose clock rate is about to change: their
+// remaining time is measured on that clock.
 func (s *Simulator) redraw(node protocols.NodeID, drift int64) {
 	now, clock := s.World.Now, s.World.cell(node).Clock
 	after := clock

@@ -8,10 +8,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Choose makes a choice now, out of its turn: somebody decides, not the seed.
-// What was scheduled for the same thing comes to nothing then. It reports
-// whether the choice was enabled. A node that panics or is not deterministic is
-// an error of type *Failure.
+// Choose makes a choice now, out of turn: the caller decides, not the seed. Anything
+// scheduled for the same event then has no effect. It reports whether the choice was
+// enabled. A node that panics or is not deterministic causes an error of type *Failure.
 func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	defer s.rescue(&err)
 	if !s.World.Valid(c) {
@@ -25,7 +24,7 @@ func (s *Simulator) Choose(c Choice) (done bool, err error) {
 	return s.step.Done, s.auditor.failure
 }
 
-// Ask has a client that is idle start an operation now, beyond its script.
+// Ask makes an idle client start an operation now, outside its script.
 func (s *Simulator) Ask(id protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	client := s.World.client(id)
 	if client.Open || client.Next < len(client.Script) {
@@ -37,16 +36,15 @@ func (s *Simulator) Ask(id protocols.ClientID, contacts []protocols.NodeID, numb
 	s.scheduleInvoke(client)
 }
 
-// Hold keeps back what is under way on some links, and what will be, until it
-// is released: neither lost nor, as a cut would have it, about to break. Only
-// Choose still moves it.
+// Hold holds back current and future packets on some links until they are released: they
+// are not lost, and unlike with a cut, nothing breaks. Only Choose can still move them.
 func (s *Simulator) Hold(pairs []network.Pair) {
 	for _, pair := range pairs {
 		s.link(pair.From, pair.To).held = true
 	}
 }
 
-// Release ends Hold: what was due in the meantime comes now.
+// Release ends Hold: packets that became due meanwhile arrive now.
 func (s *Simulator) Release(pairs []network.Pair) {
 	for _, pair := range pairs {
 		l := s.link(pair.From, pair.To)
@@ -73,9 +71,9 @@ func (s *Simulator) withhold(next *due) bool {
 	return l.held
 }
 
-// Postpone has what is scheduled come later by a time above 0: a delivery, a
-// timer, the end of a force, what a client does. It reports whether it was
-// scheduled. What follows it on a stream waits for it.
+// Postpone delays a scheduled choice by a positive duration: a delivery, a timer, the end
+// of a force, or a client action. It reports whether the choice was scheduled. Later
+// packets on a stream wait for it.
 func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 	if c.Kind == Sync && s.World.Valid(c) {
 		c.ID = s.nodes[c.Node-1].forces
@@ -97,7 +95,7 @@ func (s *Simulator) Postpone(c Choice, by time.Duration) bool {
 	return true
 }
 
-// sortQueue makes a queue a heap again in which instants have changed.
+// sortQueue restores the heap order after times in the queue have changed.
 func (s *Simulator) sortQueue() { // a sorted queue is a heap
 	slices.SortFunc(s.queue, func(a, b due) int {
 		if a.before(&b) {

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// InjectFault lets a fault strike now, or end. An observer sees it as a step. A
-// node that panics while it boots ends in an error of type *Failure.
+// InjectFault starts or ends a fault now. An observer sees it as a step. A node that panics
+// while booting causes an error of type *Failure.
 func (s *Simulator) InjectFault(f Fault) (err error) {
 	defer s.rescue(&err)
 	switch f.Kind {
@@ -40,7 +40,7 @@ func (s *Simulator) InjectFault(f Fault) (err error) {
 	return s.auditor.failure
 }
 
-// injectFault does the faults that are no choice of the world.
+// injectFault applies the faults that are not choices of the world.
 func (s *Simulator) injectFault(f Fault) {
 	switch f.Kind {
 	case CrashAtSync:
@@ -72,14 +72,14 @@ func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 	}
 }
 
-// Conditions returns what holds on an ordered pair now.
+// Conditions returns an ordered pair's current conditions.
 func (s *Simulator) Conditions(from, to protocols.NodeID) network.Conditions {
 	return s.link(from, to).conditions
 }
 
-// crash stops a node; keep of its unforced writes are on the disk, all if it is negative or
-// more than there are. All includes a redundant snapshot that is being written; if there is nothing
-// else, none excludes it.
+// crash stops a node; keep of its unforced writes reach the disk, or all if keep is
+// negative or too large. Keeping all includes a redundant snapshot being written; if that
+// is the only write, keeping none excludes it.
 func (s *Simulator) crash(node protocols.NodeID, keep int, torn bool) {
 	disk := &s.World.cell(node).Disk
 	unforced := disk.Unforced()
@@ -106,8 +106,8 @@ func (s *Simulator) unsaved(c Choice) Choice {
 	return c
 }
 
-// undefer lets come anew what came while a node was paused, now that it goes
-// on, or is down: a datagram is lost then, a request refused.
+// undefer requeues what arrived while a node was paused, now that it has resumed or gone
+// down; if it is down, datagrams are lost and requests refused.
 func (s *Simulator) undefer(node protocols.NodeID) {
 	host := &s.nodes[node-1]
 	for _, d := range host.deferred {
@@ -143,8 +143,8 @@ func (s *Simulator) springTrap(c Choice) bool {
 	return true
 }
 
-// forceOutcome turns the end of a force into an error where the disk is full
-// or fails. What such a force left on the disk is drawn: nobody may rely on it.
+// forceOutcome turns the end of a force into an error if the disk is full or failing. What
+// such a force left on the disk is random: nobody may rely on it.
 func (s *Simulator) forceOutcome(c Choice) Choice {
 	cell := s.World.cell(c.Node)
 	if !cell.Up || cell.Disk.Syncing == 0 || !(cell.Disk.Full || cell.Disk.Failing) {

@@ -2,19 +2,18 @@ package sim
 
 import "time"
 
-// patience is when a client loses patience with the call that it made last. Most
-// calls are answered long before, so of all that a client makes only one has its
-// end in the queue: when that comes up and is not the last call's, the last one's
-// takes its turn. A queue that held them all would be many times as long.
+// patience is the timeout of a client's latest call. Most calls are answered long before
+// they time out, so each client has only one timeout in the queue: if it comes up and is
+// not the latest call's, the latest call's timeout replaces it. A queue that held them all
+// would be many times as long.
 type patience struct {
 	last due
-	// queued is the call whose end is in the queue, 0 if none, and at when it is
-	// due there.
+	// queued is the call whose timeout is in the queue, 0 if none; at is when it is due.
 	queued uint64
 	at     time.Duration
 }
 
-// schedulePatience gives an instant to the end of a client's patience.
+// schedulePatience schedules the timeout of a client's call.
 func (s *Simulator) schedulePatience(client *Client) {
 	s.scheduled++
 	p := &s.patiences[client.ID-1]
@@ -27,14 +26,14 @@ func (s *Simulator) schedulePatience(client *Client) {
 	}
 }
 
-// await puts the end of a client's patience with its last call into the queue.
+// await queues the timeout of a client's latest call.
 func (s *Simulator) await(p *patience) {
 	p.queued, p.at = p.last.choice.ID, p.last.at
 	s.queue.push(p.last)
 }
 
-// outlasted reports whether what came up ended a client's patience with a call that
-// was over long ago, and if so puts the next into the queue.
+// outlasted reports whether a choice is the timeout of a call that ended long ago, and if
+// so queues the client's next timeout.
 func (s *Simulator) outlasted(c Choice) bool {
 	p := &s.patiences[c.Client-1]
 	over := c.ID != p.last.choice.ID
@@ -47,8 +46,8 @@ func (s *Simulator) outlasted(c Choice) bool {
 	return over
 }
 
-// putOff has the end of a client's patience come later, and reports whether it was
-// still to come. What is in the queue itself is the caller's to put off.
+// putOff delays a client's timeout, and reports whether it was still pending. The caller
+// must delay any entry in the queue itself.
 func (s *Simulator) putOff(c Choice, by time.Duration) (pending, inQueue bool) {
 	p := &s.patiences[c.Client-1]
 	if p.queued == 0 || p.last.choice != c || p.last.at > Forever-by {

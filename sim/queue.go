@@ -2,16 +2,15 @@ package sim
 
 import "time"
 
-// due is a choice that the simulator has given an instant.
+// due is a choice that the simulator has scheduled.
 type due struct {
 	at     time.Duration
 	number uint64 // breaks ties: earlier scheduled, earlier done
 	choice Choice
 }
 
-// queue is a heap of four children a parent, the earliest first. It is the
-// hottest structure of the simulator: container/heap costs an allocation and
-// two dynamic calls a push.
+// queue is a 4-ary heap, earliest first. It is the simulator's hottest data structure:
+// container/heap costs an allocation and two dynamic calls per push.
 type queue []due
 
 func (d *due) before(other *due) bool {
@@ -33,7 +32,7 @@ func (q *queue) push(d due) {
 	items[i] = d
 }
 
-// pop takes the earliest out; the queue must not be empty.
+// pop removes the earliest entry; the queue must not be empty.
 func (q *queue) pop() due {
 	items := *q
 	first, last := items[0], items[len(items)-1]

@@ -5,8 +5,8 @@ package sim
 // is plain data, and the same on every machine and Go version.
 type Random struct{ State uint64 }
 
-// Stream returns the stream of the given name and index under a seed. Streams
-// are independent: a draw more in one shifts no other.
+// Stream returns the stream of the given name and index under a seed. Streams are
+// independent: an extra draw in one shifts no other.
 func Stream(seed uint64, name string, index uint64) Random {
 	const fnvOffset, fnvPrime = 14695981039346656037, 1099511628211
 	hash := uint64(fnvOffset)

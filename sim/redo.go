@@ -6,31 +6,31 @@ import (
 	"quorumlab/protocols"
 )
 
-// Unseen is a change of the world between two steps, of which no step tells.
+// Unseen is a change to the world between two steps that no step records.
 type Unseen struct {
 	// After is the number of steps before it.
 	After uint64
-	// Asked is what a client was given to ask (Simulator.Ask), if not nil.
+	// Asked, if not nil, is the operation given to a client (Simulator.Ask).
 	Asked *Asked
-	// CalledOff is the node whose next force does not fail after all, if not 0:
-	// its restart was asked for.
+	// CalledOff is the node whose next force will not fail after all, because its restart
+	// was requested; 0 if none.
 	CalledOff protocols.NodeID
 }
 
-// Asked is an operation that a client was given on the way.
+// Asked is an operation given to a client during the run.
 type Asked struct {
 	Client    protocols.ClientID
 	Contacts  []protocols.NodeID
 	Operation Operation
 }
 
-// Unseen returns the changes of the world so far of which no step tells, in
-// order. They are few.
+// Unseen returns the changes to the world so far that no step records, in order. There are
+// few.
 func (s *Simulator) Unseen() []Unseen { return s.unseen }
 
-// Redo makes a step again that a simulator made in a world equal to this: its
-// choice or, if it was one, its fault. step tells what it did. In the hands of
-// an observer a run is so written down in little room, and gone through anew.
+// Redo repeats a step that a simulator made in an equal world: its choice or, if it was a
+// fault, that fault. step receives what it did. This lets an observer record a run
+// compactly and replay it.
 func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Now = at
 	step.Time = at
@@ -41,7 +41,7 @@ func (w *World) Redo(at time.Duration, c Choice, fault *Fault, step *Step) {
 	w.Apply(c, step)
 }
 
-// RedoUnseen makes again what a simulator did between two steps.
+// RedoUnseen repeats what a simulator did between two steps.
 func (w *World) RedoUnseen(u Unseen) {
 	if u.Asked != nil {
 		w.entrust(u.Asked)

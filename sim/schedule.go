@@ -13,7 +13,7 @@ func (s *Simulator) schedule(at time.Duration, c Choice) {
 	s.queue.push(due{at: at, number: s.scheduled, choice: c})
 }
 
-// scheduleConsequences draws an instant for all that the last step set going.
+// scheduleConsequences draws a time for everything the last step started.
 func (s *Simulator) scheduleConsequences() {
 	step := &s.step
 	if s.halfOpen > 0 {
@@ -44,7 +44,7 @@ func (s *Simulator) scheduleConsequences() {
 	}
 }
 
-// link returns an ordered pair. Most pairs of many nodes never speak to each other, so it is made when it is first asked for.
+// link returns an ordered pair. With many nodes most pairs never communicate, so it is created on first use.
 func (s *Simulator) link(from, to protocols.NodeID) *link {
 	i := (int(from)-1)*len(s.nodes) + int(to) - 1
 	if s.links[i] == nil {
@@ -53,8 +53,8 @@ func (s *Simulator) link(from, to protocols.NodeID) *link {
 	return s.links[i]
 }
 
-// scheduleFlight draws the fate of a packet: when it arrives, and whether it
-// is lost, doubled, damaged or overtaken on the way.
+// scheduleFlight draws the fate of a packet: when it arrives, and whether it is lost,
+// duplicated, corrupted or overtaken on the way.
 func (s *Simulator) scheduleFlight(f Flight) {
 	l := s.link(f.From, f.To)
 	choice := Choice{Kind: Deliver, Node: f.From, Peer: f.To, ID: f.ID}
@@ -95,8 +95,8 @@ func (s *Simulator) scheduleFlight(f Flight) {
 	s.schedule(at, choice)
 }
 
-// scheduleDouble lets a duplicate arrive when it was drawn to: it shares what
-// else befell its original, and is not doubled itself.
+// scheduleDouble schedules a duplicate at its drawn time: it otherwise shares its
+// original's fate, and is not duplicated itself.
 func (s *Simulator) scheduleDouble(f Flight, of uint64) {
 	l := s.link(f.From, f.To)
 	at := slices.IndexFunc(l.doubles, func(d double) bool { return d.of == of })
@@ -159,10 +159,9 @@ func (s *Simulator) scheduleInvoke(client *Client) {
 	}
 }
 
-// follow keeps a stream moving after the instant of one of its packets. If the
-// packet could not be delivered because a cut holds the stream, the stream may
-// break after a while; if it could not because it is not the first, it follows
-// the first as soon as that is delivered.
+// follow keeps a stream moving after one of its packets was due. If the packet could not be
+// delivered because a cut blocks the stream, the stream may break after a while; if it was
+// not the first in line, it follows as soon as the first is delivered.
 func (s *Simulator) follow(c Choice) {
 	l := s.link(c.Node, c.Peer)
 	queue := s.World.Network.Link(c.Node, c.Peer).Queue
@@ -186,7 +185,7 @@ func (s *Simulator) follow(c Choice) {
 	}
 }
 
-// resume gives new instants to what was held on streams that are whole again.
+// resume reschedules the packets held on streams that have healed.
 func (s *Simulator) resume() {
 	n := &s.World.Network
 	for i, l := range s.links {

@@ -21,19 +21,17 @@ type Config struct {
 	Seed uint64
 	// Conditions returns the conditions of an ordered pair at the start.
 	Conditions func(from, to protocols.NodeID) network.Conditions
-	// DiskLatency returns what the duration of a force (fsync) of a node is
-	// drawn from.
+	// DiskLatency returns the distribution of a node's force (fsync) durations.
 	DiskLatency func(node protocols.NodeID) network.Distribution
-	// ClientDelay is drawn for each way between a client and a node, on which
-	// a request or an answer is lost with the chance ClientLoss.
+	// ClientDelay is drawn for each trip between a client and a node; a request or an
+	// answer is lost with probability ClientLoss.
 	ClientDelay network.Distribution
 	ClientLoss  network.Probability
-	// StreamTimeout is how long a stream holds what a cut keeps back before
-	// it breaks; DialTimeout is how long a node takes to learn that a peer
-	// cannot be reached.
+	// StreamTimeout is how long a stream buffers what a cut blocks before it breaks;
+	// DialTimeout is how long a node takes to learn that a peer cannot be reached.
 	StreamTimeout, DialTimeout time.Duration
-	// AuditEvery has every so many'th step of a node done twice, on copies,
-	// and compared; 0: never.
+	// AuditEvery is the interval at which a node's step is executed twice, on copies, and
+	// compared; 0: never.
 	AuditEvery uint64
 }
 
@@ -60,8 +58,8 @@ type Simulator struct {
 	rush      int // steps since time went on
 }
 
-// rushMost is how many steps there may be at one instant. The most that a scenario has had are
-// some thousands; a node that sets a timer of no length again and again has no end of them.
+// rushMost is the most steps allowed at one instant. No scenario has had more than a few
+// thousand; a node that keeps setting a zero-length timer would never stop.
 const rushMost = 1_000_000
 
 // link is what the simulator knows of an ordered pair.
@@ -70,23 +68,23 @@ type link struct {
 	conditions network.Conditions
 	latest     time.Duration // when the last packet arrives
 	free       time.Duration // when the sender has sent all it was given
-	// stalled is the number of the choice that will break the stream which a
-	// cut holds, 0 if none does: one of an earlier stall is void.
+	// stalled is the number of the choice that will break the stream blocked by a cut, 0 if
+	// none; a choice from an earlier stall is void.
 	stalled uint64
 	// doubles are the duplicates drawn but not yet made.
 	doubles []double
-	// overdue are packets of a stream whose instant has passed while one
-	// before them was still to come, because the receiver was slow or paused.
+	// overdue are packets of a stream that became due while an earlier one was still
+	// pending, because the receiver was slow or paused.
 	overdue []uint64
 	// held keeps back deliveries: those that were due are withheld.
 	held     bool
 	withheld []due
-	// unheard is the marker which is to tell that the sender lost its power,
-	// 0 if there is none; probed is what the receiver did to learn of it.
+	// unheard is the marker that will report the sender's power loss, 0 if there is none;
+	// probed is what the receiver did to learn of it.
 	unheard uint64
 	probed  probed
-	// farewell is the marker by which the machine of a sender that crashed tells
-	// of it, 0 if there is none; delayed: a cut has kept it back.
+	// farewell is the marker with which a crashed sender's machine reports the crash, 0 if
+	// there is none; delayed: a cut has held it back.
 	farewell uint64
 	delayed  bool
 }
@@ -109,7 +107,7 @@ type host struct {
 	traps        []trap
 }
 
-// trap is a crash at a fsync boundary to come.
+// trap is a crash at a future fsync boundary.
 type trap struct {
 	fault Fault
 	left  uint64 // forces to go
@@ -138,7 +136,7 @@ func NewSimulator(world *World, config Config) *Simulator {
 // Watch adds an observer. All observers see each step in the order added.
 func (s *Simulator) Watch(o Observer) { s.observers = append(s.observers, o) }
 
-// Relate has the observers see a step that was made elsewhere. It gets its number.
+// Relate shows the observers a step that was made elsewhere, and numbers it.
 func (s *Simulator) Relate(step *Step) {
 	s.Steps++
 	step.Number = s.Steps
@@ -150,9 +148,9 @@ func (s *Simulator) Relate(step *Step) {
 // Forever is later than anything.
 const Forever = time.Duration(math.MaxInt64)
 
-// RunUntil runs all that is due up to and including an instant. It returns
-// early, true, when stop (if not nil) says so after a step. A node that
-// panics or is not deterministic ends the run with an error of type *Failure.
+// RunUntil runs everything due up to and including an instant. It returns true early when
+// stop (if not nil) says so after a step. A node that panics or is not deterministic ends
+// the run with an error of type *Failure.
 func (s *Simulator) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	defer s.rescue(&err)
 	for len(s.queue) > 0 && s.queue[0].at <= until {
@@ -223,8 +221,8 @@ func (s *Simulator) rescue(err *error) {
 	}
 }
 
-// postpone puts off what a paused or slow node cannot handle yet, and drops
-// the break of a stream that is whole again and the end of a call that is over.
+// postpone defers what a paused or slow node cannot handle yet, and drops the break of a
+// healed stream and the timeout of a finished call.
 func (s *Simulator) postpone(next *due) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
@@ -251,7 +249,7 @@ func (s *Simulator) postpone(next *due) bool {
 	return next.choice.Kind == Deliver && s.delayFarewell(next)
 }
 
-// handler returns the node that would handle an event by a choice.
+// handler returns the node that would handle a choice's event.
 func (s *Simulator) handler(c Choice) protocols.NodeID {
 	switch c.Kind {
 	case Deliver:
@@ -264,7 +262,7 @@ func (s *Simulator) handler(c Choice) protocols.NodeID {
 	return 0
 }
 
-// choose applies a choice now, and gives instants to what follows from it.
+// choose applies a choice now, and schedules its consequences.
 func (s *Simulator) choose(c Choice) {
 	if c.Kind == Sync {
 		if c.ID != s.nodes[c.Node-1].forces || s.springTrap(c) {
@@ -281,7 +279,7 @@ func (s *Simulator) choose(c Choice) {
 	}
 }
 
-// finish tells the observers of the step and schedules what it set going.
+// finish reports the step to the observers and schedules what it started.
 func (s *Simulator) finish() {
 	if !s.step.Done {
 		return

@@ -21,7 +21,7 @@ type Setup struct {
 	Parameters map[string]string
 	// Names holds the nodes' names; node i+1 has Names[i].
 	Names []string
-	// Members go into every node's Config: who votes at the start, nil for all.
+	// Members go into every node's Config: the initial voters, nil for all.
 	Members []protocols.NodeID
 	// Machine makes the state machine of a node; nil if there is none.
 	Machine func() protocols.StateMachine
@@ -67,8 +67,8 @@ type Cell struct {
 type World struct {
 	State
 	setup *Setup
-	// edits are shared by clones, and never changed in place. Only a fault makes them, so they
-	// are no part of the State that an explorer compares.
+	// edits are shared by clones, and never changed in place. Only a fault makes them, so
+	// they are not part of the State that an explorer compares.
 	edits map[protocols.NodeID]Edit
 }
 
@@ -113,7 +113,7 @@ func (w *World) cell(id protocols.NodeID) *Cell { return &w.Nodes[id-1] }
 
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
-// newNode makes a node of the configuration, as at every boot.
+// newNode makes a node from the configuration, as at every boot.
 func (w *World) newNode(id protocols.NodeID) (protocols.Node, error) {
 	config := protocols.Config{
 		Self: id, Members: slices.Clone(w.setup.Members), Tick: w.setup.Tick, Parameters: w.setup.Parameters,
@@ -160,8 +160,8 @@ func (w *World) Valid(c Choice) bool {
 	return false
 }
 
-// Apply makes one choice and tells in step what it did; step.Done is false,
-// and nothing has changed, if the choice is not enabled.
+// Apply makes one choice and records in step what it did; step.Done is false, and nothing
+// has changed, if the choice is not enabled.
 func (w *World) Apply(c Choice, step *Step) {
 	step.reset()
 	step.Choice = c

@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// newNodeChooser offers the nodes for something to be done with one of them: that
-// of the selected item at first, or of the current step.
+// newNodeChooser offers the nodes as targets for an action, starting at the node of the
+// selected item or of the current step.
 func newNodeChooser(m *Model, title string, intervention func(protocols.NodeID) (trace.Intervention, string)) *chooser {
 	c := &chooser{title: title + " which node?", at: -1}
 	for i := range m.t.World().Nodes {
@@ -39,7 +39,7 @@ func (m *Model) nodeHere() protocols.NodeID {
 	return 0
 }
 
-// nodeText names a node and says how it is.
+// nodeText names a node and gives its status.
 func (m *Model) nodeText(id protocols.NodeID) string {
 	cell := &m.t.World().Nodes[id-1]
 	text := m.t.World().Setup().Name(id)
@@ -127,7 +127,7 @@ func newBranchChooser(m *Model) *chooser {
 	return c
 }
 
-// showBranch goes to a branch, after as many steps.
+// showBranch goes to a branch, at the same step number.
 func (m *Model) showBranch(l *timeline.Line) tea.Cmd {
 	m.t.GoTo(timeline.Position{Line: l, Step: m.t.Step()})
 	return m.search()

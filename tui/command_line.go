@@ -16,13 +16,13 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// spoken is a command that is typed behind a colon.
+// spoken is a command that is typed after a colon.
 type spoken struct {
 	name, args, help string
 	do               func(m *Model, args []string) (tea.Cmd, error)
 }
 
-// commands are all of them: what no key does.
+// commands lists all commands: the actions that have no key.
 func commands() []spoken {
 	return []spoken{
 		{"go", "STEP", "go to a step", (*Model).sayGo},
@@ -38,7 +38,7 @@ func commands() []spoken {
 	}
 }
 
-// command does what was typed behind the colon. Names may be abbreviated.
+// command executes what was typed after the colon. Names may be abbreviated.
 func (m *Model) command(text string) tea.Cmd {
 	words := strings.Fields(text)
 	if len(words) == 0 {

@@ -88,7 +88,7 @@ func (m *Model) openLesson(scenario *language.Scenario) tea.Cmd {
 	return m.open()
 }
 
-// leave goes from a lesson to the contents, and from anything else out.
+// leave goes from a lesson to the contents; from anywhere else it quits.
 func (m *Model) leave() tea.Cmd {
 	if len(m.options.Course) == 0 {
 		return m.quit()
@@ -98,7 +98,7 @@ func (m *Model) leave() tea.Cmd {
 	return nil
 }
 
-// remember keeps how to return to the current position.
+// remember saves how to return to the current position.
 func (m *Model) remember() {
 	m.stop()
 	if m.options.Again != nil && m.t != nil {
@@ -106,8 +106,8 @@ func (m *Model) remember() {
 	}
 }
 
-// next goes on to what matters next: at the end of a run that is the next run and, behind the last, the
-// next lesson.
+// next goes on to what matters next: at the end of a run that is the next run and, after
+// the last run, the next lesson.
 func (m *Model) next() tea.Cmd {
 	if at := m.t.Step(); at < m.t.Last() {
 		m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last()))
@@ -123,10 +123,10 @@ func (m *Model) next() tea.Cmd {
 	return nil
 }
 
-// run is the place of the run that one looks at.
+// run is the index of the run being viewed.
 func (m *Model) run() int { return slices.Index(m.t.Runs(), m.t.Origin().Line) }
 
-// finish notes that a lesson is done, once one has seen the end of a run of it.
+// finish marks a lesson as done once the user has seen the end of one of its runs.
 func (m *Model) finish() {
 	if m.t == nil || m.t.Step() < m.t.Last() {
 		return
@@ -234,7 +234,7 @@ func (m *Model) closing(width int) []string {
 	return lines
 }
 
-// newTerms explains the terms on the screen, and lists all others behind them.
+// newTerms explains the terms on the screen, and lists all others after them.
 func newTerms(m *Model) *chooser {
 	c := &chooser{title: "terms", typing: true}
 	terms, err := m.t.Lab.Glossary(m.options.Lang)

@@ -10,8 +10,8 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// lanes is where in a line of the diagram things are: a lane a node, and one for
-// the clients; what happened stands behind them.
+// lanes is the layout of a diagram line: one lane per node and one for the clients,
+// followed by what happened.
 type lanes struct {
 	number, time, lane int // widths
 	nodes              int
@@ -29,7 +29,8 @@ func newLanes(width int, names []string, steps int) lanes {
 	return l
 }
 
-// at is the column of a node's line; node 0 stands for the clients, and their lane is that of nodes without one, too.
+// at is the column of a node's line; node 0 stands for the clients, whose lane is also used
+// for nodes without their own.
 func (l *lanes) at(node protocols.NodeID) int {
 	if node == 0 || int(node) > l.nodes {
 		return l.nodes*l.lane + l.lane/2
@@ -37,9 +38,9 @@ func (l *lanes) at(node protocols.NodeID) int {
 	return (int(node)-1)*l.lane + l.lane/2
 }
 
-// diagramLines draws the space-time diagram: a line a step, time downward. The current
-// step has a pointer; those in its causal past are bold, with a dot
-// before them; what is still to come is faint.
+// diagramLines draws the space-time diagram: one line per step, time running downward. The
+// current step has a pointer; those in its causal past are bold, with a dot before them;
+// future steps are faint.
 func (m *Model) diagramLines(b box) []string {
 	names := m.t.Nodes()
 	l := newLanes(b.width, names, m.t.Last())
@@ -80,8 +81,8 @@ func (m *Model) emptyDiagram() string {
 	return "nothing happens in this run"
 }
 
-// stepsShown returns the steps that are on the screen, in ascending order: around where one
-// stands, two thirds of them before it.
+// stepsShown returns the steps on the screen, in ascending order: those around the current
+// step, two thirds of them before it.
 func (m *Model) stepsShown(height int) []int {
 	at, last := m.t.Step(), m.t.Last()
 	if m.filter != "" {
@@ -169,8 +170,8 @@ func (m *Model) laneCells(l *lanes, row *timeline.Row, band *timeline.Band) []ru
 	return cells
 }
 
-// ends returns between which lanes a step draws an arrow, if it draws one: 0 is
-// that of the clients.
+// ends returns the lanes between which a step draws an arrow, if it draws one: 0 is the
+// clients' lane.
 func ends(row *timeline.Row) (from, to protocols.NodeID, arrow bool) {
 	switch row.Mark {
 	case timeline.Requests:

@@ -59,7 +59,7 @@ const (
 	actCancel
 )
 
-// binding is one entry of the keyMap: keys that do the same.
+// binding is one entry of the keyMap: keys with the same action.
 type binding struct {
 	act  act
 	keys []string // as Bubble Tea names them; the first is shown in the footer
@@ -132,13 +132,13 @@ func actOf(key string) act {
 	return actNone
 }
 
-// bindingOf returns the keys that do something.
+// bindingOf returns the keys for an action.
 func bindingOf(a act) binding {
 	return keyMap[slices.IndexFunc(keyMap, func(b binding) bool { return b.act == a })]
 }
 
-// footers lists which keys the footer shows: those that matter in the inbox (true),
-// and elsewhere. Help and leaving stand at its end.
+// footers lists which keys the footer shows: those that matter in the inbox (true), and
+// elsewhere. Help and quit come last.
 var footers = map[bool][]act{
 	true:  {actEnter, actDrop, actDelay, actForward, actCrash, actPartition, actUndo, actNextPanel},
 	false: {actNext, actLast, actForward, actTerms, actPrevent, actPartition, actCrash, actNextViolation, actBranches, actNextPanel},

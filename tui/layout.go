@@ -18,7 +18,7 @@ var panelNames = map[panel]string{
 	panelHistory: "history", panelVerdicts: "verdicts", panelNodes: "nodes",
 }
 
-// The sizes from which on there is room for two panels, and for five.
+// The minimum sizes for two panels, and for five.
 const (
 	twoWidth, twoHeight   = 80, 24
 	fiveWidth, fiveHeight = 120, 36
@@ -35,13 +35,13 @@ type box struct {
 type layout struct {
 	nodes   []box // none or one
 	columns [][]box
-	// body is the height of all boxes; narration that of the narration.
+	// body is the height of all boxes, narration the narration's height.
 	body, narration int
 	scrubber        bool
 }
 
-// divide divides a screen. facts is how many lines tell of the nodes, and shown the panel below
-// them. A small screen has only the panel with the focus, and so has one that is zoomed.
+// divide lays out a screen. facts is the number of lines about the nodes, and shown is the
+// panel below them. A small or zoomed screen has only the panel with the focus.
 func divide(width, height, facts int, focus, shown panel, zoomed bool) layout {
 	l := layout{narration: 3, scrubber: true}
 	if height < twoHeight {

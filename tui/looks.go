@@ -122,7 +122,7 @@ func (m *Model) search() tea.Cmd {
 	}
 }
 
-// takeFound records what a search found, and goes to the next of it.
+// takeFound records a search's results, and goes to the next match.
 func (m *Model) takeFound(steps []int) {
 	m.found = steps
 	if len(m.found) == 0 {
@@ -132,7 +132,7 @@ func (m *Model) takeFound(steps []int) {
 	}
 }
 
-// predict asks for a prediction, if a question is told here.
+// predict asks for a prediction, if a question is shown here.
 func (m *Model) predict() tea.Cmd {
 	cue, ok := m.t.Line().CueAt(m.t.Step())
 	if !ok || cue.Answer == "" {
@@ -146,7 +146,7 @@ func (m *Model) predict() tea.Cmd {
 	})
 }
 
-// reason returns the violation that one stands at, nil if none.
+// reason returns the violation at the current step, nil if none.
 func (m *Model) reason() *timeline.Property {
 	for _, v := range m.t.Violations() {
 		if v.First == m.t.Step() {
@@ -156,7 +156,7 @@ func (m *Model) reason() *timeline.Property {
 	return nil
 }
 
-// told is what is to be read at the current step, as a whole.
+// told is the full text to be read at the current step.
 func (m *Model) told() string {
 	text := ""
 	for _, v := range m.t.Violations() {

@@ -60,7 +60,7 @@ type work struct {
 	cancel     context.CancelFunc
 }
 
-// speeds are how many steps a second are played.
+// speeds are the playback speeds, in steps per second.
 var speeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 
 // NewModel returns the screen at its start.
@@ -114,7 +114,7 @@ type (
 	hashMsg     struct{ at timeline.Position }
 )
 
-// begin starts work in the background, in the place of any other.
+// begin starts work in the background, replacing any other.
 func (m *Model) begin(what string) (ctx context.Context, generation int) {
 	m.stop()
 	ctx, m.work.cancel = context.WithCancel(m.ctx)
@@ -122,7 +122,7 @@ func (m *Model) begin(what string) (ctx context.Context, generation int) {
 	return ctx, m.work.generation
 }
 
-// stop ends the work in the background: what it brings is thrown away.
+// stop ends the background work and discards its result.
 func (m *Model) stop() {
 	if m.work.cancel != nil {
 		m.work.cancel()
@@ -130,7 +130,7 @@ func (m *Model) stop() {
 	m.work = work{generation: m.work.generation + 1}
 }
 
-// current reports whether what some work brings is still wanted, and ends it.
+// current reports whether some work's result is still wanted, and ends that work.
 func (m *Model) current(generation int) bool {
 	if generation != m.work.generation {
 		return false
@@ -155,8 +155,7 @@ func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return m, tea.Batch(cmd, m.hashLater())
 }
 
-// hashLater has the world hashed that is shown, if that takes a while, as soon as
-// somebody stands still.
+// hashLater hashes the displayed world, if that is slow, as soon as the user stops moving.
 func (m *Model) hashLater() tea.Cmd {
 	if m.t == nil || m.hashing {
 		return nil
@@ -194,7 +193,7 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 	return nil
 }
 
-// arrived records what the background brings.
+// arrived records the result of background work.
 func (m *Model) arrived(msg tea.Msg) tea.Cmd {
 	switch msg := msg.(type) {
 	case openedMsg:
@@ -260,7 +259,7 @@ func (m *Model) opened(msg openedMsg) tea.Cmd {
 	return tea.Batch(cmds...)
 }
 
-// judge has a line judged in the background: its verdicts come a little later.
+// judge judges a line in the background: its verdicts come a little later.
 func (m *Model) judge(l *timeline.Line) tea.Cmd {
 	if l.Result() != nil {
 		return nil
@@ -272,7 +271,7 @@ func (m *Model) judge(l *timeline.Line) tea.Cmd {
 	}
 }
 
-// standAtViolation goes to the first violation, if that is where one wants to be.
+// standAtViolation goes to the first violation, if the user asked for that.
 func (m *Model) standAtViolation(l *timeline.Line) {
 	if m.options.At != AtViolation || m.t == nil || m.t.Line() != l {
 		return
@@ -304,7 +303,7 @@ func (m *Model) drafted(msg draftedMsg) tea.Cmd {
 	return tea.Batch(m.judge(msg.line), m.search())
 }
 
-// Move moves by some steps, or by so many of those that the filter lets through.
+// Move moves by a number of steps, counting only those that pass the filter, if any.
 func (m *Model) Move(by int) {
 	m.message = ""
 	if m.filter == "" {
@@ -319,7 +318,7 @@ func (m *Model) Move(by int) {
 	}
 }
 
-// nextOf returns the first of growing numbers above one; lastOf the last below.
+// nextOf returns the first number above than in an ascending list; lastOf the last below.
 func nextOf(all []int, than, otherwise int) int {
 	if at, _ := slices.BinarySearch(all, than+1); at < len(all) {
 		return all[at]
@@ -343,12 +342,12 @@ func (m *Model) divide() {
 	m.layout = divide(m.width, m.height, facts, m.focus, m.shown, m.zoomed || m.opens())
 }
 
-// opens reports whether the first page is shown: until one goes on, or looks at another panel.
+// opens reports whether the first page is shown: it is until the user moves on or views another panel.
 func (m *Model) opens() bool {
 	return m.t != nil && m.t.Step() == 0 && m.focus == panelDiagram && m.filter == ""
 }
 
-// glance returns what there is to say of the nodes, remembered like the inbox.
+// glance returns the facts about the nodes, cached like the inbox.
 func (m *Model) glance() []timeline.Fact {
 	if m.factsAt != m.t.At() {
 		m.facts, m.factsAt = m.t.Glance(), m.t.At()
@@ -365,8 +364,7 @@ func (m *Model) attend(p panel) {
 	m.divide()
 }
 
-// inbox returns the items of the inbox that is shown, remembered as long as one
-// stands where one stood.
+// inbox returns the items of the displayed inbox, cached while the position stays the same.
 func (m *Model) inbox() []timeline.Item {
 	if m.itemsAt != m.t.At() {
 		m.items, m.itemsAt = m.t.Inbox(), m.t.At()

@@ -9,7 +9,7 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// column shows one node, or several that hold the same.
+// column shows one node, or several with the same values.
 type column struct {
 	name   string
 	sign   string // that the node is down
@@ -27,7 +27,7 @@ func (m *Model) nodeLines(b box) []string {
 	if len(facts) == 0 {
 		return []string{"nothing is known of the nodes"}
 	}
-	// Where there is no room for all, facts on which the nodes agree go first, from the bottom up.
+	// If there is no room for all facts, those on which the nodes agree are dropped first, from the bottom up.
 	for i := len(facts) - 1; i > 1 && len(facts) >= b.height && m.focus != panelNodes; i-- {
 		values := slices.DeleteFunc(slices.Clone(facts[i].Values), func(value string) bool { return value == "" })
 		if len(values) != 1 && len(slices.Compact(values)) <= 1 {

@@ -20,8 +20,8 @@ type overlay interface {
 	hint() string
 }
 
-// choice is one entry of a chooser; why says why it cannot be chosen, if not "", and head
-// is what stands above it and those that follow.
+// choice is one entry of a chooser; why, if not "", says why it cannot be chosen, and head
+// is the heading above it and those that follow.
 type choice struct {
 	text, why, head string
 	then            func(m *Model) tea.Cmd
@@ -32,7 +32,7 @@ type chooser struct {
 	title   string
 	choices []choice
 	at      int // of those that the filter leaves
-	// typing: letters make the filter, and are no keys.
+	// typing: letters go to the filter, and do not act as keys.
 	typing bool
 	filter string
 	// other takes keys that a list does not know; nil if none do anything.
@@ -40,7 +40,7 @@ type chooser struct {
 	keys  string // what they do, for the footer
 }
 
-// left returns the entries that have the filter's words in them.
+// left returns the entries that contain the filter's words.
 func (c *chooser) left() []choice {
 	var left []choice
 	for _, one := range c.choices {

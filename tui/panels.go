@@ -46,8 +46,7 @@ func (m *Model) inboxLines(b box) []string {
 	return append(lines, fill(folded(m.say(string(item.Kind))+": "+m.say(about), b.width), b.width, foot)...)
 }
 
-// itemText shows an item: its glyph, where from and to, its name, and when it is to
-// come.
+// itemText shows an item: its glyph, source and destination, its name, and when it is due.
 func (m *Model) itemText(i *timeline.Item, width int) string {
 	name := m.t.World().Setup().Name
 	text := i.Kind.Glyph() + " "
@@ -241,7 +240,7 @@ type diffCache struct {
 	width int
 }
 
-// nextBase compares with the next thing that there is to compare with.
+// nextBase switches to the next available base for comparison.
 func (m *Model) nextBase() {
 	all := []diffBase{{}}
 	for _, mark := range m.t.Marks() {
@@ -304,7 +303,7 @@ func (m *Model) differenceLines(b box) []string {
 	return lines
 }
 
-// changeLines shows what differs: signs and words, beside colours.
+// changeLines shows what differs, with signs and words as well as colours.
 func (m *Model) changeLines(changes []state.Change, width int) []string {
 	var lines []string
 	for _, c := range changes {

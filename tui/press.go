@@ -148,7 +148,7 @@ func (m *Model) tick(msg tickMsg) tea.Cmd {
 	return nil
 }
 
-// asks reports whether a question is told here first, and not answered yet.
+// asks reports whether an unanswered question first appears here.
 func (m *Model) asks() bool {
 	cue, told := m.t.Line().CueAt(m.t.Step())
 	_, answered := m.quiz.Predicted(m.t.Line(), cue)
@@ -208,7 +208,7 @@ func (m *Model) withItem(verb timeline.Verb) tea.Cmd {
 	return m.do(items[m.selected].Intervention(verb))
 }
 
-// prevent keeps the last planned fault before at the current step from happening.
+// prevent cancels the last planned fault before the current step.
 func (m *Model) prevent() tea.Cmd {
 	if p, intervention, fault := m.t.Line().Prevent(m.t.Step()); fault > 0 {
 		return m.execute(p, intervention)

@@ -17,15 +17,15 @@ type Options struct {
 	// Subject has no scenario if the contents are shown first.
 	Subject *timeline.Subject
 	Run     int // the run shown first
-	// At is the step at first, or AtViolation; "": the start.
+	// At is the initial step, or AtViolation; "": the start.
 	At string
-	// Course is what leaving a lesson leads to, told in Lang; without one it leads out. Done are the
-	// lessons of which somebody saw the end, and Keep keeps them.
+	// Course is shown, in Lang, when the user leaves a lesson; without one, leaving quits.
+	// Done are the lessons that the user has finished, and Keep saves them.
 	Course []scenarios.Chapter
 	Lang   string
 	Done   []string
 	Keep   func(done []string) error
-	// Verify makes sure of a trace, in the background; nil if there is none.
+	// Verify checks a trace, in the background; nil if there is none.
 	Verify func(context.Context) error
 	// Again returns the command line that opens the current position.
 	Again func(*timeline.Timeline) string
@@ -37,7 +37,7 @@ type Options struct {
 // AtViolation stands for the step of the first violation.
 const AtViolation = "violation"
 
-// Show shows the stepper on a terminal until it is left, and writes then how to come
+// Show runs the stepper on a terminal until the user quits, and then prints how to come
 // back.
 func Show(ctx context.Context, options Options) error {
 	m := NewModel(ctx, options)

@@ -13,8 +13,8 @@ import (
 // textMax is where a line of Text is cut, in characters.
 const textMax = 800
 
-// Text writes a line of a timeline as plain text, a line an event: narration and
-// violations stand where they belong. The line must be judged.
+// Text writes a line of a timeline as plain text, one line per event, with narration and
+// violations in their places. The line must be judged.
 func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
 	text := textWriter{w: w}
 	title := l.Name
@@ -70,7 +70,7 @@ func (t *textWriter) event(number string, at time.Duration, sign, text string) {
 	t.printf("%7s %10s  %s %s\n", number, timeline.Seconds(at), sign, strings.ReplaceAll(text, "\n", " "))
 }
 
-// cues writes the narration that is told up to a step, and takes it away.
+// cues writes the narration up to a step, and removes it from the list.
 func (t *textWriter) cues(cues *[]timeline.Cue, step int) {
 	for len(*cues) > 0 && (*cues)[0].Step <= step {
 		c := (*cues)[0]

@@ -30,7 +30,7 @@ func cut(text string, width int) string {
 	return lipgloss.NewStyle().MaxWidth(width).Render(text)
 }
 
-// fill makes a block of exactly so many lines of the given number of columns.
+// fill makes a block with exactly the given numbers of lines and columns.
 func fill(lines []string, width, height int) []string {
 	block := make([]string, 0, height)
 	for i := range height {

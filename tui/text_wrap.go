@@ -5,9 +5,9 @@ import (
 	"unicode"
 )
 
-// Wrap breaks a text into lines, at least one, at spaces and between Chinese characters,
-// which take two columns each. Of the first line some columns are used already. A word
-// that is wider than a line stays whole.
+// Wrap breaks a text into one or more lines, at spaces and between Chinese characters,
+// which take two columns each. Some columns of the first line are already used. A word that
+// is wider than a line stays whole.
 func Wrap(text string, width, used int) []string {
 	var lines []string
 	line, length := "", used
@@ -27,13 +27,13 @@ func Wrap(text string, width, used int) []string {
 	return append(lines, line)
 }
 
-// Signs that no line may begin or end with.
+// Punctuation that no line may begin or end with.
 const (
 	notFirst = "，。；：？！、）》」』”’%…)]},.;:?!"
 	notLast  = "（《「『“‘([{"
 )
 
-// pieces cuts a word where a line may end in it: beside a Chinese character.
+// pieces splits a word where a line may break: next to a Chinese character.
 func pieces(word string) []string {
 	var all []string
 	last := rune(0)
@@ -50,7 +50,7 @@ func pieces(word string) []string {
 	return all
 }
 
-// wide reports whether a character is Chinese, or a sign of Chinese text.
+// wide reports whether a character is Chinese or Chinese punctuation.
 func wide(r rune) bool {
 	return unicode.Is(unicode.Han, r) || r >= '\u3000' && r <= '\u303f' || r >= '\uff00' && r <= '\uffef'
 }

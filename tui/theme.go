@@ -18,9 +18,9 @@ const (
 
 func glyphOf(m timeline.Mark) rune { return m.Glyph() }
 
-// theme has every colour of the screen. The hues are those of Okabe and Ito's
-// palette, which people tell apart who do not see red and green apart; none of
-// them carries a meaning without a glyph or a word.
+// theme has every colour of the screen. The hues are from Okabe and Ito's palette, which
+// people with red-green colour blindness can tell apart; none of them carries a meaning
+// without a glyph or a word.
 type theme struct {
 	title, faint, strong, selected, key lipgloss.Style
 	holds, violated, open, fault        lipgloss.Style

@@ -20,8 +20,7 @@ func (m *Model) View() tea.View {
 	return v
 }
 
-// Screen returns the lines of the screen, exactly as many as it is high and each as
-// wide as it is.
+// Screen returns the lines of the screen, filling exactly its height and width.
 func (m *Model) Screen() []string {
 	if m.t == nil {
 		return m.blank()
@@ -65,7 +64,7 @@ func (m *Model) status() string {
 	return m.statusLine(name, fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), timeline.Seconds(l.Time(step)), hash))
 }
 
-// statusLine adds to the first line what goes on.
+// statusLine adds the current activity to the first line.
 func (m *Model) statusLine(name, right string) string {
 	switch {
 	case m.playing:
@@ -76,8 +75,8 @@ func (m *Model) statusLine(name, right string) string {
 	return fit(name, m.width-Columns(right)) + right
 }
 
-// scrubber shows the whole line in a row: faults, violations, questions, marks, and
-// at the current step.
+// scrubber shows the whole line in one row: faults, violations, questions, marks, and the
+// current step.
 func (m *Model) scrubber() string {
 	cells := []rune(strings.Repeat("─", m.width))
 	place := func(step int) int {
@@ -166,15 +165,15 @@ func (m *Model) panel(b box) []string {
 	}
 }
 
-// scrolled returns the lines of a panel from where it is scrolled to.
+// scrolled returns the lines of a panel from its scroll position on.
 func (m *Model) scrolled(b box, lines []string) []string {
 	top := max(0, min(m.scroll[b.panel], len(lines)-b.height))
 	m.scroll[b.panel] = top
 	return lines[top:]
 }
 
-// narration is what is told at the current step: a violation and its reason before
-// all, then the scenario's words or, where it has none, what happened.
+// narration is the text shown at the current step: first a violation and its reason, then
+// the scenario's words or, if it has none, what happened.
 func (m *Model) narration() []string {
 	if v := m.reason(); v != nil {
 		return m.narrationLines(m.theme.violated, m.say(v.Line()))
@@ -182,8 +181,8 @@ func (m *Model) narration() []string {
 	return m.narrationLines(m.theme.strong, m.toldHere())
 }
 
-// toldHere is what is told at the current step: the scenario's words or, where it has none or
-// the user intervened, what happened. A question is answered by whoever predicts, or goes on.
+// toldHere is the text for the current step: the scenario's words or, if it has none or the user
+// intervened, what happened. A question's answer appears once the user predicts or moves on.
 func (m *Model) toldHere() string {
 	l, step := m.t.Line(), m.t.Step()
 	cue, ok := l.CueAt(step)
@@ -205,7 +204,7 @@ func (m *Model) toldHere() string {
 	return "» " + prediction + m.say("In fact: ") + cue.Answer
 }
 
-// narrationLines breaks a text into the lines that there are for it; t shows the rest.
+// narrationLines wraps a text into the lines available for it; t shows the rest.
 func (m *Model) narrationLines(style interface{ Render(...string) string }, text string) []string {
 	lines := folded(text, m.width)
 	if n := m.layout.narration; len(lines) > n {
@@ -221,8 +220,8 @@ func (m *Model) narrationLines(style interface{ Render(...string) string }, text
 
 const beingJudged = "the run is being judged …"
 
-// verdictLine says how the properties stand: what is violated by name, the rest as
-// numbers.
+// verdictLine shows the status of the properties: violated ones by name, the rest as
+// counts.
 func (m *Model) verdictLine() string {
 	all := m.t.Properties()
 	if all == nil {
@@ -262,7 +261,7 @@ func (m *Model) hintOf(a act) string {
 	return m.theme.key.Render(strings.Fields(b.show)[0]) + " " + m.say(b.foot)
 }
 
-// footer is the last line: what was said last, or the keys that matter here.
+// footer is the last line: the latest message, or the keys that matter here.
 func (m *Model) footer() string {
 	switch o := m.overlay.(type) {
 	case *prompt:

@@ -6,12 +6,11 @@ import (
 	"go/types"
 )
 
-// A compiler may compute x*y + z in one fused instruction, also when the
-// product was computed by an earlier statement or in a function that it
-// inlines; the processors that have the instruction then round once instead of
-// twice. By the language specification only an explicit conversion of the
-// product prevents it. So a floating-point product must be converted at once,
-// or go where no sum can take it up: a comparison, a division, another product.
+// A compiler may compute x*y + z in one fused instruction, even if the product comes from
+// an earlier statement or an inlined function; processors that have the instruction then
+// round once instead of twice. According to the language specification, only an explicit
+// conversion of the product prevents this. So a floating-point product must be converted at
+// once, or used where no sum can absorb it: in a comparison, a division or another product.
 
 const roundProduct = "round it: float64(x * y)"
 

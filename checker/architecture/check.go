@@ -36,11 +36,11 @@ const (
 	Documentation Rule = "documentation"
 	// Style: no init, no dot import, no sleep in a test.
 	Style Rule = "style"
-	// Compiles: of a package that does not, nothing else can be said.
+	// Compiles: nothing else can be checked if a package does not compile.
 	Compiles Rule = "compiles"
 )
 
-// String gives the finding in one line: place, rule, what is there, what to do.
+// String formats the finding as one line: position, rule, problem, remedy.
 func (f Finding) String() string {
 	place := f.File
 	if f.Line > 0 {
@@ -49,10 +49,9 @@ func (f Finding) String() string {
 	return fmt.Sprintf("%s: %s: %s; instead: %s", place, f.Rule, f.Text, f.Instead)
 }
 
-// Check holds the module whose root folder is dir against the law and returns
-// what breaches it, sorted by place. It needs the go command for the types of
-// pure packages. An error means that the module could not be read; breaches
-// are no error.
+// Check checks the module rooted at dir against the rules and returns the violations,
+// sorted by position. It needs the go command for the types of pure packages. An error
+// means that the module could not be read; violations are not errors.
 func Check(dir string) ([]Finding, error) {
 	root, err := filepath.EvalSymlinks(dir)
 	if err == nil {

@@ -15,19 +15,19 @@ const (
 	mainLines         = 5 // main.go, without blank and comment lines
 )
 
-// inRoot are the names that the root folder may hold. Dot-files, and what .gitignore names
-// there, are free.
+// inRoot lists the names allowed in the root folder. Dot-files and names that .gitignore
+// lists there are exempt.
 var inRoot = []string{
 	"main.go", "go.mod", "go.sum", "LICENSE", "README.md",
 	"protocols", "network", "sim", "checker", "scenarios", "reports", "tui",
 }
 
-// table is the map of the house: an arrow that is not in it is a wrong boundary or a wrong
-// table, and the commit that changes the table says which. A row names a package and what it is, and behind the colon
-// what it may import in files that are no tests: folders of this module ("a/..." stands for
-// a and all below it, "..." for the whole module), modules of others with all below, and
-// packages of the standard library that other pure packages may not. It may go on in the
-// next line. What a package is:
+// table is the map of the project: an import missing from it means a wrong boundary or a
+// wrong table, and the commit that changes the table says which. A row names a package and
+// its kind and, after the colon, what its non-test files may import: folders of this module
+// ("a/..." stands for a and everything below it, "..." for the whole module), third-party
+// modules with everything below them, and standard library packages that other pure
+// packages may not import. A row may continue on the next line. The kinds of package:
 //
 //	pure        it gives equal output for equal input on every machine
 //	tests       only tests may import it
@@ -180,15 +180,15 @@ func Rows() []Row {
 	return rows
 }
 
-// standard has the packages of the standard library that cannot bring the machine in: any
-// pure package may import them.
+// standard lists the standard library packages that cannot introduce machine dependence:
+// any pure package may import them.
 var standard = strings.Fields(`
 	bufio bytes cmp container/heap container/list context crypto/sha256 encoding encoding/base64
 	encoding/binary encoding/hex encoding/json errors fmt hash hash/crc32 hash/fnv io iter maps math
 	math/big math/bits reflect regexp slices sort strconv strings time unicode unicode/utf16 unicode/utf8
 `)
 
-// banned is what would bring it in through those packages.
+// banned lists the machine-dependent parts of those packages.
 var banned = []ban{
 	{
 		in: "time", names: "Now Since Until Sleep After AfterFunc Tick NewTimer NewTicker Local LoadLocation",

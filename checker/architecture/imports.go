@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// checkImports reports every import of a file that its package's row does not list. It goes
-// by the text of the import declarations, so that files for other systems count as well.
+// checkImports reports every import of a file that its package's row does not list. It
+// reads the text of the import declarations, so files for other systems count as well.
 func (m *module) checkImports(row Row, f file) {
 	for _, spec := range f.syntax.Imports {
 		if text, instead := checkImport(m, row, imported(spec)); text != "" {

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// Row is one of the table of packages, which says what its parts mean.
+// Row is a row of the package table; the table explains its fields.
 type Row struct {
 	Folder                     string // relative to the module's root, with slashes; "." is the root
 	Imports                    []string
@@ -16,8 +16,8 @@ type Row struct {
 // ban forbids functions and variables of one package.
 type ban struct {
 	in string
-	// names are what is banned; if there are none, all is but for constants, types and
-	// what is allowed.
+	// names lists the banned names; if empty, everything is banned except constants, types
+	// and the allowed names.
 	names, allowed string
 	instead        string
 }
@@ -38,8 +38,8 @@ func (m *module) rowOf(folder string) (Row, bool) {
 	return m.rows[at], true
 }
 
-// mayImport tells whether the row admits a package: of the module by its folder, of others
-// by its path.
+// mayImport reports whether the row admits a package, given by folder if in this module,
+// otherwise by path.
 func (r Row) mayImport(path string) bool {
 	return slices.ContainsFunc(r.Imports, func(admitted string) bool {
 		if isOutside(path) || isOutside(admitted) {
@@ -50,13 +50,13 @@ func (r Row) mayImport(path string) bool {
 	})
 }
 
-// isOutside tells whether a path is one in the module of others: it begins with a domain.
+// isOutside reports whether a path is in a third-party module: it begins with a domain.
 func isOutside(path string) bool {
 	first, _, _ := strings.Cut(path, "/")
 	return strings.Contains(strings.Trim(first, "."), ".")
 }
 
-// admitted lists what the row admits of this module, or of others.
+// admitted lists the row's allowed imports, internal or third-party.
 func (r Row) admitted(outside bool) string {
 	names := slices.DeleteFunc(slices.Clone(r.Imports), func(name string) bool { return isOutside(name) != outside })
 	return cmp.Or(strings.Join(names, ", "), "nothing")

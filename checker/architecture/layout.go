@@ -13,7 +13,7 @@ import (
 	"strings"
 )
 
-// checkRoot reports what the root folder holds beside what the law names.
+// checkRoot reports entries of the root folder that the rules do not list.
 func (m *module) checkRoot() error {
 	entries, err := os.ReadDir(m.root)
 	if err != nil {
@@ -55,8 +55,8 @@ func ignoredInRoot(root string) ([]string, error) {
 	return patterns, err
 }
 
-// checkPackages reports packages that have no place in the table or do not say what they
-// are for, and what is wrong with single files, tests included.
+// checkPackages reports packages that are missing from the table or do not state their
+// purpose, and problems in individual files, tests included.
 func (m *module) checkPackages() {
 	for _, p := range m.packages {
 		row, listed := m.rowOf(p.name)

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// checkPurity reports, from the types of all pure packages, what could make
-// them differ from run to run or from machine to machine.
+// checkPurity uses the types of all pure packages to report anything that could make them
+// differ between runs or machines.
 func (m *module) checkPurity() error {
 	var patterns []string
 	for _, p := range m.packages {
@@ -47,14 +47,14 @@ func (m *module) checkLoaded(p *packages.Package) {
 	name, within := strings.CutPrefix(p.PkgPath, m.path+"/")
 	row, listed := m.rowOf(name)
 	if !within || !listed {
-		// The go command answers with what it was asked for, and its errors
-		// with the package that they are about.
+		// The go command returns only the requested packages, and reports each error with
+		// the package it concerns.
 		panic(fmt.Sprintf("architecture: loaded %q without asking for it", p.PkgPath))
 	}
 	placed := slices.ContainsFunc(p.Errors, func(e packages.Error) bool { return hasPlace(e.Pos) })
 	for _, broken := range p.Errors {
-		// The compiler, whom the go command asks first, says the same in one
-		// message without a place of its own.
+		// The compiler, which the go command runs first, reports the same errors in one
+		// message without a position.
 		if placed && !hasPlace(broken.Pos) {
 			continue
 		}
@@ -75,11 +75,11 @@ func (m *module) checkLoaded(p *packages.Package) {
 	}
 }
 
-// hasPlace tells whether a place that the go command gives is one.
+// hasPlace reports whether the go command gave a real position.
 func hasPlace(place string) bool { return place != "" && place != "-" }
 
-// errorPlace reads a place "file:line:column"; without one, the package itself
-// is the place.
+// errorPlace parses a position "file:line:column"; if there is none, it uses the package
+// itself.
 func errorPlace(m *module, folder, place string) (string, int) {
 	parts := strings.Split(place, ":")
 	if !hasPlace(place) || len(parts) < 2 {

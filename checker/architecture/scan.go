@@ -13,8 +13,7 @@ type scan struct {
 	row    Row
 	fset   *token.FileSet
 	info   *types.Info
-	// settled are names and products of which what is around them has told that they do
-	// no harm.
+	// settled holds the names and products that their context has shown to be harmless.
 	settled map[ast.Node]bool
 }
 
@@ -23,7 +22,7 @@ func (s *scan) found(n ast.Node, text, instead string) {
 	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
 }
 
-// visit looks at one node, after those around it.
+// visit inspects one node, after its ancestors.
 func (s *scan) visit(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.GoStmt:
@@ -97,8 +96,8 @@ func (s *scan) visitUse(name *ast.Ident) {
 	}
 }
 
-// visitCall looks at calls of predeclared functions, at conversions, and at what
-// slices.Sorted or a sister of it sorts at once.
+// visitCall inspects calls of predeclared functions, conversions, and values passed
+// directly to slices.Sorted or a variant of it.
 func (s *scan) visitCall(call *ast.CallExpr) {
 	if s.info.Types[call.Fun].IsType() {
 		s.settled[ast.Unparen(call.Args[0])] = true
@@ -122,8 +121,8 @@ func (s *scan) visitCall(call *ast.CallExpr) {
 	}
 }
 
-// calledName returns the name of the function that is called, without its package and its
-// types, nil if it has none.
+// calledName returns the name of the called function, without package and type arguments,
+// or nil if it has none.
 func calledName(call *ast.CallExpr) *ast.Ident {
 	function := ast.Unparen(call.Fun)
 	switch instance := function.(type) {
@@ -141,7 +140,7 @@ func calledName(call *ast.CallExpr) *ast.Ident {
 	return nil
 }
 
-// visitWrite looks at what is written to, or can be once its address is known.
+// visitWrite inspects a target that is written, or could be once its address is taken.
 func (s *scan) visitWrite(target ast.Expr) {
 	for {
 		switch e := target.(type) {

@@ -16,9 +16,8 @@ import (
 	"strings"
 )
 
-// module is the source of a module, parsed and not type-checked. Unlike what
-// the go command would load it has the files for every operating system and
-// processor, and the tests.
+// module is the source of a module, parsed but not type-checked. Unlike a load by the go
+// command, it includes the files for every operating system and processor, and the tests.
 type module struct {
 	root string // absolute, symbolic links resolved
 	path string // as in go.mod
@@ -45,7 +44,7 @@ type file struct {
 	test  bool
 	lines int
 	code  int // lines that are neither blank nor only a comment
-	// syntax is what could be parsed; broken says why that is not all.
+	// syntax is the part that parsed; broken says why the rest did not.
 	syntax *ast.File
 	broken error
 }
@@ -69,11 +68,10 @@ func readModule(root string) (*module, error) {
 	return m, err
 }
 
-// visit adds one Go file to the module, or turns away from a folder that the
-// go command would not look into.
+// visit adds one Go file to the module, or skips a folder that the go command would ignore.
 func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	if err != nil {
-		// A tree may change under the walk; what is gone is no part of it.
+		// The tree may change during the walk; skip entries that have vanished.
 		if errors.Is(err, fs.ErrNotExist) {
 			return nil
 		}
@@ -92,8 +90,8 @@ func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	return m.add(name)
 }
 
-// add parses a file into the folder that it belongs to. The walk visits the
-// files of one folder with those of its subfolders in between.
+// add parses a file into the folder that it belongs to. The walk interleaves the files of a
+// folder with those of its subfolders.
 func (m *module) add(name string) error {
 	text, err := os.ReadFile(name)
 	if err != nil {

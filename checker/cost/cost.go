@@ -5,12 +5,11 @@ import (
 	"slices"
 )
 
-// Cost is what a run has cost. Its lists are in a fixed order; what is 0 is not
-// in them.
+// Cost is the cost of a run. Its lists are in a fixed order and omit zero entries.
 type Cost struct {
 	// Operations holds reads and then writes, if there were any.
 	Operations []Operations `json:"operations"`
-	// Upkeep is what was spent on account of no request.
+	// Upkeep is the cost not attributable to any request.
 	Upkeep Spent `json:"upkeep"`
 }
 
@@ -19,14 +18,13 @@ type Operations struct {
 	Kind string `json:"kind"` // Read or Write
 	// Answered counts those that a node answered, not refused.
 	Answered int64 `json:"answered"`
-	// Delays tells of the answered ones how many took how many message
-	// delays. Those whose chain was broken by a crash are not in it.
+	// Delays counts the answered operations by number of message delays. It omits those
+	// whose chain was broken by a crash.
 	Delays []Delays `json:"delays"`
 	Spent
 }
 
-// The kinds of operation. What a state machine does not answer as a query is a
-// write.
+// The kinds of operation. Anything a state machine does not answer as a query is a write.
 const (
 	Read  = "read"
 	Write = "write"
@@ -34,7 +32,7 @@ const (
 
 // Delays counts operations.
 type Delays struct {
-	// Asked is the role of the node that was asked and answered.
+	// Asked is the role of the node that was asked and that replied.
 	Asked      string `json:"asked"`
 	Delays     int    `json:"delays"`
 	Operations int64  `json:"operations"`
@@ -91,8 +89,8 @@ func (s Spent) Forced(role string) int64 {
 	return sum
 }
 
-// entry returns the element of a list of which something is true. It is added if there is
-// none: the lists are short.
+// entry returns the list element that satisfies a predicate, adding it if there is none:
+// the lists are short.
 func entry[T any](list *[]T, is func(*T) bool, added T) *T {
 	for i := range *list {
 		if one := &(*list)[i]; is(one) {
@@ -103,7 +101,7 @@ func entry[T any](list *[]T, is func(*T) bool, added T) *T {
 	return &(*list)[len(*list)-1]
 }
 
-// inOrder returns a copy with the lists in their order, that of the nodes included.
+// inOrder returns a copy with all lists sorted, including the list of nodes.
 func (o Operations) inOrder(nodes []string) Operations {
 	o.Messages, o.Forces, o.Delays = append([]Messages{}, o.Messages...), append([]Forces{}, o.Forces...), append([]Delays{}, o.Delays...)
 	slices.SortFunc(o.Messages, func(a, b Messages) int { return cmp.Compare(a.Type, b.Type) })

@@ -31,21 +31,21 @@ const (
 	kinds
 )
 
-// opened is a request that a node was asked and that is not answered.
+// opened is a request that a node has received and not yet answered.
 type opened struct {
 	kind int
 	// asked is the role of the node that was asked last.
 	asked string
 }
 
-// node is what the meter knows of a node in its present life.
+// node is what the meter knows about a node since its last boot.
 type node struct {
 	role string
 	// known holds the open requests that it has learned of, with the depth
 	// at which it first did.
 	known []depth
-	// writes are the Persist effects under way, timers those that are set;
-	// only what has a stamp is kept.
+	// writes are the Persist effects in progress, timers the timers that are set; only
+	// stamped ones are kept.
 	writes []written
 	timers map[protocols.Timer]stamp
 }
@@ -103,7 +103,7 @@ func (m *Meter) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// handled finds out on whose account the step is.
+// handled determines which accounts the step is charged to.
 func (m *Meter) handled(step *sim.Step) {
 	n := &m.nodes[step.Node-1]
 	m.stamp = stamp{depths: m.stamp.depths[:0]}
@@ -137,8 +137,7 @@ func (m *Meter) handled(step *sim.Step) {
 	m.recall(n)
 }
 
-// recall adds what the node knows of open requests to the stamp, and the other
-// way round.
+// recall adds the node's knowledge of open requests to the stamp, and vice versa.
 func (m *Meter) recall(n *node) {
 	closed := func(d depth) bool { return !m.isOpen(d) }
 	m.stamp.depths = slices.DeleteFunc(m.stamp.depths, closed)
@@ -210,7 +209,7 @@ func (n *node) set(timer protocols.Timer, s stamp) {
 	n.timers[timer] = s
 }
 
-// each calls a function with the accounts on which the step is.
+// each calls a function for each account the step is charged to.
 func (m *Meter) each(count func(*Operations)) {
 	if m.stamp.causes == 0 {
 		count(&m.accounts[upkeep])
@@ -267,11 +266,11 @@ func (m *Meter) kind(command protocols.Command) int {
 	return write
 }
 
-// packetsMany is the number of stamped packets from which it is worth looking
-// for those that were lost.
+// packetsMany is the number of stamped packets at which it becomes worth looking for lost
+// ones.
 const packetsMany = 4096
 
-// prune forgets the packets that breaks, crashes and cuts have lost.
+// prune forgets the packets lost to breaks, crashes and cuts.
 func (m *Meter) prune(w *sim.World) {
 	if len(m.packets) < m.pruneAt {
 		return
@@ -288,23 +287,21 @@ func (m *Meter) prune(w *sim.World) {
 	m.pruneAt = max(packetsMany, 2*len(left))
 }
 
-// stamp is what a step passes on: with each message, write and timer goes why it
-// was made.
+// stamp is what a step passes on: each message, write and timer carries its cause.
 type stamp struct {
-	// causes has a bit for each kind of operation on whose account it is.
+	// causes has a bit for each kind of operation it is charged to.
 	causes uint8
 	// depths holds the open requests that the step knows of.
 	depths []depth
 }
 
-// depth tells how many messages, one after the other, lead from where a request
-// was asked to here.
+// depth is the length of the message chain from the node that received a request to here.
 type depth struct {
 	request
 	delays int
 }
 
-// request is one that a client asked of a node.
+// request is a client's request to a node.
 type request struct {
 	client protocols.ClientID
 	number uint64
@@ -315,8 +312,8 @@ func find(depths []depth, r request) int {
 	return slices.IndexFunc(depths, func(d depth) bool { return d.request == r })
 }
 
-// further returns a stamp for what takes a message to get there. It shares
-// nothing with s.
+// further returns the stamp for something that is reached by message. It shares nothing
+// with s.
 func (s stamp) further(messages int) stamp {
 	if len(s.depths) == 0 {
 		return stamp{causes: s.causes}
@@ -330,8 +327,7 @@ func (s stamp) further(messages int) stamp {
 
 func (s stamp) empty() bool { return s.causes == 0 && len(s.depths) == 0 }
 
-// join makes s one that stands for both; of a request that both know the longer
-// chain counts.
+// join merges other into s; for a request that both know, the longer chain counts.
 func (s *stamp) join(other stamp) {
 	s.causes |= other.causes
 	for _, d := range other.depths {

@@ -14,8 +14,8 @@ import "slices"
 func Components[E any](out [][]E, end func(E) int) []int {
 	number, looked, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
 	count, found := 0, 0
-	// The way from the first point to where we are; the points of no component yet; and
-	// those of the way that may each be the first of one.
+	// The path from the first vertex to the current one; the vertices not yet in a
+	// component; and those on the path that may be the root of one.
 	var way, open, firsts []int
 	enter := func(at int) {
 		count++
@@ -53,8 +53,8 @@ func Components[E any](out [][]E, end func(E) int) []int {
 	return component
 }
 
-// Way returns the edges of a shortest way from a point that ends with an edge which is
-// wanted, nil if there is none. It may lead back to the point: that is a cycle.
+// Way returns the edges of a shortest path from a vertex that ends with a wanted edge, or
+// nil if there is none. The path may lead back to the vertex, forming a cycle.
 func Way[E any](out [][]E, end func(E) int, from int, wanted func(E) bool) []E {
 	type arrival struct {
 		from int

@@ -31,16 +31,16 @@ func Of(few, usual, all int) int {
 }
 
 const (
-	// Garbage is collected seldom, as the program itself has it (see its Main): at
-	// each doubling it takes a fifth of the time of many tests.
+	// Garbage is collected rarely, as in the program itself (see its Main): collecting at
+	// each doubling takes a fifth of the time of many tests.
 	garbagePercent = 800
 	memoryBytes    = 1 << 30
 )
 
-// Main runs the tests of a package that has much to do; it is for TestMain. For each
-// property rapid draws so many cases in the usual run, its own 100 in the long one, and
-// with -short a fifth: then a test that counts what it came to must not ask for much.
-// What RAPID_CHECKS, -rapid.checks or GOGC says goes before it.
+// Main runs the tests of a test-heavy package; call it from TestMain. For each property,
+// rapid draws the given number of cases in the usual run, its default 100 in the long run,
+// and a fifth with -short, so a test that counts the cases it reached must not expect many.
+// RAPID_CHECKS, -rapid.checks and GOGC take precedence.
 func Main(m *testing.M, checks int) {
 	if os.Getenv("GOGC") == "" && os.Getenv("GOMEMLIMIT") == "" {
 		debug.SetGCPercent(garbagePercent)

@@ -15,8 +15,7 @@ type audit struct {
 
 func newAudit(width int) *audit { return &audit{width: width, known: map[uint64]int{}} }
 
-// check panics if a state was taken for another, or for a new one though it is
-// known.
+// check panics if a state was mistaken for another, or a known state for a new one.
 func (a *audit) check(print uint64, state []uint32, fresh bool) {
 	at, known := a.known[print]
 	if known == fresh {

@@ -2,8 +2,8 @@ package explore
 
 import "slices"
 
-// Batch takes the successors of states. It is filled by an Expander: Next
-// gives the room for one, Done ends it.
+// Batch collects the successors of states. An Expander fills it: Next returns space for
+// one, and Done adds it.
 type Batch struct {
 	width     int
 	seed      uint64
@@ -18,9 +18,8 @@ type Batch struct {
 	owners  []Owner  // likewise
 	served  []uint64 // likewise: the classes of what is owed that it serves
 
-	// Of sleep sets: what to expand of the parent and what is asleep there, as
-	// sets of actors; of each successor what is asleep in it; and whose the next
-	// one is, and whom it touches.
+	// For sleep sets: the actors to expand and those asleep in the parent; those asleep in
+	// each successor; and the actor of the next successor, and the actors it touches.
 	sleepy       bool
 	todo, asleep uint32
 	sleeps       []uint32
@@ -35,20 +34,20 @@ type Batch struct {
 	count            int
 	kinds            [256]uint64
 
-	// Of the parents, those of which only a part was explored, and which have
-	// a successor that is yet to be expanded.
+	// The parents that were only partly explored, and those that have a successor yet to be
+	// expanded.
 	reduced, open []uint32
 
-	// The successors in the order of their groups, their fingerprints and origins: those
-	// of group g are order[start[g]:start[g+1]]. When they have been visited, it stands
-	// instead of the fingerprint what became of them.
+	// The successors ordered by group, with their fingerprints and origins: those of group
+	// g are order[start[g]:start[g+1]]. Once they have been visited, each fingerprint is
+	// replaced by the outcome of the visit.
 	order         []uint32
 	sorted, comes []uint64
 	start         [groupCount + 1]uint32
 	grouped       bool
 }
 
-// batchFirst is for how many successors a batch has room at first.
+// batchFirst is a batch's initial capacity, in successors.
 const batchFirst = 64
 
 // newBatch returns a batch for states of a width.
@@ -60,7 +59,7 @@ func newBatch(width int, o *Options, canonical func([]uint32)) *Batch {
 	}
 }
 
-// reset empties the batch. The counts of kinds go on.
+// reset empties the batch but keeps the counts per kind.
 func (b *Batch) reset() {
 	b.words, b.prints, b.second = b.words[:0], b.prints[:0], b.second[:0]
 	b.origins, b.parents, b.sleeps = b.origins[:0], b.parents[:0], b.sleeps[:0]
@@ -131,8 +130,7 @@ func secondPrint(state []uint32, seed uint64) uint64 {
 // state returns the i'th successor.
 func (b *Batch) state(i int) []uint32 { return b.words[i*b.width : (i+1)*b.width] }
 
-// group sorts the successors by their groups, unless they are; those of one keep
-// their order.
+// group sorts the successors by group, unless already sorted; the sort is stable.
 func (b *Batch) group() {
 	if b.grouped {
 		return
@@ -170,8 +168,7 @@ func (b *Batch) initial(e Expander) {
 // Len returns the number of successors.
 func (b *Batch) Len() int { return b.count }
 
-// Changes reports whether a successor, from the one on that has this number, is
-// another state.
+// Changes reports whether any successor from this index on differs from the state.
 func (b *Batch) Changes(from int, state []uint32) bool {
 	for i := from; i < b.count; i++ {
 		if !slices.Equal(b.state(i), state) {
@@ -186,5 +183,5 @@ func (b *Batch) bytes() uint64 {
 		8*(cap(b.prints)+cap(b.origins)+cap(b.second)+cap(b.sorted)+cap(b.comes)+cap(b.labels)))
 }
 
-// Attributing reports whether it matters what By says.
+// Attributing reports whether calls to By matter.
 func (b *Batch) Attributing() bool { return b.attributing }

@@ -13,14 +13,13 @@ import (
 	"time"
 )
 
-// Checkpointing says when and where a search is kept, so that it can be continued.
+// Checkpointing says when and where a search is saved, so that it can be resumed.
 type Checkpointing struct {
 	// Due is asked now and then.
 	Due func() bool
 	// Write keeps what write writes, whole or not at all.
 	Write func(write func(io.Writer) error) error
-	// Subject tells what is explored: a search is continued only with an equal
-	// one.
+	// Subject identifies what is explored: resuming a search requires the same subject.
 	Subject string
 }
 
@@ -29,10 +28,10 @@ const CheckpointVersion = 6
 
 const checkpointBegins = "quorumlab checkpoint\n"
 
-// ErrUnkept is returned for a model that cannot be kept.
+// ErrUnkept is returned for a model that cannot be saved.
 var ErrUnkept = errors.New("explore: this model cannot be kept in a file")
 
-// checkpointHeader is what must be equal for a search to be continued.
+// checkpointHeader holds what must match for a search to be resumed.
 type checkpointHeader struct {
 	Version int    `json:"version"`
 	Machine string `json:"machine"`
@@ -62,7 +61,7 @@ func (s *search) header() *checkpointHeader {
 	return h
 }
 
-// differs tells what a search that was kept had, and the one that is wanted has not.
+// differs reports how the saved search differs from the requested one.
 func (h *checkpointHeader) differs(want *checkpointHeader) error {
 	switch {
 	case h.Version != want.Version:
@@ -86,7 +85,7 @@ func (h *checkpointHeader) differs(want *checkpointHeader) error {
 	return nil
 }
 
-// keepable reports whether the search can be kept.
+// keepable reports whether the search can be saved.
 func (s *search) keepable() error {
 	if s.options.Audit {
 		return errors.New("explore: with an audit there are no checkpoints")
@@ -97,8 +96,8 @@ func (s *search) keepable() error {
 	return nil
 }
 
-// checkpoint keeps the search if it is due, or ends here: these blocks are what is
-// left of the level, or of what is expanded once more, none if it ends between levels.
+// checkpoint saves the search if a checkpoint is due or the search ends here. The blocks
+// are the rest of the level, or of the re-expansion; there are none between levels.
 func (s *search) checkpoint(rest []*block) {
 	c := s.options.Checkpoint
 	if c == nil || s.failed != nil || s.bound == Unbounded && !c.Due() {
@@ -128,7 +127,7 @@ func (s *search) checkpoint(rest []*block) {
 	})
 }
 
-// keep carries the model and all that is known of it: what is left of the level, too.
+// keep saves or restores the model and all known about it, including the rest of the level.
 func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
 	if kept, ok := s.model.(Kept); ok {
 		kept.Keep(a)
@@ -157,8 +156,8 @@ func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
 	}
 }
 
-// Continue goes on with a search that was kept, of a model made anew. The options
-// must have a Checkpoint that tells the subject.
+// Continue resumes a saved search on a newly built model. The options must have a
+// Checkpoint that names the subject.
 func Continue(ctx context.Context, model Model, options Options, from io.Reader) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {

@@ -5,9 +5,9 @@ import (
 	"sync/atomic"
 )
 
-// crew is the goroutines that work for a search, beside the one that called it.
-// Between two pieces of work, which is for microseconds, they wait without
-// sleeping: to be woken takes longer. Its zero value has nobody.
+// crew holds the goroutines that work for a search, besides the caller. Between two pieces
+// of work, a matter of microseconds, they wait without sleeping, since waking up takes
+// longer. The zero value has no workers.
 type crew struct {
 	helpers []*helper
 
@@ -19,9 +19,9 @@ type crew struct {
 	owner  sleeper
 }
 
-// share is how many of a worker's own jobs have been begun. Its own are neighbours, and
-// the same ones in every turn of so many, so that what they are about stays in the cache
-// of its core.
+// share counts how many of a worker's own jobs have been started. Its own jobs are
+// adjacent, and the same in every round with that many jobs, so that their data stays in
+// its core's cache.
 type share struct {
 	begun atomic.Int64
 	_     Apart
@@ -37,14 +37,14 @@ type sleeper struct {
 	_      [64]byte // no two in one cache line
 }
 
-// patience is how often a sleeper lets others run before it goes to sleep, and
-// attention how often it looks in between.
+// patience is how often a sleeper yields before it goes to sleep; attention is how often it
+// polls in between.
 const (
 	patience  = 200
 	attention = 100
 )
 
-// await returns when come does. Whoever makes it come calls rouse afterwards.
+// await blocks until come is true. Whoever makes it true then calls rouse.
 func (s *sleeper) await(come func() bool) {
 	for range patience {
 		for range attention {
@@ -91,8 +91,7 @@ func (c *crew) hire(helpers int) {
 	}
 }
 
-// work does jobs until none is left: the worker's own first, then those of others who
-// are late.
+// work does jobs until none is left: the worker's own first, then those of slower workers.
 func (c *crew) work(worker int) {
 	for i := range c.shares {
 		whose := (worker + i) % len(c.shares)
@@ -107,7 +106,7 @@ func (c *crew) work(worker int) {
 	}
 }
 
-// do has all do so many jobs, in any order, and returns when they are done.
+// do spreads the jobs over all workers, in any order, and returns when they are done.
 func (c *crew) do(jobs int, number func(worker, job int)) {
 	c.number, c.jobs = number, jobs
 	for i := range c.shares {

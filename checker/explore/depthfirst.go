@@ -7,11 +7,10 @@ import (
 	"time"
 )
 
-// RunDepthFirst explores a model depth first: in the least memory, for it keeps
-// of a state its fingerprint alone, and whole the states on the way from the
-// initial one only. Counts and verdicts are those of Run, but the runs that it
-// shows are not the shortest, and Depth is that of the deepest one that it
-// followed. One worker works.
+// RunDepthFirst explores a model depth first. It needs the least memory: it keeps only
+// fingerprints, and full states only on the path from the initial state. Counts and
+// verdicts are those of Run, but the runs it shows are not the shortest, and Depth is that
+// of the deepest run it followed. It uses one worker.
 func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, error) {
 	started := time.Now()
 	options.Workers = 1
@@ -59,8 +58,8 @@ type depthFirst struct {
 	cut      uint64 // states that were not expanded because they were too deep
 }
 
-// frame is the successors of a state on the way, of which those from next on are
-// still to be followed.
+// frame holds the successors of a state on the current path; those from next on are still
+// to be followed.
 type frame struct {
 	batch *Batch
 	next  int
@@ -130,8 +129,7 @@ func (d *depthFirst) visit(state []uint32) {
 	}
 }
 
-// way returns the run that led here. Under symmetry it is made again, of the
-// model as it is.
+// way returns the run that led here. Under symmetry it is replayed on the unreduced model.
 func (d *depthFirst) way() *Path {
 	turns := []int{}
 	path := &Path{}
@@ -150,8 +148,8 @@ func (d *depthFirst) way() *Path {
 	return r.run(turns)
 }
 
-// waiting returns how many states were reached and not expanded: successors that are
-// still to be followed, and what was too deep.
+// waiting returns how many states were reached but not expanded: successors still to be
+// followed, and states that were too deep.
 func (d *depthFirst) waiting() uint64 {
 	n := d.cut
 	for _, f := range d.frames[:d.depth] {

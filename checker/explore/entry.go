@@ -18,7 +18,7 @@ type Entry struct {
 	// Source is where the model comes from.
 	Source     string
 	Parameters []Parameter
-	// New makes the model; the values are checked ones of all parameters.
+	// New builds the model from validated values for all parameters.
 	New func(Values) (Model, error)
 }
 
@@ -49,8 +49,7 @@ func Count(name string, standard, least, most int, help string) Parameter {
 	return Parameter{Name: name, Default: strconv.Itoa(standard), Min: least, Max: most, Help: help}
 }
 
-// Make makes the model with the parameters that are set, and tells the values
-// of all.
+// Make builds the model with the given parameters and returns the values of all parameters.
 func (e *Entry) Make(set map[string]string) (Model, Values, error) {
 	if err := e.Check(set); err != nil {
 		return nil, nil, err
@@ -84,8 +83,8 @@ func (e *Entry) parameter(name string) *Parameter {
 // counts reports whether a parameter is a number.
 func (p *Parameter) counts() bool { return !p.Free && p.Choices == nil }
 
-// Check tells what is wrong with values that are set, by themselves: a name that no
-// parameter has, or what one of them cannot be.
+// Check validates the given values individually: it reports an unknown parameter name or a
+// value that a parameter cannot take.
 func (e *Entry) Check(set map[string]string) error {
 	var names []string
 	for _, p := range e.Parameters {
@@ -114,7 +113,7 @@ func (e *Entry) Check(set map[string]string) error {
 	return nil
 }
 
-// refused tells the parameter that a protocol does not take, if it is one.
+// refused names the parameter that a protocol rejects, if that is the error.
 func (e *Entry) refused(err error) error {
 	var wrong *protocols.ParameterError
 	if !errors.As(err, &wrong) {
@@ -129,11 +128,11 @@ func (e *Entry) refused(err error) error {
 	return refused
 }
 
-// WrongParameter tells that a model has no parameter of a name, or not with a value.
+// WrongParameter reports an unknown parameter name or an invalid value for a model.
 type WrongParameter struct {
 	Model, Name, Value string
-	// Found says what was found, Expected what may stand there; Hint helps on, "" if
-	// nothing does.
+	// Found says what was found, Expected what is allowed there; Hint suggests a fix, or is
+	// "".
 	Found, Expected, Hint string
 }
 

@@ -15,8 +15,7 @@ func fold(a, b uint64) uint64 {
 	return high ^ low
 }
 
-// mix returns a word that differs for different x, and of which every bit
-// depends on every bit of x.
+// mix is a one-to-one function in which every output bit depends on every bit of x.
 func mix(x uint64) uint64 {
 	x ^= x >> 32
 	x *= keyA
@@ -25,8 +24,8 @@ func mix(x uint64) uint64 {
 	return x ^ x>>32
 }
 
-// fingerprint returns that of a state. Up to two words it is one to one, so
-// that two states never share it.
+// fingerprint hashes a state. For up to two words it is one-to-one, so such states never
+// collide.
 func fingerprint(state []uint32, seed uint64) uint64 {
 	switch len(state) {
 	case 1:

@@ -12,9 +12,9 @@ type block struct {
 // blockStates is the number of states of a full block.
 const blockStates = 256
 
-// lane holds the states of the next level that come of the blocks which stand at one
-// place of their rounds. It is the same worker who fills it and who expands what is in
-// it, if none is late: so states stay in the cache of one core.
+// lane holds the next-level states that come from the blocks at one position of their
+// rounds. Unless a worker falls behind, the same worker fills a lane and expands its
+// states, so they stay in one core's cache.
 type lane struct {
 	blocks []*block
 	spare  []*block // that have been expanded
@@ -51,8 +51,8 @@ func (l *lane) add(state []uint32, at place) {
 	last.count++
 }
 
-// blockFirst is for how many states the first block of a lane has room at first: most
-// levels of most models are small.
+// blockFirst is the initial capacity, in states, of a lane's first block: most levels of
+// most models are small.
 const blockFirst = 32
 
 // fresh returns an empty block.
@@ -70,8 +70,8 @@ func (l *lane) fresh(width int) *block {
 	return &block{words: make([]uint32, 0, size*width), places: make([]place, 0, size)}
 }
 
-// recycle takes back a block that has been expanded. Few are kept: when levels get
-// smaller, memory is to be free for other things.
+// recycle takes back an expanded block. Few are kept, so that memory is freed for other
+// uses when levels get smaller.
 func (l *lane) recycle(b *block) {
 	const spareMax = 2
 	if !b.again && len(l.spare) < spareMax {

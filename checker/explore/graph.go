@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// graph is the states from which a property is to come, with the steps between
-// those that are without it.
+// graph holds the states from which a property must be reached, and the steps between those
+// that lack it.
 type graph struct {
 	stepper  *Stepper
 	fair     Fair  // nil if the model tells nothing
@@ -37,7 +37,7 @@ type edge struct {
 
 func (e edge) end() int { return int(e.to) }
 
-// comesEventually judges a property that is to come at last.
+// comesEventually judges a property that must eventually hold.
 func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Judgement, *Path, Bound) {
 	g := &graph{
 		stepper: NewStepper(m), property: property, width: m.Width(), slots: make([]uint32, 1<<10), final: -1,
@@ -85,8 +85,8 @@ func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
 	return Unbounded
 }
 
-// expand adds the successors of a state. It reports whether there are none, and the
-// property is still to come.
+// expand adds the successors of a state. It reports whether there are none while the
+// property is still pending.
 func (g *graph) expand(at uint32) (final bool) {
 	here := g.state(at)
 	without := !g.hits(here)
@@ -154,7 +154,7 @@ func (g *graph) number(state []uint32, parent uint32, label Label) uint32 {
 	return number
 }
 
-// slot returns where the number of a state is, or is to be.
+// slot returns the slot that holds, or will hold, a state's number.
 func (g *graph) slot(state []uint32) *uint32 {
 	for at := fingerprint(state, 0); ; at++ {
 		slot := &g.slots[at%uint64(len(g.slots))]

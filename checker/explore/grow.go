@@ -5,7 +5,7 @@ import (
 	"errors"
 )
 
-// Growth is what exploring a model with some parameters came to.
+// Growth is the result of exploring a model with given parameters.
 type Growth struct {
 	Parameters map[string]string `json:"parameters"` // those that grow
 	Reductions string            `json:"reductions"` // the name of a Reduction
@@ -18,13 +18,13 @@ type Growth struct {
 	Broken     []string          `json:"broken"`
 }
 
-// Reduction is a way to explore less. Of its Options only those count that say so.
+// Reduction is a way to explore less. Only the Options that concern reduction count.
 type Reduction struct {
 	Name    string
 	Options Options
 }
 
-// Reductions lists none, each alone, and all together.
+// Reductions lists no reduction, each alone, and all together.
 func Reductions() []Reduction {
 	return []Reduction{
 		{Name: "none"},
@@ -36,7 +36,7 @@ func Reductions() []Reduction {
 	}
 }
 
-// Grow explores a model by a reduction; the result is nil if the model does not have that.
+// Grow explores a model with a reduction; the result is nil if the model does not support it.
 func Grow(ctx context.Context, model Model, by Reduction, options Options) (*Growth, error) {
 	options.Symmetry, options.PartialOrder = by.Options.Symmetry, by.Options.PartialOrder
 	options.Awake, options.Insistent = by.Options.Awake, by.Options.Insistent

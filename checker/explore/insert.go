@@ -1,7 +1,7 @@
 package explore
 
-// insertAll visits the successors in batches of a round, and puts those that are to be
-// expanded into lanes.
+// insertAll visits the successors in a round's batches, and puts those to be expanded into
+// lanes.
 func (s *search) insertAll(batches []*Batch, lanes []lane) {
 	n := 0
 	for _, b := range batches {
@@ -24,15 +24,15 @@ func (s *search) insertAll(batches []*Batch, lanes []lane) {
 	each(len(batches), func(_, i int) { batches[i].keep(&lanes[i]) })
 }
 
-// kept tells what became of a successor: 0, or the place at which it is known if it is
-// to be expanded, with a turn of 1.
+// kept is the outcome for a successor: 0 or, if it is to be expanded, the place where it is
+// stored, with a turn of 1.
 type kept uint64
 
 func (k kept) place() place { return place(k) &^ 1 }
 
-// insertGroup visits those of one group, which others have found perhaps. What goes
-// from core to core is their fingerprints and origins, and in the place of the
-// fingerprint what became of each.
+// insertGroup visits the successors of one group, which other workers may have found. Only
+// fingerprints and origins move between cores, and each outcome in place of its
+// fingerprint.
 func (s *search) insertGroup(number int, batches []*Batch) {
 	g := &s.groups[number]
 	if len(s.workers) > 1 {
@@ -52,14 +52,14 @@ func (s *search) insertGroup(number int, batches []*Batch) {
 	}
 }
 
-// touch has what is looked for in the group come from memory, all of it at once.
+// touch prefetches everything that will be looked up in the group, all at once.
 func (g *group) touch(number int, batches []*Batch) {
 	for _, batch := range batches {
 		g.touched += g.table.touch(batch.sorted[batch.start[number]:batch.start[number+1]])
 	}
 }
 
-// insertEach is insert for many, of which nothing but the fingerprint matters.
+// insertEach is insert for many states when only their fingerprints matter.
 func (g *group) insertEach(number int, prints, origins []uint64) {
 	g.fresh = g.table.insertEach(prints, g.fresh[:0])
 	for _, i := range g.fresh {
@@ -91,7 +91,7 @@ func (s *search) insert(number int, batch *Batch, at uint32, origin uint64) kept
 	return kept(placeOf(number, known)) | 1
 }
 
-// keep puts what is to be expanded into a lane, in the order in which it was found.
+// keep puts the states to be expanded into a lane, in the order they were found.
 func (b *Batch) keep(l *lane) {
 	known := b.prints // they are not needed any more
 	for i, at := range b.order {

@@ -6,9 +6,9 @@ import (
 	"unsafe"
 )
 
-// Interner numbers contents: equal ones have one number, the first is 0. K is
-// the content as a key, T what is kept of it. Workers may use it at once, and
-// none waits to look up what is known. Its zero value is empty.
+// Interner numbers contents from 0; equal contents get the same number. K is the content as
+// a key, T the data stored for it. Workers may use it concurrently, and looking up known
+// contents never blocks. Its zero value is empty.
 type Interner[K comparable, T any] struct {
 	current atomic.Pointer[internerTable]
 	items   Arena[interned[K, T]]
@@ -17,8 +17,8 @@ type Interner[K comparable, T any] struct {
 	_       Apart
 }
 
-// internerTable is open addressing. A slot is 0 if it is free, or has 1 + a number
-// in its lower half and in its upper half a part of the key's hash.
+// internerTable uses open addressing. A slot is 0 if free; otherwise its lower half is 1 +
+// a number and its upper half is part of the key's hash.
 type internerTable struct {
 	seed  maphash.Seed
 	slots []atomic.Uint64
@@ -32,7 +32,7 @@ type interned[K comparable, T any] struct {
 
 const internerMin = 16
 
-// find returns the number of a key, or that it is not known.
+// find returns a key's number, or reports that it is unknown.
 func (n *Interner[K, T]) find(t *internerTable, key K, hash uint64) (id uint32, known bool) {
 	if t == nil {
 		return 0, false
@@ -73,8 +73,8 @@ func (n *Interner[K, T]) grown(t *internerTable) *internerTable {
 	return next
 }
 
-// Number returns the number of a content, which takes size bytes beside key and
-// content. make is called if it is new, for what is kept.
+// Number returns the number of a content, which takes size bytes besides key and content.
+// If it is new, make is called to build the stored data.
 func (n *Interner[K, T]) Number(key K, size int, make func() T) uint32 {
 	t := n.current.Load()
 	var hash uint64
@@ -101,8 +101,8 @@ func (n *Interner[K, T]) Number(key K, size int, make func() T) uint32 {
 	return id
 }
 
-// NumberBytes is Number for a key of which a copy is made only if the content is new. It
-// takes size bytes beside that, too.
+// NumberBytes is Number for a key that is copied only if the content is new. Here too, it
+// takes size bytes in addition.
 func NumberBytes[T any](n *Interner[string, T], key []byte, size int, make func() T) uint32 {
 	if t := n.current.Load(); t != nil {
 		view := unsafe.String(unsafe.SliceData(key), len(key))
@@ -122,7 +122,7 @@ func (n *Interner[K, T]) Key(id uint32) K { return n.items.At(id).key }
 // Ref returns where it is.
 func (n *Interner[K, T]) Ref(id uint32) *T { return &n.items.At(id).content }
 
-// Bytes returns how much memory the interner takes. It is for when no worker is at work.
+// Bytes returns the interner's memory use. Call it only while no worker is running.
 func (n *Interner[K, T]) Bytes() uint64 {
 	sum := n.bytes.Load() + n.items.Bytes()
 	if t := n.current.Load(); t != nil {
@@ -131,7 +131,7 @@ func (n *Interner[K, T]) Bytes() uint64 {
 	return sum
 }
 
-// Set is an Interner of values that are all of their contents.
+// Set is an Interner whose keys are the entire contents.
 type Set[K comparable] struct{ Interner[K, struct{}] }
 
 // Number numbers a value.

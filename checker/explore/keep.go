@@ -12,17 +12,17 @@ import (
 	"unsafe"
 )
 
-// Kept is a model with interned contents that can be kept in a file, so that a
-// search can be continued: words name the same contents then.
+// Kept is a model whose interned contents can be saved to a file, so that words name the
+// same contents when the search is resumed.
 type Kept interface {
 	Model
-	// Keep keeps all that words can name, or brings it back into a model that has
-	// interned no more than a new one. No worker is at work.
+	// Keep saves everything that words can name, or restores it into a model that has
+	// interned no more than a new one. No worker is running.
 	Keep(a *Archive)
 }
 
-// Archive carries values to a file, or back from there: what is kept is listed once for
-// both. It sums them up, and the first error ends it.
+// Archive writes values to a file or reads them back, so one listing of the data serves
+// both. It keeps a checksum and stops at the first error.
 type Archive struct {
 	to   *bufio.Writer // nil when it reads
 	from *bufio.Reader
@@ -52,7 +52,7 @@ func (a *Archive) Fail(format string, args ...any) {
 
 var errDamaged = errors.New("it ends too early")
 
-// bytes carries as many bytes as there are; those that cannot be read are 0.
+// bytes transfers the whole slice; bytes that cannot be read are 0.
 func (a *Archive) bytes(b []byte) {
 	switch {
 	case a.err == nil && !a.reads():
@@ -76,7 +76,7 @@ func (a *Archive) ReadByte() (byte, error) {
 	return room[0], a.err
 }
 
-// number carries a number that is mostly small.
+// number transfers a number that is usually small.
 func (a *Archive) number(x uint64) uint64 {
 	if !a.reads() {
 		var room [binary.MaxVarintLen64]byte
@@ -91,7 +91,7 @@ func (a *Archive) number(x uint64) uint64 {
 	return x
 }
 
-// Word carries a number that is mostly big, as a fingerprint.
+// Word transfers a number that is usually big, like a fingerprint.
 func (a *Archive) Word(x uint64) uint64 {
 	var room [8]byte
 	binary.LittleEndian.PutUint64(room[:], x)
@@ -99,7 +99,7 @@ func (a *Archive) Word(x uint64) uint64 {
 	return binary.LittleEndian.Uint64(room[:])
 }
 
-// length carries how many things follow.
+// length transfers the number of items that follow.
 func (a *Archive) length(n int) int {
 	read := a.number(uint64(n))
 	if read > 1<<40 {
@@ -109,8 +109,8 @@ func (a *Archive) length(n int) int {
 	return int(read)
 }
 
-// Value carries what a pointer points to: numbers, strings, slices, arrays, structs and
-// pointers to such.
+// Value transfers the target of a pointer: numbers, strings, slices, arrays, structs and
+// pointers to these.
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
 func (a *Archive) value(v reflect.Value) {
@@ -170,8 +170,8 @@ func (a *Archive) value(v reflect.Value) {
 	}
 }
 
-// text carries a string, piece by piece: a damaged length must not take the memory that
-// it says.
+// text transfers a string in chunks, so that a corrupt length cannot allocate that much
+// memory.
 func (a *Archive) text(s string) string {
 	n := a.length(len(s))
 	if !a.reads() {
@@ -192,7 +192,7 @@ func (n *Interner[K, T]) Keep(a *Archive) {
 	keepEach(a, n, func(item *interned[K, T]) *interned[K, T] { return item }, func(item *interned[K, T]) T { return item.content })
 }
 
-// KeepKeys keeps the keys alone; content returns what belongs to one.
+// KeepKeys saves only the keys; content returns the data for a key.
 func (n *Interner[K, T]) KeepKeys(a *Archive, content func(K) (T, error)) {
 	keepEach(a, n, func(item *interned[K, T]) *K { return &item.key }, func(item *interned[K, T]) T {
 		c, err := content(item.key)
@@ -203,8 +203,8 @@ func (n *Interner[K, T]) KeepKeys(a *Archive, content func(K) (T, error)) {
 	})
 }
 
-// keepEach carries part of each item, in the order of their numbers. content returns the
-// content of one of which that has been read.
+// keepEach transfers part of each item, in numerical order. content rebuilds an item's
+// content from the part that was read.
 func keepEach[K comparable, T, P any](
 	a *Archive, n *Interner[K, T], part func(*interned[K, T]) *P, content func(*interned[K, T]) T,
 ) {

@@ -8,47 +8,42 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Fair is a model that tells which of its steps are not put off for ever: a
-// property that comes at last is asked only of behaviours that are weakly fair
-// to each class, which is that a class of which a step can always be made, from
-// some time on, has one made again and again. Without it nothing but the end of
-// all steps is taken for granted to come.
+// Fair is a model that says which of its steps cannot be postponed forever. A liveness
+// property is required only of behaviours that are weakly fair to each class: if some step
+// of a class is always enabled from some point on, steps of that class are taken infinitely
+// often. Without Fair, the only assumption is that a run goes on while any step is enabled.
 type Fair interface {
 	Model
-	// Fairness returns the class of a step, from 0 to 63, or less than 0 if it
-	// may be put off for ever, as a fault may.
+	// Fairness returns the class of a step, from 0 to 63, or a negative number if it may be
+	// postponed forever, like a fault.
 	Fairness(label Label) int
 }
 
-// Owing is an Expander of a model in which more is not put off for ever than steps
-// that can always be made: a timer, say, that runs out only when nothing else can
-// happen, but does run out unless it is set anew. It tells what is owed, and with
-// Batch.Serves what a step does for it. A behaviour is fair if no class of what is
-// owed is owed from some time on for ever and never served.
+// Owing is an Expander of a model whose fairness goes beyond continuously enabled steps:
+// for example, a timer that fires only when nothing else can happen, but does fire unless
+// it is reset. It reports what is owed and, through Batch.Serves, what each step serves. A
+// behaviour is fair if no class stays owed forever from some point on without being served.
 type Owing interface {
 	Expander
 	// Owes returns the classes of what is owed in a state, class i as bit i.
 	Owes(state []uint32) uint64
 }
 
-// Serves says of which classes the successor that is added next serves what is owed,
-// class i as bit i.
+// Serves declares which owed classes the next successor added serves, class i as bit i.
 func (b *Batch) Serves(classes uint64) { b.serves = classes }
 
-// A behaviour in which a property never comes, or never again, ends in a final
-// state, or goes in a cycle for ever, and all states of that are without the
-// property: that it is still to come is all that there is to remember. Of what is
-// to come once, the states before it are looked at; of what is to come again and
-// again, all. They are kept whole, with the steps between those without the
-// property, as the model has them, without reductions.
+// A behaviour in which a property never holds, or never holds again, ends in a final state
+// or cycles forever through states that lack the property; so the only thing to remember is
+// that the property is still pending. For a property that must hold once, the states before
+// it are examined; for one that must recur, all states. They are stored in full, with the
+// steps between those that lack the property, as in the model, without reductions.
 //
-// A cycle lies in a strongly connected component. One that is fair exists there
-// if and only if the cycle through all states of the component by all its steps
-// is: a smaller one makes no other steps, and classes are barred in fewer of its
-// states.
+// A cycle lies in a strongly connected component. The component has a fair cycle if and
+// only if the cycle through all its states and steps is fair: a smaller cycle takes no
+// other steps, and classes are disabled in fewer of its states.
 
-// cycle returns a run into the nearest component that has a fair one, and around in it,
-// nil if there is none.
+// cycle returns a run into the nearest component with a fair cycle and around that cycle,
+// or nil if none.
 func (g *graph) cycle() *Path {
 	out := make([][]edge, g.count())
 	for state := range out {
@@ -72,8 +67,8 @@ func (g *graph) cycle() *Path {
 	return nil
 }
 
-// around returns a run to a state and back to it, by the steps given, that is fair to what
-// is owed: it goes on by the fewest steps to one that serves some of it, until nothing is left.
+// around returns a run to a state and back to it, using the given steps, that is fair to what is owed: it
+// repeatedly takes the shortest path to a step that serves an owed class, until none is left.
 func (g *graph) around(out [][]edge, first uint32, owed uint64) *Path {
 	path := g.way(first)
 	path.Loop = len(path.States)
@@ -89,7 +84,7 @@ func (g *graph) around(out [][]edge, first uint32, owed uint64) *Path {
 	return path
 }
 
-// judgeLast adds the verdicts on what is expected eventually.
+// judgeLast adds the verdicts on the liveness properties.
 func (r *Result) judgeLast(ctx context.Context, m Model, o *Options) {
 	for i := range r.Findings {
 		f := &r.Findings[i]

@@ -1,7 +1,7 @@
 package explore
 
-// nextLevel makes what was found the level to expand: the first block of every lane,
-// then the second of every one, and so on.
+// nextLevel makes the newly found states the level to expand: the first block of every
+// lane, then the second, and so on.
 func (s *search) nextLevel() bool {
 	s.level, s.levelBytes = s.level[:0], 0
 	s.parity = 1 - s.parity
@@ -37,8 +37,8 @@ func (s *search) nextLevel() bool {
 	return true
 }
 
-// gatherFew puts states that are few into one block: one worker expands them sooner
-// than several would find each other.
+// gatherFew puts a small level into one block: one worker expands it faster than several
+// could synchronize.
 func (s *search) gatherFew() {
 	first := &s.lanes[0]
 	for i := range s.lanes[1:] {

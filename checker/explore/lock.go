@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// Lock is a mutex for what takes about a microsecond: who waits for it stays
-// awake for a while, for to be woken takes longer. Its zero value is open.
+// Lock is a mutex for critical sections of about a microsecond: a waiter spins for a while,
+// because waking up takes longer. Its zero value is unlocked.
 type Lock struct{ mutex sync.Mutex }
 
 // Lock locks it.

@@ -17,14 +17,14 @@ type Memo struct {
 	_       Apart
 }
 
-// Apart keeps what is written often out of the cache line of what is read often.
+// Apart keeps often-written data out of the cache line of often-read data.
 type Apart [64]byte
 
 // memoTable is open addressing.
 type memoTable []memoSlot
 
-// memoSlot has key and value together: who looks for one mostly waits for memory, and
-// then does so once. The value is there before the key is.
+// memoSlot stores key and value together: a lookup mostly waits for memory, and this way
+// only once. The value is written before the key.
 type memoSlot struct {
 	key   atomic.Uint64
 	value uint32
@@ -37,9 +37,9 @@ func memoKey(a, b uint32) uint64 { return (uint64(a)<<32 | uint64(b)) + 1 }
 // memoLine is how many slots share a line of the processor's cache.
 const memoLine = 4
 
-// find returns the slot of a key, or the free one in which it would be. What is known of
-// one first number is mostly asked for together: as much as fits has a line, which that
-// number tells; the rest is anywhere.
+// find returns the slot of a key, or the free slot where it would go. Entries with the same
+// first number are usually read together, so as many as fit share a line chosen by that
+// number; the rest go anywhere.
 func (t memoTable) find(key uint64) (slot *memoSlot, known bool) {
 	at := int(fold(key>>32, keyB)) & (len(t) - memoLine)
 	for probed := 1; ; probed++ {
@@ -70,8 +70,8 @@ func (m *Memo) Get(a, b uint32) (uint32, bool) {
 	return slot.value, true
 }
 
-// Put remembers a number for a pair. Two that put for one pair put the same. No
-// pair is of two largest numbers.
+// Put stores a number for a pair. Two calls for one pair store the same number. The two
+// numbers of a pair are never both the maximum.
 func (m *Memo) Put(a, b, value uint32) {
 	m.writing.Lock()
 	defer m.writing.Unlock()
@@ -117,8 +117,8 @@ func (m *Memo) Bytes() uint64 {
 // an item that another has added, once they know its number. Its zero value is
 // empty; Add is for one goroutine at a time.
 //
-// Its pieces are twice as big from one to the next, so that a small arena takes
-// little and a big one has few.
+// Each piece is twice as big as the previous one, so a small arena takes little memory and
+// a big one has few pieces.
 type Arena[T any] struct {
 	pieces [arenaPieces][]T
 	_      Apart
@@ -143,7 +143,7 @@ func (a *Arena[T]) At(number uint32) *T {
 	return &a.pieces[piece][at]
 }
 
-// Add adds an item, which is as the zero value until the caller fills it.
+// Add adds an item, which has the zero value until the caller fills it.
 func (a *Arena[T]) Add() (number uint32, item *T) {
 	number = uint32(a.count)
 	piece, at := arenaPlace(number)
@@ -157,7 +157,7 @@ func (a *Arena[T]) Add() (number uint32, item *T) {
 // Len returns the number of items.
 func (a *Arena[T]) Len() int { return a.count }
 
-// Bytes returns the size of its pieces. It is for when nobody adds.
+// Bytes returns the size of its pieces. Do not call it during an Add.
 func (a *Arena[T]) Bytes() uint64 {
 	if a.count == 0 {
 		return 0

@@ -1,23 +1,23 @@
 package explore
 
-// Model is a system that can be explored. Its states are vectors of words, all
-// of the same length and free of pointers: what is bigger than a word is
-// interned by the model, and the word names it.
+// Model is a system that can be explored. Its states are vectors of words, all of the same
+// length and free of pointers: the model interns anything bigger than a word, and the word
+// names it.
 //
 // A model is used by several workers at once.
 type Model interface {
 	// Width returns the number of words of a state.
 	Width() int
-	// Expander returns what computes successors, for one worker.
+	// Expander returns a successor generator for one worker.
 	Expander() Expander
-	// Properties returns what is asked of the model, at most 64 of them.
+	// Properties returns the properties to check, at most 64 of them.
 	Properties() []Property
 	// Kinds names the kinds of step, at most 256 of them.
 	Kinds() []string
-	// Describe tells a state in words: one line a part, "name: value". The
-	// lines of two states correspond.
+	// Describe renders a state as text, one line per part: "name: value". The lines of two
+	// states correspond.
 	Describe(state []uint32) []string
-	// Explain tells in words the step that a label stands for.
+	// Explain describes the step that a label stands for.
 	Explain(label Label) string
 	// Bytes returns the size of what the model has interned.
 	Bytes() uint64
@@ -34,23 +34,23 @@ type Expander interface {
 	Hits(state []uint32) uint64
 }
 
-// Symmetric is an Expander of a model of which parts can be interchanged.
+// Symmetric is an Expander of a model with interchangeable parts.
 type Symmetric interface {
 	Expander
-	// Canonical replaces a state by the one that stands for all that come
-	// from it by interchanging such parts.
+	// Canonical replaces a state with the representative of all states obtained from it by
+	// interchanging such parts.
 	Canonical(state []uint32)
 }
 
-// Change is a part of a state that a step changes, in words; one of both is ""
-// if there was nothing before, or nothing is left.
+// Change describes a part of a state that a step changes; one side is "" if there was
+// nothing before or nothing is left.
 type Change struct {
 	Before string `json:"before"`
 	After  string `json:"after"`
 }
 
-// Differ is a model that tells itself what a step changes, because its states
-// are too big to be told as a whole.
+// Differ is a model that reports a step's changes itself, because its states are too big to
+// describe in full.
 type Differ interface {
 	Model
 	Differences(before, after []uint32) []Change
@@ -78,21 +78,21 @@ func Differences(m Model, before, after []uint32) []Change {
 	return changes
 }
 
-// Endless is a model that may have no end of states.
+// Endless is a model whose state space may be infinite.
 type Endless interface {
 	Model
-	// Endless tells why there is none, "" if there is one.
+	// Endless says why it is infinite, "" if it is finite.
 	Endless() string
 }
 
-// Acting is a model that tells whose a step is.
+// Acting is a model that names each step's actor.
 type Acting interface {
 	Model
 	// Actor returns the number of whoever makes the step, from 0.
 	Actor(label Label) int
 }
 
-// Peopled is a model of which the actors are processes.
+// Peopled is a model whose actors are processes.
 type Peopled interface {
 	Acting
 	// Processes names them, in the order of their numbers.
@@ -106,15 +106,15 @@ type Label uint64
 // Kind returns the kind of the step, an index of Model.Kinds.
 func (l Label) Kind() int { return int(l & 0xff) }
 
-// Expectation is what is asked of a property's hits.
+// Expectation says when a property must or must not be hit.
 type Expectation uint8
 
 // The expectations.
 const (
 	// Never: no reachable state may hit it.
 	Never Expectation = iota
-	// Sometimes: some reachable state must hit it, so that nothing holds
-	// only because nothing happens.
+	// Sometimes: some reachable state must hit it, so that no property holds merely because
+	// nothing happens.
 	Sometimes
 	// Eventually: every behaviour that goes on as long as it can must hit it.
 	Eventually
@@ -122,7 +122,7 @@ const (
 	Again
 )
 
-// AtLast reports whether it is asked of whole behaviours, not of states.
+// AtLast reports whether it applies to whole behaviours rather than states.
 func (e Expectation) AtLast() bool { return e == Eventually || e == Again }
 
 // Property is a question about the states of a model.

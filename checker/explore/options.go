@@ -13,27 +13,26 @@ type Options struct {
 	StatesMax uint64 // distinct states
 	DepthMax  int    // levels; the initial states are level 1
 	MemoryMax uint64 // bytes
-	// Symmetry keeps one state of all that come from each other by
-	// interchanging equal parts. The model's expanders must be Symmetric.
+	// Symmetry keeps one of each set of states that differ only by interchanging equal
+	// parts. The model's expanders must be Symmetric.
 	Symmetry bool
-	// PartialOrder leaves out orders of steps that make no difference: by
-	// persistent sets, and by sleep sets if the model's expanders are Attributed.
-	// They must be Divided. The runs that are found are as good as any, but
-	// perhaps not the shortest.
+	// PartialOrder skips equivalent orders of steps, using persistent sets, and sleep sets
+	// too if the model's expanders are Attributed. The expanders must be Divided. The runs
+	// found are valid, but may not be the shortest.
 	PartialOrder bool
 	// Awake leaves out the sleep sets, Insistent the persistent ones.
 	Awake, Insistent bool
-	// Stop ends the search with the level of the first violation; else it
-	// goes on, for the counts and the other properties.
+	// Stop ends the search at the level of the first violation; otherwise it continues, for
+	// the counts and the other properties.
 	Stop bool
 	// Wide makes fingerprints of 128 bits.
 	Wide bool
 	// Audit keeps whole states and panics if two of them share a fingerprint.
 	Audit bool
-	// Seed chooses the fingerprints: a collision with one seed is none with
+	// Seed selects the fingerprints: states that collide under one seed do not under
 	// another.
 	Seed uint64
-	// Checkpoint, if not nil, keeps the search now and then.
+	// Checkpoint, if not nil, saves the search periodically.
 	Checkpoint *Checkpointing
 	// Visit, if not nil, is called with every state that is judged, by all
 	// workers at once.
@@ -53,7 +52,7 @@ type Progress struct {
 // Bound names what ended a search before all was explored.
 type Bound string
 
-// The bounds. Interrupted is the caller's end of the context.
+// The bounds. Interrupted means the caller ended the context.
 const (
 	Unbounded   Bound = ""
 	StatesBound Bound = "states"
@@ -63,8 +62,8 @@ const (
 	Interrupted Bound = "interrupted"
 )
 
-// Finding is the verdict on a property. That it holds, or was missed, is said only of
-// what was explored as a whole; it is unknown if a bound was met first.
+// Finding is the verdict on a property. "Holds" and "missed" are reported only after a
+// complete exploration; the verdict is unknown if a bound was reached first.
 type Finding struct {
 	Property Property
 	Verdict  verdict.Judgement
@@ -85,8 +84,8 @@ func (p *Property) hit() verdict.Judgement {
 type Path struct {
 	States [][]uint32
 	Steps  []Label
-	// Loop is 0, or the run goes on for ever with the steps after the first
-	// Loop states: its last state is States[Loop-1].
+	// Loop, if not 0, means the run forever repeats the steps after the first Loop states:
+	// its last state is States[Loop-1].
 	Loop int
 }
 
@@ -104,13 +103,13 @@ type Result struct {
 	Kinds []uint64
 	// Terminal counts the states without a successor.
 	Terminal uint64
-	// CollisionBound is an upper bound of the probability that two distinct
-	// states shared a fingerprint, so that one was taken for the other.
+	// CollisionBound is an upper bound on the probability that two distinct states shared a
+	// fingerprint, so that one was mistaken for the other.
 	CollisionBound float64
-	// Bytes is the most memory that states took, with traces.
+	// Bytes is the peak memory used by states, with traces.
 	Bytes   uint64
 	Elapsed time.Duration
-	// Walks counts the walks that Walk made, Actors those of PCT that had a step in one.
+	// Walks counts the walks that Walk made, Actors the PCT actors that took a step in one.
 	Walks, Actors int
 }
 

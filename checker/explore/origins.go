@@ -1,21 +1,21 @@
 package explore
 
-// origins remembers of every distinct state of a group from which state it
-// came, and as which successor of it. It is never rewritten.
+// origins records, for every distinct state of a group, its parent and which successor of
+// that parent it is. It is never rewritten.
 type origins struct {
 	pieces [][]uint64
 	count  int
 }
 
-// An origin is a parent's group, its number in that group, and the successor's
-// turn. That bounds the number of states of a group and of successors of one.
+// An origin is a parent's group, its number in that group, and the successor's turn. This
+// bounds the number of states per group and of successors per state.
 const (
 	originsPiece = 1 << 9
 	originsFirst = 1 << 4 // of the first piece, to begin with: small models have small groups
 	turnBits     = 24
 	numberBits   = 64 - turnBits - groupBits
 	turnMax      = 1<<turnBits - 1
-	// noOrigin is that of an initial state; its turn says which.
+	// noOrigin marks an initial state; its turn says which.
 	noOrigin = uint64(1<<(64-turnBits)-1) << turnBits
 )
 

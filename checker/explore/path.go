@@ -2,10 +2,10 @@ package explore
 
 import "slices"
 
-// path finds the run that led to a state. The origins name its parents; the
-// run itself is made again from the initial state, with the labels. Under
-// symmetry the parents stand for others: the run is one of the model as it is,
-// so that it can be replayed by who knows nothing of symmetry.
+// path finds the run that led to a state. The origins name its ancestors; the run itself is
+// rebuilt from the initial state, with the labels. Under symmetry the ancestors are
+// representatives, but the run is one of the unreduced model, so it can be replayed without
+// knowing about symmetry.
 func (s *search) path(h *hit) *Path {
 	var turns []int
 	at := h.place
@@ -28,8 +28,8 @@ type replayer struct {
 	symmetric bool
 }
 
-// run takes, of the initial states, that of turn turns[0], of its successors
-// that of turns[1] and so on.
+// run takes the initial state with turn turns[0], then its successor with turn turns[1],
+// and so on.
 func (r *replayer) run(turns []int) *Path {
 	real := r.Initial()[turns[0]]
 	path := &Path{States: [][]uint32{real}}
@@ -49,7 +49,7 @@ func (r *replayer) run(turns []int) *Path {
 	return path
 }
 
-// canon returns what stands for a state in the search.
+// canon returns a state's representative in the search.
 func (r *replayer) canon(state []uint32) []uint32 {
 	if r.symmetric {
 		return r.Canonical(state)
@@ -57,7 +57,7 @@ func (r *replayer) canon(state []uint32) []uint32 {
 	return state
 }
 
-// successor returns the one of a turn.
+// successor returns the one with this turn.
 func (r *replayer) successor(state []uint32, turn int) []uint32 {
 	if turn&reducedTurn == 0 {
 		next, _ := r.Next(state)

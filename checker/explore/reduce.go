@@ -7,46 +7,44 @@ import (
 	"unsafe"
 )
 
-// Divided is an Expander of a model whose steps are made by actors, so that
-// the order of steps of different ones often does not matter. Partial-order
-// reduction explores, where it can, only what is pending at one actor: a
-// persistent set, if nobody else can put anything new before that actor, or
-// make a step that what is pending there depends on, before the actor itself
-// has made a step.
+// Divided is an Expander of a model whose steps are made by actors, so that the order of
+// different actors' steps often does not matter. Where it can, partial-order reduction
+// explores only the steps pending at one actor. They form a persistent set if, until that
+// actor moves, no other actor can give it a new step or make a step that its pending steps
+// depend on.
 //
-// What a property hits must be stable: a state that hits it is followed by
-// states that do, or the step that led to it hits it wherever it is made.
+// A property's hits must be stable: a state that hits it is followed by states that do, or
+// the step that led to it hits it wherever it is taken.
 type Divided interface {
 	Expander
 	// Actors returns the number of actors.
 	Actors() int
-	// Pending adds every step that is pending at an actor. It reports false
-	// if one of them may not be made ahead of what others do: because it spends
-	// what others may spend too, say, or ends what others may do.
+	// Pending adds every step that is pending at an actor. It reports false if one of them
+	// may not be taken ahead of other actors' steps, for example because it uses up a
+	// shared budget or disables their steps.
 	Pending(state []uint32, actor int, batch *Batch) bool
-	// Aside replaces in a state what does not matter to what others do while
-	// an actor does nothing.
+	// Aside replaces the parts of a state that do not affect other actors while one actor
+	// is idle.
 	Aside(state []uint32, actor int)
-	// Meanwhile adds the states, as Aside leaves them, that lie behind the
-	// steps of others while an actor does nothing. It reports whether one of
-	// these steps touches the actor: puts something new before it, or is one
-	// that what is pending there depends on.
+	// Meanwhile adds the states, as Aside leaves them, that other actors' steps reach while
+	// one actor is idle. It reports whether any of these steps touches the actor, that is,
+	// gives it a new step or is a step that its pending steps depend on.
 	Meanwhile(state []uint32, actor int, batch *Batch) (touched bool)
 }
 
-// Inseparable is a model of which partial-order reduction may leave nothing out.
+// Inseparable is a model in which partial-order reduction may be unable to omit anything.
 type Inseparable interface {
 	Model
-	// Inseparable says in words why it leaves nothing out, "" if it does.
+	// Inseparable explains why nothing is omitted, or returns "" otherwise.
 	Inseparable() string
 }
 
-// ErrIndivisible is returned when partial-order reduction is asked of a model
-// that does not tell who makes which step.
+// ErrIndivisible is returned when partial-order reduction is requested for a model that
+// does not attribute its steps to actors.
 var ErrIndivisible = errors.New("explore: the steps of this model are not divided among actors")
 
-// reducedTurn marks the turn of a successor that was found among what is
-// pending at one actor, whose number the turn has too.
+// reducedTurn marks the turn of a successor found among one actor's pending steps; the turn
+// also holds that actor's number.
 const (
 	reducedTurn  = 1 << (turnBits - 1)
 	reducedActor = turnBits - 7 // shift: 6 bits
@@ -60,17 +58,15 @@ type reducer struct {
 	Divided
 	pending   *Batch
 	meanwhile *Batch
-	// known tells of what others are in, by actor, whether they can still touch
-	// it.
+	// known caches, per actor and state of the others, whether they can still touch it.
 	known []map[string]bool
 	words []uint32 // of the states to follow
 	seen  map[string]bool
 }
 
-// Of what others can do no more than meanwhileMax states are followed: then it is
-// taken for granted that they touch the actor. That must not depend on what was
-// asked before, else the counts would depend on who works on what. Of the answers
-// no more than knownMax are kept.
+// At most meanwhileMax states of the other actors are followed; after that they are assumed
+// to touch the actor. This must not depend on earlier queries, or the counts would depend
+// on how work is split among workers. At most knownMax answers are cached.
 const (
 	meanwhileMax = 16
 	knownMax     = 1 << 14
@@ -87,8 +83,8 @@ func newReducer(d Divided, width int) *reducer {
 	return r
 }
 
-// best returns the actor at which the least is pending of those that are not asleep
-// and whose steps suffice, less than 0 if there is none.
+// best returns the actor with the fewest pending steps among those that are awake and whose
+// steps suffice, or a negative number if none.
 func (r *reducer) best(state []uint32, asleep uint32) int {
 	best, least := -1, 0
 	for actor := range r.known {
@@ -106,8 +102,8 @@ func (r *reducer) best(state []uint32, asleep uint32) int {
 	return best
 }
 
-// expand adds the successors that suffice. It reports whether these are only
-// those of what is pending at one actor, the one at which the least is.
+// expand adds a sufficient set of successors. It reports whether they come from just one
+// actor, the one with the fewest pending steps.
 func (r *reducer) expand(state []uint32, batch *Batch) (reduced bool) {
 	best := r.best(state, 0)
 	if best < 0 {
@@ -141,7 +137,7 @@ func (r *reducer) touchable(state []uint32, actor int) bool {
 	return found
 }
 
-// follow follows what others can do, from the state in words on.
+// follow explores the other actors' steps, from the state in words.
 func (r *reducer) follow(actor, width int) (touched bool) {
 	clear(r.seen)
 	var buffer [keyMax]byte
@@ -194,23 +190,20 @@ func (r *reducer) size() uint64 {
 	return uint64(answers) * mapEntry * uint64(4*r.pending.width+int(unsafe.Sizeof(""))+1)
 }
 
-// What is left out may be left out for ever if the reduced steps lead in a
-// cycle. So of the states of which only what is pending at one actor was
-// explored, those are expanded as a whole that lead only to states which were
-// expanded before.
+// An omitted step may be omitted forever if the reduced steps form a cycle. So a state in
+// which only one actor's pending steps were explored is expanded in full if it leads only
+// to states that were expanded before.
 
-// anew is such states, of the level at work.
+// anew holds such states of the current level.
 type anew struct {
 	words  []uint32
 	places []place
 }
 
-// opened notes that of a parent there is a successor which is yet to be
-// expanded.
+// opened notes that a parent has a successor that is yet to be expanded.
 func (b *Batch) opened(parent uint32) { atomic.StoreUint32(&b.open[parent], 1) }
 
-// grow notes that a successor is yet to be expanded, if it is so: if it is new
-// on this level.
+// grow notes that a successor is yet to be expanded, provided it is new on this level.
 func (s *search) grow(g *group, batch *Batch, at uint32, fresh bool) {
 	if fresh {
 		g.young.insert(batch.prints[at], 0)
@@ -230,7 +223,7 @@ func (b *Batch) reducing(parents int) {
 	clear(b.open)
 }
 
-// take takes those of a round that lead to nothing new.
+// take collects a round's states that lead to nothing new.
 func (a *anew) take(batch *Batch, b *block, width int) {
 	for _, i := range batch.reduced {
 		if batch.open[i] == 0 {
@@ -248,7 +241,7 @@ func anewOf(blocks []*block) (a anew) {
 	return a
 }
 
-// blocks returns them as blocks, and is empty then.
+// blocks returns the states as blocks and empties a.
 func (a *anew) blocks(width int) []*block {
 	var all []*block
 	for from := 0; from < len(a.places); from += blockStates {

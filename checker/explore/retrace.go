@@ -12,29 +12,28 @@ import (
 
 // Trace is a run of a model in words, to be kept in a file.
 type Trace struct {
-	// Check is the version of the format; it comes first, so that the file is
-	// known by it.
+	// Check is the format version; it comes first so that it identifies the file.
 	Check      int               `json:"check"`
 	Model      string            `json:"model"`
 	Parameters map[string]string `json:"parameters"`
 	Mutant     string            `json:"mutant,omitempty"`
-	// Property is what the last state hits or, of those that are to come at last,
-	// what never comes.
+	// Property is the one the last state hits or, for a liveness property, the one that is
+	// never reached.
 	Property string   `json:"property"`
 	Steps    []string `json:"steps"`
 	// Loop is that of the Path.
 	Loop int `json:"loop,omitempty"`
 }
 
-// TraceVersion is the version that Write writes. Since version 2 steps read as in all other
-// runs.
+// TraceVersion is the version that Write writes. Since version 2, steps are worded as in
+// all other runs.
 const TraceVersion = 2
 
-// traceBegins is what a file that Write wrote begins with, but for white space.
+// traceBegins is how a file written by Write begins, ignoring white space.
 const traceBegins = `{"check":`
 
-// IsTrace reports whether a file begins as one of Write, perhaps written anew by a
-// program for JSON.
+// IsTrace reports whether a file begins like the output of Write, possibly reformatted by a
+// JSON tool.
 func IsTrace(beginning string) bool {
 	beginning = beginning[:min(len(beginning), 100)]
 	return strings.HasPrefix(strings.Join(strings.Fields(beginning), ""), traceBegins)
@@ -48,8 +47,7 @@ func (t *Trace) Write(w io.Writer) error {
 	return encoder.Encode(t)
 }
 
-// ReadTrace reads one. The error tells, if it is known, the line and the column of what
-// is wrong.
+// ReadTrace reads a trace. The error gives the line and column of the problem, if known.
 func ReadTrace(r io.Reader) (*Trace, error) {
 	data, err := io.ReadAll(r)
 	if err != nil {
@@ -71,7 +69,7 @@ func ReadTrace(r io.Reader) (*Trace, error) {
 	return &t, nil
 }
 
-// whereIn tells where in JSON an error is, "" if that is not known.
+// whereIn returns the position of an error in JSON, or "" if unknown.
 func whereIn(data []byte, err error) string {
 	at := len(data)
 	if wrong, ok := errors.AsType[*json.SyntaxError](err); ok {
@@ -84,7 +82,7 @@ func whereIn(data []byte, err error) string {
 	return lineOf(data, at)
 }
 
-// lineOf tells the line and the column of a byte.
+// lineOf returns the line and column of a byte.
 func lineOf(data []byte, at int) string {
 	before := data[:min(max(at, 0), len(data))]
 	return fmt.Sprintf("line %d, column %d: ", bytes.Count(before, []byte("\n"))+1, len(before)-bytes.LastIndexByte(before, '\n'))
@@ -102,8 +100,7 @@ func NewTrace(name string, m Model, values Values, mutant, property string, path
 	return t
 }
 
-// Retrace makes the run of a trace again. The error tells the first step that is
-// not possible.
+// Retrace replays the run of a trace. The error names the first step that is not possible.
 func Retrace(m Model, t *Trace) (*Path, error) {
 	s := NewStepper(m)
 	path := &Path{States: s.Initial()[:1]}
@@ -124,10 +121,9 @@ func Retrace(m Model, t *Trace) (*Path, error) {
 	return path, nil
 }
 
-// Breaks reports whether a run breaks the property of a number: its last state hits
-// what no state may hit, or what is to come at last never comes, though nothing else
-// can. Of properties that only are to be reached, it reports whether the last state
-// reaches it.
+// Breaks reports whether a run violates the property with this index: its last state hits a
+// forbidden property, or a liveness property is never reached and nothing else can happen.
+// For a reachability property, it reports whether the last state reaches it.
 func Breaks(m Model, path *Path, property int) bool {
 	expander := m.Expander()
 	hits := func(state []uint32) bool { return expander.Hits(state)>>property&1 != 0 }

@@ -12,18 +12,18 @@ import (
 
 // search is one breadth-first search.
 //
-// It goes level by level. A level's states lie in blocks. In rounds, the workers
-// first expand blocks, each into the block's own batch, then visit what came out,
-// group by group: those of one group in the order of the blocks, whoever works on
-// it; and at last put what is new into the lane of the block's place in the round.
-// So what is visited, in which order, from which parent, is the same for every
-// number of workers. (One alone does all that block by block, while it is in the
-// cache: the order is that again.) Bounds are looked at between rounds.
+// The search goes level by level. A level's states are stored in blocks. In each round, the
+// workers first expand blocks, each into its own batch. They then visit the successors
+// group by group, in block order within a group, whichever worker handles it. Finally they
+// put the new states into the lane for the block's position in the round. So the states
+// visited, their order and their parents are the same for any number of workers. (A single
+// worker does all this block by block, while the block is in the cache; the order is the
+// same.) Bounds are checked between rounds.
 //
-// States stay with the worker that found them: two cores can be far from each other,
-// and then a state that one has written and the other reads costs about as much as to
-// compute it. What goes from core to core is the fingerprint and the origin of each
-// successor, one after the other, and back what became of it.
+// States stay with the worker that found them: two cores can be far apart, and reading a
+// state that the other core wrote then costs about as much as computing it. Only the
+// fingerprint and origin of each successor move between cores, sequentially, and the
+// outcome moves back.
 type search struct {
 	model   Model
 	options Options
@@ -52,11 +52,11 @@ type search struct {
 	// sleepy: sleep sets are kept. parity is that of the level.
 	sleepy bool
 	parity int
-	// anew is what of this level is to be expanded once more, as a whole.
+	// anew holds this level's states that must be expanded again, in full.
 	anew anew
 }
 
-// group is the visited states whose fingerprints begin alike.
+// group holds the visited states with the same fingerprint prefix.
 type group struct {
 	table   table
 	origins origins
@@ -73,8 +73,7 @@ type group struct {
 type worker struct {
 	expander Expander
 	reducer  *reducer // nil without partial-order reduction
-	// found has, of each property, the first state of this round's blocks
-	// that hits it.
+	// found holds, for each property, the first state in this round's blocks that hits it.
 	found    []hit
 	terminal uint64
 	_        Apart
@@ -93,9 +92,9 @@ func (h *hit) before(other *hit) bool {
 	return h.block < other.block || h.block == other.block && h.at < other.at
 }
 
-// Run explores a model breadth first. It ends early, with what is known, when
-// the context is done or a bound of the options is met; the error tells of a
-// model or options that cannot be explored.
+// Run explores a model breadth first. It ends early, with partial results, when the context
+// is done or a bound in the options is reached. An error means that the model or options
+// cannot be explored.
 func Run(ctx context.Context, model Model, options Options) (*Result, error) {
 	s, err := newSearch(model, options)
 	if err != nil {
@@ -171,11 +170,11 @@ func newSearch(model Model, options Options) (*search, error) {
 	return s, nil
 }
 
-// ErrAsymmetric is returned when symmetry is asked of a model that has none.
+// ErrAsymmetric is returned when symmetry is requested for a model that has none.
 var ErrAsymmetric = errors.New("explore: no parts of this model can be interchanged")
 
-// roundBlocks is the number of blocks of a round. What comes of them stays in the
-// caches of two cores.
+// roundBlocks is the number of blocks per round. Their successors stay in the caches of two
+// cores.
 const roundBlocks = 12
 
 // canonical returns the function that a worker's batches apply to states.
@@ -221,7 +220,7 @@ func (s *search) expandLevel(ctx context.Context) {
 	}
 }
 
-// expandBlocks expands blocks of the level, of their states only a part if that
+// expandBlocks expands blocks of the level, expanding states only partly where that
 // suffices.
 func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool) {
 	for from := 0; from < len(blocks); from += roundBlocks {
@@ -243,8 +242,8 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 	}
 }
 
-// expandRound expands blocks together, of which the first is number from of the
-// level. What comes of each is put into its lane.
+// expandRound expands blocks together, starting at index from in the level. Each block's
+// successors go into its lane.
 func (s *search) expandRound(from int, round []*block, lanes []lane, reduce bool) {
 	s.each(len(round), func(number, i int) { s.expand(number, from+i, s.batch(number, i), round[i], reduce) })
 	s.insertAll(s.batches[:len(round)], lanes)
@@ -317,7 +316,7 @@ func (s *search) size() (distinct, bytes uint64) {
 	return distinct, bytes + s.model.Bytes()
 }
 
-// each does so many jobs, in any order, with all workers.
+// each runs the jobs on all workers, in any order.
 func (s *search) each(jobs int, do func(number, job int)) {
 	if len(s.workers) == 1 || jobs == 1 {
 		s.alone(jobs, do)
@@ -414,7 +413,7 @@ func (s *search) takeHits() {
 	}
 }
 
-// broken reports whether a state was hit that may never be.
+// broken reports whether a forbidden state was reached.
 func (s *search) broken() bool {
 	for i, p := range s.model.Properties() {
 		if p.Expectation == Never && s.hits[i].found {

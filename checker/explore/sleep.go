@@ -1,35 +1,32 @@
 package explore
 
-// Sleep sets (Godefroid, "Partial-order methods for the verification of
-// concurrent systems", 1996): when all that is pending at an actor has been
-// explored from a state, it needs not be explored again after steps that do not
-// depend on it, for the other order leads to the same states. The actor is asleep
-// there, until a step touches it. The set of those asleep is kept with the state.
-// If it is reached again with fewer of them asleep, what was left out is explored
-// then: the state is expanded once more.
+// Sleep sets (Godefroid, "Partial-order methods for the verification of concurrent
+// systems", 1996): once all of an actor's pending steps have been explored from a state,
+// they need not be explored again after independent steps, because the other order leads to
+// the same states. The actor is asleep there until a step touches it. The set of sleeping
+// actors is stored with the state. If the state is reached again with fewer actors asleep,
+// the omitted steps are explored then: the state is expanded once more.
 //
-// All states are reached; what is spared is steps.
+// All states are reached; only steps are saved.
 
-// Attributed is a Divided whose Expand and Pending say of each step, by
-// Batch.By, whose it is and whom it touches. Steps of which they do not say it
-// depend on all others.
+// Attributed is a Divided whose Expand and Pending declare, with Batch.By, each step's
+// actor and the actors it touches. Steps without this declaration depend on all others.
 type Attributed interface {
 	Divided
 	// Attributes reports whether they do.
 	Attributes() bool
 }
 
-// Sets of actors are masks. What is nobody's step is everybody's.
+// Sets of actors are masks. A step with no actor belongs to all.
 const (
 	sleepActorsMax = 14
 	everybody      = sleepActorsMax
 	allActors      = 1<<(sleepActorsMax+1) - 1
 )
 
-// Owner tells whose a step is, as a number from 0, and whom it touches: every
-// actor, as a bit, at which it adds, takes away or changes what is pending, or of
-// which some pending step depends on it. That must hold both ways. A step that is
-// nobody's depends on all.
+// Owner gives a step's actor, as a number from 0, and the actors it touches, as bits: those
+// whose pending steps it adds to, removes or changes, or that have a pending step that
+// depends on it. This must hold both ways. A step with no actor depends on all.
 type Owner struct {
 	Actor   int
 	Touched uint32
@@ -37,13 +34,13 @@ type Owner struct {
 
 var nobodys = Owner{everybody, allActors}
 
-// Nobodys reports whether the step is nobody's.
+// Nobodys reports whether the step has no actor.
 func (o Owner) Nobodys() bool { return o.Actor == everybody }
 
-// By says whose the next successor is, and whom it touches.
+// By sets the next successor's actor and the actors it touches.
 func (b *Batch) By(actor int, touched uint32) { b.next = Owner{actor, touched} }
 
-// owner returns what was said of the successor that is added now.
+// owner returns the Owner declared for the successor being added.
 func (b *Batch) owner() Owner {
 	owner := b.next
 	b.next = nobodys
@@ -61,12 +58,12 @@ func (b *Batch) awake(o Owner) bool {
 	return true
 }
 
-// A note is what is kept of a state: who is asleep; who was and is to be expanded in
-// the next even or odd level, and whether the state is in that level; who has been
-// expanded, and whether the state has been at all.
+// A note is the data kept per state: the actors asleep; those woken and due for expansion
+// in the next even or odd level, and whether the state is in that level; those already
+// expanded, and whether the state has been expanded at all.
 //
-// What happens to a state in the level in which it is expanded counts from the next
-// one on. So it does not matter in which order the states of a level are expanded.
+// Changes to a state during the level in which it is expanded take effect from the next
+// level. So the order in which a level's states are expanded does not matter.
 const (
 	noteWoken    = sleepActorsMax // of even levels; those of odd ones follow
 	noteDone     = 3 * sleepActorsMax
@@ -76,13 +73,12 @@ const (
 	realActors = 1<<sleepActorsMax - 1
 )
 
-// wokenAt and queuedAt return where the note has what is to happen in levels of a
-// parity.
+// wokenAt and queuedAt return where the note stores the work for levels of a given parity.
 func wokenAt(parity int) int     { return noteWoken + parity*sleepActorsMax }
 func queuedAt(parity int) uint64 { return 1 << (noteQueued + parity) }
 
-// sleepy reports whether sleep sets are kept. Under symmetry they are not: who is
-// asleep would have to be interchanged too.
+// sleepy reports whether sleep sets are kept. Under symmetry they are not: the sleeping
+// actors would have to be permuted too.
 func (o *Options) sleepy(x Expander) bool {
 	if !o.PartialOrder || o.Awake || o.Symmetry {
 		return false
@@ -91,9 +87,9 @@ func (o *Options) sleepy(x Expander) bool {
 	return ok && a.Attributes() && a.Actors() <= sleepActorsMax
 }
 
-// visit takes a successor that may be asleep in part: a new state, or a known one
-// that is reached with fewer asleep. It returns its number in the group, and whether it
-// is to be expanded in the next level and was not yet.
+// visit takes a successor in which some actors may be asleep: a new state, or a known one
+// reached with fewer asleep. It returns the state's number in the group, and whether it is
+// newly due for expansion in the next level.
 func (s *search) visit(g *group, batch *Batch, at uint32, slot int, fresh bool) (number int, queued bool) {
 	asleep, next := uint64(batch.sleeps[at]), 1-s.parity
 	if fresh {
@@ -114,9 +110,9 @@ func (s *search) visit(g *group, batch *Batch, at uint32, slot int, fresh bool) 
 	return number, queued
 }
 
-// expandAwake adds the successors of a state that are not asleep, or of those only
-// what is pending at one actor. again: that was not enough. It reports whether
-// only a part was expanded, and whether the state has no successor at all.
+// expandAwake adds the successors of a state that are not asleep, or only those of them
+// pending at one actor. again: that was not enough. It reports whether the expansion was
+// partial, and whether the state has no successor at all.
 func (s *search) expandAwake(w *worker, state []uint32, p place, batch *Batch, reduce, again bool) (reduced, terminal bool) {
 	note := s.groups[p.group()].notes.ref(p.number())
 	asleep := uint32((*note | *note>>wokenAt(1-s.parity)) & realActors) // as it was when the level began
@@ -135,7 +131,7 @@ func (s *search) expandAwake(w *worker, state []uint32, p place, batch *Batch, r
 	}
 	expanded := batch.todo
 	if best >= 0 {
-		// What is pending there may be nobody's too.
+		// Steps pending there may also have no actor.
 		expanded, batch.todo, reduced = 1<<best, 1<<best|1<<everybody, true
 		w.reducer.add(state, best, batch)
 	} else if batch.todo != 0 {

@@ -2,8 +2,7 @@ package explore
 
 import "slices"
 
-// Stepper makes single steps of a model: for who wants to look at states
-// without searching.
+// Stepper takes single steps of a model, for inspecting states without searching.
 type Stepper struct {
 	expander Expander
 	batch    *Batch
@@ -32,18 +31,17 @@ func (s *Stepper) Next(state []uint32) ([][]uint32, []Label) {
 	return s.states(), slices.Clone(s.batch.labels)
 }
 
-// serving is Next with the classes of what is owed that each step serves.
+// serving is Next plus the owed classes that each step serves.
 func (s *Stepper) serving(state []uint32) ([][]uint32, []Label, []uint64) {
 	states, labels := s.Next(state)
 	return states, labels, slices.Clone(s.batch.served)
 }
 
-// Owners tells whose the steps are that Next has returned last.
+// Owners returns the owners of the steps last returned by Next.
 func (s *Stepper) Owners() []Owner { return slices.Clone(s.batch.owners) }
 
-// Pending returns the successors by what is pending at one actor, with the
-// labels; ok is false if that may not be explored ahead of what others do, or
-// the model is not divided.
+// Pending returns the successors and labels of one actor's pending steps; ok is false if
+// these may not be explored ahead of other actors' steps, or the model is not divided.
 func (s *Stepper) Pending(state []uint32, actor int) (states [][]uint32, labels []Label, ok bool) {
 	divided, ok := s.expander.(Divided)
 	if !ok {
@@ -55,8 +53,8 @@ func (s *Stepper) Pending(state []uint32, actor int) (states [][]uint32, labels 
 	return s.states(), slices.Clone(s.batch.labels), ok
 }
 
-// Canonical returns the state that stands for a state, which is itself if the
-// model is not symmetric.
+// Canonical returns a state's representative: the state itself if the model is not
+// symmetric.
 func (s *Stepper) Canonical(state []uint32) []uint32 {
 	state = slices.Clone(state)
 	if symmetric, ok := s.expander.(Symmetric); ok {

@@ -2,18 +2,18 @@ package explore
 
 import "math/bits"
 
-// The visited states are divided into groups by the highest bits of their
-// fingerprints. A group is the work of one worker at a time.
+// The visited states are divided into groups by the highest bits of their fingerprints.
+// Only one worker handles a group at a time.
 const (
 	groupBits  = 6
 	groupCount = 1 << groupBits
 	groupShift = 64 - groupBits
 )
 
-// table is a set of fingerprints: open addressing with linear probing. Its slots
-// lie in segments that never move and are never given back, so that a table
-// grows in place: it takes no memory twice, and a page of it comes from the
-// system once. Searches never wrap round: the last go on behind the homes.
+// table is a set of fingerprints: open addressing with linear probing. Its slots lie in
+// segments that never move and are never freed, so a table grows in place: it never holds
+// two copies, and gets each page from the system once. Probes never wrap around: the last
+// ones continue past the home slots.
 type table struct {
 	slots  []*segment
 	second []*segment // 64 bits more of each, if the table is wide
@@ -35,21 +35,21 @@ const (
 	segmentMask  = segmentSlots - 1
 )
 
-// stashed is what is between its old slot and its new one.
+// stashed is an entry between its old slot and its new one.
 type stashed struct {
 	print, second, number uint64
 	home                  int
 }
 
-// A table grows by a part of itself when it is full to four fifths, so that
-// it is never emptier than to three fifths.
+// A table grows by a fraction of its size when it is four-fifths full, so that it is never
+// less than three-fifths full.
 const (
 	tableGrowth = 4
 	tailSlots   = segmentSlots / 4
 )
 
-// home returns the slot at which a search for a fingerprint begins: in tables of
-// any size those of greater ones are not before those of smaller ones.
+// home returns the slot at which the probe for a fingerprint begins. At any table size, a
+// greater fingerprint never has an earlier home.
 func (t *table) home(print uint64) int {
 	high, _ := bits.Mul64(print<<groupBits, uint64(t.homes))
 	return int(high)
@@ -67,8 +67,8 @@ func (t *table) grow() {
 	}
 	t.homes = len(t.slots)*segmentSlots - tailSlots
 	t.limit = t.homes * 4 / 5
-	// From the last slot on all go up. What would go up less far than it is
-	// already from home waits until its new home is reached.
+	// All entries move up, starting from the last slot. One that would move less far than
+	// its current distance from home waits until its new home is reached.
 	t.stash = t.stash[:0]
 	for number := before - 1; number >= 0; number-- {
 		segment := t.slots[number]
@@ -97,7 +97,7 @@ func (t *table) grow() {
 	}
 }
 
-// unstash settles what is at home at a slot or behind it.
+// unstash settles entries whose home is this slot or later.
 func (t *table) unstash(at int) {
 	kept := t.stash[:0]
 	for _, moved := range t.stash {
@@ -124,7 +124,7 @@ func (t *table) extend() {
 // end returns the number of slots.
 func (t *table) end() int { return len(t.slots) * segmentSlots }
 
-// settle puts what is known to be new into the first free slot from its home on.
+// settle puts an entry known to be new into the first free slot at or after its home.
 func (t *table) settle(moved stashed) {
 	at := moved.home
 	for ; *t.slot(at) != 0; at++ {
@@ -141,8 +141,8 @@ func (t *table) settle(moved stashed) {
 	}
 }
 
-// insert adds a fingerprint, with 64 bits more if the table is wide; it returns its slot,
-// until the next is added, and whether it is new.
+// insert adds a fingerprint, with 64 more bits if the table is wide. It returns its slot,
+// valid until the next insertion, and whether it is new.
 func (t *table) insert(print, second uint64) (at int, fresh bool) {
 	if t.used >= t.limit {
 		t.grow()
@@ -174,8 +174,8 @@ func (t *table) visit(b *Batch, at int) (slot int, fresh bool) {
 	return t.insert(b.prints[at], second)
 }
 
-// insertEach is insert for many; it appends to fresh the places of those that are new,
-// and puts 0 in the place of the others.
+// insertEach is insert for many; it appends the indexes of the new fingerprints to fresh,
+// and replaces the others with 0.
 func (t *table) insertEach(prints []uint64, fresh []uint32) []uint32 {
 next:
 	for i, print := range prints {
@@ -217,7 +217,7 @@ func (t *table) has(print uint64) bool {
 	return false
 }
 
-// clear empties a table of fingerprints alone and keeps its room.
+// clear empties a fingerprint-only table and keeps its capacity.
 func (t *table) clear() {
 	for _, s := range t.slots {
 		clear(s[:])
@@ -225,8 +225,8 @@ func (t *table) clear() {
 	t.used = 0
 }
 
-// touch reads the slots at which searches begin, so that they are on their way
-// from memory, all at once, when they are needed one by one.
+// touch prefetches the slots at which probes begin, all at once, so that they are already
+// on their way from memory when needed one by one.
 func (t *table) touch(prints []uint64) uint64 {
 	var sum uint64
 	if len(t.slots) == 0 {

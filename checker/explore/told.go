@@ -6,7 +6,7 @@ type Told struct {
 	Changes []Change `json:"changes"`
 }
 
-// Tell tells a run of a model step by step.
+// Tell describes a run of a model step by step.
 func Tell(m Model, path *Path) []Told {
 	steps := []Told{}
 	for i, label := range path.Steps {
@@ -20,13 +20,13 @@ func Tell(m Model, path *Path) []Told {
 type Taken struct {
 	Kind  string `json:"kind"`
 	Steps uint64 `json:"steps"`
-	// LeftOut is the parameter by which there are no such steps.
+	// LeftOut is the parameter that disables such steps.
 	LeftOut string `json:"left_out_by,omitempty"`
 }
 
-// Coverage tells what of a model was taken: each kind of step and, if the model knows
-// them, each branch. never names those of both that never were, though no parameter
-// leaves them out.
+// Coverage reports which parts of a model were exercised: each kind of step and, if the
+// model knows them, each branch. never names the kinds and branches that were never taken
+// although no parameter disables them.
 func (r *Result) Coverage(m Model) (kinds []Taken, branches []Branch, never []string) {
 	kinds, never = []Taken{}, []string{}
 	for kind, name := range m.Kinds() {

@@ -17,12 +17,11 @@ type Scheduler string
 const (
 	// Uniform picks any of the steps with equal chance.
 	Uniform Scheduler = "uniform"
-	// PCT is probabilistic concurrency testing (Burckhardt et al., ASPLOS
-	// 2010): actors have random priorities, the highest that can step does, and
-	// at Depth-1 random places of the walk the one at work becomes the lowest.
-	// With n actors and k steps a bug of that depth is met in a walk with a
-	// probability of at least 1/(n·k^(Depth-1)), if an actor never has more
-	// than one step to choose from.
+	// PCT is probabilistic concurrency testing (Burckhardt et al., ASPLOS 2010): actors
+	// have random priorities, the highest enabled one steps, and at Depth-1 random points
+	// of the walk the running actor drops to the lowest priority. With n actors and k
+	// steps, a walk finds a bug of that depth with probability at least 1/(n·k^(Depth-1)),
+	// if an actor never has more than one step to choose from.
 	PCT Scheduler = "pct"
 	// Delay is delay bounding (Emmi, Qadeer, Rakamaric, POPL 2011): the actors
 	// take turns, and at Depth random places one loses its turn.
@@ -113,7 +112,7 @@ func (w *walker) below(n int) int {
 	return int(mix(w.random) % uint64(n))
 }
 
-// walk makes one walk, and takes down what it meets for the first time.
+// walk makes one walk and records what it finds for the first time.
 func (w *walker) walk(r *Result) {
 	initial := w.stepper.Initial()
 	path := &Path{States: initial[w.below(len(initial)):][:1]}
@@ -144,8 +143,7 @@ func (w *walker) walk(r *Result) {
 	}
 }
 
-// judge takes down the properties that a state is the first to hit, or by a
-// shorter walk.
+// judge records the properties that a state hits for the first time, or by a shorter walk.
 func (w *walker) judge(r *Result, path *Path, now []uint32) {
 	hits := w.hits.Hits(now)
 	for i := range r.Findings {

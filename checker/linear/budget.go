@@ -18,7 +18,7 @@ func newBudget(ctx context.Context, options Options) *budget {
 	return (&budget{ctx: ctx}).of(cmp.Or(max(options.Steps, 0), StepsDefault))
 }
 
-// of returns another budget, of so many steps.
+// of returns a new budget with this many steps.
 func (b *budget) of(steps int) *budget { return &budget{ctx: b.ctx, all: steps, left: steps} }
 
 // spend reports whether so many more steps are allowed.
@@ -43,7 +43,7 @@ func (b *budget) within(model porcupine.Model) porcupine.Model {
 	return model
 }
 
-// why says, behind "not decided", why that is so.
+// why gives the reason that follows "not decided".
 func (b *budget) why() string {
 	if err := b.ctx.Err(); err != nil {
 		return ": " + err.Error()

@@ -7,25 +7,23 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Causal memory (Ahamad, Neiger, Burns, Kohli and Hutto: Causal memory:
-// definitions, implementation, and programming, 1995): what an operation may
-// depend on, that it comes later in its session or that it read what was
-// written, comes before it for everybody. Each session sees all writes in one
-// order that keeps that, and reads by it; two sessions may see in different
-// orders what does not depend on each other. It implies the four session
-// guarantees. Where each value of a key is written once it is judged by bad
-// patterns (Bouajjani, Enea, Guerraoui and Hamza: On verifying causal
-// consistency, POPL 2017, table 2, "CM"): from the reads of one session follows
-// which of two writes it must have seen first, and if that leads in a cycle no
-// order is left.
+// Causal memory (Ahamad, Neiger, Burns, Kohli and Hutto: Causal memory: definitions,
+// implementation, and programming, 1995): everything an operation may depend on, through
+// session order or by reading a write, precedes it for everybody. Each session sees all
+// writes in one order that respects this, and reads accordingly; two sessions may see
+// independent writes in different orders. It implies the four session guarantees. If each
+// value of a key is written once, it is judged by bad patterns (Bouajjani, Enea, Guerraoui
+// and Hamza: On verifying causal consistency, POPL 2017, table 2, "CM"): a session's reads
+// imply which of two writes it must have seen first, and if that forms a cycle, no order
+// exists.
 
 // causalMost bounds the operations: memory grows with their square (50 MB).
 const causalMost = 20_000
 
-// CheckCausal judges a history, given the values that keys had before it. Reads that cannot be told where their value is
-// from (two writes wrote it, or one that began only later) state nothing, but a
-// value that nobody wrote is a violation. A history with appends or transfers is
-// not judged. An error means that it is not valid.
+// CheckCausal judges a history, given the keys' initial values. Reads whose writer cannot
+// be identified (two writes wrote the value, or one that began only later) impose no
+// constraint, but a value that nobody wrote is a violation. A history with appends or
+// transfers is not judged. An error means that the history is invalid.
 func CheckCausal(history History, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.beyondRegisters(); err != nil || other != "" {
 		return Result{Verdict: verdict.Unknown, Explanation: fmt.Sprintf("causal: operations of kind %s are not judged", other)}, err
@@ -51,9 +49,9 @@ func CheckCausal(history History, initial map[string]Value, clock Clock) (Result
 // link says that one operation comes before another one, and why.
 type link struct {
 	from, to int
-	// by is, of a link that was concluded from a read, the read: it returned what
-	// to wrote, and had seen what from wrote. It was concluded from links of lower
-	// rounds. A link of causality itself is of round 0.
+	// by is the read that the link was inferred from, if any: it returned the value written
+	// by to, and had seen the value written by from. The inference used links of lower
+	// rounds. A link of causality itself has round 0.
 	by    int
 	round int
 }
@@ -103,9 +101,9 @@ func (c *causality) fromNowhere(op Operation) bool {
 	})
 }
 
-// bySession links the operations of each session that was over to those that then
-// began, as far as others between them do not say the same. What is unknown may
-// have taken effect later, or never.
+// bySession links each session's completed operations to those that began afterwards,
+// unless operations in between imply the link. An unknown operation may have taken effect
+// later, or never.
 func (c *causality) bySession() {
 	last := map[uint64][]int{} // the operations that nothing has come after yet
 	for i := range c.ops {
@@ -117,7 +115,7 @@ func (c *causality) bySession() {
 			}
 			open = append(open, earlier)
 		}
-		// One is done with once a later one that it came before is itself over.
+		// An operation is dropped once a later one that it precedes has also completed.
 		open = slices.DeleteFunc(open, func(earlier int) bool {
 			return slices.ContainsFunc(open, func(between int) bool {
 				return between != earlier && precedes(&c.ops[earlier], &c.ops[between]) && precedes(&c.ops[between], op)

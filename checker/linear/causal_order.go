@@ -9,12 +9,12 @@ import (
 	"quorumlab/checker/cycles"
 )
 
-// contradiction is why no order is left.
+// contradiction explains why no order exists.
 type contradiction struct {
-	// cycle is a shortest one of links; empty if stale is set.
+	// cycle is a shortest cycle of links; empty if stale is set.
 	cycle []link
-	// stale: a read returned the initial value, though what leads to it begins
-	// with a write of its key.
+	// stale: a read returned the initial value, though a chain leading to it begins with a
+	// write of its key.
 	stale []link
 	order *order
 }
@@ -69,7 +69,7 @@ func (c *causality) judgeSession(reads []readFrom) *contradiction {
 	}
 }
 
-// order is a relation and, once closed, all that follows from it.
+// order is a relation and, once closed, its transitive closure.
 type order struct {
 	links [][]link
 	known [][]uint64 // of each operation a bit for those that must come before it
@@ -78,7 +78,7 @@ type order struct {
 
 func newOrder(links [][]link) *order { return &order{links: slices.Clone(links)} }
 
-// circular sorts topologically, and tells whether that is impossible.
+// circular sorts topologically and reports whether that is impossible.
 func (o *order) circular() bool {
 	waits := make([]int, len(o.links))
 	for _, out := range o.links {
@@ -132,8 +132,8 @@ func (o *order) path(from, to int) []link {
 	return cycles.Way(o.links, link.end, from, func(last link) bool { return last.to == to })
 }
 
-// shortestCycle returns a shortest cycle, which there is; of those of equal
-// length the one that rests on the fewest reads.
+// shortestCycle returns a shortest cycle; one must exist. Ties go to the cycle that rests
+// on the fewest reads.
 func (o *order) shortestCycle() []link {
 	component := cycles.Components(o.links, link.end)
 	var closing []link
@@ -177,8 +177,8 @@ func (w *contradiction) witness(c *causality) History {
 	return ops
 }
 
-// grounds returns how the read that a link was concluded from had seen what the
-// link begins with.
+// grounds returns the chain by which the read behind an inferred link had seen the link's
+// source.
 func (w *contradiction) grounds(l link) []link {
 	earlier := order{links: make([][]link, len(w.order.links))}
 	for i, out := range w.order.links {

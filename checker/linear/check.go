@@ -12,11 +12,11 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// StepsDefault is the bound of a check where none is given: some seconds and
-// a gigabyte on one key in the worst case.
+// StepsDefault is the default bound of a check: a few seconds and a gigabyte for one key in
+// the worst case.
 const StepsDefault = 5_000_000
 
-// firstShare divides the steps that every key gets before any gets all.
+// firstShare is the divisor for the steps each key gets before any gets the full budget.
 const firstShare = 50
 
 // Options of a check.
@@ -27,7 +27,7 @@ type Options struct {
 	Steps int
 	// Clock says what the times of the history are, for the explanation.
 	Clock Clock
-	// Sessions: the order of each client counts for transactions, and not real time.
+	// Sessions: transactions are ordered by each client's order rather than by real time.
 	Sessions bool
 	// Level is the isolation level that transactions are to keep, the strictest of
 	// Levels if it is "". (All are judged: see Result.Levels.)
@@ -37,13 +37,13 @@ type Options struct {
 // Result is the verdict on a history and what it rests on.
 type Result struct {
 	Verdict verdict.Judgement
-	// Key is a key that is violated (Violated; others may be too, the search
-	// ends there) or not decided (Unknown). Of several that are found with
-	// equal ease it is the first by name.
+	// Key is a key that is violated (Violated; others may be too, but the search ends
+	// there) or undecided (Unknown). Among keys that are equally easy to find, it is the
+	// first by name.
 	Key string
-	// Offender is the ID of the read or CAS with whose answer the history
-	// stopped being linearizable: without it, and without all that happened
-	// after it, the key's history can be put in order. It is in Witness.
+	// Offender is the ID of the read or CAS whose answer made the history non-linearizable:
+	// without it and everything after it, the key's history can be ordered. It is in
+	// Witness.
 	Offender int
 	// Witness is a small part of the key's history, by invocation, that is
 	// not linearizable by itself and proves that the whole is not. It is
@@ -54,12 +54,12 @@ type Result struct {
 	Undecided []string
 	// Explanation says it in words, one sentence, "" if the verdict is Holds.
 	Explanation string
-	// Levels has, of transactions, the verdict on each level, in the order of Levels.
+	// Levels holds, for transactions, the verdict on each level, in the order of Levels.
 	Levels []LevelVerdict
-	// Statements counts what a check that is not of linearizability rests on. If it is 0
-	// nothing could have been violated. It is what a session guarantee states; the reads
-	// of which causality tells whose value they returned, of which a total is known, or
-	// which came late enough to be the last; or what orders two transactions.
+	// Statements counts the evidence behind a check other than linearizability. If it is 0,
+	// nothing could have been violated. It counts a session guarantee's statements; the
+	// reads whose source causality identifies, whose total is known, or that came late
+	// enough to be final; or the constraints that order two transactions.
 	Statements int
 }
 
@@ -71,7 +71,7 @@ type Result struct {
 // The context ends the check early with Unknown, unless a violation was found
 // by then. An error means that the history is not valid or not of this model.
 //
-// Of a model of transactions it judges instead whether they keep a level of isolation.
+// For a transactional model it judges instead whether the transactions satisfy an isolation level.
 func Check(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	if model.judge != nil {
 		return model.judge(ctx, history, model, options)

@@ -13,10 +13,10 @@ import (
 	"unicode/utf8"
 )
 
-// This file reads EDN (github.com/edn-format/edn) and JSON as a stream, with the place
-// of every value. JSON is read as EDN: its commas are white space there, and all that it
-// has beyond is null and the colon behind a key. The one EDN library for Go has been
-// without change since 2020, never had a release, and tells no places.
+// This file reads EDN (github.com/edn-format/edn) and JSON as a stream, with the position
+// of every value. JSON is read as EDN: commas are white space in EDN, and JSON adds only
+// null and the colon after a key. The only EDN library for Go has not changed since 2020,
+// never had a release, and reports no positions.
 
 // nestingMax bounds the depth of collections.
 const nestingMax = 64
@@ -32,12 +32,12 @@ type ednReader struct {
 	err          error
 }
 
-// ended is the character behind the last.
+// ended is the character after the last.
 const ended rune = -1
 
 func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1, column: 1} }
 
-// fault takes down what was found, unless there was an error before.
+// fault records what was found, unless there was an earlier error.
 func (e *ednReader) fault(line, column int, found, expected string) {
 	if e.err == nil {
 		e.err = &ReadError{Line: line, Column: column, Found: found, Expected: expected}
@@ -111,7 +111,7 @@ func (e *ednReader) next() (form, error) {
 	return f, e.err
 }
 
-// cut tells of a file that ends too early.
+// cut reports a file that ends too early.
 func (e *ednReader) cut(expected string) {
 	e.fault(e.line, e.column, "the end of the file", expected+"; the file seems cut off")
 }
@@ -198,8 +198,8 @@ func (e *ednReader) collection(f form, closer rune) form {
 	}
 }
 
-// colon consumes the colon of JSON between a key and its value, if there is one. That of
-// an EDN keyword has white space before it and none behind.
+// colon consumes the JSON colon between a key and its value, if there is one. An EDN
+// keyword's colon has white space before it and none after.
 func (e *ednReader) colon() {
 	if e.peek() != ':' {
 		e.skip()
@@ -293,7 +293,7 @@ func (e *ednReader) escape() rune {
 	return code
 }
 
-// codePoint reads the digits behind \u.
+// codePoint reads the digits after \u.
 func (e *ednReader) codePoint() rune {
 	line, column := e.line, e.column
 	var code rune
@@ -350,7 +350,7 @@ func (e *ednReader) atom(f form) form {
 	return f
 }
 
-// number makes equal numbers equal texts: 3 and 3N, 1.0 and 1.00.
+// number gives equal numbers the same text: 3 and 3N, 1.0 and 1.00.
 func (e *ednReader) number(f form) form {
 	sign, digits := "", strings.TrimPrefix(f.text, "+")
 	if rest, negative := strings.CutPrefix(f.text, "-"); negative {

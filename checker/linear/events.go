@@ -8,11 +8,11 @@ import (
 	"strconv"
 )
 
-// Whatever its form, a recorded history is a sequence of events: maps with a process, a type
-// (invoke, ok, fail or info), a function f, a value, and perhaps a time and an error, as in
-// Jepsen's. This file puts each invocation and its completion together to an operation. An
-// event with the field invoke is both, from then to the time in return: so this program
-// writes them.
+// Whatever its form, a recorded history is a sequence of events: maps with a process, a
+// type (invoke, ok, fail or info), a function f, a value, and perhaps a time and an error,
+// as in Jepsen. This file combines each invocation and its completion into an operation. An
+// event with the field invoke is both, lasting from that time to the time in return; this
+// program writes events that way.
 
 // pairing collects the operations of a history.
 type pairing struct {
@@ -23,7 +23,7 @@ type pairing struct {
 	names   map[string]uint64
 	first   form // the first event of a client
 	clocked string
-	// keyed: values are [KEY VALUE], as in the line keys, where the first one is.
+	// keyed: values are [KEY VALUE], as decided by the first value, in line keys.
 	keyed  bool
 	keys   int
 	digits formKind // whether the first value of digits is a string or a number
@@ -75,7 +75,7 @@ func (p *pairing) add(event form) error {
 	return p.complete(event, outcome)
 }
 
-// fields are those of an event that mean something, or repeat its place (index).
+// fields lists the event fields that have a meaning or repeat its position (index).
 func fields() []string {
 	return []string{
 		"process", "type", "f", "value", "time", "error", "index",
@@ -83,7 +83,7 @@ func fields() []string {
 	}
 }
 
-// header reads the first line of what this program writes.
+// header reads the first line of this program's own format.
 func (p *pairing) header(event form) error {
 	format, version, operations := event.at("format"), event.at("version"), event.at("operations")
 	count, err := strconv.Atoi(operations.text)
@@ -100,7 +100,7 @@ func (p *pairing) header(event form) error {
 	return nil
 }
 
-// begin learns from the first event of a client what the others have to have.
+// begin learns from the first client event what the others must contain.
 func (p *pairing) begin(event form) {
 	p.first = event
 	for _, name := range [...]string{"time", "invoke"} {
@@ -113,9 +113,9 @@ func (p *pairing) begin(event form) {
 	}
 }
 
-// tick moves the clock on. The order of the events is what was recorded: who
-// is in a later line was later, even if the times are equal or the clock was
-// set back in between; equal times would make the two concurrent.
+// tick advances the clock. The recorded order of events decides: an event on a later line
+// happened later, even if the times are equal or the clock was set back in between; equal
+// times would make the two concurrent.
 func (p *pairing) tick(event form) error {
 	if p.clocked != "" && event.at(p.clocked).kind == noForm || p.clocked == "" && event.at("time").given() {
 		return event.fault("an event with other times", fmt.Sprintf("the same fields as in line %d", p.first.line))
@@ -204,7 +204,7 @@ func (p *pairing) complete(event form, outcome Outcome) error {
 	return nil
 }
 
-// returned reads when an operation returned that is told by one event.
+// returned reads the return time of an operation given as a single event.
 func (p *pairing) returned(op *Operation, at form) error {
 	var err error
 	switch {

@@ -7,10 +7,10 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Eventual consistency (Vogels: Eventually consistent, 2009): once nothing is
-// written any more, and the system has had its time, all reads of a key return
-// the same value, and one that was written. No finite history shows the
-// contrary of an eventually, so the time is given by who asks.
+// Eventual consistency (Vogels: Eventually consistent, 2009): once writes have stopped and
+// the system has had time to settle, all reads of a key return the same value, and one that
+// was written. No finite history can refute an "eventually", so the caller supplies the
+// time.
 
 // EventualOptions of CheckEventual.
 type EventualOptions struct {
@@ -21,15 +21,14 @@ type EventualOptions struct {
 	// Quiet is an instant from which nothing disturbs the system any more, 0
 	// if nothing ever did.
 	Quiet int64
-	// Settle is the time that it may take from there, and from the end of the
-	// last write of a key, until all reads of the key agree.
+	// Settle is the time allowed, from then and from the end of a key's last write, until
+	// all reads of the key agree.
 	Settle int64
 }
 
-// CheckEventual judges a history. A write of unknown fate may take effect at any
-// time, so keys of which a late read returned such a one's value are not judged.
-// If no read is late enough the verdict is Unknown. An error means that the
-// history is not valid.
+// CheckEventual judges a history. A write of unknown outcome may take effect at any time,
+// so a key is not judged if a late read returned such a write's value. If no read is late
+// enough, the verdict is Unknown. An error means that the history is not valid.
 func CheckEventual(history History, options EventualOptions) (Result, error) {
 	if err := history.Validate(); err != nil {
 		return Result{}, err
@@ -102,8 +101,8 @@ func (e *eventually) unsure(read *Operation) bool {
 	})
 }
 
-// written: somebody wrote what was read, or it was there; where values are made
-// from others (appends, transfers, siblings) it is not looked at.
+// written: the value read was written or was there initially; values derived from others
+// (appends, transfers, siblings) are not checked.
 func (e *eventually) written(read *Operation) bool {
 	if e.options.Initial[read.Key] == read.Out {
 		return true

@@ -17,8 +17,8 @@ type Fault struct {
 	Details  string // what exactly, "" if nobody said
 }
 
-// faults collects those of a history. Jepsen records each action of its nemesis twice, when
-// it begins and when it is done, both with the type info.
+// faults collects a history's faults. Jepsen records each nemesis action twice, when it
+// begins and when it is done, both with the type info.
 type faults struct {
 	list    []Fault
 	lasting []int  // of the list, those that no action has ended yet
@@ -52,11 +52,11 @@ func (f *faults) event(action, details string, time int64) {
 	}
 }
 
-// onlyEnds are actions that inject nothing, also where there is nothing to end.
+// onlyEnds are actions that inject nothing, even if there is nothing to end.
 var onlyEnds = regexp.MustCompile("^(stop|heal|resume|reset)")
 
-// endOf returns the action that ends a fault, by the names that Jepsen's have; "" if it is
-// over at once.
+// endOf returns the action that ends a fault, using Jepsen's names; "" if the fault is over
+// at once.
 func endOf(fault string) string {
 	switch fault {
 	case "kill":
@@ -74,7 +74,7 @@ func endOf(fault string) string {
 	return ""
 }
 
-// all returns the faults; what nothing ended lasts until the end of the history.
+// all returns the faults; one that was never ended lasts until the end of the history.
 func (f *faults) all(end int64) []Fault {
 	for _, i := range f.lasting {
 		f.list[i].To = max(f.list[i].To, end)

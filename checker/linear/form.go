@@ -24,8 +24,7 @@ const (
 	mapForm     formKind = "a map"
 )
 
-// form is one value. Tags are dropped: what #jepsen.history.Op{…} holds is what {…}
-// holds.
+// form is one value. Tags are dropped: #jepsen.history.Op{…} is the same as {…}.
 type form struct {
 	kind         formKind
 	text         string // of a scalar: canonical, without quotes or the colon of a keyword
@@ -87,7 +86,7 @@ func (f form) name() string {
 	return f.value().Text
 }
 
-// at returns a field of a map. One that is not there has no kind, and the map's place.
+// at returns a field of a map. A missing field has no kind, and the map's position.
 func (f form) at(name string) form {
 	for i := 0; i+1 < len(f.items); i += 2 {
 		if f.items[i].text == name {
@@ -104,7 +103,7 @@ func (f form) fault(found, expected string) error {
 	return &ReadError{Line: f.line, Column: f.column, Found: found, Expected: expected}
 }
 
-// show tells what was found in a field.
+// show describes what was found in a field.
 func (f form) show() string {
 	switch f.kind {
 	case noForm:

@@ -21,11 +21,11 @@ const (
 	Write Kind = "write"
 	// CAS (compare-and-set) replaces the value by In if it is Expected.
 	CAS Kind = "cas"
-	// Append puts In behind the value; an absent value counts as "".
+	// Append adds In to the end of the value; an absent value counts as "".
 	Append Kind = "append"
-	// Transfer takes Amount from the key, which holds a whole number, and adds
-	// it to To, unless the key's would fall below zero or one holds no number.
-	// Nothing counts as 0. If it looks at a third key, it does so in the same instant.
+	// Transfer takes Amount from the key, which holds an integer, and adds it to To, unless
+	// the key's value would fall below zero or either holds no number. An absent value
+	// counts as 0. If it reads a third key, it does so at the same instant.
 	Transfer Kind = "transfer"
 	// Enqueue puts In at the end of a queue; Dequeue takes the oldest element
 	// away and returns it, or the absent Value if there is none.
@@ -58,8 +58,8 @@ const (
 	Info Outcome = "info"
 )
 
-// Never is the Return of an operation whose client never heard of it again.
-// It is allowed with the outcome Info only.
+// Never is the Return of an operation whose client never got a reply. It is allowed only
+// with the outcome Info.
 const Never int64 = math.MaxInt64
 
 // Value is what a key holds. The zero Value is the absent one: nothing was
@@ -88,8 +88,7 @@ type Operation struct {
 	Session uint64
 	// Client is the client's name, "" if it has none.
 	Client string
-	// Node was asked, Side is the side of the partition that it was on; ""
-	// if not known.
+	// Node is the node asked, Side its side of the partition; "" if unknown.
 	Node, Side string
 	// Key is "" where a history is about one register without a name.
 	Key  string
@@ -101,8 +100,8 @@ type Operation struct {
 	// To is the second key of a Transfer, Amount what it moves, above 0.
 	To     string
 	Amount int64
-	// Steps is what a Txn does, in this order. Of one that is not OK nobody knows
-	// what it read, and Out is empty in its steps.
+	// Steps is what a Txn does, in order. If the Txn is not OK, its reads are unknown and
+	// Out is empty in its steps.
 	Steps []Step
 	// Look is a third key that a Transfer looks at, "" if it does not.
 	Look string
@@ -122,9 +121,9 @@ type Operation struct {
 	Error string
 }
 
-// Step is one read or change within a transaction. Every operation of the models
-// append, rw-register, set and counter is a Txn, also where a file has it by itself,
-// and so is a read of the model bank. In files of Jepsen's they look like this:
+// Step is one read or change within a transaction. Every operation of the models append,
+// rw-register, set and counter is a Txn, even if it stands alone in a file, and so is a
+// read of the model bank. In Jepsen's files they look like this:
 //
 //	append       [:append :x 1]         {Key: "x", In: "1"}
 //	             [:r :x [1 2]]          {Key: "x", Read: true, Out: ["1", "2"]}; nil or []: no Out
@@ -143,8 +142,8 @@ type Operation struct {
 type Step struct {
 	Key  string
 	Read bool
-	// In is what is appended, written or added, Out what was read. A read whose answer
-	// is not known is only in transactions that are not OK.
+	// In is what is appended, written or added, Out what was read. Reads with an unknown
+	// answer occur only in transactions that are not OK.
 	In  string
 	Out []string
 }
@@ -181,8 +180,8 @@ func (h History) ids() map[int]bool {
 	return ids
 }
 
-// Apart returns what is no transaction, and what is; a Request is in neither. A history with
-// nothing to take out is not copied.
+// Apart separates non-transactions from transactions; a Request is in neither part. A
+// history with nothing to remove is not copied.
 func (h History) Apart() (single, transactions History) {
 	apart := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, apart) {
@@ -196,12 +195,12 @@ func (h History) Apart() (single, transactions History) {
 	return slices.DeleteFunc(slices.Clone(h), apart), transactions
 }
 
-// Validate returns the first operation's fault that keeps the history from
-// having a meaning: an ID used twice, a kind or outcome that does not exist, a
-// return before the invocation, or a field that its kind does not have.
+// Validate returns the first defect in an operation that makes the history meaningless: an
+// ID used twice, a kind or outcome that does not exist, a return before the invocation, or
+// a field that its kind does not have.
 func (h History) Validate() error { return h.validate("operation", (*Operation).validate) }
 
-// validate returns the first fault that is found in what is called so.
+// validate returns the first defect found; called names the items.
 func (h History) validate(called string, find func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
@@ -267,7 +266,7 @@ func (o *Operation) validate() error {
 	return nil
 }
 
-// validateOutcome looks at what transactions have, too.
+// validateOutcome also checks the fields of transactions.
 func (o *Operation) validateOutcome() error {
 	switch {
 	case o.Outcome != OK && o.Outcome != Fail && o.Outcome != Info:

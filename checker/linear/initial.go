@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Initial returns writes of the values that keys had before a history began, to be put in
-// front of it. Their times are before 0, and before the history's.
+// Initial returns writes of the keys' initial values, to be prepended to a history. Their
+// times are before 0 and before any in the history.
 func Initial(values map[string]Value, history History) History {
 	began := int64(0)
 	for i := range history {
@@ -51,8 +51,8 @@ func ParseInitial(text string, model Model, history History) (map[string]Value, 
 	return values, nil
 }
 
-// Untested tells why no answer in a history could be wrong, "" if one could. Such a history
-// keeps every promise, and shows nothing.
+// Untested explains why no answer in a history could be wrong, or returns "" if one could.
+// Such a history satisfies every guarantee and shows nothing.
 func (h History) Untested(model Model) string {
 	answered, told := false, 0
 	for i := range h {

@@ -11,13 +11,13 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// A transfer is one operation on two keys: keys that transfers join, directly or
-// by way of others, are one object, and are judged together. A key that a transfer
-// looks at is joined as well: what it held is known of that very instant. What is known of
-// single registers (prepare.go, narrow.go) does not hold for it, so the search
-// has more to do; it is as exact.
+// A transfer is one operation on two keys: keys that transfers join, directly or through
+// others, are one object and are judged together. A key that a transfer looks at is joined
+// as well: its value is known for that very instant. The shortcuts for single registers
+// (prepare.go, narrow.go) do not apply to such an object, so the search has more to do, but
+// is just as exact.
 
-// specification is how an object behaves, as porcupine wants it.
+// specification is an object's behaviour, in the form porcupine needs.
 type specification interface {
 	searched() porcupine.Model
 	// replayed tells all states apart, to show orders.
@@ -26,16 +26,16 @@ type specification interface {
 	input(op *Operation) any
 }
 
-// toPorcupine returns an operation for porcupine, to be shown as another (itself, before it was
-// prepared). Its interval is closed on both sides there too.
+// toPorcupine returns an operation for porcupine, to be displayed as the original from
+// before it was prepared. Porcupine's intervals are also closed on both sides.
 func toPorcupine(s specification, op, original *Operation, client int) porcupine.Operation {
 	return porcupine.Operation{ClientId: client, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
 
-// numbered returns a specification whose states are numbers as porcupine wants it; tell
-// names a state. Equal and Hash are set, for without them porcupine compares states with
-// ==, which panics, on a goroutine of its own where nothing can recover, as soon as a state
-// holds a slice or map.
+// numbered converts a specification whose states are numbers to porcupine's form; tell
+// names a state. Equal and Hash are set because otherwise porcupine compares states with
+// ==, which panics as soon as a state holds a slice or map, on porcupine's own goroutine,
+// where nothing can recover.
 func numbered(step func(state int, input any) (bool, int), tell func(state int) string) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return 0 },
@@ -70,8 +70,8 @@ func specify(ops History) specification {
 	return c
 }
 
-// ledger is the specification of keys that transfers join. It numbers the
-// states, each of which is a value a key.
+// ledger is the specification of keys that transfers join. It numbers the states, each of
+// which has one value per key.
 type ledger struct {
 	cell   *cell // the values
 	keys   []string
@@ -113,9 +113,9 @@ func (l *ledger) apply(state int, in ledgerInput) (bool, int) {
 	return true, l.states.number(values)
 }
 
-// move takes an amount from one balance to another, unless one is no whole
-// number, the first would fall below zero or the second grow too large. Nothing
-// counts as 0.
+// move moves an amount from one balance to another, unless either is not an integer, the
+// first would fall below zero or the second would grow too large. An absent value counts as
+// 0.
 func move(from, to Value, amount int64) (left, gained Value, moved bool) {
 	a, fromOK := balance(from)
 	b, toOK := balance(to)

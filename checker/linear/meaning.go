@@ -7,9 +7,9 @@ import (
 	"strings"
 )
 
-// This file reads what the function and the values of events mean.
+// This file interprets the function and values of events.
 
-// kindOf tells the kind of operation that a function is.
+// kindOf returns the kind of operation for a function.
 func (m Model) kindOf(f form) (Kind, error) {
 	kind := Kind(f.text)
 	switch kind {
@@ -37,9 +37,9 @@ func (m Model) kindOf(f form) (Kind, error) {
 	return kind, nil
 }
 
-// mean reads what an operation does and answered from its invocation and its completion,
-// which has no kind while it is unknown. The outcome is set. Either event may leave out
-// the value, or repeat that of the other one.
+// mean reads an operation's request and answer from its invocation and its completion; an
+// unknown completion has no kind. The outcome is set. Either event may omit the value or
+// repeat the other's.
 func (p *pairing) mean(op *Operation, invoked, completed form) error {
 	f := invoked.at("f")
 	kind, err := p.reading.Model.kindOf(f)
@@ -90,8 +90,8 @@ func (p *pairing) mean(op *Operation, invoked, completed form) error {
 }
 
 // distinguish tells strings from numbers and booleans that look alike: the kind that comes
-// first in a history has the text alone, the other says what it is. In maps they stay the same, as
-// JSON has only strings for keys.
+// first in a history keeps the bare text, and the other is marked with its type. In maps
+// they stay the same, as JSON keys are always strings.
 func (p *pairing) distinguish(f form) form {
 	switch f.kind {
 	case vectorForm, setForm:
@@ -146,8 +146,8 @@ func (p *pairing) unlock(op *Operation, invoked, in, out form) (form, form, erro
 	return in.items[1], out, nil
 }
 
-// change reads the value of an operation that changes something. It was refused if what
-// it compared did not fit: an answer too.
+// change reads the value of an operation that changes something. It was refused if its
+// comparison failed, which is an answer too.
 func (o *Operation) change(f, value form, refused bool) error {
 	switch o.Kind {
 	case CAS:
@@ -222,7 +222,7 @@ func (p *pairing) steps(op *Operation, asked, answer form) error {
 }
 
 // singleStep reads an operation that is a transaction by itself: an add or a read, which
-// of a bank returns a map of all accounts.
+// for a bank returns a map of all accounts.
 func singleStep(key string, add bool, asked, answer form, known bool) []Step {
 	switch {
 	case add:
@@ -261,7 +261,7 @@ func sameSteps(invoked, completed form) bool {
 	})
 }
 
-// writes lists the names of what changes something in the transactions of a model.
+// writes lists the names of the modifying steps in a model's transactions.
 func (m Model) writes() []string {
 	switch m.Name {
 	case "append":

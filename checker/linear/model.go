@@ -13,11 +13,11 @@ type Model struct {
 	Name    string
 	Summary string // one line
 	kinds   []Kind
-	// byKey: every key is an object of its own. A history is linearizable
-	// just if its part on each object is (Herlihy & Wing 1990, locality), so
-	// keys are judged one by one.
+	// byKey: every key is a separate object. A history is linearizable if and only if its
+	// part on each object is (Herlihy & Wing 1990, locality), so keys are judged one by
+	// one.
 	byKey bool
-	// Promise is what a history keeps if it holds, as in "it is linearizable".
+	// Promise is what a passing history satisfies, as in "it is linearizable".
 	Promise string
 	judge   func(ctx context.Context, history History, model Model, options Options) (Result, error)
 }
@@ -27,7 +27,7 @@ func Models() []Model {
 	return []Model{ListAppend(), Bank(), CASRegister(), Counter(), KV(), Lock(), Queue(), Register(), RWRegister(), Set()}
 }
 
-// isolated is what models promise that are judged by levels of isolation.
+// isolated is the promise of models that are judged by isolation levels.
 const isolated = "isolated"
 
 // Transactional reports whether the model is judged by levels of isolation.
@@ -115,7 +115,7 @@ func (m Model) fits(history History) error {
 // has reports whether the model has a kind of operation; the zero Model has all.
 func (m Model) has(kind Kind) bool { return m.kinds == nil || slices.Contains(m.kinds, kind) }
 
-// expects names the kinds of the model to who found another one.
+// expects lists the model's kinds when another one was found.
 func (m Model) expects(kind Kind) string {
 	names := make([]string, len(m.kinds))
 	for i, known := range m.kinds {

@@ -6,26 +6,24 @@ import (
 	"slices"
 )
 
-// narrowPasses bounds the passes of narrow; fewer are right too, only slower
-// to search. Each pass carries a bound over one more link of a chain of CAS.
+// narrowPasses bounds the passes of narrow; fewer are still correct, but slow the search.
+// Each pass carries a bound over one more link of a chain of CAS.
 const narrowPasses = 8
 
-// narrow shortens intervals where values tell the order.
+// narrow shortens intervals where values reveal the order.
 //
-// Writers: if w alone writes v,
-// and the key does not start with v, then w comes before every operation that
-// surely observes v. So it comes before all that begins after the first of
-// those returned, and may be taken to have returned by then; and none of those
-// comes before what had returned when w was invoked. If w is a CAS of unknown
-// outcome it did swap.
+// Writers: if only w writes v, and the key does not start with v, then w precedes every
+// operation that surely observes v. So w precedes everything that begins after the first of
+// those observers returned, and may be taken to have returned by then; and no observer
+// precedes an operation that had returned when w was invoked. If w is a CAS of unknown
+// outcome, it did swap.
 //
-// Blocks: w and the reads of v follow each other in any order, with no other
-// write that takes effect between them. So of two values, all that has to do
-// with one comes before all that has to do with the other, and if one operation
-// surely comes before one of the other's, all do. (Gibbons and Korach, "Testing
-// Shared Memories", 1997, decide registers by this alone.)
+// Blocks: in every order, w and the reads of v are consecutive, with no other effective
+// write between them. So for two values, all operations on one precede all operations on
+// the other, and if one operation surely precedes one of the other value's, all do.
+// (Gibbons and Korach, "Testing Shared Memories", 1997, decide registers by this alone.)
 //
-// An append may make any value, so where there is one nothing is known.
+// An append may produce any value, so nothing is known if there is one.
 func narrow(ops History) {
 	if hasAppend(ops) {
 		return
@@ -58,8 +56,8 @@ type narrowing struct {
 	of                []int // by operation, the place of its block, else nowhere
 }
 
-// writing tells who writes a value: how many, and one of them. That stays the same whatever is
-// learned of the operations.
+// writing records a value's writers: their number, and one of them. This does not change as
+// more is learned about the operations.
 type writing struct{ writers, writer int }
 
 const (
@@ -89,8 +87,8 @@ func newNarrowing(ops History) *narrowing {
 	return n
 }
 
-// writer returns the only writer of a value that a key does not have at first, nobody if
-// it has not just one.
+// writer returns the only writer of a non-initial value, or nobody if there is not exactly
+// one.
 func (n *narrowing) writer(value *writing) int {
 	if value == nil || value == n.first || value.writers != 1 {
 		return nobody
@@ -98,8 +96,8 @@ func (n *narrowing) writer(value *writing) int {
 	return value.writer
 }
 
-// narrowPair uses that writer comes before observer, and reports whether that
-// told anything new. Where the times say the contrary, the search will find it.
+// narrowPair uses the fact that writer precedes observer, and reports whether that added
+// anything. If the times contradict it, the search will find that.
 func narrowPair(writer, observer *Operation) bool {
 	if writer.Invoke > observer.Return {
 		return false
@@ -114,14 +112,14 @@ func narrowPair(writer, observer *Operation) bool {
 	return changed
 }
 
-// block is what has to do with one value: its only writer and all reads of it.
+// block holds the operations on one value: its only writer and all reads of it.
 type block struct {
 	returnMin int64 // one member surely took effect by then
 	invokeMax int64 // one member surely did not take effect before
 }
 
-// listBlocks lists the blocks. The reads of the first value make one as well, if nobody
-// writes that: it comes before all others.
+// listBlocks lists the blocks. The reads of the initial value form one too, if nobody
+// writes that value; it precedes all others.
 func (n *narrowing) listBlocks() {
 	n.blocks = n.blocks[:0]
 	places := map[*writing]int{}
@@ -150,9 +148,9 @@ func (n *narrowing) listBlocks() {
 	}
 }
 
-// narrowBlocks narrows every block by those that surely come before and after
-// it, and reports whether that told anything new. A block comes before another
-// if its returnMin is less than the other's invokeMax.
+// narrowBlocks narrows every block by those that surely come before and after it, and
+// reports whether anything changed. A block comes before another if its returnMin is less
+// than the other's invokeMax.
 func (n *narrowing) narrowBlocks() bool {
 	n.listBlocks()
 	reversed := make([]block, len(n.blocks)) // in time
@@ -169,9 +167,9 @@ func (n *narrowing) narrowBlocks() bool {
 	return changed
 }
 
-// latestBefore returns, for each block, the latest invokeMax of those that come before
-// it. These are a run of the blocks by returnMin. Of them the latest counts, or the second
-// latest where the latest is the block itself.
+// latestBefore returns, for each block, the latest invokeMax of the blocks before it. These
+// are contiguous when sorted by returnMin. The latest of them counts, or the second latest
+// if the latest is the block itself.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {

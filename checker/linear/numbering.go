@@ -2,7 +2,7 @@ package linear
 
 import "encoding/binary"
 
-// numbering gives vectors numbers, from 0, equal ones the same.
+// numbering numbers vectors from 0; equal ones share a number.
 type numbering[T ~int | ~int32] struct {
 	vectors [][]T
 	index   map[string]int

@@ -11,8 +11,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Queue is a FIFO queue, at first empty: enqueue, and dequeue, which returns the
-// oldest element or, of an empty queue, nothing.
+// Queue is a FIFO queue, initially empty: enqueue, and dequeue, which returns the oldest
+// element, or nothing if the queue is empty.
 func Queue() Model {
 	return Model{
 		Name: "queue", Summary: "FIFO queues: enqueue, dequeue",
@@ -20,9 +20,9 @@ func Queue() Model {
 	}
 }
 
-// Lock is a lock that is not reentrant, at first free, as Jepsen's mutex: acquired
-// only when free, released only by the session that holds it. The fencing tokens
-// of acquires grow (Kleppmann: How to do distributed locking, 2016).
+// Lock is a non-reentrant lock, initially free, like Jepsen's mutex: acquired only when
+// free, released only by the session that holds it. The fencing tokens of acquires increase
+// (Kleppmann: How to do distributed locking, 2016).
 func Lock() Model {
 	return Model{
 		Name: "lock", Summary: "locks, with fencing tokens or without: acquire, release",
@@ -35,13 +35,13 @@ func onObject(ops History) bool {
 	return len(ops) > 0 && slices.Contains([]Kind{Enqueue, Dequeue, Acquire, Release}, ops[0].Kind)
 }
 
-// prepareObject is prepare for queues and locks. What is unknown and did not happen
-// stands at the end of an order, where it changes nothing for anybody.
+// prepareObject is prepare for queues and locks. An unknown operation that did not happen
+// goes at the end of an order, where it affects nobody.
 //
-// An unknown enqueue is needless if no answer shows its element: what took it can
-// be at the end too. So is an unknown acquire if its session does not surely release
-// later: nobody could have got the lock after it, but for an unknown release, and
-// without both the lock is as free.
+// An unknown enqueue is unnecessary if no answer shows its element: the dequeue that took
+// it can go at the end too. So is an unknown acquire if its session does not surely release
+// later: nobody could have got the lock after it without an unknown release, and without
+// both the lock is just as free.
 func prepareObject(ops History) History {
 	dequeued, released := map[string]bool{}, map[uint64]int64{}
 	for i := range ops {
@@ -88,11 +88,11 @@ func (s objectState) String() string {
 type object struct {
 	states []objectState
 	index  map[string]int
-	// ranks numbers the unknown dequeues by invocation. They do the same, so that an
-	// order with any of them is one with the first of them first.
+	// ranks numbers the unknown dequeues by invocation. They are interchangeable, so any
+	// order with them can be changed to put the earliest first.
 	ranks map[int]int
-	// leaves has, of each element that is enqueued once and dequeued at most once,
-	// when its dequeue was invoked and returned; Never if it surely stays.
+	// leaves holds, for each element enqueued once and dequeued at most once, when its
+	// dequeue was invoked and returned; Never if it surely stays.
 	leaves map[string][2]int64
 }
 
@@ -142,7 +142,7 @@ func (o *object) number(s objectState) int {
 	return n
 }
 
-// apply is the specification. What is unknown does nothing where it cannot happen.
+// apply is the specification. An unknown operation does nothing where it cannot happen.
 func (o *object) apply(state int, in objectInput) (bool, int) {
 	s := o.states[state]
 	op := in.op
@@ -183,8 +183,8 @@ func (o *object) apply(state int, in objectInput) (bool, int) {
 	return true, o.number(s)
 }
 
-// tooLate reports whether an element that is enqueued now leaves, as its dequeue's
-// times say, before one that is in the queue already: no order goes on so.
+// tooLate reports whether an element enqueued now would, by its dequeue's times, leave
+// before one already in the queue: no order can continue that way.
 func (o *object) tooLate(s objectState, op *Operation) bool {
 	own, known := o.leaves[op.In.Text]
 	return known && slices.ContainsFunc(s.elements, func(earlier string) bool {

@@ -6,9 +6,8 @@ import (
 	"slices"
 )
 
-// objectGroups groups what can be taken away from a queue or lock together: all of
-// an element, each acquire with the release that follows in its session, and all
-// of a session.
+// objectGroups groups the queue or lock operations that can be removed together: all on one
+// element, each acquire with the next release in its session, and all of a session.
 func objectGroups(part History) [][]int {
 	var elements groups[string]
 	var sessions groups[uint64]
@@ -30,8 +29,8 @@ func objectGroups(part History) [][]int {
 	return slices.Concat(elements.ids, pairs, sessions.ids)
 }
 
-// keepUnknown leaves a dequeue after the offender unknown, as it is in part, if
-// what it returned was not needed: else it would seem to be from nowhere.
+// keepUnknown leaves a dequeue after the offender unknown, as it is in part, if its result
+// was not needed; otherwise the result would seem to come from nowhere.
 func keepUnknown(whole, part History) History {
 	for i := range whole {
 		op := &whole[i]
@@ -54,9 +53,9 @@ func elementOf(op *Operation) string {
 	return op.Out.Text
 }
 
-// objectAdmissible is admissible for queues and locks: an order of part stays one
-// without an element and all that shows it, without answers that the queue was
-// empty, without a session, and without a release and what surely is its acquire.
+// objectAdmissible is admissible for queues and locks: an order of part stays valid without
+// an element and all operations that show it, without answers that the queue was empty,
+// without a session, and without a release and the acquire that surely matches it.
 func objectAdmissible(part, rest History) bool {
 	kept, shown, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
 	for i := range rest {
@@ -84,7 +83,7 @@ func objectAdmissible(part, rest History) bool {
 			}
 		case !sessions[op.Session]:
 		case before != nil && !kept[before.ID] && before.Kind == Acquire:
-			// The acquire of a pair went: this has to be its release.
+			// The acquire of a pair was removed: this must be its release.
 			if !gone || op.Kind != Release || tangled[op.Session] {
 				return false
 			}
@@ -101,8 +100,8 @@ func objectAdmissible(part, rest History) bool {
 	return true
 }
 
-// dequeueReason and lockReason say why the answer of a queue or lock cannot be, if a plain
-// fact of the history shows it.
+// dequeueReason and lockReason say why the answer of a queue or lock is impossible, if a
+// plain fact of the history shows it.
 func dequeueReason(ops History, offender *Operation, clock Clock) string {
 	var enqueues, others []*Operation
 	for i := range ops {

@@ -6,15 +6,15 @@ type keyed struct {
 	value Value
 }
 
-// origins numbers the values that a history wrote, or that were there before it, and tells
-// where they are from.
+// origins numbers the values that a history wrote or started with, and records where they
+// came from.
 type origins struct {
 	// ops are the operations that took effect, or may have, by invocation.
 	ops    History
 	values []keyed
 	ids    map[keyed]int
-	// writer is, of each value, the place of the operation that wrote it, or initially or
-	// severalTimes.
+	// writer holds, for each value, the index of the operation that wrote it, or initially
+	// or severalTimes.
 	writer []int
 }
 
@@ -44,8 +44,8 @@ func originsOf(history History, initial map[string]Value) origins {
 	return o
 }
 
-// seen returns the values that the answer of an operation showed, several if it is of
-// siblings which nobody wrote as a whole.
+// seen returns the values that an operation's answer showed: several if it consists of
+// siblings that nobody wrote as a whole.
 func (o *origins) seen(op *Operation) []Value {
 	v, observes := op.observes()
 	if !observes || op.Outcome != OK {
@@ -57,8 +57,8 @@ func (o *origins) seen(op *Operation) []Value {
 	return v.Values()
 }
 
-// observed returns, of the values that an operation has seen, those of which it is known
-// who wrote them, and whether these are all.
+// observed returns the values an operation has seen whose writers are known, and whether
+// these are all of them.
 func (o *origins) observed(op *Operation) (ids []int, all bool) {
 	values := o.seen(op)
 	for _, v := range values {

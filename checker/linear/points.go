@@ -7,12 +7,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Points returns the linearization points of a history: for operations, by their
-// IDs, an instant between invocation and return at which each may have taken effect,
-// so that all answers are explained. Where two instants are equal the order is that
-// in which they were invoked, or any. Of a key that is not linearizable those have a
-// point that the longest order of its beginning has. A key that cannot be decided
-// within the bound has none.
+// Points returns the linearization points of a history: for each operation, by ID, an
+// instant between invocation and return at which it may have taken effect, so that all
+// answers are explained. Operations with equal instants are in invocation order, or any.
+// For a key that is not linearizable, only the operations in the longest order of a prefix
+// have a point. A key that cannot be decided within the bound has none.
 func Points(ctx context.Context, history History, model Model, options Options) (map[int]int64, error) {
 	if err := history.Validate(); err != nil {
 		return nil, err

@@ -2,10 +2,10 @@ package linear
 
 import "slices"
 
-// What an operation of unknown outcome costs: it stays possible until the end
-// of the history, so that a search must consider it at every point after its
-// invocation, and k of them multiply the work by up to 2^k. This file gets rid
-// of most of them without changing any verdict.
+// An operation of unknown outcome is costly: it stays possible until the end of the
+// history, so a search must consider it at every point after its invocation, and k of them
+// multiply the work by up to 2^k. This file gets rid of most of them without changing any
+// verdict.
 //
 // Words used: an operation *writes* the value that the key has after it took
 // effect, and *observes* the value that its answer shows the key to have had.
@@ -65,8 +65,8 @@ func hasAppend(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Append })
 }
 
-// prepare returns the operations of one object that the search needs, every one
-// closed. It is linearizable just if the given ones are.
+// prepare returns the operations of one object that the search needs, all closed. They are
+// linearizable if and only if the given ones are.
 func prepare(ops History) History {
 	if onObject(ops) {
 		return prepareObject(ops)
@@ -82,8 +82,8 @@ func prepare(ops History) History {
 	return kept
 }
 
-// dropIneffective drops what surely did not happen, and reads whose answer is
-// not known: they change nothing and may answer anything.
+// dropIneffective drops operations that surely did not happen, and reads whose answer is
+// unknown: they change nothing and may answer anything.
 func dropIneffective(ops History) History {
 	return slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool {
 		return op.Outcome == Fail || op.Kind == Read && op.Outcome == Info
@@ -93,17 +93,16 @@ func dropIneffective(ops History) History {
 // forgetUnobserved drops the operations of unknown outcome that write a value
 // which no operation observes, unless hidesWrites.
 //
-// That an order with them gives one without them is a lemma, which admissible
-// uses as well. Let D be operations that write values which no operation
-// outside D observes, and let no kept operation be an append or a failed
-// comparison. Take an order of all. Where the last effective write before a
-// point is one of D, the operation there observes nothing: it is a Write, or a
-// CAS of unknown outcome that compares with another value and so does nothing.
-// Move every such CAS to the end: it is open, so nothing must come after it,
-// and what it does there is seen by nobody. Take D out. At every point where
-// something observes, the last effective write is then the same as before, so
-// the rest is an order. Conversely, operations of unknown outcome are open too,
-// and an order without them becomes one with them by putting them at its end.
+// Lemma, also used by admissible: an order with them yields one without them. Let D be
+// operations that write values which no operation outside D observes, and let no kept
+// operation be an append or a failed comparison. Take an order of all operations. Where the
+// last effective write before a point is in D, the operation at that point observes
+// nothing: it is a Write, or a CAS of unknown outcome that compares with another value and
+// so does nothing. Move every such CAS to the end: it is open, so nothing has to come after
+// it, and nobody sees what it does there. Remove D. At every point where an operation
+// observes, the last effective write is then the same as before, so the rest is an order.
+// Conversely, operations of unknown outcome are open too, and an order without them becomes
+// one with them by putting them at its end.
 //
 // It uses up what it is given.
 func forgetUnobserved(ops History) History {
@@ -124,9 +123,9 @@ func forgetUnobserved(ops History) History {
 	}
 }
 
-// closeOpen lets every operation of unknown outcome return at the end of the
-// history: an operation without a return is misjudged by porcupine without a
-// word. Intervals are closed, so that it may still come after all others.
+// closeOpen lets every operation of unknown outcome return at the end of the history:
+// porcupine silently misjudges an operation without a return. Intervals are closed, so it
+// may still come after all others.
 func closeOpen(ops History) {
 	if len(ops) == 0 {
 		return

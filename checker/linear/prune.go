@@ -6,11 +6,11 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Operations of unknown outcome that prepare must keep, because a comparison that
-// failed may have needed what they wrote, still multiply the work by up to 2^k. The
-// search of a single register passes over orders of which it surely finds a better
-// one. In all of them it helps that such an operation is open: its place in an order
-// may be left for any later one, and at the end it harms nobody.
+// Operations of unknown outcome that prepare must keep, because a failed comparison may
+// have needed what they wrote, still multiply the work by up to 2^k. The search of a single
+// register skips orders for which it is sure to find a better one. Each case relies on such
+// an operation being open: it may move to any later position in an order, and at the end it
+// does no harm.
 //
 //   - It takes effect only where its value is looked at next. Where it changes
 //     nothing, or where the next operation writes whatever there is, the order
@@ -20,28 +20,28 @@ import (
 //   - A value that no answer is compared with is as good as any other such value.
 //     With this, "do the same" says more.
 //
-// All three at once leave an order if there is any: of those with the fewest open
-// operations before the end, the one with each sort in the order of invocation.
+// Applying all three still leaves an order if any exists: among those with the fewest open
+// operations before the end, the one with each sort in invocation order.
 
-// spot is where a search stands. It is small: a search makes very many of them.
+// spot is a search's position. It is small because a search creates very many.
 type spot struct {
 	value int32 // a valueID
 	// left is how many operations of known outcome are still to come.
 	left int32
-	// placed is the number of the counts of open operations that have a place.
+	// placed is the number assigned to the counts of placed open operations.
 	placed int32
 	// unused: the value is that of an open operation, and none has looked at it.
 	unused bool
 }
 
-// twin tells of an open operation its sort, that is all that do the same, and how
-// many of the sort come before it.
+// twin gives an open operation's sort, that is, all those that do the same, and how many of
+// that sort precede it.
 type twin struct {
 	open       bool
 	sort, rank int32
 }
 
-// tellTwins finds the open operations that do the same. They come by invocation.
+// tellTwins finds the open operations that do the same. They are in invocation order.
 func (c *cell) tellTwins(ops History) {
 	type intervention struct {
 		kind         Kind
@@ -72,7 +72,7 @@ func (c *cell) tellTwins(ops History) {
 	c.placed.number(make([]int32, len(total)))
 }
 
-// likened returns the state that stands for all that behave like this one.
+// likened returns the representative of all states that behave like this one.
 func (c *cell) likened(state valueID) valueID {
 	for int(state) >= len(c.alike) {
 		id := valueID(len(c.alike))
@@ -98,8 +98,8 @@ func (c *cell) searched() porcupine.Model {
 	}
 }
 
-// place gives one more operation a place in the order, unless it cannot have that
-// or there is a better one.
+// place adds one more operation to the order, unless it cannot go there or there is a
+// better order.
 func (c *cell) place(at spot, in cellInput) (next spot, ok bool) {
 	ok, value := c.apply(valueID(at.value), in)
 	if !ok || in.kind == Write && at.unused && at.left > 0 {

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 )
 
-// sizeMax bounds what is held of one line or event, in bytes.
+// sizeMax bounds the bytes buffered for one line or event.
 const sizeMax = 16 << 20
 
 // Report says what was read, beside the operations.
@@ -22,23 +22,22 @@ type Report struct {
 	Open int
 	// Registers: its transactions write registers ([:w KEY VALUE]), and append to no lists.
 	Registers bool
-	// Faults are what the history tells of its fault injector.
+	// Faults are the fault injector's actions in the history.
 	Faults []Fault
-	// Shifted counts events whose time was not later than that of the event
-	// before. The order of the events stands, so they were taken to be one
-	// nanosecond later than that one.
+	// Shifted counts events whose time was not later than the previous event's. The order
+	// of events takes precedence, so each was placed one nanosecond after the previous one.
 	Shifted int
 	// Unused lists fields of client events that mean nothing to a check.
 	Unused []Unused
 }
 
-// Unused is a field that was read over, and how often.
+// Unused is a field that was skipped, and how often.
 type Unused struct {
 	Field string
 	Count int
 }
 
-// ReadError is a place in a file that is not what it has to be.
+// ReadError reports malformed input at a position in a file.
 type ReadError struct {
 	// Line and Column (in characters) count from 1; Column is 0 when the
 	// fault is the line or event as a whole.
@@ -46,7 +45,7 @@ type ReadError struct {
 	Found, Expected string
 }
 
-// Error tells the place, what was found and what was expected.
+// Error gives the position, what was found and what was expected.
 func (e *ReadError) Error() string {
 	place := fmt.Sprintf("line %d", e.Line)
 	if e.Column > 0 {
@@ -60,13 +59,13 @@ type Reading struct {
 	// Model is what the history is to be judged by. An operation that it does not have is
 	// a *ReadError. The zero Model has all operations.
 	Model Model
-	// Untimed: its clocks cannot be trusted. The place in the file is taken for the time.
+	// Untimed: its clocks cannot be trusted. The position in the file serves as the time.
 	Untimed bool
 }
 
-// Decode reads a recorded history in one of the forms that the package comment tells. What
-// it does not understand is a *ReadError: nothing is skipped but what the report counts.
-// Operations are numbered from 1 as they were invoked in the file.
+// Decode reads a recorded history in one of the formats described in the package comment.
+// Anything it does not understand is a *ReadError: it skips only what the report counts.
+// Operations are numbered from 1 in the order of their invocations in the file.
 func Decode(r io.Reader, reading Reading) (History, Report, error) {
 	in := bufio.NewReaderSize(r, 1<<16)
 	next, format, err := eventsOf(in)
@@ -91,8 +90,8 @@ func Decode(r io.Reader, reading Reading) (History, Report, error) {
 	}
 }
 
-// eventsOf tells the form of a history by its beginning, and returns what reads the next
-// event of it: a map with the fields that Jepsen's have, or io.EOF.
+// eventsOf detects a history's format from its beginning, and returns a function that reads
+// the next event: a map with Jepsen's fields, or io.EOF.
 func eventsOf(in *bufio.Reader) (next func() (form, error), format string, err error) {
 	if mark, _ := in.Peek(3); string(mark) == "\ufeff" {
 		_, _ = in.Discard(len(mark))

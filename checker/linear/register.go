@@ -20,8 +20,8 @@ func CASRegister() Model {
 	}
 }
 
-// KV is a key-value store: every key is a register of its own, with
-// compare-and-set and append; a transfer joins two of them to one object.
+// KV is a key-value store: every key is a register of its own, with compare-and-set and
+// append; a transfer joins two of them into one object.
 func KV() Model {
 	return Model{
 		Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer",
@@ -45,12 +45,11 @@ type cell struct {
 	// compared holds all values that answers are compared with, sorted, nil
 	// to keep all states apart; see join.
 	compared []string
-	// sure counts the operations whose outcome is known, twins tells of the others
-	// which do the same; alike has for each value the one that stands for it. See
-	// prune.go.
+	// sure counts the operations whose outcome is known, twins says which of the others do
+	// the same; alike maps each value to its representative. See prune.go.
 	sure  int32
 	twins map[int]twin
-	// placed has the counts, sort by sort, of open operations that have a place.
+	// placed holds the counts of placed open operations, per sort.
 	placed numbering[int32]
 	alike  []valueID
 }
@@ -84,14 +83,13 @@ func (c *cell) id(v Value) valueID {
 	return id
 }
 
-// lostID stands for every text that is no prefix of a compared one.
+// lostID stands for every text that is not a prefix of a compared one.
 const lostID valueID = 1
 
-// join returns the state after appending a text to a state. A text that is no
-// prefix of any value that an answer is compared with will never be equal to
-// one, whatever is appended to it: all such states behave alike until the next
-// write, and are taken for one. Else there would be one for every order of the
-// appends.
+// join returns the state after appending a text to a state. A text that is not a prefix of
+// any value that an answer is compared with will never equal one, whatever is appended: all
+// such states behave alike until the next write, and are merged. Otherwise there would be
+// one for every order of the appends.
 func (c *cell) join(state, text valueID) valueID {
 	if c.values[text].Text == "" || state == lostID {
 		return state // appending nothing leaves even an absent key as it is
@@ -110,14 +108,13 @@ func (c *cell) join(state, text valueID) valueID {
 	return id
 }
 
-// leadsTo reports whether a text is the beginning of one that an answer is
-// compared with.
+// leadsTo reports whether a text is a prefix of one that an answer is compared with.
 func (c *cell) leadsTo(text string) bool {
 	at, _ := slices.BinarySearch(c.compared, text)
 	return at < len(c.compared) && strings.HasPrefix(c.compared[at], text)
 }
 
-// compare lets join know what answers of these operations are compared with.
+// compare gives join the values that these operations' answers are compared with.
 func (c *cell) compare(ops History) {
 	c.compared = make([]string, 0, len(ops))
 	for i := range ops {
@@ -130,8 +127,8 @@ func (c *cell) compare(ops History) {
 	slices.Sort(c.compared)
 }
 
-// apply is the specification: whether the operation may answer so in that
-// state, and the state after it.
+// apply is the specification: whether the operation may give this answer in that state, and
+// the next state.
 func (c *cell) apply(state valueID, in cellInput) (bool, valueID) {
 	switch in.kind {
 	case Read:

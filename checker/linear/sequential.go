@@ -11,17 +11,16 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// A history is sequentially consistent (Lamport: How to Make a Multiprocessor
-// Computer That Correctly Executes Multiprocess Programs, 1979) if all operations,
-// on all keys, can be put in one order that keeps the order of each session and in
-// which every operation gives what it gave. Real time between sessions does not
-// count. Unlike linearizability it cannot be judged key by key: each of two keys
-// may be in order, and both together in none.
+// A history is sequentially consistent (Lamport: How to Make a Multiprocessor Computer That
+// Correctly Executes Multiprocess Programs, 1979) if all operations, on all keys, can be
+// put in one order that keeps the order of each session and in which every operation gives
+// its recorded answer. Real time between sessions does not count. Unlike linearizability,
+// it cannot be judged key by key: two keys may each have an order, but none together.
 
-// CheckSequential judges a history whose keys had values before it; those that
-// initial does not name had none. A history with appends or transfers is not
-// judged. Of the Result it gives the verdict, the witness, which is a part of the history
-// that no order explains, and the explanation. An error means that it is not valid.
+// CheckSequential judges a history, given the keys' initial values; keys not in initial had
+// none. A history with appends or transfers is not judged. In the Result it sets the
+// verdict, the witness (a part of the history that no order explains) and the explanation.
+// An error means that the history is invalid.
 func CheckSequential(ctx context.Context, history History, initial map[string]Value, options Options) (Result, error) {
 	if other, err := history.beyondRegisters(); err != nil || other != "" {
 		return Result{Verdict: verdict.Unknown, Explanation: fmt.Sprintf("operations of kind %s are not judged", other)}, err
@@ -45,11 +44,10 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 // sequentialTests bounds the search for a small witness.
 const sequentialTests = 2000
 
-// closed reports whether a part of a history proves something about the whole: all
-// writers of what it observes are in it, and where a comparison failed all writers
-// of the key. What is not in it is then an operation whose answer is not looked at,
-// or whose value nobody looked at: without it an order of the whole is still one
-// of the part.
+// closed reports whether a part of a history proves something about the whole: it contains
+// all writers of the values it observes and, where a comparison failed, all writers of the
+// key. Any operation outside it then has an answer that is not checked, or a value that
+// nobody read: without it, an order of the whole is still an order of the part.
 func closed(part, whole []Operation) bool {
 	there := History(part).ids()
 	for i := range part {
@@ -84,7 +82,7 @@ func ordered(ops []Operation, initial map[string]Value, b *budget) verdict.Judge
 	return s.begin()
 }
 
-// begin searches from where nothing is taken.
+// begin searches from the empty order.
 func (s *ordering) begin() verdict.Judgement {
 	for i := range s.ops {
 		if s.waits[i] == 0 {
@@ -100,8 +98,8 @@ type ordering struct {
 	ops    History
 	cell   *cell       // the values
 	inputs []cellInput // by operation
-	// waits counts, of each, the operations of its session that must come
-	// before it and have not yet; after are those that wait for it.
+	// waits counts, for each operation, those of its session that must precede it and are
+	// not yet placed; after lists those that wait for it.
 	waits []int
 	after [][]int
 	ready []int // the places of those that wait for none, growing
@@ -110,8 +108,8 @@ type ordering struct {
 	keys  []string
 	taken []byte // a bit an operation
 	dead  map[string]struct{}
-	// sights is who sees and writes each value; sees and makes are those of each
-	// operation, nil if it has none.
+	// sights holds each value's readers and writers; sees and makes are each operation's
+	// sights, nil if it has none.
 	sights      []*sight
 	sightOf     map[keyed]*sight
 	sees, makes []*sight
@@ -132,7 +130,7 @@ func newOrdering(all []Operation, initial map[string]Value, b *budget) *ordering
 	s.waits, s.after, s.taken = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
 	for i := range s.ops {
 		for k := range i {
-			// What is unknown may take effect long after, or never.
+			// An unknown operation may take effect much later, or never.
 			if a, b := &s.ops[k], &s.ops[i]; a.Session == b.Session && a.Outcome == OK && a.Return <= b.Invoke {
 				s.waits[i]++
 				s.after[k] = append(s.after[k], i)
@@ -146,7 +144,7 @@ func newOrdering(all []Operation, initial map[string]Value, b *budget) *ordering
 	return s
 }
 
-// search goes on from what is taken so far. What it takes in vain it gives back.
+// search extends the order taken so far, and backtracks from dead ends.
 func (s *ordering) search() verdict.Judgement {
 	observed := s.observeAll()
 	if s.left == 0 {
@@ -180,8 +178,8 @@ func (s *ordering) search() verdict.Judgement {
 	return verdict.Violated
 }
 
-// observeAll takes, as long as there are any, the operations that are right now
-// and change nothing: to take them later could not be of more use.
+// observeAll repeatedly takes the operations that are valid now and change nothing: taking
+// them later could not help.
 func (s *ordering) observeAll() (observed []int) {
 	for again := true; again; {
 		again = false
@@ -222,7 +220,7 @@ func (s *ordering) giveBack(i int) {
 	s.readies(i)
 }
 
-// count counts an operation that has no place any more, or has one now.
+// count updates the counts for an operation that was just removed or placed.
 func (s *ordering) count(i, by int) {
 	if s.ops[i].Outcome == OK {
 		s.left += by

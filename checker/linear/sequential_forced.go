@@ -2,18 +2,18 @@ package linear
 
 import "quorumlab/checker/verdict"
 
-// Where the value that somebody saw was written once only, more is known of every order
-// than the sessions tell: the write came before who saw it, and no other write of the
-// key between the two. So another write that must come before who saw it must come
-// before the write, too; and one that must come after the write comes after who saw it
-// (Gibbons and Korach, "Testing Shared Memories", 1997, call it the read-mapping). That is
-// the puzzle of transactions on registers, so that it is solved as one: what follows cuts the
-// search short, and if there is no solution there is no order.
+// If a value that somebody read was written only once, more is known about every order than
+// the sessions imply: the write precedes the reader, with no other write of the key between
+// them. So another write that must precede the reader must precede the write too, and one
+// that must follow the write follows the reader (Gibbons and Korach, "Testing Shared
+// Memories", 1997, call it the read-mapping). This is the same puzzle as for transactions
+// on registers, and is solved the same way: its conclusions cut the search short, and if it
+// has no solution there is no order.
 
 // forcedMost bounds the operations of a puzzle, which takes a bit for each pair of them.
 const forcedMost = 2048
 
-// sight is who has to do with a value of a key.
+// sight lists the readers and writers of a key's value.
 type sight struct {
 	keyed
 	observers []int // that surely saw it
@@ -22,7 +22,7 @@ type sight struct {
 	unseen, unwritten int
 }
 
-// look takes down who writes and who sees what.
+// look records who writes and who sees what.
 func (s *ordering) look() {
 	s.sightOf = map[keyed]*sight{}
 	s.sees, s.makes = make([]*sight, len(s.ops)), make([]*sight, len(s.ops))
@@ -49,7 +49,7 @@ func (s *ordering) look() {
 	}
 }
 
-// hides reports whether an operation would overwrite a value for ever that somebody is
+// hides reports whether an operation would permanently overwrite a value that somebody has
 // yet to see.
 func (s *ordering) hides(i int, before valueID) bool {
 	now := s.sightOf[keyed{s.ops[i].Key, s.cell.values[before]}]
@@ -63,9 +63,9 @@ func (s *ordering) hides(i int, before valueID) bool {
 	return left > 0
 }
 
-// force decides, as far as it can, which operations come before which, and has them
-// wait. There may be no order (impossible); if it was decided what comes first of what
-// may have any order, there may be another.
+// force decides, as far as it can, which operations precede which, and makes them wait.
+// There may be no order (impossible); if it chose an order where any was allowed, there may
+// be another.
 func (s *ordering) force(initial map[string]Value) (impossible, decided bool) {
 	if len(s.ops) > forcedMost {
 		return false, false
@@ -88,8 +88,8 @@ func (s *ordering) force(initial map[string]Value) (impossible, decided bool) {
 	return false, decided
 }
 
-// puzzle asks for an order of the writes of each key that surely happened. Who saw a value
-// that was written once, or was there before, is known to have read it from there.
+// puzzle asks for an order of each key's writes that surely happened. An operation that saw
+// a value written only once, or an initial value, is known to have read it from there.
 func (s *ordering) puzzle(initial map[string]Value) *puzzle {
 	p := &puzzle{links: make([][]link, len(s.ops)), anti: true}
 	add := func(a, b int) { p.links[a] = append(p.links[a], link{from: a, to: b}) }

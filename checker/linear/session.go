@@ -21,13 +21,12 @@ import (
 //   - writes-follow-reads: what a session had seen is older than what it then
 //     writes; and who has seen the write has seen all that its writer had.
 //
-// A guarantee is violated if its statements lead in a cycle, in which at least
-// one of them is its own. What is stated of reads is that one session's: two
-// sessions may see two writes in different orders, if only each keeps to its own.
-// To have seen something shows in later reads only, so the last two also take for
-// true what monotonic-reads states. All take for true that a key's initial value
-// is the oldest. Nothing else orders two writes, real time least of all: what
-// overtook what is for linearizability to judge.
+// A guarantee is violated if its statements form a cycle that includes at least one of its
+// own. Statements about reads apply to that session only: two sessions may see two writes
+// in different orders, as long as each keeps to its own. Only later reads show what a
+// session has seen, so the last two guarantees also assume what monotonic-reads states. All
+// assume that a key's initial value is the oldest. Nothing else orders two writes, least of
+// all real time: what overtook what is for linearizability to judge.
 
 // Guarantee is one of the session guarantees.
 type Guarantee string
@@ -45,12 +44,12 @@ func Guarantees() []Guarantee {
 	return []Guarantee{ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads}
 }
 
-// Siblings stands between the values of a read that returned several at once:
-// those of writes none of which has replaced the other. Such a read has seen all
-// of them. As to whether it is too old it is given the benefit of the doubt.
+// Siblings separates the values of a read that returned several at once, from writes none
+// of which replaced another. Such a read has seen all of them. On whether it is stale, it
+// gets the benefit of the doubt.
 const Siblings = "‖"
 
-// Values returns the values that one answer stands for: more than one if it is of siblings.
+// Values returns the values that one answer stands for: more than one if it has siblings.
 func (v Value) Values() []Value {
 	if !v.Present {
 		return []Value{v}
@@ -62,11 +61,11 @@ func (v Value) Values() []Value {
 	return values
 }
 
-// CheckSessions judges one guarantee, given the values that keys had before the history; one
-// that initial does not name was absent. Reads that cannot be told where their value
-// is from (two writes wrote it, or none, or one that began only later) state
-// nothing. A history with appends or transfers, which leave values that nobody
-// wrote, is not judged. An error means that it is not valid.
+// CheckSessions judges one guarantee, given the keys' initial values; a key not in initial
+// was absent. Reads whose writer cannot be identified (two writes wrote the value, or none,
+// or one that began only later) state nothing. A history with appends or transfers, which
+// leave values that nobody wrote, is not judged. An error means that the history is
+// invalid.
 func CheckSessions(history History, guarantee Guarantee, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.beyondRegisters(); err != nil || other != "" {
 		why := fmt.Sprintf("%s: values that come from an operation of kind %s are not told apart", guarantee, other)
@@ -87,8 +86,8 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 	return result, nil
 }
 
-// standing is a value that some session must take for seen, and why: the
-// operations that say so. own: the guarantee says so, not monotonic-reads.
+// standing is a value that a session must treat as seen, and the operations that show why.
+// own: this follows from the guarantee, not from monotonic-reads.
 type standing struct {
 	value int
 	own   bool
@@ -119,8 +118,8 @@ type sessions struct {
 // known holds statements by their two values.
 type known map[[2]int]statement
 
-// session is what one has seen and written so far, by key, as far as nothing of
-// it that came later says the same. Its operations may overlap.
+// session is what one session has seen and written so far, by key, except what its later
+// entries imply. Its operations may overlap.
 type session struct {
 	seen    map[string][]standing
 	wrote   map[string][]int // writes that returned ok
@@ -128,8 +127,8 @@ type session struct {
 	pending []pending
 }
 
-// pending is an operation that has not returned at the instant that is looked at.
-// Older are the values that were stated to be older than what it observed.
+// pending is an operation that has not returned at the current instant. Older lists the
+// values stated to be older than what it observed.
 type pending struct {
 	at    int
 	older []int
@@ -139,7 +138,7 @@ type pending struct {
 // began. A client may go on at the very instant at which it is answered.
 func precedes(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
 
-// invoke takes up what an operation states when it begins.
+// invoke records what an operation states when it begins.
 func (s *sessions) invoke(i int) {
 	op := &s.ops[i]
 	state := s.states[op.Session]
@@ -170,7 +169,7 @@ func (s *sessions) invoke(i int) {
 	state.pending = append(state.pending, now)
 }
 
-// write takes up what a write states of its own, and what is seen with it.
+// write records a write's own statements, and what is seen with it.
 func (s *sessions) write(state *session, i, id int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
@@ -192,7 +191,7 @@ func (s *sessions) write(state *session, i, id int, observed []int) {
 	}
 }
 
-// follow records that who has seen a write has seen another value.
+// follow records that seeing a write implies seeing another value.
 func (s *sessions) follow(before standing, i, id int) {
 	if s.writer[before.value] == initially {
 		return // older than all, whoever read it
@@ -203,8 +202,7 @@ func (s *sessions) follow(before standing, i, id int) {
 	}
 }
 
-// returned takes up what a session has seen, or written, with an operation that
-// is over.
+// returned records what a session has seen or written through a completed operation.
 func (s *sessions) returned(state *session, over pending) {
 	i := over.at
 	op := &s.ops[i]
@@ -240,8 +238,8 @@ func (s *sessions) returned(state *session, over pending) {
 	}
 }
 
-// see adds to what a session has seen. What the guarantee says stands above what
-// monotonic-reads says of the same value.
+// see adds to what a session has seen. For the same value, the guarantee's statement takes
+// precedence over that of monotonic-reads.
 func see(state *session, key string, new standing) {
 	at := slices.IndexFunc(state.seen[key], func(old standing) bool { return old.value == new.value })
 	switch {
@@ -252,8 +250,7 @@ func see(state *session, key string, new standing) {
 	}
 }
 
-// observed returns the values that an operation has seen and of which it is
-// known who wrote them.
+// observed returns the values that an operation has seen and whose writers are known.
 func (s *sessions) observed(i int) []int {
 	ids, all := s.origins.observed(&s.ops[i])
 	if !all && len(ids) == 1 {
@@ -277,7 +274,7 @@ func (s *sessions) state(in known, from, to int, own bool, why []int) {
 	}
 }
 
-// yieldsTo: the same is better said otherwise, by the guarantee or in fewer words.
+// yieldsTo: the other statement says the same better, by the guarantee or more briefly.
 func (st statement) yieldsTo(own bool, why []int) bool {
 	return own && !st.own || own == st.own && len(why) < len(st.why)
 }

@@ -10,12 +10,12 @@ import (
 	"quorumlab/checker/cycles"
 )
 
-// cyclesMax bounds the edges of which a shortest cycle is looked for, and
-// with them the time that a history takes which is wrong all over.
+// cyclesMax bounds the edges for which a shortest cycle is sought, and thus the time spent
+// on a history that is wrong throughout.
 const cyclesMax = 1000
 
-// cycle returns the statements of a shortest cycle of which one at least is the
-// guarantee's own, nil if there is none.
+// cycle returns a shortest cycle of statements that includes at least one of the
+// guarantee's own, or nil if there is none.
 func (s *sessions) cycle() []statement {
 	best := s.cycleIn(s.known)
 	for _, session := range slices.Sorted(maps.Keys(s.states)) {
@@ -34,15 +34,15 @@ func (s *sessions) cycle() []statement {
 	return best
 }
 
-// pairs returns what there are statements about, in order.
+// pairs returns the pairs that have statements, in order.
 func (k known) pairs() [][2]int {
 	return slices.SortedFunc(maps.Keys(k), func(a, b [2]int) int {
 		return cmp.Or(cmp.Compare(a[0], b[0]), cmp.Compare(a[1], b[1]))
 	})
 }
 
-// cycleIn looks for one among what is known to one session. That the initial
-// value is the oldest is a statement without operations.
+// cycleIn looks for a cycle in one session's statements. A statement without operations
+// says that the initial value is the oldest.
 func (s *sessions) cycleIn(all known) []statement {
 	newer := make([][]statement, len(s.values)) // by value
 	pairs := all.pairs()
@@ -74,8 +74,8 @@ func (s *sessions) cycleIn(all known) []statement {
 	}, operations)
 }
 
-// lightest returns, of the cycles that begin with some edges and go on with a way back, one
-// that weighs the least; nil if there is no edge. No cycle weighs less than 2.
+// lightest returns a lightest cycle among those that begin with one of the given edges and
+// continue with a path back; nil if there is no edge. No cycle weighs less than 2.
 func lightest[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
 	var best []E
 	for _, edge := range closing[:min(len(closing), cyclesMax)] {
@@ -89,7 +89,7 @@ func lightest[E any](closing []E, back func(E) []E, weight func([]E) int) []E {
 	return best
 }
 
-// operations counts those that a cycle rests on.
+// operations counts the operations a cycle rests on.
 func operations(cycle []statement) int {
 	n := 0
 	for _, st := range cycle {

@@ -11,8 +11,8 @@ import (
 )
 
 // textReader reads operations as Jepsen prints them: process, type, function, value and
-// error, divided by tabs. They are the lines of a history.txt, and in a jepsen.log they
-// stand behind the time and the name of the logger, among what others log.
+// error, separated by tabs. They are the lines of a history.txt; in a jepsen.log they
+// follow the time and the logger's name, mixed with other log output.
 type textReader struct {
 	lines  *bufio.Scanner
 	number int // of the line read last

@@ -12,14 +12,14 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Counters and banks are judged by sums, as Jepsen does: a counter can have what was
-// surely added before a read, and what was added before it ended at the latest; the
+// Counters and banks are judged by sums, as in Jepsen: a counter lies between what was
+// surely added before a read and what may have been added by the time it ended; the
 // accounts of a bank have the same total in every read, and none is below zero.
 
 // amountMax bounds the numbers in a history, so that sums are exact.
 const amountMax = 1 << 40
 
-// amount reads a whole number; nothing is 0.
+// amount reads an integer; absent means 0.
 func amount(op *Operation, text string) (int64, error) {
 	n, err := strconv.ParseInt(cmp.Or(text, "0"), 10, 64)
 	if err != nil || n < -amountMax || n > amountMax {
@@ -64,7 +64,7 @@ type sum struct{ time, total int64 }
 
 func (s *sums) add(time, amount int64) { *s = append(*s, sum{time, amount}) }
 
-// done sorts by time, and makes totals of amounts.
+// done sorts by time and turns amounts into totals.
 func (s sums) done() {
 	slices.SortFunc(s, func(a, b sum) int { return cmp.Compare(a.time, b.time) })
 	for i := 1; i < len(s); i++ {
@@ -81,7 +81,7 @@ func (s sums) before(time int64) int64 {
 	return s[at-1].total
 }
 
-// counter is one of them: what was invoked, and what was surely over, by its sign.
+// counter holds one counter's adds, invoked and surely completed, by sign.
 type counter struct{ invoked, over [2]sums }
 
 func (t *totals) counters() (Result, error) {
@@ -129,7 +129,7 @@ func (t *totals) counters() (Result, error) {
 			return Result{}, err
 		}
 		c := counters[op.Steps[0].Key]
-		// What ends when a read begins is concurrent with it.
+		// An operation that ends as a read begins is concurrent with it.
 		least := c.over[0].before(op.Invoke) + c.invoked[1].before(op.Return+1)
 		most := c.over[1].before(op.Invoke) + c.invoked[0].before(op.Return+1)
 		if value < least || value > most {
@@ -143,8 +143,7 @@ func (t *totals) counters() (Result, error) {
 	return Result{}, nil
 }
 
-// counted returns a read of a counter that is out of bounds, and before it as many adds
-// as show that.
+// counted returns an out-of-bounds read of a counter, preceded by enough adds to show that.
 func (t *totals) counted(read *Operation, value int64, low bool) History {
 	var witness History
 	sum := int64(0)

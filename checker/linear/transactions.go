@@ -10,20 +10,20 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Isolation is judged as Adya defines it (Weak consistency, 1999) and Elle infers it
-// from what clients saw (Kingsbury and Alvaro: Elle: inferring isolation anomalies
-// from experimental observations, VLDB 2020). Each value is written once, so that a
-// read tells whose write it saw; a list tells the order of its writes, too. From that
-// follows which transaction comes before which other one, and a cycle is an anomaly:
-// what dependencies it needs tells how bad. Where reads leave the order of versions
-// open, a level is violated if every order leads to an anomaly that it forbids.
+// Isolation is judged as Adya defines it (Weak consistency, 1999) and Elle infers it from
+// what clients saw (Kingsbury and Alvaro: Elle: inferring isolation anomalies from
+// experimental observations, VLDB 2020). Each value is written once, so a read reveals
+// whose write it saw; a list also reveals the order of its writes. This determines which
+// transactions precede which, and a cycle is an anomaly: the dependencies it needs show how
+// severe it is. Where reads leave the order of versions open, a level is violated if every
+// order leads to an anomaly that it forbids.
 
 // Anomaly is a way in which transactions are not isolated, by the name that Adya or
 // Elle gave it.
 type Anomaly string
 
-// The anomalies. Of those with cycles there are variants that need real time as well, or
-// the order of each client's own: their names end with "-realtime" or "-process".
+// The anomalies. Those with cycles have variants that also need real time or each client's
+// own order: their names end with "-realtime" or "-process".
 const (
 	// Garbage: a read returned what nobody wrote.
 	Garbage Anomaly = "garbage-read"
@@ -37,7 +37,7 @@ const (
 	G0 Anomaly = "G0"
 	// G1a: a read returned what an aborted transaction wrote.
 	G1a Anomaly = "G1a"
-	// G1b: a read returned what its transaction went on to overwrite.
+	// G1b: a read returned a value that its writer later overwrote.
 	G1b Anomaly = "G1b"
 	// FutureRead: a transaction read what it wrote only later.
 	FutureRead Anomaly = "future-read"
@@ -55,7 +55,7 @@ const (
 	G2 Anomaly = "G2-item"
 )
 
-// What the name of an anomaly ends with if it needs real time, or the order of sessions.
+// The suffixes of an anomaly's name if it needs real time or session order.
 const (
 	realtime = "-realtime"
 	process  = "-process"
@@ -108,15 +108,15 @@ const (
 type LevelVerdict struct {
 	Level   string
 	Verdict verdict.Judgement
-	// FoundAnomaly tells what violates the level. Of an Unknown one it has only the
-	// explanation, why that is so.
+	// FoundAnomaly is what violates the level. If the verdict is Unknown, it holds only the
+	// explanation why.
 	FoundAnomaly
 }
 
-// FoundAnomaly is an anomaly with what proves it.
+// FoundAnomaly is an anomaly with its evidence.
 type FoundAnomaly struct {
 	Anomaly Anomaly
-	// Witness holds the transactions that it takes: of a cycle, in its order.
+	// Witness holds the transactions involved, in cycle order for a cycle.
 	Witness     History
 	Explanation string
 }
@@ -149,9 +149,9 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	return result, nil
 }
 
-// judge returns the verdict on each level. A level that holds implies those before it,
-// and one that is violated those after it; the strictest is asked early, for most
-// histories that are any good keep it.
+// judge returns the verdict on each level. If a level holds, so do those before it; if it
+// is violated, so are those after it. The strictest is checked early, because most good
+// histories satisfy it.
 func (t *transactions) judge(b *budget) []LevelVerdict {
 	verdicts := make([]LevelVerdict, strictSerializable+1)
 	for i, level := range Levels() {
@@ -205,8 +205,8 @@ func (t *transactions) judge(b *budget) []LevelVerdict {
 	return verdicts
 }
 
-// graph returns the graph of the committed transactions, or why there is none without
-// a cycle of links of some kinds.
+// graph returns the graph of the committed transactions, or why every such graph has a
+// cycle of the given link kinds.
 func (t *transactions) graph(committed []bool, kinds dependencyKind) (*serialization, *FoundAnomaly) {
 	orders, found := t.orders(committed)
 	if found != nil {

@@ -9,12 +9,12 @@ import (
 	"quorumlab/checker/cycles"
 )
 
-// dependencyKind tells why one transaction comes before another one.
+// dependencyKind says why one transaction precedes another.
 type dependencyKind uint8
 
-// The kinds: ww, the other wrote the next version; wr, the other read what it wrote; rw,
-// it read the version before the one that the other wrote (an anti-dependency); rt, it
-// was over when the other began. They are bits, for sets of them.
+// The kinds: ww, the other wrote the next version; wr, the other read what it wrote; rw, it
+// read the version before the one that the other wrote (an anti-dependency); rt, it was
+// over when the other began. They are bits, to form sets.
 const (
 	ww dependencyKind = 1 << iota
 	wr
@@ -33,11 +33,11 @@ type dependency struct {
 type serialization struct {
 	*transactions
 	orders []versionOrder
-	// out holds, by transaction, what comes after it; behind the transactions there
-	// are points for the instants at which one was over.
+	// out holds each transaction's outgoing links; the transactions are followed by
+	// vertices for the instants at which one completed.
 	out [][]dependency
-	// needs is what the name of a cycle ends with, if some links or versions are in the
-	// order of real time or of sessions.
+	// needs is the suffix of a cycle's name if some links or versions are ordered by real
+	// time or by sessions.
 	needs Anomaly
 }
 
@@ -71,8 +71,8 @@ func (g *serialization) link(from, to int, kind dependencyKind, v *version) {
 	}
 }
 
-// inTurn links what was over, of some transactions, to what then began, by way of a point
-// for each end: n links instead of their square.
+// inTurn links each of the given transactions to those that began after it ended, through
+// one vertex per end: n links instead of n squared.
 func (g *serialization) inTurn(txns []int) {
 	ends := slices.DeleteFunc(slices.Clone(txns), func(i int) bool { return g.txns[i].Outcome != OK })
 	slices.SortStableFunc(ends, func(a, b int) int { return cmp.Compare(g.txns[a].Return, g.txns[b].Return) })
@@ -116,15 +116,15 @@ func (g *serialization) cycle(kinds dependencyKind) *FoundAnomaly {
 			}
 		}
 	}
-	// A link back in time is likely to be in a short one.
+	// A link back in time is likely to be in a short cycle.
 	slices.SortStableFunc(closing, func(a, b dependency) int {
 		return cmp.Compare(g.txns[a.to].Return-g.txns[a.from].Invoke, g.txns[b.to].Return-g.txns[b.from].Invoke)
 	})
 	return g.shortest(closing, kinds, component)
 }
 
-// shortest returns the shortest cycle that begins with one of the links given, each of
-// which is in one, and goes on with links of some kinds.
+// shortest returns the shortest cycle that begins with one of the given links, each of
+// which is in a cycle, and continues with links of the given kinds.
 func (g *serialization) shortest(closing []dependency, kinds dependencyKind, component []int) *FoundAnomaly {
 	best := lightest(closing, func(d dependency) []dependency { return g.way(d.to, d.from, kinds, component) }, g.length)
 	if best == nil {
@@ -133,7 +133,7 @@ func (g *serialization) shortest(closing []dependency, kinds dependencyKind, com
 	return g.explain(best)
 }
 
-// length counts the transactions on a way.
+// length counts the transactions on a path.
 func (g *serialization) length(way []dependency) int {
 	n := 0
 	for _, d := range way {
@@ -144,8 +144,8 @@ func (g *serialization) length(way []dependency) int {
 	return n
 }
 
-// way returns a way by links of some kinds, which there is, with the fewest
-// transactions: instants on it do not count.
+// way returns the path over the given link kinds with the fewest transactions, not counting
+// instants. A path must exist.
 func (g *serialization) way(from, to int, kinds dependencyKind, component []int) []dependency {
 	came := map[int]dependency{}
 	var next []int // one transaction further
@@ -192,7 +192,7 @@ func (g *serialization) explain(cycle []dependency) *FoundAnomaly {
 		words = append(words, g.because(d))
 	}
 	name := nameOfCycle(direct)
-	// Without what it needs a weaker level would forbid it.
+	// Without the needs suffix, a weaker level would forbid it.
 	return g.found(name+g.needs, strings.Join(words, ", ")+", and so before itself", txns...)
 }
 

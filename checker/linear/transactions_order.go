@@ -12,18 +12,18 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// This file decides levels where reads do not tell the order of all versions: it looks
-// for an order that explains them. That is NP-complete (Papadimitriou: The
-// serializability of concurrent database updates, 1979), but most of the order follows
-// from the rest: if one writer leads to another one, or to a reader of its version, its
-// own version comes first.
+// This file decides levels when reads do not reveal the order of all versions: it looks for
+// an order that explains them. That is NP-complete (Papadimitriou: The serializability of
+// concurrent database updates, 1979), but most of the order follows from the rest: if one
+// writer has a path to another, or to a reader of the other's version, its own version
+// comes first.
 
-// judge reports whether there is an order of all versions with which the transactions
-// keep a level; if not, why.
+// judge reports whether the transactions satisfy a level under some order of all versions,
+// and if not, why.
 //
-// Most transactions of a real store follow each other in real time, and an order that
-// also keeps that is found soon. So it is looked for first, but without the time of those
-// transactions that are known to contradict it (late); each round may name more.
+// Most transactions of a real store follow each other in real time, and an order that also
+// respects real time is found quickly. So it is tried first, ignoring the times of
+// transactions known to contradict it (late); each round may add more.
 func (g *serialization) judge(level int, committed []bool, late History, b *budget) (verdict.Judgement, *FoundAnomaly) {
 	before, open := ww|wr|rw, G2 // what must not lead in a cycle
 	switch level {
@@ -71,7 +71,7 @@ func (g *serialization) solve(before dependencyKind, open Anomaly, b *budget) (v
 	}
 	judged := verdict.Holds
 	for _, part := range g.parts() {
-		// A stricter order is found sooner, for more of it follows from the rest.
+		// A stricter order is found sooner, because more of it follows from the rest.
 		if before&rw == 0 && g.puzzle(part, before|rw).solve(b) == verdict.Holds {
 			continue
 		}
@@ -135,8 +135,8 @@ func (g *serialization) lostUpdate() *FoundAnomaly {
 	return nil
 }
 
-// inTime returns the graph with real time, as links and as an order of versions, but
-// for some transactions, by their IDs.
+// inTime returns the graph with real time, as links and as an order of versions, except for
+// the transactions with the given IDs.
 func (g *serialization) inTime(committed []bool, timeless map[int]bool) *serialization {
 	over := make([]int64, len(g.txns)) // by when a transaction had surely happened
 	for i := range g.txns {
@@ -235,14 +235,14 @@ func (g *serialization) parts() [][]int {
 }
 
 // puzzle asks for an order of versions. Its transactions are numbered from 0. Once it is
-// solved its links have the order.
+// solved, its links give the order.
 type puzzle struct {
 	links [][]link // what comes before what
 	// never holds links that must not close a cycle: the second transaction must not
 	// lead to the first.
 	never [][2]int
 	open  [][2]*version // pairs of one key that can come in either order
-	// anti tells that anti-dependencies are links; else they are in never.
+	// anti means that anti-dependencies are links; otherwise they are in never.
 	anti bool
 }
 
@@ -321,8 +321,8 @@ func (p *puzzle) after(a, b *version) *puzzle {
 	return next
 }
 
-// first reports whether a version must come before another one, by what comes before
-// what: its writer leads to the other's, or to who read the other.
+// first reports whether the known order forces one version before another: its writer has a
+// path to the other's writer, or to a reader of the other.
 func first(o *order, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
@@ -368,7 +368,7 @@ func (p *puzzle) solve(b *budget) verdict.Judgement {
 	return p.guess(o, b)
 }
 
-// pairsAtOnce is how many pairs are decided before it is looked if there is time left.
+// pairsAtOnce is how many pairs are decided between checks for remaining time.
 const pairsAtOnce = 1 << 10
 
 // cost estimates the work of a round, in steps.
@@ -380,9 +380,8 @@ func (p *puzzle) cost() int {
 	return 1 + links*len(p.links)/(1<<12) + len(p.open)/(1<<4)
 }
 
-// guess takes the versions whose order is still open as they come in some order that
-// all links allow. If that leads to a contradiction it tries both orders of a pair that
-// has a part in it.
+// guess orders the still-open versions by some order that all links allow. If that leads to
+// a contradiction, it tries both orders of a pair involved in it.
 func (p *puzzle) guess(o *order, b *budget) verdict.Judgement {
 	place := make([]int, len(p.links))
 	for at, i := range o.sorts {
@@ -422,9 +421,8 @@ func (p *puzzle) guess(o *order, b *budget) verdict.Judgement {
 	return judged
 }
 
-// wrong returns nil if all is well with a puzzle without open pairs; else a function
-// that reports whether that one version comes before another one has a part in what is
-// wrong.
+// wrong returns nil if a puzzle without open pairs is consistent; otherwise a function that
+// reports whether ordering one version before another contributes to the contradiction.
 func (p *puzzle) wrong() func(a, b *version) bool {
 	o := newOrder(p.links)
 	if o.circular() {

@@ -7,9 +7,9 @@ import (
 	"slices"
 )
 
-// Of a set each element is a key of its own: first it is absent, then it is there. The
-// reads of a set must each contain the one before; then it is enough to link an element
-// with the last read that does not show it, and the first that does.
+// Each element of a set is a separate key: first absent, then present. Each read of a set
+// must contain the previous one; then it is enough to link an element with the last read
+// that does not show it and the first that does.
 
 // setOrders returns the versions of each element that committed transactions added.
 func (t *transactions) setOrders(committed []bool) []versionOrder {

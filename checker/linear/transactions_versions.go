@@ -7,18 +7,18 @@ import (
 	"slices"
 )
 
-// This file says what transactions read and wrote: what no execution explains, and
-// otherwise the versions of each key, with those that wrote and read them.
+// This file analyses what transactions read and wrote: it finds what no execution explains,
+// and otherwise each key's versions with their writers and readers.
 
 // transactions is a history of transactions being judged.
 type transactions struct {
 	txns  History // by invocation
 	clock Clock
 	model Model
-	// sessions: the order of each one counts, and not real time.
+	// sessions: session order counts rather than real time.
 	sessions bool
-	// writer holds who wrote each element, final whether it was the last that its
-	// transaction wrote to the key.
+	// writer holds each element's writer, final whether it was its transaction's last write
+	// to the key.
 	writer map[element]int
 	final  map[element]bool
 	links  int // how much orders two transactions
@@ -58,7 +58,7 @@ type observation struct {
 	Step
 }
 
-// last returns what was written last of what a read returned.
+// last returns the last-written element that a read returned.
 func (r *observation) last() (e element, some bool) {
 	if len(r.Out) == 0 {
 		return element{}, false
@@ -120,7 +120,7 @@ func (t *transactions) impossible() *FoundAnomaly {
 	return nil
 }
 
-// uncommitted looks for reads of what was not committed, or not yet.
+// uncommitted looks for reads of aborted or not yet committed writes.
 func (t *transactions) uncommitted() *FoundAnomaly {
 	for r := range t.reads() {
 		who, saw := t.who(r.txn), t.model.told(r.Key, r.Out)
@@ -151,13 +151,12 @@ type version struct {
 	readers []int
 }
 
-// versionOrder is the history of a key: groups of versions, each of which comes before all of the next
-// group. What the order is within a group no read tells.
+// versionOrder is the history of a key: groups of versions, each of which precedes all
+// versions of the next group. No read reveals the order within a group.
 type versionOrder [][]*version
 
-// longest returns the longest list that was read of each key, or how reads contradict
-// each other. Elements that are not committed do not count: who may read them may see
-// them vanish.
+// longest returns the longest list read for each key, or how reads contradict each other.
+// Uncommitted elements do not count: a transaction that may read them may see them vanish.
 func (t *transactions) longest(committed []bool) (map[string]observation, *FoundAnomaly) {
 	longest := map[string]observation{}
 	if t.model.Name != ListAppend().Name {
@@ -185,8 +184,8 @@ func (t *transactions) longest(committed []bool) (map[string]observation, *Found
 	return longest, nil
 }
 
-// outOfOrder looks for elements in a list that their transaction appended in another
-// order, or of which it appended another one first.
+// outOfOrder looks for list elements that are out of their transaction's append order, or
+// that skip one of its earlier appends.
 func (t *transactions) outOfOrder(r observation) *FoundAnomaly {
 	next := map[int]int{} // by transaction: its step that is still to come
 	for _, text := range r.Out {
@@ -205,9 +204,9 @@ func (t *transactions) outOfOrder(r observation) *FoundAnomaly {
 	return nil
 }
 
-// outcomes tells which transactions are committed: those that are OK and, if seen,
-// those of unknown outcome of which any part was read. Of the others nobody can tell
-// whether they happened, so that they can be left out.
+// outcomes reports which transactions are committed: those that are OK and, if seen is set,
+// those of unknown outcome that had any write read. Nobody can tell whether the others
+// happened, so they can be left out.
 func (t *transactions) outcomes(seen bool) []bool {
 	committed := make([]bool, len(t.txns))
 	for i := range t.txns {

@@ -31,16 +31,16 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, step
 	if len(ops) == 0 {
 		return fmt.Errorf("the history has no operation on %s", nameOfKey(result.Key))
 	}
-	// Only now verbose, and only on this key: with computing partial orders
-	// porcupine does not stop at the first key that is violated.
+	// Go verbose only now, and only for this key: when computing partial orders, porcupine
+	// does not stop at the first violated key.
 	byID := make(map[int]*Operation, len(ops))
 	for i := range ops {
 		byID[ops[i].ID] = &ops[i]
 	}
 	searched := prepare(ops)
 	for i := range searched {
-		// narrow had shortened the intervals of operations with a known outcome. The others stay
-		// closed where they had to have happened.
+		// narrow shortened the intervals of operations with a known outcome. The others
+		// stay closed at the time by which they must have happened.
 		if own := byID[searched[i].ID]; own.Outcome == OK {
 			searched[i].Invoke, searched[i].Return = own.Invoke, own.Return
 		}
@@ -60,8 +60,8 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, step
 	return porcupine.Visualize(c.replayed(), info, w)
 }
 
-// rowsOf gives each operation its row: one for a session, and a fresh one after
-// each operation of unknown outcome, which reaches to the end of its row.
+// rowsOf assigns each operation a row: one per session, and a new one after each operation
+// of unknown outcome, which extends to the end of its row.
 func rowsOf(ops History) map[int]int {
 	sorted := slices.Clone(ops)
 	slices.SortFunc(sorted, func(a, b Operation) int {

@@ -20,10 +20,9 @@ import (
 // that meets the bound only leaves the witness larger.
 const reduceSteps = 400_000
 
-// witnessOf returns, for operations of one key that are violated, the operation
-// with whose answer they became so, and a part of them that is violated too
-// and from which no operation, and no value with all that wrote and saw it,
-// can be taken.
+// witnessOf takes one key's operations that violate the model. It returns the operation
+// whose answer caused the violation, and a subset that still violates it and from which no
+// operation, and no value with all its writers and readers, can be removed.
 func witnessOf(ops History, b *budget) (Operation, History) {
 	returned := returns(ops)
 	// The prefixes grow more and more constrained, so the first violated one
@@ -37,8 +36,8 @@ func witnessOf(ops History, b *budget) (Operation, History) {
 	offender := returned[at]
 	part := prefix(ops, offender)
 	part = reduce(part, offender.ID, b.of(min(b.all, reduceSteps)))
-	// The part in its own words: what the cut in time made unknown is known
-	// again, which only adds constraints.
+	// Restore the part's original operations: outcomes that the cut in time made unknown
+	// are known again, which only adds constraints.
 	in := part.ids()
 	whole := slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return !in[op.ID] })
 	if onObject(part) {
@@ -91,8 +90,8 @@ func reduce(part History, offender int, b *budget) History {
 	}
 }
 
-// clusters groups by value: all that writes or observes it, as IDs. Taking a
-// value away as a whole is sound where taking only its write is not.
+// clusters groups operation IDs by the value they write or observe. Removing a value as a
+// whole is sound where removing only its write is not.
 func clusters(part History) [][]int {
 	var byValue groups[Value]
 	for i := range part {
@@ -165,10 +164,10 @@ func without(part History, groups [][]int, offender int) History {
 	return slices.DeleteFunc(slices.Clone(part), func(op Operation) bool { return gone[op.ID] })
 }
 
-// admissible reports whether a violation of rest proves one of part, of which
-// it is a part: everything that was taken away must be needless.
+// admissible reports whether a violation in rest, a subset of part, proves one in part:
+// everything that was removed must be unnecessary.
 //
-// What only observes is: an order stays one without it. What writes v is, by
+// A pure observer is unnecessary: an order stays valid without it. So is a writer of v, by
 // the lemma at forgetUnobserved, if rest neither observes v nor hidesWrites.
 func admissible(part, rest History) bool {
 	if onObject(part) {

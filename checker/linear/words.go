@@ -20,7 +20,7 @@ const (
 	Lines
 )
 
-// at tells an instant, as it follows a verb.
+// at formats an instant to follow a verb.
 func (c Clock) at(t int64) string {
 	if c == Lines {
 		return fmt.Sprintf("in line %d", t)
@@ -102,7 +102,7 @@ func action(op *Operation) string {
 	return fmt.Sprintf("%s %v", op.Kind, op.In)
 }
 
-// wayOf tells between which keys a transfer moves its amount, and at which it looks.
+// wayOf names the keys between which a transfer moves its amount, and the key it looks at.
 func wayOf(op *Operation) string {
 	way := fmt.Sprintf(" from %s to %s", nameOfKey(op.Key), nameOfKey(op.To))
 	if op.Look != "" {
@@ -129,7 +129,7 @@ func (v Value) plain() string {
 	return v.Text
 }
 
-// Asks says what the client asked for, as package narrate says it of commands.
+// Asks says what the client asked for, worded as package narrate words commands.
 func (o *Operation) Asks() string {
 	of, to, is := "", "", " " // of the one register, lock or queue that has no name
 	if o.Key != "" {
@@ -162,7 +162,7 @@ func (o *Operation) Asks() string {
 	return string(o.Kind) + of
 }
 
-// replyMost is how many bytes of the reply to a Request are told.
+// replyMost is how many bytes of the reply to a Request are shown.
 const replyMost = 160
 
 // Answer says what the client learned of it.
@@ -192,7 +192,7 @@ func (o *Operation) Answer() string {
 	return cmp.Or(strings.Join(read, ", "), "ok")
 }
 
-// subject tells who did what, when, and what came of it.
+// subject says who did what, when, and with what result.
 func subject(op *Operation, clock Clock) string {
 	what := fmt.Sprintf("%s of %s", action(op), objectOf(op))
 	if op.Kind == CAS {
@@ -223,8 +223,8 @@ func subject(op *Operation, clock Clock) string {
 	return fmt.Sprintf("%s by %s %s %s", what, who(op), clock.span(op), answer)
 }
 
-// explain says in one sentence why the offender's answer cannot be. All that
-// it says of other operations is a fact of the history.
+// explain says in one sentence why the offender's answer is impossible. Everything it says
+// about other operations is a fact of the history.
 func explain(ops, witness History, offender Operation, clock Clock) string {
 	why := ""
 	seen, observes := offender.observes()
@@ -246,7 +246,7 @@ func explain(ops, witness History, offender Operation, clock Clock) string {
 	return subject(&offender, clock) + ", but " + cmp.Or(why, "nothing before it allows that")
 }
 
-// others lists the witness without the offender, the last maxListed of it.
+// others lists the last maxListed operations of the witness, without the offender.
 func others(witness History, offender *Operation, clock Clock) string {
 	const maxListed = 6
 	var list []string
@@ -261,7 +261,7 @@ func others(witness History, offender *Operation, clock Clock) string {
 	return strings.Join(list, "; ")
 }
 
-// scene is a violated key, to look for a reason in.
+// scene is a violated key in which to look for a reason.
 type scene struct {
 	ops, witness History // all of the key, and the witness
 	offender     *Operation
@@ -302,7 +302,7 @@ func because(op *Operation) string {
 	return " (" + op.Error + ")"
 }
 
-// tooEarly: what was seen was not being written yet.
+// tooEarly: the write of the value seen had not begun yet.
 func (s *scene) tooEarly() string {
 	if s.seen == (Value{}) {
 		return ""
@@ -322,8 +322,8 @@ func (s *scene) tooEarly() string {
 	return fmt.Sprintf("%s by %s was invoked only %s", action(first), who(first), s.clock.at(first.Invoke))
 }
 
-// olderThan reports that all that could have written v for the offender to see
-// (or its being the first value) came before an operation was invoked.
+// olderThan reports whether every write from which the offender could have seen v (or v
+// being the initial value) came before an operation was invoked.
 func (s *scene) olderThan(v Value, op *Operation) bool {
 	for _, w := range writersOf(s.ops, v) {
 		if w.Invoke > s.offender.Return {
@@ -391,8 +391,8 @@ func (s *scene) wentBack() string {
 	return ""
 }
 
-// lostAppend: what was appended before the read is not in what it saw,
-// although nothing could have replaced the value since.
+// lostAppend: the read does not show an element appended before it, although nothing could
+// have replaced the value since.
 func lostAppend(witness History, offender *Operation, clock Clock) string {
 	seen, _ := offender.observes()
 	for i := range witness {

@@ -43,9 +43,9 @@ type transferJSON struct {
 	Found  *string `json:"found,omitempty"`
 }
 
-// Encode writes a history as the package comment tells, in the order that it has, and the
-// faults behind it. Transactions are written as those on lists. It fails on a history that
-// is not valid, and on errors of w.
+// Encode writes a history in the format given in the package comment, in its existing
+// order, followed by the faults. Transactions are written as list transactions. It fails on
+// an invalid history and on errors from w.
 func Encode(w io.Writer, history History, faults ...Fault) error {
 	if err := history.Validate(); err != nil {
 		return err
@@ -99,7 +99,7 @@ func (o *Operation) event() eventJSON {
 	return event
 }
 
-// listed tells the steps of a transaction on lists.
+// listed returns the steps of a list transaction.
 func (o *Operation) listed() [][3]any {
 	steps := make([][3]any, 0, len(o.Steps))
 	for _, step := range o.Steps {
@@ -115,7 +115,7 @@ func (o *Operation) listed() [][3]any {
 	return steps
 }
 
-// textOrNil is how a Value stands in JSON: a string or null.
+// textOrNil returns a Value's JSON form: a string or null.
 func textOrNil(v Value) *string {
 	if !v.Present {
 		return nil

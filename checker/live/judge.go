@@ -20,12 +20,12 @@ import (
 // Report is what Judge found.
 type Report struct {
 	Lives []Life
-	// Findings are the verdicts; all is expected to hold.
+	// Findings are the verdicts; every property is expected to hold.
 	Findings []verdict.Verdict
 	// Missing says which records are missing, "" if none is known to be.
 	Missing string
-	// Absent are the nodes of which there was no Source: without them a node can only be
-	// held against a specification.
+	// Absent are the nodes that had no Source: without them a node can only be checked
+	// against a specification.
 	Absent []string
 	run    *Run
 }
@@ -36,8 +36,8 @@ type Life struct {
 	Mutant string
 	Steps  uint64
 	Hash   string
-	// Time is that of the last step, since it began. Cut: it has no end, for the node was
-	// killed, or still runs.
+	// Time is the time of the last step, from the start. Cut: there is no end, because the
+	// node was killed or is still running.
 	Time time.Duration
 	Cut  bool
 }
@@ -45,9 +45,9 @@ type Life struct {
 // Place returns where a step of the run is to be found.
 func (r *Report) Place(step uint64) Place { return r.run.places[step-1] }
 
-// Judge executes again what the nodes of a cluster did, and judges it: by all invariants
-// of their protocol, and by its specification if there is one. If a record is damaged, or
-// a node does something else than it did, there is an error beside the report. Each
+// Judge replays what a cluster's nodes did and checks it against all invariants of their
+// protocol, and against its specification if there is one. If a record is damaged, or a
+// node behaves differently than recorded, it returns an error along with the report. Each
 // watcher is shown every step.
 func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(known, sources)
@@ -101,7 +101,7 @@ func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	return report, err
 }
 
-// judge shows all steps to those who judge.
+// judge shows every step to the judges.
 func (r *Run) judge(ctx context.Context, show func(*sim.Step)) error {
 	for {
 		step, err := r.Next()

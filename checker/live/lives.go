@@ -16,7 +16,7 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// NewCodec returns a codec that knows all that real nodes send, keep and record.
+// NewCodec returns a codec for everything that real nodes send, store and record.
 func NewCodec(known catalog.Catalog) (*state.Codec, error) {
 	return state.NewCodec(append(known.Types(), sim.Types()...)...)
 }
@@ -63,8 +63,8 @@ func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, err
 	return s, nil
 }
 
-// NewNode makes the node that a Live describes, as the mutant of that name, or as it is
-// when that is "".
+// NewNode makes the node that a Live describes: the named mutant, or the unmodified node if
+// the name is "".
 func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
 	s, err := setup(known, l, mutant)
 	if err != nil {
@@ -94,8 +94,8 @@ func NewLives(file io.Reader, known catalog.Catalog, codec *state.Codec) *Lives 
 	return &Lives{reader: trace.NewReader(file), known: known, codec: codec}
 }
 
-// Next begins with the next life, whose node is made anew: its player is to be played
-// to the end. After the last the error is io.EOF.
+// Next starts the next life, with a fresh node; its player must be played to the end. After
+// the last life the error is io.EOF.
 func (l *Lives) Next() (trace.Header, *trace.Player, error) {
 	header, err := l.reader.Next()
 	if err != nil {

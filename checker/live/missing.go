@@ -13,8 +13,8 @@ import (
 
 // This file finds out where records are missing.
 
-// ready tells whether the next step of a node can be made: nothing that it needs is
-// still to come, or unknown.
+// ready reports whether a node's next step can be taken: nothing it needs is still to come
+// or unknown.
 func (r *Run) ready(n *node) bool {
 	if _, receives := n.next.Event.(protocols.Received); !receives {
 		return n.why == ""
@@ -22,8 +22,8 @@ func (r *Run) ready(n *node) bool {
 	return n.needs.from > protocols.NodesMost || r.sent[n.needs] > 0 || r.nodes[n.needs.from-1] == nil
 }
 
-// Missing says, after the last step, which records are missing, so that the run could not
-// go on; "" if all nodes have come to their ends.
+// Missing says, after the last step, which missing records kept the run from continuing; ""
+// if all nodes reached their ends.
 func (r *Run) Missing() string {
 	var first *node
 	for _, n := range r.nodes {
@@ -42,10 +42,10 @@ func (r *Run) Missing() string {
 		first.at.Sub(r.began).Seconds(), r.setup.Name(first.id), why)
 }
 
-// recovers finds out whether a node that starts finds on its disk what it can have left
-// there: all that was forced, and a beginning of what was written besides; or nothing at
-// all, if its disk was lost. On a disk that it never had there may be whatever it held
-// before. One that is as at an earlier start is an older copy.
+// recovers checks that a starting node finds on its disk what it could have left there:
+// everything forced, plus a prefix of the other writes; or nothing, if its disk was lost. A
+// disk that it never had may hold any earlier contents. A disk in the same state as at an
+// earlier start is an older copy.
 func (n *node) recovers(found *protocols.Disk) {
 	last, had := n.disk, found.Serial == n.disk.Durable.Serial
 	if !had {
@@ -79,9 +79,9 @@ func (n *node) recovers(found *protocols.Disk) {
 	}
 }
 
-// pass plays a life with an older copy of the disk that no peer knew as one when it began. The
-// first that does ends it (tcp.ErrOlderCopy), and nobody has heard anything of it before:
-// else what is received has no sender, and the run ends there. So it is no part of the run.
+// pass plays a life on an older copy of the disk that no peer recognized as such when it began. The first
+// peer that does ends the life (tcp.ErrOlderCopy), and nobody has heard from it before then: otherwise a
+// received message has no sender, and the run ends there. So the life is not part of the run.
 func (n *node) pass() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {
@@ -92,7 +92,7 @@ func (n *node) pass() error {
 	}
 }
 
-// outline is what records that are missing change of a disk.
+// outline is the part of a disk that missing records change.
 type outline struct {
 	serial, first, next uint64
 	snapshot            bool
@@ -107,14 +107,14 @@ func outlineOf(d protocols.Disk) outline {
 	return o
 }
 
-// alike tells whether a disk that was found can be one with an outline.
+// alike reports whether a disk that was found can match an outline.
 func alike(left outline, found *protocols.Disk) bool {
 	left.serial = found.Serial
 	return found.Unreadable() != "" || // it rotted; what was written cannot be told any more
 		reflect.DeepEqual(left, outlineOf(*found))
 }
 
-// persisted takes up that all writes up to a mark have been forced.
+// persisted records that all writes up to a mark have been forced.
 func (n *node) persisted(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1

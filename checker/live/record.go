@@ -24,8 +24,8 @@ type Recording struct {
 	err      error
 }
 
-// Record appends a section for a life that begins now to a file, which need not exist.
-// What a kill left of a last line is cut off. Live's Started and Host are filled in.
+// Record appends a section for a life that begins now to a file, which need not exist. A
+// partial last line left by a kill is cut off. Live's Started and Host are filled in.
 func Record(name string, codec *state.Codec, l trace.Live, mutant string) (*Recording, error) {
 	l.Started = time.Now()
 	l.Host, _ = os.Hostname() // without a name it is taken for the others' machine
@@ -44,9 +44,9 @@ func Record(name string, codec *state.Codec, l trace.Live, mutant string) (*Reco
 	return &Recording{self: l.Self, started: l.Started, file: file, recorder: recorder}, nil
 }
 
-// Observe writes a step: when it returns the file has it, even if the process is killed.
-// So it is to be called before any of the effects is carried out. The node's clock read
-// clock at the instant at, or right after it; all that the step handles had come by then.
+// Observe writes a step: once it returns, the step is in the file even if the process is
+// killed. So call it before carrying out any of the effects. The node's clock read clock at
+// the instant at, or right after it; everything the step handles had arrived by then.
 func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects) {
 	if r.err == nil {
 		r.err = r.recorder.Record(&sim.Step{
@@ -55,8 +55,7 @@ func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.E
 	}
 }
 
-// Close ends the life; nothing is observed any more. It returns the first error of the
-// writing.
+// Close ends the life; nothing more is observed. It returns the first write error.
 func (r *Recording) Close() error {
 	if r.err == nil {
 		r.err = r.recorder.Close()
@@ -64,7 +63,7 @@ func (r *Recording) Close() error {
 	return errors.Join(r.err, r.file.Close())
 }
 
-// openWhole opens a file behind its last whole line.
+// openWhole opens a file, positioned after its last complete line.
 func openWhole(name string) (*os.File, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {

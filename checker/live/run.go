@@ -18,25 +18,25 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is what the Recording of one node has written, or several times has.
+// Source is the output of one or more Recordings of one node.
 type Source struct {
 	Name string // of the file, for errors
 	io.Reader
 }
 
-// Run is what a cluster did: the lives of its nodes, merged into one sequence of steps.
-// It is what a checker.Set sees them through.
+// Run is what a cluster did: the lives of its nodes, merged into one sequence of steps. A
+// checker.Set sees the nodes through it.
 type Run struct {
 	known catalog.Catalog
 	setup *sim.Setup
 	first *trace.Live // that was read
 	codec *state.Codec
-	// nodes has node i+1 at i, nil if there is no Source of it.
+	// nodes holds node i+1 at index i, nil if it has no Source.
 	nodes []*node
 	// sent counts the messages that were sent, and can still be received.
 	sent map[message]int
-	// asked is the last request of each client, told what clients learned in the step
-	// that was made last.
+	// asked is the last request of each client; told is what clients learned in the latest
+	// step.
 	asked map[protocols.ClientID]protocols.Requested
 	told  []sim.Step
 	// audience knows what the coordination service's clients see.
@@ -50,7 +50,7 @@ type Run struct {
 	buffer []byte
 }
 
-// node is one of the cluster, as far as the run has got.
+// node is one node of the cluster, at the current point of the run.
 type node struct {
 	name   string // of the file
 	id     protocols.NodeID
@@ -62,11 +62,11 @@ type node struct {
 	disk   sim.Disk
 	// former are the disks that it had before, as it left them, by serial.
 	former map[uint64]sim.Disk
-	// starts are the disks that it has started with; older is which of them its disk is a copy
-	// of, from 1, 0 if it is none.
+	// starts are the disks it has started with; older is the one its disk is a copy of,
+	// counting from 1, or 0 if none.
 	starts []outline
 	older  int
-	// next is the step to come, and at when; needs is what it receives.
+	// next is the upcoming step and at is its time; needs is what it receives.
 	next  *sim.Step
 	at    time.Time
 	needs message
@@ -80,17 +80,17 @@ type message struct {
 	hash     uint64
 }
 
-// Place is where a step is to be found: a life of a node, and its number there. What a client
-// learned is where it was told. Step 0 is none that a node made.
+// Place locates a step: a life of a node, and the step's number in it. What a client
+// learned is placed where it was told. Step 0 is not a step of any node.
 type Place struct {
 	File string
 	Life int
 	Step uint64
-	// Time is that since the first node began.
+	// Time is the time since the first node started.
 	Time time.Duration
 }
 
-// NewRun begins with the lives of a cluster's nodes, each from one Source.
+// NewRun starts a run from the lives of a cluster's nodes, one Source per node.
 func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	codec, err := NewCodec(known)
 	if err != nil {
@@ -122,8 +122,8 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// grow takes up the nodes that one was told of when it first began. To a cluster that grows
-// they come one after the other, and who comes last is told of all.
+// grow adds the nodes that a node was told about when it first started. Nodes join a
+// growing cluster one by one, and the last to join is told about all of them.
 func (r *Run) grow(l *trace.Live) error {
 	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.NodesMost {
 		return fmt.Errorf("the nodes of the cluster are %v, not of 1 to %d", l.Nodes, protocols.NodesMost)
@@ -135,10 +135,10 @@ func (r *Run) grow(l *trace.Live) error {
 	return nil
 }
 
-// Known tells whether there is a Source of a node.
+// Known reports whether a node has a Source.
 func (r *Run) Known(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 
-// Fresh returns a node such as one was that began with the step made last.
+// Fresh returns a node in the initial state of one that started in the latest step.
 func (r *Run) Fresh(id protocols.NodeID) protocols.Node {
 	n := r.nodes[id-1]
 	fresh, err := NewNode(r.known, n.player.Live, n.mutant)
@@ -232,9 +232,9 @@ func (r *Run) message(from, to protocols.NodeID, content protocols.Message) mess
 	return message{from, to, xxhash.Sum64(r.buffer)}
 }
 
-// Next makes the next step. The error is io.EOF if there is none, or none that can be
-// known (see Missing); any other says that a record is damaged, or that its node does
-// something else than it did. The step must not be changed, and is good until the next.
+// Next takes the next step. The error is io.EOF if there is none, or none that can be known (see
+// Missing); any other error means that a record is damaged, or that its node behaves differently
+// than recorded. The step must not be modified, and is valid until the next one.
 func (r *Run) Next() (*sim.Step, error) {
 	if len(r.told) > 0 {
 		r.step = r.told[0]
@@ -265,8 +265,8 @@ func (r *Run) number(at Place) *sim.Step {
 	return &r.step
 }
 
-// stop makes the step in which a node went down. Nobody knows when that was exactly, but
-// it did nothing any more.
+// stop makes the step in which a node went down. The exact time is unknown, but the node
+// did nothing further.
 func (r *Run) stop(n *node) (*sim.Step, error) {
 	n.up = false
 	r.step = sim.Step{Time: r.step.Time, Choice: sim.Choice{Kind: sim.Crash, Node: n.id}, Done: true, Stopped: n.id}
@@ -305,7 +305,7 @@ func (r *Run) make(n *node) (*sim.Step, error) {
 	return r.number(at), r.look(n)
 }
 
-// carryOut takes up what the node did.
+// carryOut applies what the node did.
 func (r *Run) carryOut(n *node) {
 	r.told = r.told[:0]
 	if e, ok := r.step.Event.(protocols.Received); ok && e.From > protocols.NodesMost {
@@ -334,7 +334,7 @@ func (r *Run) carryOut(n *node) {
 	}
 }
 
-// tell takes up what a client of the service, a peer of the node, notes of a message.
+// tell records what a client of the service, a peer of the node, learns from a message.
 func (r *Run) tell(n *node, client protocols.NodeID, message protocols.Message) {
 	var seen protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {

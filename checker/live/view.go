@@ -9,7 +9,7 @@ import (
 	"quorumlab/sim"
 )
 
-// Lacks says what the records of no real cluster show.
+// Lacks says what the records of a real cluster never show.
 func Lacks() checker.Lacks {
 	return checker.Lacks{checker.Faults: "what struck a real cluster is not in its nodes' records"}
 }
@@ -49,8 +49,8 @@ func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// Whole implements checker.View: it is lacking.
+// Whole implements checker.View: this evidence is lacking.
 func (r *Run) Whole() bool { return false }
 
-// Began returns when the first node began, at which the times of steps are 0.
+// Began returns the time the first node started, which is time 0 for steps.
 func (r *Run) Began() time.Time { return r.began }

@@ -17,8 +17,8 @@ type Share struct {
 	Of       int `json:"of"`
 }
 
-// Two refusals are no lack of availability: Unsupported is what a protocol says to what it
-// does not offer, and Declined to a transaction of which a condition does not hold.
+// Two refusals do not count as unavailability: Unsupported is a protocol's answer to an operation
+// it does not offer, and Declined its answer to a transaction with a failed condition.
 const (
 	Unsupported = "unsupported"
 	Declined    = "declined"
@@ -30,7 +30,7 @@ func (s *Share) Add(other Share) {
 	s.Of += other.Of
 }
 
-// Ratio returns it as a number from 0 to 1; ok is false if it is of nothing.
+// Ratio returns the share as a number from 0 to 1; ok is false if the total is 0.
 func (s Share) Ratio() (ratio float64, ok bool) {
 	if s.Of == 0 {
 		return 0, false
@@ -38,7 +38,7 @@ func (s Share) Ratio() (ratio float64, ok bool) {
 	return float64(s.Answered) / float64(s.Of), true
 }
 
-// All reports whether it is of something, and all of it.
+// All reports whether the total is positive and all were answered.
 func (s Share) All() bool { return s.Of > 0 && s.Answered == s.Of }
 
 // String shows the share in numbers and in percent, rounded down to a tenth so
@@ -51,7 +51,7 @@ func (s Share) String() string {
 	return fmt.Sprintf("%d of %d (%v%%)", s.Answered, s.Of, float64(tenths)/10)
 }
 
-// SideShare is what was answered of one kind of operation on one side.
+// SideShare is the answered share of one kind of operation on one side.
 type SideShare struct {
 	Side string      `json:"side"`
 	Kind linear.Kind `json:"kind"`
@@ -86,12 +86,11 @@ func Struck(faults []Window, deadline, end int64) []Window {
 	return windows
 }
 
-// Availability returns, by side and kind, how many operations were answered ok
-// within the deadline, of those that were due in one of the windows of a fault:
-// also of those that their client never came to, since it still waited for an
-// earlier one. Two kinds of operation say nothing of the fault, and are left out:
-// those answered in time, but only when it was over, and those that the end of
-// the run left no time to answer.
+// Availability returns, by side and kind, how many of the operations due in one of the
+// fault windows were answered ok within the deadline. The total includes those that their
+// client never started because it was still waiting for an earlier one. Two kinds of
+// operation say nothing about the fault and are left out: those answered in time but only
+// after it was over, and those that the end of the run left no time to answer.
 func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64) []SideShare {
 	var shares []SideShare
 	for op := range ops {
@@ -121,14 +120,14 @@ func (s *Share) count(answered bool) {
 	}
 }
 
-// SideShares is what was answered on one side, by the time of the intended start.
+// SideShares is the answered share on one side, by intended start time.
 type SideShares struct {
 	Side   string
 	Shares []Share // of one span after the other, from 0 on
 }
 
-// OverTime returns the share of operations answered within the deadline, by side
-// and by the span of time in which they were due, whatever was struck then.
+// OverTime returns the share of operations answered within the deadline, by side and by the
+// span of time in which they were due, regardless of the faults at the time.
 func OverTime(ops []Operation, span, deadline, end int64) []SideShares {
 	var sides []SideShares
 	for i := range ops {
@@ -146,10 +145,10 @@ func OverTime(ops []Operation, span, deadline, end int64) []SideShares {
 	return sides
 }
 
-// GilbertLynch returns the share of requests that ever got an answer which is no
-// error, of those that reached a node in the window which did not crash on them:
-// the availability of the CAP theorem (Gilbert and Lynch, 2002). Requests that
-// came less than patience before the end and have no answer are not counted.
+// GilbertLynch returns the share of requests that ever got a non-error answer, among those
+// that in the window reached a node that did not crash while handling them: the
+// availability of the CAP theorem (Gilbert and Lynch, 2002). Unanswered requests that
+// arrived less than patience before the end are not counted.
 func GilbertLynch(requests []Request, during Window, patience, end int64) Share {
 	var share Share
 	for _, r := range requests {
@@ -162,8 +161,8 @@ func GilbertLynch(requests []Request, during Window, patience, end int64) Share 
 	return share
 }
 
-// Goodput returns how many operations a second returned ok in the window; ok is
-// false if the window is empty.
+// Goodput returns how many operations per second returned ok in the window; ok is false if
+// the window is empty.
 func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 	if during.To <= during.From {
 		return 0, false
@@ -180,13 +179,13 @@ func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 // ErrorCount is how often operations ended in one kind of error.
 type ErrorCount struct {
 	Error string `json:"error"`
-	// Fail surely did not happen; of Info nobody knows.
+	// Fail definitely did not happen; the outcome of Info is unknown.
 	Fail int `json:"fail"`
 	Info int `json:"info"`
 }
 
-// Errors counts what did not end ok, of what was invoked in the window, by kind
-// of error: the most frequent first.
+// Errors counts the operations invoked in the window that did not end ok, by kind of error,
+// most frequent first.
 func Errors(ops []Operation, during Window) []ErrorCount {
 	var counts []ErrorCount
 	for i := range ops {
@@ -217,9 +216,9 @@ func SortErrors(counts []ErrorCount) {
 	})
 }
 
-// Failover returns how long after the fault began an operation returned ok that
-// was invoked after that, of those that counts picks; ok is false if none did
-// while the fault lasted.
+// Failover returns the time from the start of the fault until an operation invoked after
+// that, and selected by counts, returned ok; ok is false if none did while the fault
+// lasted.
 func Failover(ops []Operation, fault Window, counts func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]

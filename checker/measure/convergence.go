@@ -11,14 +11,14 @@ import (
 // Level is how far apart copies are, from an instant on.
 type Level struct {
 	At int64
-	// Extra is the number of different values that the copies of a key have,
-	// less one, of the key of which it is greatest. 0: all copies agree.
+	// Extra is the number of distinct values among a key's copies, minus one, maximized
+	// over all keys. 0: all copies agree.
 	Extra int
 }
 
-// Divergence returns how far apart the copies of some keys are, at each instant
-// at which that changes. keepers names those who keep each key that counts; who is down does
-// not, and who runs and lacks a value that others have is apart from them.
+// Divergence returns how far apart the copies of some keys are, at each instant at which
+// that changes. keepers names the nodes that keep each relevant key; a down node does not
+// count, and a running node that lacks a value that others have differs from them.
 func Divergence(holdings []Holding, keepers map[string][]string) []Level {
 	held := map[string]map[string]linear.Value{} // by key and node
 	up := map[string]bool{}
@@ -49,7 +49,7 @@ func Divergence(holdings []Holding, keepers map[string][]string) []Level {
 	return levels
 }
 
-// apart counts the values of a key that those of its keepers hold which are up, less one.
+// apart counts the values of a key held by its running keepers, minus one.
 func apart(keepers []string, held map[string]linear.Value, up map[string]bool) int {
 	var values []linear.Value
 	for _, node := range keepers {
@@ -89,8 +89,8 @@ func Most(levels []Level, during Window) int {
 	return most
 }
 
-// Quiet returns the keys to which nothing wrote from an instant on: those of
-// which one may ask when their copies are equal.
+// Quiet returns the keys not written from an instant on: those for which it makes sense to
+// ask when their copies converge.
 func Quiet(history linear.History, from int64) map[string]bool {
 	quiet := map[string]bool{}
 	for i := range history {
@@ -110,10 +110,9 @@ func Quiet(history linear.History, from int64) map[string]bool {
 	return quiet
 }
 
-// LostReads returns the IDs of acknowledged writes that were never overwritten
-// and that the last read of their key, begun after all writes of it were over,
-// does not show: what clients can know of lost updates. of is the number of
-// writes of which that read tells.
+// LostReads returns the IDs of acknowledged writes that were never overwritten yet are
+// missing from the last read of their key, begun after all writes to it were over: the lost
+// updates that clients can detect. of is the number of writes that such a read can check.
 func LostReads(history linear.History) (lost []int, of int) {
 	last := map[string]*linear.Operation{}
 	for i := range history {
@@ -144,8 +143,8 @@ func LostReads(history linear.History) (lost []int, of int) {
 	return lost, of
 }
 
-// Fates counts the transactions that nodes decided, and those of which one node
-// committed and another aborted.
+// Fates counts the transactions that nodes decided, and those that one node committed and
+// another aborted.
 func Fates(decisions []Decision) (decided, mixed int) {
 	type fate struct{ commit, abort bool }
 	fates := map[uint64]fate{}
@@ -161,8 +160,8 @@ func Fates(decisions []Decision) (decided, mixed int) {
 	return len(fates), mixed
 }
 
-// Spread is a figure of several runs: the median and the quartiles of what the
-// runs gave, one value each.
+// Spread summarizes a figure over several runs: the median and the quartiles of their
+// values, one per run.
 type Spread struct {
 	Median float64 `json:"median"`
 	Low    float64 `json:"q1"`
@@ -170,8 +169,8 @@ type Spread struct {
 	N      int     `json:"n"` // of runs
 }
 
-// SpreadOf sums up values; those that are not finite are left out. ok is false
-// if none is left.
+// SpreadOf summarizes values, leaving out those that are not finite. ok is false if none is
+// left.
 func SpreadOf(values []float64) (spread Spread, ok bool) {
 	sorted := slices.DeleteFunc(slices.Clone(values), func(v float64) bool { return v-v != 0 }) // NaN, Inf
 	if len(sorted) == 0 {

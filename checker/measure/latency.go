@@ -1,11 +1,11 @@
 package measure
 
-// thousandthsFrom is how many values it takes to speak of the 99.9th percentile.
+// thousandthsFrom is how many values a meaningful 99.9th percentile needs.
 const thousandthsFrom = 1000
 
-// Percentile returns the smallest of the values, which are growing, such that so many
-// thousandths of all are not above it (the nearest rank). ok is false if there are too few
-// to speak of it.
+// Percentile returns the smallest of the ascending values such that the given thousandths
+// of all values are not above it (the nearest rank). ok is false if there are too few for
+// it to be meaningful.
 func Percentile(sorted []int64, thousandths int) (value int64, ok bool) {
 	if len(sorted) == 0 || thousandths == 999 && len(sorted) < thousandthsFrom {
 		return 0, false
@@ -17,8 +17,8 @@ func Percentile(sorted []int64, thousandths int) (value int64, ok bool) {
 // Point is a pair of numbers.
 type Point struct{ X, Y float64 }
 
-// Slope returns that of the straight line which fits the points best (least
-// squares); ok is false if they do not lie beside each other.
+// Slope returns the slope of the line that best fits the points (least squares); ok is
+// false if they have no horizontal spread.
 func Slope(points []Point) (slope float64, ok bool) {
 	if len(points) < 2 {
 		return 0, false

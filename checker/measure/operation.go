@@ -10,10 +10,10 @@ import (
 // Operation is one operation that a client was to do.
 type Operation struct {
 	linear.Operation
-	// Intended is when it was to start; where that is not known, its Invoke.
+	// Intended is its intended start time or, if that is unknown, its Invoke.
 	Intended int64
-	// Begun is false if the history ended before its client came to it. Only
-	// Intended, Side, Kind and the like say something then.
+	// Begun is false if the history ended before its client got to it. Then only Intended,
+	// Side, Kind and the like are meaningful.
 	Begun bool
 }
 
@@ -22,7 +22,7 @@ func (o *Operation) answered(deadline int64) bool {
 	return o.Begun && Served(&o.Operation) && o.Return-o.Intended <= deadline
 }
 
-// Served reports whether an operation was answered by what the data say.
+// Served reports whether an operation got an answer based on the data.
 func Served(op *linear.Operation) bool {
 	return op.Outcome == linear.OK || op.Outcome == linear.Fail && op.Error == Declined
 }
@@ -33,7 +33,7 @@ func (o *Operation) unsettled(deadline, end int64) bool {
 	return end-o.Intended < deadline && (!o.Begun || o.Return == linear.Never)
 }
 
-// Of returns the operations of a history, by their start: what was intended is not known.
+// Of returns the operations of a history, by actual start: the intended start is unknown.
 func Of(history linear.History) []Operation {
 	ops := make([]Operation, 0, len(history))
 	for _, op := range history {
@@ -59,8 +59,8 @@ func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
 // Seconds returns how long the window is.
 func (w Window) Seconds() float64 { return float64(w.To-w.From) / 1e9 }
 
-// Holding tells that from an instant on a node holds a value of a key, or that it
-// is down and holds nothing.
+// Holding records that from an instant on a node holds a value of a key, or that it is down
+// and holds nothing.
 type Holding struct {
 	At    int64
 	Node  string
@@ -74,7 +74,7 @@ type Request struct {
 	At int64
 	// Answered: with a result, not a refusal. Crashed: the node went down first.
 	Answered, Crashed bool
-	// Refusal is what it was refused with, if it was.
+	// Refusal is the reason it was refused, if it was.
 	Refusal string
 }
 

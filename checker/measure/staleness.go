@@ -8,7 +8,7 @@ import (
 	"quorumlab/checker/linear"
 )
 
-// Read is how old what a read returned was.
+// Read describes how stale the result of a read was.
 type Read struct {
 	ID int
 	// K counts the writes that were acknowledged before the read began and are
@@ -25,12 +25,11 @@ type Read struct {
 	Seen  bool
 }
 
-// Staleness tells of each read that was answered how old its answer was. One
-// value is newer than another if its write was invoked after the other's had
-// surely taken effect: had returned, or had been read. So it errs on the side of
-// the store: of two concurrent writes neither counts as newer. Reads of which
-// nobody can tell where their value is from (two writes wrote it) are left out,
-// and so are keys that transfers or appends change.
+// Staleness reports how old the answer to each answered read was. One value is newer than
+// another if its write was invoked after the other's had definitely taken effect: had
+// returned, or had been read. So it errs in the store's favor: of two concurrent writes
+// neither counts as newer. Reads whose value has an ambiguous origin (two writes wrote it)
+// are left out, and so are keys that transfers or appends change.
 func Staleness(history linear.History) []Read {
 	keys := map[string]*keyHistory{}
 	for i := range history {
@@ -95,8 +94,8 @@ func (k *keyHistory) tookEffect(v linear.Value, by int64) {
 	}
 }
 
-// settledOf returns when what was read had surely taken effect: of siblings the
-// latest. What nobody wrote had from the start.
+// settledOf returns the time by which the value read had definitely taken effect; for
+// siblings, the latest. An unwritten value always had.
 func (k *keyHistory) settledOf(v linear.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
 	for _, v := range v.Values() {
@@ -129,10 +128,10 @@ func (k *keyHistory) judge(read *linear.Operation, settled int64) Read {
 	return r
 }
 
-// StaleByVersion counts the reads that returned a value which was behind that of a write
-// acknowledged before the read began, in the order of versions that an onlooker sees: that in
-// which some node first held each value of a key. of is the number of reads whose value is a
-// version. It is the onlooker's k-staleness.
+// StaleByVersion counts the reads that returned a value older than that of a write
+// acknowledged before the read began, in the version order an onlooker sees: the order in
+// which each value of a key was first held by some node. of is the number of reads whose
+// value is a version. It is the onlooker's k-staleness.
 func StaleByVersion(history linear.History, holdings []Holding) (stale, of int) {
 	versions := map[string][]linear.Value{}
 	for _, h := range holdings {

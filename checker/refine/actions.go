@@ -37,7 +37,7 @@ var actionNames = [actionCount]string{
 // String returns the specification's name.
 func (a Action) String() string { return actionNames[a] }
 
-// Actions lists all actions that a run may come to.
+// Actions lists all actions that a run may take.
 func Actions() []Action {
 	all := make([]Action, actionCount)
 	for i := range all {

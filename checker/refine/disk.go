@@ -11,7 +11,7 @@ import (
 // so each write by itself must leave what a server of the specification may restart
 // with.
 
-// mayAdopt takes note that the initial history of an epoch ends here.
+// mayAdopt records that the initial history of an epoch ends here.
 func (x *step) mayAdopt(epoch zab.Epoch) {
 	x.Ops = append(x.Ops, Op{Kind: Adopts, Epoch: epoch})
 	x.settle()
@@ -33,14 +33,14 @@ func (s *Server) settle() {
 	s.forgetAdopting()
 }
 
-// forgetAdopting: what has been adopted needs no permission.
+// forgetAdopting: an epoch already adopted needs no permission.
 func (s *Server) forgetAdopting() {
 	if s.Adopting <= s.Written.Current && !s.Damaged {
 		s.Adopting = 0
 	}
 }
 
-// persisted takes up that what was given to the disk up to a mark is there.
+// persisted records that the writes up to a mark are on disk.
 func (x *step) persisted(mark uint64) {
 	for len(x.Marks) > 0 && x.Marks[0].Mark <= mark {
 		done := x.Marks[0]
@@ -71,7 +71,7 @@ func (x *step) persist(e *protocols.Persist) {
 	x.Marks = append(x.Marks, Mark{Mark: e.Mark, Ops: x.Handed, Epochs: x.Written})
 }
 
-// write holds one write against what the server may do.
+// write checks one write against what the server may do.
 func (x *step) write(write protocols.Write) {
 	for x.Handed < len(x.Ops) && x.Ops[x.Handed].Kind == Adopts {
 		x.Adopting = x.Ops[x.Handed].Epoch
@@ -90,7 +90,7 @@ func (x *step) write(write protocols.Write) {
 	}
 }
 
-// actionOf returns the leader's action for one that leads, else the follower's.
+// actionOf returns the leader's action if the server leads, else the follower's.
 func (x *step) actionOf(leaders, followers Action) Action {
 	if x.State == Leading {
 		return leaders
@@ -131,7 +131,7 @@ func (x *step) dueOp() *Op {
 	return nil
 }
 
-// torn reports whether what is damaged is still on the disk, which says so itself.
+// torn reports whether the damaged data is still on the disk, where the damage is evident.
 func (x *step) torn() bool {
 	op := x.dueOp()
 	return op != nil && op.Kind == Cuts
@@ -168,14 +168,14 @@ func (x *step) writeCut(from uint64) {
 	x.Adopting = 0
 }
 
-// mends reports whether what the server writes may be what it had, and what its peers have given
-// back while it was looking: the specification knows no damage. A slow disk gets it later.
+// mends reports whether the server may be rewriting data that it once had and that its peers gave back
+// while it was looking: the specification does not model damage. A slow disk gets the write later.
 func (x *step) mends() bool {
 	return x.Damaged && (x.State == Looking || x.State == Following && x.Session.Stage <= Accepting)
 }
 
-// writeSnapshot holds a snapshot against what is committed. It stands for a part of
-// the history, which stays the same.
+// writeSnapshot checks a snapshot against what is committed. It stands for a part of the
+// history, which stays the same.
 func (x *step) writeSnapshot(record protocols.Record) {
 	s, ok := record.(zab.Snapshot)
 	did := fmt.Sprintf("it saves a snapshot of the state after %v", s.Zxid)
@@ -193,7 +193,7 @@ func (x *step) writeSnapshot(record protocols.Record) {
 	x.Saved, x.SavedBase = s.Zxid, s.Base
 }
 
-// writeHead lets go of the history's head, for which the snapshot stands.
+// writeHead discards the history's head, which the snapshot stands for.
 func (x *step) writeHead(before uint64) {
 	for _, op := range x.Ops[x.Handed:] {
 		if op.Kind == Installs { // the history in memory is not that of the disk any more
@@ -236,8 +236,8 @@ func (x *step) restart(disk *protocols.Disk) {
 	x.readLog(disk)
 }
 
-// readLog finds the history in a log: what continues the snapshot, up to the first
-// record that cannot be read. What is before, a crash left there.
+// readLog finds the history in a log: the records that continue the snapshot, up to the
+// first unreadable one. Earlier ones were left by a crash.
 func (x *step) readLog(disk *protocols.Disk) {
 	skip, holed := 0, false
 	for i, record := range disk.Log {

@@ -7,11 +7,11 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// This file has the follower's actions. NEWLEADER of the specification carries the
-// whole history; here DIFF, TRUNC or SNAP, proposals and then NEWLEADER say what it
-// is. The follower's log may be on the way there when it crashes.
+// This file has the follower's actions. The specification's NEWLEADER carries the whole
+// history; here it is conveyed by DIFF, TRUNC or SNAP, proposals and then NEWLEADER. The
+// follower's log may be partly updated when it crashes.
 
-// followerReceived takes up what comes from the leader.
+// followerReceived handles a message from the leader.
 func (x *step) followerReceived(message protocols.Message) {
 	f := &x.Session
 	switch m := message.(type) {
@@ -62,9 +62,9 @@ func (f *Session) is(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
-// onPropose takes a transaction into the history if it goes on there. Else the
-// specification counts what it calls an inconsistency; a node has to leave, and
-// puts nothing on its disk.
+// onPropose adds a transaction to the history if it continues it. Otherwise the
+// specification counts what it calls an inconsistency; a node has to leave, and writes
+// nothing to its disk.
 func (x *step) onPropose(epoch zab.Epoch, record protocols.Record, least Stage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
 	f := &x.Session
@@ -82,7 +82,7 @@ func (x *step) onInform(m zab.Inform) {
 	}
 }
 
-// onCommit has the follower deliver. Before COMMITLD it waits for that.
+// onCommit has the follower deliver, but not until COMMITLD.
 func (x *step) onCommit(m zab.Commit) {
 	f := &x.Session
 	if m.Epoch != f.Epoch || f.Stage < Broadcasting || m.Zxid > x.last() {
@@ -106,8 +106,8 @@ func (x *step) connect(to protocols.NodeID, m zab.FollowerInfo) {
 	x.take(Connect, to, 0)
 }
 
-// ackEpoch is FollowerProcessNEWEPOCH: what it answers is true only when the
-// epoch is on disk, and the history that it tells of.
+// ackEpoch is FollowerProcessNEWEPOCH: its answer is true only once the epoch and the
+// history that it reports are on disk.
 func (x *step) ackEpoch(to protocols.NodeID, m zab.AckEpoch) {
 	did := fmt.Sprintf("it sends ACKEPOCH(%d, %v) for epoch %d to %s", m.CurrentEpoch, m.LastZxid, m.Epoch, x.name(to))
 	f := &x.Session
@@ -131,8 +131,8 @@ func (x *step) ackEpoch(to protocols.NodeID, m zab.AckEpoch) {
 	x.take(action, to, m.LastZxid)
 }
 
-// ackNewLeader is FollowerProcessNEWLEADER, and FollowerProcessPROPOSE of what has
-// got to the disk since.
+// ackNewLeader is FollowerProcessNEWLEADER, and FollowerProcessPROPOSE for whatever has
+// reached the disk since.
 func (x *step) ackNewLeader(to protocols.NodeID, m zab.AckNewLeader) {
 	did := fmt.Sprintf("it sends ACK of NEWLEADER(%d, %v) to %s", m.Epoch, m.Zxid, x.name(to))
 	f := &x.Session

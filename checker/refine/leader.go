@@ -10,7 +10,7 @@ import (
 // This file has the leader's actions. A leader of the specification counts itself
 // from the start; here it does when its own disk has what it vouches for.
 
-// onInfo puts a CEPOCH in: under way until a reign takes it.
+// onInfo adds a CEPOCH, which is in flight until a reign takes it.
 func (x *step) onInfo(at int, m zab.FollowerInfo) {
 	info := Info{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
 	switch x.State {
@@ -64,7 +64,7 @@ func (x *step) admit(at int, info Info) {
 	x.take(LeaderProcessCEPOCH, x.Nodes[at], 0)
 }
 
-// choose is LeaderProcessCEPOCH once a quorum has told its epochs.
+// choose is LeaderProcessCEPOCH once a quorum has reported its epochs.
 func (x *step) choose() {
 	g := &x.Reign
 	informed := func(p int) bool { return g.Peers[p].Informed }
@@ -74,14 +74,14 @@ func (x *step) choose() {
 	}
 }
 
-// drop takes a server from the learners, as RemoveLearner does. What it has told
-// of its epochs and histories stays told.
+// drop removes a server from the learners, as RemoveLearner does. The epochs and histories
+// it has reported still count.
 func (x *step) drop(at int) {
 	p := &x.Reign.Peers[at]
 	*p = Peer{Informed: p.Informed, Promised: p.Promised, Synced: p.Synced, Disk: p.Disk}
 }
 
-// leaderReceived takes up what comes from a learner.
+// leaderReceived handles a message from a learner.
 func (x *step) leaderReceived(at int, message protocols.Message) {
 	g := &x.Reign
 	p := &g.Peers[at]
@@ -111,8 +111,8 @@ func (x *step) leaderReceived(at int, message protocols.Message) {
 	}
 }
 
-// form is LeaderProcessACKEPOCH once a quorum has accepted the epoch: the leader's
-// history, the most recent of all those told, is that of the epoch.
+// form is LeaderProcessACKEPOCH once a quorum has accepted the epoch: the leader's history,
+// the most recent of all those reported, becomes the epoch's.
 func (x *step) form() {
 	g := &x.Reign
 	promised := func(p int) bool { return g.Peers[p].Promised || x.itself(p) && x.Stable.Accepted >= g.Epoch }
@@ -297,8 +297,8 @@ func (x *step) tellCommit(to protocols.NodeID, at int, m zab.Commit) {
 	}
 }
 
-// commit is LeaderProcessACK with a quorum, for all up to a transaction: ACKs are
-// in order, so that of one stands for all before it.
+// commit is LeaderProcessACK with a quorum, for everything up to a transaction: ACKs are in
+// order, so each covers all earlier ones.
 func (x *step) commit(z zab.Zxid, did string) bool {
 	g := &x.Reign
 	const action = LeaderProcessACK

@@ -6,10 +6,9 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// This file has the specification's IsQuorum, by the configurations that the
-// history decides: as long as one is not known to be committed it takes a
-// majority of it and one of the one before. A member counts only with the disk that it
-// votes with.
+// This file has the specification's IsQuorum, based on the configurations that the history
+// decides: until one is known to be committed, a quorum needs a majority of both it and the
+// previous one. A member counts only with the disk that it votes with.
 
 // configure takes note of a transaction that is new in the history.
 func (s *Server) configure(t *Txn) {
@@ -59,7 +58,7 @@ func (s *Server) backed(c *Txn, backs func(position int) bool) bool {
 	return 2*count > len(c.Members)
 }
 
-// disk returns the one that a server has, as a leader knows it.
+// disk returns a server's disk, as a leader knows it.
 func (s *Server) disk(position int) zab.Disk {
 	if s.Nodes[position] == s.Self {
 		return s.Disk

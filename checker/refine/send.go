@@ -5,8 +5,8 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// sent holds a message against the actions that send it. What is of the election,
-// of clients and of heartbeats the specification does not have.
+// sent checks a message against the actions that send it. The specification has no
+// election, client or heartbeat messages.
 func (x *step) sent(e *protocols.Send) {
 	at, known := x.position(e.To)
 	if !known {
@@ -31,7 +31,7 @@ func (x *step) sent(e *protocols.Send) {
 	}
 }
 
-// sentSetup holds the messages up to COMMITLD against the actions.
+// sentSetup checks the messages up to COMMITLD against the actions.
 func (x *step) sentSetup(to protocols.NodeID, at int, message protocols.Message) {
 	switch m := message.(type) {
 	case zab.FollowerInfo:

@@ -8,21 +8,21 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// Server is one server of the specification, as far as a node of the real
+// Server is one server of the specification, in the state to which a node of the real
 // protocol has brought it. It is plain data.
 type Server struct {
 	Self  protocols.NodeID
 	Nodes []protocols.NodeID // all, in growing order; slices with one a node go by it
 	State State
 
-	// Accepted is acceptedEpoch as the node is free to put it on its disk; Written
-	// and Stable are what it has given to the disk, and what is on it.
+	// Accepted is the acceptedEpoch that the node may write to its disk; Written is what it
+	// has handed to the disk, and Stable what is on it.
 	Accepted        zab.Epoch
 	Written, Stable Epochs
 	// Adopting is an epoch that may become the current one: its initial history
 	// has been given to the disk.
 	Adopting zab.Epoch
-	// Disk is that of the node. Damaged: it has lost part of the history, and the node does
+	// Disk is the node's disk. Damaged: it has lost part of the history, and the node does
 	// not count.
 	Disk    zab.Disk
 	Damaged bool
@@ -34,8 +34,8 @@ type Server struct {
 	Base    zab.Zxid
 	// Saved is the snapshot that was given to the disk last.
 	Saved, SavedBase zab.Zxid
-	// Ops are the changes of the log that are not yet on the disk; the first
-	// Handed were given to it, up to where Marks say.
+	// Ops are the log changes not yet on disk; the first Handed of them were handed to it,
+	// in batches delimited by Marks.
 	Ops    []Op
 	Handed int
 	Marks  []Mark
@@ -50,8 +50,8 @@ type Server struct {
 
 	Session Session
 	Reign   Reign
-	// Infos are the CEPOCHs under way that no reign has taken yet, by sender;
-	// Attempt 0 stands for none.
+	// Infos are the CEPOCHs in flight that no reign has taken yet, by sender; Attempt 0
+	// stands for none.
 	Infos []Info
 }
 
@@ -71,9 +71,8 @@ var stateNames = [...]string{Looking: "LOOKING", Following: "FOLLOWING", Leading
 // Epochs is the metadata on a disk.
 type Epochs struct{ Accepted, Current zab.Epoch }
 
-// Txn is a transaction of a history. Client and Request stand for its value;
-// Members are those of a configuration, and Disks those with which they vote: nil for the
-// ones that they began with.
+// Txn is a transaction of a history. Client and Request stand for its value; Members are a
+// configuration's members, and Disks the disks they vote with: nil for their initial ones.
 type Txn struct {
 	Zxid    zab.Zxid
 	Client  protocols.ClientID
@@ -113,8 +112,8 @@ type Op struct {
 // OpKind is the kind of a change.
 type OpKind uint8
 
-// The kinds. Empties cuts off all that a snapshot stands for. Adopts is nothing on
-// the disk: the initial history of an epoch ends here.
+// The kinds. Empties cuts off all that a snapshot stands for. Adopts writes nothing to
+// disk: the initial history of an epoch ends here.
 const (
 	Appends OpKind = iota
 	Cuts
@@ -123,7 +122,7 @@ const (
 	Adopts
 )
 
-// Mark is what is on the disk once a Persist is done: so many of Ops.
+// Mark says how many of Ops are on the disk once a Persist is done.
 type Mark struct {
 	Mark   uint64
 	Ops    int
@@ -137,7 +136,7 @@ type Info struct {
 	Disk     zab.Disk
 }
 
-// Session is what a follower has gone through with its leader.
+// Session is a follower's progress with its leader.
 type Session struct {
 	Leader  protocols.NodeID // connectInfo, 0 if none
 	Attempt uint64
@@ -145,13 +144,13 @@ type Session struct {
 	Epoch   zab.Epoch
 	// Counted: the epoch was accepted in this session.
 	Counted bool
-	// Snap is what the snapshot that comes in stands for.
+	// Snap is what the incoming snapshot stands for.
 	Snap zab.Zxid
 	// NewLeader is the end of the leader's history, Acked the last acknowledged.
 	NewLeader, Acked zab.Zxid
 }
 
-// Stage orders what a follower goes through.
+// Stage orders the phases a follower goes through.
 type Stage uint8
 
 // The stages.
@@ -187,12 +186,12 @@ type Peer struct {
 	Informed, Promised, Synced bool
 	// Disk is the one that it has.
 	Disk zab.Disk
-	// Last is the end of the history that its ACKEPOCH told, Sent the last
-	// transaction that it was sent, Acked the last that it has acknowledged.
+	// Last is the end of the history that its ACKEPOCH reported, Sent the last transaction
+	// sent to it, Acked the last that it has acknowledged.
 	Last, Sent, Acked zab.Zxid
 }
 
-// PeerStage orders what a leader goes through with a server.
+// PeerStage orders the phases a leader goes through with a server.
 type PeerStage uint8
 
 // The stages.
@@ -206,7 +205,7 @@ const (
 	Serving                      // ACKLD came
 )
 
-// New returns a server, one of so many, that has yet to be started. If members is nil all vote.
+// New returns an unstarted server in a cluster of the given size. If members is nil, all vote.
 func New(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
 	s := &Server{Self: self, Infos: make([]Info, nodes)}
 	for i := range nodes {
@@ -222,7 +221,7 @@ func New(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
 // Types returns what a codec must know to keep servers.
 func Types() []any { return []any{(*Server)(nil)} }
 
-// position returns where a node stands among all.
+// position returns a node's index among all nodes.
 func (s *Server) position(id protocols.NodeID) (int, bool) {
 	return slices.BinarySearch(s.Nodes, id)
 }
@@ -243,7 +242,7 @@ func (s *Server) upTo(z zab.Zxid) int {
 	return sort.Search(len(s.History), func(i int) bool { return s.History[i].Zxid > z })
 }
 
-// has reports whether the history has a transaction, or begins behind it.
+// has reports whether the history contains a transaction, or begins after it.
 func (s *Server) has(z zab.Zxid) bool {
 	if n := s.upTo(z); n > 0 {
 		return s.History[n-1].Zxid == z
@@ -267,14 +266,14 @@ func follows(z, last zab.Zxid) bool {
 	return z > last && z.Counter() == 1
 }
 
-// take adds a transaction to the history; the disk is to have it, too.
+// take adds a transaction to the history; it must also be written to disk.
 func (s *Server) take(t Txn) {
 	s.History = append(s.History, t)
 	s.Ops = append(s.Ops, Op{Kind: Appends, Txn: t})
 	s.configure(&t)
 }
 
-// cut ends the history with its first count transactions.
+// cut truncates the history to its first count transactions.
 func (s *Server) cut(count int) {
 	clear(s.History[count:])
 	s.History = s.History[:count]
@@ -301,8 +300,8 @@ func (s *Server) stable() (zab.Zxid, bool) {
 	return s.History[len(s.History)-appended-1].Zxid, true
 }
 
-// adopted reports whether an epoch is on disk as the current one, and before it
-// the initial history of it.
+// adopted reports whether an epoch is on disk as the current one, preceded by its initial
+// history.
 func (s *Server) adopted(epoch zab.Epoch) bool {
 	return s.Stable.Current >= epoch && !slices.ContainsFunc(s.Ops, func(op Op) bool {
 		return op.Kind == Adopts && op.Epoch == epoch

@@ -10,25 +10,25 @@ import (
 
 // Deviation is a step that the specification does not allow.
 type Deviation struct {
-	// Did says what the node did, Action what that would have to be, Why why that
-	// is not enabled.
+	// Did says what the node did, Action which action that would have to be, and Why the
+	// reason it is not enabled.
 	Did    string
 	Action Action
 	Why    string
-	// Before is the server, in words, when it was to take the action: the step's
-	// event has been taken up.
+	// Before describes the server when it was to take the action, after the step's event
+	// has been handled.
 	Before string
 }
 
-// String tells all in a sentence or two.
+// String describes the deviation in a sentence or two.
 func (d *Deviation) String() string {
 	return fmt.Sprintf("%s: that would be %s, which is not enabled: %s. The server then: %s",
 		d.Did, d.Action, d.Why, d.Before)
 }
 
-// Taken is an action of the specification that a step was: that of Server, with
-// Peer or, if that is 0, with nobody. Zxid is the transaction that it is about, with
-// all before it that were not yet, or 0.
+// Taken is a specification action that a step performed: by Server, with Peer, or alone if
+// Peer is 0. Zxid is the transaction it concerns, along with all earlier ones not yet
+// covered, or 0.
 type Taken struct {
 	Action       Action
 	Server, Peer protocols.NodeID
@@ -37,9 +37,9 @@ type Taken struct {
 
 // View is what a step is seen by.
 type View struct {
-	// Names are those of the nodes, in their order; without, node 1 is n1.
+	// Names are the nodes' names, in order; by default node 1 is n1.
 	Names []string
-	// Took, if not nil, is told of each action.
+	// Took, if not nil, is called for each action.
 	Took func(Taken)
 }
 
@@ -57,16 +57,16 @@ type step struct {
 	View
 	event     protocols.Event
 	deviation *Deviation
-	// due is what the follower must have delivered by the end of the step, unless
-	// it leaves; dueBy is the action by which.
+	// due is what the follower must have delivered by the end of the step, unless it
+	// leaves; dueBy is the action requiring it.
 	due   zab.Zxid
 	dueBy Action
 	// left: the node gave up what it did.
 	left bool
 }
 
-// Follow takes the server along a step of its node, as Judge does. It says in words how the step
-// parts from the specification, "" if it does not.
+// Follow advances the server by a step of its node, as Judge does. It describes how the
+// step deviates from the specification, "" if it does not.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (wrong string) {
 	if deviation := s.Judge(event, effects, View{}); deviation != nil {
 		return deviation.String()
@@ -74,8 +74,8 @@ func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (wrong
 	return ""
 }
 
-// Judge takes the server along a step of its node. It returns nil, or how the
-// step parts from the specification; then nothing more can be told of the server.
+// Judge advances the server by a step of its node. It returns nil, or how the step deviates
+// from the specification; after that the server's state is unknown.
 func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view View) *Deviation {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
@@ -101,7 +101,7 @@ func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view Vi
 	return x.deviation
 }
 
-// deviate takes down the first deviation.
+// deviate records the first deviation.
 func (x *step) deviate(action Action, did, why string, values ...any) {
 	if x.deviation == nil {
 		x.deviation = &Deviation{
@@ -116,8 +116,7 @@ func (x *step) take(action Action, peer protocols.NodeID, zxid zab.Zxid) {
 	}
 }
 
-// intake takes up the event: what is under way to the server, and what is on its
-// disk.
+// intake handles the event: what is in flight to the server, and what is on its disk.
 func (x *step) intake() {
 	switch e := x.event.(type) {
 	case protocols.Received:
@@ -185,8 +184,8 @@ func (x *step) noted(note *protocols.Note) {
 	}
 }
 
-// leave ends whatever the server did. The specification has both ends of a
-// connection learn of a timeout at once; here each does so by itself.
+// leave ends whatever the server was doing. In the specification both ends of a connection
+// learn of a timeout at once; here each does so by itself.
 func (x *step) leave() {
 	if x.State == Following || x.State == Leading {
 		x.take(Timeout, x.Session.Leader, 0)
@@ -194,8 +193,8 @@ func (x *step) leave() {
 	x.State, x.Session, x.Reign, x.left = Looking, Session{}, Reign{}, true
 }
 
-// finish looks at what the step has left undone that the specification does in
-// the same step.
+// finish checks for anything the step left undone that the specification does in the same
+// step.
 func (x *step) finish() {
 	if x.deviation != nil || x.left || x.due <= x.Committed {
 		return
@@ -204,7 +203,7 @@ func (x *step) finish() {
 		"that action sets lastCommitted to %v", x.due)
 }
 
-// disconnected takes note that what was under way from and to a peer is lost.
+// disconnected records that messages in flight to and from a peer are lost.
 func (x *step) disconnected(peer protocols.NodeID) {
 	at, known := x.position(peer)
 	if !known {
@@ -226,7 +225,7 @@ func (x *step) closed(at int, attempt uint64) {
 	}
 }
 
-// deliver takes up that the node delivers a transaction.
+// deliver records that the node delivers a transaction.
 func (x *step) deliver(note *protocols.Note) {
 	z := zab.Zxid(note.Slot)
 	did := fmt.Sprintf("it delivers %v", z)
@@ -252,7 +251,7 @@ func (x *step) deliver(note *protocols.Note) {
 	x.Committed = z
 }
 
-// restored takes up that a snapshot has taken the place of what was delivered.
+// restored records that a snapshot has replaced what was delivered.
 func (x *step) restored(z zab.Zxid) {
 	if _, boots := x.event.(protocols.Recovered); boots {
 		if z != x.Saved {
@@ -270,7 +269,7 @@ func (x *step) restored(z zab.Zxid) {
 	x.Session.Stage, x.Session.Snap = Receiving, 0
 }
 
-// configured takes up that the node goes by other members.
+// configured records that the node uses a new membership.
 func (x *step) configured(note *protocols.Note) {
 	version := zab.Zxid(note.Slot)
 	now, _ := note.Value.(protocols.Reconfigure)

@@ -21,8 +21,7 @@ func Description() checker.Description {
 	}
 }
 
-// Specified reports whether there is a specification that runs of a protocol can
-// be held against.
+// Specified reports whether a protocol has a specification to check its runs against.
 func Specified(protocol string) bool { return protocol == "zab" }
 
 // Watch follows a run, whoever made it. It is an observer of the simulator, too

@@ -33,7 +33,7 @@ func (s *Server) Describe(v View) string {
 	return strings.Join(told, "; ")
 }
 
-// members tells the servers of a set that a leader keeps.
+// members lists the servers in a set that a leader keeps.
 func (s *Server) members(v View, in func(p *Peer) bool) string {
 	var told []string
 	for at := range s.Reign.Peers {
@@ -44,7 +44,7 @@ func (s *Server) members(v View, in func(p *Peer) bool) string {
 	return "{" + strings.Join(told, ", ") + "}"
 }
 
-// tellStable tells what of the history is on disk.
+// tellStable describes how much of the history is on disk.
 func tellStable(zxid zab.Zxid, sure bool) string {
 	if !sure {
 		return ", of which the disk may still hold another"
@@ -59,7 +59,7 @@ func tellNext(next *Txn) string {
 	return next.Zxid.String()
 }
 
-// tellOp tells what the log may be changed by next.
+// tellOp describes the next permitted change to the log.
 func tellOp(op *Op) string {
 	switch {
 	case op == nil:
@@ -74,7 +74,7 @@ func tellOp(op *Op) string {
 	return "the log is to be emptied first"
 }
 
-// tellAcks tells who has a transaction on disk.
+// tellAcks lists the servers that have a transaction on disk.
 func (x *step) tellAcks(z zab.Zxid) string {
 	var told []string
 	for at, id := range x.Nodes {

@@ -14,12 +14,12 @@ type Options struct {
 	Progress func(left, tests int)
 }
 
-// Outcome is what is left of a list that fails.
+// Outcome is what remains of a failing list.
 type Outcome[T any] struct {
-	// Items fail. They share nothing with the list given.
+	// Items still fail. They share nothing with the input list.
 	Items []T
-	// Minimal: it was tested that no single step makes them smaller (simpler).
-	// If it is false the budget has run out before.
+	// Minimal: tests showed that no single step makes them smaller (simpler). If false, the
+	// budget ran out first.
 	Minimal bool
 	// Tests is how often the predicate was asked.
 	Tests int
@@ -29,8 +29,8 @@ type Outcome[T any] struct {
 // fail. The result is 1-minimal: leave out any one item and it does not fail
 // any more. It need not be the smallest list that fails.
 //
-// Of n items it takes at most 2 log₂ n + 1 tests to find the only one that
-// matters, if there is one, and at most n² + 3n tests in the worst case.
+// For n items it takes at most 2 log₂ n + 1 tests to find the only one that matters, if
+// there is one, and at most n² + 3n tests in the worst case.
 func Minimize[T any](items []T, fails func([]T) bool, options Options) Outcome[T] {
 	m := minimizer[T]{
 		items: items, fails: fails, options: options,
@@ -67,9 +67,8 @@ type minimizer[T any] struct {
 	exhausted bool
 }
 
-// toOneOf goes on with one chunk alone, if one fails. A single chunk is all
-// that is left; of two, each is the other's complement, so that nothing is
-// asked twice.
+// toOneOf continues with a single chunk, if one fails. A lone chunk is all that is left;
+// with two, each is the other's complement, so nothing is tested twice.
 func (m *minimizer[T]) toOneOf(chunks [][]int) bool {
 	if len(chunks) == 1 {
 		return m.try(nil)

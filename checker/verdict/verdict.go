@@ -3,7 +3,7 @@
 // stepper, reports and traces. It imports nothing.
 package verdict
 
-// Judgement is what became of a property.
+// Judgement is the result of checking a property.
 type Judgement string
 
 // The judgements.
@@ -22,8 +22,8 @@ const (
 	Missed  Judgement = "missed" // by every reachable state
 )
 
-// Verdict is the judgement of one property of one run, beside what was expected
-// of it.
+// Verdict is the judgement of one property of one run, together with what was expected of
+// it.
 type Verdict struct {
 	Run      string `json:"run"`
 	Property string `json:"property"`
@@ -42,8 +42,8 @@ type Verdict struct {
 	Witness string `json:"witness"`
 	// Step is the number of the step at which it was violated, 0 if none.
 	Step uint64 `json:"step,omitempty"`
-	// Operation is the number of the client's operation with which it was, in
-	// what is judged of histories; 0 if none.
+	// Operation is the number of the client operation that violated it, in verdicts on
+	// histories; 0 if none.
 	Operation int `json:"operation,omitempty"`
 	// Checked counts how often the property was put to the test.
 	Checked uint64 `json:"checked"`
@@ -51,7 +51,7 @@ type Verdict struct {
 	Invariant bool `json:"-"`
 }
 
-// Vacuous tells that nothing in the run could have violated the property.
+// Vacuous reports whether nothing in the run could have violated the property.
 func (v Verdict) Vacuous() bool { return v.Checked == 0 }
 
 // Expect says what was expected of the property: that it holds or is violated, or any. One
@@ -65,8 +65,8 @@ func (v *Verdict) Expect(expected string) {
 	v.AsExpected = expected == "any" || expected == string(v.Verdict) || expected == string(Holds) && v.Verdict == Untested
 }
 
-// Fails tells that the property is violated and should not be, or that a figure is
-// not what was expected.
+// Fails reports whether the property is unexpectedly violated, or a figure is not what was
+// expected.
 func (v Verdict) Fails() bool {
 	return !v.AsExpected && (v.Verdict == Violated || v.Verdict == Holds && v.Wanted != "")
 }

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// The glyphs that stand before verdicts, so that no colour is needed to tell them
-// apart. They speak of the property, as the words do, and not of the scenario.
+// The glyphs that precede verdicts, so that no colour is needed to tell them apart. Like
+// the words, they describe the property, not the scenario.
 const (
 	GlyphHolds    = "✓"
 	GlyphViolated = "✗"
@@ -16,7 +16,7 @@ const (
 	GlyphUnexpected = "!"
 )
 
-// Glyph returns what stands before a judgement.
+// Glyph returns the symbol shown before a judgement.
 func (j Judgement) Glyph() string {
 	switch j {
 	case Holds, Reached:
@@ -29,7 +29,7 @@ func (j Judgement) Glyph() string {
 	return GlyphUnknown
 }
 
-// Glyph returns what stands before the verdict.
+// Glyph returns the symbol shown before the verdict.
 func (v Verdict) Glyph() string {
 	if v.Verdict == Holds && v.Expected != "" && !v.AsExpected {
 		return GlyphUnexpected

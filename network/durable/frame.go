@@ -14,9 +14,9 @@ const FormatVersion = 5
 type kind byte
 
 const (
-	// begins is the first frame of a segment: format version and identity. Behind it
-	// follow metadata and snapshot as they are then, so that older segments are needed
-	// for their records only.
+	// begins is the first frame of a segment: format version and identity. The current
+	// metadata and snapshot follow it, so that older segments are needed only for their
+	// records.
 	begins kind = iota + 1
 	cut         // the log has other bounds now
 	record
@@ -26,17 +26,17 @@ const (
 	lostMeta
 	lostSnapshot
 	lostRecords // their indices, of 8 bytes each
-	// metaAgain follows each meta, and is the same: no peer has what a node promised, so one
-	// damaged frame must not lose it (Alagappan et al., Protocol-aware recovery, FAST 2018).
+	// metaAgain is a copy that follows each meta: no peer has a node's promises, so one damaged
+	// frame must not lose them (Alagappan et al., Protocol-aware recovery, FAST 2018).
 	metaAgain
 )
 
-// frame is one write in a segment. Its header has a checksum of its own, so that it is
-// known of what a damaged payload was.
+// frame is one write in a segment. Its header has its own checksum, so that a damaged
+// payload can still be identified.
 type frame struct {
 	kind kind
-	// sequence numbers all frames of a store, from 1; up to stable all were forced when
-	// this one was written.
+	// sequence numbers all frames of a store, from 1; all frames up to stable had been
+	// forced when this one was written.
 	sequence, stable uint64
 	bounds           // of the log, after it
 	payload          []byte
@@ -52,8 +52,8 @@ const headerBytes = 4 + 1 + 4 + 4 + 4*8
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// append appends the frame's bytes to dst. The header's checksum is over the number of its
-// segment, too: what is left of another file is no frame of this one.
+// append appends the frame's bytes to dst. The header's checksum also covers its segment's
+// number, so leftovers of another file are not taken for frames of this one.
 func (f *frame) append(dst []byte, segment uint64) []byte {
 	at := len(dst)
 	dst = append(dst, 0, 0, 0, 0, byte(f.kind))
@@ -71,8 +71,8 @@ func headerSum(header []byte, segment uint64) uint32 {
 	return crc32.Update(crc32.Checksum(seed, castagnoli), castagnoli, header[4:headerBytes])
 }
 
-// parse returns the frame at the beginning of b, and how long it is; 0 if there is none
-// that is there to its end.
+// parse returns the frame at the beginning of b and its length; 0 if there is no complete
+// frame.
 func parse(b []byte, segment uint64) (f frame, size int) {
 	if len(b) < headerBytes || binary.BigEndian.Uint32(b) != headerSum(b, segment) {
 		return f, 0
@@ -90,7 +90,7 @@ func parse(b []byte, segment uint64) (f frame, size int) {
 	return f, size
 }
 
-// pointer tells where a snapshot is, and what it must be.
+// pointer says where a snapshot is and what it must match.
 type pointer struct {
 	file  uint64 // the sequence number of its frame, by which the file is named
 	bytes uint64
@@ -134,8 +134,8 @@ func judgeIdentity(payload []byte, want string) error {
 }
 
 // witness is a file beside the segments that says how far they were forced. Their end alone
-// cannot tell rot from a write that a crash tore. It is written after each force and is not
-// forced itself: after a loss of power it may say less than is true, never more.
+// cannot distinguish rot from a write torn by a crash. It is written after each force and
+// is not forced itself: after a power loss it may understate, but never overstates.
 type witness struct {
 	sequence uint64
 	bounds

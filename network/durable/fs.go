@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// FS is what a store needs of a file system. The machine's is OS; tests have one whose
-// machine loses its power.
+// FS is what a store needs from a file system. OS is the real one; tests have one that
+// simulates power loss.
 type FS interface {
-	// Create makes an empty file, in the place of one of that name.
+	// Create makes an empty file, replacing any file of that name.
 	Create(name string) (File, error)
 	// Open opens a file to be read and written.
 	Open(name string) (File, error)
@@ -26,7 +26,7 @@ type FS interface {
 	MakeFolder(name string) error
 	// SyncFolder makes the names in a folder durable.
 	SyncFolder(name string) error
-	// Lock makes a file of which one process at a time has the lock, until it is closed.
+	// Lock makes a file and locks it against other processes until it is closed.
 	Lock(name string) (io.Closer, error)
 }
 
@@ -39,7 +39,7 @@ type File interface {
 	Sync() error
 }
 
-// OS is the machine's file system. What it makes is for the owner only.
+// OS is the machine's file system. Only the owner can access what it creates.
 type OS struct{}
 
 // Create implements FS.

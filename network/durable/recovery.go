@@ -14,10 +14,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must give the node exactly what was written, and where that cannot be read any
-// more must say so: never less in silence, never a guess. Bytes whose checksum fits are no
-// damage. Another version of the program may have written them: fields that this one does
-// not know are ignored, and anything else that it does not know is refused.
+// Recovery must give the node exactly what was written, and must say so where that is no
+// longer readable: it never silently returns less, and never guesses. Bytes with a valid
+// checksum are not damage. Another version of the program may have written them: unknown
+// fields are ignored, and anything else that this version does not know is refused.
 
 // image is what frames come to.
 type image struct {
@@ -30,8 +30,8 @@ type image struct {
 	// identified: some segment said whose disk it is.
 	identified bool
 	last       kind // of frame
-	// torn: the last segment has more than whole frames. rotten: something cannot be read
-	// that was not known to be damaged. Such a segment is not written to any more.
+	// torn: the last segment holds something besides whole frames. rotten: something not
+	// known to be damaged is unreadable. Such a segment is no longer written to.
 	torn, rotten bool
 }
 
@@ -116,22 +116,22 @@ func (s *Store) openWitness() (said witness, err error) {
 	return said, err
 }
 
-// damaged tells of a file that is not as it was written.
+// damaged reports a file that differs from what was written.
 func (s *Store) damaged(name, what string) {
 	if s.options.Damaged != nil {
 		s.options.Damaged(s.path(name), what)
 	}
 }
 
-// frames returns all frames that are in a segment, whatever is between them, and whether it
-// is torn: there is anything else, or nothing.
+// frames returns all frames in a segment, whatever lies between them, and whether it is
+// torn: it holds anything else, or is empty.
 func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
 	if err != nil {
 		return nil, false, err
 	}
 	b, err := io.ReadAll(io.NewSectionReader(file, 0, math.MaxInt64))
-	// What a killed process wrote may be in the machine's memory only, and is told to be there.
+	// A killed process's writes may be only in the machine's memory, yet are reported as stored.
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return nil, false, err
 	}
@@ -149,8 +149,8 @@ func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	return all, torn || len(all) == 0, nil
 }
 
-// read returns what the segments come to. All frames that were forced must be there. Of
-// those behind them the disk has what comes before the first that a crash tore.
+// read returns the state that the segments add up to. All forced frames must be present. Of
+// the later ones, the disk keeps those before the first frame torn by a crash.
 func (s *Store) read(said witness) (*image, error) {
 	found, stable := &image{}, said.sequence
 	all := make([][]frame, len(s.segments))
@@ -182,7 +182,7 @@ func (s *Store) read(said witness) (*image, error) {
 	return found, s.drop(found.sequence)
 }
 
-// drop removes segments that were begun when a crash came, before anything was in them.
+// drop removes segments that had just been started, and were still empty, at a crash.
 func (s *Store) drop(after uint64) error {
 	for len(s.segments) > 0 && s.segments[len(s.segments)-1].first > after {
 		last := s.segments[len(s.segments)-1].first
@@ -194,7 +194,7 @@ func (s *Store) drop(after uint64) error {
 	return nil
 }
 
-// fold takes up the frames of a segment.
+// fold applies the frames of a segment.
 func (s *Store) fold(found *image, number int, frames []frame, stable uint64) error {
 	current, end, whole := &s.segments[number], uint64(math.MaxUint64), true
 	defer func() {
@@ -267,8 +267,8 @@ func (im *image) take(f *frame) {
 	}
 }
 
-// reach gives the log other bounds. What it grows by was written elsewhere: it is damaged
-// unless a frame brings it, or it is cut.
+// reach changes the log's bounds. Any added records were written elsewhere: they are
+// damaged unless a frame supplies them or they are cut.
 func (im *image) reach(b bounds) {
 	if im.first == 0 || b.first < im.first || b.first > im.next {
 		im.log, im.bounds = nil, bounds{b.first, b.first}
@@ -279,9 +279,9 @@ func (im *image) reach(b bounds) {
 	im.bounds = b
 }
 
-// skip takes up that frames are missing before f. If the log has grown by as many records
-// they were just these. Else metadata and snapshot may be others, and as many records may
-// have been cut off the log's tail and written anew.
+// skip handles frames missing before f. If the log has grown by as many records, the frames
+// were just those records. Otherwise metadata and snapshot may have changed, and as many
+// records may have been cut off the log's tail and rewritten.
 func (im *image) skip(f *frame) {
 	im.rotten = true
 	missing, next := f.sequence-im.sequence-1, f.next
@@ -301,8 +301,8 @@ func (im *image) skip(f *frame) {
 	im.reach(bounds{im.first, max(im.first, next)})
 }
 
-// lost returns the image of a disk of which nothing is known but that so many frames were
-// forced: any of it may be missing.
+// lost returns the image of a disk about which only the number of forced frames is known:
+// any part of it may be missing.
 func (s *Store) lost(stable uint64) (*image, error) {
 	if len(s.segments) == 0 {
 		s.damaged("log-*", "is missing")
@@ -317,7 +317,7 @@ func (s *Store) lost(stable uint64) (*image, error) {
 	return &image{sequence: stable, bounds: bounds{1, 1}, metaLost: true, snapshotLost: true}, nil
 }
 
-// putAside keeps a file of which the node can make nothing, for whoever wants to look.
+// putAside keeps a file that the node cannot interpret, for later inspection.
 func (s *Store) putAside(name string) error {
 	return s.fs.Rename(s.path(name), s.path(name+".damaged"))
 }
@@ -326,7 +326,7 @@ func foreign(what string, err error) error {
 	return fmt.Errorf("%s cannot be understood: %w\n  hint: another version of quorumlab wrote it: run that one, or a newer one", what, err)
 }
 
-// decode returns an image as the node is given it.
+// decode converts an image to the form given to the node.
 func (s *Store) decode(found *image) (disk protocols.Disk, err error) {
 	disk = protocols.Disk{First: found.first, MetaDamaged: found.metaLost, SnapshotDamaged: found.snapshotLost}
 	if found.meta != nil {
@@ -360,7 +360,7 @@ func (s *Store) decode(found *image) (disk protocols.Disk, err error) {
 
 var errDamaged = errors.New("the checksum does not fit")
 
-// readSnapshot reads a snapshot twice, for it may be large: first its checksum, then its
+// readSnapshot reads a snapshot twice, since it may be large: first its checksum, then its
 // value, with one piece in memory at a time.
 func (s *Store) readSnapshot(p pointer) (protocols.Record, error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(snapshotName, p.file)))

@@ -9,14 +9,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// Snapshots may be a thousand times as large as all else that is written. So a goroutine of its
-// own writes each into its own file, one at a time, and the log goes on meanwhile: the frame that
-// points to the file follows when that is whole. It is only for a snapshot which is not redundant,
-// or for the next one, that the log waits.
+// Snapshots may be a thousand times as large as all other writes. So a separate goroutine
+// writes each into its own file, one at a time, while the log goes on: the frame that
+// points to the file follows once the file is complete. The log waits only for a snapshot
+// that is not redundant, or when the next one comes.
 
 const (
 	// pieceBytes is how much of a snapshot is in memory at a time, forceBytes how much of it the
-	// file system has to force at once: whoever else writes to that disk waits for no more.
+	// file system has to force at once: other writers to that disk wait for at most that much.
 	pieceBytes = 256 << 10
 	forceBytes = 1 << 20
 )
@@ -31,7 +31,7 @@ type saving struct {
 
 var errEnds = errors.New("the store is closed")
 
-// save begins to write a snapshot, and ends it unless it is redundant.
+// save starts writing a snapshot, and finishes it unless it is redundant.
 func (s *Store) save(write protocols.SaveSnapshot) error {
 	if err := s.settle(); err != nil {
 		return err
@@ -63,8 +63,8 @@ func (s *Store) await() *saving {
 	return v
 }
 
-// settle has the snapshot that is being written, if there is one, take the place of the one
-// before, and of the log's head.
+// settle makes the snapshot being written, if any, replace the previous one and the log's
+// head.
 func (s *Store) settle() error {
 	if s.saving == nil {
 		return nil
@@ -102,7 +102,7 @@ func (s *Store) writeSnapshot(v *saving) error {
 	return errors.Join(err, file.Sync(), file.Close(), s.fs.SyncFolder(s.dir))
 }
 
-// rest leaves the disk and the processor to the log for some time, unless that waits.
+// rest yields the disk and the processor to the log for a while, unless the log is waiting.
 func (s *Store) rest(v *saving, long time.Duration) error {
 	select {
 	case <-time.After(long):

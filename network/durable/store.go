@@ -29,22 +29,22 @@ type Options struct {
 	Identity string
 	// FS is the file system; nil stands for the machine's.
 	FS FS
-	// BeforeForce, if not nil, is called before each batch is written, which is still in
-	// the memory of the process then: it may take its time, as a slow disk does, or fail.
-	// A plain kill -9 loses nothing that was given to the operating system.
+	// BeforeForce, if not nil, is called before each batch is written, while the batch is
+	// still in process memory: it may take its time, as a slow disk does, or fail. A plain
+	// kill -9 loses nothing that was given to the operating system.
 	BeforeForce func() error
 	// SegmentBytes is how large a file of the log grows; 0 stands for 4 MiB.
 	SegmentBytes int
 	// Forced, if not nil, is told how long each batch took from its first byte
 	// to the end of its fsync, and what was in it. It must not block.
 	Forced func(took time.Duration, writes, bytes int)
-	// Damaged, if not nil, is told by Recover of each file that is not as it was written. What
-	// the node lacks because of that is in the Disk.
+	// Damaged, if not nil, is called by Recover for each file that differs from what was
+	// written. The Disk shows what the node lacks as a result.
 	Damaged func(file, what string)
 }
 
-// Store is one node's disk. Persist, Close and what tell is given follow the
-// contract of a driver's disk.
+// Store is one node's disk. Persist, Close and the calls to tell follow the contract of a
+// driver's disk.
 type Store struct {
 	dir     string
 	options Options
@@ -54,8 +54,8 @@ type Store struct {
 
 	// What follows belongs to the goroutine that writes, and to Recover before it.
 
-	// segments and snapshots are the files there are, in order. The last segment is open:
-	// it has size bytes, to which buffer is added next.
+	// segments and snapshots are the existing files, in order. The last segment is open: it
+	// has size bytes, and buffer is appended to it next.
 	segments  []segment
 	snapshots []uint64
 	segment   File
@@ -83,7 +83,7 @@ type Store struct {
 	queue       []protocols.Persist
 	next        bounds // as it will be when all that is queued is written
 	saved       bool   // what is saving is whole
-	// failure is the error after which nothing is written or told.
+	// failure is the error after which nothing is written or reported.
 	failure   error
 	recovered bool
 	closing   bool
@@ -103,10 +103,10 @@ func New(dir string, options Options) *Store {
 	return s
 }
 
-// Recover opens the folder and returns what it holds. What is damaged is told
-// in the Disk. An error says why the folder cannot be used. From then on tell is
-// called, from any goroutine, with the mark up to which all is on stable
-// storage, or once with the error that ends all writing.
+// Recover opens the folder and returns what it holds. Damage is reported in the Disk. An
+// error says why the folder cannot be used. From then on tell is called, from any
+// goroutine, with the mark up to which everything is on stable storage, or once with the
+// error that ends all writing.
 func (s *Store) Recover(tell func(mark uint64, err error)) (protocols.Disk, error) {
 	if s.recovered || s.closing {
 		return protocols.Disk{}, errors.New("durable: a store is recovered once")
@@ -180,8 +180,8 @@ func labelSum(label []byte) string { return fmt.Sprintf("%08x\n", crc32.Checksum
 // over all its lives. Before Recover it is 0.
 func (s *Store) Forced() uint64 { return s.forced.Load() }
 
-// SetLabel replaces the label and its copy, without which whole data would be of no use. It returns
-// when both are on stable storage.
+// SetLabel replaces the label and its copy, without which even intact data would be
+// useless. It returns when both are on stable storage.
 func (s *Store) SetLabel(label []byte) error {
 	text := fmt.Appendf(nil, "%d %s\n%s\n%s", FormatVersion, s.options.Identity, label, labelSum(label))
 	for _, name := range []string{labelName, labelCopyName} {
@@ -200,7 +200,7 @@ func (s *Store) SetLabel(label []byte) error {
 	return s.named(s.fs.SyncFolder(s.dir))
 }
 
-// acquire makes the folder and locks it, unless that is done.
+// acquire creates and locks the folder, unless already done.
 func (s *Store) acquire() error {
 	if s.lock != nil {
 		return nil
@@ -244,8 +244,8 @@ func (s *Store) release() error {
 	return all
 }
 
-// Persist queues writes behind all earlier ones. It blocks only while very much
-// is queued. Indices outside the log are the node's error, and panic.
+// Persist queues writes behind all earlier ones. It blocks only while the queue is very
+// long. Indices outside the log are a bug in the node, and panic.
 func (s *Store) Persist(persist protocols.Persist) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -283,7 +283,7 @@ func (b *bounds) take(write protocols.Write) {
 	}
 }
 
-// fail ends all writing. The first reason is told.
+// fail ends all writing. The first error is reported.
 func (s *Store) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -329,7 +329,7 @@ func (s *Store) Close() error {
 	return s.named(err)
 }
 
-// named puts the folder before an error, and behind one of the machine's what to do.
+// named prefixes an error with the folder, and appends advice if it is a system error.
 func (s *Store) named(err error) error {
 	advice := ""
 	switch {

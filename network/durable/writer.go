@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file is the one goroutine that writes. It must guarantee that the disk gets every
-// write in the order asked for, and that a mark is told only after the fsync that covers it.
+// This file is the one goroutine that writes. It must guarantee that the disk gets every write in
+// the order requested, and that a mark is reported only after the fsync that covers it.
 
 const (
 	// segmentBytes is how large a segment grows: what is cut off the log's head is freed by
@@ -25,7 +25,7 @@ const (
 // segment is a file of frames, named by the sequence number of the first.
 type segment struct {
 	first uint64
-	// end is the index behind the last record for which the segment is still needed.
+	// end is the index after the last record for which the segment is still needed.
 	end uint64
 }
 
@@ -51,8 +51,8 @@ func (s *Store) write() {
 	s.removing.Lock()
 }
 
-// take waits for work and returns all that is queued, and whether a snapshot is whole that was
-// being written; nothing if there is to be no more.
+// take waits for work and returns everything queued, and whether a snapshot being written
+// is now complete; nothing if writing has ended.
 func (s *Store) take() (batch []protocols.Persist, saved bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -68,10 +68,10 @@ func (s *Store) take() (batch []protocols.Persist, saved bool) {
 	return batch, s.saved
 }
 
-// ends tells, with the lock, whether nothing more is to be written.
+// ends reports, with the lock held, whether writing has ended.
 func (s *Store) ends() bool { return s.closing || s.failure != nil }
 
-// told tells that all up to a mark is stable, unless the store failed meanwhile.
+// told reports that everything up to a mark is stable, unless the store has since failed.
 func (s *Store) told(mark uint64) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -142,7 +142,7 @@ func (s *Store) add(write protocols.Write) (err error) {
 	return s.put(cut, nil)
 }
 
-// rewritten takes up that the log's records from an index on are gone.
+// rewritten notes that the log's records from an index on are gone.
 func (s *Store) rewritten(from uint64) {
 	for i := range s.segments {
 		s.segments[i].end = min(s.segments[i].end, from)
@@ -170,8 +170,8 @@ func (s *Store) flush() error {
 	return err
 }
 
-// begin begins a segment, with all that is known but the records, of which it notes those
-// that are damaged.
+// begin starts a segment with all known state except the records; it only notes which of
+// those are damaged.
 func (s *Store) begin(damaged ...uint64) error {
 	if s.segment != nil {
 		if err := s.segment.Close(); err != nil {
@@ -207,7 +207,7 @@ func (s *Store) begin(damaged ...uint64) error {
 	return err
 }
 
-// force returns when all is stable. Then what is not needed any more can go.
+// force returns when everything is stable. Obsolete files can then be removed.
 func (s *Store) force() error {
 	if err := errors.Join(s.flush(), s.segment.Sync()); err != nil {
 		return err
@@ -253,7 +253,7 @@ func (s *Store) sweep() {
 	}()
 }
 
-// remove removes segments in order, and each for good: a gap between them is damage.
+// remove removes segments in order, each durably: a gap between them counts as damage.
 func (s *Store) remove(segments []segment, snapshots []uint64) error {
 	for _, segment := range segments {
 		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.dir)); err != nil {

@@ -66,9 +66,9 @@ func (d *Driver) meets(id protocols.NodeID, now met) {
 	}
 }
 
-// recall has the driver stop if its disk has forgotten anything that a peer knows of. Then the node has
-// voted with it, and nobody who was up could know better: what clients were told meanwhile is as
-// good as ever, but of what they were told before some may be nowhere else than with that peer.
+// recall stops the driver if its disk has forgotten anything that a peer knows about. The node has
+// then voted with that disk, and no running node could have known better: answers given to clients
+// since then are still valid, but some of what they were told earlier may exist only on that peer.
 func (d *Driver) recall(id protocols.NodeID, known memory) error {
 	err := d.past.recall(known, d.forced())
 	if errors.Is(err, ErrOlderCopy) {
@@ -82,8 +82,8 @@ func (d *Driver) recall(id protocols.NodeID, known memory) error {
 // errAsked ends a connection on which the peer only asked how the cluster began.
 var errAsked = errors.New("the peer asked how the cluster began")
 
-// identify hears who connects, and answers a census. An error that is a refusal is to be told.
-// founding returns the answer for the node that sent a hello.
+// identify learns who is connecting, and answers a census. An error that is a refusal must
+// be sent back. founding returns the answer for the node that sent a hello.
 func (c *Config) identify(ctx context.Context, conn net.Conn, founding func(hello) Founding) (net.Conn, hello, error) {
 	if c.TLS != nil {
 		secured := tls.Server(conn, c.TLS.Server())
@@ -116,7 +116,7 @@ func (c *Config) identify(ctx context.Context, conn net.Conn, founding func(hell
 	return conn, h, nil
 }
 
-// judge returns why a dialer is not taken, or nil.
+// judge returns why a dialer is refused, or nil.
 func (c *Config) judge(h hello, conn net.Conn, founding uint64) *refusal {
 	_, known := c.Peers[h.From]
 	switch {
@@ -148,16 +148,16 @@ type strangers struct {
 	most   int
 	conns  list.List // of net.Conn, the oldest first
 	closed bool
-	// refused is what one was told last, and when.
+	// refused is the last refusal sent to one, and its time.
 	refused   string
 	refusedAt time.Time
 }
 
-// accept takes connections of peers, until the listener is closed or the context ends, and
-// returns when all that it began is over. Whoever connects has a short time to say who it is;
-// until then it costs a place among the strangers, of which the oldest makes room: a flood, or
-// one who says nothing, keeps nobody out who does not take longer than the flood needs to fill
-// all places.
+// accept accepts connections from peers until the listener is closed or the context ends,
+// and returns when all the work it started is done. A new connection has a short time to
+// identify itself; until then it takes a slot among the strangers, the oldest of which is
+// evicted to make room. So neither a flood nor a silent connection locks out a peer that is
+// done before the flood can fill all slots.
 func (s *strangers) accept(ctx context.Context, listener net.Listener, log *slog.Logger, meet func(net.Conn, *list.Element)) {
 	var all sync.WaitGroup
 	defer all.Wait()
@@ -167,7 +167,7 @@ func (s *strangers) accept(ctx context.Context, listener net.Listener, log *slog
 			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 				return
 			}
-			// Out of descriptors, say. What is open goes on.
+			// Out of descriptors, for example. Open connections continue.
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
 			log.Warn("no connection can be accepted", "error", err)
 			if !rest(ctx, pause) {
@@ -185,8 +185,8 @@ func (s *strangers) accept(ctx context.Context, listener net.Listener, log *slog
 	}
 }
 
-// isNews reports whether a refusal is worth a line in the log: another than the last, a
-// second later, or the same after a minute.
+// isNews reports whether a refusal is worth logging: a different one after a second, or the
+// same one after a minute.
 func (s *strangers) isNews(text string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -198,8 +198,7 @@ func (s *strangers) isNews(text string) bool {
 	return true
 }
 
-// add takes a place, and makes room first. It returns nil if there are none any
-// more.
+// add makes room and takes a slot. It returns nil if there are no slots any more.
 func (s *strangers) add(conn net.Conn) *list.Element {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -212,7 +211,7 @@ func (s *strangers) add(conn net.Conn) *list.Element {
 	return s.conns.PushBack(conn)
 }
 
-// remove gives a place back, if it is not given away yet.
+// remove frees a slot, unless it has already been given away.
 func (s *strangers) remove(place *list.Element) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -12,9 +12,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Authority vouches for the nodes of one cluster: a root of its own, for clusters
-// that are set up by one hand. Certificates of any other origin do as well, if they
-// bear the nodes' names (PeerName).
+// Authority vouches for the nodes of one cluster: a private root, for clusters set up by a
+// single operator. Certificates of any other origin also work, if they bear the nodes'
+// names (PeerName).
 type Authority struct {
 	cluster     string
 	certificate *x509.Certificate

@@ -7,10 +7,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// burden bounds how many bytes of clients' commands the node has at once. One command
-// alone may be of any size. A node may keep a command for some time after whoever asked
-// has stopped waiting, so its bytes count for forgottenFor longer: else many who wait
-// for an instant only could fill the memory.
+// burden bounds how many bytes of clients' commands the node holds at once. A single
+// command may be of any size. A node may keep a command for a while after its client has
+// stopped waiting, so its bytes count for another forgottenFor: otherwise many clients that
+// wait only an instant could fill the memory.
 type burden struct {
 	mu          sync.Mutex
 	most, bytes int
@@ -22,10 +22,10 @@ type forgotten struct {
 	bytes int
 }
 
-// forgottenFor is for how long the bytes of a command count that nobody waits for.
+// forgottenFor is how long an abandoned command's bytes still count.
 const forgottenFor = 10 * time.Second
 
-// sizeOf returns how many bytes of a client a command has.
+// sizeOf returns how many bytes of client data a command has.
 func sizeOf(command protocols.Command) int {
 	if sized, ok := command.(protocols.Sized); ok {
 		return sized.Size()
@@ -33,7 +33,7 @@ func sizeOf(command protocols.Command) int {
 	return 0
 }
 
-// take reports whether there is room for so many bytes more, which count from now on.
+// take reports whether there is room for this many more bytes, which count from now on.
 func (b *burden) take(bytes int) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -45,7 +45,7 @@ func (b *burden) take(bytes int) bool {
 	return true
 }
 
-// relieve lets go of what was forgotten long ago; mu is held.
+// relieve releases bytes abandoned long ago; mu is held.
 func (b *burden) relieve() {
 	if len(b.forgotten) == 0 {
 		return

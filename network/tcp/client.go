@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// A client can speak a protocol's own messages: then its connection is a stream link with a
-// peer whose id is that of no server. It lies with others (see tcp/zookeeper) to read and write
-// its bytes.
+// A client can speak a protocol's own messages: its connection is then a stream link to a
+// peer whose id belongs to no server. Other code (see tcp/zookeeper) reads and writes its
+// bytes.
 
 // Client is where messages for a peer go. The loop calls its methods, which must not wait.
 type Client interface {
@@ -26,17 +26,17 @@ type Link struct {
 	id     protocols.NodeID
 }
 
-// clients are those that are connected, by the ids that they have for so long.
+// clients are the connected clients, by the ids they hold while connected.
 type clients struct {
 	mu  sync.Mutex
 	all map[protocols.NodeID]Client
-	// last is the id that was given last, least the lowest that ever was: they fall from
-	// 65535, and then begin anew.
+	// last is the id assigned last, least the lowest ever assigned: ids count down from
+	// 65535, then wrap around.
 	last, least protocols.NodeID
 }
 
-// Connect has a client be a peer of the node, until the Link is closed. The error is ErrBusy
-// if there are as many already as there are ids.
+// Connect makes a client a peer of the node until the Link is closed. The error is ErrBusy
+// if all ids are in use.
 func (d *Driver) Connect(client Client) (*Link, error) {
 	c := &d.clients
 	c.mu.Lock()
@@ -52,13 +52,13 @@ func (d *Driver) Connect(client Client) (*Link, error) {
 	return &Link{d, c.last}, nil
 }
 
-// Deliver gives the node messages of the client, which took so many bytes. It waits until
-// the mailbox has room, and reports false if the driver has stopped.
+// Deliver gives the node the client's messages, whose size is bytes. It waits until the
+// mailbox has room, and reports false if the driver has stopped.
 func (l *Link) Deliver(messages []protocols.Message, bytes int) bool {
 	return l.driver.mailbox.deliver(l.id, messages, bytes)
 }
 
-// Close tells the node that the client is gone. Only after that another one may get its id.
+// Close tells the node that the client is gone. Only then may another client get its id.
 func (l *Link) Close() {
 	d := l.driver
 	d.mailbox.post(letter{do: func() {
@@ -69,7 +69,7 @@ func (l *Link) Close() {
 	}})
 }
 
-// get returns a client; gone tells that there was one of this id.
+// get returns a client; gone reports that one with this id used to exist.
 func (c *clients) get(id protocols.NodeID) (client Client, gone bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

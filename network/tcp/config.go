@@ -19,8 +19,8 @@ type Config struct {
 	// names what the peers' bytes mean, such as the protocol and its terms.
 	Cluster, Format string
 	Self            protocols.NodeID
-	// Peers holds where the other nodes can be reached, as host:port; "" is where one was that is
-	// gone for good, and that the node may still know of (Founding.Gone).
+	// Peers holds where the other nodes can be reached, as host:port; "" marks a node that
+	// is gone for good but that this node may still know of (Founding.Gone).
 	Peers map[protocols.NodeID]string
 	Links protocols.LinkKind
 	// Node is fresh: it has yet to be given Recovered.
@@ -28,8 +28,8 @@ type Config struct {
 	// Codec knows all messages, and what they may carry.
 	Codec *state.Codec
 	Disk  Disk
-	// Founding is what Found returned; its zero value stands for a node whose disk never was
-	// another's. Label is where it is kept, nil if nowhere.
+	// Founding is what Found returned; its zero value stands for a node that never had a
+	// different disk. Label is where it is kept, nil if nowhere.
 	Founding Founding
 	Label    Label
 	// Listener is where peers reach this node. The driver closes it. It may be
@@ -50,7 +50,7 @@ type Config struct {
 	Log     *slog.Logger
 }
 
-// Step is one step of the node, told before its effects are under way.
+// Step is one step of the node, reported before its effects are carried out.
 type Step struct {
 	// Now is what the node's clock read, at the instant At or right after it.
 	Now     time.Duration
@@ -64,17 +64,17 @@ type Step struct {
 // Limits bound what peers and clients can make a driver do. A field that is 0
 // stands for its default.
 type Limits struct {
-	// Frame is the most bytes of a frame between nodes, and so of a message.
+	// Frame is the maximum size in bytes of a frame between nodes, and so of a message.
 	Frame int
-	// Queue is the most bytes that wait for one peer. What comes on top breaks
-	// the stream (a datagram is dropped).
+	// Queue is the most bytes that may wait for one peer. Exceeding it breaks the stream (a
+	// datagram is dropped).
 	Queue int
 	// Mailbox is the most bytes of peers' messages that wait for the loop.
 	Mailbox int
-	// Requests is the most requests of clients that are under way.
+	// Requests is the maximum number of client requests in progress.
 	Requests int
-	// RequestBytes is the most bytes of their commands, and of those that nobody
-	// waits for any more but the node may still have. One alone may be larger.
+	// RequestBytes bounds the bytes of their commands, including abandoned ones that the
+	// node may still hold. A single command may be larger.
 	RequestBytes int
 	// Strangers is the most connections that have yet to say who they are. If
 	// one more comes the oldest is closed.
@@ -82,9 +82,8 @@ type Limits struct {
 	// Handshake is how long it may take to connect: to reach the peer, and to
 	// agree with it.
 	Handshake time.Duration
-	// KeepAlive is how often a sign of life is sent on a stream on which nothing
-	// else is; Silence is how long nothing may be heard, or be taken by the peer's
-	// machine, until the stream is broken.
+	// KeepAlive is how often a sign of life is sent on an idle stream; Silence is how long
+	// the peer's machine may send nothing, or accept nothing, before the stream is broken.
 	KeepAlive, Silence time.Duration
 	// RetryMin and RetryMax bound how long a peer that could not be reached is
 	// left alone: it doubles with every failure.
@@ -119,10 +118,10 @@ func (l Limits) check() error {
 // RequestBytes is the default of Limits.RequestBytes.
 const RequestBytes = 64 << 20
 
-// frameLeast is the least that the limit of a frame may be.
+// frameLeast is the smallest allowed frame limit.
 const frameLeast = 1 << 10
 
-// The most bytes of the name of a cluster, and of a format.
+// The maximum bytes in a cluster name and in a format.
 const (
 	nameMost   = 64
 	formatMost = 255

@@ -16,21 +16,21 @@ import (
 	"quorumlab/protocols"
 )
 
-// Errors of a request. Of each is known whether the command may have been, or may
-// yet be, executed on account of it.
+// Errors of a request. Each says whether the request may have caused, or may yet cause, the
+// command to be executed.
 var (
-	// ErrBusy: too many requests are under way, or too many bytes of them. Surely not
+	// ErrBusy: too many requests, or request bytes, are in progress. Definitely not
 	// executed.
 	ErrBusy = errors.New("too many requests are under way")
-	// ErrStopped: the driver had stopped before it got the request. Surely not
+	// ErrStopped: the driver had stopped before it got the request. Definitely not
 	// executed.
 	ErrStopped = errors.New("the node has stopped")
-	// ErrUnknown: the driver stopped while the request was under way, or who
-	// asked would not wait any longer. Nobody knows.
+	// ErrUnknown: the driver stopped while the request was in progress, or the caller
+	// stopped waiting. The outcome is unknown.
 	ErrUnknown = errors.New("no answer: the request may have been executed, or may yet be")
 )
 
-// HaltedError is why a driver stopped whose node stopped by itself, for good.
+// HaltedError is the error of a driver whose node halted itself permanently.
 type HaltedError struct{ Why string }
 
 func (e *HaltedError) Error() string { return "the node halted: " + e.Why }
@@ -50,8 +50,8 @@ type Driver struct {
 	novelMu sync.Mutex
 	novel   []uint64
 
-	// The loop's own. Now is what the clock read after all had come that is handled, at
-	// an instant not before at.
+	// Owned by the loop. Now is what the clock read after everything being handled had
+	// arrived, at an instant not before at.
 	now     time.Duration
 	at      time.Time
 	timers  timers
@@ -106,7 +106,7 @@ func Start(config Config) (*Driver, error) {
 		d.cancel()
 		return nil, fmt.Errorf("the disk cannot be used: %w", err)
 	}
-	// Of a disk with damaged metadata nobody knows what the node promised with it.
+	// If a disk's metadata is damaged, the node's promises on it are unknown.
 	switch err := d.past.begin(content.MetaDamaged); {
 	case errors.Is(err, ErrOlderCopy):
 		d.log.Warn(err.Error())
@@ -198,18 +198,18 @@ func (d *Driver) run(content protocols.Disk) {
 	d.end()
 }
 
-// rememberEvery is how often a disk notes how many writes those of the peers hold.
+// rememberEvery is how often a disk records how many writes the peers' disks hold.
 const rememberEvery = 10 * time.Second
 
-// remember has the disk note what the peers say of theirs, until the driver stops. So an older
-// copy of one is noticed even if all nodes were down in between.
+// remember records on disk what the peers say about their disks, until the driver stops. So
+// an older copy of one is noticed even if all nodes were down in between.
 func (d *Driver) remember() {
 	for rest(d.ctx, rememberEvery) {
 		d.count()
 	}
 }
 
-// count has the disk note how many writes those of the peers hold.
+// count records on disk how many writes the peers' disks hold.
 func (d *Driver) count() {
 	said := map[protocols.NodeID]met{}
 	for id, p := range d.peers {
@@ -226,7 +226,7 @@ func (d *Driver) count() {
 	}
 }
 
-// forced returns how many writes the disk holds for good, or notCounted.
+// forced returns how many writes the disk holds durably, or notCounted.
 func (d *Driver) forced() uint64 {
 	if d.config.Label == nil {
 		return notCounted
@@ -266,7 +266,7 @@ func (d *Driver) abandon(l letter) {
 	}
 }
 
-// loop handles what comes, until it is told to stop or has to.
+// loop handles events until it is told to stop or has to.
 func (d *Driver) loop() {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
@@ -283,9 +283,9 @@ func (d *Driver) loop() {
 	}
 }
 
-// empty handles what is in the mailbox, and reports whether there was anything. Those
-// who are about to bring more are let do so first: what leaves the node in few large
-// pieces costs it and others less.
+// empty handles what is in the mailbox, and reports whether there was anything. It first
+// yields to goroutines about to post more: output in a few large pieces is cheaper for the
+// node and its peers.
 func (d *Driver) empty() bool {
 	runtime.Gosched()
 	letters := d.mailbox.take(d.batch)
@@ -305,9 +305,9 @@ func (d *Driver) empty() bool {
 	return len(letters) > 0
 }
 
-// pause reads the clock, once for many letters: a system call for each would cost more
-// than most steps. Behind some of many letters it first does what should not wait for
-// the last of them.
+// pause reads the clock, once for many letters: a system call for each would cost more than
+// most steps. Partway through a long batch it first does work that should not wait for the
+// last letter.
 func (d *Driver) pause(handled int) {
 	if handled > 0 {
 		d.wakeWriters()
@@ -365,10 +365,10 @@ func (d *Driver) handle(l *letter) {
 // fail has the node stop: its disk failed or is an older copy, or it runs too old a version.
 func (d *Driver) fail(why error) { d.mailbox.post(letter{do: func() { d.err = why }}) }
 
-// step has the node handle an event, and carries out its effects. The node's clock
-// is read after the event came: what a lease allows then it allowed when the client
-// had asked. Observers are told first: what one of them writes down is written before
-// anybody can know of the step.
+// step has the node handle an event, and carries out its effects. The node's clock is read
+// after the event arrived: whatever a lease allows then, it also allowed when the client
+// asked. Observers are called first: whatever they record is written before anybody can
+// learn of the step.
 func (d *Driver) step(event protocols.Event) {
 	now := d.now
 	d.effects = d.effects[:0]
@@ -414,10 +414,10 @@ func (d *Driver) send(e protocols.Send) {
 	}
 }
 
-// novelMost bounds the types of which the log tells: a hostile peer can make up any number.
+// novelMost bounds how many types are logged: a hostile peer can make up any number.
 const novelMost = 100
 
-// dropped tells of messages that only a newer version knows, once for each type.
+// dropped logs messages that only a newer version knows, once for each type.
 func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 	d.novelMu.Lock()
 	defer d.novelMu.Unlock()
@@ -427,7 +427,7 @@ func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 	}
 }
 
-// wakeWriters tells the writers of what was sent since the last time.
+// wakeWriters notifies the writers of messages sent since the last call.
 func (d *Driver) wakeWriters() {
 	for i, p := range d.dirty {
 		p.Ring()

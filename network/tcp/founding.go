@@ -34,8 +34,8 @@ import (
 //     proposes, once that is on its own disk;
 //   - if all have answered with the same proposal as its own, the cluster has begun.
 //
-// Two beginnings cannot be: each would need that all others proposed it after its own node did,
-// and who proposes another has heard, after that, that nobody knew of any.
+// A cluster cannot begin twice: each beginning would require that all others proposed it after its
+// own node did, and a node that proposes another has since heard that nobody knew of any.
 
 // Founding is what a node's disk says of how its cluster began.
 type Founding struct {
@@ -45,20 +45,20 @@ type Founding struct {
 	// else those that the node proposes.
 	Founders map[protocols.NodeID]uint64 `json:"founders,omitempty"`
 	Begun    bool                        `json:"begun,omitempty"`
-	// Lives are those since the node's last starts, the present one included; Peers has
-	// what it last heard of each peer.
+	// Lives are the lives from the node's latest starts, including the current one; Peers
+	// has what it last heard about each peer.
 	Lives []life                      `json:"lives,omitempty"`
 	Peers map[protocols.NodeID]memory `json:"peers,omitempty"`
-	// Nodes are all that this one, or whom it asked, was ever told of. The log may name them as
-	// members of long ago, though nobody has to know any more where they were.
+	// Nodes are all nodes that this one, or any it asked, was ever told about. The log may
+	// name them as former members, though nobody needs their addresses any more.
 	Nodes []protocols.NodeID `json:"nodes,omitempty"`
-	// known, in an answer, is what is known of who asks, life that of who answers.
+	// known, in an answer, is what is known about the asker; life is the responder's life.
 	known memory
 	life  uint64
-	// told, in an answer, are all that the one who answers is told of now, itself included.
+	// told, in an answer, are all nodes the responder is now told about, itself included.
 	told []protocols.NodeID
-	// claims are what peers knew of this node when it started: whether its disk has all that
-	// is known when that is read.
+	// claims are what peers knew about this node when it started: whether its disk has all
+	// of that is known once it is read.
 	claims []memory
 }
 
@@ -68,15 +68,15 @@ type Label interface {
 	Label() ([]byte, error)
 	// SetLabel returns when it is on stable storage.
 	SetLabel([]byte) error
-	// Forced returns how many writes of the node the disk holds for good, those included that
-	// were deleted since: once the disk is recovered it only grows.
+	// Forced returns how many of the node's writes the disk holds durably, including those
+	// deleted since: once the disk is recovered it only grows.
 	Forced() uint64
 }
 
 // Members returns who voted when the cluster began, in increasing order.
 func (f Founding) Members() []protocols.NodeID { return slices.Sorted(maps.Keys(f.Founders)) }
 
-// Gone returns the nodes that are not among some peers of a node any more, in increasing order.
+// Gone returns the nodes that are no longer among a node's given peers, in increasing order.
 func (f Founding) Gone(self protocols.NodeID, peers map[protocols.NodeID]string) []protocols.NodeID {
 	return slices.DeleteFunc(union(f.Nodes, f.Members()), func(id protocols.NodeID) bool {
 		_, there := peers[id]
@@ -90,13 +90,13 @@ func union(a, b []protocols.NodeID) []protocols.NodeID {
 	return slices.Compact(all)
 }
 
-// to returns what a peer is told that asks.
+// to returns the answer for a peer that asks.
 func (f Founding) to(id protocols.NodeID) Founding {
 	f.known, f.life = f.Peers[id], f.present()
 	return f
 }
 
-// present returns the life that lasts, 0 if there is none.
+// present returns the current life, 0 if there is none.
 func (f Founding) present() uint64 {
 	if len(f.Lives) == 0 {
 		return 0
@@ -124,9 +124,9 @@ func (f Founding) cluster() uint64 {
 	return max(sum.Sum64(), 1)
 }
 
-// Found begins a life of a node, and returns how its cluster began. It waits until it has.
-// Members are those who vote at first. The configuration needs a Label, but no Node or Disk yet.
-// Found answers peers at the listener meanwhile, and leaves it open.
+// Found begins a life of a node, and returns how its cluster began, waiting until it has
+// begun. Members are the initial voters. The configuration needs a Label, but no Node or
+// Disk yet. Found answers peers at the listener meanwhile, and leaves it open.
 func Found(ctx context.Context, config Config, members []protocols.NodeID) (begun Founding, err error) {
 	config = config.defaults()
 	f := &founder{config: config, members: members, past: past{label: config.Label}}
@@ -169,7 +169,7 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 	}
 }
 
-// compare asks all who run for the last life of this node that they know of.
+// compare asks all running peers for the last life of this node that they know of.
 func (f *founder) compare(ctx context.Context) error {
 	f.config.Limits.Handshake = min(f.config.Limits.Handshake, compareWithin)
 	answers, _ := f.askAll(ctx)
@@ -188,8 +188,8 @@ func (f *founder) compare(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// Unaware returns one of some nodes that was not told where another one of them is, and which:
-// it would have to stop if all of them were members. It returns 0 if all that answer know all.
+// Unaware returns one of the given nodes that lacks the address of another, and that other node: the first
+// would have to stop if all of them were members. It returns 0 if every node that answers knows all.
 func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (who, of protocols.NodeID) {
 	f := &founder{config: d.config, past: past{known: d.past.now()}}
 	f.config.Limits.Handshake = min(f.config.Limits.Handshake, compareWithin)
@@ -258,7 +258,7 @@ func (f *founder) set(next Founding) error {
 	})
 }
 
-// learn takes up which nodes the others were told of.
+// learn records which nodes the others were told about.
 func (f *founder) learn(answers map[protocols.NodeID]Founding) error {
 	return f.change(func(known *Founding) bool {
 		before := len(known.Nodes)
@@ -280,7 +280,7 @@ func (f *founder) unnamed(answers map[protocols.NodeID]Founding) (nodes []protoc
 	})
 }
 
-// hear takes up what a peer knows of this node, and what is heard of the peer.
+// hear records what a peer knows about this node, and what it says about itself.
 func (f *founder) hear(id protocols.NodeID, known memory, now met) error {
 	err := f.recall(known, notCounted)
 	if errors.Is(err, ErrOlderCopy) {
@@ -291,7 +291,7 @@ func (f *founder) hear(id protocols.NodeID, known memory, now met) error {
 	return errors.Join(err, f.meet(id, now))
 }
 
-// reply returns what a peer is told that asks.
+// reply returns the answer for a peer that asks.
 func (f *founder) reply(h hello) Founding {
 	told := f.now().to(h.From)
 	if h.Asks {
@@ -302,7 +302,7 @@ func (f *founder) reply(h hello) Founding {
 	return told
 }
 
-// tell logs whom the node waits for, if that is news.
+// tell logs which peers the node waits for, if that changed.
 func (f *founder) tell(missing []error) {
 	text, level := "", slog.LevelInfo
 	for _, why := range missing {
@@ -315,7 +315,7 @@ func (f *founder) tell(missing []error) {
 	f.told = text
 }
 
-// askAll asks all peers for what their disks say. Missing tells why some members did not
+// askAll asks all peers what their disks say. Missing holds why some members did not
 // answer.
 func (f *founder) askAll(ctx context.Context) (answers map[protocols.NodeID]Founding, missing []error) {
 	var all sync.WaitGroup

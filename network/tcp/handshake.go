@@ -16,11 +16,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Who dials says who it is and whom it means (hello); the other says welcome, or
-// why not (refusal); and the dialer, if by then it still wants the connection,
-// confirms it by an empty frame. Until that comes it counts for nothing: a dial that
-// was given up long ago and held up by the network breaks no connection, and is no
-// news to anybody.
+// The dialer says who it is and whom it wants (hello); the other end says welcome, or why
+// not (refusal); and the dialer, if it still wants the connection, confirms it with an
+// empty frame. Until that arrives the connection does not count: a dial abandoned long ago
+// and delayed by the network breaks no connection, and is reported to nobody.
 //
 // The first two begin with the magic number and a kind, so that whoever dials a
 // wrong port, or is dialed by something else, finds out at once. Numbers have the
@@ -38,11 +37,11 @@ import (
 // The version has to be raised when messages change in a way that older nodes would
 // misunderstand: see Versions in the documentation of package state.
 //
-// A life is a number that is drawn when a process starts. It tells a node that was
-// started anew from a second one that was given the same id by mistake. The founding of a
-// hello is a number that nodes share whose cluster began as one. Who does not know how it
-// did asks for a census instead of a connection (founding.go). Known are the last lives of
-// the other one that the sender has heard of, one for each disk, with the writes that it held.
+// A life is a number that is drawn when a process starts. It distinguishes a restarted node from a
+// second one that was given the same id by mistake. The founding of a hello is a number shared by
+// nodes whose cluster began together. A node that does not know how its cluster began asks for a
+// census instead of a connection (founding.go). Known are the other node's last lives that the
+// sender has heard of, one for each disk, with the writes that it held.
 const (
 	magic              = "QLAB"
 	handshakeMost      = 4096 // bytes of a frame
@@ -79,7 +78,7 @@ type refusal struct {
 	Text string
 }
 
-// The codes of a refusal. Whoever does not know one reads the text.
+// The codes of a refusal. A node that does not know a code reads the text.
 const (
 	refuseOther   byte = iota
 	refuseVersion      // no version in common
@@ -141,7 +140,7 @@ func (f *fields) memory() (m memory) {
 	return m
 }
 
-// appendText appends a text of at most 255 bytes; of a longer one the beginning.
+// appendText appends a text, truncated to 255 bytes.
 func appendText(b []byte, text string) []byte {
 	text = text[:min(len(text), 255)]
 	return append(append(b, byte(len(text))), text...)
@@ -167,7 +166,7 @@ func (f *fields) take(n int) []byte {
 func (f *fields) u16() uint16 { return binary.BigEndian.Uint16(f.take(2)) }
 func (f *fields) u64() uint64 { return binary.BigEndian.Uint64(f.take(8)) }
 
-// added reads a number that earlier versions leave out, as 0 then.
+// added reads a number that earlier versions omit; it is then 0.
 func (f *fields) added() uint64 {
 	if len(f.rest) < 8 {
 		return 0
@@ -208,7 +207,7 @@ func parse(frame []byte) (any, error) {
 	return parsed, nil
 }
 
-// readHandshake reads one frame of a handshake, and nothing behind it.
+// readHandshake reads one frame of a handshake, and nothing after it.
 func readHandshake(r io.Reader) (any, error) {
 	frame, err := network.ReadFrame(r, nil, handshakeMost)
 	switch {
@@ -225,7 +224,7 @@ func writeHandshake(w io.Writer, payload []byte) error {
 	return err
 }
 
-// jitter returns between half of a time and all of it.
+// jitter returns a duration between d/2 and d.
 func jitter(d time.Duration) time.Duration {
 	if d <= 0 {
 		return 0
@@ -233,7 +232,7 @@ func jitter(d time.Duration) time.Duration {
 	return d/2 + time.Duration(rand.Int64N(int64(d/2)+1))
 }
 
-// rest waits, and reports false if the context ends before.
+// rest waits, and reports false if the context ends first.
 func rest(ctx context.Context, d time.Duration) bool {
 	if d == 0 {
 		return ctx.Err() == nil
@@ -246,7 +245,7 @@ func rest(ctx context.Context, d time.Duration) bool {
 	}
 }
 
-// connect dials the peer and agrees with it. It returns who that is, too.
+// connect dials the peer and does the handshake. It also returns who the peer is.
 func (p *peer) connect(ctx context.Context) (net.Conn, met, error) {
 	d := p.driver
 	ctx, cancel := context.WithTimeout(ctx, d.config.Limits.Handshake)

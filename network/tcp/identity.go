@@ -16,9 +16,9 @@ import (
 // authority that vouches for all of them. Each end shows its certificate, which has
 // to be of that authority and bear the node's PeerName.
 //
-// The files are read again at each handshake: a certificate is renewed by replacing
-// its files, and connections that stand go on.
-// Files that cannot be used change nothing but the log.
+// The files are read again at each handshake: a certificate is renewed by replacing its
+// files, and existing connections continue. Unusable files are logged and otherwise
+// ignored.
 type Identity struct {
 	certificateFile, keyFile, authorityFile string
 	log                                     *slog.Logger
@@ -73,8 +73,8 @@ func (i *Identity) client(id protocols.NodeID, cluster string) *tls.Config {
 	}
 }
 
-// Server returns that for who connects, a client or a peer. The name of a peer is judged when it
-// has said which one it is.
+// Server returns the configuration for incoming clients and peers. A peer's name is checked
+// once it has identified itself.
 func (i *Identity) Server() *tls.Config {
 	certificate, authority := i.current()
 	return &tls.Config{

@@ -9,9 +9,9 @@ import (
 	"time"
 )
 
-// LimitListener returns a listener that has so many connections open at once. One more
-// takes the place of that from whose other end nothing has come for longest: a flood, or
-// those who hold connections and ask nothing, keep nobody out who asks at once.
+// LimitListener returns a listener that limits how many connections are open at once. A
+// further one replaces the connection that has been silent longest, so neither a flood nor
+// idle connections lock out a client that asks right away.
 func LimitListener(listener net.Listener, most int) net.Listener {
 	return &limited{Listener: listener, most: most, open: map[*limitedConn]struct{}{}}
 }
@@ -42,7 +42,7 @@ func (l *limited) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// quietest returns the connection from which nothing has come for longest; mu is held.
+// quietest returns the connection that has been silent longest; mu is held.
 func (l *limited) quietest() *limitedConn {
 	var quietest *limitedConn
 	for c := range l.open {

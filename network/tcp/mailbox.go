@@ -14,18 +14,18 @@ type letter struct {
 	do     func()  // nil: handle the event
 }
 
-// mailbox is where all goroutines of a driver leave what the loop is to do. It is
-// bounded: who brings messages of peers waits until there is room, and so the
-// peer's stream stands still. Clients are bounded by their number. What the driver
-// itself has to say (timers, marks of the disk, breaks) is little, and never waits.
+// mailbox is where all goroutines of a driver leave work for the loop. It is bounded: a
+// goroutine that brings a peer's messages waits until there is room, which stalls the
+// peer's stream. Clients are bounded by their number. The driver's own events (timers, disk
+// marks, breaks) are few, and never wait.
 type mailbox struct {
 	mu      sync.Mutex
 	room    sync.Cond
 	letters []letter
-	// bytes is what the peers' messages took on the wire, limit their most.
+	// bytes is the wire size of the peers' messages, limit its maximum.
 	bytes, limit int
 	closed       bool
-	// wake has a token when the loop may have to do.
+	// wake has a token when the loop may have work.
 	wake chan struct{}
 }
 
@@ -35,8 +35,8 @@ func newMailbox(limit int) *mailbox {
 	return m
 }
 
-// deliver leaves the messages of a peer, which took so many bytes, and waits for
-// room first. It reports false if the mailbox is closed.
+// deliver waits for room and then posts a peer's messages, of the given size in bytes. It
+// reports false if the mailbox is closed.
 func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, bytes int) bool {
 	m.mu.Lock()
 	for !m.closed && m.bytes > 0 && m.bytes+bytes > m.limit {
@@ -95,7 +95,7 @@ func (m *mailbox) depth() int {
 	return len(m.letters)
 }
 
-// close lets nothing in any more, and returns what is left.
+// close admits nothing more, and returns what is left.
 func (m *mailbox) close() []letter {
 	m.mu.Lock()
 	m.closed = true

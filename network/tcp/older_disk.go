@@ -12,15 +12,15 @@ import (
 	"quorumlab/protocols"
 )
 
-// A disk may be an older copy of itself: a backup, or the snapshot of a virtual machine.
-// Then it has forgotten what came after. Each start of a node is a life with a number, which its disk
-// remembers, and so do those of the peers that were up. With what a node sends it says how
-// many writes its disk holds for good, and they remember that, too. If one of them knows of a
-// life with this disk, or of writes in one, that the disk does not have, the disk gets another
-// serial. What is not noticed is a copy of which nobody who is up could know.
+// A disk may be an older copy of itself: a backup, or the snapshot of a virtual machine. Then it
+// has forgotten what came after. Each start of a node is a life with a number, which its disk
+// remembers, as do the disks of the peers that were up. A node's messages say how many writes its
+// disk holds durably, and the peers remember that, too. If one of them knows of a life with this
+// disk, or of writes in one, that the disk does not have, the disk gets another serial. A copy that
+// no running node could know about goes unnoticed.
 
-// life is what a disk says of one: its number, and how many writes the disk held at its
-// beginning.
+// life is a disk's record of a life: its number, and how many writes the disk held when it
+// began.
 type life struct {
 	Number uint64 `json:"number"`
 	Forced uint64 `json:"forced"`
@@ -29,12 +29,12 @@ type life struct {
 // notCounted stands for the writes of a disk that has yet to be read.
 const notCounted = math.MaxUint64
 
-// memory is what a node has heard of another with its last disks, the latest first: who
-// brings back one that was replaced must learn what it has missed.
+// memory is what a node has heard about another with its last disks, latest first: a node
+// that brings back a replaced disk must learn what it has missed.
 type memory [4]met
 
-// met is what a node has heard of another: its last life, the disk that it had, and how many
-// writes that held for good.
+// met is what a node has heard about another: its last life, the disk it had, and how many
+// writes that disk held durably.
 type met struct {
 	Life   uint64 `json:"life"`
 	Disk   uint64 `json:"disk"`
@@ -44,8 +44,8 @@ type met struct {
 // livesMost is how many lives a disk remembers.
 const livesMost = 1000
 
-// forgot reports whether a peer knows of a life with this disk, or of writes in one, that the
-// disk does not have. Now it has as many as forced.
+// forgot reports whether a peer knows of a life with this disk, or of writes in one, that
+// the disk does not have. forced is its current write count.
 func (f Founding) forgot(known memory, forced uint64) bool {
 	return f.Disk != 0 && slices.ContainsFunc(known[:], func(m met) bool {
 		if m.Disk != f.Disk {
@@ -86,8 +86,8 @@ func (f *Founding) meet(id protocols.NodeID, now met) bool {
 	return true
 }
 
-// count notes how many writes the disk of a peer held at least, and reports whether that is
-// news of it.
+// count records a lower bound on the writes that a peer's disk held, and reports whether
+// that is new.
 func (f *Founding) count(id protocols.NodeID, heard met) bool {
 	known := f.Peers[id]
 	if known[0].Disk != heard.Disk || known[0].Forced >= heard.Forced {
@@ -99,7 +99,7 @@ func (f *Founding) count(id protocols.NodeID, heard met) bool {
 	return true
 }
 
-// past is what a node's disk says of the cluster's beginning and of whom the node has met.
+// past is what a node's disk says about the cluster's beginning and the peers the node has met.
 type past struct {
 	label Label // nil: the disk says nothing
 
@@ -121,7 +121,7 @@ func (p *past) claim(known memory) {
 	p.known.claims = append(slices.Clip(p.known.claims), known)
 }
 
-// change has the disk say what a function makes of it, unless that returns false.
+// change applies a function to the disk's Founding and stores it, unless it returns false.
 func (p *past) change(change func(*Founding) bool) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -167,8 +167,8 @@ func (p *past) recall(known memory, forced uint64) error {
 	return err
 }
 
-// begin begins a life with a disk that has been read. It returns ErrOlderCopy if that is
-// not what peers know it to be, or is damaged: then it counts as another one.
+// begin begins a life with a disk that has been read. It returns ErrOlderCopy if the disk
+// does not match what peers know, or is damaged: it then counts as a different disk.
 func (p *past) begin(damaged bool) error {
 	if p.label == nil {
 		return nil

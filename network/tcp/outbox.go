@@ -9,19 +9,19 @@ import (
 	"quorumlab/protocols/state"
 )
 
-// A frame's payload is messages one after the other, each with its length before
-// it, 32 bits, most significant byte first. Behind them may be a length of 0 and, in 64 bits,
-// how many writes the sender's disk holds for good. A frame without messages is a sign of life.
+// A frame's payload is a sequence of messages, each preceded by its length, 32 bits, most
+// significant byte first. They may be followed by a length of 0 and, in 64 bits, how many
+// writes the sender's disk holds durably. A frame without messages is a sign of life.
 const (
 	lengthBytes = 4
 	forcedBytes = lengthBytes + 8
 )
 
-// frameFull is from how many bytes on a frame gets no more messages.
+// frameFull is the size in bytes at which a frame takes no more messages.
 const frameFull = 64 << 10
 
-// outbox holds what waits for a peer, as frames whose header has yet to be filled
-// in. Encoding is the loop's work, so that it is known how much waits.
+// outbox holds the data queued for a peer, as frames whose header has yet to be filled in.
+// The loop does the encoding, so that the queued size is known.
 type outbox struct {
 	frame    int // the most bytes of a payload
 	frames   [][]byte
@@ -89,7 +89,7 @@ func (o *outbox) fresh() []byte {
 	return make([]byte, network.FrameHeader, 4<<10)
 }
 
-// take hands over all that waits. The frames come back by recycle.
+// take hands over everything queued. The frames come back through recycle.
 func (o *outbox) take(used [][]byte) [][]byte {
 	taken := o.frames
 	o.frames, o.bytes, o.messages = used[:0], 0, 0

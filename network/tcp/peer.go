@@ -13,15 +13,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// A pair of nodes has at most one connection at a time, as the virtual stream
-// link has it (package network). The first send dials it. If both dial at once
-// that of the higher node stands: who has the lower number gives its own up, and
-// what waited for it goes over the other's. A peer that dials although there is a
-// connection has lost that one: the new one takes its place, unless it is another
-// process that dials while the first is still to be heard. Two nodes of one id could
-// each be part of a quorum.
+// A pair of nodes has at most one connection at a time, as with the virtual stream link
+// (package network). The first send dials it. If both dial at once, the higher node's
+// connection wins: the lower node gives up its own, and its queued messages go over the
+// other. A peer that dials although there is a connection has lost that one: the new one
+// replaces it, unless a different process dials while the first can still be heard. Two
+// nodes with one id could each be part of a quorum.
 
-// phase is how far the connection with a peer is.
+// phase is the state of the connection with a peer.
 type phase uint8
 
 const (
@@ -46,23 +45,23 @@ type peer struct {
 	driver  *Driver
 	id      protocols.NodeID
 	address string
-	// taken is held by who answers a handshake of the peer, one at a time.
+	// taken is held while answering a handshake of the peer, one at a time.
 	taken sync.Mutex
 
 	mu     sync.Mutex
 	phase  phase
 	stream *stream // if connected
 	out    outbox
-	// markers are the news of a break that the node has yet to be given. Until
-	// then all that it sends is lost (streams only). fresh: something arrived
-	// since the last of them was posted, so the next break is reported.
+	// markers are the break notices that the node has yet to be given. Until then all that
+	// it sends is lost (streams only). fresh: something arrived since the last of them was
+	// posted, so the next break is reported.
 	markers int
 	fresh   bool
 	// attempt numbers this node's dials; callOff ends the one under way.
 	attempt uint64
 	callOff context.CancelFunc
-	// heard is the life that the peer was last connected in, with how many writes its disk
-	// holds for good, as it says.
+	// heard is the life in which the peer was last connected, with how many writes it says
+	// its disk holds durably.
 	heard met
 	// tried is a connection that the peer dialed and has yet to confirm.
 	tried net.Conn
@@ -78,7 +77,7 @@ func newPeer(d *Driver, id protocols.NodeID, address string) *peer {
 	return &peer{driver: d, id: id, address: address, out: outbox{frame: d.config.Limits.Frame}}
 }
 
-// lossy tells that the protocol's links are datagrams: a loss is news to nobody.
+// lossy reports whether the protocol's links are datagrams: losses are not reported.
 func (p *peer) lossy() bool { return p.driver.config.Links == protocols.Datagram }
 
 // Send implements Client: it queues a message, and dials if there is no connection.
@@ -110,8 +109,8 @@ func (p *peer) Send(message protocols.Message) bool {
 	return false
 }
 
-// overflow does what follows from a message that cannot be queued: on a stream
-// nothing may be left out, so it breaks; a datagram is lost.
+// overflow handles a message that cannot be queued: a stream may not skip anything, so it
+// breaks; a datagram is lost.
 func (p *peer) overflow(why error) {
 	p.counters.lost.Add(1)
 	switch {
@@ -145,8 +144,8 @@ func (p *peer) reset() {
 	p.phase = idle
 }
 
-// lose empties the queue, and puts the news of it into the mailbox, unless the
-// node is about to hear such news and has got nothing since.
+// lose empties the queue, and posts a break notice to the mailbox, unless the node is about
+// to get such a notice and has received nothing since.
 func (p *peer) lose() {
 	p.counters.lost.Add(uint64(p.out.messages))
 	p.out.clear()
@@ -159,7 +158,7 @@ func (p *peer) lose() {
 	}
 }
 
-// tellBreak gives the node the news of a break. From then on it can send again.
+// tellBreak notifies the node of a break. From then on it can send again.
 func (p *peer) tellBreak() {
 	p.mu.Lock()
 	p.markers--
@@ -167,8 +166,8 @@ func (p *peer) tellBreak() {
 	p.driver.step(protocols.Disconnected{Peer: p.id})
 }
 
-// arrived takes note that messages of the peer are in the mailbox, and so that it
-// can be reached; and of how many writes its disk holds.
+// arrived records that messages from the peer are in the mailbox, so it is reachable, and
+// how many writes its disk holds.
 func (p *peer) arrived(messages, bytes int, forced uint64) {
 	p.counters.received.Add(uint64(messages))
 	p.counters.bytesIn.Add(uint64(bytes))
@@ -222,7 +221,7 @@ func (p *peer) rested(ctx context.Context) bool {
 	return true
 }
 
-// dialed takes the result of a dial, if it still is of interest.
+// dialed takes the result of a dial, if it is still wanted.
 func (p *peer) dialed(ctx context.Context, attempt uint64, conn net.Conn, now met, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -274,7 +273,7 @@ func (p *peer) unreachable(why error) {
 	p.lose()
 }
 
-// levelOf returns how loud the log is to be on an attempt to connect that failed.
+// levelOf returns the log level for a failed connection attempt.
 func levelOf(why error) slog.Level {
 	if refusal, refused := errors.AsType[*refusal](why); refused && refusal.Code != refuseOther {
 		return slog.LevelWarn // somebody has to see to it
@@ -282,8 +281,7 @@ func levelOf(why error) slog.Level {
 	return slog.LevelInfo
 }
 
-// begin makes a connection that is agreed upon the one with the peer. Who dialed
-// confirms it.
+// begin makes an agreed connection the current one with the peer. The dialer confirms it.
 func (p *peer) begin(conn net.Conn, now met, dialed bool) {
 	p.phase = connected
 	p.counters.connects.Add(1)
@@ -370,8 +368,8 @@ func (p *peer) take(conn net.Conn, h hello) error {
 	return nil
 }
 
-// hasTwin reports whether another process than that of a life is connected as this
-// peer. One that ended is given a moment, for that to be noticed.
+// hasTwin reports whether a process other than the given life's is connected as this peer.
+// It waits a moment, so that a process that has ended is noticed.
 func (p *peer) hasTwin(life uint64) bool {
 	p.mu.Lock()
 	s := p.stream
@@ -389,8 +387,8 @@ func (p *peer) hasTwin(life uint64) bool {
 	}
 }
 
-// supersede closes an earlier connection that the peer has not confirmed: it will
-// not any more.
+// supersede closes an earlier connection that the peer has not confirmed and now never
+// will.
 func (p *peer) supersede(conn net.Conn) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -26,7 +26,7 @@ type call struct {
 // must not wait for anything.
 type Teller interface{ Tell(Answer) }
 
-// Asking is one request for the node, and who waits for its answer. The fields are
+// Asking is one request for the node, and the party waiting for its answer. The fields are
 // set before it is asked, and not changed afterwards.
 type Asking struct {
 	Client  protocols.ClientID
@@ -39,10 +39,10 @@ type Asking struct {
 	over   atomic.Bool
 }
 
-// Ask asks the node to execute a client's command, and returns at once. If the error
-// is nil the Teller will be told of it, perhaps before Ask returns; else it never is,
-// and the error is ErrBusy or ErrStopped. The same request may be asked several
-// times, at once too; each gets the answer.
+// Ask asks the node to execute a client's command, and returns at once. If the error is nil
+// the Teller will get the outcome, perhaps before Ask returns; otherwise it never does, and
+// the error is ErrBusy or ErrStopped. The same request may be asked several times, even
+// concurrently; each gets the answer.
 func (d *Driver) Ask(a *Asking) error {
 	if d.requests.Add(1) > int64(d.config.Limits.Requests) {
 		d.requests.Add(-1)
@@ -61,8 +61,8 @@ func (d *Driver) Ask(a *Asking) error {
 	return nil
 }
 
-// Forget ends the waiting for an answer; of the request nobody knows what becomes. It
-// reports false if the answer was told, or is being told, already.
+// Forget stops waiting for an answer; the request's outcome is unknown. It reports false if
+// the answer has been, or is being, delivered.
 func (a *Asking) Forget() bool {
 	if !a.end() {
 		return false
@@ -72,7 +72,7 @@ func (a *Asking) Forget() bool {
 	return true
 }
 
-// end makes sure that only one answer is told. It reports whether there was none yet.
+// end ensures that only one answer is delivered. It reports whether there was none yet.
 func (a *Asking) end() bool {
 	if !a.over.CompareAndSwap(false, true) {
 		return false
@@ -126,8 +126,8 @@ func (d *Driver) forget(a *Asking) {
 	}
 }
 
-// reply answers all who wait for a request. A refusal speaks of one asking only, and
-// nothing says of which: if several wait none of them may believe it.
+// reply answers everyone waiting for a request. A refusal applies to only one asking and
+// does not say which: if several are waiting, none may trust it.
 func (d *Driver) reply(e protocols.Reply) {
 	name := call{e.Client, e.Request}
 	waiting := d.waiting[name]
@@ -142,7 +142,7 @@ func (d *Driver) reply(e protocols.Reply) {
 	d.tell(waiting, answer)
 }
 
-// tell tells all that wait for one answer.
+// tell gives one answer to all its waiters.
 func (d *Driver) tell(waiting []*Asking, answer Answer) {
 	for _, a := range waiting {
 		a.tell(answer)

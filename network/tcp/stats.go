@@ -8,14 +8,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// counters are those of a driver; peerCounters those of its dealings with one peer.
+// counters are a driver's counters; peerCounters are its counters for one peer.
 type counters struct{ steps, accepted, rejected atomic.Uint64 }
 
 type peerCounters struct {
 	sent, received, lost, bytesOut, bytesIn, connects, breaks atomic.Uint64
 }
 
-// Stats is what a driver has done so far, and what waits.
+// Stats is what a driver has done so far, and what is queued.
 type Stats struct {
 	// Steps counts the steps of the node. Accepted counts the connections that
 	// came in, Rejected those of them that were turned away.
@@ -30,12 +30,12 @@ type Stats struct {
 // PeerStats are the figures of one peer.
 type PeerStats struct {
 	ID protocols.NodeID
-	// Connected reports whether there is a connection now; Connects and Breaks
-	// count how often there came to be one, and how often it broke.
+	// Connected reports whether there is a connection now; Connects and Breaks count how
+	// often one was established, and how often it broke.
 	Connected        bool
 	Connects, Breaks uint64
-	// Sent and Received count messages, Lost those that were wanted to be sent
-	// and for which there was no connection or no room.
+	// Sent and Received count messages, Lost those that could not be sent for lack of a
+	// connection or of room.
 	Sent, Received, Lost uint64
 	BytesOut, BytesIn    uint64
 	// Queued is how many bytes wait for a connection, or for the peer.

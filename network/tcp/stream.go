@@ -20,15 +20,15 @@ import (
 type stream struct {
 	peer *peer
 	conn net.Conn
-	// life is that of the peer's process, began when the connection was agreed upon,
+	// life is the life of the peer's process, began is when the connection was agreed upon,
 	// heard how long after that the last frame came.
 	life  uint64
 	began time.Time
 	heard atomic.Int64
 	// dialed: this node dialed, and so has to confirm.
 	dialed bool
-	// said and learnt are how many writes this node's disk holds for good, and the
-	// peer's, as one told the other last.
+	// said and learnt are how many writes this node's disk and the peer's hold durably, as
+	// each last told the other.
 	said, learnt uint64
 
 	wake chan struct{}
@@ -46,8 +46,8 @@ func newStream(p *peer, conn net.Conn, life uint64, dialed bool) *stream {
 	}
 }
 
-// isAlive reports whether the peer still sends signs of life: who has nothing to say
-// sends one at least every other KeepAlive.
+// isAlive reports whether the peer still sends signs of life: an idle peer sends one at
+// least every other KeepAlive.
 func (s *stream) isAlive() bool {
 	quiet := time.Since(s.began) - time.Duration(s.heard.Load())
 	return quiet < 3*s.peer.driver.config.Limits.KeepAlive
@@ -69,8 +69,7 @@ func (s *stream) fail(why error) {
 	})
 }
 
-// run reads until the stream is over, and then tells the peer of it: what was
-// read comes first.
+// run reads until the stream ends, and then notifies the peer, after the messages read.
 func (s *stream) run() {
 	defer s.peer.driver.all.Done()
 	var writer sync.WaitGroup
@@ -123,8 +122,8 @@ func (s *stream) write() error {
 	}
 }
 
-// count adds to a frame how many writes the disk holds, if that is news to the peer. What the
-// frame says may rest on them.
+// count adds to a frame how many writes the disk holds, if the peer does not know yet. The
+// frame's content may depend on them.
 func (s *stream) count(frame []byte) []byte {
 	forced := s.peer.driver.forced()
 	if forced == notCounted || forced == s.said {
@@ -134,7 +133,7 @@ func (s *stream) count(frame []byte) []byte {
 	return binary.BigEndian.AppendUint64(append(frame, 0, 0, 0, 0), forced)
 }
 
-// next returns what waits for the peer, and gives back what it returned before.
+// next returns the frames queued for the peer, and recycles the ones it returned before.
 func (s *stream) next(used [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
@@ -153,7 +152,7 @@ func (s *stream) read() error {
 	for {
 		now := time.Now()
 		s.heard.Store(int64(now.Sub(s.began)))
-		// To set it is not free, and need not be exact.
+		// Setting it has a cost, and it need not be exact.
 		if deadline.Sub(now) < limits.Silence-limits.Silence/8 {
 			deadline = now.Add(limits.Silence)
 			if err := s.conn.SetReadDeadline(deadline); err != nil {

@@ -86,7 +86,7 @@ func (c Catalog) Names() []string {
 	return names
 }
 
-// Lookup returns the protocol of a name.
+// Lookup returns the protocol with a given name.
 func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 	if at := slices.Index(c.Names(), name); at >= 0 {
 		return c[at], nil
@@ -107,7 +107,7 @@ func (c Catalog) Mutants() []protocols.Mutant {
 	return slices.Concat(all, recipes.Mutants(), mutant.Generic())
 }
 
-// Mutant returns the mutant of a name.
+// Mutant returns the mutant with a given name.
 func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 	var names []string
 	for _, m := range c.Mutants() {

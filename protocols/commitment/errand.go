@@ -10,24 +10,24 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Errand is what a client has asked for, and what its coordinator has heard from
-// those who carry it out. The client must be told only what is surely so.
+// Errand is what a client has asked for, and what its coordinator has heard from the
+// participants. The client must be told only what is certain.
 type Errand struct {
 	Client      protocols.ClientID
 	Request     uint64
 	Begun       time.Duration
 	Parts       []resource.Part
 	Conditional bool
-	// Results are those of the parts, Earlier how many were carried out before.
+	// Results are the parts' results, Earlier how many parts were carried out before.
 	Results [][]machine.Result
 	Earlier int
-	// Refusal is what the client is told if it is aborted. Silent: it must not
-	// be told anything, for its request may have been carried out.
+	// Refusal is what the client is told on abort. Silent: it must not be told anything,
+	// because its request may have been carried out.
 	Refusal string
 	Silent  bool
 }
 
-// Answer is what came of a participant's commands.
+// Answer is the outcome of a participant's commands.
 type Answer struct {
 	Results []machine.Result
 	// Refusal is why it cannot be done, "" if it can.
@@ -42,7 +42,7 @@ func (e *Errand) Undertaking() protocols.Undertaking {
 	return protocols.Undertaking{Client: e.Client, Request: e.Request, Participants: resource.Nodes(e.Parts)}
 }
 
-// Mixed reports whether there are several participants of which some only read.
+// Mixed reports whether there are several participants, some of them read-only.
 func (e *Errand) Mixed() bool {
 	return len(e.Parts) > 1 && slices.ContainsFunc(e.Parts, func(p resource.Part) bool { return p.ReadsOnly() })
 }
@@ -64,7 +64,7 @@ func (e *Errand) RequestTo(id resource.ID, node protocols.NodeID) resource.Reque
 	return r
 }
 
-// Keep keeps what the client is to be told of a part.
+// Keep stores a part's answer for the client.
 func (e *Errand) Keep(from protocols.NodeID, answer Answer) {
 	if e.Results == nil {
 		e.Results = make([][]machine.Result, len(e.Parts))
@@ -84,8 +84,8 @@ func (e *Errand) Tell(decision resource.Decision, out *protocols.Effects) {
 	switch {
 	case e.Client == 0: // asked in an earlier life
 	case decision == resource.Commit && !e.complete():
-		// Another has led it to its end, and who knows the results has not
-		// been heard of.
+		// Another node finished it, and the node that knows the results has not been heard
+		// from.
 	case decision == resource.Commit || e.Earlier == len(e.Parts):
 		out.Reply(e.Client, e.Request, e.Result())
 	case !e.Silent:

@@ -10,21 +10,21 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Phase is how far is who leads a transaction. Protocols have phases of their own
+// Phase is how far a transaction's leader has got. Protocols have phases of their own
 // between these.
 type Phase string
 
 // The phases that all have.
 const (
-	// Performing and Executing: those who take part are to execute, one alone for
-	// good, several until they are asked to vote.
+	// Performing and Executing: the participants are to execute, a sole one definitively,
+	// several until they are asked to vote.
 	Performing Phase = "performing"
 	Executing  Phase = "executing"
-	// Telling: it is decided, and not all are known to know.
+	// Telling: it is decided, but not all are known to have learned that.
 	Telling Phase = "telling"
 )
 
-// Lead is a transaction as its coordinator sees it, or who stands in for it.
+// Lead is a transaction as seen by its coordinator or a stand-in.
 type Lead struct {
 	Transaction resource.ID
 	Phase       Phase
@@ -35,7 +35,7 @@ type Lead struct {
 	Rounds   int
 	Late     Late
 	Decision resource.Decision
-	// Errand is the client's, the coordinator's only.
+	// Errand is the client's errand; only the coordinator has it.
 	Errand Errand
 }
 
@@ -47,8 +47,8 @@ func (l *Lead) Enter(phase Phase, awaited []protocols.NodeID) {
 	l.Phase, l.Awaited, l.Rounds = phase, slices.Clone(awaited), 0
 }
 
-// Overdue counts how often those who did not answer have been waited for in vain, and
-// tells whether that is enough in this phase.
+// Overdue counts the timeouts spent waiting for missing answers, and reports whether there
+// have been enough in this phase.
 func (l *Lead) Overdue(p Patience) bool {
 	most := p.After(l.Late).TimeoutTicks
 	l.Rounds = min(l.Rounds+1, most) // more make no difference
@@ -65,15 +65,15 @@ func (l *Lead) Answered(from protocols.NodeID) bool {
 	return at >= 0
 }
 
-// Serves reports whether it is about a client's request, and not over.
+// Serves reports whether the transaction is for a client's request and not yet over.
 func (l *Lead) Serves(r protocols.Requested) bool {
 	return l.Errand.Client == r.Client && l.Errand.Request == r.Request && l.Phase != Telling
 }
 
-// Patience is how long is waited for others, the same in every life.
+// Patience is how long a node waits for others, the same in every life.
 type Patience struct {
-	// Tick is the time between two attempts to reach somebody; after TimeoutTicks
-	// of them he is taken for dead.
+	// Tick is the time between two attempts to reach a node; after TimeoutTicks of them it
+	// is presumed dead.
 	Tick         time.Duration
 	TimeoutTicks int
 }
@@ -83,14 +83,14 @@ func PatienceOf(r *protocols.Reader) Patience {
 	return Patience{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 
-// Settles is in how many ticks, once all is well, a transaction is decided: a stand-in
+// Settles is how many ticks a transaction takes to be decided once all is well: a stand-in
 // has waited, been outbid and tried again, or several have.
 func Settles(parameters map[string]string) int {
 	ticks, _ := strconv.Atoi(parameters["timeout"]) // PatienceOf has checked it
 	return 10 * ticks
 }
 
-// Late tells whoever leads ballots whether to wait longer for answers.
+// Late tells a ballot leader whether to wait longer for answers.
 type Late struct {
 	// Count is how many ballots were given up before an answer came, as far as it
 	// matters.
@@ -106,29 +106,29 @@ const lateMost = 6
 // GiveUp notes that a ballot is given up because too few have answered.
 func (l *Late) GiveUp(b Ballot) { l.GaveUp = b }
 
-// Hear takes an answer to a ballot that is not led any more.
+// Hear takes an answer to a ballot that the node no longer leads.
 func (l *Late) Hear(b Ballot) {
 	if b != 0 && b == l.GaveUp {
 		l.Count, l.GaveUp = min(l.Count+1, lateMost), 0
 	}
 }
 
-// After is the patience of whoever has given up so many ballots too early. It doubles
-// with each: where a round trip takes longer than the timeout, who always waits as long
-// gives up for ever just before it would have heard (Dwork, Lynch and Stockmeyer,
+// After is the patience of a leader that has given up this many ballots too early. It
+// doubles with each: if a round trip takes longer than the timeout, a leader with a fixed
+// timeout always gives up just before the answer arrives (Dwork, Lynch and Stockmeyer,
 // "Consensus in the presence of partial synchrony", JACM 1988).
 func (p Patience) After(late Late) Patience {
 	p.TimeoutTicks <<= late.Count
 	return p
 }
 
-// Timeout is the time after which somebody is taken for dead.
+// Timeout is the time after which a node is presumed dead.
 func (p Patience) Timeout() time.Duration { return time.Duration(p.TimeoutTicks) * p.Tick }
 
 // TimerLead: time to ask again those who did not answer. Its key is the transaction.
 const TimerLead = "lead"
 
-// AskLater sees to it that those who do not answer will be asked once more.
+// AskLater arranges for nodes that do not answer to be asked again.
 func (l *Lead) AskLater(p Patience, out *protocols.Effects) {
 	interval := p.Tick
 	if l.Phase == Performing || l.Phase == Telling {
@@ -137,8 +137,8 @@ func (l *Lead) AskLater(p Patience, out *protocols.Effects) {
 	out.SetTimer(TimerOf(TimerLead, l.Transaction), interval, interval)
 }
 
-// Ballot numbers the attempts to bring a transaction to its end: a count, and in
-// the lower bits who makes the attempt. 0 is before all.
+// Ballot numbers the attempts to finish a transaction: a count, and in the lower bits the
+// node making the attempt. 0 precedes all others.
 type Ballot uint64
 
 // NewBallot puts a ballot together.

@@ -22,7 +22,7 @@ type Share struct {
 	Finished resource.Finished
 }
 
-// NewShare is a node's part in a transaction of which it was asked.
+// NewShare is a node's part in a transaction it was asked to join.
 func NewShare(id resource.ID, task Task) Share {
 	return Share{Transaction: id, State: Working, Task: task}
 }
@@ -36,16 +36,15 @@ func (s Share) ToKeep() Share {
 	return s
 }
 
-// TimerShare: nothing was heard of a transaction's leader. Its key is the
-// transaction.
+// TimerShare: nothing was heard from a transaction's leader. Its key is the transaction.
 const TimerShare = "process"
 
 // patienceMost bounds by how much patience grows.
 const patienceMost = 2
 
-// Watch starts the timeout of the transaction's leader anew. A node waits the
-// longer the later it stands among those who may stand in for the leader, and the
-// more often it has waited in vain, so that two seldom do at once.
+// Watch restarts the timeout for the transaction's leader. A node waits longer the later it
+// comes among the leader's possible stand-ins, and the more often it has waited in vain, so
+// that two seldom take over at once.
 func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *protocols.Effects) {
 	rank := max(slices.Index(among, s.Self), 0)
 	half := p.After(share.Late).Timeout() / 2
@@ -53,8 +52,8 @@ func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *pr
 	out.SetTimer(TimerOf(TimerShare, share.Transaction), shortest, shortest+half)
 }
 
-// Again returns what is to be answered to a request about a transaction that is
-// over here, and whether it is: Vote is "" if there is nothing to be said.
+// Again returns the answer to a request about a transaction that is over here, and whether
+// it is over: Vote is "" if there is nothing to say.
 func (s *Site) Again(task Task, r *resource.Request) (answer Reported, over bool) {
 	answer.Transaction = r.Transaction
 	decision, over := s.Store.IsOver(r.Transaction)
@@ -70,8 +69,8 @@ func (s *Site) Again(task Task, r *resource.Request) (answer Reported, over bool
 	return answer, over
 }
 
-// Resolved returns how a transaction was decided, as a log says. The store does not
-// remember it of one that is below its coordinator's watermark.
+// Resolved returns how a transaction was decided, according to a log. The store forgets
+// this for transactions below their coordinator's watermark.
 func Resolved(log []protocols.Record, id resource.ID) resource.Decision {
 	for _, record := range log {
 		if r, ok := record.(resource.Resolved); ok && r.Transaction == id {
@@ -134,16 +133,15 @@ type Order struct {
 	Watermark uint64
 }
 
-// Reported is what a participant answers to an Order, or to the question for its
-// vote.
+// Reported is a participant's answer to an Order, or to a request for its vote.
 type Reported struct {
 	Transaction resource.ID
 	Vote        resource.Vote
 	Answer      Answer
 }
 
-// Pending is what is being put on disk about a transaction, and what is to be said
-// when it is there.
+// Pending is what is being written to disk about a transaction, and what is to be sent once
+// it is there.
 type Pending struct {
 	// Mark is that of the latest force.
 	Mark uint64
@@ -163,7 +161,7 @@ func (s *Site) Force(p *Pending, id resource.ID, record protocols.Record, what s
 	p.Mark = s.Journal.Mark
 }
 
-// Say sends what is true only once all that is being forced is on disk.
+// Say sends a message that is true only once everything being forced is on disk.
 func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if p.Mark <= s.Written {
 		s.Send(to, message, out)
@@ -172,7 +170,7 @@ func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, o
 	p.Held = append(p.Held, Held{Mark: p.Mark, To: to, Message: message})
 }
 
-// Release sends of what was held what the disk now bears out.
+// Release sends the held messages that the disk now backs.
 func (s *Site) Release(p *Pending, out *protocols.Effects) {
 	done := 0
 	for done < len(p.Held) && p.Held[done].Mark <= s.Written {
@@ -182,13 +180,13 @@ func (s *Site) Release(p *Pending, out *protocols.Effects) {
 	p.Held = slices.Delete(p.Held, 0, done)
 }
 
-// Where no vote decides: the only participant of a transaction commits it, or
-// refuses it for good, by itself; and who has only read is done with its vote.
+// Cases that no vote decides: a transaction's only participant commits it, or refuses it
+// for good, by itself; and a read-only participant is finished once it has voted.
 
-// Execute executes a request for the first time, or again after it had to wait for
-// locks. It returns what the coordinator is to be told, if that is known: it is not yet
-// if the request waits, or if nobody else takes part and the end of it, for good, is
-// being forced; then the Journal has what.
+// Execute executes a request for the first time, or again after it had to wait for locks.
+// It returns the answer for the coordinator, if known. It is not yet known if the request
+// is waiting, or if there is no other participant and the final outcome is being forced;
+// the Journal is then given what.
 func (s *Site) Execute(share *Share, r *resource.Request, what string, out *protocols.Effects) (answer Reported, known bool) {
 	o := s.Store.Execute(*r)
 	NoteBlocked(r, o, out)
@@ -227,9 +225,8 @@ func (s *Site) Finished(record resource.Finished, out *protocols.Effects) (Repor
 	return done, free
 }
 
-// performedAgain tells once more what came of a transaction that only this node
-// took part in. If the client has asked for something else since, nobody waits
-// for it.
+// performedAgain repeats the outcome of a transaction that only this node took part in. If
+// the client has asked for something else since, nobody waits for it.
 func (s *Site) performedAgain(r *resource.Request, decision resource.Decision) Reported {
 	done := Reported{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
 	if session := s.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
@@ -241,9 +238,9 @@ func (s *Site) performedAgain(r *resource.Request, decision resource.Decision) R
 	return done
 }
 
-// ReadOnly gives up the locks of who has only read, with its vote: all locks of the
-// transaction were taken by now. What becomes of it is not this node's affair. It
-// returns the requests that may get their locks.
+// ReadOnly releases a read-only participant's locks when it votes: the transaction has
+// taken all its locks by now. Its outcome does not concern this node. It returns the
+// requests that may get their locks.
 func (s *Site) ReadOnly(id resource.ID, task Task, out *protocols.Effects) []resource.Request {
 	if task == TaskPerform {
 		return s.Store.Release(id)
@@ -252,14 +249,14 @@ func (s *Site) ReadOnly(id resource.ID, task Task, out *protocols.Effects) []res
 	return s.Store.Leave(id)
 }
 
-// About is what is about one transaction.
+// About is an item that concerns one transaction.
 type About interface{ About() resource.ID }
 
-// Sorted holds what is about transactions, one a transaction, by their IDs.
+// Sorted holds one item per transaction, sorted by ID.
 type Sorted[T About] []T
 
-// Find returns what is about a transaction, nil if nothing is. The pointer is good
-// until something is added or dropped.
+// Find returns a transaction's item, nil if there is none. The pointer is valid until
+// something is added or dropped.
 func (s Sorted[T]) Find(id resource.ID) *T {
 	at, found := s.Place(id)
 	if !found {
@@ -268,19 +265,19 @@ func (s Sorted[T]) Find(id resource.ID) *T {
 	return &s[at]
 }
 
-// Place returns where it stands, or would.
+// Place returns the item's index, or where it would go.
 func (s Sorted[T]) Place(id resource.ID) (at int, found bool) {
 	return slices.BinarySearchFunc(s, id, func(t T, id resource.ID) int { return cmp.Compare(t.About(), id) })
 }
 
-// Add adds what is about a transaction that nothing is about yet.
+// Add adds an item for a transaction that has none yet.
 func (s *Sorted[T]) Add(t T) *T {
 	at, _ := s.Place(t.About())
 	*s = slices.Insert(*s, at, t)
 	return &(*s)[at]
 }
 
-// Remove takes out what is about a transaction, and reports whether anything was.
+// Remove removes a transaction's item, and reports whether there was one.
 func (s *Sorted[T]) Remove(id resource.ID) bool {
 	at, found := s.Place(id)
 	if found {
@@ -289,7 +286,7 @@ func (s *Sorted[T]) Remove(id resource.ID) bool {
 	return found
 }
 
-// Drop takes out what is about a transaction, and stops its timer.
+// Drop removes a transaction's item, and stops its timer.
 func (s *Sorted[T]) Drop(id resource.ID, timer string, out *protocols.Effects) {
 	if s.Remove(id) {
 		out.CancelTimer(TimerOf(timer, id))

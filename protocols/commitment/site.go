@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Site is a node without its protocol: what it owns, its log, the numbers of what
-// it coordinates, and what it has to say to itself.
+// Site is a node without its protocol: what it owns, its log, the numbers of the
+// transactions it coordinates, and its messages to itself.
 type Site struct {
 	// Self, Ownership and SnapshotEvery are the same in every life.
 	Self          protocols.NodeID
@@ -20,7 +20,7 @@ type Site struct {
 	Store   resource.Store
 	Journal resource.Journal
 	Numbers resource.Numbers
-	// Early holds what clients asked before there was a number for it.
+	// Early holds client requests that came before a number was available.
 	Early []protocols.Requested
 	// Written is the mark of the latest Persist that is done.
 	Written uint64
@@ -34,16 +34,16 @@ type Site struct {
 
 // Protocol is what a Site leaves to its protocol.
 type Protocol interface {
-	// Recover takes up what the disk kept. It calls Reserve.
+	// Recover loads what the disk kept. It calls Reserve.
 	Recover(found resource.Recovered, disk protocols.Disk, out *protocols.Effects)
-	// Busy tells that what a client asks for is under way, so that nothing is to
-	// be begun.
+	// Busy reports whether a client's request is already in progress, so that nothing
+	// should be started.
 	Busy(r protocols.Requested, out *protocols.Effects) bool
 	// Begin begins a transaction for a client.
 	Begin(id resource.ID, errand Errand, out *protocols.Effects)
 	Receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects)
-	// Forced goes on with a transaction of which a record is on disk now; what is
-	// as it was given to the Journal.
+	// Forced continues a transaction whose record is now on disk; what is the value that
+	// was given to the Journal.
 	Forced(id resource.ID, what string, out *protocols.Effects)
 	Fire(timer protocols.Timer, out *protocols.Effects)
 	// Table returns what a snapshot must hold beside the store.
@@ -58,8 +58,8 @@ func Parameters() []protocols.Parameter {
 	}
 }
 
-// Milestones are those of votes and decisions. The vote of a participant where a
-// transaction only reads is not among them: no scenario has such a transaction.
+// Milestones are the milestones of votes and decisions. They omit the vote of a read-only
+// participant: no scenario has such a transaction.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(protocols.Begun),
@@ -85,8 +85,7 @@ func NewSite(r *protocols.Reader) (Site, error) {
 	return s, err
 }
 
-// Resource implements protocols.Participant. Of what a damaged disk has kept
-// nothing is shown.
+// Resource implements protocols.Participant. It shows nothing from a damaged disk.
 func (s *Site) Resource() protocols.Resource {
 	if s.Halted {
 		return nil
@@ -136,10 +135,10 @@ func (s *Site) recovered(p Protocol, disk protocols.Disk, out *protocols.Effects
 	p.Recover(found, disk, out)
 }
 
-// whatReserved is what waits for a reservation, as the Journal is told.
+// whatReserved tells the Journal that a reservation is being waited for.
 const whatReserved = "reserved"
 
-// Reserve has numbers for transactions put on disk before they run out.
+// Reserve reserves transaction numbers on disk before they run out.
 func (s *Site) Reserve(out *protocols.Effects) {
 	if reservation, needed := s.Numbers.Reserve(); needed {
 		s.Journal.Force(reservation, 0, whatReserved, out)
@@ -219,7 +218,7 @@ func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Eff
 	Note(protocols.Decided, id, string(decision), out)
 }
 
-// NoteBlocked tells that a request meets the lock of a transaction in doubt.
+// NoteBlocked notes that a request is blocked by the lock of an in-doubt transaction.
 func NoteBlocked(r *resource.Request, outcome resource.Outcome, out *protocols.Effects) {
 	if outcome.Blocker == 0 {
 		return

@@ -1,7 +1,7 @@
 // Package hint helps a person who mistyped a name.
 //
-// Invariants: what is proposed is one of the known names; of equally good ones
-// it is the first; the work is in proportion to the length of the names.
+// Invariants: a suggestion is always a known name; ties go to the first; the work is
+// proportional to the length of the names.
 //
 // The package is pure, and imports nothing of this module, so that whoever
 // reports bad input can use it.
@@ -13,8 +13,8 @@ import (
 	"unicode/utf8"
 )
 
-// Nearest returns the known name that is most like the given one, "" if none is
-// like it: one letter may be wrong, of longer names every third.
+// Nearest returns the known name most like the given one, "" if none is similar: one letter
+// may be wrong, or every third in longer names.
 func Nearest(name string, known []string) string {
 	best, least := "", 1+max(1, utf8.RuneCountInString(name)/3)
 	for _, candidate := range known {
@@ -30,8 +30,7 @@ func Nearest(name string, known []string) string {
 	return best
 }
 
-// For ends the message that there is nothing of a name: with the nearest name
-// that there is, or with all of them.
+// For returns the end of an unknown-name message: the nearest known name, or all of them.
 func For(name string, known []string) string {
 	if nearest := Nearest(name, known); nearest != "" {
 		return fmt.Sprintf("did you mean %q?", nearest)
@@ -42,9 +41,8 @@ func For(name string, known []string) string {
 	return "there are: " + strings.Join(known, ", ")
 }
 
-// distance is the edit distance of two short texts, in which two letters
-// swapped count as one edit (optimal string alignment); of long texts only a
-// lower bound.
+// distance is the edit distance of two short texts, in which two letters swapped count as
+// one edit (optimal string alignment); for long texts it is only a lower bound.
 func distance(a, b string) int {
 	x, y := []rune(a), []rune(b)
 	const longest = 64

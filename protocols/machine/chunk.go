@@ -9,14 +9,14 @@ import (
 	"quorumlab/protocols/state"
 )
 
-// A snapshot may be too large for one message. It is then sent as a series of
-// chunks, of which the receiver can tell whether they belong together and are
-// complete: each names the whole by its digest.
+// A snapshot may be too large for one message. It is then sent as a series of chunks. Each
+// names the whole by its digest, so the receiver can tell whether they belong together and
+// are complete.
 
 // Chunk is one record of the series that a snapshot is cut into.
 type Chunk struct {
-	// Series is the digest of the whole snapshot; of a large one, that of its sessions and its
-	// last part.
+	// Series is the digest of the whole snapshot or, for a large one, of its sessions and
+	// its last part.
 	Series uint64
 	// Position counts from 1 to Total.
 	Position, Total uint32
@@ -33,8 +33,8 @@ type SessionsPart struct {
 	Forgotten protocols.ClientID
 }
 
-// Divisible is a state machine whose snapshots can be cut. The snapshot of one
-// that is not makes one chunk, however large.
+// Divisible is a state machine whose snapshots can be split. Any other machine's snapshot
+// makes one chunk, however large.
 type Divisible interface {
 	protocols.StateMachine
 	// Divide cuts a snapshot into at least one part, always the same for equal
@@ -42,8 +42,8 @@ type Divisible interface {
 	// its smallest pieces allow. If snapshots are protocols.Sized, each part says
 	// which revision of the state it belongs to.
 	Divide(snapshot protocols.Record, size int) []protocols.Record
-	// Unite returns the snapshot from whose parts, in order, these are. The
-	// error says what is wrong with them.
+	// Unite reassembles a snapshot from its parts, given in order. The error says what is
+	// wrong with them.
 	Unite(parts []protocols.Record) (protocols.Record, error)
 }
 
@@ -82,8 +82,8 @@ func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	return chunks
 }
 
-// digestedMost is the size of the largest snapshot that is read whole to name its series. That of
-// a million keys would stop the node for a quarter of a second.
+// digestedMost is the size of the largest snapshot that is read whole to name its series. A
+// snapshot of a million keys would stall the node for a quarter of a second.
 const digestedMost = 1 << 20
 
 // partHead is the most that a part takes beside its entries: the type, and the
@@ -118,7 +118,7 @@ func divideSessions(whole SessionsSnapshot, size int, encoder *state.Encoder) []
 // digestPiece is how many bytes of a snapshot are made at once to take its digest.
 const digestPiece = 64 << 10
 
-// digest returns the digest of a snapshot's canonical bytes, and how many they are.
+// digest returns the digest of a snapshot's canonical bytes, and their number.
 func digest(encoder *state.Encoder, whole SessionsSnapshot) (sum uint64, length int) {
 	hash := fnv.New64a()
 	err := encoder.Pieces(whole, digestPiece, func(piece []byte) error {
@@ -136,7 +136,7 @@ func digest(encoder *state.Encoder, whole SessionsSnapshot) (sum uint64, length 
 // empty.
 type Assembly struct {
 	Series uint64
-	// Total is 0 as long as there is nothing.
+	// Total is 0 while the assembly is empty.
 	Total uint32
 	Parts []protocols.Record
 }
@@ -145,9 +145,9 @@ type Assembly struct {
 // when there is none.
 func (a *Assembly) Next() uint32 { return uint32(len(a.Parts)) + 1 }
 
-// Add takes a chunk, and reports whether the series is complete. One that is
-// there already changes nothing. The first of another series replaces what there
-// is; any other that does not fit is an error, and changes nothing.
+// Add takes a chunk, and reports whether the series is complete. A duplicate changes
+// nothing. The first chunk of another series replaces the contents; any other that does not
+// fit is an error, and changes nothing.
 func (a *Assembly) Add(chunk Chunk) (complete bool, err error) {
 	known := a.Total > 0 && chunk.Series == a.Series && chunk.Total == a.Total
 	switch {
@@ -166,9 +166,9 @@ func (a *Assembly) Add(chunk Chunk) (complete bool, err error) {
 	return a.Next() > a.Total, nil
 }
 
-// Join returns the snapshot that a complete assembly is of. An error says that
-// it is not one of a Sessions over such a state machine. That its digest is the one which
-// the chunks bear is not asked: a peer of another version may know more fields or fewer.
+// Join returns the snapshot in a complete assembly. An error says that it is not a snapshot
+// of a Sessions over such a state machine. Its digest is not checked against the one in the
+// chunks: a peer of another version may know more fields or fewer.
 func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	if a.Total == 0 || a.Next() <= a.Total {
 		return nil, fmt.Errorf("machine: %d of %d chunks of a snapshot", len(a.Parts), a.Total)
@@ -205,9 +205,9 @@ func (s *Sessions) unite(parts []protocols.Record) (whole SessionsSnapshot, err 
 	return whole, nil
 }
 
-// Weight tells when a log is long enough for a snapshot by its bytes: a log that is cut
-// by the number of its commands alone would take any amount of memory where they are
-// large. It counts what was executed since the last snapshot.
+// Weight decides by size in bytes when a log is long enough for a snapshot: a log cut only
+// by its number of commands could take any amount of memory if they are large. It counts
+// what was executed since the last snapshot.
 type Weight struct {
 	// Bytes were executed since then; Room is how many may be, 0 for weightRoom.
 	Bytes, Room int
@@ -216,10 +216,10 @@ type Weight struct {
 }
 
 const (
-	// weightRoom is how many bytes of commands a log may have at least.
+	// weightRoom is the minimum allowance of command bytes in a log.
 	weightRoom = 32 << 20
-	// WeightKept is the most bytes that a log keeps from before a snapshot, for those who
-	// lag.
+	// WeightKept is the most bytes that a log keeps from before a snapshot, for lagging
+	// nodes.
 	WeightKept = 4 << 20
 )
 
@@ -234,18 +234,18 @@ func SizeOf(what any) int {
 // Add counts a command that was executed.
 func (w *Weight) Add(command protocols.Command) { w.Bytes += SizeOf(command) }
 
-// Full tells whether it is time for a snapshot; where that has to wait, times is how
-// many times later than else.
+// Full reports whether it is time for a snapshot; where that has to wait, times multiplies
+// the usual threshold.
 func (w *Weight) Full(times uint64) bool {
 	return w.Bytes >= weightRoom && uint64(w.Bytes) >= times*uint64(max(w.Room, weightRoom))
 }
 
-// Due tells whether it is time for a snapshot: the log has enough commands, and is not small
-// beside what there is to write, or it is Full.
+// Due reports whether it is time for a snapshot: the log has enough commands and is not
+// small compared with the state to write, or it is Full.
 func (w *Weight) Due(enough bool) bool { return enough && w.Bytes >= w.Room/4 || w.Full(1) }
 
-// Begin begins anew after a snapshot. A large one takes long to write, so the log may
-// become as large as it is until the next.
+// Begin starts over after a snapshot. A large one takes long to write, so the log may grow
+// to the snapshot's size before the next.
 func (w *Weight) Begin(snapshot protocols.Record) {
 	*w = Weight{}
 	size := SizeOf(snapshot)
@@ -257,8 +257,8 @@ func (w *Weight) Begin(snapshot protocols.Record) {
 	}
 }
 
-// Stagger has one of several who execute the same commands begin at its own distance from the
-// next snapshot, so that they do not all write theirs at once.
+// Stagger starts each of several nodes that execute the same commands at its own distance
+// from the next snapshot, so that they do not all write theirs at once.
 func (w *Weight) Stagger(position, of int) { w.Bytes = cmp.Or(w.Room/4, weightRoom) / of * position }
 
 // Size implements protocols.Sized, for the state machine's part.

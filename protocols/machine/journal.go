@@ -8,8 +8,8 @@ import (
 	"quorumlab/protocols/pages"
 )
 
-// Journal executes what a KV does, for many keys. It numbers its changes: equal logs give equal
-// numbers.
+// Journal executes the same commands as a KV, for many keys. It numbers its changes: equal
+// logs give equal numbers.
 type Journal struct {
 	Values pages.Map
 	// Revision is the number of commands that changed something.
@@ -17,8 +17,8 @@ type Journal struct {
 	Marked   Marked
 }
 
-// Marked is what a Journal held at the last Mark. It goes when much has changed since, so that it
-// holds little memory.
+// Marked is what a Journal held at the last Mark. It is dropped when much has changed
+// since, so that it uses little memory.
 type Marked struct {
 	Name     string
 	Revision uint64
@@ -26,14 +26,14 @@ type Marked struct {
 	Bytes    int // of commands since then
 }
 
-// After so many changes, or bytes of commands, a mark goes.
+// A mark is dropped after this many changes, or bytes of commands.
 const (
 	markChanges = 1024
 	markBytes   = 32 << 20
 )
 
-// JournalPages is the record that Journal.Snapshot returns. Its name changes when what stands in a
-// page means something else: older ones are then refused.
+// JournalPages is the record that Journal.Snapshot returns. Its name changes when the
+// meaning of a page's content does: older ones are then refused.
 type JournalPages struct {
 	Revision uint64
 	Values   pages.Map

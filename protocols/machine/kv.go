@@ -16,8 +16,8 @@ type Op string
 const (
 	// Get reads Key: Found tells whether it has a value, Value holds it.
 	Get Op = "get"
-	// Put writes Value to Key. Its result is the zero Result: a blind write
-	// tells nothing of what was there before.
+	// Put writes Value to Key. Its result is the zero Result: a blind write reveals nothing
+	// about the previous value.
 	Put Op = "put"
 	// CAS (compare and swap) writes Value to Key if Key has the value
 	// Expect; with Absent, if Key has no value at all (Expect is then
@@ -32,15 +32,15 @@ const (
 	// sum would be below zero or too large. Swapped tells whether it did it;
 	// Found and Value tell what was there before.
 	Add Op = "add"
-	// Append puts Value at the end of the list that Key holds, whose elements
-	// Separator parts. Like that of a Put its result is the zero Result.
+	// Append puts Value at the end of the list that Key holds, whose elements are delimited
+	// by Separator. As with a Put, its result is the zero Result.
 	Append Op = "append"
-	// Mark has each Journal keep what it holds at this place of the log, for a while. Value
-	// names the mark. It is no operation for clients.
+	// Mark has each Journal keep what it holds at this position in the log, for a while.
+	// Value names the mark. It is not a client operation.
 	Mark Op = "mark"
 )
 
-// Separator stands between the elements of a list; no element holds it.
+// Separator separates the elements of a list; no element contains it.
 const Separator = " "
 
 // Command is what a client asks of a KV.
@@ -82,8 +82,8 @@ type KVSnapshot struct {
 // NewKV returns an empty KV.
 func NewKV() *KV { return &KV{Values: map[string]string{}} }
 
-// For returns what makes the state machine that a protocol replicates in the lab, with values
-// for some keys: its own, or a KV.
+// For returns a constructor for the state machine that a protocol replicates in the lab,
+// with values for some keys: the protocol's own, or a KV.
 func For(protocol protocols.Protocol, initial map[string]string) func() protocols.StateMachine {
 	return func() protocols.StateMachine {
 		if protocol.Machine != nil {
@@ -107,7 +107,7 @@ type values interface {
 	remove(key string) bool
 }
 
-// nothing is the result of what tells nothing: made once, not for each Put.
+// nothing is the empty result: made once, not for each Put.
 var nothing protocols.Result = Result{}
 
 // apply executes a Command or a Transaction.
@@ -213,9 +213,9 @@ func compareAndSwap(m values, c Command) Result {
 	return result
 }
 
-// Siblings stands between the values of one Result that holds several: those of
-// writes none of which has seen the others, in an order that all nodes agree on.
-// Only a store that gives up on one order of all writes answers so.
+// Siblings separates the values of a Result that holds several: those of mutually
+// concurrent writes, in an order that all nodes agree on. Only a store that gives up a
+// total order of writes answers this way.
 const Siblings = "‖"
 
 // KVPart is a part of a KVSnapshot.
@@ -231,8 +231,8 @@ type KVEntry struct {
 // entryHead is the most that an entry takes beside its strings.
 const entryHead = 20
 
-// Divide implements Divisible. Keys come in growing order; values that are too
-// long are cut, but not keys.
+// Divide implements Divisible. Keys come in ascending order; values that are too long are
+// cut, but not keys.
 func (m *KV) Divide(snapshot protocols.Record, size int) []protocols.Record {
 	values := snapshot.(KVSnapshot).Values
 	var parts []protocols.Record
@@ -294,10 +294,10 @@ func (t Transaction) Size() int {
 
 // TransactionResult is what a KV answers to a Transaction.
 type TransactionResult struct {
-	// Results holds the result of each command, in order; of one that did not
-	// take effect only the last, which made it so, and those before it.
+	// Results holds the result of each command, in order; for a transaction that did not
+	// take effect, only up to the command that aborted it.
 	Results []Result
-	// Aborted tells that nothing was changed.
+	// Aborted means that nothing was changed.
 	Aborted bool
 	// Error is as in Result.
 	Error string
@@ -326,8 +326,8 @@ func (t Transaction) Looking(at string) Transaction {
 	return Transaction{Commands: append(slices.Clip(t.Commands), Command{Op: Get, Key: at})}
 }
 
-// Refused tells whether the result is that of a condition that did not hold:
-// it aborts the transaction of which the command is part.
+// Refused reports whether the result shows a failed condition, which aborts the command's
+// transaction.
 func (c Command) Refused(result Result) bool {
 	return result.Error != "" || (c.Op == CAS || c.Op == Add) && !result.Swapped
 }
@@ -336,8 +336,8 @@ func (c Command) Refused(result Result) bool {
 // one message.
 const resultsMost = 1 << 20
 
-// transact executes a transaction. What it has changed by the time that a
-// condition does not hold it takes back.
+// transact executes a transaction. If a condition does not hold, it rolls back its changes
+// so far.
 func transact(m values, t Transaction) TransactionResult {
 	type image struct {
 		key    string

@@ -13,17 +13,17 @@ import (
 // client has one request under way at a time, so one answer suffices (Ongaro,
 // "Consensus: Bridging Theory and Practice", section 6.3).
 type Sessions struct {
-	// Limit is the number of sessions that are open at once, at least 1, and
-	// the same on all replicas. Beside them the numbers of at most
-	// EndedPerSession times as many ended ones are kept.
+	// Limit is the number of sessions that are open at once, at least 1, and the same on
+	// all replicas. In addition, the numbers of at most EndedPerSession times as many ended
+	// sessions are kept.
 	Limit int
 	// Open holds the sessions. They are chained by their use, from Oldest,
 	// whose last command was applied longest ago, to Newest; 0 is the end.
 	Open           map[protocols.ClientID]Session
 	Oldest, Newest protocols.ClientID
-	// Ended holds what is left of sessions that ended, by growing client.
+	// Ended holds what is left of sessions that ended, sorted by client.
 	Ended []Ended
-	// Forgotten is the highest client of whose ended session nothing is left.
+	// Forgotten is the highest client whose ended session has left no trace.
 	Forgotten protocols.ClientID
 	Machine   protocols.StateMachine
 	// Origin is the snapshot of the machine before the first command: it need
@@ -61,16 +61,15 @@ func New(machine protocols.StateMachine) *Sessions {
 	}
 }
 
-// Apply executes a client's command unless its request can have been executed
-// before, and reports whether it did so now. A repetition of the client's last
-// request returns the first result. If the request is over (see Answered) the
-// result is nil, and of the command's fate nothing is known: nobody may be told
-// anything on account of it.
+// Apply executes a client's command unless its request may have been executed before, and
+// reports whether it did so now. A repetition of the client's last request returns the
+// first result. If the request is over (see Answered) the result is nil, and the command's
+// fate is unknown: nobody may be told anything based on it.
 //
 // A protocols.Reconfigure is the protocol's to execute: its result is nil.
 //
-// Client 0 is nobody: its commands have no session and are always executed. An
-// Expire is executed for nobody only; of a client it is a command like others.
+// Client 0 is nobody: its commands have no session and are always executed. An Expire is
+// executed only for client 0; from any other client it is an ordinary command.
 func (s *Sessions) Apply(
 	client protocols.ClientID, request uint64, command protocols.Command,
 ) (result protocols.Result, fresh bool) {
@@ -98,8 +97,8 @@ func (s *Sessions) Apply(
 	return result, true
 }
 
-// answerMost is the most bytes of an answer that is kept for whoever asks again. Each client has one
-// at each replica, and in each snapshot.
+// answerMost is the maximum size in bytes of an answer kept for retries. Each client has
+// one at each replica, and in each snapshot.
 const answerMost = 64 << 10
 
 // Unkept is the Error of the answer to a request that was executed before, with a result too large to
@@ -113,11 +112,11 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 	}
 }
 
-// Answered returns the result of a client's request if it was executed and is
-// the client's last. Over tells that the request will never be executed from
-// now on, and that its result, if it ever had one, is lost: a later request of
-// that client was executed, so that nobody waits for this one any more, or its
-// session is gone (see Gone). Once over, a request is over for good.
+// Answered returns the result of a client's request if it was executed and is the client's
+// last. Over means that the request will never be executed from now on, and that its
+// result, if it ever had one, is lost: a later request of that client was executed, so that
+// nobody waits for this one any more, or its session is gone (see Gone). Once over, a
+// request is over for good.
 func (s *Sessions) Answered(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, answered, over bool) {
@@ -133,19 +132,18 @@ func (s *Sessions) Answered(
 	return nil, false, client != 0 && client <= s.Forgotten
 }
 
-// Gone tells whether a request is over because the client's session is. A node
-// that is asked such a request refuses it (protocols.SessionGone), and so does
-// nothing on account of being asked. It may say so only then: of one that it
-// has handed on before, or that somebody else has, an earlier copy may have
-// been executed.
+// Gone reports whether a request is over because the client's session is. A node that
+// receives such a request refuses it (protocols.SessionGone), and so does nothing because
+// of it. It may say so only then: if it or another node has already passed the request on,
+// an earlier copy may have been executed.
 func (s *Sessions) Gone(client protocols.ClientID, request uint64) bool {
 	_, open := s.Open[client]
 	_, _, over := s.Answered(client, request)
 	return over && !open
 }
 
-// Query answers a command that changes nothing; it reports false, and changes
-// nothing, when the command is not such a one. It touches no session.
+// Query answers a read-only command; for any other command it reports false and changes
+// nothing. It touches no session.
 func (s *Sessions) Query(command protocols.Command) (protocols.Result, bool) {
 	return s.Machine.Query(command)
 }
@@ -185,7 +183,7 @@ func (s *Sessions) unlink(session Session) {
 	s.Open[session.Newer] = newer
 }
 
-// setNewer sets who comes after a client; 0 stands for the chain's beginning.
+// setNewer sets a client's successor; 0 stands for the chain's beginning.
 func (s *Sessions) setNewer(client, newer protocols.ClientID) {
 	if client == 0 {
 		s.Oldest = newer
@@ -196,9 +194,9 @@ func (s *Sessions) setNewer(client, newer protocols.ClientID) {
 	s.Open[client] = session
 }
 
-// end closes a client's session, and keeps its number. If there are too many
-// numbers, that of the lowest client goes: clients are numbered as they come,
-// so this is the one that most likely never comes again.
+// end closes a client's session, and keeps its number. If there are too many numbers, the
+// lowest client's is dropped: clients are numbered as they come, so it is the least likely
+// to return.
 func (s *Sessions) end(client protocols.ClientID) {
 	session := s.Open[client]
 	s.unlink(session)
@@ -211,7 +209,7 @@ func (s *Sessions) end(client protocols.ClientID) {
 	}
 }
 
-// FindEnded returns the place that a client has among sessions that ended, or would have.
+// FindEnded returns a client's index among the ended sessions, or where it would go.
 func FindEnded(ended []Ended, client protocols.ClientID) (at int, found bool) {
 	return slices.BinarySearchFunc(ended, client, func(e Ended, client protocols.ClientID) int {
 		return cmp.Compare(e.Client, client)
@@ -274,11 +272,10 @@ func (s *Sessions) Restore(snapshot protocols.Record) {
 	s.Machine.Restore(kept.Machine)
 }
 
-// A session ends when its client was silent for long. Silence is a matter of
-// clocks, on which replicas do not agree, so one of them decides: the leader
-// proposes an Expire as a command of nobody, and the session ends where that
-// stands in the log. The Expire of a leader that was deposed before it is
-// committed thus never takes effect.
+// A session ends when its client has been silent for long. Silence is a matter of clocks,
+// on which replicas do not agree, so one of them decides: the leader proposes an Expire as
+// a command without a client, and the session ends at that position in the log. So an
+// Expire never takes effect if its leader is deposed before it is committed.
 
 // Expire is the command that ends sessions.
 type Expire struct{ Clients []Idle }
@@ -304,10 +301,10 @@ func (s *Sessions) expire(e Expire) {
 	}
 }
 
-// Activity is what a leader knows of its clients' signs of life. It is no part
-// of the replicated state: a new leader begins with the zero value, and so
-// grants every session its whole time anew. It counts the leader's ticks, which
-// it is told of, and bears no consequence for safety.
+// Activity is what a leader knows of its clients' signs of life. It is not part of the
+// replicated state: a new leader begins with the zero value, and so grants every session
+// its full time again. It counts the leader's ticks, which are reported to it, and does not
+// affect safety.
 type Activity struct {
 	Now uint64
 	// Heard holds the ticks when the clients with a session were last heard.
@@ -328,10 +325,10 @@ func (a *Activity) hear(client protocols.ClientID) {
 	a.Heard[client] = a.Now
 }
 
-// Tick lets one tick pass, and returns an Expire of clients that were not heard
-// in the last limit ticks, those first whose last command was applied longest
-// ago; false if there are none. They count as heard then, so that they are not
-// named again in the next tick, while the Expire is under way.
+// Tick lets one tick pass, and returns an Expire of clients not heard from in the last
+// limit ticks, ordered by last applied command, oldest first; false if there are none. They
+// then count as heard, so that they are not named again in the next tick, while the Expire
+// is in flight.
 func (a *Activity) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
 	a.Now++
 	var expire Expire

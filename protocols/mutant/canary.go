@@ -18,7 +18,7 @@ var genericMutants = []protocols.Mutant{{
 	Error:    "in one run out of a hundred, a node gives each client the previous client's answer",
 	Source:   "made up, to prove that a sweep finds a rare failure",
 	Scenario: "zab-partition", Seeds: 1000, Seed: 122,
-	// A clock that has lagged twice by this much reads one of the instants at which it errs.
+	// A clock that has lagged twice by this much reads one of the instants at which the mutant errs.
 	World: protocols.World{Protocol: "zab", Breaks: "linearizable", Steps: 12, Set: protocols.Settings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
 	Rule:  crossAnswers,
 }}

@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Before changes a node of type N before each step, or what it is told: the event that
-// change returns, nothing if that is nil.
+// Before changes a node of type N, or its input, before each step: the node gets the event
+// that change returns, or none if that is nil.
 func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.Rule {
 	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
@@ -41,7 +41,7 @@ func After[N protocols.Node](change func(n N, event protocols.Event, effects *pr
 	}
 }
 
-// TakesDiskForNew takes every disk for the one with which the cluster began.
+// TakesDiskForNew treats every disk as the one that the cluster started with.
 var TakesDiskForNew = Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots {
 		recovered.Disk.Serial = 0
@@ -123,9 +123,9 @@ func Omits[W protocols.Write](writes []protocols.Write) []protocols.Write {
 	})
 }
 
-// LoseForces has a node of type N go on after its disk has failed to force the log: what one
-// force in seven adds is lost, with lost in its place, and the node has it in memory alone.
-// Unless counts is nil, only forces count that write such a thing.
+// LoseForces makes a node of type N continue after its disk fails to force the log: the
+// records of one force in seven are replaced by lost, and the node has them only in memory.
+// Unless counts is nil, only forces that write something it matches are counted.
 func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.Rule {
 	const every = 7
 	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {

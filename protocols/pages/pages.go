@@ -23,10 +23,10 @@ type Map struct {
 }
 
 const (
-	// pageFull is the most bytes of a page with several entries; two neighbours that
-	// together have less than half of it become one.
+	// pageFull is the maximum size in bytes of a page with several entries; two neighbours
+	// that total less than half of it are merged.
 	pageFull = 512
-	// shelfFull is the most pages of a shelf.
+	// shelfFull is the maximum number of pages on a shelf.
 	shelfFull = 32
 )
 
@@ -100,11 +100,11 @@ func (p *Map) Size() int {
 	return bytes
 }
 
-// All returns the keys and their values, in order. It holds until the next change.
+// All returns the keys and their values, in order. It is valid until the next change.
 func (p *Map) All() iter.Seq2[string, string] { return p.From("") }
 
-// From returns the keys from one on, and their values, as All does. The values are parts of
-// pages: to keep one for long is to keep its page.
+// From is like All but starts at the given key. The values are substrings of pages:
+// retaining a value retains its page.
 func (p *Map) From(from string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if len(p.Shelves) == 0 {
@@ -125,7 +125,7 @@ func (p *Map) From(from string) iter.Seq2[string, string] {
 	}
 }
 
-// page returns where the page is on which a key is or would be; there is one.
+// page returns the location of the page where a key is or would be; a page must exist.
 func (p *Map) page(key string) spot {
 	behind := func(page string) bool {
 		first, _ := textAt(page, 1) // behind the number of bytes that it shares, which is 0
@@ -139,7 +139,7 @@ func (p *Map) page(key string) spot {
 // at returns the page at a spot.
 func (p *Map) at(s spot) string { return p.Shelves[s.shelf][s.place] }
 
-// next returns where the page behind another one is, if there is one.
+// next returns the location of the following page, if there is one.
 func (p *Map) next(s spot) (spot, bool) {
 	if s.place++; s.place == len(p.Shelves[s.shelf]) {
 		s = spot{s.shelf + 1, 0}
@@ -147,7 +147,7 @@ func (p *Map) next(s spot) (spot, bool) {
 	return s, s.shelf < len(p.Shelves)
 }
 
-// before returns where the page before another one is, if there is one.
+// before returns the location of the preceding page, if there is one.
 func (p *Map) before(s spot) (spot, bool) {
 	if s.place > 0 {
 		return spot{s.shelf, s.place - 1}, true
@@ -167,9 +167,9 @@ type place struct {
 	shared int
 }
 
-// find needs no key but the one that it looks for: an entry that shares more with the one
-// before than that does with the key is on the same side of it, and one that shares less is
-// behind it.
+// find needs only the key it is looking for: an entry that shares more with its predecessor
+// than the predecessor shares with the key is on the same side of the key, and one that
+// shares less comes after the key.
 func find(page, key string) place {
 	var p place
 	for p.from < len(page) {
@@ -225,7 +225,7 @@ func (p *Map) Set(key, value string) {
 		}
 		return
 	}
-	// With room for most keys these need no memory of their own.
+	// These have room for most keys, so they need no allocation.
 	entry := binary.AppendUvarint(appendHead(make([]byte, 0, 64), at.shared, key[at.shared:]), uint64(len(value)))
 	var behind []byte
 	if !at.found && at.to < len(page) {
@@ -242,8 +242,8 @@ func (p *Map) Set(key, value string) {
 	}
 }
 
-// replace puts pages, or none, in the place of one. A shelf that gets too full becomes two, and an
-// empty one goes.
+// replace replaces one page with zero or more pages. An overfull shelf is split in two, and
+// an empty one is removed.
 func (p *Map) replace(at spot, pages ...string) {
 	shelf := p.Shelves[at.shelf]
 	if cap(shelf) == len(shelf) {
@@ -259,8 +259,8 @@ func (p *Map) replace(at spot, pages ...string) {
 	}
 }
 
-// split makes pages of one that is too long and has several entries: it cuts where half
-// of its bytes are, or at its end if it is the last page, for keys that come in order.
+// split divides an overlong page with several entries: it cuts at half its bytes or, for
+// the last page, at the end, which suits keys that arrive in order.
 func split(page string, last bool) []string {
 	middle := len(page) / 2
 	if last {

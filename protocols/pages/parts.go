@@ -8,13 +8,13 @@ import (
 // Part is a part of a Map's shelves, as Cut makes them.
 type Part struct {
 	Shelves [][]string
-	// ShelfGoesOn says that the last shelf goes on with the first of the next part, PageGoesOn
-	// that its last page does, too.
+	// ShelfGoesOn says that the last shelf continues in the first shelf of the next part,
+	// PageGoesOn that its last page does too.
 	ShelfGoesOn, PageGoesOn bool
 }
 
-// partHead and pageHead are the most that the canonical bytes of a Part, and of each of its
-// pages and its shelf, have beside those of the pages.
+// partHead and pageHead are the maximum overhead in the canonical bytes of a Part, and of
+// each of its pages with its shelf, beyond the page contents.
 const (
 	partHead = 16
 	pageHead = 20
@@ -66,7 +66,7 @@ func (p *Map) Cut(size int) []Part {
 	return parts
 }
 
-// Join returns the shelves of which, in order, these are the parts.
+// Join reassembles the shelves from their parts, given in order.
 func Join(parts []Part) ([][]string, error) {
 	var shelves [][]string
 	var piece []byte // of a page that goes on

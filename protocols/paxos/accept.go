@@ -14,8 +14,8 @@ import (
 // if a later slot has one and this has none; else what clients ask. In steady
 // state a command costs two message delays: ACCEPT, ACCEPTED.
 //
-// Commands travel in batches, of which Window may be under way: while there is
-// room a command is sent at once, else it waits for company.
+// Commands travel in batches, up to Window of them in flight: while there is room a command
+// is sent at once, otherwise it waits to be batched.
 
 // propose fills the slots that may be proposed now. It reports whether it sent
 // anything.
@@ -72,7 +72,7 @@ func (n *Node) fill(last uint64) []protocols.Record {
 			values = append(values, g.Queue[0])
 			g.Queue = g.Queue[1:]
 		case len(g.Queue) == 0 && (slot <= n.latest().From && n.latest().Decided > 0 || slot <= g.Fill && n.Options.Slots == 0):
-			// A new configuration is to come into force, or somebody to know its votes again.
+			// A new configuration needs to take effect, or a node needs to be sure of its votes again.
 			values = append(values, Noop{})
 		default:
 			return values
@@ -81,14 +81,14 @@ func (n *Node) fill(last uint64) []protocols.Record {
 	return values
 }
 
-// batchBytes is from how many bytes of commands on a message gets no more of them: a
-// driver's frame has to hold it.
+// batchBytes is the number of command bytes at which a message takes no more commands: it
+// must fit in a driver's frame.
 const batchBytes = 256 << 10
 
 // weight sums up the sizes of a growing list of values.
 type weight struct{ counted, bytes int }
 
-// full reports whether the values are as many bytes as a message takes.
+// full reports whether the values have enough bytes to fill a message.
 func (w *weight) full(values []protocols.Record) bool {
 	for ; w.counted < len(values); w.counted++ {
 		w.bytes += sizeOf(values[w.counted])
@@ -96,7 +96,7 @@ func (w *weight) full(values []protocols.Record) bool {
 	return w.bytes >= batchBytes
 }
 
-// sizeOf returns about how many bytes a value has, but for a few.
+// sizeOf returns the size of a value, to within a few bytes.
 func sizeOf(value protocols.Record) int {
 	if carrier, ok := value.(protocols.Carrier); ok {
 		return machine.SizeOf(carrier.Carries())
@@ -104,7 +104,7 @@ func sizeOf(value protocols.Record) int {
 	return 0
 }
 
-// why says in a word what the leader proposes a value for, but for a client.
+// why says in a word why the leader proposes a value, unless it is for a client.
 func (g *Leading) why(value protocols.Record) string {
 	switch _, noop := value.(Noop); {
 	case noop:
@@ -115,8 +115,8 @@ func (g *Leading) why(value protocols.Record) string {
 	return ""
 }
 
-// sendAccept proposes values for the slots from Next on. The leader writes them
-// to its own log, too; whether that is a vote its configuration says.
+// sendAccept proposes values for the slots from Next on. The leader also writes them to its
+// own log; its configuration determines whether that is a vote.
 func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *protocols.Effects) {
 	g := &n.Leading
 	first := g.Next
@@ -164,7 +164,7 @@ func (m Accept) arrive(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// refuses rejects what is of a ballot below the promise.
+// refuses rejects a message whose ballot is below the promise.
 func (n *Node) refuses(from int, ballot Ballot, out *protocols.Effects) bool {
 	n.see(ballot)
 	if ballot >= n.Promised {
@@ -186,7 +186,7 @@ func (n *Node) raise(ballot Ballot) {
 
 func (n *Node) see(ballot Ballot) { n.Seen = max(n.Seen, ballot) }
 
-// vow sends a message that is true once all that was written so far is on disk.
+// vow sends a message that becomes true once all writes so far are on disk.
 func (n *Node) vow(to int, message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	if n.Stable.Durable < n.Stable.Queued {
 		n.hold(to, message, values)
@@ -196,7 +196,7 @@ func (n *Node) vow(to int, message protocols.Message, values []protocols.Record,
 	out.Send(n.Nodes[to], message)
 }
 
-// noteVow tells of a vow that is on disk now.
+// noteVow reports a vow that is now on disk.
 func (n *Node) noteVow(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
@@ -235,8 +235,8 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// merge takes the votes for slots that follow those of a message, and go to the
-// same node at the same time, into it.
+// merge adds to a message the votes for the slots that follow it, if they go to the same
+// node at the same time.
 func (n *Node) merge(held Held, out *protocols.Effects) protocols.Message {
 	accepted, ok := held.Message.(Accepted)
 	if !ok {
@@ -308,7 +308,7 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// teach gives those who did not vote what was chosen from a slot on.
+// teach sends the values chosen from a slot on to the nodes that did not vote.
 func (n *Node) teach(first uint64, out *protocols.Effects) {
 	voters := n.at(first).Voters
 	var learn protocols.Message
@@ -323,8 +323,7 @@ func (n *Node) teach(first uint64, out *protocols.Effects) {
 	}
 }
 
-// tellChosen tells those who vote how far the log is chosen. An Accept does so,
-// too.
+// tellChosen tells the voters how far the log is chosen. An Accept does so too.
 func (n *Node) tellChosen(out *protocols.Effects) {
 	n.tell(n.electorate(), Commit{Ballot: n.Leading.Ballot, Chosen: n.Chosen, Lineage: n.Lineage}, out)
 }
@@ -341,7 +340,7 @@ func (n *Node) tell(whom uint64, message protocols.Message, out *protocols.Effec
 	}
 }
 
-// repeat sends again what was not answered within a half tick.
+// repeat resends messages that were not answered within a half tick.
 func (n *Node) repeat(out *protocols.Effects) {
 	g := &n.Leading
 	for i := range g.Open {
@@ -373,26 +372,26 @@ func (n *Node) lacks(position int, open *Open, slot uint64) bool {
 		open.Age%pause(sizeOf(n.Log.at(slot).Value)) == 0
 }
 
-// A few large commands can keep links and disks busy for seconds. If they were repeated
-// as often as small ones, for as long as they take, nothing else would be done any more,
-// and that would not end when the clients are gone (Bronson, Aghayev, Charapko, Zhu,
-// "Metastable failures in distributed systems", HotOS 2021). So what is large is repeated
-// less often; little of it is under way at a time, or the heartbeats behind it would be
-// late; and an attempt to lead is given the time that it takes.
+// A few large commands can keep links and disks busy for seconds. If they were resent as
+// often as small ones during that time, nothing else would get done, and the overload would
+// persist after the clients are gone (Bronson, Aghayev, Charapko, Zhu, "Metastable failures
+// in distributed systems", HotOS 2021). So large commands are resent less often; few are in
+// flight at a time, or the heartbeats behind them would be late; and an attempt to lead is
+// given the time it needs.
 
 const (
-	// openMost is from how many bytes of open slots on no more are proposed.
+	// openMost is the number of bytes in open slots at which proposing stops.
 	openMost = 16 << 20
-	// slowBytes are what disks and links surely do in a half tick.
+	// slowBytes is how much disks and links can surely handle in a half tick.
 	slowBytes = 64 << 10
 )
 
-// pause returns in how many half ticks so many bytes are repeated.
+// pause returns the half ticks between resends of this many bytes.
 func pause(bytes int) uint64 { return 1 + uint64(bytes/batchBytes) }
 
-// dueAgain reports whether a command that waits is to be handed on now: if it is not yet, or
-// now and then in case it was lost. One without a name would be executed as often as it
-// comes.
+// dueAgain reports whether a waiting command should be forwarded now: for the first time,
+// or periodically in case it was lost. An anonymous command would be executed every time it
+// arrives.
 func (n *Node) dueAgain(w *Wait) bool {
 	if !w.Handed {
 		return true

@@ -8,12 +8,11 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// A client's command must take effect once, however often and wherever it is
-// asked, and must be answered only by what was applied. A node that does not
-// lead hands it to the leader, again and again until it comes back through the
-// log: the leader proposes it once, and the sessions execute it once. A node
-// refuses only what it never handed on; of what it handed on and then lost sight
-// of it says nothing.
+// A client's command must take effect once, however often and wherever it is submitted, and
+// must be answered only from applied state. A non-leader forwards it to the leader
+// repeatedly until it comes back through the log: the leader proposes it once, and the
+// sessions execute it once. A node refuses only commands that it never forwarded; if it
+// forwarded one and then lost track of it, it does not answer.
 
 // Wait is a client's command that waits to be applied here. A client has one.
 type Wait struct {
@@ -23,18 +22,18 @@ type Wait struct {
 	// Handed: it was proposed, or given to a leader. Age counts half ticks.
 	Handed bool
 	Age    uint64
-	// To is whom it was given to, if it is large.
+	// To is the node it was sent to, if it is large.
 	To protocols.NodeID
 	// Force is the slot that must be applied before the answer: a change of
 	// members is answered when the new ones have chosen something.
 	Force uint64
 }
 
-// queueMost bounds the commands that a leader has not proposed yet: what is
-// handed to it beyond that it drops, and is handed again.
+// queueMost bounds the commands that a leader has not yet proposed: it drops any further
+// ones, and they are forwarded again.
 const queueMost = 4096
 
-// patience is for how many half ticks a node keeps what it cannot hand on.
+// patience is how many half ticks a node keeps a command it cannot forward.
 func (n *Node) patience() uint64 { return n.Options.Election }
 
 func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protocols.Effects) {
@@ -79,7 +78,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	n.proposeQueue(out)
 }
 
-// outOfSlots tells that the last slot there is was chosen.
+// outOfSlots reports whether the final slot has been chosen.
 func (n *Node) outOfSlots() bool { return n.Options.Slots > 0 && n.Chosen >= n.Options.Slots }
 
 // waits reports whether a request waits here already.
@@ -87,7 +86,7 @@ func (n *Node) waits(e protocols.Requested) bool {
 	return slices.ContainsFunc(n.Waits, func(w Wait) bool { return w.Client == e.Client && w.Request == e.Request })
 }
 
-// wait notes that a client waits. What it asked before it has given up.
+// wait records that a client is waiting. It has abandoned any earlier request.
 func (n *Node) wait(e protocols.Requested) *Wait {
 	at := slices.IndexFunc(n.Waits, func(w Wait) bool { return w.Client == e.Client && e.Client != 0 })
 	if at < 0 {
@@ -111,7 +110,7 @@ func (n *Node) hand(now time.Duration, w *Wait, out *protocols.Effects) {
 		w.Handed = true
 		n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
 	case n.Options.AllPropose:
-		// A timer that runs though nothing failed only waits for a leader.
+		// If the timer runs although nothing has failed, it is only waiting for a leader.
 		if n.Leading.Stage == 0 && (!n.Armed || n.Failures == 0) && n.votes(n.Chosen+1) {
 			n.disarm(out)
 			n.prepare(now, out)
@@ -135,10 +134,10 @@ func (m Submit) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) 
 	}
 }
 
-// enqueue lines a command up, unless it is in line or under way. It takes the place
-// of one of the same client, who has given that up: after a time of trouble a leader
-// would else be busy with what nobody waits for any more, while those who wait give
-// up in their turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
+// enqueue queues a command unless it is already queued or in flight. It replaces an earlier
+// command of the same client, which has abandoned that one: otherwise, after a period of
+// trouble, a leader would be busy with commands that nobody waits for, while the waiting
+// clients give up in turn (Bronson, Aghayev, Charapko, Zhu, "Metastable failures in
 // distributed systems", HotOS 2021).
 func (n *Node) enqueue(c Command) {
 	g := &n.Leading
@@ -173,7 +172,7 @@ func (n *Node) proposeQueue(out *protocols.Effects) {
 	}
 }
 
-// takeUp lets a leader that is established serve those who wait for one.
+// takeUp lets an established leader serve the clients waiting for a leader.
 func (n *Node) takeUp(now time.Duration, out *protocols.Effects) {
 	for i := range n.Waits {
 		if w := &n.Waits[i]; !w.Handed || w.Client != 0 {
@@ -204,8 +203,8 @@ func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *
 	out.Reply(c.Client, c.Request, result)
 }
 
-// answerForced answers changes of members that are in force, and refuses what
-// no slot is left for.
+// answerForced answers membership changes that are in force, and refuses commands for which
+// no slot is left.
 func (n *Node) answerForced(out *protocols.Effects) {
 	n.Waits = slices.DeleteFunc(n.Waits, func(w Wait) bool {
 		switch {
@@ -220,7 +219,7 @@ func (n *Node) answerForced(out *protocols.Effects) {
 	})
 }
 
-// clientsOnTick hands on what waits, and lets go of what waits for too long.
+// clientsOnTick forwards waiting commands and drops those that waited too long.
 func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	for i := 0; i < len(n.Waits); i++ {
 		w := &n.Waits[i]
@@ -248,6 +247,6 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	n.proposeQueue(out)
 }
 
-// The session layer's Expire is a command of nobody, and stands in the log: a
-// leader that is deposed decides nothing (etcd #12528, #15247).
+// The session layer's Expire is a command without a client, and goes through the log: a
+// deposed leader decides nothing (etcd #12528, #15247).
 var _ protocols.Command = machine.Expire{}

@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Configuration is who votes on the slots from From on, up to the next one's.
+// Configuration lists the voters for the slots from From up to the next configuration.
 type Configuration struct {
 	From uint64
 	// Decided is the slot whose command brought it about, 0 at the start.
@@ -18,9 +18,9 @@ type Configuration struct {
 	Voters  uint64
 }
 
-// Member is one acceptor of a configuration: a node with the disk that it has
-// (recovery.go). With another disk it is another acceptor: what the lost one promised
-// must neither bind nor count.
+// Member is one acceptor of a configuration: a node together with its disk (recovery.go).
+// With another disk it is another acceptor: the promises of the lost disk must neither bind
+// nor count.
 type Member struct {
 	Node protocols.NodeID
 	Disk uint64
@@ -29,7 +29,7 @@ type Member struct {
 // bit returns the bit of a position.
 func bit(position int) uint64 { return 1 << uint(position) }
 
-// configuration makes one of nodes, with the disks that were agreed on.
+// configuration builds a configuration from nodes and their agreed disks.
 func (n *Node) configuration(from, decided uint64, members []protocols.NodeID) Configuration {
 	c := Configuration{From: from, Decided: decided}
 	for _, id := range members {
@@ -80,7 +80,7 @@ func (n *Node) electorate() uint64 {
 	return voters
 }
 
-// The quorums (flexible: any of the first kind meets any of the second).
+// The quorums (flexible: every phase 1 quorum intersects every phase 2 quorum).
 
 func quorumOf(wanted, members int) int {
 	if wanted == 0 {
@@ -92,9 +92,9 @@ func quorumOf(wanted, members int) int {
 func (n *Node) q1(c *Configuration) int { return quorumOf(n.Options.Q1, len(c.Members)) }
 func (n *Node) q2(c *Configuration) int { return quorumOf(n.Options.Q2, len(c.Members)) }
 
-// votes reports whether this node is an acceptor of a slot. Of slots whose
-// configuration it does not know yet it goes by the last that it knows: who
-// counts the votes knows better.
+// votes reports whether this node is an acceptor for a slot. If it does not know the slot's
+// configuration yet, it uses the latest one it knows: the node that counts the votes knows
+// better.
 func (n *Node) votes(slot uint64) bool {
 	return n.at(slot).has(n.Self, n.Life.Disk)
 }
@@ -120,7 +120,7 @@ func (n *Node) fits(members []protocols.NodeID) string {
 	return quorumsFit(n.Options.Q1, n.Options.Q2, len(members))
 }
 
-// quorumsFit says why two quorums of these sizes might miss each other, or "".
+// quorumsFit says why two quorums of these sizes might not intersect, or "".
 func quorumsFit(q1, q2, members int) string {
 	first, second := quorumOf(q1, members), quorumOf(q2, members)
 	switch {
@@ -143,14 +143,13 @@ func (n *Node) forget(first uint64) {
 	n.Configurations = slices.Delete(n.Configurations, 0, keep)
 }
 
-// Who votes on a slot must be known before anything is proposed in it. A command
-// that changes the members, in slot i, does so from slot i+Alpha on, and no slot
-// is proposed more than Alpha beyond what the leader has applied (Lamport,
-// "Paxos Made Simple", section 3; Lamport, Malkhi, Zhou, "Reconfiguring a state
-// machine", 2010). When no client asks anything the leader fills the slots up to
-// there with no-ops. Any set of nodes may follow any other: each slot is decided
-// by one configuration, and a leader goes on into the next only when a quorum of
-// that one has promised its ballot, too.
+// The voters for a slot must be known before anything is proposed in it. A membership
+// change in slot i takes effect from slot i+Alpha on, and no slot is proposed more than
+// Alpha beyond what the leader has applied (Lamport, "Paxos Made Simple", section 3;
+// Lamport, Malkhi, Zhou, "Reconfiguring a state machine", 2010). If there are no client
+// requests, the leader fills the slots up to there with no-ops. Any set of nodes may follow
+// any other: each slot is decided by one configuration, and a leader moves on to the next
+// only when a quorum of that one has also promised its ballot.
 
 // Readmission is a value: the node votes again, with this disk.
 type Readmission struct {
@@ -158,7 +157,7 @@ type Readmission struct {
 	Disk uint64
 }
 
-// reconfigure sets the members from Alpha slots after the one just applied on.
+// reconfigure sets the members, starting Alpha slots after the one just applied.
 func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	if n.voters(members, out) == 0 || n.fits(members) != "" {
 		return // no leader proposes what does not fit
@@ -171,8 +170,8 @@ func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// voters returns the bits of members, 0 if the node halts, since it does not know one of
-// them: it could neither count that one's votes nor reach it.
+// voters returns the members' bits, or 0 if the node halts because it does not know one of
+// them: it could neither count that member's votes nor reach it.
 func (n *Node) voters(members []protocols.NodeID, out *protocols.Effects) (voters uint64) {
 	for _, id := range members {
 		position, known := n.lookup(id)
@@ -194,7 +193,7 @@ func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: protocols.Configured, Term: c.Decided, Slot: c.From, Value: protocols.Reconfigure{Members: c.ids()}})
 }
 
-// readmit lets a node vote with another disk from Alpha slots later on.
+// readmit lets a node vote with another disk, starting Alpha slots later.
 func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	position, known := n.lookup(r.Node)
 	if !known || n.Disks[position] == r.Disk {
@@ -206,8 +205,7 @@ func (n *Node) readmit(r Readmission, out *protocols.Effects) {
 	}
 }
 
-// proposeReadmissions lets nodes vote with the disks that they have now, as they say
-// themselves.
+// proposeReadmissions lets nodes vote with the disks that they currently report.
 func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	g := &n.Leading
 	if !n.leads() {
@@ -222,7 +220,7 @@ func (n *Node) proposeReadmissions(out *protocols.Effects) {
 	n.propose(out)
 }
 
-// proposes reports whether a value is in line or under way.
+// proposes reports whether a value is queued or in flight.
 func (n *Node) proposes(value protocols.Record) bool {
 	for slot := n.Chosen + 1; slot < n.Leading.Next; slot++ {
 		if n.Log.at(slot).Value == value {

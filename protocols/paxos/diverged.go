@@ -2,19 +2,19 @@ package paxos
 
 import "quorumlab/protocols"
 
-// Two logs must never be taken for one because they have the same slots. No run of the protocol
-// makes such, as long as disks keep what they were given. But a node may get an older copy of its disk
-// back, and be a quorum with one that has been away: they cannot know better, and may choose another
-// value in a slot that the third has applied.
+// Two logs must never be considered equal just because they have the same slots. No run of
+// the protocol produces such logs as long as disks keep their data. But a node may get an
+// older copy of its disk back and form a quorum with a node that has been away: they cannot
+// detect this, and may choose another value in a slot that the third node has applied.
 //
-// So each command has a nonce: what the clock of the leader read that proposed it first. A log has a
-// lineage up to each slot, made of the nonces up to there. Who tells up to where its log is chosen
-// tells the lineage, too. A follower whose own is another there goes by the leader's: it asks for a
-// snapshot, and hears nothing else until it has that. What it promised and accepted stays, but for
-// votes that it had let go of. If it has let go of that slot, for it went on much further than the
-// others did later, it finds out when they come to the slots that it still has.
+// So each command has a nonce: the clock reading of the leader that first proposed it. A log has a lineage
+// up to each slot, computed from the nonces up to there. A node that reports how far its log is chosen also
+// reports the lineage. A follower whose lineage differs there defers to the leader: it asks for a snapshot
+// and ignores everything else until it has one. It keeps what it promised and accepted, except votes that
+// it had discarded. If it has discarded that slot, because it got much further than the others later did,
+// it finds out when they reach the slots that it still has.
 
-// lineage returns that of the log up to a slot, 0 if that is not known any more, or not yet.
+// lineage returns the log's lineage up to a slot, or 0 if that is no longer or not yet known.
 func (n *Node) lineage(slot uint64) protocols.Nonce {
 	switch e := n.Log.at(slot); {
 	case slot == n.Chosen:
@@ -25,8 +25,8 @@ func (n *Node) lineage(slot uint64) protocols.Nonce {
 	return 0
 }
 
-// diverges reports whether the log is not that of another node up to a slot, and if so begins to make
-// it that.
+// diverges reports whether the log differs from another node's up to a slot, and if so
+// starts adopting that node's log.
 func (n *Node) diverges(from int, slot uint64, lineage protocols.Nonce, out *protocols.Effects) bool {
 	if own := n.lineage(slot); own == lineage || own == 0 || lineage == 0 {
 		return false
@@ -39,14 +39,14 @@ func (n *Node) diverges(from int, slot uint64, lineage protocols.Nonce, out *pro
 	return true
 }
 
-// heeds reports whether the node takes up a message.
+// heeds reports whether the node processes a message.
 func (n *Node) heeds(e protocols.Received) bool {
 	_, part := e.Message.(Part)
 	return n.Apart == 0 || part && e.From == n.Apart
 }
 
-// apartOnTick asks again for what did not come. If nothing comes any more the node takes part
-// again as it is, and will be told anew.
+// apartOnTick asks again for what has not arrived. If nothing more arrives, the node
+// rejoins as it is, and will be notified again.
 func (n *Node) apartOnTick(out *protocols.Effects) {
 	r := &n.Receiving
 	r.Age++
@@ -60,8 +60,8 @@ func (n *Node) apartOnTick(out *protocols.Effects) {
 	}
 }
 
-// rejoin writes the votes for slots after the new snapshot anew, since what is on the disk tells that some
-// of them are chosen.
+// rejoin rewrites the votes for slots after the new snapshot, because the records on disk
+// say that some of them are chosen.
 func (n *Node) rejoin() {
 	first, entries := n.Log.First, n.Log.Entries
 	if first > n.Chosen+1 {

@@ -6,29 +6,27 @@ import (
 	"quorumlab/protocols"
 )
 
-// An election must end, for it decides nothing: safety rests on ballots alone.
-// Three things calm it down. A node tries to lead only when no leader was heard
-// for a while, and then at an instant that a timer's range chooses. With
-// prevote=on it asks first whether a quorum has lost its leader, too: a node
-// that hears nobody, but is heard, would else depose one leader after another
-// (etcd at Cloudflare, November 2020). With backoff=on the range grows with each
-// attempt that came to nothing: two who depose each other in turn would else
-// never get done (the duel of Lamport's "Paxos Made Simple", section 2.4).
+// An election must end; it decides nothing: safety rests on ballots alone. Three things
+// stabilize it. A node tries to lead only when it has heard no leader for a while, and then
+// at an instant chosen from a timer's range. With prevote=on it first asks whether a quorum
+// has also lost its leader: otherwise a node that can send but not receive would depose one
+// leader after another (etcd at Cloudflare, November 2020). With backoff=on the range grows
+// with each failed attempt: otherwise two nodes that keep deposing each other would never
+// finish (the duel of Lamport's "Paxos Made Simple", section 2.4).
 
 // backoffMost bounds how often the range is doubled.
 const backoffMost = 6
 
-// endurance returns for how many half ticks the next attempt may wait for a quorum.
-// When several came to nothing, perhaps a round trip takes longer than the timeout:
-// who always gives up as soon would never hear a quorum (Dwork, Lynch and Stockmeyer,
-// "Consensus in the presence of partial synchrony", JACM 1988).
+// endurance returns how many half ticks the next attempt may wait for a quorum. After
+// several failures, a round trip may be longer than the timeout: a node that always gives
+// up equally early would never hear a quorum (Dwork, Lynch and Stockmeyer, "Consensus in
+// the presence of partial synchrony", JACM 1988).
 func (n *Node) endurance() uint64 {
 	const enough = 3
 	return n.Options.Election << (max(min(n.Failures, backoffMost), enough) - enough)
 }
 
-// follow takes the sender of something in a ballot, which is not below the
-// promise, for the leader.
+// follow accepts as leader the sender of a message whose ballot is not below the promise.
 func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 	if n.Leading.Stage == Canvassing || n.Leading.Stage != 0 && n.Leading.Ballot < ballot {
 		n.depose("heard another leader", out)
@@ -38,7 +36,7 @@ func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 	n.disarm(out)
 }
 
-// disarm gives whoever was heard time.
+// disarm gives the node just heard from more time.
 func (n *Node) disarm(out *protocols.Effects) {
 	n.Silence = 0
 	if n.Armed {
@@ -86,9 +84,9 @@ func (n *Node) transfer(e protocols.Requested, to protocols.NodeID, out *protoco
 	}
 }
 
-// handOver has a member lead next, or if to is 0 the one that was heard last; it returns
-// false if there is none. That prepares a ballot at once, and finds what this leader has
-// left open like any other. If the message is lost the others elect.
+// handOver makes a member the next leader: if to is 0, the one heard from last. It returns
+// false if there is none. That member prepares a ballot at once and, like any candidate,
+// finds what this leader left open. If the message is lost, the others hold an election.
 func (n *Node) handOver(to protocols.NodeID, out *protocols.Effects) bool {
 	g, best := &n.Leading, -1
 	for p, id := range n.Nodes {
@@ -121,7 +119,7 @@ func (m Reject) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) 
 	n.again(out)
 }
 
-// again has the node try once more soon, after an attempt that came to nothing.
+// again makes the node retry soon after a failed attempt.
 func (n *Node) again(out *protocols.Effects) {
 	n.Failures++
 	n.Armed = true
@@ -161,9 +159,9 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	}
 }
 
-// askAround asks everybody for what was chosen. When there is no leader to tell,
-// those who could elect one may not know that they are members: that was decided
-// in slots of which only others know that they are chosen.
+// askAround asks all nodes what was chosen. Without a leader to tell them, the nodes that
+// could elect one may not know that they are members: that was decided in slots that only
+// other nodes know to be chosen.
 func (n *Node) askAround(out *protocols.Effects) {
 	for p := range n.Nodes {
 		if p != n.Position {
@@ -173,9 +171,9 @@ func (n *Node) askAround(out *protocols.Effects) {
 	}
 }
 
-// silentMost bounds how often the range is doubled in which a node that hears no leader tries to
-// lead. Attempts fail for as long as there is no quorum, and when it is back nobody is to wait for
-// half a minute.
+// silentMost bounds how often a node that hears no leader doubles its election timer's
+// range. Attempts fail as long as there is no quorum, and once it is back nobody should
+// have to wait half a minute.
 const silentMost = 3
 
 // arm sets the timer at which the node tries to lead.
@@ -188,8 +186,8 @@ func (n *Node) arm(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerElection}, 0, longest)
 }
 
-// repeatAttempt asks those again who have not answered, and asks again for the chosen slots that
-// the candidate still lacks.
+// repeatAttempt asks the nodes that have not answered again, and re-requests the chosen
+// slots that the candidate still lacks.
 func (n *Node) repeatAttempt(out *protocols.Effects) {
 	g := &n.Leading
 	if n.Chosen < g.Known && n.Catching.From == 0 {
@@ -229,8 +227,8 @@ func (n *Node) sendCanvass(out *protocols.Effects) {
 }
 
 // canvassed begins an attempt if a quorum would welcome it. A member whose disk has no vote
-// makes none: with the one that it lost it may have used the ballot. It asks to learn whether
-// a quorum can be.
+// does not begin one: it may have used the ballot with its lost disk. It asks only to learn
+// whether a quorum is possible.
 func (n *Node) canvassed(now time.Duration, out *protocols.Effects) {
 	if n.votes(n.Chosen+1) && n.promised(n.at(n.Chosen+1)) {
 		n.prepare(now, out)

@@ -7,13 +7,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// A learner must apply what was chosen, in the order of slots, without a hole,
-// and must know that it was chosen. It knows so of its own vote in the leader's
-// ballot for a slot that the leader calls chosen: a leader proposes one value in
-// a slot. Of every other slot it asks for what was chosen. All nodes are
-// learners, members or not.
+// A learner must apply the chosen values in slot order, without holes, and must know that
+// they were chosen. It knows this for its own vote in the leader's ballot, in a slot that
+// the leader reports as chosen: a leader proposes one value per slot. For every other slot
+// it asks what was chosen. All nodes are learners, members or not.
 
-// Catching is what a node asked for that it lacks.
+// Catching is a node's request for the slots it lacks.
 type Catching struct {
 	// From is the first slot asked for, 0 if nothing is; Age counts half ticks.
 	From uint64
@@ -27,7 +26,7 @@ func (m Commit) arrive(n *Node, _ time.Duration, from int, out *protocols.Effect
 	}
 }
 
-// hear learns from the leader how far the log is chosen, and applies what it has of that.
+// hear learns from the leader how far the log is chosen, and applies the part that it has.
 func (n *Node) hear(from int, m Commit, out *protocols.Effects) {
 	if n.Leading.Stage >= Recovering || n.diverges(from, m.Chosen, m.Lineage, out) || n.Chosen >= m.Chosen {
 		return
@@ -47,8 +46,7 @@ func (n *Node) hear(from int, m Commit, out *protocols.Effects) {
 	}
 }
 
-// ask asks a node for what was chosen after what this one has, unless it has
-// just done so.
+// ask asks a node for the chosen slots beyond this node's, unless it has just done so.
 func (n *Node) ask(from int, out *protocols.Effects) {
 	if c := &n.Catching; c.From != n.Chosen+1 && !n.receiving() {
 		*c = Catching{From: n.Chosen + 1}
@@ -56,7 +54,7 @@ func (n *Node) ask(from int, out *protocols.Effects) {
 	}
 }
 
-// askAnew has the next occasion ask once more: the answer may be lost.
+// askAnew makes the node ask again at the next chance: the answer may be lost.
 func (n *Node) askAnew() { n.Catching = Catching{} }
 
 func (n *Node) learnerOnTick(out *protocols.Effects) {
@@ -83,12 +81,12 @@ func (m Ask) arrive(n *Node, _ time.Duration, from int, out *protocols.Effects) 
 	}
 }
 
-// learnLeast is how many slots a node that lags gets at once, whatever the size of
-// a batch: one batch a round trip may be no more than what is chosen meanwhile, and
-// where a quorum needs new members they hold all up until they have caught up.
+// learnLeast is how many slots a lagging node gets at once, whatever the batch size: one
+// batch per round trip may be no more than is chosen meanwhile, and if a quorum needs new
+// members, they block everything until they have caught up.
 const learnLeast = 64
 
-// learn tells what was chosen from a slot on that is in the log.
+// learn reports the chosen values, starting at a slot that is in the log.
 func (n *Node) learn(first uint64) Learn {
 	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineage(first - 1)}
 	most := max(n.Options.Batch, learnLeast)
@@ -111,8 +109,8 @@ func (m Learn) arrive(n *Node, now time.Duration, from int, out *protocols.Effec
 		return
 	}
 	if g := &n.Leading; g.Stage >= Recovering {
-		// An established leader has all that was chosen below its ballot:
-		// somebody above it has chosen more.
+		// An established leader has everything chosen below its ballot: a node with a
+		// higher ballot has chosen more.
 		if slices.Max(m.Ballots) <= g.Ballot {
 			return
 		}
@@ -168,8 +166,8 @@ func (n *Node) execute(c *Command, out *protocols.Effects) {
 	n.answerWait(c, result, fresh, out)
 }
 
-// afterApply answers whom a slot that is applied now lets answer, and makes a
-// snapshot if it is time.
+// afterApply answers the clients that were waiting for a newly applied slot, and takes a
+// snapshot if one is due.
 func (n *Node) afterApply(out *protocols.Effects) {
 	if position, ok := n.lookup(n.Leader); ok && n.Leader != n.Self && n.at(n.Chosen+1).Voters&bit(position) == 0 {
 		// A leader that is no longer a member proposes nothing, and is not waited for.

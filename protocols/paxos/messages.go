@@ -9,9 +9,8 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Messages may be lost, doubled, late and out of order. So each says what it
-// belongs to (a ballot, a slot, a number), and whoever waits for an answer asks
-// again.
+// Messages may be lost, duplicated, delayed and reordered. So each says what it belongs to
+// (a ballot, a slot, a number), and a node waiting for an answer asks again.
 
 // Vote is what an acceptor accepted in a slot: a record of the log on disk, and
 // part of a Promise.
@@ -32,7 +31,7 @@ type Command struct {
 	Client  protocols.ClientID
 	Request uint64
 	Command protocols.Command
-	// Nonce is that of the attempt to lead in which it was proposed first, see diverged.go.
+	// Nonce identifies the attempt to lead in which it was first proposed; see diverged.go.
 	Nonce protocols.Nonce
 }
 
@@ -59,18 +58,17 @@ type Prepare struct {
 type Promise struct {
 	Ballot Ballot
 	Disk   uint64
-	// Chosen: all slots up to it are chosen, whether the sender still has
-	// them or not. Who gets this must learn them, and may propose for none.
+	// Chosen: all slots up to it are chosen, whether or not the sender still has them. The
+	// receiver must learn them and must not propose in them.
 	Chosen uint64
-	// Unsure: within it the sender may have voted for what it does not know any more.
+	// Unsure: within this bound the sender may have cast votes it no longer knows.
 	Unsure Bound
 	// Accepted are the sender's votes for the slots after Chosen.
 	Accepted []Vote
 }
 
-// PromisePart (1b) is a part of a promise whose votes are more than a message may
-// carry: those for the slots from First on and before Next. A part whose Next is 0 is
-// the last.
+// PromisePart (1b) is part of a promise whose votes do not fit in one message: the votes
+// for the slots from First up to but excluding Next. A part whose Next is 0 is the last.
 type PromisePart struct {
 	Ballot      Ballot
 	Disk        uint64
@@ -83,13 +81,13 @@ type PromisePart struct {
 // Continue (1a) asks for the part of a promise that begins with a slot.
 type Continue Prepare
 
-// Reject answers what is of a ballot too low.
+// Reject answers a message whose ballot is too low.
 type Reject struct {
 	Ballot   Ballot
 	Promised Ballot
 }
 
-// Accept (2a) asks to accept values for slots that follow each other.
+// Accept (2a) asks acceptors to accept values for consecutive slots.
 type Accept struct {
 	Ballot  Ballot
 	First   uint64
@@ -106,7 +104,7 @@ type Accepted struct {
 	First, Last uint64
 }
 
-// Commit tells that all slots up to Chosen are chosen, and what lineage the sender's log has there.
+// Commit reports that all slots up to Chosen are chosen, and the lineage of the sender's log there.
 type Commit struct {
 	Ballot  Ballot
 	Chosen  uint64
@@ -121,8 +119,8 @@ type Heartbeat struct {
 	Lineage protocols.Nonce // see Commit
 }
 
-// HeartbeatReply tells that the sender got a heartbeat when it had promised
-// nothing above Ballot. With leases it grants one.
+// HeartbeatReply reports that the sender got a heartbeat while it had promised nothing
+// above Ballot. With leases it grants one.
 type HeartbeatReply struct {
 	Ballot Ballot
 	Round  uint64
@@ -175,8 +173,8 @@ type Part struct {
 // Submit hands a client's command to the leader.
 type Submit Command
 
-// ReadIndex asks the leader how far to execute before the reads up to Number.
-// Life is the sender's: its numbers begin anew with each.
+// ReadIndex asks the leader how far to execute before the reads up to Number. Life is the
+// sender's: its numbers restart with each life.
 type ReadIndex struct {
 	Life   Life
 	Number uint64
@@ -192,8 +190,8 @@ type ReadIndexReply struct {
 // Meta is the metadata on disk.
 type Meta struct {
 	Promised Ballot
-	// Disk is the serial of this disk: in an older copy it is that of another. Boots
-	// counts the node's lives with it.
+	// Disk is the serial of this disk: an older copy holds that of another disk. Boots
+	// counts the boots with it.
 	Disk  uint64
 	Boots uint32
 	// Limit: all votes are within it, and no snapshot is of the state after a later slot.
@@ -204,7 +202,7 @@ type Meta struct {
 	Settled uint64
 }
 
-// Bound says of votes that they are for no later slot and in no higher ballot.
+// Bound is an upper limit on the slots and ballots of votes.
 type Bound struct {
 	Slot   uint64
 	Ballot Ballot
@@ -293,8 +291,8 @@ func (b Ballot) String() string {
 	return strconv.FormatUint(b.Number(), 10) + "." + strconv.FormatUint(uint64(b.Node()), 10)
 }
 
-// These implement protocols.Advisory. Asking around before an attempt and telling who
-// tries in vain only calm elections down (election.go): acceptors go by ballots alone.
+// These implement protocols.Advisory. Canvassing before an attempt and notifying a node that tries
+// in vain only stabilize elections (election.go): acceptors rely on ballots alone.
 
 func (Canvass) Advises()      {}
 func (CanvassReply) Advises() {}

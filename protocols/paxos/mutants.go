@@ -145,7 +145,7 @@ check: {from: 6s, clients: 2, operations: 2}
 	},
 }
 
-// forgetPromises keeps off the disk what others were promised.
+// forgetPromises keeps promises made to others off the disk.
 func forgetPromises(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	m.Inner.Step(now, event, out)
@@ -182,7 +182,7 @@ func keepPromise(m *protocols.Mutated, now time.Duration, event protocols.Event,
 	mutant.RewriteMeta((*out)[first:], func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
 }
 
-// fillHoles takes what a node lacks of the chosen slots for no-ops.
+// fillHoles treats the chosen slots that a node lacks as no-ops.
 func fillHoles(n *Node, event protocols.Event) protocols.Event {
 	e, _ := event.(protocols.Received)
 	var ballot Ballot
@@ -202,7 +202,7 @@ func fillHoles(n *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// preferTheLowest turns the order of the votes' ballots round.
+// preferTheLowest reverses the order of the votes' ballots.
 func preferTheLowest(p *Promise) {
 	p.Accepted = slices.Clone(p.Accepted)
 	for i := range p.Accepted {
@@ -210,14 +210,14 @@ func preferTheLowest(p *Promise) {
 	}
 }
 
-// countBadly takes for a quorum what twice is no less than n-1.
+// countBadly treats a count as a quorum if twice it is at least n-1.
 func countBadly(n *Node) {
 	n.Options.Q1 = max(1, len(n.Nodes)/2)
 	n.Options.Q2 = n.Options.Q1
 }
 
-// shareBallots leaves the node out of the ballots that are sent, and told of, and takes
-// an answer to a ballot of the same number for one to the node's own.
+// shareBallots omits the node from the ballots that are sent and reported, and treats an
+// answer to any ballot with the same number as an answer to the node's own.
 func shareBallots(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n, ok := m.Inner.(*Node)
 	if !ok {
@@ -254,8 +254,8 @@ func shareBallots(m *protocols.Mutated, now time.Duration, event protocols.Event
 // nameless is a ballot without the node that made it.
 func nameless(b Ballot) Ballot { return b &^ 0xffff }
 
-// assumePromises takes the members of a configuration to come for promised, and
-// does not ask them.
+// assumePromises assumes that the members of a future configuration have promised, and does
+// not ask them.
 func assumePromises(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	g := &n.Leading
 	if g.Stage < Recovering || len(n.Configurations) < 2 {

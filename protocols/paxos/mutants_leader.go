@@ -73,7 +73,7 @@ func forgetGrants(n *Node, event protocols.Event, _ *protocols.Effects) {
 	}
 }
 
-// overrideGrant has a candidate take the lease that it has granted for one to itself.
+// overrideGrant makes a candidate treat a lease it has granted as granted to itself.
 func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	e, _ := event.(protocols.TimerFired)
 	if e.Timer.Name == "election" || n.Leading.Stage == Canvassing {
@@ -82,7 +82,7 @@ func overrideGrant(n *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// reuseIndex gives an index to reads, too, that came after it was asked for.
+// reuseIndex also gives an index to reads that arrived after it was requested.
 func reuseIndex(n *Node, event protocols.Event) protocols.Event {
 	if e, ok := event.(protocols.Received); ok {
 		mutant.Forge(&e.Message, func(reply *ReadIndexReply) { reply.Number = n.ReadsAsked })

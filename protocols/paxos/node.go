@@ -10,7 +10,7 @@ import (
 // why.
 const Deposed protocols.NoteKind = "deposed"
 
-// The Texts of Proposed that say why, if it is not that a client asks for it.
+// The Texts of Proposed that give the reason, unless it is a client request.
 const (
 	noOp = "no-op" // the slot would stay a hole, or a new configuration is to come into force
 	anew = "anew"  // another leader left it open
@@ -28,7 +28,7 @@ const (
 	timerElection = "election" // who tries first to lead is chosen by its range
 )
 
-// Step implements protocols.Node. The clock is read for leases, and to make nonces of.
+// Step implements protocols.Node. The clock is read for leases and nonces.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
@@ -54,8 +54,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.flush(out)
 }
 
-// message is what nodes send one another: it tells what becomes of it where it
-// arrives. From is the sender's position; a node may send to itself.
+// message is sent between nodes and defines how it is handled on arrival. From is the
+// sender's position; a node may send to itself.
 type message interface {
 	arrive(n *Node, now time.Duration, from int, out *protocols.Effects)
 }

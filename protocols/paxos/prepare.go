@@ -8,15 +8,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// The first phase must find whatever may have been chosen in lower ballots, in
-// any slot, and see to it that nothing more is. A promise is about all slots at
-// once: up to the promiser's Chosen they are chosen, whether it still has them
-// or not, and the candidate must learn them and propose nothing there; for those
-// after that it gives its votes.
+// The first phase must find whatever may have been chosen in lower ballots, in any slot,
+// and ensure that nothing more is chosen in them. A promise covers all slots at once. Those
+// up to the promiser's Chosen are chosen, whether or not it still has them, and the
+// candidate must learn them and propose nothing there; for later slots it gives its votes.
 //
-// A slot may be proposed when a quorum of the first kind of the slot's own
-// configuration has promised. For a configuration that comes into force later
-// the same ballot is prepared with its members when it is known.
+// A slot may be proposed once a phase 1 quorum of the slot's own configuration has
+// promised. For a configuration that takes effect later, the same ballot is prepared with
+// its members once it is known.
 //
 // A leader is established when all that it inherited is applied, and no known
 // configuration can hold more: then it has every command that was ever answered.
@@ -47,8 +46,7 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// invite asks those for a promise who have not given it and vote on a slot to
-// come.
+// invite requests a promise from voters on future slots that have not given one.
 func (n *Node) invite(out *protocols.Effects) {
 	g := &n.Leading
 	missing := n.electorate() &^ g.Answered
@@ -91,7 +89,7 @@ func (n *Node) mayPromise(now time.Duration, from int, ballot Ballot, out *proto
 	return true
 }
 
-// promise makes the promise of a ballot that is the promised one.
+// promise builds the promise for the currently promised ballot.
 func (n *Node) promise(m Prepare) Promise {
 	p := Promise{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, Unsure: n.unsure()}
 	p.Accepted, _ = n.accepted(m.From, math.MaxInt, 0)
@@ -107,7 +105,7 @@ func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Eff
 	n.count(now, from, m.Disk, m.Unsure, out)
 }
 
-// count counts a promise of which all votes are taken up.
+// count counts a promise whose votes have all been processed.
 func (n *Node) count(now time.Duration, from int, disk uint64, unsure Bound, out *protocols.Effects) {
 	g := &n.Leading
 	g.Answered |= bit(from)
@@ -115,8 +113,8 @@ func (n *Node) count(now time.Duration, from int, disk uint64, unsure Bound, out
 	n.lead(now, out)
 }
 
-// unsure returns within what the node may have voted for what it does not know, nothing if
-// all slots up to there are chosen.
+// unsure returns the bound within which the node may have cast votes it does not know, or
+// nothing if all slots up to there are chosen.
 func (n *Node) unsure() Bound {
 	if n.Unsure.Slot <= n.Chosen {
 		return Bound{}
@@ -124,8 +122,8 @@ func (n *Node) unsure() Bound {
 	return n.Unsure
 }
 
-// reassure counts those whose missing votes do not matter (recovery.go): the candidate knows of
-// a vote for each slot that they may be for, and in no lower ballot.
+// reassure counts the nodes whose missing votes do not matter (recovery.go): for each slot
+// those votes may be for, the candidate knows a vote in a ballot at least as high.
 func (n *Node) reassure() {
 	g := &n.Leading
 	for p, unsure := range g.Unsure {
@@ -141,7 +139,7 @@ func (n *Node) reassure() {
 	}
 }
 
-// takeUpVotes takes up what a promise, or a part of one, tells.
+// takeUpVotes processes the contents of a promise, or of a part of one.
 func (n *Node) takeUpVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
 	g := &n.Leading
 	g.Known = max(g.Known, chosen)
@@ -156,7 +154,7 @@ func (n *Node) takeUpVotes(from int, chosen uint64, votes []Vote, out *protocols
 	}
 }
 
-// inherit takes up a vote, of a slot's votes the one of the highest ballot.
+// inherit records a vote, keeping the one with the highest ballot for each slot.
 func (n *Node) inherit(vote Vote) {
 	g := &n.Leading
 	at, found := slices.BinarySearchFunc(g.Inherited, vote.Slot, func(v Vote, slot uint64) int {
@@ -170,14 +168,14 @@ func (n *Node) inherit(vote Vote) {
 	}
 }
 
-// promised reports whether a quorum of the first kind has promised the ballot.
+// promised reports whether a phase 1 quorum has promised the ballot.
 func (n *Node) promised(c *Configuration) bool {
 	count, _ := n.answered(c)
 	return count >= n.q1(c)
 }
 
-// answered counts the members that answered, with the disks with which they vote, and know
-// all their votes in slots to come. It returns the others that answered, too.
+// answered counts the members that answered with their voting disks and that know all their
+// votes in future slots. It also returns the others that answered.
 func (n *Node) answered(c *Configuration) (count int, lost []protocols.NodeID) {
 	g := &n.Leading
 	for _, m := range c.Members {
@@ -192,7 +190,7 @@ func (n *Node) answered(c *Configuration) (count int, lost []protocols.NodeID) {
 	return count, lost
 }
 
-// tellLost says once if no quorum can be until lost disks are back, and whose they are.
+// tellLost reports once that no quorum is possible until lost disks are back, and whose they are.
 func (n *Node) tellLost(out *protocols.Effects) {
 	c := n.at(n.Chosen + 1)
 	if _, lost := n.answered(c); !n.Bereft && len(c.Members)-len(lost) < max(n.q1(c), n.q2(c)) {
@@ -223,7 +221,7 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 	n.establish(now, out)
 }
 
-// establish lets the leader serve once nothing can be left that it must know.
+// establish lets the leader serve once there can be nothing left for it to learn.
 func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	g := &n.Leading
 	if g.Stage != Recovering || n.Chosen < g.Known || len(g.Inherited) > 0 || g.Next != n.Chosen+1 {
@@ -241,26 +239,25 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	n.takeUp(now, out)
 }
 
-// A promise tells the votes for all slots that are open, and those may be more bytes
-// than a driver's frame holds: such a promise would be dropped whenever it is sent,
-// and nobody could be elected any more. So one with many bytes of votes comes in
-// parts: the candidate asks on from where a part ended, and counts the promise when
-// the last has come and none before it is missing. Parts may be lost, doubled and
-// late: each tells from which slot to which it goes, and is taken up if it begins at,
-// or before, what is still missing.
+// A promise carries the votes for all open slots, which may exceed a driver's frame: such a
+// promise would be dropped every time, and nobody could be elected any more. So a promise
+// with many bytes of votes comes in parts: the candidate asks for the rest from where a
+// part ended, and counts the promise once the last part has arrived and no earlier one is
+// missing. Parts may be lost, duplicated and delayed: each states its range of slots, and
+// is processed if it begins at or before the first slot still missing.
 //
-// The parts are told at different times, and make up one promise all the same: from
-// the first on, the promiser accepts nothing below the ballot, so what it has told of
-// a slot stays true, but for slots that it learns to be chosen. Those are up to the
-// Chosen of a later part, which the candidate learns then. Nor does a restart between
-// two parts matter, for promise and votes are on disk. If the disk is lost, the
-// acceptor that comes back is another one, with votes of its own: a part tells its
-// disk, and what another acceptor told is asked for anew.
+// The parts are sent at different times but still make up one promise: from the first part
+// on, the promiser accepts nothing below the ballot, so what it reported for a slot stays
+// true, except for slots that it learns are chosen. Those are covered by the Chosen of a
+// later part, and the candidate then learns them. A restart between two parts does not
+// matter either, because promise and votes are on disk. If the disk is lost, the node comes
+// back as another acceptor, with votes of its own: each part names its disk, and parts from
+// another acceptor are requested again.
 
-// voteBytes is about what a vote takes beside its value.
+// voteBytes is the approximate size of a vote without its value.
 const voteBytes = 64
 
-// fits reports whether one message carries so many votes.
+// fits reports whether these votes fit in one message.
 func fits(votes []Vote) bool {
 	bytes := 0
 	for i := range votes {
@@ -269,16 +266,16 @@ func fits(votes []Vote) bool {
 	return bytes < batchBytes
 }
 
-// part makes the part of the promise of a ballot, which is the promised one, that
-// begins with a slot. Of votes in that ballot it says nothing: who asks proposed them.
+// part builds the part, starting at a slot, of the promise for the currently promised
+// ballot. It omits votes in that ballot: the requester proposed them.
 func (n *Node) part(m Continue) PromisePart {
 	p := PromisePart{Ballot: m.Ballot, Disk: n.Life.Disk, Chosen: n.Chosen, Unsure: n.unsure(), First: m.From}
 	p.Accepted, p.Next = n.accepted(m.From, batchBytes, m.Ballot)
 	return p
 }
 
-// accepted returns the node's votes from a slot on, but those in a ballot, up to so many
-// bytes; next is the slot where it stopped, 0 if these are all.
+// accepted returns the node's votes from a slot on, except those in one ballot, up to a
+// byte limit; next is the slot where it stopped, 0 if none are left.
 func (n *Node) accepted(from uint64, most int, but Ballot) (votes []Vote, next uint64) {
 	bytes := 0
 	settled := n.Settled
@@ -297,8 +294,8 @@ func (n *Node) accepted(from uint64, most int, but Ballot) (votes []Vote, next u
 	return votes, 0
 }
 
-// arrive: the node tells the next part, as a part even if it is the whole promise of another
-// acceptor than told the first: only a part says with which slot it begins.
+// arrive: the node sends the next part. It sends a part even if that is the whole promise
+// of an acceptor other than the one that sent the first: only a part states its first slot.
 func (m Continue) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	if n.mayPromise(now, from, m.Ballot, out) {
 		n.vow(from, n.part(m), nil, out)
@@ -326,14 +323,14 @@ func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols
 		*told = Told{}
 		n.count(now, from, m.Disk, m.Unsure, out)
 	case m.Next > told.Next:
-		// It takes as long as there is something to tell.
+		// The attempt lasts as long as there is more to report.
 		told.Next, told.Age, g.Age = m.Next, 0, 0
 		out.Send(n.Nodes[from], Continue{Ballot: g.Ballot, From: m.Next})
 	}
 }
 
-// continues asks for the next part of a promise that comes in parts, once in two half
-// ticks: parts are large. It reports whether the promise is one.
+// continues asks for the next part of a multipart promise, once every two half ticks,
+// because parts are large. It reports whether the promise is multipart.
 func (n *Node) continues(position int, out *protocols.Effects) bool {
 	g := &n.Leading
 	if g.Told == nil || g.Told[position].Next == 0 {

@@ -46,10 +46,9 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones are the phases of a ballot, the ways to learn and to come back, and
-// the reasons for which a leader gives up. One of these is not among them, for no
-// sweep has come to it yet: that it hears what a higher ballot has chosen before it
-// hears of the ballot itself.
+// milestones are the phases of a ballot, the ways to learn and to recover, and the reasons
+// why a leader gives up. One reason is omitted because no sweep has reached it yet: the
+// leader hears what a higher ballot has chosen before it hears of the ballot itself.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(protocols.Promised), protocols.Role.With("leading", "following"), protocols.Proposed.With(anew, noOp),
@@ -90,8 +89,8 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// suffices reports whether the members that are whole are a quorum of each kind, and
-// there is always another slot.
+// suffices reports whether the intact members form a quorum of each kind, and the slots
+// never run out.
 func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
 	r := &protocols.Reader{Config: protocols.Config{Parameters: parameters}}
 	n := len(members)
@@ -145,7 +144,7 @@ func quorum(r *protocols.Reader, name string) int {
 	return int(value)
 }
 
-// drift reads a share, in parts per million.
+// drift reads a fraction, in parts per million.
 func drift(r *protocols.Reader, name string) time.Duration {
 	text, unit := r.Parameters[name], int64(0)
 	if number, ok := strings.CutSuffix(text, "%"); ok {

@@ -15,10 +15,10 @@ import (
 // when it has applied that far (read index: Ongaro's thesis, section 6.4). With
 // reads=lease the leader need not ask.
 //
-// A node asks for one index at a time, for all reads that came before; those
-// that come while it waits are asked for next, under a new number. An answer is
-// never used for a read that came after the question (etcd #20418), nor in another
-// life of the node, whose numbers begin anew (found by a sweep: a late answer was).
+// A node asks for one index at a time, for all reads that arrived earlier; reads that
+// arrive while it waits go into the next request, under a new number. An answer is never
+// used for a read that arrived after the request (etcd #20418), nor after a restart, which
+// resets the numbers (a sweep found a late answer being used that way).
 
 // Read is a client's read that waits for its index.
 type Read struct {
@@ -26,20 +26,20 @@ type Read struct {
 	Client  protocols.ClientID
 	Request uint64
 	Command protocols.Command
-	// Index is the slot that must be applied first; Indexed tells that it is
-	// known. Age counts half ticks.
+	// Index is the slot that must be applied first; Indexed says whether it is known. Age
+	// counts half ticks.
 	Index   uint64
 	Indexed bool
 	Age     uint64
 }
 
-// ReadWaiting is a question for an index that waits for a round of heartbeats.
+// ReadWaiting is a request for an index that waits for a round of heartbeats.
 type ReadWaiting struct {
 	// From is the position of the node that asked, Number its number.
 	From   int
 	Life   Life
 	Number uint64
-	// Index was applied when the question came, Round is to confirm it.
+	// Index had been applied when the request arrived; Round will confirm it.
 	Index uint64
 	Round uint64
 }
@@ -94,8 +94,8 @@ func (m ReadIndex) arrive(n *Node, now time.Duration, from int, out *protocols.E
 	}
 }
 
-// confirmReads lets go of the reads whose round was answered. If others wait it
-// begins the next.
+// confirmReads releases the reads whose round was answered. If others are waiting, it
+// begins the next round.
 func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	g := &n.Leading
 	if !n.leads() {
@@ -111,8 +111,8 @@ func (n *Node) confirmReads(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// confirmed reports whether so many members of the next slot's configuration have
-// answered that no quorum of promises can be without them.
+// confirmed reports whether enough members of the next slot's configuration have answered
+// to intersect every quorum of promises.
 func (n *Node) confirmed(r *ReadWaiting) bool {
 	g := &n.Leading
 	if r.Index+1 < n.Configurations[0].From {
@@ -130,7 +130,7 @@ func (n *Node) confirmed(r *ReadWaiting) bool {
 	return count >= n.intersecting(c) || slices.Min(g.Acked) >= r.Round
 }
 
-// intersecting is how many members meet every quorum of the first kind.
+// intersecting is how many members it takes to intersect every phase 1 quorum.
 func (n *Node) intersecting(c *Configuration) int { return len(c.Members) - n.q1(c) + 1 }
 
 func (n *Node) release(r ReadWaiting, out *protocols.Effects) {
@@ -148,8 +148,7 @@ func (m ReadIndexReply) arrive(n *Node, _ time.Duration, _ int, out *protocols.E
 	}
 }
 
-// index gives all reads up to a number, which were there when it was asked, the
-// index.
+// index assigns the index to all reads up to a number: those present when it was requested.
 func (n *Node) index(m ReadIndexReply, out *protocols.Effects) {
 	for i := range n.Reads {
 		if r := &n.Reads[i]; r.Number <= m.Number && !r.Indexed {
@@ -178,7 +177,7 @@ func (n *Node) answerReads(out *protocols.Effects) {
 	})
 }
 
-// readsOnTick asks again, and refuses what waits for too long: it did nothing.
+// readsOnTick asks again, and refuses reads that waited too long: they had no effect.
 func (n *Node) readsOnTick(now time.Duration, out *protocols.Effects) {
 	n.Reads = slices.DeleteFunc(n.Reads, func(r Read) bool {
 		if r.Age <= n.patience() {
@@ -235,8 +234,8 @@ func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protoc
 	n.confirmReads(now, out)
 }
 
-// leaderOnTick sends heartbeats, repeats what was not answered, and gives up
-// when a quorum was not heard for as long as others wait for a leader.
+// leaderOnTick sends heartbeats, resends unanswered messages, and gives up when it has not
+// heard a quorum for as long as others wait for a leader.
 func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	g := &n.Leading
 	if g.Stage < Recovering {
@@ -260,11 +259,11 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	n.beat(now, out)
 }
 
-// A lease lets the leader answer reads without asking. Who answers a heartbeat
-// grants it: for Lease by its own clock it promises nobody else a ballot. The
-// leader relies on a grant for LeaseHeld by its own clock, from the instant when
-// it sent the heartbeat. While it holds grants of so many members that no quorum
-// of promises is without them, no other leader can be established.
+// A lease lets the leader answer reads without asking. A node grants it by answering a
+// heartbeat: for Lease by its own clock it promises no other node a ballot. The leader
+// relies on a grant for LeaseHeld by its own clock, from the instant it sent the heartbeat.
+// While it holds grants from enough members to intersect every quorum of promises, no other
+// leader can be established.
 //
 // The assumption: in true time t every clock advances by between (1-d)·t and
 // (1+d)·t, where d is the drift bound, and is never set while it runs (use the
@@ -273,7 +272,7 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 // clock that breaks the assumption breaks the lease, and nothing else: reads may
 // be stale, what is chosen stays chosen.
 //
-// Grants are not on disk: whoever restarts promises nobody anything for Lease.
+// Grants are not on disk: a node that restarts makes no promises for Lease.
 
 // Grant binds a node: until its clock reads Until it promises nobody but To.
 type Grant struct {
@@ -284,7 +283,7 @@ type Grant struct {
 // sentMost is how many rounds of heartbeats are remembered.
 const sentMost = 8
 
-// bound reports whether a grant forbids to promise a node a ballot.
+// bound reports whether a grant forbids promising a node a ballot.
 func (n *Node) bound(now time.Duration, candidate protocols.NodeID) bool {
 	return n.Options.Reads == ReadLease && n.Lease.To != candidate && now < n.Lease.Until
 }
@@ -296,7 +295,7 @@ func (n *Node) grant(now time.Duration, leader protocols.NodeID) {
 	}
 }
 
-// grantSelf binds the leader as it binds the others, at the begin of a round.
+// grantSelf binds the leader as it binds the others, at the start of a round.
 func (n *Node) grantSelf(now time.Duration) {
 	if n.Options.Reads != ReadLease {
 		return
@@ -345,7 +344,7 @@ func (n *Node) leased(now time.Duration) bool {
 	return n.Options.Reads == ReadLease && n.Leading.Leased != 0 && now < n.Leading.Leased && now < n.held()
 }
 
-// renew tells of a lease that is held longer than was told before.
+// renew reports a lease that now lasts longer than previously reported.
 func (n *Node) renew(out *protocols.Effects) {
 	g := &n.Leading
 	if n.Options.Reads != ReadLease || !n.leads() {

@@ -7,13 +7,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must take up every promise and vote that the disk kept, and must know what
-// it does not know any more.
+// Recovery must load every promise and vote that the disk kept, and must know what the node
+// has forgotten.
 //
-// Who votes is a disk, not a name. One that took the place of another has none of its
-// promises, and quorums that counted on them could miss each other. So with a new disk a
-// node is another acceptor (Life.Disk): it follows, and has no vote until its readmission
-// went through the log (configuration.go). In no configuration are both.
+// A voter is a disk, not a name. A replacement disk has none of the old one's promises, and
+// quorums that relied on them might not intersect. So with a new disk a node is another
+// acceptor (Life.Disk): it follows, but has no vote until its readmission has gone through
+// the log (configuration.go). No configuration contains both.
 //
 // If a vote cannot be read any more the acceptor keeps its promise and its other votes, but
 // is unsure: it may have voted in any slot, and any ballot, that the damaged record may be
@@ -28,22 +28,22 @@ import (
 //     what was chosen, for a ballot has one value a slot. If it was lower, that was found
 //     when k was prepared, and proposed anew. With no missing vote this is the rule of Paxos itself.
 //
-// So one bad record on each of most disks does no harm if another has what it said (Alagappan et
-// al., "Protocol-aware recovery for consensus-based storage", FAST 2018). Else nobody can tell:
-// if n2 and n3 chose a value, n3's disk is lost and n2's vote damaged, the slot looks free to
-// n1, or has an older vote for something else (testdata, damaged_vote_that_nobody_else_has).
-// Where others are a quorum without it, a leader fills the log with no-ops until an acceptor is sure.
+// So one bad record on each of a majority of disks does no harm if another disk has its contents (Alagappan
+// et al., "Protocol-aware recovery for consensus-based storage", FAST 2018). Otherwise nobody can tell: if
+// n2 and n3 chose a value, n3's disk is lost and n2's vote damaged, the slot looks free to n1, or has an
+// older vote for something else (testdata, damaged_vote_that_nobody_else_has). If the others are a quorum
+// without an unsure acceptor, a leader fills the log with no-ops until it is sure.
 //
-// A damaged snapshot stood for votes in slots that are chosen, all before the first of the log. The node
-// gets a whole one from any other. Parts of several damaged ones are not put together: nodes make
-// theirs after different slots, and if a transfer from a to b lies between them, a's balance
-// from the earlier and b's from the later one have its amount twice. (In that paper all make
-// theirs after the same slot.) If all are damaged a backup is left.
+// A damaged snapshot stood for votes in chosen slots, all before the log's first slot. The node
+// gets an intact one from any other node. Parts of several damaged ones are not combined: nodes
+// take snapshots at different slots, and if a transfer from a to b lies in between, a's balance
+// from the earlier and b's from the later one count its amount twice. (In that paper all nodes take
+// theirs at the same slot.) If all are damaged, only a backup is left.
 //
-// If too few members know what they voted, because most disks were lost or damaged, nobody
-// can tell what was chosen, nor whether the disks come back: one that is not mounted looks
-// like one that is lost. So the members wait for them. To go on without is an operator's
-// decision, and makes a new cluster.
+// If too few members know how they voted, because most disks were lost or damaged, nobody
+// can tell what was chosen, or whether the disks will come back: an unmounted disk looks
+// like a lost one. So the members wait for them. Continuing without them is an operator's
+// decision, and creates a new cluster.
 
 // onRecovered begins a life.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
@@ -76,7 +76,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.Seen = n.Promised
 	n.writeMeta()
 	if last := len(n.Log.Entries) - 1; last >= 0 && len(disk.Damaged) > 0 && disk.Damaged[len(disk.Damaged)-1]+1 == disk.Next() {
-		// Once more, so that at the next start the damage is known to be older than what comes now.
+		// Write it again, so that the next start knows that the damage predates what follows.
 		e := n.Log.Entries[last]
 		n.record(n.Log.First+uint64(last), e.Ballot, e.Value)
 	}
@@ -90,8 +90,8 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.tick(out)
 }
 
-// load takes up the votes, and finds out what is missing of them. Up to the slot that it
-// returns the log has what was chosen, as far as that is known.
+// load reads the votes and determines which are missing. Up to the slot that it returns,
+// the log has the chosen values, as far as they are known.
 func (n *Node) load(disk protocols.Disk) (sure uint64) {
 	sure = math.MaxUint64
 	damaged, doubt := disk.SnapshotDamaged, Bound{} // that stood for what was before the log
@@ -130,16 +130,16 @@ func (n *Node) settle(last uint64, out *protocols.Effects) {
 	}
 }
 
-// settleRest goes on with what the node knew to be chosen before it began, if it has got
-// from others what it lacked.
+// settleRest continues with the slots that the node knew to be chosen before it booted,
+// once it has got the missing ones from others.
 func (n *Node) settleRest(out *protocols.Effects) {
 	if n.Chosen >= n.Doubt {
 		n.settle(n.Settled, out)
 	}
 }
 
-// noteVotes tells of the votes that the disk kept: the last of them may have got
-// there without the node's knowing, just before it crashed.
+// noteVotes reports the votes that the disk kept: the last of them may have been written
+// without the node's knowledge, just before it crashed.
 func (n *Node) noteVotes(out *protocols.Effects) {
 	for i, e := range n.Log.Entries {
 		if e.Ballot != 0 {

@@ -8,9 +8,8 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Node is one replica: acceptor, learner and, at times, the leader (proposer).
-// A slice with an entry a node, and a bit of a set, are indexed by position in
-// Nodes.
+// Node is one replica: acceptor, learner and, at times, the leader (proposer). Per-node
+// slices and bit sets are indexed by position in Nodes.
 type Node struct {
 	Self     protocols.NodeID
 	Nodes    []protocols.NodeID
@@ -29,21 +28,20 @@ type Node struct {
 	Life   Life
 	Stable Stable
 
-	// The learner. All slots up to Chosen are chosen and applied; Log holds
-	// of them what was not yet dropped.
+	// The learner. All slots up to Chosen are chosen and applied; Log holds those not yet
+	// dropped.
 	Log    Log
 	Chosen uint64
-	// Lineage is that of the log up to Chosen. Apart is whose log is another, and is to take the place of
-	// this node's, 0 if nobody's (diverged.go).
+	// Lineage is the log's lineage up to Chosen. Apart is the node whose differing log is
+	// to replace this node's, 0 if there is none (diverged.go).
 	Lineage  protocols.Nonce
 	Apart    protocols.NodeID
 	Catching Catching
-	// Settled is up to where the disk said that the log is chosen. It has what was chosen,
-	// but perhaps for slots up to Doubt, which a damaged record may be about.
+	// Settled is how far the log is chosen according to the disk. The log has the chosen
+	// values, except perhaps in slots up to Doubt, which a damaged record may concern.
 	Settled, Doubt uint64
-	// Configurations are in the order of their slots; the first is that of
-	// slot Log.First or of an earlier one. Disks are those with which nodes
-	// vote in configurations to come.
+	// Configurations are in slot order; the first is that of slot Log.First or an earlier
+	// one. Disks are the disks that nodes vote with in future configurations.
 	Configurations []Configuration
 	Disks          []uint64
 	Sessions       machine.Sessions
@@ -60,7 +58,7 @@ type Node struct {
 	Silence  uint64
 	Armed    bool
 	Failures uint64
-	// Bereft: the node has said that most disks which vote are lost.
+	// Bereft: the node has reported that most voting disks are lost.
 	Bereft  bool
 	Leading Leading
 	Lease   Grant
@@ -116,8 +114,8 @@ type Options struct {
 	// Q1 and Q2 are the sizes of the quorums, 0 for a majority.
 	Q1, Q2 int
 	Reads  ReadMode
-	// Lease is for how long a grant binds the granter, LeaseHeld for how long
-	// the holder relies on it.
+	// Lease is how long a grant binds the granter, LeaseHeld how long the holder relies on
+	// it.
 	Lease, LeaseHeld time.Duration
 	// Compact is how many slots are executed between two snapshots, Retain
 	// how many executed ones are kept for those who lag.
@@ -152,8 +150,7 @@ type Stage uint8
 const (
 	// Canvassing: it asks whether an attempt would be welcome.
 	Canvassing Stage = iota + 1
-	// Preparing: a quorum of promises is to come, or what it told of is
-	// still to be learned.
+	// Preparing: it awaits a quorum of promises, or has yet to learn what they reported.
 	Preparing
 	// Recovering: the slots that others left open are proposed anew.
 	Recovering
@@ -172,32 +169,31 @@ type Leading struct {
 	Ballot Ballot
 	// Nonce is what the clock read when the ballot was made.
 	Nonce protocols.Nonce
-	// Age counts the half ticks of a stage before Established, Patience how many
-	// one may last, and may pass until a quorum answers a leader.
+	// Age counts the half ticks of a stage before Established. Patience is how many a stage
+	// may last, and how many a leader waits for a quorum to answer.
 	Age, Patience uint64
 	// Answered are those that welcomed (Canvassing) or promised, with their
 	// Disks.
 	Answered uint64
 	Disks    []uint64
-	// Unsure are, by node, those that the promises told (Meta.Unsure).
+	// Unsure holds, by node, the bounds that the promises reported (Meta.Unsure).
 	Unsure []Bound
-	// Fill is up to where the leader fills the log with no-ops, for those who are unsure.
+	// Fill is the slot up to which the leader fills the log with no-ops, for unsure nodes.
 	Fill uint64
 	// Settled: some node knew that all slots up to it are chosen.
 	Settled uint64
-	// Told is, by node, how far its promise has come, of those that come in parts; nil
-	// if none does.
+	// Told is, by node, the progress of each promise that comes in parts; nil if none does.
 	Told []Told
-	// Known is the highest Chosen that a promise told of.
+	// Known is the highest Chosen that a promise reported.
 	Known uint64
-	// Inherited are the votes that promises told of, the highest of each
-	// slot, by growing slot.
+	// Inherited are the votes that promises reported, the highest for each slot, in slot
+	// order.
 	Inherited []Vote
 	// Next is the first slot that is not proposed in this ballot. Open are
 	// the slots from Chosen+1 to Next-1.
 	Next uint64
 	Open []Open
-	// OpenBytes are those of the values of open slots; before Recovering those that this
+	// OpenBytes is the size of the values in open slots; before Recovering, of those this
 	// node has voted for.
 	OpenBytes int
 	// Batches are the last slots of the messages under way.
@@ -216,18 +212,18 @@ type Leading struct {
 	Acked   []uint64
 	AckedAs []uint64
 	Heard   []uint64
-	// Until is when each node's grant runs out, on the own clock; Leased is
-	// the last end of the lease that was told of.
+	// Until is when each node's grant expires, on this node's clock; Leased is the last
+	// reported end of the lease.
 	Until  []time.Duration
 	Leased time.Duration
 	// Reads wait for a round of heartbeats, in the order asked.
 	Reads []ReadWaiting
 }
 
-// Told is what has come of a promise that comes in parts.
+// Told is what has arrived of a promise that comes in parts.
 type Told struct {
-	// Disk is that of the acceptor whose parts they are, Next the slot from
-	// which on its votes are still to come; 0: nothing has come.
+	// Disk identifies the acceptor that sent the parts, Next the first slot whose votes are
+	// still to come; 0: nothing has arrived.
 	Disk uint64
 	Next uint64
 	// Age counts the half ticks since the next part was asked for.
@@ -236,7 +232,7 @@ type Told struct {
 
 // Open is a slot that is proposed and not applied.
 type Open struct {
-	// Votes are those who accepted it, Chosen that they are enough.
+	// Votes are the nodes that accepted it; Chosen says they are enough.
 	Votes  uint64
 	Chosen bool
 	// Age counts the half ticks since it was last sent.

@@ -45,8 +45,8 @@ func (l *Log) at(slot uint64) *Entry {
 	return &l.Entries[slot-l.First]
 }
 
-// put sets the entry of a slot. It is before the log only if the snapshot was damaged
-// that stood for it.
+// put sets the entry of a slot. The slot precedes the log only if the snapshot that covered
+// it was damaged.
 func (l *Log) put(slot uint64, e Entry) {
 	if slot < l.First {
 		l.Entries = slices.Insert(l.Entries, 0, make([]Entry, l.First-slot)...)
@@ -58,16 +58,16 @@ func (l *Log) put(slot uint64, e Entry) {
 	l.Entries[slot-l.First] = e
 }
 
-// Stable is what the node knows of its disk. Writes are numbered from 1 in the
-// order they were wanted.
+// Stable is what the node knows of its disk. Writes are numbered from 1 in the order they
+// were requested.
 type Stable struct {
 	// Mark is that of the last Persist; Writing says that it is under way.
 	Mark    uint64
 	Writing bool
 	// Waiting are the writes for the next Persist.
 	Waiting []protocols.Write
-	// Queued, Handed and Durable are the numbers of the last write that was
-	// wanted, given to the disk, and finished.
+	// Queued, Handed and Durable are the numbers of the last write that was requested,
+	// given to the disk, and finished.
 	Queued, Handed, Durable uint64
 	// First and Next are the first and the next index of the disk's log, when
 	// all of that is done.
@@ -111,7 +111,7 @@ func (n *Node) record(slot uint64, ballot Ballot, value protocols.Record) {
 	n.Limit = n.Limit.and(Bound{slot, ballot})
 }
 
-// hold sends a message once all that was written so far is on disk.
+// hold sends a message once all writes so far are on disk.
 func (n *Node) hold(to int, message protocols.Message, values []protocols.Record) {
 	n.Stable.Held = append(n.Stable.Held, Held{Write: n.Stable.Queued, To: to, Message: message, Values: values})
 }
@@ -133,9 +133,9 @@ func (n *Node) flush(out *protocols.Effects) {
 	s.Waiting = nil // the effect has it now
 }
 
-// Memory and disk must stay bounded: every Compact slots a snapshot takes the
-// place of the log, but for the last Retain slots. It holds the client sessions
-// (a command that is retried must not be executed again) and who votes.
+// Memory and disk must stay bounded: every Compact slots a snapshot replaces the log,
+// except for the last Retain slots. It holds the client sessions (a retried command must
+// not be executed again) and the voters.
 //
 // A node that lags behind the log gets a snapshot, in parts: it asks for one
 // after the other, so that a lost one costs a repetition and nothing else. The
@@ -148,8 +148,8 @@ type Snapshot struct {
 	Lineage        protocols.Nonce
 	Sessions       protocols.Record
 	Configurations []Configuration
-	// Disks are those that nodes vote with in configurations to come, where it is not the
-	// one that they began with.
+	// Disks are the disks that nodes vote with in future configurations, where these differ
+	// from their initial ones.
 	Disks []Member
 }
 
@@ -174,8 +174,8 @@ type Receiving struct {
 	Age uint64
 }
 
-// compact makes a snapshot if it is time. That is so as well when the node has got back all that its disk
-// lacked: the snapshot takes the place of what is damaged, which would be missing again at the next start.
+// compact takes a snapshot if one is due. One is also due when the node has recovered all that its disk
+// lacked: the snapshot replaces the damaged data, which would otherwise be missing again at the next start.
 func (n *Node) compact() {
 	if n.Torn && n.unsure() == (Bound{}) {
 		n.save(n.snapshot(), n.Chosen+1, false)
@@ -322,9 +322,9 @@ func (m Part) arrive(n *Node, now time.Duration, from int, out *protocols.Effect
 	n.lead(now, out)
 }
 
-// receiving reports whether a snapshot is coming: until it has come, or comes no more,
-// no other is asked for, nor taken. If nodes that offer different ones could supplant
-// each other's, none would ever be whole that takes longer than they take to offer.
+// receiving reports whether a snapshot is being received: until it is complete or stops arriving,
+// no other is requested or accepted. If snapshots offered by different nodes could displace each
+// other, one that takes longer than the time between offers would never complete.
 func (n *Node) receiving() bool { return n.Receiving.Slot > n.Chosen && n.Receiving.Age <= 1 }
 
 // install makes a snapshot the node's state.

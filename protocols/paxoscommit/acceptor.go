@@ -8,12 +8,12 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// An acceptor deals with all instances of a transaction as with one: a promise
-// and an acceptance are one record, and one message, for all of them. In ballot 0
-// it waits until all managers have proposed. It must not forget a transaction
-// while somebody may still ask what became of it.
+// An acceptor handles all instances of a transaction together: a promise or an acceptance
+// is one record, and one message, for all of them. In ballot 0 it waits until all managers
+// have proposed. It must not forget a transaction while somebody may still ask for its
+// outcome.
 
-// Promised is the record that the acceptor takes part in a ballot that it was asked to.
+// Promised is the record that the acceptor has agreed to take part in a ballot.
 type Promised Phase1a
 
 // Accepted is the record that it has accepted what was proposed, in each instance.
@@ -47,8 +47,8 @@ func (m Offered) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	id := m.Transaction
 	n.forgetBelow(id.Coordinator(), m.Watermark, m.Born, out)
 	if n.Coordinates(id) {
-		// The coordinator accepts only for what it is still waiting for, lest
-		// a late vote commit what it has aborted.
+		// The coordinator accepts only for transactions it is still waiting for, so that a
+		// late vote cannot commit one it has aborted.
 		if l := n.Leads.Find(id); l == nil || l.Phase != Preparing {
 			return
 		}
@@ -141,7 +141,7 @@ func (n *Node) forceAcceptance(a *Acceptance, record protocols.Record, what stri
 	a.Underway = append(a.Underway, u)
 }
 
-// onAcceptanceForced tells of a promise or an acceptance that is on disk.
+// onAcceptanceForced reports a promise or an acceptance that is on disk.
 func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
 	if len(a.Underway) > 0 && a.Underway[0].Mark <= n.Written {
 		a.note(a.Underway[0].Ballot, a.Underway[0].Values, out)
@@ -150,7 +150,7 @@ func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
 	n.Release(&a.Pending, out)
 }
 
-// note tells of the promise of a ballot, or of the acceptance of values in it.
+// note reports the promise of a ballot, or the acceptance of values in it.
 func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
 		note := protocols.Note{Kind: protocols.Promised, Term: uint64(ballot), Slot: instance(a.Transaction, manager)}
@@ -161,8 +161,8 @@ func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects)
 	}
 }
 
-// noteKept tells at boot of what the disk kept: the last of it may have got there
-// without the node's knowing, just before it crashed.
+// noteKept reports at boot what the disk kept: the last of it may have been written without
+// the node's knowledge, just before it crashed.
 func (a *Acceptance) noteKept(out *protocols.Effects) {
 	if a.Values != nil {
 		a.note(a.Ballot, a.Values, out)
@@ -172,8 +172,8 @@ func (a *Acceptance) noteKept(out *protocols.Effects) {
 	}
 }
 
-// forgetBelow forgets the transactions of a coordinator that are over at all
-// resource managers, of those that it began in its present life.
+// forgetBelow forgets the transactions that a coordinator began since its last boot and
+// that are over at all resource managers.
 func (n *Node) forgetBelow(coordinator protocols.NodeID, watermark, born uint64, out *protocols.Effects) {
 	from, _ := n.Acceptances.Place(resource.NewID(coordinator, max(born, 1)))
 	to, _ := n.Acceptances.Place(resource.NewID(coordinator, max(watermark, 1)))
@@ -193,9 +193,9 @@ func (n *Node) forget(a *Acceptance, out *protocols.Effects) {
 	out.CancelTimer(commitment.TimerOf(timerSettle, a.Transaction))
 }
 
-// raiseFloor keeps in mind what was promised in a transaction that is forgotten. A
-// leader's message may still be on its way: it must not get a promise of a lower
-// ballot, as if there had been none.
+// raiseFloor remembers what was promised in a forgotten transaction. A leader's message may
+// still be in flight: it must not get a promise for a lower ballot, as if nothing had been
+// promised.
 func (n *Node) raiseFloor(a *Acceptance) {
 	if a.bound() == 0 {
 		return
@@ -221,11 +221,11 @@ func (n *Node) floor(id resource.ID) Ballot {
 	return 0
 }
 
-// bound returns the ballot below which the acceptor takes part in none.
+// bound returns the lowest ballot that the acceptor may take part in.
 func (a *Acceptance) bound() Ballot { return max(a.Promised, a.Floor) }
 
-// onSettleDue asks those concerned if they are done with a transaction. Its
-// coordinator should long have said so of itself: it has failed since.
+// onSettleDue asks the nodes concerned whether they are done with a transaction. Its
+// coordinator should have said so long ago, unasked: it has failed since.
 func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 	a := n.Acceptances.Find(id)
 	if a == nil {
@@ -244,8 +244,8 @@ func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// concerned returns who may still ask what became of the transaction: the managers,
-// and the coordinator, which may have stood still and lead it yet.
+// concerned returns the nodes that may still ask for the transaction's outcome: the
+// managers, and the coordinator, which may have been paused and may yet lead it.
 func (a *Acceptance) concerned() []protocols.NodeID {
 	coordinator := a.Transaction.Coordinator()
 	at, found := slices.BinarySearch(a.Managers, coordinator)

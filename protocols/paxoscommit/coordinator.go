@@ -9,11 +9,11 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// The coordinator must bring all resource managers to propose, and learns from the
-// acceptors what is chosen. It keeps nothing on disk: what it decides is chosen.
+// The coordinator must get all resource managers to propose, and learns from the acceptors
+// what is chosen. It keeps nothing on disk: its decisions are already chosen.
 
-// watermark returns the count below which all that the node has begun in this
-// life is over; what it began in earlier lives it no longer coordinates.
+// watermark returns the count below which all transactions begun since the node's last boot
+// are over; it no longer coordinates earlier ones.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leads.Place(resource.NewID(n.Self, 1))
 	for ; at < len(n.Leads) && n.Coordinates(n.Leads[at].Transaction); at++ {
@@ -43,7 +43,7 @@ func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Ef
 	}
 }
 
-// enter begins a phase, in which some must answer.
+// enter begins a phase in which some nodes must answer.
 func (n *Node) enter(l *Lead, phase commitment.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	l.Heard = nil
@@ -58,7 +58,7 @@ func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	l.AskLater(n.Settings.Patience, out)
 }
 
-// ask sends somebody what the phase is about.
+// ask sends a node the request of the current phase.
 func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
@@ -118,9 +118,9 @@ func (m Performed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
 }
 
-// arrive: the coordinator goes on when all have executed, and so hold their locks: first those
-// who have only read may give them up. Their votes must be known before others
-// are asked: from then on it is the managers' instances that decide.
+// arrive: the coordinator continues once all have executed, and so hold their locks: first
+// the read-only participants may release theirs. Their votes must be known before the
+// others are asked: from then on the managers' instances decide.
 func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Executing || !l.Answered(from) {
@@ -138,7 +138,7 @@ func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	}
 }
 
-// arrive: the coordinator hears of a NO, or of one who has only read.
+// arrive: the coordinator receives a NO or a read-only vote.
 func (m Voted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Releasing && l.Phase != Preparing || !l.Answered(from) {
@@ -160,7 +160,7 @@ func (m Voted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// conclude tells what is decided: the client first, then the managers.
+// conclude announces the decision: to the client first, then to the managers.
 func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = decision
@@ -188,9 +188,9 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	}
 }
 
-// cancelled ends a transaction that cannot be committed any more: a manager will
-// never be prepared, or none was asked to be. Abort is the only thing that can be
-// chosen then, so nobody needs to know of it for ever, and nobody acknowledges it.
+// cancelled ends a transaction that can no longer commit: a manager will never be prepared,
+// or none was asked to prepare. Only abort can then be chosen, so nobody needs to remember
+// it forever, and nobody acknowledges it.
 func (n *Node) cancelled(l *Lead, no protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	l.Decision = resource.Abort

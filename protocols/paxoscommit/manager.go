@@ -6,9 +6,9 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// A resource manager must propose in its own instance once at most: that it is
-// prepared, in ballot 0, when that is on its disk; or never, which it may say of
-// itself only if no restart can make it forget.
+// A resource manager must propose at most once in its own instance: either that it is
+// prepared, in ballot 0, once that is on its disk; or that it never will be, which it may
+// say only if no restart can make it forget.
 
 // leave aborts what the manager has not voted YES for.
 func (n *Node) leave(id resource.ID, out *protocols.Effects) {
@@ -28,8 +28,8 @@ func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// takePart returns the node's part in a transaction, which its coordinator asks it to
-// take, or nil if that is over, or lost since the node executed it.
+// takePart returns the node's part in a transaction, as requested by its coordinator, or
+// nil if the part is over or was lost after the node executed it.
 func (n *Node) takePart(from protocols.NodeID, task commitment.Task, m commitment.Order, executed bool, out *protocols.Effects) *Process {
 	n.Store.Advance(from, m.Watermark)
 	id := m.Request.Transaction
@@ -58,8 +58,8 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.execute(m.Request, out)
 }
 
-// answeredAgain answers what was answered before, and reports that it did or
-// that there is nothing to say (yet).
+// answeredAgain repeats an earlier answer, and reports whether it did so or there is
+// nothing to say (yet).
 func (n *Node) answeredAgain(task commitment.Task, r *resource.Request, out *protocols.Effects) bool {
 	id := r.Transaction
 	if p := n.Processes.Find(id); p != nil {
@@ -78,7 +78,7 @@ func (n *Node) answeredAgain(task commitment.Task, r *resource.Request, out *pro
 	return over
 }
 
-// answerTo returns the message that answers a task. That to commitment.TaskVote is not a YES.
+// answerTo returns the message that answers a task. The answer to commitment.TaskVote is not a YES.
 func answerTo(task commitment.Task, answer commitment.Reported) protocols.Message {
 	switch task {
 	case commitment.TaskPerform:
@@ -138,9 +138,9 @@ func (n *Node) refuse(task commitment.Task, id resource.ID, why commitment.Answe
 	n.Send(id.Coordinator(), answer, out)
 }
 
-// cancel aborts by itself what the node has not voted YES for, or what is aborted
-// and perhaps not so on its disk, and says so. Once it has, no late copy of Prepare
-// may make it vote YES: the coordinator, or acceptors that forget, rely on that.
+// cancel unilaterally aborts a transaction that the node has not voted YES for, or whose
+// abort may not be on its disk, and says so. After that, no late copy of Prepare may make
+// it vote YES: the coordinator, or acceptors that forget, rely on this.
 func (n *Node) cancel(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *Process {
 	n.leave(id, out)
 	// A process in name only, until the record is on disk.
@@ -159,7 +159,7 @@ func (n *Node) voteReadOnly(task commitment.Task, answer commitment.Reported, ou
 	n.resume(free, out)
 }
 
-// onFinished: what nobody else takes part in is on disk.
+// onFinished: a single-participant transaction is on disk.
 func (n *Node) onFinished(p *Process, out *protocols.Effects) {
 	record := p.Finished
 	n.Processes.Drop(p.Transaction, commitment.TimerShare, out)
@@ -188,7 +188,7 @@ func (n *Node) watch(p *Process, out *protocols.Effects) {
 	n.Watch(&p.Share, p.Managers, n.Settings.Patience, out)
 }
 
-// onProcessDue acts when nothing was heard of a leader for too long.
+// onProcessDue acts when no leader has been heard from for too long.
 func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.Decided() {
@@ -207,7 +207,7 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// resume executes what waited for locks.
+// resume executes requests that waited for locks.
 func (n *Node) resume(free []resource.Request, out *protocols.Effects) {
 	for _, r := range free {
 		n.execute(r, out)
@@ -246,7 +246,7 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// decidedBefore answers a decision on what is over here, or never began.
+// decidedBefore answers a decision on a transaction that is over here or never began.
 func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *protocols.Effects) {
 	known, over := n.Store.IsOver(m.Transaction)
 	switch {
@@ -272,7 +272,7 @@ func (n *Node) onResolved(p *Process, out *protocols.Effects) {
 	n.carryOut(p, p.State.Decision(), out)
 }
 
-// carryOut carries out what is decided, and says what waited for it.
+// carryOut applies the decision and sends the messages that waited for it.
 func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.Effects) {
 	id, pending := p.Transaction, p.Pending
 	n.Processes.Drop(id, commitment.TimerShare, out)

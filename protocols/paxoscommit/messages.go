@@ -8,10 +8,9 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// What the coordinator asks participants. With Watermark it says that no late
-// copy of a message about its transactions with lower counts may begin one anew
-// (resource.Store.Advance); those among them with counts from Born on are over at
-// all resource managers.
+// The coordinator's requests to participants. Watermark says that no late copy of a message
+// about its transactions with lower counts may restart one (resource.Store.Advance); those
+// among them with counts from Born on are over at all resource managers.
 
 // Perform asks the only participant to execute its part and to commit.
 type Perform commitment.Order
@@ -20,8 +19,8 @@ type Perform commitment.Order
 // where one of several participants changes nothing.
 type Execute commitment.Order
 
-// Prepare asks a participant for its vote. Managers are the resource managers,
-// those who change something. Executed: an Execute went before.
+// Prepare asks a participant for its vote. Managers are the resource managers, the
+// participants that write. Executed: an Execute preceded it.
 type Prepare struct {
 	Request         resource.Request
 	Watermark, Born uint64
@@ -29,15 +28,13 @@ type Prepare struct {
 	Executed        bool
 }
 
-// Performed answers Perform. What changes something is committed, or refused for
-// good, by then.
+// Performed answers Perform. By then an update is committed, or refused for good.
 type Performed commitment.Reported
 
 // Executed answers Execute.
 type Executed commitment.Reported
 
-// Voted tells the coordinator of a NO or of a read-only vote. A YES goes to the
-// acceptors.
+// Voted reports a NO or a read-only vote to the coordinator. A YES goes to the acceptors.
 type Voted struct {
 	Transaction resource.ID
 	Vote        resource.Vote
@@ -63,7 +60,7 @@ type Phase1a struct {
 	Ballot      Ballot
 }
 
-// Phase1b promises to. Values, if any, were accepted last, in the ballot Accepted.
+// Phase1b is that promise. Values, if any, were accepted last, in the ballot Accepted.
 type Phase1b struct {
 	Transaction resource.ID
 	Ballot      Ballot
@@ -79,8 +76,8 @@ type Phase2a struct {
 	Values      []Value
 }
 
-// Phase2b tells that the acceptor has accepted, in all instances. In ballot 0 it
-// says what came of the managers' commands.
+// Phase2b reports that the acceptor has accepted, in all instances. In ballot 0 it carries
+// the results of the managers' commands.
 type Phase2b struct {
 	Transaction resource.ID
 	Ballot      Ballot
@@ -94,8 +91,8 @@ type Higher struct {
 	Ballot      Ballot
 }
 
-// Decide tells the decision. Answer: the coordinator, who sends it, is to be told
-// when it is on disk.
+// Decide announces the decision. Answer: the sender, the coordinator, must be told when it
+// is on disk.
 type Decide struct {
 	Transaction resource.ID
 	Decision    resource.Decision

@@ -24,8 +24,7 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// abortUnasked has a leader of Paxos Commit not look at what the acceptors tell it in
-// phase 1.
+// abortUnasked makes a Paxos Commit leader ignore what the acceptors tell it in phase 1.
 func abortUnasked(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if received, ok := event.(protocols.Received); ok {
 		mutant.Forge(&received.Message, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
@@ -33,7 +32,7 @@ func abortUnasked(m *protocols.Mutated, now time.Duration, event protocols.Event
 	}
 	m.Inner.Step(now, event, out)
 	if n, ok := m.Inner.(*Node); ok {
-		// What it has accepted itself it does not look at either.
+		// It also ignores what it has accepted itself.
 		for i := range n.Leads {
 			if l := &n.Leads[i]; l.Phase == Promising {
 				l.Values, l.Latest = nil, 0

@@ -8,9 +8,9 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Recovery, of a transaction whose coordinator is not heard of, is Paxos: whoever
-// leads a higher ballot proposes what a quorum of acceptors may have chosen, and
-// abort where nothing can have been. Any manager may lead; no two ballots are equal.
+// A transaction whose coordinator is silent is recovered by Paxos: the leader of a higher
+// ballot proposes what a quorum of acceptors may have chosen, and abort where nothing can
+// have been chosen. Any manager may lead; no two ballots are equal.
 
 // Enrolled is the record that comes with resource.Prepared: who the managers are.
 type Enrolled struct {
@@ -50,7 +50,7 @@ func (n *Node) recover(l *Lead, out *protocols.Effects) {
 	l.Ballot, l.Latest, l.Values = highest.After(n.Self), 0, nil
 	out.Note(protocols.Note{Kind: Recovering, Term: uint64(l.Ballot), Slot: uint64(l.Transaction)})
 	if p == nil || p.State != Ready {
-		// The coordinator, whose next life will not know the transaction.
+		// The coordinator, which will not know the transaction after a restart.
 		n.enter(l, Promising, n.Settings.acceptors(l.Transaction), out)
 		return
 	}
@@ -66,8 +66,8 @@ func (n *Node) onLed(p *Process, out *protocols.Effects) {
 	}
 }
 
-// retry gives a ballot up in which too few acceptors answer. The coordinator goes
-// on with another one; a manager is patient for a while.
+// retry abandons a ballot in which too few acceptors answer. The coordinator starts another
+// one; a manager waits for a while.
 func (n *Node) retry(l *Lead, out *protocols.Effects) {
 	l.Late.GiveUp(l.Ballot)
 	if p := n.Processes.Find(l.Transaction); p != nil {
@@ -97,8 +97,8 @@ func (m Higher) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	n.Leads.Drop(m.Transaction, commitment.TimerLead, out)
 }
 
-// onLate hears an answer to a ballot that is led no more. If it was given up too early
-// the next one is led for longer.
+// onLate handles an answer to an abandoned ballot. If it was abandoned too early, the next
+// one is given more time.
 func (n *Node) onLate(id resource.ID, ballot Ballot) {
 	if l := n.Leads.Find(id); l != nil {
 		l.Late.Hear(ballot)
@@ -158,8 +158,8 @@ func (m Phase2b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// chosen notes what is chosen, and returns what it comes to: commit if all
-// managers are prepared.
+// chosen notes what is chosen, and returns the outcome: commit if all managers are
+// prepared.
 func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
@@ -239,8 +239,8 @@ func (n *Node) replay(record protocols.Record, out *protocols.Effects) {
 	}
 }
 
-// sift keeps, of what the disk tells, the transactions in doubt. Perhaps the node
-// failed before it could say what it had just written down: now it says so.
+// sift keeps only the in-doubt transactions among those on disk. The node may have failed
+// before it could announce what it had just written, so it does that now.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := commitment.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {

@@ -10,9 +10,9 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Node is one participant: protocols.Node as plain data. It plays all parts:
-// resource manager for the keys that it owns, acceptor, coordinator of what
-// clients ask of it, and leader where a coordinator is not heard of.
+// Node is one participant: protocols.Node as plain data. It plays all roles: resource
+// manager for the keys it owns, acceptor, coordinator of its clients' requests, and leader
+// when a coordinator is silent.
 type Node struct {
 	Settings Settings
 	commitment.Site
@@ -39,7 +39,7 @@ type Floor struct {
 	Ballot      Ballot
 }
 
-// Settings are what only Paxos Commit has to choose, the same in every life.
+// Settings are the options specific to Paxos Commit, the same at every boot.
 type Settings struct {
 	Nodes []protocols.NodeID
 	// Faults is F: how many acceptors may fail.
@@ -48,8 +48,8 @@ type Settings struct {
 	commitment.Patience
 }
 
-// acceptors returns the acceptors of a transaction, in increasing order. If none may
-// fail that is its coordinator alone, who then is what it is in two-phase commit.
+// acceptors returns the acceptors of a transaction, in increasing order. If none may fail,
+// that is its coordinator alone, which then acts as in two-phase commit.
 func (s *Settings) acceptors(id resource.ID) []protocols.NodeID {
 	if s.Faults == 0 {
 		return []protocols.NodeID{id.Coordinator()}
@@ -69,11 +69,11 @@ func (s *Settings) nearest(id resource.ID) []protocols.NodeID {
 	return nearest
 }
 
-// quorum is how many acceptors choose.
+// quorum is how many acceptors it takes to choose.
 func (s *Settings) quorum() int { return s.Faults + 1 }
 
-// Ballot numbers the attempts to decide. 0 is that in which the resource managers
-// themselves propose.
+// Ballot numbers the attempts to decide. In ballot 0 the resource managers themselves
+// propose.
 type Ballot = commitment.Ballot
 
 // Value is what an instance of Paxos chooses: what one resource manager does.
@@ -119,9 +119,8 @@ type Process struct {
 type Acceptance struct {
 	Transaction resource.ID
 	Managers    []protocols.NodeID
-	// Promised is the highest ballot that it takes part in, Ballot that in
-	// which it has accepted Values last, one a manager; nil: it has accepted
-	// nothing.
+	// Promised is the highest ballot it takes part in, Ballot the one in which it last
+	// accepted Values, one per manager; nil: it has accepted nothing.
 	Promised, Ballot Ballot
 	Values           []Value
 	// Floor is the ballot that it may have promised before and forgotten.
@@ -154,8 +153,8 @@ type Offer struct {
 
 // The phases.
 const (
-	// Performing, Executing, Releasing (those who have only read) and Preparing
-	// are the coordinator's only.
+	// Performing, Executing, Releasing (of read-only participants) and Preparing are for
+	// the coordinator only.
 	Performing                  = commitment.Performing
 	Executing                   = commitment.Executing
 	Releasing  commitment.Phase = "releasing"
@@ -165,7 +164,7 @@ const (
 	Accepting commitment.Phase = "accepting"
 	// Waiting: another leads, in a higher ballot.
 	Waiting commitment.Phase = "waiting"
-	// Telling: it is decided, and not all are known to know.
+	// Telling: it is decided, but some nodes may not know yet.
 	Telling = commitment.Telling
 )
 
@@ -173,9 +172,8 @@ const (
 type Lead struct {
 	commitment.Lead
 	Managers []protocols.NodeID
-	// Heard are the acceptors that have answered in this phase. Latest and
-	// Values are what they had accepted last, when asked to promise, and what
-	// is proposed thereafter.
+	// Heard are the acceptors that have answered in this phase. Latest and Values are what
+	// they had last accepted while promises are collected, and the proposal after that.
 	Heard  []protocols.NodeID
 	Latest Ballot
 	Values []Value
@@ -187,7 +185,7 @@ type Lead struct {
 // a transaction.
 const timerSettle = "settle"
 
-// What waits for the disk, as the Journal is told.
+// The reasons for waiting for the disk, as given to the Journal.
 const (
 	whatPrepared = "prepared"
 	whatResolved = "resolved"
@@ -253,8 +251,7 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	n.Release(&n.Processes.Find(id).Pending, out)
 }
 
-// message is what nodes send one another: it tells what becomes of it where it
-// arrives.
+// message is sent between nodes and defines how it is handled on arrival.
 type message interface {
 	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 }

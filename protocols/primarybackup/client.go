@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// Clients must get the result of each request at most once executed, from
-// whichever node they ask, and no answer at all while it is not known. Each has
-// one request under way; a newer one takes the older's place.
+// Each request must be executed at most once. Clients must get its result from whichever
+// node they ask, and no answer while it is unknown. Each has one request in flight; a newer
+// one replaces the older.
 
 func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	result, answered, over := n.Sessions.Answered(r.Client, r.Request)
@@ -42,8 +42,8 @@ func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
 	}
 }
 
-// askAll brings all clients' open requests before the primary: the node's link
-// to it is new, or the node has become it.
+// askAll submits all clients' open requests to the primary: the node has a new link to it,
+// or has become the primary.
 func (n *Node) askAll(out *protocols.Effects) {
 	for _, client := range slices.Sorted(maps.Keys(n.Writes)) {
 		n.ask(client, out)
@@ -54,8 +54,8 @@ func (n *Node) askAll(out *protocols.Effects) {
 	n.serveReads(out)
 }
 
-// ask brings a client's open request before the primary, if there is one to be
-// asked; if not, askAll will when there is.
+// ask submits a client's open request to the primary, if there is one; if not, askAll does
+// so later.
 func (n *Node) ask(client protocols.ClientID, out *protocols.Effects) {
 	primary := n.Settings.owner(n.Term)
 	if write, open := n.Writes[client]; open {
@@ -100,7 +100,7 @@ func (m ReadAsk) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// takeUpHeld handles what came too early.
+// takeUpHeld handles messages that came too early.
 func (n *Node) takeUpHeld(out *protocols.Effects) {
 	held := n.Held
 	n.Held = nil
@@ -134,8 +134,8 @@ func (n *Node) propose(client protocols.ClientID, request uint64, command protoc
 	n.ship(out)
 }
 
-// answer gives a client the result of its write, if it asked this node. Of one
-// that was not executed now and whose first result is lost it says nothing.
+// answer gives a client the result of its write, if it asked this node. It does not answer
+// if the write was not executed now and its first result is lost.
 func (n *Node) answer(entry Entry, result protocols.Result, fresh bool, out *protocols.Effects) {
 	write, open := n.Writes[entry.Client]
 	if !open || write.Request > entry.Request {

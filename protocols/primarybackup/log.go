@@ -20,7 +20,7 @@ func (n *Node) last() End {
 	return End{Index: entry.Index, Term: entry.Term}
 }
 
-// has reports whether the log, or its snapshot's end, is the entry named.
+// has reports whether the named entry is in the log or is its snapshot's end.
 func (n *Node) has(end End) bool {
 	if end.Index < n.Snapshot.End.Index || end.Index > n.last().Index {
 		return false
@@ -96,7 +96,7 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: Discarded, Term: entry.Term, Slot: entry.Index, Value: entry, Text: text})
 	}
 	cut := n.onDisk(after + 1)
-	// Clipped, for messages share the array: the next append makes a new one.
+	// Clipped because messages share the array: the next append makes a new one.
 	n.Log = slices.Clip(n.Log[:n.at(after+1)])
 	n.DiskNext = cut
 	n.forgetDurable(after)
@@ -111,7 +111,7 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 // primary of a later term does not have it.
 const Discarded protocols.NoteKind = "discarded"
 
-// forgetDurable lowers what is, and what will be known to be, on disk.
+// forgetDurable lowers the durable index, and those of the pending writes.
 func (n *Node) forgetDurable(after uint64) {
 	n.Durable = min(n.Durable, after)
 	for i := range n.Writing {
@@ -119,7 +119,7 @@ func (n *Node) forgetDurable(after uint64) {
 	}
 }
 
-// rebuild makes the state machine the one after an index that it has passed.
+// rebuild rolls the state machine back to its state after an earlier index.
 func (n *Node) rebuild(index uint64, out *protocols.Effects) {
 	n.Sessions.Restore(n.Snapshot.Machine)
 	for _, entry := range n.between(n.Snapshot.End.Index, index) {
@@ -129,13 +129,13 @@ func (n *Node) rebuild(index uint64, out *protocols.Effects) {
 	n.restored("rolled back", out)
 }
 
-// restored tells which state the machine has been given.
+// restored reports which state the machine has been given.
 func (n *Node) restored(how string, out *protocols.Effects) {
 	end := n.endAt(n.Applied)
 	out.Note(protocols.Note{Kind: protocols.Restored, Term: end.Term, Slot: end.Index, Text: how})
 }
 
-// replace takes a snapshot instead of the whole log.
+// replace replaces the whole log with a snapshot.
 func (n *Node) replace(snapshot Snapshot, out *protocols.Effects) {
 	n.Log, n.Snapshot = nil, snapshot
 	n.forgetDurable(0)
@@ -145,8 +145,8 @@ func (n *Node) replace(snapshot Snapshot, out *protocols.Effects) {
 	n.restored("snapshot received", out)
 }
 
-// compact replaces the applied entries by a snapshot, if there are enough. It is
-// the last act of a step: what backups that follow still need is shipped then.
+// compact replaces the applied entries by a snapshot, if there are enough. It comes last in
+// a step: by then, what following backups still need has been shipped.
 func (n *Node) compact(out *protocols.Effects) {
 	every := n.Settings.SnapshotEvery
 	if every == 0 || n.Applied-n.Snapshot.End.Index < every {
@@ -174,9 +174,9 @@ func (n *Node) ends() []End {
 	return ends
 }
 
-// match returns the last entry that this log and the one described by a Follow
-// both have, or false if there is none that both still hold. Of the highest
-// term in both, both hold the entries up to the lower of the two ends.
+// match returns the last entry common to this log and the one described by a Follow, or
+// false if there is none that both still hold. In their highest common term, both hold the
+// entries up to the lower of the two ends.
 func (n *Node) match(follow Follow) (End, bool) {
 	own := n.ends()
 	for i := len(own) - 1; i >= 0; i-- {

@@ -5,16 +5,16 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// message is what a primary and its backups send one another: it names the sender's
-// term, and tells what becomes of it where it arrives in time.
+// message is sent between a primary and its backups: it names the sender's term, and
+// defines how it is handled if it arrives in time.
 type message interface {
 	term() uint64
 	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 }
 
-// Follow asks the primary to ship its log (backup to primary; an answer to
-// Heartbeat, too). Ends holds, for each term that the sender's log has entries
-// of, the last of them, oldest first; it has none before Base.
+// Follow asks the primary to ship its log (backup to primary; also an answer to Heartbeat).
+// Ends holds the last entry of each term in the sender's log, oldest first; the log has no
+// entries before Base.
 type Follow struct {
 	Term uint64
 	Base uint64
@@ -48,8 +48,8 @@ type Append struct {
 	Commit  uint64
 }
 
-// Heartbeat tells that the primary is there, what is committed, and whether it
-// is shipping its log to the receiver.
+// Heartbeat says that the primary is alive, what is committed, and whether it is shipping
+// its log to the receiver.
 type Heartbeat struct {
 	Term, Commit uint64
 	Shipping     bool
@@ -62,7 +62,7 @@ type Ack struct {
 	End  End
 }
 
-// Newer tells a node of a higher term than it acts in.
+// Newer tells a node that there is a higher term than its own.
 type Newer struct{ Term uint64 }
 
 func (Newer) arrive(*Node, protocols.NodeID, *protocols.Effects) {}
@@ -90,15 +90,15 @@ type ReadIndex struct {
 	Index   uint64
 }
 
-// Bereft tells that the sender's log is not whole, and where it ends. Ask: the receiver is
-// to say the same, if it is so.
+// Bereft reports that the sender's log is incomplete, and where it ends. Ask: the receiver
+// should reply likewise if its own log is too.
 type Bereft struct {
 	Term uint64
 	End  End
 	Ask  bool
 }
 
-// Kept reports whether the sender's disk bears the acknowledgement out.
+// Kept reports whether the sender's disk supports the acknowledgement.
 func (m Ack) Kept(durable protocols.Disk) string {
 	if why := keptTerm(durable, m.Term); why != "" {
 		return why

@@ -44,8 +44,8 @@ var mutants = []protocols.Mutant{
 	},
 }
 
-// believeEnd has a node take all of its log for committed when it restarts, though the
-// backups may lack the end of it.
+// believeEnd makes a restarting node treat its whole log as committed, though the backups
+// may lack the end of it.
 func believeEnd(n *Node, event protocols.Event, _ *protocols.Effects) {
 	if _, recovered := event.(protocols.Recovered); recovered && len(n.Log) > 0 {
 		n.Commit = n.Log[len(n.Log)-1].Index

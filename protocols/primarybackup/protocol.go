@@ -43,8 +43,8 @@ func Protocol() protocols.Protocol {
 		Restores:   restores,
 		Glance:     []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
 		Milestones: milestones(),
-		// These hold in all modes. Prefix, total order and durability do not:
-		// what a takeover loses is the lesson of some.
+		// These hold in all modes. Prefix, total order and durability do not: some modes
+		// exist to show what a takeover loses.
 		Invariants: protocols.Shared(
 			"zab-integrity", "local-primary-order", "global-primary-order",
 			"force-order", "one-leader-an-epoch", "epoch-established-once",
@@ -108,9 +108,9 @@ func parameters() []protocols.Parameter {
 	}
 }
 
-// suffices reports whether all nodes are whole that a write waits for: every one where a
-// silent node is waited for, too, else the primary, which without takeover is the first
-// node for good.
+// suffices reports whether all nodes that a write waits for are intact: every node if
+// silent ones are waited for too, otherwise the primary, which without takeover is always
+// the first node.
 func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
 	if parameters["replication"] == replicationSync && parameters["wait"] == waitAll {
 		return len(whole) == len(members)
@@ -118,7 +118,7 @@ func suffices(parameters map[string]string, members, whole []protocols.NodeID) b
 	return parameters["takeover"] == takeoverTimeout || slices.Contains(whole, members[0])
 }
 
-// restores reports whether somebody leads who has a log to give: the primary, or who takes over.
+// restores reports whether there is a leader with a log to give: the primary, or a node that takes over.
 func restores(parameters map[string]string, members, up, whole []protocols.NodeID) bool {
 	switch {
 	case parameters["replication"] == replicationNone:

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must find the longest chain of entries that the disk holds, and
-// deliver of it only what is surely committed.
+// Recovery must find the longest chain of entries on the disk, and deliver only those that
+// are surely committed.
 
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	if n.Settings.TakesForNew {
@@ -47,8 +47,8 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	n.resume(out)
 }
 
-// recoverLog reads the chain of entries that continues the snapshot, and cuts
-// off the disk what is not of it: what follows damage.
+// recoverLog reads the chain of entries that continues the snapshot, and truncates the rest
+// from the disk: whatever follows damage.
 func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	var writes []protocols.Write
 	for i, record := range disk.Log {
@@ -69,9 +69,9 @@ func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 	}
 }
 
-// committed returns what is surely committed of the log just recovered. With
-// async, what left the primary's disk was committed there. With sync it is what
-// the last entry says: others may not have the rest.
+// committed returns how much of the recovered log is surely committed. With async, whatever
+// left the primary's disk was committed there. With sync it is what the last entry says:
+// others may not have the rest.
 func (n *Node) committed() uint64 {
 	if n.Settings.Replication != replicationSync {
 		return n.last().Index
@@ -82,7 +82,7 @@ func (n *Node) committed() uint64 {
 	return max(n.Snapshot.End.Index, n.Log[len(n.Log)-1].Commit)
 }
 
-// resume takes up the role that the term says.
+// resume takes the role that the term implies.
 func (n *Node) resume(out *protocols.Effects) {
 	own := n.Settings.owner(n.Term) == n.Settings.Self
 	switch {
@@ -98,8 +98,8 @@ func (n *Node) resume(out *protocols.Effects) {
 	}
 }
 
-// recoverLost takes note, on disk, that what damage took from the log has come
-// back from a primary.
+// recoverLost records on disk that the entries lost to damage have been recovered from a
+// primary.
 func (n *Node) recoverLost(out *protocols.Effects) {
 	if n.Lost > 0 && n.Synced && n.Durable >= n.Lost {
 		n.Lost = 0
@@ -107,21 +107,21 @@ func (n *Node) recoverLost(out *protocols.Effects) {
 	}
 }
 
-// A disk that was lost has taken with it what the node acknowledged and which terms it led.
-// If the node took the empty one for new it would lead its old term once more, with nothing,
-// and its backups would follow (Redis documentation, replication, "Safety of replication
-// when master has persistence turned off"). So it neither leads nor answers before it has
-// the log back from a primary (as in Viewstamped Replication Revisited, section 4.3), and of
-// its own terms it leaves some out, for it may have led them. The same goes for an older copy
-// of the disk: its metadata name the disk that it was, and it has another serial now.
+// With a lost disk the node forgets what it acknowledged and which terms it led. If it
+// treated the empty disk as new, it would lead its old term again with no data, and its
+// backups would follow (Redis documentation, replication, "Safety of replication when
+// master has persistence turned off"). So it neither leads nor answers until it has the log
+// back from a primary (as in Viewstamped Replication Revisited, section 4.3), and it skips
+// some of its own terms, because it may have led them. The same goes for an older copy of
+// the disk: its metadata name the original disk, but it now has another serial.
 //
-// If all nodes have lost something nobody is left who knows more. Then the best log that is
-// left goes on, and its node says so.
+// If all nodes have lost something, none is left that knows more. Then the best remaining
+// log is used, and its node reports this.
 
-// anyIndex stands for the end of a log that nobody can tell.
+// anyIndex stands for the end of a log when it is unknown.
 const anyIndex = math.MaxUint64
 
-// termsLost is how many terms are left out for those that a lost disk knew.
+// termsLost is how many terms are skipped to cover those a lost disk knew.
 const termsLost = 10_000
 
 // nextOwn returns the node's next term after one, which it has surely never led.
@@ -142,7 +142,7 @@ func (n *Node) askBereft(out *protocols.Effects) {
 	}
 }
 
-// arrive: if all have lost something the node with the best log leads, of several the first.
+// arrive: if all nodes have lost something, the one with the best log leads; the first wins a tie.
 func (m Bereft) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	switch {
 	case n.Role != RoleBackup:

@@ -7,9 +7,9 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Replication must keep every synced backup's log a prefix of the primary's,
-// and call committed only what the mode promises: what is on the primary's disk
-// and, with replication=sync, on the disk of every backup that is waited for.
+// Replication must keep every synced backup's log a prefix of the primary's, and treat as
+// committed only what the mode promises: entries on the primary's disk and, with
+// replication=sync, on the disk of every backup that is waited for.
 
 func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out *protocols.Effects) {
 	m, known := received.(message)
@@ -38,8 +38,8 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 	m.arrive(n, from, out)
 }
 
-// onOutdated handles a message of an earlier term: its sender does not know
-// the present one. Follow is welcome, for Sync will tell the sender.
+// onOutdated handles a message from an earlier term: its sender does not know the current
+// one. Follow is accepted, because Sync will inform the sender.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
 	_, following := m.(Follow)
 	switch {
@@ -69,8 +69,8 @@ func (n *Node) follow(out *protocols.Effects) {
 	n.Asked = true
 }
 
-// arrive: the backup puts a snapshot together. The stream keeps the order of the parts, and of
-// what is missing when it broke another Follow asks.
+// arrive: the backup assembles a snapshot. The stream keeps the parts in order, and if it
+// breaks, another Follow asks for what is missing.
 func (part Part) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
@@ -99,9 +99,8 @@ func (sync Sync) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 		n.replace(sync.Snapshot, out)
 		how = "SNAP"
 	case n.Synced:
-		// Once it is a prefix it stays one for the rest of the term. A second
-		// answer, to a Follow sent twice, must not take away what was
-		// acknowledged since.
+		// Once it is a prefix it stays one for the rest of the term. A second answer, to a
+		// Follow sent twice, must not remove entries acknowledged since.
 	case !n.has(sync.Match): // the log is another one since Follow
 		n.follow(out)
 		return
@@ -212,9 +211,9 @@ const chunkMax = 64 << 10
 // shipMax bounds the entries in one message.
 const shipMax = 256
 
-// ship sends the backups what they have not been sent: with sync all there is,
-// so that all disks write at once, with async what the primary has on its own,
-// so that no backup ever has more than a primary that restarts.
+// ship sends the backups the entries not yet sent: with sync all of them, so that all disks
+// write at once; with async only those on the primary's disk, so that no backup ever has
+// more than a restarted primary.
 func (n *Node) ship(out *protocols.Effects) {
 	if n.Settings.Replication == replicationNone {
 		return
@@ -242,7 +241,7 @@ func (ack Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.advance(out)
 }
 
-// advance commits what the mode allows to.
+// advance commits as much as the mode allows.
 func (n *Node) advance(out *protocols.Effects) {
 	if !n.leads() {
 		return
@@ -273,7 +272,7 @@ func (n *Node) beat(backup Backup, out *protocols.Effects) {
 	out.Send(backup.Node, Heartbeat{Term: n.Term, Commit: n.Commit, Shipping: backup.Following})
 }
 
-// backup returns what is known of a backup, to be changed.
+// backup returns what is known of a backup, for modification.
 func (n *Node) backup(node protocols.NodeID) *Backup {
 	for i := range n.Backups {
 		if n.Backups[i].Node == node {
@@ -329,8 +328,8 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// A link that broke is tried again from both of its ends, after a while, until
-// the log is shipped on it: the backup asks to follow, the primary calls.
+// Both ends retry a broken link after a while, until the log is shipped on it: the backup
+// asks to follow, the primary calls.
 
 func (n *Node) retryLater(peer protocols.NodeID, out *protocols.Effects) {
 	out.SetTimer(retryOf(peer), n.Settings.Tick, 2*n.Settings.Tick)

@@ -11,19 +11,18 @@ import (
 type Node struct {
 	Settings Settings
 	Role     Role
-	// Term is the highest term heard of; a primary leads it, a backup
-	// follows the node that it belongs to.
+	// Term is the highest known term; a primary leads it, a backup follows its owner.
 	Term uint64
-	// Lost is the highest index that damage to the disk may have taken from
-	// the log, 0 if there was none, anyIndex if nobody can tell: until it has the log
-	// up to there again the node must not lead.
+	// Lost is the highest index that disk damage may have removed from the log, 0 if there
+	// was no damage, anyIndex if unknown. The node must not lead until it has the log up to
+	// there again.
 	Lost uint64
-	// TermsLost: nor does it know which terms it has led.
+	// TermsLost: it also does not know which terms it has led.
 	TermsLost bool
 	// Disk is the serial of the disk (protocols.Disk.Serial).
 	Disk uint64
-	// Bereft are the others that have told, since they were asked last, that their logs
-	// are not whole either, with the end of what they have.
+	// Bereft are the other nodes that have reported, since they were last asked, that their
+	// logs are incomplete too, with the ends of those logs.
 	Bereft map[protocols.NodeID]End
 
 	// The log: a snapshot, and the entries after it.
@@ -57,8 +56,8 @@ type Node struct {
 	// claim was on disk, Forward and ReadAsk before the node had settled.
 	Held []protocols.Received
 
-	// Writes and Reads are the requests that clients made of this node and
-	// that are not yet answered, one a client.
+	// Writes and Reads are the unanswered requests that clients made to this node, one per
+	// client.
 	Writes map[protocols.ClientID]Write
 	Reads  map[protocols.ClientID]Read
 }
@@ -73,7 +72,7 @@ type Settings struct {
 	Reads         string
 	Takeover      string
 	TakeoverAfter time.Duration
-	// TakesForNew: a disk that took another's place is taken for the first.
+	// TakesForNew: a replacement disk is treated as the original.
 	TakesForNew bool
 	// SnapshotEvery is the number of entries after which a snapshot replaces
 	// them; 0: never.
@@ -94,8 +93,8 @@ const (
 	RoleSettling Role = "settling"
 	// RolePrimary leads its term.
 	RolePrimary Role = "primary"
-	// RoleHalted can neither lead, its disk being damaged, nor follow: nobody
-	// takes over.
+	// RoleHalted can neither lead, because its disk is damaged, nor follow: nobody takes
+	// over.
 	RoleHalted Role = "halted"
 )
 
@@ -121,8 +120,7 @@ func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Reques
 // Carries implements protocols.Carrier.
 func (e Entry) Carries() protocols.Command { return e.Command }
 
-// Snapshot stands for the log up to End. If that is 0 it is the state that the
-// machine was given with.
+// Snapshot stands for the log up to End. If that is 0, it is the machine's initial state.
 type Snapshot struct {
 	End     End
 	Machine protocols.Record
@@ -135,14 +133,14 @@ type Meta struct {
 	Disk       uint64
 }
 
-// Writing is a Persist under way: with Mark, the log up to Last and Term are
-// on disk.
+// Writing is a Persist in progress: once Mark is done, the log up to Last and Term are on
+// disk.
 type Writing struct{ Mark, Last, Term uint64 }
 
 // Backup is what a primary knows of a backup.
 type Backup struct {
 	Node protocols.NodeID
-	// Following: the entries up to Sent are on their way or there.
+	// Following: the entries up to Sent are in flight or have arrived.
 	Following bool
 	Sent      uint64
 	// Acked is the highest index on the backup's disk, 0 if not known.
@@ -157,8 +155,8 @@ type Write struct {
 	Command protocols.Command
 }
 
-// Read is a client's query that waits until Index is applied; Known is false
-// as long as the primary has not told the Index.
+// Read is a client's query that waits until Index is applied; Known is false until the
+// primary has reported the Index.
 type Read struct {
 	Request uint64
 	Command protocols.Command

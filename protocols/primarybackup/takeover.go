@@ -7,19 +7,19 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Take-over must make terms grow and give each one primary at most. It cannot
-// make sure that the old primary is dead: it may be cut off, and lead on in its
-// own term until it hears of the new one. That is what sync replication with
-// wait=all pays for by waiting, and what everything else risks.
+// Take-over must make terms increase and give each at most one primary. It cannot ensure
+// that the old primary is dead: it may be cut off, and keep leading its own term until it
+// hears of the new one. Sync replication with wait=all pays for this by waiting; every
+// other mode takes the risk.
 
-// watchPrimary starts the timeout of the primary anew. Backups wait one
-// takeover_after more for each node between the primary and them in the ring,
-// so that normally the next in line takes over and the others follow it.
+// watchPrimary restarts the timeout for the primary. Backups wait one more takeover_after
+// for each node between the primary and them in the ring, so that normally the next in line
+// takes over and the others follow it.
 func (n *Node) watchPrimary(out *protocols.Effects) {
 	n.takeOverLater(n.Settings.nextOwn(n.Term)-n.Term, out)
 }
 
-// takeOverLater has the node take over after so many times takeover_after, or a little more.
+// takeOverLater schedules a takeover after the given multiple of takeover_after, or a little later.
 func (n *Node) takeOverLater(times uint64, out *protocols.Effects) {
 	if s := n.Settings; s.Takeover == takeoverTimeout {
 		least := time.Duration(times) * s.TakeoverAfter
@@ -69,9 +69,9 @@ func (n *Node) lead(out *protocols.Effects) {
 	n.advance(out)
 }
 
-// settle makes the node the established primary once it has delivered all that
-// it inherited: only then its state is at least as new as anything that was
-// ever acknowledged (as far as its log goes).
+// settle makes the node the established primary once it has delivered all that it
+// inherited: only then is its state at least as new as anything ever acknowledged (as far
+// as its log goes).
 func (n *Node) settle(out *protocols.Effects) {
 	if n.Role != RoleSettling || n.Applied < n.Barrier {
 		return
@@ -82,8 +82,7 @@ func (n *Node) settle(out *protocols.Effects) {
 	n.takeUpHeld(out)
 }
 
-// call sends all nodes a heartbeat, and the next ones if the nodes watch each
-// other.
+// call sends all nodes a heartbeat, and keeps doing so if the nodes watch each other.
 func (n *Node) call(out *protocols.Effects) {
 	for _, backup := range n.Backups {
 		n.beat(backup, out)
@@ -119,11 +118,11 @@ func (n *Node) onSilence(node protocols.NodeID, out *protocols.Effects) {
 	n.advance(out)
 }
 
-// adopt enters a higher term as the backup of its primary. Nothing is
-// acknowledged to clients any more on account of the earlier term.
+// adopt enters a higher term as a backup of its primary. Nothing more is acknowledged to
+// clients based on the earlier term.
 func (n *Node) adopt(term uint64, out *protocols.Effects) {
 	if n.Settings.owner(term) == n.Settings.Self && n.Lost == 0 {
-		// Its own, but forgotten by its disk: it must not fill it anew.
+		// Its own term, but its disk forgot it: it must not reuse it.
 		n.claim(n.nextOwn(term), out)
 		return
 	}

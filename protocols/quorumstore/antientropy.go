@@ -7,12 +7,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Anti-entropy (Demers et al. 1987; with Merkle trees: DeCandia et al. 2007,
-// section 4.7) makes replicas equal that no write and no read brings together.
-// Now and then a node compares with another one the keys that both own: first
-// the hash of all, then, level by level, those of the ranges that differ, and
-// only what lies in leaves that differ is shipped. Every message stands for
-// itself, so any of them may be lost, doubled or late.
+// Anti-entropy (Demers et al. 1987; with Merkle trees: DeCandia et al. 2007, section 4.7)
+// reconciles replicas that no write or read brings together. Periodically a node compares
+// the keys it shares with another node: first the hash of all of them, then, level by
+// level, the hashes of the ranges that differ. Only the contents of differing leaves are
+// shipped. Every message is self-contained, so any may be lost, duplicated or delayed.
 
 // The Texts of Synchronized, that say how a node got what it lacked.
 const (
@@ -20,8 +19,8 @@ const (
 	diskIsBack  = "what the disk had lost is back"
 )
 
-// The tree has treeFan^treeDepth leaves; the upper bits of a key's place on the
-// ring, treeBits of them, tell in which one it lies.
+// The tree has treeFan^treeDepth leaves; the upper treeBits bits of a key's position on the
+// ring select its leaf.
 const (
 	treeFan    = 8
 	treeDepth  = 3
@@ -35,8 +34,8 @@ type tree [treeLeaves]uint64
 // leafOf returns the leaf in which a key lies.
 func leafOf(key string) int { return int(placeOf(key) >> (64 - treeBits)) }
 
-// tree returns the tree over the keys that the node and a peer both own.
-// Tombstones that are old are left out: when one is removed does not matter.
+// tree returns the tree over the keys that the node and a peer both own. Old tombstones are
+// left out, so it does not matter when one is removed.
 func (n *Node) tree(now time.Duration, peer protocols.NodeID) *tree {
 	var t tree
 	for _, key := range sortedKeys(n.Cells) {
@@ -64,7 +63,7 @@ func hashedCell(hash uint64, versions []Version) uint64 {
 	return mixed(hash)
 }
 
-// width returns how many ranges a level has; the root's is 0.
+// width returns how many ranges a level has; the root is level 0.
 func width(level int) int { return 1 << (level * treeBits / treeDepth) }
 
 // at returns the hash of a range: the index'th of a level.
@@ -87,7 +86,7 @@ func (n *Node) syncLater(out *protocols.Effects) {
 	}
 }
 
-// onSyncDue compares with the next node, a damaged node with all that it needs.
+// onSyncDue compares with the next node; a damaged node compares with all it needs.
 func (n *Node) onSyncDue(now time.Duration, out *protocols.Effects) {
 	n.syncLater(out)
 	var peers []protocols.NodeID
@@ -116,7 +115,7 @@ func (n *Node) onSyncDue(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// together tells whether some key has both the node and another as its owners.
+// together reports whether the node and another both own some key.
 func (s *Settings) together(node protocols.NodeID) bool {
 	for start := range s.Ring {
 		if owners := s.from(start)[:s.N]; slices.Contains(owners, s.Self) && slices.Contains(owners, node) {
@@ -126,7 +125,7 @@ func (s *Settings) together(node protocols.NodeID) bool {
 	return false
 }
 
-// arrive: the node compares, and goes on with what differs.
+// arrive: the node compares, and continues with the ranges that differ.
 func (digest Digest) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	if digest.Level < 0 || digest.Level > treeDepth {
 		return
@@ -187,7 +186,7 @@ func (n *Node) contents(now time.Duration, peer protocols.NodeID, leaves []int) 
 	return contents
 }
 
-// arrive: the node takes up what it lacks, and ships back what the other does.
+// arrive: the node stores what it lacks, and ships back what the other lacks.
 func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	theirs := map[string][]Version{}
 	lacked := false
@@ -212,21 +211,21 @@ func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeI
 	}
 }
 
-// A replica whose disk was lost or damaged must not answer readers for what it had
-// vouched for and forgotten: with its help R nodes could answer of which none has what W
-// had kept (Gifford, Weighted voting for replicated data, 1979: every read quorum meets
-// every write quorum, if nobody forgets). So it counts again when it has got back what as
-// many owners of each of its keys hold as must contain one that has every write that W
-// had kept, with it among them. If too many have lost their disks nobody can tell what was
-// written. Then it counts when it has got what all other owners hold: what none of them
-// has is gone for good, and it says so.
+// A replica whose disk was lost or damaged must not answer reads, having forgotten what it
+// vouched for: with its help R nodes could answer although none has what W nodes had stored
+// (Gifford, Weighted voting for replicated data, 1979: every read quorum meets every write
+// quorum, if nobody forgets). So it counts again once it has recovered from enough owners
+// of each of its keys that, for every write stored by W nodes including itself, one of them
+// has it. If too many have lost their disks, nobody can tell what was written. Then it
+// counts once it has what all other owners hold: whatever none of them has is gone for
+// good, and it reports this.
 //
-// But a write that was under way may still count on what the lost disk vouched for, and be
-// answered when the others have long been compared. So they are compared twice. All who
-// agree the first time, and any node may coordinate, no longer count the node for the
-// operations that they have under way; what they had answered by then the second comparison
-// finds. (Michael, Ports, Sharma and Szekeres, "Recovering shared objects without stable
-// storage", DISC 2017, have a quorum tell which memory each of its members has.)
+// But a write in progress may still rely on what the lost disk vouched for, and be answered
+// long after the comparison with the others. So they are compared twice. Every node that
+// agrees the first time (and any node may coordinate) stops counting this node for its
+// operations in progress; the second comparison finds whatever they had answered by then.
+// (Michael, Ports, Sharma and Szekeres, "Recovering shared objects without stable storage",
+// DISC 2017, have a quorum report which memory each of its members has.)
 
 // arrive: the node takes note that another node holds the same.
 func (agreed Agreed) arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects) {
@@ -240,7 +239,7 @@ func (agreed Agreed) arrive(n *Node, now time.Duration, from protocols.NodeID, o
 	n.mend(out)
 }
 
-// mend makes the node an answer again, if it has got back what it can.
+// mend lets the node answer reads again, if it has recovered what it can.
 func (n *Node) mend(out *protocols.Effects) {
 	if !n.Disowned {
 		if len(n.Synced) == len(n.Settings.Members)-1 {

@@ -8,17 +8,17 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// The node that a client asks coordinates the operation, whether it owns the
-// key or not. It must answer only what the quorums bear out, refuse only what
-// surely has not happened, and keep silent when it cannot know.
+// The node that a client asks coordinates the operation, whether it owns the key or not. It
+// must answer only what the quorums confirm, refuse only what surely has not happened, and
+// stay silent when it cannot know.
 
 // Phase is what an operation is doing.
 type Phase string
 
-// The phases. A read is PhaseFetch, with write-back PhaseStore too, and then
-// PhaseTidy; a write is PhaseFetch, unless the clock gives its version, and then
-// PhaseStore. An operation that was answered stays until all owners have
-// answered it, so that they get what they lack, or its patience ends.
+// The phases. A read is PhaseFetch, with write-back also PhaseStore, and then PhaseTidy; a
+// write is PhaseFetch, unless the clock gives its version, and then PhaseStore. An answered
+// operation stays until all owners have replied, so that they get what they lack, or until
+// it times out.
 const (
 	PhaseFetch Phase = "fetch" // asks R replicas what they hold
 	PhaseStore Phase = "store" // has W replicas keep Versions
@@ -34,22 +34,21 @@ type Operation struct {
 	Phase   Phase
 	// Replied: the client has its answer.
 	Replied bool
-	// Found, of a delete: there was a value. With lww nobody looks.
+	// Found, for a delete: there was a value. With lww this is not checked.
 	Found bool
 	// Order is the preference list: N owners, then the stand-ins.
 	Order []protocols.NodeID
 	// Ticks counts how often it was asked again.
 	Ticks uint64
-	// Answers are those to PhaseFetch, one a node.
+	// Answers are the replies to PhaseFetch, one per node.
 	Answers []Answer
-	// Versions are to be kept, which Sent says that all owners were told;
-	// Stored are the owners that do. Hinted are the
-	// stand-ins that do, one for an owner or several.
+	// Versions are to be stored; Sent says that all owners were told so. Stored are the
+	// owners that have them, Hinted the stand-ins that do, for one owner or several.
 	Versions []Version
 	Sent     bool
 	Stored   []protocols.NodeID
 	Hinted   []HintedAt
-	// Forgetful are nodes that have lost a disk since: what they say of it does not count.
+	// Forgetful are nodes that have since lost a disk: their replies about it do not count.
 	Forgetful []protocols.NodeID
 }
 
@@ -65,7 +64,7 @@ type HintedAt struct{ Node, Owner protocols.NodeID }
 func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protocols.Effects) {
 	command, known := r.Command.(machine.Command)
 	if !known || command.Op != machine.Get && command.Op != machine.Put && command.Op != machine.Delete {
-		// What depends on the value that is replaced needs consensus.
+		// A write that depends on the old value needs consensus.
 		out.Refuse(r.Client, r.Request, protocols.Unsupported)
 		return
 	}
@@ -100,9 +99,8 @@ func (n *Node) wakeLater(number uint64, out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerResend, Key: number}, n.Settings.Tick, n.Settings.Tick*5/4)
 }
 
-// fetchAll asks those nodes, of which this one may be one, that have not yet
-// answered what they hold. The others are asked first: with an answer of the
-// node's own the operation may be over.
+// fetchAll asks the nodes that have not yet answered, possibly including this one, what
+// they hold. The others are asked first: the node's own answer may end the operation.
 func (n *Node) fetchAll(now time.Duration, number uint64, nodes []protocols.NodeID, out *protocols.Effects) {
 	at, _ := n.operation(number)
 	o := &n.Operations[at]
@@ -121,7 +119,7 @@ func (n *Node) fetchAll(now time.Duration, number uint64, nodes []protocols.Node
 	}
 }
 
-// answered takes up what a replica holds.
+// answered records what a replica holds.
 func (n *Node) answered(
 	now time.Duration, from protocols.NodeID, number uint64, versions []Version, out *protocols.Effects,
 ) {
@@ -154,11 +152,11 @@ func (n *Node) answered(
 	}
 }
 
-// read goes on with what R replicas hold. Without write-back that is the
-// answer. It is not linearizable even if R+W > N: of two readers, one after the
-// other, the first may meet a replica that has a write under way and the second
-// none. With write-back (Attiya, Bar-Noy, Dolev 1995) a value is answered only
-// when W replicas hold it, so that every later reader meets it or a newer one.
+// read continues with what R replicas hold. Without write-back that is the answer. It is
+// not linearizable even if R+W > N: of two successive readers, the first may reach a
+// replica that has an unfinished write while the second does not. With write-back (Attiya,
+// Bar-Noy, Dolev 1995) a value is returned only when W replicas hold it, so every later
+// reader sees it or a newer one.
 func (n *Node) read(at int, merged []Version, out *protocols.Effects) {
 	o := &n.Operations[at]
 	o.Versions, o.Stored = merged, nil
@@ -177,7 +175,7 @@ func (n *Node) read(at int, merged []Version, out *protocols.Effects) {
 	n.storeAll(at, out)
 }
 
-// replyRead answers a read, and then gives replicas that lack something it.
+// replyRead answers a read, and then sends replicas what they lack.
 func (n *Node) replyRead(at int, out *protocols.Effects) {
 	o := &n.Operations[at]
 	answer, values := result(o.Versions)
@@ -189,7 +187,7 @@ func (n *Node) replyRead(at int, out *protocols.Effects) {
 	n.tidy(at, out)
 }
 
-// write makes the version that is to be written and has it kept.
+// write creates the new version and has it stored.
 func (n *Node) write(now time.Duration, at int, merged []Version, out *protocols.Effects) {
 	o := &n.Operations[at]
 	o.Phase = PhaseStore
@@ -219,9 +217,9 @@ func (n *Node) write(now time.Duration, at int, merged []Version, out *protocols
 	n.storeAll(at, out)
 }
 
-// enough tells whether the versions are kept by as many nodes as W demands. By
-// the strict rule those are owners. By the sloppy one stand-ins count as well:
-// then two quorums need not meet.
+// enough reports whether as many nodes as W requires store the versions. Under the strict
+// rule they must be owners. Under the sloppy one stand-ins count too, so two quorums need
+// not intersect.
 func (n *Node) enough(o *Operation) bool {
 	keep := slices.Clone(o.Stored)
 	if n.Settings.Sloppy {
@@ -239,7 +237,7 @@ func (n *Node) isOwner(o *Operation, node protocols.NodeID) bool {
 	return slices.Contains(o.Order[:n.Settings.N], node)
 }
 
-// storeAll has all owners keep the versions that are not known to do so.
+// storeAll sends the versions to all owners not known to store them.
 func (n *Node) storeAll(at int, out *protocols.Effects) {
 	n.Operations[at].Sent = true
 	o := n.Operations[at] // a copy: with an answer of this node's own it may be over
@@ -262,8 +260,8 @@ func (n *Node) store(
 	}
 }
 
-// stored takes note that a node keeps what an operation wants kept, for an
-// owner or, if that is 0, as an owner.
+// stored records that a node has stored an operation's versions, for an owner or, if that
+// is 0, as an owner.
 func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
 	at, found := n.operation(number)
 	if !found || n.Operations[at].Phase == PhaseFetch {
@@ -287,8 +285,8 @@ func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.Node
 	n.finish(at, out)
 }
 
-// tidy gives owners that have answered less than what was read what they lack
-// (read repair), and ends the operation when all have answered.
+// tidy sends the missing versions to owners that replied with less than was read (read
+// repair), and ends the operation when all have replied.
 func (n *Node) tidy(at int, out *protocols.Effects) {
 	o := &n.Operations[at]
 	for i := range o.Answers {
@@ -340,8 +338,8 @@ func (n *Node) end(at int, out *protocols.Effects) {
 	n.Operations = slices.Delete(n.Operations, at, at+1)
 }
 
-// onResendDue asks anew who has not answered: messages get lost. After a while
-// stand-ins are asked in the place of owners, and in the end it is given up.
+// onResendDue resends to nodes that have not answered: messages get lost. After a while it
+// asks stand-ins instead of owners, and in the end it gives up.
 func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effects) {
 	at, found := n.operation(number)
 	if !found {
@@ -366,9 +364,9 @@ func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effe
 	n.fetchAll(now, number, asked, out)
 }
 
-// giveUp ends an operation whose patience is over. While it only asked it has
-// changed nothing: that is a refusal. Once it has asked anybody to store, what
-// it wrote may come to light at any time, and nobody knows: it says nothing.
+// giveUp ends an operation that has timed out. If it has only fetched, it has changed
+// nothing and is refused. Once it has asked any node to store, its write may surface at any
+// time; the outcome is unknown, so there is no answer.
 func (n *Node) giveUp(at int, out *protocols.Effects) {
 	o := &n.Operations[at]
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == machine.Get) {

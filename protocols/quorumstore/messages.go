@@ -7,9 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Fetch asks a replica what it holds of a key. Numbers are the sender's, and
-// never used twice, not even in another life: an answer that comes late answers
-// nothing else.
+// Fetch asks a replica what it holds for a key. Numbers are the sender's and are never
+// reused, even after a restart: a late answer cannot match another request.
 type Fetch struct {
 	Number uint64
 	Key    string
@@ -34,9 +33,8 @@ type Store struct {
 	For      protocols.NodeID
 }
 
-// Stored answers Store: the versions, or such as replace them, are on the
-// sender's disk, in the record At of its log or in the snapshot that took the
-// record's place.
+// Stored answers Store: the versions, or ones that replace them, are on the sender's disk,
+// in the record At of its log or in the snapshot that replaced the record.
 type Stored struct {
 	Number   uint64
 	Key      string
@@ -83,11 +81,11 @@ type Entry struct {
 	Versions []Version
 }
 
-// Kept tells whether the sender's disk bears the acknowledgement out.
+// Kept reports whether the sender's disk supports the acknowledgement.
 func (m Stored) Kept(durable protocols.Disk) string {
 	held := heldOnDisk(durable, m.At, m.Key, m.For)
 	for i := range m.Versions {
-		// What keys are given with was never written.
+		// The initial values of keys were never written.
 		if !m.Versions[i].Stamp.initial() && !covers(held, &m.Versions[i]) {
 			return fmt.Sprintf("a version of key %q is not on disk", m.Key)
 		}

@@ -59,13 +59,13 @@ check: {from: 2s, clients: 2, timers: 1}
 	},
 }
 
-// stampByClock stamps versions by the node's clock, though a counter is asked for.
+// stampByClock stamps versions with the node's clock, though a counter is configured.
 func stampByClock(n *Node) {
 	if n.Settings.Conflicts == "logical" {
 		n.Settings.Conflicts = "lww"
 	}
 }
 
-// reuseNumbers numbers operations from the same number on in each life, so that an answer
-// to an earlier life is taken for one to this.
+// reuseNumbers restarts operation numbers from the same value at each boot, so a reply to a
+// request from before the crash is mistaken for a current one.
 func reuseNumbers(n *Node, _ protocols.Event, _ *protocols.Effects) { n.Life = 1 }

@@ -35,8 +35,8 @@ func Protocol() protocols.Protocol {
 		// What clients may rely on depends on the parameters; scenarios say. No
 		// sequence is delivered, so there is none that a snapshot could replace.
 		Invariants: protocols.Shared("force-order"),
-		// That it halts, for neither metadata nor snapshot can be read, is not
-		// among them: no sweep has come to it yet.
+		// Halting because neither metadata nor snapshot can be read is not among them: no
+		// sweep has reached it yet.
 		Rare:   []protocols.NoteKind{protocols.Halted},
 		Glance: []string{"coordinates=Operations", "hints=Hints"},
 		Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.Lost),
@@ -128,8 +128,8 @@ func settingsOf(config protocols.Config, members []protocols.NodeID) (Settings, 
 	return s, r.Err
 }
 
-// suffices tells whether every key has owners enough among the nodes that are whole.
-// By the sloppy rule any others do.
+// suffices reports whether every key has enough owners among the intact nodes. Under the
+// sloppy rule any other nodes will do.
 func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
 	number := func(name string) int {
 		value, _ := strconv.Atoi(parameters[name]) // settingsOf has checked it
@@ -142,7 +142,7 @@ func suffices(parameters map[string]string, members, whole []protocols.NodeID) b
 	return len(whole) >= len(members)-number("n")+most
 }
 
-// restores tells whether the replicas that lost something get back what counts (mend).
+// restores reports whether the replicas that lost data recover enough to count (mend).
 func restores(_ map[string]string, members, up, _ []protocols.NodeID) bool {
 	return len(up) == len(members)
 }

@@ -7,11 +7,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// Recovery must bring back what the node has vouched for, and know when it
-// cannot: of what a damaged or lost disk held the node has told others that it holds
-// it, so that it must not be part of a read quorum until it has it again. Writes it
-// can take: those it keeps like any other node. The metadata say which disk it is: an
-// older copy of it, which has another serial, counts as lost, too.
+// Recovery must restore what the node has vouched for, and know when it cannot: the node
+// has told others that it holds what was on a damaged or lost disk, so it must not be part
+// of a read quorum until it has that again. It can accept writes, and stores them like any
+// other node. The metadata identify the disk: an older copy, which has another serial, also
+// counts as lost.
 
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.Next(), max(1, disk.First)
@@ -34,8 +34,8 @@ func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.
 	}
 }
 
-// recoverSnapshot takes up the snapshot or, if there never was one, what the keys
-// are given with. On a disk that took another's place they may long have been deleted.
+// recoverSnapshot loads the snapshot or, if there never was one, the keys' initial values.
+// On a replacement disk they may have been deleted long ago.
 func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	if !saved && !disk.SnapshotDamaged && (disk.Serial == 0 || disk.MetaDamaged) {
@@ -74,7 +74,7 @@ func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 // Repaired implements protocols.Repairable.
 func (n *Node) Repaired() bool { return !n.Damaged }
 
-// begin starts to coordinate, now that no other life has the number of this one.
+// begin starts coordinating, now that this life's number is unique.
 func (n *Node) begin(now time.Duration, out *protocols.Effects) {
 	n.Ready = true
 	n.offerHints(out)

@@ -8,10 +8,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// A replica must tell only what is on its disk: what it holds and what it vouches
-// for are one and the same. What is still being written counts for nothing.
+// A replica must report only what is on its disk: it holds exactly what it vouches for.
+// Writes still in progress do not count.
 
-// held returns what the node holds of a key, for whomever.
+// held returns what the node holds of a key, for any owner.
 func (n *Node) held(key string) []Version {
 	versions := n.Cells[key].Versions
 	for i := range n.Hints {
@@ -33,8 +33,8 @@ func (m Store) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *prot
 	n.onStore(from, m, out)
 }
 
-// onStore keeps versions and then says so. What it keeps for others it does not
-// mix with its own.
+// onStore stores versions and then acknowledges them. It keeps versions held for others
+// apart from its own.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
 	if store.For == 0 && !n.Keeps(store.Key) || store.For == n.Settings.Self {
 		return // from a node with another ring
@@ -85,7 +85,7 @@ func (n *Node) keep(w Writing, out *protocols.Effects) {
 	n.persist(w, out, protocols.Append{Record: Kept{Key: w.Key, For: w.For, Versions: w.Versions}})
 }
 
-// persist writes to the disk; what was written is taken up when it is there.
+// persist writes to the disk; the write is applied once it is durable.
 func (n *Node) persist(w Writing, out *protocols.Effects, writes ...protocols.Write) {
 	n.Mark++
 	w.Mark = n.Mark
@@ -118,7 +118,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	}
 }
 
-// take takes up a record that is now on disk.
+// take applies a record that is now on disk.
 func (n *Node) take(w Writing, out *protocols.Effects) {
 	if w.For == 0 {
 		n.Cells[w.Key] = Cell{Versions: w.Versions, At: w.At}
@@ -138,14 +138,14 @@ func (n *Node) acknowledge(to protocols.NodeID, store Store, at uint64, out *pro
 	out.Send(to, Stored{Number: store.Number, Key: store.Key, Versions: store.Versions, For: store.For, At: at})
 }
 
-// arrive: the node takes up that another node keeps what it was asked to.
+// arrive: the node notes that another node has stored what it was asked to.
 func (message Stored) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *protocols.Effects) {
 	n.handed(from, message, out)
 	n.stored(from, message.Number, message.For, out)
 }
 
-// compact replaces the records that are taken up by a snapshot, if there are
-// enough. Tombstones that are old are then gone for good.
+// compact replaces the applied records by a snapshot, if there are enough. Old tombstones
+// are then gone for good.
 func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	if every := n.Settings.SnapshotEvery; every == 0 || n.DiskApplied-n.DiskFirst < every {
 		return
@@ -158,7 +158,7 @@ func (n *Node) compact(now time.Duration, out *protocols.Effects) {
 	n.saveSnapshot(out, nil)
 }
 
-// saveSnapshot writes a snapshot of what is taken up, after other writes.
+// saveSnapshot writes a snapshot of the applied state, after other writes.
 func (n *Node) saveSnapshot(out *protocols.Effects, before []protocols.Write) {
 	snapshot := Snapshot{Cells: make(map[string][]Version, len(n.Cells)), Hints: slices.Clone(n.Hints)}
 	for _, key := range sortedKeys(n.Cells) {
@@ -171,10 +171,10 @@ func (n *Node) saveSnapshot(out *protocols.Effects, before []protocols.Write) {
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
 
-// Hinted hand-off (DeCandia et al. 2007, section 4.6): what an owner does not
-// acknowledge a stand-in keeps for it, on disk, until the owner has it. A hint
-// must not be forgotten before that, and a newer one for the same key must not
-// be forgotten with an older.
+// Hinted hand-off (DeCandia et al. 2007, section 4.6): if an owner does not acknowledge a
+// write, a stand-in keeps it on disk until the owner has it. A hint must not be dropped
+// before that, and a newer one for the same key must not be dropped along with an older
+// one.
 
 // The kinds of Notes for people.
 const (
@@ -184,13 +184,12 @@ const (
 	HintHanded protocols.NoteKind = "hint-handed"
 	// ReadRepaired: a replica is sent what a read found it to lack.
 	ReadRepaired protocols.NoteKind = "read-repaired"
-	// SiblingsRead: a read found versions that do not know of each other, and
-	// answered all of them.
+	// SiblingsRead: a read found concurrent versions and returned all of them.
 	SiblingsRead protocols.NoteKind = "siblings-read"
 )
 
-// hint has stand-ins keep what owners have not acknowledged. Which stand-in is
-// asked changes with every tick, so that one that is not there is passed over.
+// hint has stand-ins store what owners have not acknowledged. Each tick it asks a different
+// stand-in, so that an unavailable one is skipped.
 func (n *Node) hint(number uint64, out *protocols.Effects) {
 	at, found := n.operation(number)
 	if !found {
@@ -214,7 +213,7 @@ func (n *Node) hint(number uint64, out *protocols.Effects) {
 	}
 }
 
-// takeHint takes up a hint that is now on disk.
+// takeHint applies a hint that is now on disk.
 func (n *Node) takeHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintKept, Slot: uint64(owner), Text: "a write is kept for an owner"})
 	hint := Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, At: record}
@@ -242,7 +241,7 @@ func (n *Node) onHandoffDue(out *protocols.Effects) {
 	for _, hint := range n.Hints[:min(len(n.Hints), handoffMax)] {
 		out.Send(hint.Owner, Store{Number: hint.Number, Key: hint.Key, Versions: hint.Versions})
 	}
-	// Whose owner is away must not keep the others waiting.
+	// Hints whose owner is away must not hold up the others.
 	if len(n.Hints) > handoffMax {
 		n.Hints = slices.Concat(n.Hints[handoffMax:], n.Hints[:handoffMax])
 	}
@@ -265,7 +264,7 @@ func (n *Node) handed(from protocols.NodeID, message Stored, out *protocols.Effe
 	n.persist(Writing{}, out, protocols.Append{Record: Handed{For: hint.Owner, Key: hint.Key}})
 }
 
-// offerHints takes up, at boot, the hints that the disk kept.
+// offerHints resumes, at boot, the hints that the disk kept.
 func (n *Node) offerHints(out *protocols.Effects) {
 	for i := range n.Hints {
 		n.Hints[i].Number = n.next()

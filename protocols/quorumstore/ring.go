@@ -7,11 +7,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// The ring tells which nodes keep a key: every node stands at several places of
-// a circle, a key at one, and the first N different nodes found clockwise from
-// there are its owners (Karger et al. 1997; DeCandia et al. 2007, section 4.2).
-// The nodes after them, in the same order, are its stand-ins. All nodes must
-// compute the same ring.
+// The ring determines which nodes store a key: every node has several positions on a
+// circle, a key has one, and the first N distinct nodes clockwise from there are its owners
+// (Karger et al. 1997; DeCandia et al. 2007, section 4.2). The nodes after them, in the
+// same order, are its stand-ins. All nodes must compute the same ring.
 
 // Token is one place of a node on the ring.
 type Token struct {
@@ -45,7 +44,7 @@ func (s *Settings) preference(key string) []protocols.NodeID {
 	return s.from(start)
 }
 
-// from returns all members in the order of the ring from one of its places on.
+// from returns all members in ring order, starting at a given position.
 func (s *Settings) from(start int) []protocols.NodeID {
 	order := make([]protocols.NodeID, 0, len(s.Members))
 	for i := 0; len(order) < len(s.Members); i++ {
@@ -59,7 +58,7 @@ func (s *Settings) from(start int) []protocols.NodeID {
 // owners returns the nodes that keep a key.
 func (s *Settings) owners(key string) []protocols.NodeID { return s.preference(key)[:s.N] }
 
-// owns tells whether a node keeps a key.
+// owns reports whether a node stores a key.
 func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	if s.N == len(s.Members) {
 		return slices.Contains(s.Members, node)
@@ -67,7 +66,7 @@ func (s *Settings) owns(node protocols.NodeID, key string) bool {
 	return slices.Contains(s.owners(key), node)
 }
 
-// placeOf returns where on the ring a key stands.
+// placeOf returns a key's position on the ring.
 func placeOf(key string) uint64 { return mixed(hashed(hashStart, key)) }
 
 // The hash is FNV-1a (Fowler, Noll, Vo), 64 bits.
@@ -76,7 +75,7 @@ const (
 	hashPrime = 1099511628211
 )
 
-// hashed continues a hash by a text and its end.
+// hashed extends a hash with a text and a terminator.
 func hashed(hash uint64, text string) uint64 {
 	for i := range len(text) {
 		hash = (hash ^ uint64(text[i])) * hashPrime
@@ -84,7 +83,7 @@ func hashed(hash uint64, text string) uint64 {
 	return hashedNumber(hash, uint64(len(text)))
 }
 
-// hashedNumber continues a hash by a number.
+// hashedNumber extends a hash with a number.
 func hashedNumber(hash, number uint64) uint64 {
 	for range 8 {
 		hash = (hash ^ number&0xff) * hashPrime

@@ -12,7 +12,7 @@ import (
 // Node is one participant: protocols.Node as plain data.
 type Node struct {
 	Settings Settings
-	// Initial holds the values that the keys are given with.
+	// Initial holds the initial values of the keys.
 	Initial map[string]string
 
 	// What is on disk, and only that: Cells are the keys that the node owns,
@@ -26,22 +26,22 @@ type Node struct {
 	Mark                             uint64    // of the latest Persist
 	Writing                          []Writing // the Persists under way, oldest first
 
-	// Disk is the serial of the disk, Life counts the lives of the node with it; it is
-	// ready to coordinate once the number of this one is on disk. Numbered counts what
-	// it has numbered.
+	// Disk is the disk's serial, Life counts the node's boots with it; the node can
+	// coordinate once the current count is on disk. Numbered counts the numbers it has
+	// issued.
 	Disk     uint64
 	Life     uint64
 	Ready    bool
 	Numbered uint64
-	// Damaged: the disk has lost records, or is another, and with them versions that
-	// the node had vouched for. Until the others have filled the gaps it tells
-	// nobody what it holds. Synced are those whose part is in: true for who was whole.
+	// Damaged: the disk has lost records or was replaced, so versions that the node vouched
+	// for are gone. Until the others have filled the gaps, it tells nobody what it holds.
+	// Synced are the nodes that have contributed: true for those that were intact.
 	Damaged bool
 	Synced  map[protocols.NodeID]bool
-	// Disowned: no operation counts any more on what a damaged node vouched for before.
+	// Disowned: no operation still relies on what a damaged node vouched for earlier.
 	Disowned bool
-	// Round is the number of the anti-entropy round under way, Peer the last
-	// node that one was begun with.
+	// Round is the number of the current anti-entropy round, Peer the node with which the
+	// last one was started.
 	Round uint64
 	Peer  protocols.NodeID
 
@@ -64,8 +64,8 @@ type Settings struct {
 	Conflicts             string
 	WriteBack, ReadRepair bool
 	Sloppy                bool
-	// HandoffAfter is after how many ticks a stand-in is asked, Patience
-	// after how many an operation is given up.
+	// HandoffAfter is the number of ticks before a stand-in is asked, Patience the number
+	// before an operation is given up.
 	HandoffAfter, Patience uint64
 	HandoffEvery           time.Duration
 	SyncEvery              time.Duration // 0: never
@@ -73,8 +73,8 @@ type Settings struct {
 	TombstoneAge           time.Duration
 }
 
-// Cell is what the node holds of a key. At is the record of the log that says
-// so; if that is no more, the snapshot does.
+// Cell is what the node holds of a key. At is the log record that has it; if that record is
+// gone, the snapshot has it.
 type Cell struct {
 	Versions []Version
 	At       uint64
@@ -89,8 +89,8 @@ type Hint struct {
 	At       uint64 // as in Cell
 }
 
-// Writing is a Persist under way. When it is done Versions are held, of Key and
-// for the owner For (0: the node itself), and To is told, with Number.
+// Writing is a Persist in progress. When it is done, Versions of Key are held for the owner
+// For (0: the node itself), and To is notified with Number.
 type Writing struct {
 	Mark     uint64
 	Key      string
@@ -162,8 +162,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.compact(now, out)
 }
 
-// message is what nodes send one another: it tells what becomes of it where it
-// arrives.
+// message is sent between nodes and defines how it is handled on arrival.
 type message interface {
 	arrive(n *Node, now time.Duration, from protocols.NodeID, out *protocols.Effects)
 }
@@ -200,9 +199,9 @@ func (n *Node) operation(number uint64) (int, bool) {
 // Keeps implements protocols.Partial.
 func (n *Node) Keeps(key string) bool { return n.Settings.owns(n.Settings.Self, key) }
 
-// Replicated implements protocols.Replica: it shows what a reader of this node
-// alone would see, siblings side by side, and what the node keeps for others
-// where it holds nothing of its own.
+// Replicated implements protocols.Replica: it shows what a reader of this node alone would
+// see, with siblings side by side, and, for keys it holds nothing of itself, what it keeps
+// for others.
 func (n *Node) Replicated() protocols.StateMachine {
 	kv := machine.NewKV()
 	for i := range n.Hints {

@@ -10,30 +10,29 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// A key has versions. Merging what two replicas hold of it must give the same
-// whatever is merged first or twice, and must never lose a version that no
-// other one replaces: this is what makes replicas converge. What replaces what
-// is told by the versions themselves.
+// A key has versions. Merging two replicas' versions must give the same result regardless
+// of order or repetition, and must never lose a version that no other replaces: this is
+// what makes replicas converge. The versions themselves determine which replaces which.
 
 // Version is one value that was written to a key.
 type Version struct {
 	Stamp Stamp
 	Value string
-	// Deleted: the key was deleted. Such a tombstone is removed when it is
-	// old; At is what the coordinator's clock then showed.
+	// Deleted: the key was deleted. Such a tombstone is removed when it is old; At is the
+	// coordinator's clock at deletion.
 	Deleted bool
 	At      time.Duration
-	// Context holds, with conflicts=siblings, what the writer had seen: a
-	// version vector, by growing client.
+	// Context holds, with conflicts=siblings, what the writer had seen: a version vector,
+	// sorted by client.
 	Context []Seen
 }
 
 // Stamp names a version. Client and Request are those of the write, so two
 // different writes never have the same.
 //
-// With conflicts=logical and lww, versions of one key are ordered by Stamp,
-// field by field, and the highest alone is kept. With conflicts=siblings Time
-// and Node are 0. The version that a key is given with has the zero Stamp.
+// With conflicts=logical and lww, versions of one key are ordered by Stamp, field by field,
+// and only the highest is kept. With conflicts=siblings Time and Node are 0. A key's
+// initial version has the zero Stamp.
 type Stamp struct {
 	// Time is a counter one above all that the coordinator has seen of the
 	// key (logical), or its clock (lww).
@@ -58,10 +57,10 @@ func (s Stamp) compare(other Stamp) int {
 	)
 }
 
-// initial tells whether it is that of the version a key is given with.
+// initial reports whether it is the stamp of a key's initial version.
 func (s Stamp) initial() bool { return s == Stamp{} }
 
-// seen tells whether a version vector covers a write.
+// seen reports whether a version vector covers a write.
 func seen(context []Seen, stamp Stamp) bool {
 	at, found := slices.BinarySearchFunc(context, stamp.Client, func(s Seen, client protocols.ClientID) int {
 		return cmp.Compare(s.Client, client)
@@ -69,8 +68,7 @@ func seen(context []Seen, stamp Stamp) bool {
 	return found && context[at].Request >= stamp.Request
 }
 
-// replaces tells whether a version makes another one, of another write,
-// superfluous.
+// replaces reports whether a version supersedes that of another write.
 func (v *Version) replaces(other *Version) bool {
 	switch {
 	case other.Stamp.initial():
@@ -81,8 +79,8 @@ func (v *Version) replaces(other *Version) bool {
 	return seen(v.Context, other.Stamp)
 }
 
-// covers tells whether merging a version into what is held changes nothing: it is
-// there, or replaced, and what it had seen is known as well.
+// covers reports whether merging a version into those held changes nothing: it is present
+// or replaced, and what it had seen is known too.
 func covers(held []Version, version *Version) bool {
 	covered := false
 	for i := range held {
@@ -97,12 +95,12 @@ func covers(held []Version, version *Version) bool {
 	return covered
 }
 
-// includes tells whether a version vector covers all that another one does.
+// includes reports whether a version vector covers all that another one does.
 func includes(a, b []Seen) bool {
 	return !slices.ContainsFunc(b, func(s Seen) bool { return !seen(a, Stamp{Client: s.Client, Request: s.Request}) })
 }
 
-// coversAll tells whether merging versions into what is held changes nothing.
+// coversAll reports whether merging versions into those held changes nothing.
 func coversAll(held, versions []Version) bool {
 	return !slices.ContainsFunc(versions, func(v Version) bool { return !covers(held, &v) })
 }
@@ -136,9 +134,9 @@ func merge(a, b []Version) []Version {
 	return kept
 }
 
-// absorb lets versions know what those had seen which they replace. Without it a
-// version could come back that was replaced by one since replaced itself: a
-// client's write replaces its last one even if its coordinator had not read that.
+// absorb makes versions inherit what the versions they replace had seen. Otherwise a
+// version could come back after its replacement was itself replaced: a client's write
+// replaces its previous one even if its coordinator had not read that.
 func absorb(all []Version) {
 	for again := true; again; {
 		again = false
@@ -153,7 +151,7 @@ func absorb(all []Version) {
 	}
 }
 
-// join returns the version vector that covers what two cover.
+// join returns the version vector that covers both given ones.
 func join(a, b []Seen) []Seen {
 	joined := make([]Seen, 0, len(a)+len(b))
 	for len(a) > 0 && len(b) > 0 {
@@ -191,9 +189,9 @@ func highest(held []Version) int64 {
 	return top
 }
 
-// result returns what a reader of these versions is answered, and how many
-// values that are. Siblings are all answered, side by side: a register cannot
-// show two values, and to pick one would hide that the other was accepted.
+// result returns the answer to a read of these versions, and how many values it has. All
+// siblings are returned, side by side: a register cannot show two values, and picking one
+// would hide that the other was accepted.
 func result(held []Version) (machine.Result, int) {
 	var values []string
 	for i := range held {
@@ -204,8 +202,8 @@ func result(held []Version) (machine.Result, int) {
 	return machine.Result{Value: strings.Join(values, machine.Siblings), Found: len(values) > 0}, len(values)
 }
 
-// expired tells whether all that is left of a key is a tombstone older than an
-// age, by the clock of who asks.
+// expired reports whether all that is left of a key is a tombstone older than an age, by
+// the caller's clock.
 func expired(held []Version, now, age time.Duration) bool {
 	return !slices.ContainsFunc(held, func(v Version) bool { return !v.Deleted || now-v.At < age })
 }

@@ -19,20 +19,20 @@ type Recipe struct {
 	// Invariants must hold in every run with such applications. Notes are the kinds of note that they make.
 	Invariants []protocols.Invariant
 	Notes      []protocols.NoteKind
-	// Glance is what of such an application people want to see first, as in protocols.Protocol.
+	// Glance names the fields of such an application that people want to see first, as in protocols.Protocol.
 	Glance []string
 	New    func(*Place) protocols.Node
-	// Alone tells that such applications need no service.
+	// Alone says that such applications need no service.
 	Alone bool
 }
 
-// Place is where an application finds itself. What is wrong with it ends up in Err.
+// Place is an application's environment. Any problem with it ends up in Err.
 type Place struct {
 	protocols.Reader
 	// Servers are the nodes of the service, Applications all others by the recipe's name.
 	Servers      []protocols.NodeID
 	Applications map[string][]protocols.NodeID
-	// Znodes tells that the service is the coordination service.
+	// Znodes says that the service is the coordination service.
 	Znodes bool
 }
 
@@ -50,8 +50,8 @@ func Names() (names []string) {
 	return names
 }
 
-// Around returns the protocol in which the first nodes run a service, and the others are
-// applications: so many of each recipe, in the order of the recipes' names.
+// Around returns the protocol in which the first nodes run a service and the others are
+// applications: the given number per recipe, in the order of the recipes' names.
 func Around(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
@@ -137,7 +137,7 @@ func Types() []any {
 	return types
 }
 
-// caller returns how an application asks.
+// caller returns the application's Caller.
 func (p *Place) caller() Caller {
 	c := Caller{Self: p.Self, Servers: p.Servers, Patience: 3 * p.Tick}
 	if p.Znodes {

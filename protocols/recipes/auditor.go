@@ -7,15 +7,15 @@ import (
 	"quorumlab/protocols"
 )
 
-// Auditor compares the books of the banks from time to time, and has the half of a transfer booked that
-// is missing. What is missing once may be under way, so it waits until it finds the same again.
+// Auditor periodically compares the banks' books and has the missing half of a transfer booked. A
+// half that is missing once may be in flight, so it waits until it finds it missing again.
 type Auditor struct {
 	Banks []protocols.NodeID
 	Every time.Duration
 	// Books are what the banks have shown in this round, Missing the halves that were not there in the last one.
 	Books   map[protocols.NodeID][]Posting
 	Missing []Posting
-	// Found are those that it has had booked.
+	// Found are the halves that it has had booked.
 	Found []Posting
 }
 
@@ -25,7 +25,7 @@ type (
 	Statement struct{ Postings []Posting }
 )
 
-// Found notes that the auditor has found the half of a transfer that is missing, the Value.
+// Found notes that the auditor has found that half of a transfer, the Value, is missing.
 const Found protocols.NoteKind = "found-missing"
 
 var timerAudit = protocols.Timer{Name: "audit"}

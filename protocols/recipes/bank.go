@@ -11,16 +11,16 @@ import (
 )
 
 // Bank keeps some of the accounts on its disk, and no other database takes part in its
-// transactions: what a transfer does to one account is a Posting, and a local affair. A guarded bank
-// looks at what it knows of a transfer before it does anything. That is what makes repeated, late and
-// empty requests harmless, and what a consumer does that removes duplicates.
+// transactions: a transfer's effect on one account is a Posting, which is local. A guarded
+// bank checks what it knows of a transfer before acting. That makes repeated, late and
+// empty requests harmless; a deduplicating consumer does the same.
 type Bank struct {
 	Self     protocols.NodeID
 	Guarded  bool
 	Balances map[string]int64
-	// Postings are all of which it knows, in the order in which it heard of them.
+	// Postings are all the postings it knows, in the order it heard of them.
 	Postings []Posting
-	// Queue is what it was asked. The first is on its way to the disk if Writing, as Mark.
+	// Queue holds its orders. If Writing, the first is being written to disk, as Mark.
 	Queue   []Order
 	Writing bool
 	Mark    uint64
@@ -29,10 +29,10 @@ type Bank struct {
 	Broker   protocols.NodeID
 }
 
-// TransferID is the client's number, and that of its request: a transfer that is asked for again stays the same.
+// TransferID combines the client's number and its request number: a retried transfer keeps its ID.
 type TransferID uint64
 
-// String returns such as 1.2, for the second request of the first client.
+// String returns, for example, 1.2 for the second request of the first client.
 func (id TransferID) String() string { return protocols.SlotText(uint64(id)) }
 
 // Posting is the part of a transfer that concerns one account.
@@ -43,14 +43,14 @@ type Posting struct {
 	// Other is the account that gets the opposite amount, at the bank Beyond.
 	Other  string
 	Beyond protocols.NodeID
-	// Outbox tells that this bank sees to it that the other one books its part.
+	// Outbox says that this bank ensures that the other one books its part.
 	Outbox bool
 	State  PostingState
-	// Change is by how much the posting has changed the balance until now.
+	// Change is how much the posting has changed the balance so far.
 	Change int64
 }
 
-// PostingState is how far a posting is.
+// PostingState is a posting's progress.
 type PostingState uint8
 
 // The states, in their order.
@@ -67,8 +67,8 @@ func (s PostingState) String() string {
 	return protocols.Word(uint8(s), "unknown", "held", "booked", "delivered", "void")
 }
 
-// Order asks a bank to bring a posting to its State. Presumed is the state that whoever asks takes
-// it to be in; a bank that is not guarded believes that. From is who gets the answer, an Obeyed.
+// Order asks a bank to bring a posting to its State. Presumed is the state the requester
+// assumes it is in; an unguarded bank believes that. From receives the answer, an Obeyed.
 type Order struct {
 	Posting
 	Presumed PostingState
@@ -110,7 +110,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	b.next(out)
 }
 
-// boot reads the journal. Its last line may have got there without the bank's knowing, so it is noted again.
+// boot reads the journal. Its last line may have been written without the bank's knowledge, so it is noted again.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
 	if disk.Serial != 0 || disk.Unreadable() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
@@ -136,14 +136,14 @@ func (b *Bank) take(p Posting) {
 	b.Postings[at] = p
 }
 
-// find returns the place of a posting, -1 if there is none. Other tells that the account is not its own.
+// find returns the index of a posting, -1 if there is none. Other says that the account is not its own.
 func (b *Bank) find(transfer TransferID, account string, other bool) int {
 	return slices.IndexFunc(b.Postings, func(p Posting) bool {
 		return p.Transfer == transfer && (p.Account == account && !other || p.Other == account && other)
 	})
 }
 
-// next turns to the orders that wait, up to one that takes a write.
+// next handles the waiting orders, up to one that needs a write.
 func (b *Bank) next(out *protocols.Effects) {
 	for len(b.Queue) > 0 && !b.Writing {
 		posting, refused := b.obey(&b.Queue[0])
@@ -196,7 +196,7 @@ func (p Posting) opposite(at protocols.NodeID) Order {
 	return Order{Posting: Posting{Transfer: p.Transfer, Account: p.Other, Amount: -p.Amount, Other: p.Account, Beyond: at, State: Booked}}
 }
 
-// free returns what of an account is not reserved.
+// free returns an account's unreserved amount.
 func (b *Bank) free(account string) int64 {
 	free := b.Balances[account]
 	for _, p := range b.Postings {
@@ -207,7 +207,7 @@ func (b *Bank) free(account string) int64 {
 	return free
 }
 
-// carryOut does what is on the disk now.
+// carryOut applies what is now on disk.
 func (b *Bank) carryOut(out *protocols.Effects) {
 	o := b.Queue[0]
 	b.take(o.Posting)
@@ -219,7 +219,7 @@ func (b *Bank) carryOut(out *protocols.Effects) {
 	}
 }
 
-// note tells what became of a posting.
+// note reports what became of a posting.
 func note(p Posting, out *protocols.Effects) {
 	n := protocols.Note{Kind: protocols.Decided, Slot: uint64(p.Transfer), Text: protocols.Commit, Value: p}
 	switch p.State {
@@ -233,7 +233,7 @@ func note(p Posting, out *protocols.Effects) {
 	out.Note(n)
 }
 
-// answer is done with the first order.
+// answer completes the first order.
 func (b *Bank) answer(refused bool, out *protocols.Effects) {
 	o := b.Queue[0]
 	b.Queue = slices.Clone(b.Queue[1:])
@@ -288,7 +288,8 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 	return sum
 }
 
-// accounts returns which bank keeps which account: those that have a value at the start take turns, in the order of their names.
+// accounts returns which bank keeps which account: accounts with an initial value are assigned
+// round-robin, in name order.
 func (p *Place) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
 	store, ok := p.Machine.(*machine.KV)

@@ -20,9 +20,9 @@ import (
 
 // Setting is the configuration as one application reaches it.
 type Setting interface {
-	// Step returns the version that an answer tells of.
+	// Step returns the version that an answer reports.
 	Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, told bool)
-	// Ask asks for the version or, if it publishes, makes the next one, unless it waits for an answer.
+	// Ask requests the version or, when publishing, creates the next one, unless it is waiting for an answer.
 	Ask(publishes bool, now time.Duration, out *protocols.Effects)
 }
 
@@ -31,7 +31,7 @@ type Key struct {
 	Caller Caller
 	// Each keeps every version in a key of its own, as etcd keeps its revisions, so a reader misses none.
 	Each bool
-	// Retry, unless 0, makes every read a long poll, which is repeated so long after a connection breaks.
+	// Retry, unless 0, makes every read a long poll, which is retried this long after a connection breaks.
 	Retry time.Duration
 	// Version is the last one that it knows of, in those two cases.
 	Version uint64
@@ -145,11 +145,11 @@ func (z *Znode) Ask(publishes bool, now time.Duration, out *protocols.Effects) {
 // Follower follows the configuration. A publisher is one that changes it a few times.
 type Follower struct {
 	Setting Setting
-	// Every is the longest time between two looks, or that between changes.
+	// Every is the longest time between two polls, or between changes.
 	Every time.Duration
-	// Changes are those that it has yet to make.
+	// Changes is how many changes it has yet to make.
 	Changes uint64
-	// Notes is the kind of its notes, Within how many milliseconds after a change it is to know of it, 0: nobody says.
+	// Notes is the kind of its notes, Within how many milliseconds it may take to learn of a change; 0: no promise.
 	Notes  protocols.NoteKind
 	Within uint64
 
@@ -226,7 +226,8 @@ func (p *Place) setting() Setting {
 	return &Key{Caller: p.caller(), Each: each}
 }
 
-// configuration describes the recipes: who publishes, who dumps a database for others, and who subscribes.
+// configuration describes the recipes: the publisher, the server that dumps a database for
+// others, and the subscriber.
 func configuration() (dump, publisher, subscriber Recipe) {
 	every := protocols.Parameter{Name: "publish", Default: "20", Help: "ticks between two changes of the configuration"}
 	changes := protocols.Parameter{Name: "changes", Default: "5", Help: "how often each publisher changes it"}
@@ -276,7 +277,7 @@ const (
 	versionsFresh    = "versions-fresh"
 )
 
-// followed returns what may be wanted of subscribers. Few get all of it.
+// followed returns the properties one may want of subscribers. Few have them all.
 func followed() []protocols.Invariant {
 	notes := []protocols.NoteKind{protocols.Published, protocols.Learned}
 	wanted := func(name, sentence, source string) protocols.Invariant {
@@ -290,7 +291,7 @@ func followed() []protocols.Invariant {
 	}
 }
 
-// latest returns what every subscriber gets.
+// latest returns the property all subscribers have.
 func latest() protocols.Invariant {
 	return protocols.Invariant{
 		Name: "versions-latest", Sentence: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",

@@ -13,12 +13,12 @@ type Ask protocols.Requested
 // Answer is the reply, as a message.
 type Answer protocols.Reply
 
-// Desk is a node of the service at which applications can ask.
+// Desk is a node of the service that takes applications' requests.
 type Desk struct {
 	Service protocols.Node
 	// Servers is how many nodes the service has: the first ones.
 	Servers protocols.NodeID
-	// Askers tells which application a client is.
+	// Askers maps each client to its application.
 	Askers map[protocols.ClientID]protocols.NodeID
 }
 
@@ -47,8 +47,8 @@ func (d *Desk) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// Caller is how an application asks: one command at a time, of one node of the service after
-// the other until one answers.
+// Caller sends an application's requests: one command at a time, trying the service's nodes
+// in turn until one answers.
 type Caller struct {
 	Self    protocols.NodeID
 	Servers []protocols.NodeID
@@ -58,15 +58,15 @@ type Caller struct {
 	// Life numbers the lives of the application. It is on the disk before anything is asked.
 	Life  uint32
 	Ready bool
-	// Request is the number of the last Command, Open tells whether it waits for the answer.
+	// Request is the number of the last Command; Open says whether its answer is pending.
 	Request uint64
 	Open    bool
 	Command protocols.Command
-	// Asked is whom it asked last, by the place in Servers.
+	// Asked is the index in Servers of the node asked last.
 	Asked int
 
-	// Znodes is a zookeeper.Client where the service is the coordination service: it keeps the keys in
-	// znodes, and has a session in the place of lives. Now is when it last was given something.
+	// Znodes is a zookeeper.Client if the service is the coordination service: it keeps the keys in
+	// znodes, and has a session instead of lives. Now is the time of its last input.
 	Znodes protocols.Node
 	Now    time.Duration
 }
@@ -106,7 +106,7 @@ func (c *Caller) Step(now time.Duration, event protocols.Event, out *protocols.E
 	return nil, ready
 }
 
-// relay has the client of the coordination service take an event, and its reply for the answer.
+// relay passes an event to the coordination service's client, and uses its reply as the answer.
 func (c *Caller) relay(now time.Duration, event protocols.Event, out *protocols.Effects) (result protocols.Result, ready bool) {
 	c.Now = now
 	ready, c.Ready = !c.Ready, true
@@ -139,8 +139,8 @@ func (c *Caller) boot(disk *protocols.Disk, out *protocols.Effects) {
 	out.Persist(1, protocols.SetMeta{Meta: lives})
 }
 
-// client is what the service knows the application by. Later lives have higher numbers, above those
-// of all clients that people have.
+// client is the application's ID at the service. Later lives have higher numbers, above
+// those of all users' clients.
 func (c *Caller) client() protocols.ClientID {
 	return protocols.ClientID(c.Life)*(protocols.ClientsMost+1) + protocols.ClientID(c.Self)
 }

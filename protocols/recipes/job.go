@@ -19,8 +19,8 @@ import (
 // again, and if it was only paused the job runs twice. Nobody can tell the two cases apart, so jobs must be
 // idempotent (Beyer et al., "Site Reliability Engineering", 2016, chapter 24).
 //
-// The row also has what people leave crontab for: the last runs, and an operator's orders to pause the job
-// or to run it again. The worker that records a failure raises an alert.
+// The row also has the features that people leave crontab for: the last runs, and an operator's
+// orders to pause or rerun the job. The worker that records a failure raises an alert.
 
 // Worker does a job whenever it is due, by its own clock.
 type Worker struct {
@@ -30,33 +30,33 @@ type Worker struct {
 	Outside protocols.NodeID
 	// Shards are the parts of the job, each with a row of its own: whoever is free takes the next.
 	Shards []Shard
-	// Times tells when the job is due, Work is how long a part takes, Tick the time between two looks. After
-	// TTL without a sign of life another worker takes over, and one that cannot give a sign stops before that.
+	// Times says when the job is due, Work is how long a part takes, Tick the time between two polls. After
+	// TTL without a heartbeat another worker takes over; a worker that cannot send one stops before that.
 	Times           Times
 	Work, Tick, TTL time.Duration
-	// Late is how long after it was due a part may take effect without an alarm, 0: for ever.
+	// Late is how long after its due time a part may take effect without an alarm; 0: no limit.
 	Late time.Duration
-	// Alone: it asks and tells nobody (crontab). Latest: of several instants that were missed it makes up for the last.
+	// Alone: it communicates with nobody (crontab). Latest: of several missed instants it makes up only the last.
 	Alone, Latest bool
-	// Clocks: whether another is still at work is judged by the time that it has written into the row.
+	// Clocks: it judges whether another worker is still working by the time that worker wrote into the row.
 	Clocks bool
 
-	// Booted is when it began: of what was due before it knows nothing, unless there is a row.
+	// Booted is when it started: without a row, it knows nothing of what was due earlier.
 	Booted time.Duration
-	// Shard is the one that it looks at or does, Doing the instant for which it does that, 0 for none.
+	// Shard is the one it is checking or running, Doing the instant it is running it for, 0 for none.
 	Shard int
 	Doing time.Duration
-	// Over: the row must say that it has ended. Lapsed: its last sign of life is too old. Told: there was an alert.
+	// Over: the row must say that the run has ended. Lapsed: its last heartbeat is too old. Told: there was an alert.
 	Over, Lapsed, Told bool
 	Failure            string
-	// Orders are those of operators; Obeys tells that it carries out the first.
+	// Orders are the operators' orders; Obeys says that it is carrying out the first.
 	Orders []protocols.Requested
 	Obeys  bool
 }
 
 // Times tells when a job is due.
 type Times interface {
-	// Next returns the first instant after another, which may be any.
+	// Next returns the first instant after an arbitrary time.
 	Next(after time.Duration) time.Duration
 }
 
@@ -70,7 +70,7 @@ func (e Every) Next(after time.Duration) time.Duration {
 
 // Shard is a part of the job, as a worker sees it.
 type Shard struct {
-	// Key is where its row is, Text the last that was there, and Stale tells that it has not changed for TTL.
+	// Key is where its row is, Text the last value seen there, and Stale says that it has not changed for TTL.
 	Key, Text string
 	Row       Row
 	Stale     bool
@@ -78,14 +78,14 @@ type Shard struct {
 
 // Row is what the service keeps of a shard.
 type Row struct {
-	// Instant is the last of the schedule that somebody has taken.
+	// Instant is the last scheduled instant that a worker has taken.
 	Instant time.Duration `json:"instant"`
-	// Worker is who is at it, "" if nobody is, Doing for which instant, and Since its last sign of life, by
-	// its own clock.
+	// Worker is the worker running it, "" if none, Doing the instant it runs it for, and
+	// Since its last heartbeat, by its own clock.
 	Worker string        `json:"worker,omitempty"`
 	Doing  time.Duration `json:"doing,omitempty"`
 	Since  time.Duration `json:"since"`
-	// Paused: it is not done when it is due. Again is an instant for which it is to be done once more.
+	// Paused: it is not run when due. Again is an instant for which it is to be rerun.
 	Paused bool          `json:"paused,omitempty"`
 	Again  time.Duration `json:"again,omitempty"`
 	// Runs are the last ones, in their order.
@@ -114,8 +114,8 @@ func (r *Row) Text() string {
 	return string(text)
 }
 
-// Obey changes the row as an operator wants, who may pause, resume or trigger the job: that has it done once
-// more, for the last instant at which it failed and was not done since, or else for the last.
+// Obey applies an operator's order to pause, resume or trigger the job. A trigger reruns it for the
+// last instant at which it failed and has not been done since, or else for the last instant.
 func (r *Row) Obey(order string) (known bool) {
 	switch order {
 	case "pause", "resume":
@@ -134,13 +134,13 @@ func (r *Row) Obey(order string) (known bool) {
 	return true
 }
 
-// ended says that nobody is at it any more.
+// ended records that no worker is running it.
 func (r *Row) ended(now time.Duration, failure string) {
 	r.Runs = append(r.Runs, Run{r.Doing, now, r.Worker, failure})
 	r.Runs, r.Worker = r.Runs[max(len(r.Runs)-runsKept, 0):], ""
 }
 
-// Do has the job take effect for an instant, and Done answers what came of it.
+// Do makes the job take effect for an instant, and Done reports the outcome.
 type (
 	Do struct {
 		Shard   int
@@ -153,7 +153,7 @@ type (
 )
 
 const (
-	// Alerted notes an alarm about the part Term of a job, whose instant Slot tells as Due does: Text says what is wrong.
+	// Alerted notes an alarm about part Term of a job; Slot gives the instant, as in Due, and Text says what is wrong.
 	Alerted protocols.NoteKind = "alerted"
 	// Operated notes that an operator's order about a part is in force. Text has its last runs.
 	Operated protocols.NoteKind = "operated"
@@ -201,8 +201,8 @@ func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.E
 	}
 }
 
-// next does what comes next, if no answer is under way: it says what it has done or that it is at it, obeys an
-// operator, or takes a shard that is due, or that somebody else seems to have given up.
+// next takes the next action, unless an answer is pending: it reports that it has finished or is still
+// working, obeys an operator, or takes a shard that is due or that another worker seems to have abandoned.
 func (w *Worker) next(now time.Duration, out *protocols.Effects) {
 	if w.Doing != 0 && w.Late != 0 && now-w.Doing > w.Late && !w.Told {
 		w.Told = true
@@ -258,7 +258,7 @@ func (w *Worker) due(last, now time.Duration) (due time.Duration) {
 	return due
 }
 
-// obey carries out an operator's order, who writes it to the key of a shard.
+// obey carries out an order that an operator writes to the key of a shard.
 func (w *Worker) obey(out *protocols.Effects) {
 	o := w.Orders[0]
 	command, _ := o.Command.(machine.Command)
@@ -274,8 +274,8 @@ func (w *Worker) obey(out *protocols.Effects) {
 	out.Refuse(o.Client, o.Request, protocols.Unsupported)
 }
 
-// replace asks for another row in the place of the one that it knows. The others count from when they hear of
-// it, so a worker that counts from now knows in time that it has lost the job.
+// replace asks to replace the row that it knows. The others start counting when they see
+// the change, so a worker that counts from now knows in time that it has lost the job.
 func (w *Worker) replace(row Row, out *protocols.Effects) {
 	w.Lapsed = false
 	out.SetTimer(timerLapse, w.TTL/2, w.TTL/2)
@@ -283,7 +283,7 @@ func (w *Worker) replace(row Row, out *protocols.Effects) {
 	w.Caller.Ask(machine.Command{Op: machine.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
-// learn takes up what the service answered. The worker that has put its name into the row runs the job.
+// learn processes the service's answer. The worker that has put its name into the row runs the job.
 func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
 	s, asked, text := &w.Shards[w.Shard], w.Caller.Command.(machine.Command), r.Value
 	if r.Swapped {
@@ -313,7 +313,7 @@ func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
 	}
 }
 
-// story tells what became of the last few runs.
+// story describes the outcomes of the last few runs.
 func (r *Row) story() string {
 	var runs []string
 	for _, run := range r.Runs[max(len(r.Runs)-5, 0):] {
@@ -327,7 +327,7 @@ func (w *Worker) start(instant time.Duration, out *protocols.Effects) {
 	out.SetTimer(timerDone, w.Work, w.Work)
 }
 
-// stop has it do nothing. A crash between the job's effect and the change of the row has it done again.
+// stop makes it idle. A crash between the job's effect and the row update makes the job run again.
 func (w *Worker) stop(out *protocols.Effects) {
 	w.Doing, w.Over, w.Failure = 0, false, ""
 	out.CancelTimer(timerDone)
@@ -342,9 +342,9 @@ func (w *Worker) alert(wrong string, out *protocols.Effects) {
 // It stands for the world: if it must remember attempts, it halts after a crash.
 type Outside struct {
 	Every Every
-	// Once: it does nothing for an instant for which it has done it already.
+	// Once: it does nothing for an instant that it has already handled.
 	Once bool
-	// Fails: the first attempt fails at each instant of so many, 0: at none.
+	// Fails: the first attempt fails at one in this many instants; 0: never.
 	Fails   uint64
 	Shards  int
 	Instant time.Duration // the last that was due

@@ -27,8 +27,8 @@ type Lock interface {
 	Step(now time.Duration, event protocols.Event, out *protocols.Effects)
 	// Want says whether the application wants it from now on.
 	Want(wanted bool, now time.Duration, out *protocols.Effects)
-	// Held tells whether the application has it, as far as it knows. The token is 0 if
-	// there are none.
+	// Held reports whether the application has it, as far as it knows. The token is 0 if
+	// the lock has no tokens.
 	Held() (token uint64, held bool)
 }
 
@@ -100,18 +100,18 @@ func (h *Holder) work(out *protocols.Effects) {
 // this; the locks of Redis and of databases take fewer precautions.
 type Lease struct {
 	Caller Caller
-	// TTL is how long the lock lives without a sign of life, 0: for ever. Tick is the time between two looks.
+	// TTL is how long the lock lives without a heartbeat, 0: forever. Tick is the time between two polls.
 	TTL, Tick time.Duration
 	// Once takes the lock for TTL and never renews it. Careless releases it without checking whose it is by then.
 	Once, Careless bool
 
 	Wanted bool
-	// Seen is the key's value; Known is false before it was read, and Stale tells that it has not changed for TTL.
+	// Seen is the key's value; Known is false until it is read, and Stale says that it has not changed for TTL.
 	Known, Stale bool
 	Seen         string
-	// Token is that of the lock, 0 if it does not hold it. Beat is the last sign of life.
+	// Token is the lock's token, 0 if it is not held. Beat is the last heartbeat.
 	Token, Beat uint64
-	// Late tells that what it asked for may be of no use any more when the answer comes.
+	// Late says that what it requested may be useless by the time the answer arrives.
 	Late bool
 }
 
@@ -155,7 +155,7 @@ func (l *Lease) Want(wanted bool, _ time.Duration, out *protocols.Effects) {
 // Held implements Lock.
 func (l *Lease) Held() (token uint64, held bool) { return l.Token, l.Token != 0 && l.Wanted }
 
-// look does what is to be done about the lock now.
+// look takes whatever action the lock needs now.
 func (l *Lease) look(out *protocols.Effects) {
 	if !l.Caller.Free() || !l.Wanted && l.Token == 0 {
 		return
@@ -185,7 +185,7 @@ func (l *Lease) look(out *protocols.Effects) {
 	l.Caller.Ask(command, out)
 }
 
-// learn takes up what the service answered.
+// learn processes the service's answer.
 func (l *Lease) learn(r machine.Result, out *protocols.Effects) {
 	value, asked := r.Value, l.Caller.Command.(machine.Command)
 	wrote := r.Swapped || asked.Op == machine.Put
@@ -209,7 +209,7 @@ func leaseValue(owner protocols.NodeID, token, beat uint64) string {
 	return fmt.Sprint(uint64(owner), " ", token, " ", beat)
 }
 
-// parseLease returns whose the lock is, 0 if nobody's, and the last token.
+// parseLease returns the lock's owner, 0 if none, and the last token.
 func parseLease(value string) (owner protocols.NodeID, token uint64) {
 	_, _ = fmt.Sscan(value, &owner, &token)
 	return owner, token
@@ -240,8 +240,8 @@ type ZnodeLock struct {
 	Wanted, Has bool
 	// Token is the zxid that created its node: sequence numbers restart when Path is deleted, as Curator's is when empty.
 	Token uint64
-	// Own is its node, "" if it knows of none; Watched is that whose end it waits for: the one before
-	// its own, or its own if there is none.
+	// Own is its node, "" if it knows of none; Watched is the node whose deletion it
+	// awaits: the one before its own, or its own if there is none.
 	Own, Watched string
 	// Xid is the call that it waits for, 0 for none.
 	Xid int32
@@ -299,7 +299,7 @@ func (l *ZnodeLock) call(now time.Duration, operation tree.Operation, watch bool
 	l.Xid, _ = l.Session.Call(now, operation, watch, out)
 }
 
-// answered goes on by what an answer says.
+// answered acts on an answer.
 func (l *ZnodeLock) answered(now time.Duration, r *tree.Result, out *protocols.Effects) {
 	switch {
 	case r.Op == tree.GetChildren && r.Code == tree.NoNode:
@@ -328,7 +328,7 @@ func (l *ZnodeLock) queue(now time.Duration, names []string, out *protocols.Effe
 		_, _ = fmt.Sscanf(names[0], "_c_%16x", &session) // 0 if another kind of client has named it
 		out.Note(protocols.Note{Kind: zookeeper.Found, Term: session, Text: l.Path})
 	}
-	// It does not remember its node, for the answer to the creation may be lost.
+	// It does not remember its node, because the reply to the create may be lost.
 	prefix := fmt.Sprintf("_c_%016x-%s-", uint64(l.Session.ID), l.Kind)
 	at := slices.IndexFunc(names, func(name string) bool { return strings.HasPrefix(name, prefix) })
 	if at < 0 {
@@ -342,7 +342,8 @@ func (l *ZnodeLock) queue(now time.Duration, names []string, out *protocols.Effe
 	l.call(now, tree.Operation{Op: tree.Exists, Path: l.Watched}, true, out)
 }
 
-// turn returns the number that the service gave a node, from 1, or 0 if it gave none: then it is nobody who waits.
+// turn returns the number that the service gave a node, from 1, or 0 if it gave none: then the
+// node is not a waiter.
 func turn(name string) uint64 {
 	number, err := strconv.ParseUint(name[max(0, len(name)-10):], 10, 64)
 	if err != nil || len(name) <= 10 {
@@ -370,7 +371,7 @@ func lock() Recipe {
 	}
 }
 
-// lock returns the lock that the parameters want.
+// lock returns the lock that the parameters specify.
 func (p *Place) lock() Lock {
 	ttl, kind := p.Ticks("ttl", 0), p.Parameters["lock"]
 	switch {

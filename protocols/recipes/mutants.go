@@ -148,7 +148,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 	},
 }
 
-// forgetCancel has a bank obey a cancel of what it does not know without a trace.
+// forgetCancel makes a bank obey a cancel of an unknown posting without recording it.
 func forgetCancel(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)

@@ -11,14 +11,14 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Listed stands before a node that is in a registry of services, or that finds others there. Each instance of the service
-// has an ephemeral node below registryPath, so it is listed as long as its session lives. A balancer watches these
-// (Dubbo on ZooKeeper; today Nacos or Consul, and in Kubernetes the endpoints of a service). So the list is a
-// configuration that the instances publish, and a zxid is its version.
+// Listed wraps a node that is in a service registry, or that finds others there. Each instance of the
+// service has an ephemeral node below registryPath, so it is listed as long as its session lives. A
+// balancer watches these (Dubbo on ZooKeeper; today Nacos or Consul, and in Kubernetes the endpoints of a
+// service). So the list is a configuration that the instances publish, and a zxid is its version.
 type Listed struct {
 	Node    protocols.Node
 	Session zookeeper.Session
-	// Keeps has a balancer go by the last list that was not empty.
+	// Keeps makes a balancer use the last non-empty list.
 	Keeps bool
 
 	// Rooted: there is a node at registryPath. Done: it is registered, or watches. Xid is the call that it waits for, 0 for none.
@@ -89,7 +89,7 @@ func listed(names []string) (instances []protocols.NodeID) {
 	return slices.Compact(instances)
 }
 
-// registered returns a node as it is or, if the parameters want that, in the registry or going by it.
+// registered returns a node unchanged or, if the parameters say so, listed in the registry or using it.
 func (p *Place) registered(node protocols.Node) protocols.Node {
 	registry := p.Parameters["registry"]
 	if registry == "off" {
@@ -101,7 +101,7 @@ func (p *Place) registered(node protocols.Node) protocols.Node {
 	return &Listed{Node: node, Session: p.session(20 * p.Tick), Keeps: registry == "kept"}
 }
 
-// registryParameter is one of web servers and of balancers.
+// registryParameter is a parameter of web servers and balancers.
 var registryParameter = protocols.Parameter{
 	Name: "registry", Default: "off", Choices: []string{"off", "obeyed", "kept"},
 	Help: "whether a balancer finds the web servers in a registry, and if so, whether it obeys an empty list or keeps the last one",

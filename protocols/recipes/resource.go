@@ -15,7 +15,7 @@ type Write struct{ Token uint64 }
 type Resource struct {
 	Fenced  bool
 	Highest uint64
-	// Writing are the tokens on their way to the disk, a write each. Mark is that of the last write.
+	// Writing are the tokens being written to disk, one write each. Mark is the last write's mark.
 	Writing []uint64
 	Mark    uint64
 }
@@ -23,7 +23,7 @@ type Resource struct {
 // Fence is what it has on its disk.
 type Fence struct{ Highest uint64 }
 
-// Refused notes that a resource did not let a token in.
+// Refused notes that a resource rejected a token.
 const Refused protocols.NoteKind = "refused"
 
 const resourceName = "resource"

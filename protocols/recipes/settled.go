@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// settled returns what is left of atomicity without a transaction that spans all.
+// settled returns what remains of atomicity without a global transaction.
 func settled() []protocols.Invariant {
 	const source = "Helland: Life beyond Distributed Transactions, CIDR 2007; Garcia-Molina, Salem: Sagas, SIGMOD 1987"
 	return []protocols.Invariant{{
@@ -51,13 +51,13 @@ func (b *BookedOnce) Hear(said protocols.Said) (tested bool, violation string) {
 	return true, ""
 }
 
-// Settled watches what transfers come to.
+// Settled watches the outcomes of transfers.
 type Settled struct {
 	// Halves holds what was last heard of each posting, by transfer and account.
 	Halves map[string]Half
 }
 
-// Half is a posting, and since when it is so.
+// Half is a posting, and when it entered its state.
 type Half struct {
 	Posting
 	Since time.Duration

@@ -19,7 +19,7 @@ type Teller struct {
 	// Broker, unless it is 0, carries the credit of a transfer that is not recorded: a dual write.
 	Broker protocols.NodeID
 
-	// Open are the transfers under way, which Way.Keeps has on the disk; Mark is that of the last write.
+	// Open are the transfers in progress, stored on disk with Way.Keeps; Mark is the last write's mark.
 	Open []Transfer
 	Mark uint64
 }
@@ -28,12 +28,12 @@ type Teller struct {
 type Way struct {
 	// Holds: both amounts are reserved first, then both are booked, or neither. (TCC: try, confirm, cancel.)
 	Holds bool
-	// Keeps: the teller has on its disk what it has begun and decided, repeats what is not answered, and
-	// takes back what cannot be finished.
+	// Keeps: the teller stores on disk what it has begun and decided, retries unanswered
+	// orders, and undoes what cannot be finished.
 	Keeps bool
 	// Outbox: the first bank books its part and hands on the rest.
 	Outbox bool
-	// Ahead: the amount is given before it is taken.
+	// Ahead: the amount is credited before it is debited.
 	Ahead bool
 }
 
@@ -118,7 +118,7 @@ func (t *Teller) find(number TransferID) int {
 	return slices.IndexFunc(t.Open, func(x Transfer) bool { return x.Number == number })
 }
 
-// keep goes on with a transfer when what is known of it now is on the disk.
+// keep continues a transfer once its current state is on disk.
 func (t *Teller) keep(number TransferID, out *protocols.Effects) {
 	if !t.Way.Keeps {
 		t.proceed(number, out)
@@ -129,7 +129,7 @@ func (t *Teller) keep(number TransferID, out *protocols.Effects) {
 	out.Persist(t.Mark, protocols.SetMeta{Meta: Begun{slices.Clone(t.Open)}})
 }
 
-// decide settles what becomes of a transfer. What the banks have done until then does not count any more.
+// decide settles a transfer's outcome. What the banks have done until then no longer counts.
 func (t *Teller) decide(x *Transfer, fate PostingState, out *protocols.Effects) {
 	x.Fate, x.Legs[0].Done, x.Legs[1].Done = fate, false, false
 	t.keep(x.Number, out)
@@ -158,7 +158,7 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	t.tell(x, out)
 }
 
-// wants returns the state to which the postings are to come now, and that in which they should be.
+// wants returns the postings' target state, and the state they should currently be in.
 func (t *Teller) wants(x *Transfer) (state, presumed PostingState) {
 	switch {
 	case x.Fate != Unknown && t.Way.Holds:
@@ -192,7 +192,7 @@ func (t *Teller) tell(x *Transfer, out *protocols.Effects) {
 	}
 }
 
-// again goes on with a transfer after a boot, or when the banks were silent for too long: what is not decided is given up.
+// again resumes a transfer after a boot, or when the banks were silent for too long: an undecided one is abandoned.
 func (t *Teller) again(number TransferID, out *protocols.Effects) {
 	at := t.find(number)
 	switch {

@@ -10,21 +10,21 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Relay is a node of a tier that keeps nothing: it hands what clients ask on to the tier behind it, and the
-// answers back. A client's requests go to the same node there as long as that answers.
+// Relay is a node of a stateless tier: it forwards clients' requests to the tier behind it, and the
+// answers back. A client's requests go to the same node there as long as that node answers.
 type Relay struct {
 	Behind []protocols.NodeID
-	// Rehash has it strike a node that is gone off the list, by whose length all clients are
-	// spread. Else only the clients of that node go elsewhere.
+	// Rehash removes a failed node from the list, whose length determines how all clients
+	// are spread. Otherwise only that node's clients move.
 	Rehash bool
-	// Patience is for how long it does without a node whose connection broke: those are in Gone.
+	// Patience is how long it avoids a node whose connection broke; such nodes are in Gone.
 	Patience time.Duration
 	Gone     map[protocols.NodeID]bool
 	// Open holds what each client waits for.
 	Open map[protocols.ClientID]Handed
 }
 
-// Handed is a request, and to whom it was handed on.
+// Handed is a request, and the node it was forwarded to.
 type Handed struct {
 	To  protocols.NodeID
 	Ask Ask
@@ -79,7 +79,7 @@ func (r *Relay) hand(ask Ask, out *protocols.Effects) {
 	out.Send(list[at%len(list)], ask)
 }
 
-// relay returns one that hands on to some nodes.
+// relay returns a Relay that forwards to some nodes.
 func (p *Place) relay(behind []protocols.NodeID) *Relay {
 	return &Relay{Behind: behind, Patience: 5 * p.Tick}
 }
@@ -103,9 +103,9 @@ func balancer() Recipe {
 	}
 }
 
-// Gate is before a node that can do only so much: one request after the other. The rest waits in a
-// line. Where the line is as long as what can be done in a tick, whoever only wants to read gets a
-// plain page, without a look at anything, and there is room for those who want to change something.
+// Gate sits in front of a node of limited capacity, which serves one request at a time. The
+// rest wait in a queue. When the queue holds a tick's worth of work, read-only requests get
+// a plain page without any lookup, which leaves room for requests that change something.
 type Gate struct {
 	Service protocols.Node
 	// Takes is how long a request takes, Line how many may wait before pages are plain, 0: any number.

@@ -9,19 +9,19 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Web is a web server that has its users' sessions in its memory: a key is a session. What it
-// tells a user is known to the others, if to any, only when its messages have arrived. One that
-// boots begins with nothing.
+// Web is a web server that keeps its users' sessions in memory: a key is a session. Other
+// servers learn what it told a user, if at all, only when its messages arrive. It starts
+// empty at each boot.
 type Web struct {
 	Sessions protocols.StateMachine
-	// Others are those that it tells of each change, nil if none.
+	// Others are the servers it notifies of each change, nil if none.
 	Others []protocols.NodeID
 }
 
 // Copy tells another web server of a change.
 type Copy struct{ Command protocols.Command }
 
-// Copied notes that a web server has taken over a change that another one told it of.
+// Copied notes that a web server has applied a change that another one sent it.
 const Copied protocols.NoteKind = "copied"
 
 // Replicated implements protocols.Replica.

@@ -11,7 +11,7 @@ import (
 // it costs no force of its own, and may be lost (Gray, "Notes on Data Base
 // Operating Systems", 1978).
 type Journal struct {
-	// Next is the index that the next record will have, those of Lazy counted.
+	// Next is the index that the next record will have, counting those in Lazy.
 	Next uint64
 	// Mark is that of the latest Persist.
 	Mark uint64
@@ -23,8 +23,8 @@ type Journal struct {
 	Since uint64
 }
 
-// Awaited is what is to be done once a record is on disk. What is the
-// protocol's own word for it.
+// Awaited is an action to take once a record is on disk. The field What is the protocol's
+// own name for it.
 type Awaited struct {
 	Mark uint64
 	// Index is that of the record.
@@ -63,7 +63,7 @@ func (j *Journal) flush(out *protocols.Effects, more ...protocols.Write) {
 	j.Lazy = nil
 }
 
-// Persisted returns what waited for what is on disk by now, oldest first.
+// Persisted returns the actions whose records are now on disk, oldest first.
 func (j *Journal) Persisted(mark uint64) []Awaited {
 	done := 0
 	for done < len(j.Awaited) && j.Awaited[done].Mark <= mark {
@@ -74,10 +74,10 @@ func (j *Journal) Persisted(mark uint64) []Awaited {
 	return ready
 }
 
-// Through returns the index up to which a snapshot may stand for the log now,
-// if there are so many records that one is due (never, if every is 0). What a
-// record that is awaited says has not yet happened in memory: such a record and
-// those after it stay in the log, and are replayed over the snapshot.
+// Through returns the index up to which a snapshot may now replace the log, if there are
+// enough records for one to be due (never, if every is 0). An awaited record has not yet
+// taken effect in memory: it and the records after it stay in the log, and are replayed
+// over the snapshot.
 func (j *Journal) Through(every uint64) (through uint64, due bool) {
 	through = j.Next - 1
 	if len(j.Awaited) > 0 {
@@ -86,8 +86,8 @@ func (j *Journal) Through(every uint64) (through uint64, due bool) {
 	return through, every > 0 && through+1 >= j.Since+every
 }
 
-// Compact replaces the log, as far as the snapshot goes, by it. It is the last act
-// of a step: all that Persisted returned must have been done.
+// Compact replaces the log with the snapshot, as far as that goes. It comes last in a step:
+// all that Persisted returned must have been done.
 func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 	j.Since = snapshot.Through + 1
 	j.flush(out, protocols.SaveSnapshot{Snapshot: snapshot, Before: j.Since, Redundant: true})
@@ -96,16 +96,16 @@ func (j *Journal) Compact(snapshot Snapshot, out *protocols.Effects) {
 // block is how many counts are reserved with one write.
 const block = 1 << 12
 
-// Numbers gives a coordinator's transactions their IDs. No count is given twice,
-// in any life: those below Reserved are reserved on disk, and a life begins
-// behind all that earlier ones may have given.
+// Numbers assigns IDs to a coordinator's transactions. No count is issued twice, even
+// across restarts: those below Reserved are reserved on disk, and each life starts above
+// all that earlier ones may have issued.
 type Numbers struct {
-	// Next is the count to be given next; Reserved bounds those that may be,
-	// Asked those whose reservation is under way.
+	// Next is the next count to issue; Reserved bounds those that may be issued, Asked
+	// those being reserved.
 	Next, Reserved, Asked uint64
 }
 
-// Begin makes Numbers of what was recovered from disk.
+// Begin initializes Numbers from what was recovered from disk.
 func (n *Numbers) Begin(reserved uint64) {
 	n.Next = max(reserved, 1)
 	n.Reserved, n.Asked = n.Next, n.Next

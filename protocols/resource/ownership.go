@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Ownership tells which node owns which keys.
+// Ownership says which node owns which keys.
 type Ownership struct {
 	Nodes []protocols.NodeID // in growing order
 	// Bounds holds the first key of every node but the first, in growing
@@ -73,16 +73,16 @@ func (o Ownership) Owner(key string) protocols.NodeID {
 type Part struct {
 	Node     protocols.NodeID
 	Commands []machine.Command
-	// Places are those of Commands among all.
+	// Places are the indices of Commands among all commands.
 	Places []int
 }
 
 // ReadsOnly reports whether the part changes nothing.
 func (p *Part) ReadsOnly() bool { return readsOnly(p.Commands) }
 
-// Split divides a client's command among those who own the keys, in growing
-// order of the nodes. Conditional is that of Request. It reports what is wrong
-// with a command that cannot be executed.
+// Split divides a client's command among the keys' owners, in increasing node order.
+// Conditional is as in Request. It reports what is wrong with a command that cannot be
+// executed.
 func (o Ownership) Split(command protocols.Command) (parts []Part, conditional bool, err error) {
 	var commands []machine.Command
 	switch c := command.(type) {
@@ -108,7 +108,7 @@ func (o Ownership) Split(command protocols.Command) (parts []Part, conditional b
 	return parts, conditional, nil
 }
 
-// Nodes returns who takes part, in increasing order.
+// Nodes returns the participants, in increasing order.
 func Nodes(parts []Part) []protocols.NodeID {
 	nodes := make([]protocols.NodeID, len(parts))
 	for i := range parts {
@@ -128,8 +128,8 @@ func Voters(parts []Part) []protocols.NodeID {
 	return voters
 }
 
-// Join puts the results of all parts, in the order of the parts, together to
-// what the client is told of a command that was executed.
+// Join combines the results of all parts, in the order of the parts, into the client's
+// answer to an executed command.
 func Join(parts []Part, conditional bool, results [][]machine.Result) protocols.Result {
 	if !conditional {
 		return results[0][0]
@@ -147,7 +147,7 @@ func Join(parts []Part, conditional bool, results [][]machine.Result) protocols.
 	return machine.TransactionResult{Results: joined}
 }
 
-// Impossible is what the client is told of a command that Split cannot divide.
+// Impossible is the client's answer to a command that Split cannot divide.
 func Impossible(command protocols.Command, err error) protocols.Result {
 	if _, transaction := command.(machine.Transaction); transaction {
 		return machine.TransactionResult{Aborted: true, Error: err.Error()}

@@ -22,10 +22,9 @@ type Recovered struct {
 	Records []protocols.Record
 }
 
-// Recover rebuilds the store, which is as NewStore made it, from a disk. All
-// branches that are prepared and not decided hold their locks again. It reports
-// damage, and that the disk is another: nobody else has what was lost, so the node must
-// not go on.
+// Recover rebuilds the store, fresh from NewStore, from a disk. All prepared, undecided
+// branches hold their locks again. It reports a damaged or replaced disk: nobody else has
+// what was lost, so the node must not continue.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	if damage := disk.Unreadable(); damage != "" {
 		return Recovered{}, errors.New(damage)
@@ -42,7 +41,7 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 	for _, record := range disk.Log {
 		s.replay(record, &found)
 	}
-	// What was replayed over a later snapshot took and left locks on its way.
+	// Records replayed over a later snapshot took locks and left them behind.
 	s.Locks = map[string]Lock{}
 	for _, branch := range s.Undecided() {
 		s.lock(&branch)
@@ -105,7 +104,7 @@ func IsPrepared(disk protocols.Disk, id ID) bool {
 	}) || IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
-// IsResolved reports whether a disk says that a transaction was so decided.
+// IsResolved reports whether a disk says that a transaction had this decision.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
 	if snapshot, ok := disk.Snapshot.(Snapshot); ok &&
 		(snapshot.Over[id] == decision || id.Count() < snapshot.Watermarks[id.Coordinator()]) {

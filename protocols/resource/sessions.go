@@ -9,14 +9,13 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// A participant remembers what it answered to so many clients only, as a
-// machine.Sessions does. It ends the sessions of those whose last request was
-// begun longest ago, an eighth of them at a time. Of what has ended the number is
-// kept: a retry of that request is refused (protocols.SessionGone), and never
-// executed a second time.
+// Like a machine.Sessions, a participant remembers its answers to a limited number of
+// clients. It ends the sessions whose last request began longest ago, an eighth of them at
+// a time. For an ended session the request number is kept: a retry of that request is
+// refused (protocols.SessionGone), and never executed a second time.
 
-// repeated tells what is known of a request from the client's session. A request
-// that reads only is executed anew.
+// repeated returns what the client's session knows of a request. A read-only request is
+// executed again.
 func (s *Store) repeated(r *Request) (Outcome, bool) {
 	if r.Client == 0 || r.ReadsOnly() {
 		return Outcome{}, false
@@ -33,7 +32,7 @@ func (s *Store) repeated(r *Request) (Outcome, bool) {
 	return Outcome{Vote: No, Earlier: true, Results: session.Results, Refusal: session.Refusal}, true
 }
 
-// ended tells what is known of a request of a client without a session.
+// ended returns what is known of a request from a client without a session.
 func (s *Store) ended(r *Request) (Outcome, bool) {
 	at, known := machine.FindEnded(s.Ended, r.Client)
 	switch {
@@ -67,8 +66,8 @@ func (s *Store) remember(branch *Branch, refusal string) {
 	}
 }
 
-// endOldest ends an eighth of the sessions. If too many numbers are kept then, those
-// of the lowest clients go, which came first and most likely never come again.
+// endOldest ends an eighth of the sessions. If too many numbers are then kept, it drops
+// those of the lowest clients, which came first and are unlikely to return.
 func (s *Store) endOldest() {
 	clients := slices.SortedFunc(maps.Keys(s.Sessions), func(x, y protocols.ClientID) int {
 		return cmp.Or(cmp.Compare(s.Sessions[x].Begun, s.Sessions[y].Begun), cmp.Compare(x, y))

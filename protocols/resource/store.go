@@ -20,16 +20,16 @@ type Store struct {
 	Branches map[ID]Branch
 	// Waiting holds the requests that wait for locks, in order.
 	Waiting []Request
-	// Sessions holds what was answered to each client's last request, of the
-	// machine.SessionLimit clients that asked last.
+	// Sessions holds the answer to each client's last request, for the machine.SessionLimit
+	// most recent clients.
 	Sessions map[protocols.ClientID]Session
-	// Ended holds what is left of sessions that ended, by growing client.
+	// Ended holds what is left of ended sessions, sorted by client.
 	Ended []machine.Ended
-	// Forgotten is the highest client of whose ended session nothing is left.
+	// Forgotten is the highest client whose ended session has left no trace.
 	Forgotten protocols.ClientID
-	// Over holds the decisions on transactions that are over, of those whose
-	// count is not below their coordinator's watermark: all below are over. That
-	// on one that the node has only read for is Undecided.
+	// Over holds the decisions on finished transactions whose count is not below their
+	// coordinator's watermark: all below it are over. A transaction in which the node only
+	// read is Undecided.
 	Over       map[ID]Decision
 	Watermarks map[protocols.NodeID]uint64
 }
@@ -40,7 +40,7 @@ type Lock struct {
 	Shared    []ID // in growing order
 }
 
-// NewStore returns a store that owns, of the values of a machine, a node's own.
+// NewStore returns a store that holds a node's own share of a machine's values.
 func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.StateMachine) (Store, error) {
 	kv, ok := initial.(*machine.KV)
 	if !ok {
@@ -63,7 +63,7 @@ func (s *Store) clear() {
 	s.Watermarks = map[protocols.NodeID]uint64{}
 }
 
-// Outcome is what executing a request came to.
+// Outcome is the result of executing a request.
 type Outcome struct {
 	// Wait: it waits for locks. Resolve or Release will return it when they
 	// may be free, to be executed again.
@@ -73,17 +73,17 @@ type Outcome struct {
 	Refusal string
 	// Results are those of the commands; of an Earlier request, the first ones.
 	Results []machine.Result
-	// Earlier: the client's request was carried out before, as another
-	// transaction; this one must not be. Superseded: a later request of the
-	// client was: nobody waits for the answer to this one.
+	// Earlier: the client's request was already carried out, as another transaction; this
+	// one must not be. Superseded: a later request of the client was carried out: nobody
+	// waits for this one's answer.
 	Earlier, Superseded bool
 	// Blocker is a transaction in doubt whose lock was in the way, 0 if none.
 	Blocker ID
 }
 
-// Execute executes a request tentatively. With Vote Yes or ReadOnly there is a
-// branch, which holds its locks, until it is resolved or released; else there is
-// none. A request that is executed already, or waits, gives the same again.
+// Execute executes a request tentatively. With Vote Yes or ReadOnly there is a branch,
+// which holds its locks until it is resolved or released; otherwise there is none.
+// Repeating an executed or waiting request gives the same outcome.
 func (s *Store) Execute(r Request) Outcome {
 	if branch, executed := s.Branches[r.Transaction]; executed {
 		return Outcome{Vote: s.voteOf(&branch), Results: branch.Results}
@@ -125,8 +125,8 @@ func (s *Store) voteOf(b *Branch) Vote {
 	return Yes
 }
 
-// perform executes the commands on what they touch and keeps the images. It
-// reports false if a condition does not hold that aborts the transaction.
+// perform executes the commands on what they touch and keeps the images. It reports false
+// if a failed condition aborts the transaction.
 func (s *Store) perform(r *Request, branch *Branch) bool {
 	tried := machine.KV{Values: map[string]string{}}
 	for _, keys := range [][]string{branch.Shared, branch.Exclusive} {
@@ -157,8 +157,8 @@ func valueIn(values map[string]string, key string) Value {
 	return Value{Text: text, Present: present}
 }
 
-// Prepare binds the participant to a branch and returns the record that is to
-// be forced before it tells its YES.
+// Prepare binds the participant to a branch and returns the record that must be forced
+// before it sends its YES.
 func (s *Store) Prepare(id ID) Prepared {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -183,9 +183,9 @@ func RefuseAlone(r *Request, refusal string) Finished {
 	}}
 }
 
-// Resolve carries a decision out and returns the requests that may now get
-// their locks, to be executed again, oldest first. The participant needs no
-// branch: the decision is remembered, lest a late request begin one.
+// Resolve applies a decision and returns the requests that may now get their locks, to be
+// executed again, oldest first. The participant needs no branch: the decision is
+// remembered, so that a late request cannot begin one.
 func (s *Store) Resolve(id ID, decision Decision) []Request {
 	if decision != Commit && decision != Abort {
 		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
@@ -224,8 +224,8 @@ func (s *Store) Refused(record Finished) []Request {
 	return s.Resolve(record.Branch.Transaction, Abort)
 }
 
-// Release ends a branch without a word about its fate, and returns the requests
-// that may now get their locks.
+// Release ends a branch without recording an outcome, and returns the requests that may now
+// get their locks.
 func (s *Store) Release(id ID) []Request {
 	branch, executed := s.Branches[id]
 	if !executed {
@@ -355,8 +355,8 @@ func keysOf(commands []machine.Command) (shared, exclusive []string) {
 	return shared, exclusive
 }
 
-// judge reports whether locks of others are in the way of a request, whether it
-// may wait for them, and one of those that are in doubt.
+// judge reports whether other transactions' locks block a request, whether it may wait for
+// them, and one blocker that is in doubt.
 func (s *Store) judge(r *Request, shared, exclusive []string) (waits, blocked bool, blocker ID) {
 	waits = true
 	meet := func(holder ID) {
@@ -383,7 +383,7 @@ func (s *Store) judge(r *Request, shared, exclusive []string) (waits, blocked bo
 	return waits, blocked, blocker
 }
 
-// lock takes the locks of a branch, which nobody is in the way of.
+// lock takes a branch's locks, which are free of conflicts.
 func (s *Store) lock(b *Branch) {
 	for _, key := range b.Exclusive {
 		s.Locks[key] = Lock{Exclusive: b.Transaction}
@@ -414,7 +414,7 @@ func (s *Store) Waits(id ID) bool {
 	return slices.ContainsFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }
 
-// Forget takes a request off those that wait.
+// Forget removes a request from the waiting list.
 func (s *Store) Forget(id ID) {
 	s.Waiting = slices.DeleteFunc(s.Waiting, func(r Request) bool { return r.Transaction == id })
 }

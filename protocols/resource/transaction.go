@@ -33,7 +33,7 @@ func (id ID) Count() uint64 { return uint64(id) & (1<<countBits - 1) }
 // String shows the two parts, as in 3.17.
 func (id ID) String() string { return fmt.Sprintf("%d.%d", id.Coordinator(), id.Count()) }
 
-// Vote is what a participant says to a transaction.
+// Vote is a participant's vote on a transaction.
 type Vote string
 
 // The votes. A participant that votes ReadOnly is done with the transaction:
@@ -54,7 +54,7 @@ const (
 	Abort     Decision = protocols.Abort
 )
 
-// Request is one participant's part of a transaction, as it is asked for.
+// Request is one participant's part of a transaction, as requested.
 type Request struct {
 	Transaction ID
 	// Begun is the coordinator's clock reading when it began.
@@ -62,14 +62,13 @@ type Request struct {
 	// Client and Number are those of the client's request.
 	Client protocols.ClientID
 	Number uint64
-	// Participants are all that take part, in increasing order; Voters those of
-	// them that may vote YES, whom one in doubt can ask: the others read only,
-	// and forget.
+	// Participants are all that take part, in increasing order. Voters are those that may
+	// vote YES, which a participant in doubt can ask: the others only read, and forget.
 	Participants, Voters []protocols.NodeID
 	// Commands is the part that this participant owns the keys of.
 	Commands []machine.Command
-	// Conditional: a condition that does not hold aborts the transaction. It
-	// is false for a command that is no transaction, whose result then says so.
+	// Conditional: a failed condition aborts the transaction. It is false for a command
+	// that is not a transaction, whose result then reports the failure.
 	Conditional bool
 }
 
@@ -138,7 +137,7 @@ type Prepared struct{ Branch Branch }
 type Resolved struct {
 	Transaction ID
 	Decision    Decision
-	// Heuristic: by nobody's decision but the participant's own.
+	// Heuristic: the participant decided on its own.
 	Heuristic bool
 }
 

@@ -145,8 +145,8 @@ func (d *decoder) headOf(major byte) (uint64, error) {
 // countOf checks that n elements of at least size bytes can follow.
 func (d *decoder) countOf(n uint64, size int) (int, error) {
 	if d.compatible {
-		// An older version may have written fewer fields. That hostile bytes could then make
-		// the decoder allocate any multiple of their length is why there is a limit.
+		// An older version may have written fewer fields. There is a limit because hostile
+		// bytes could otherwise make the decoder allocate any multiple of their length.
 		size = (size + growthMax - 1) / growthMax
 	}
 	if n > (uint64(len(d.bytes)-d.at)+d.left())/uint64(size) {
@@ -215,7 +215,7 @@ func (d *decoder) top() (any, error) {
 
 var anyType = reflect.TypeFor[any]()
 
-// concrete reads what stands behind an interface of type target.
+// concrete reads the value inside an interface of type target.
 func (d *decoder) concrete(target reflect.Type, depth int) (any, error) {
 	if d.null() {
 		return nil, nil
@@ -241,8 +241,8 @@ func (d *decoder) concrete(target reflect.Type, depth int) (any, error) {
 	return s.value.Interface(), nil
 }
 
-// entry finds out which type stands behind an interface, from the tag, which
-// it reads, or the head of what has none, which it leaves.
+// entry determines the type inside an interface, from the tag, which it consumes, or from
+// an untagged value's head, which it does not.
 func (d *decoder) entry(depth int) (entry *concrete, tagged bool, err error) {
 	if d.at >= len(d.bytes) && !d.load(1) {
 		return nil, false, io.ErrUnexpectedEOF

@@ -15,8 +15,8 @@ import (
 // an interface) and hostile bytes do.
 const depthMax = 1000
 
-// growthMax is by how much a struct in a list or a map may grow from one version of the
-// program to the next that must read what the other wrote.
+// growthMax is how much a struct in a list or a map may grow between two versions of the
+// program that must read each other's data.
 const growthMax = 4
 
 // Codec knows the concrete types that may stand at the top of a value and
@@ -28,8 +28,8 @@ type Codec struct {
 	shapes   map[reflect.Type]shape
 	concrete map[reflect.Type]*concrete
 	byTag    map[uint64]*concrete
-	// front has most of concrete again, each entry at the place of its type, where
-	// it is found in a fraction of the time.
+	// front caches most of concrete, each entry at its type's place, where it is found in a
+	// fraction of the time.
 	front [256]*concrete
 	// any is the shape of the type any, which every value fits.
 	any *interfaceShape
@@ -125,8 +125,8 @@ func (c *Codec) Clone(v any) any {
 	return v
 }
 
-// rooms are where Canonical makes its bytes: how many there are it learns only
-// thereby, and what it returns, which may be kept for long, has no spare capacity.
+// rooms are scratch buffers for Canonical: it learns the length only by encoding, and its
+// result, which may be kept for long, has no spare capacity.
 var rooms = sync.Pool{New: func() any { return new([]byte) }}
 
 // Canonical returns the canonical bytes of v, which may be nil. It panics
@@ -151,7 +151,7 @@ func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 	return c.appendCBOR(dst, v), nil
 }
 
-// caught, deferred, makes an error of what a walk panics with.
+// caught, when deferred, turns a walk's panic into an error.
 func caught(err *error) {
 	if r := recover(); r != nil {
 		f, ok := r.(*fault)
@@ -162,8 +162,8 @@ func caught(err *error) {
 	}
 }
 
-// appendCBOR does what that of the shape any does, but does not move v to the heap:
-// most messages are small.
+// appendCBOR is like the appendCBOR of the shape any, but does not move v to the heap: most
+// messages are small.
 func (c *Codec) appendCBOR(dst []byte, v any) []byte {
 	if v == nil {
 		return append(dst, cborNull)
@@ -182,17 +182,17 @@ func (c *Codec) appendCBOR(dst []byte, v any) []byte {
 // that Canonical would not have given are an error, which names their offset.
 func (c *Codec) Decode(b []byte) (any, error) { return c.decode(b, false) }
 
-// DecodeCompatible is Decode for bytes that an older or a newer version of the program
-// may have made, from a peer or a disk. A struct may have more items than this version
-// knows fields, which are ignored, or fewer, and then the last fields are zero. The
-// error is an UnknownTypeError if only a newer version can know what the bytes mean.
+// DecodeCompatible is Decode for bytes that an older or newer version of the program may
+// have made, from a peer or a disk. A struct may have more items than this version has
+// fields, and the extra ones are ignored, or fewer, and the last fields are zero. The error
+// is an UnknownTypeError if only a newer version can know what the bytes mean.
 func (c *Codec) DecodeCompatible(b []byte) (any, error) { return c.decode(b, true) }
 
 // UnknownTypeError says that well-formed bytes hold a type that the codec does not know.
 type UnknownTypeError struct {
 	// Tag stands for the type, see tagOf.
 	Tag uint64
-	// Inside tells that it is a part of a value of a known type, and not the whole.
+	// Inside says that it is part of a value of a known type, not the whole value.
 	Inside bool
 }
 
@@ -200,7 +200,7 @@ func (e *UnknownTypeError) Error() string {
 	return fmt.Sprintf("tag %d belongs to no registered type", e.Tag)
 }
 
-// decoders are used again: each would be moved to the heap.
+// decoders are reused: otherwise each would escape to the heap.
 var decoders = sync.Pool{New: func() any { return new(decoder) }}
 
 func (c *Codec) decode(b []byte, compatible bool) (any, error) {
@@ -249,10 +249,10 @@ func deeper(depth int) int {
 	return depth + 1
 }
 
-// Encoder makes the canonical bytes of values whose types nobody has registered:
-// of a snapshot of whatever state machine, say, for a digest. It learns types on
-// sight, so that a codec, which knows its types, is faster for few values. The
-// zero value is ready for use; it must not be used by goroutines at a time.
+// Encoder makes the canonical bytes of values of unregistered types: for example, of any
+// state machine's snapshot, for a digest. It learns types as it meets them, so for a few
+// values a codec, which knows its types, is faster. The zero value is ready for use; it is
+// not safe for concurrent use.
 type Encoder struct{ codec *Codec }
 
 // Append appends the canonical bytes of v, which may be nil. It panics on what

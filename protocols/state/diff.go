@@ -46,8 +46,8 @@ func Diff(before, after any) []Change {
 type differ struct {
 	changes []Change
 	depth   int
-	// path leads to where the walk is. It is told in words only where something
-	// differs: most places are equal.
+	// path leads to where the walk is. It is formatted only where something differs: most
+	// places are equal.
 	path []place
 	// encoder has the shapes that show leaves.
 	encoder Encoder
@@ -55,8 +55,7 @@ type differ struct {
 	uncomparable map[reflect.Type]bool
 }
 
-// place is one turn of a path: a field of a struct, an element of a list or one of
-// a map.
+// place is one step of a path: a struct field, or an element of a list or a map.
 type place struct {
 	of    reflect.Type // the struct; nil: it is none
 	index int          // of the field, or of the element
@@ -184,8 +183,8 @@ func (d *differ) indirect(before, after reflect.Value) {
 	}
 }
 
-// same tells quickly that two interfaces hold the same. If it does not, they may yet:
-// what has slices in it cannot be compared so.
+// same is a quick check that two interfaces hold the same value. If it fails they may still
+// be equal: values with slices cannot be compared this way.
 func (d *differ) same(before, after reflect.Value) (same bool) {
 	t := before.Elem().Type()
 	if before.Kind() != reflect.Interface || !t.Comparable() || d.uncomparable[t] {

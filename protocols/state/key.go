@@ -6,9 +6,9 @@ import (
 	"unicode/utf8"
 )
 
-// appendOrder appends bytes that sort as keys of one map type do for people:
-// numbers by value, strings by bytes, false before true, structs and arrays by
-// their first part that differs.
+// appendOrder appends bytes that sort the keys of one map type as people expect: numbers by
+// value, strings by bytes, false before true, structs and arrays by their first differing
+// part.
 func appendOrder(dst []byte, v reflect.Value) []byte {
 	switch v.Kind() {
 	case reflect.Bool:

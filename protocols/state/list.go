@@ -113,8 +113,8 @@ func appendElementsJSON(dst []byte, elem shape, v reflect.Value, depth int) []by
 // bytesShape is a slice of bytes, or of a named type that is a byte.
 type bytesShape struct {
 	list *sliceShape
-	// plain elements are of type byte itself and show as base64; named ones
-	// show as a list, for they may be stringers.
+	// plain elements are of type byte itself and show as base64; named ones show as a list,
+	// because they may be stringers.
 	plain bool
 }
 

@@ -140,7 +140,7 @@ func (s *mapShape) appendCBOR(dst []byte, p unsafe.Pointer, depth int) []byte {
 	return dst
 }
 
-// next has the next entry of the walk, if there is one.
+// next moves to the walk's next entry, if there is one.
 func (m *mapScratch) next() bool {
 	if !m.walk.Next() {
 		return false

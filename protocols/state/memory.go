@@ -17,8 +17,8 @@ import (
 type box struct {
 	// kind is the type, or in an interface with methods a table that leads to it.
 	kind unsafe.Pointer
-	// data leads to the value, which nobody may change: it may be in other boxes,
-	// too. A value that is a single pointer stands here itself.
+	// data points to the value, which must not be changed: other boxes may share it. A
+	// value that is a single pointer is stored here directly.
 	data unsafe.Pointer
 }
 
@@ -31,7 +31,7 @@ type sliceHeader struct {
 // identity returns what stands for a type in boxes: one address for each.
 func identity(t reflect.Type) unsafe.Pointer { return (*box)(unsafe.Pointer(&t)).data }
 
-// typeIn returns the type of what the interface at p holds, nil if that is nothing.
+// typeIn returns the dynamic type of the interface at p, nil if it is empty.
 func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
 	if hasMethods { // whichever they are, the way to the type is the same
 		return reflect.TypeOf(*(*interface{ method() })(p))
@@ -42,11 +42,11 @@ func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
 // memory is what the walks know of a type to handle its values in memory.
 type memory struct {
 	typ reflect.Type
-	// pointer is a nil pointer to the type. To look for its type each time would take
-	// as long as to copy a value.
+	// pointer is a nil pointer to the type. Looking up its type each time would take as
+	// long as copying a value.
 	pointer any
-	// isWord: a value is a single pointer, and stands in boxes itself: pointers are,
-	// maps, and structs and arrays of just one.
+	// isWord: a value is a single pointer, stored directly in boxes: true of pointers,
+	// maps, and structs and arrays of just one of these.
 	isWord bool
 }
 
@@ -66,7 +66,7 @@ func (m *memory) at(p unsafe.Pointer) reflect.Value {
 	return reflect.ValueOf(pointer).Elem()
 }
 
-// in returns where the value of the type is that the box holds.
+// in returns the address of the value of this type that the box holds.
 func (m *memory) in(b *box) unsafe.Pointer {
 	if m.isWord {
 		return unsafe.Pointer(&b.data)

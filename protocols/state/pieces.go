@@ -5,13 +5,13 @@ import (
 	"unsafe"
 )
 
-// Canonical bytes may be many: those of a snapshot of millions of keys. This file
-// gives and takes them piece by piece, so that they are never in memory as a whole.
-// One string or map still is, however long.
+// Canonical bytes can be large, as for a snapshot of millions of keys. This file writes and
+// reads them piece by piece, so that they are never in memory as a whole. A single string
+// or map still is, however long.
 
-// AppendPieces gives the canonical bytes of v, which may be nil, to take, in pieces
-// of size bytes, of which the last may be shorter. take must not keep a piece; its
-// error ends the walk and is returned, as is what AppendCanonical would return.
+// AppendPieces passes the canonical bytes of v, which may be nil, to take in pieces of size
+// bytes; the last may be shorter. take must not keep a piece; its error ends the walk and
+// is returned, as is any error that AppendCanonical would return.
 func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
 	p := &pieces{size: size, take: take}
 	defer caught(&err)
@@ -43,7 +43,7 @@ func (p *pieces) all(c *Codec, v any) error {
 	return p.err
 }
 
-// cut gives away what makes whole pieces.
+// cut hands off all complete pieces.
 func (p *pieces) cut() {
 	rest := p.buffer
 	for len(rest) >= p.size && p.err == nil {
@@ -56,7 +56,7 @@ func (p *pieces) cut() {
 	p.buffer = append(p.buffer[:0], rest...)
 }
 
-// add appends the bytes of what the walk does not go into.
+// add appends the bytes of a value that the walk does not enter.
 func (p *pieces) add(s shape, at unsafe.Pointer, depth int) {
 	p.buffer = s.appendCBOR(p.buffer, at, depth)
 	if len(p.buffer) >= p.size {
@@ -72,7 +72,7 @@ func (p *pieces) head(major byte, n uint64) {
 	}
 }
 
-// walk appends the bytes of a value. It goes into what has parts, and there does what
+// walk appends the bytes of a value. It descends into composite values, and there does what
 // appendCBOR does.
 func (p *pieces) walk(s shape, at unsafe.Pointer, depth int) {
 	switch s := s.(type) {
@@ -123,14 +123,14 @@ type source struct {
 	next func() ([]byte, error)
 	// left are still to come, dropped are no longer in the decoder's memory.
 	left, dropped uint64
-	// holds counts who remembers places in that memory: nothing is dropped then.
+	// holds counts the users of offsets into that memory: while there are any, nothing is dropped.
 	holds  int
 	failed error // of next
 }
 
-// DecodePieces is DecodeCompatible for bytes, length of them in all, that next gives
-// piece by piece; it is asked for each when the walk comes to it, and may reuse
-// the memory of the one before. An error of next is returned as it is.
+// DecodePieces is DecodeCompatible for length bytes that next supplies piece by piece. next
+// is called when the walk needs a piece, and may reuse the memory of the previous one. An
+// error from next is returned as is.
 func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, error) {
 	s := &source{next: next, left: length}
 	d := decoder{codec: c, source: s, compatible: true}
@@ -152,7 +152,7 @@ func (d *decoder) left() uint64 {
 	return d.source.left
 }
 
-// load has n bytes from the decoder's place on in its memory, if there are so many.
+// load brings the decoder's next n bytes into memory, if there are that many.
 func (d *decoder) load(n int) bool {
 	s := d.source
 	for s != nil && len(d.bytes)-d.at < n && s.left > 0 && s.failed == nil {

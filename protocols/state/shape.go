@@ -32,7 +32,7 @@ type shape interface {
 	sizeMin() int
 	// appendJSON appends the JSON view.
 	appendJSON(dst []byte, v reflect.Value, depth int) []byte
-	// empty reports that the view of a struct leaves the value out.
+	// empty reports whether the view of a struct omits the value.
 	empty(v reflect.Value) bool
 }
 
@@ -154,8 +154,7 @@ type concrete struct {
 	fields *structShape
 	// label is the beginning of the JSON view: {"type":"zab.Proposal"
 	label []byte
-	// pool holds scratch values to build one in before an interface takes a
-	// copy of it.
+	// pool holds scratch values in which to build a value before an interface copies it.
 	pool sync.Pool
 }
 

@@ -119,8 +119,8 @@ func (s *structShape) decodeCBOR(d *decoder, v reflect.Value, depth int) error {
 	return nil
 }
 
-// decodeMissing sets a field that an older version did not write to what its zero decodes
-// to: maps are empty, and not nil.
+// decodeMissing gives a field that an older version did not write its decoded zero value:
+// maps are empty, not nil.
 func (f *field) decodeMissing(d *decoder, v reflect.Value) error {
 	zero := f.shape.appendCBOR(nil, v.Addr().UnsafePointer(), 0)
 	return f.shape.decodeCBOR(&decoder{codec: d.codec, bytes: zero}, v, 0)

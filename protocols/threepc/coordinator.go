@@ -9,12 +9,12 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// The coordinator must bring all processes to vote, then to know that all have
-// voted YES, and only then commit: three round trips.
+// The coordinator must get all processes to vote, then tell them that all have voted YES,
+// and only then commit: three round trips.
 
-// watermark returns the count below which all the node's own transactions are
-// over. Those of an earlier life of which the disk says nothing are: nobody can
-// have precommitted without this node's own YES.
+// watermark returns the count below which all the node's own transactions are over. Those
+// from an earlier life that are not on disk are over too: nobody can have precommitted
+// without this node's own YES.
 func (n *Node) watermark() uint64 {
 	at, _ := n.Leads.Place(resource.NewID(n.Self, 1))
 	if at < len(n.Leads) && n.Coordinates(n.Leads[at].Transaction) {
@@ -44,7 +44,7 @@ func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Ef
 	}
 }
 
-// enter begins a phase, in which some must answer.
+// enter begins a phase in which some nodes must answer.
 func (n *Node) enter(l *Lead, phase commitment.Phase, awaited []protocols.NodeID, out *protocols.Effects) {
 	l.Enter(phase, awaited)
 	if phase == Deposed {
@@ -63,7 +63,7 @@ func (n *Node) askAgain(l *Lead, out *protocols.Effects) {
 	l.AskLater(n.Settings.Patience, out)
 }
 
-// ask sends somebody what the phase is about.
+// ask sends a node the request of the current phase.
 func (n *Node) ask(l *Lead, to protocols.NodeID, out *protocols.Effects) {
 	id := l.Transaction
 	switch l.Phase {
@@ -176,7 +176,7 @@ func (m Vote) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// arrive: the coordinator goes on when as many as must be are in the state that was asked for.
+// arrive: the coordinator continues when enough processes are in the requested state.
 func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || l.Phase != Moving || l.Ballot != m.Ballot || l.Target != m.State || !l.Answered(from) {
@@ -216,8 +216,8 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	}
 }
 
-// decideBare makes a decision of the coordinator's on disk that has not voted
-// itself (or voted NO): it can only be abort.
+// decideBare puts on disk the decision of a coordinator that has not voted itself (or voted
+// NO): it can only be abort.
 func (n *Node) decideBare(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if decision != resource.Abort {
 		panic("threepc: a coordinator commits that has not voted YES")
@@ -246,7 +246,7 @@ func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.E
 	}
 }
 
-// endLead ends a transaction of which all know the decision; it may be forgotten.
+// endLead ends a transaction whose decision all know; it may be forgotten.
 func (n *Node) endLead(l *Lead, out *protocols.Effects) {
 	id := l.Transaction
 	if n.Coordinates(id) && len(l.Cohort) > 0 {

@@ -22,8 +22,7 @@ type CanCommit struct {
 	Executed  bool
 }
 
-// Performed answers Perform. What changes something is committed, or refused for
-// good, by then.
+// Performed answers Perform. By then an update is committed, or refused for good.
 type Performed commitment.Reported
 
 // Executed answers Execute.
@@ -64,26 +63,26 @@ type Ack struct {
 	State       State
 }
 
-// DoCommit tells that the transaction is committed. Answer: the coordinator,
-// who sends it, is to be told when that is on disk.
+// DoCommit announces that the transaction is committed. Answer: the sender, the
+// coordinator, must be told when that is on disk.
 type DoCommit struct {
 	Transaction resource.ID
 	Answer      bool
 }
 
-// DoAbort tells that the transaction is aborted.
+// DoAbort announces that the transaction is aborted.
 type DoAbort DoCommit
 
-// Done answers DoCommit and DoAbort. The Decision is the one that the process
-// has on disk, which is another only if the protocol was split; Undecided if the transaction is
-// over there, and how it ended is forgotten.
+// Done answers DoCommit and DoAbort. Decision is the one that the process has on disk,
+// which differs only if the protocol was split; Undecided if the transaction is over there
+// and its outcome is forgotten.
 type Done struct {
 	Transaction resource.ID
 	Decision    resource.Decision
 }
 
-// Poll asks in what state a process is. With a ballot the process is bound: it
-// takes no part in lower ones any more. Ballot 0 only asks.
+// Poll asks what state a process is in. A ballot binds the process: it no longer takes part
+// in lower ones. Ballot 0 only asks.
 type Poll struct {
 	Transaction resource.ID
 	Ballot      Ballot
@@ -98,8 +97,8 @@ type Report struct {
 	Elected, Attempt Ballot
 	Up               []protocols.NodeID
 	Recovered        bool
-	// Over: the coordinator has said that the transaction is over, and the
-	// process has forgotten it. It can have committed nowhere.
+	// Over: the coordinator has said that the transaction is over, and the process has
+	// forgotten it. It cannot have committed anywhere.
 	Over bool
 }
 
@@ -128,8 +127,8 @@ func (m DoCommit) Kept(disk protocols.Disk) string { return keptState(disk, m.Tr
 // Kept is as for DoCommit.
 func (m DoAbort) Kept(disk protocols.Disk) string { return keptState(disk, m.Transaction, Aborted) }
 
-// Kept reports whether the sender's disk bears it out: a process that never voted
-// YES has nothing to abort.
+// Kept reports whether the sender's disk supports it: a process that never voted YES has
+// nothing to abort.
 func (m Done) Kept(durable protocols.Disk) string {
 	if m.Decision == resource.Undecided || m.Decision == resource.Abort && keptYes(durable, m.Transaction) != "" {
 		return ""
@@ -166,7 +165,7 @@ func keptState(disk protocols.Disk, id resource.ID, state State) string {
 	return protocols.Unless(reached, "that it is %s in transaction %v is not on disk", state, id)
 }
 
-// kept tells what a disk says of a process: whether it has voted YES and was in a state,
+// kept returns what a disk says of a process: whether it has voted YES and was in a state,
 // and the highest ballot that it takes part in.
 func kept(disk protocols.Disk, id resource.ID, state State) (yes, reached bool, elected Ballot) {
 	yes = resource.IsPrepared(disk, id)

@@ -8,12 +8,11 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// A process must vote once, know on disk what it has promised, and move through
-// the states (Skeen, "Nonblocking Commit Protocols", 1981) without ever being
-// next to both ends: from waiting it can be aborted, from precommitted
-// committed.
+// A process must vote once, keep its promises on disk, and move through the states (Skeen,
+// "Nonblocking Commit Protocols", 1981) without ever being adjacent to both outcomes: from
+// waiting it can be aborted, from precommitted it can be committed.
 
-// leave aborts what the process has promised nothing about.
+// leave aborts a transaction in which the process has promised nothing.
 func (n *Node) leave(id resource.ID, out *protocols.Effects) {
 	n.Processes.Drop(id, commitment.TimerShare, out)
 	n.resume(n.Store.Resolve(id, resource.Abort), out)
@@ -31,8 +30,8 @@ func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// takePart returns the node's part in a transaction, which its coordinator asks it to
-// take, or nil if that is over, or lost since the node executed it.
+// takePart returns the node's part in a transaction, as requested by its coordinator, or
+// nil if the part is over or was lost after the node executed it.
 func (n *Node) takePart(from protocols.NodeID, task commitment.Task, m commitment.Order, executed bool, out *protocols.Effects) *Process {
 	n.Store.Advance(from, m.Watermark)
 	id := m.Request.Transaction
@@ -64,8 +63,8 @@ func (m CanCommit) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.execute(m.Request, out)
 }
 
-// answeredAgain answers what was answered before, and reports that it did or
-// that there is nothing to say (yet).
+// answeredAgain repeats an earlier answer, and reports whether it did so or there is
+// nothing to say (yet).
 func (n *Node) answeredAgain(task commitment.Task, r *resource.Request, out *protocols.Effects) bool {
 	id := r.Transaction
 	if p := n.Processes.Find(id); p != nil {
@@ -133,7 +132,7 @@ func (n *Node) voteReadOnly(task commitment.Task, answer commitment.Reported, ou
 	n.resume(free, out)
 }
 
-// onFinished: what nobody else takes part in is on disk.
+// onFinished: a single-participant transaction is on disk.
 func (n *Node) onFinished(p *Process, out *protocols.Effects) {
 	record := p.Finished
 	n.Processes.Drop(p.Transaction, commitment.TimerShare, out)
@@ -165,7 +164,7 @@ func (n *Node) watch(p *Process, out *protocols.Effects) {
 	n.Watch(&p.Share, p.Cohort, n.Settings.Patience, out)
 }
 
-// resume executes what waited for locks.
+// resume executes requests that waited for locks.
 func (n *Node) resume(free []resource.Request, out *protocols.Effects) {
 	for _, r := range free {
 		n.execute(r, out)
@@ -180,14 +179,13 @@ func (m PreAbort) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	n.onMove(from, m.Transaction, m.Ballot, Preaborted, nil, out)
 }
 
-// onMove precommits, or makes ready to abort. What a leader says that the process
-// has since been taken from by a higher ballot does not count: the states that
-// it went by may have changed.
+// onMove precommits or preaborts. It ignores a leader that has since lost the process to a
+// higher ballot: the states that this leader relied on may have changed.
 func (n *Node) onMove(from protocols.NodeID, id resource.ID, ballot Ballot, target State, up []protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
 	case p == nil:
-		// Another has led it to its end meanwhile.
+		// Another leader has finished it meanwhile.
 		n.reportGone(from, Poll{Transaction: id, Ballot: ballot}, out)
 		return
 	case p.State == Working || ballot < p.Elected:
@@ -240,7 +238,7 @@ func (m DoAbort) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	n.onDecision(from, m.Transaction, resource.Abort, m.Answer, out)
 }
 
-// onDecision carries a decision out, unless it has one.
+// onDecision applies a decision, unless the process already has one.
 func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	switch {
@@ -263,7 +261,7 @@ func (n *Node) onDecision(from protocols.NodeID, id resource.ID, decision resour
 	}
 }
 
-// decidedBefore answers a decision on what is over here, or never began.
+// decidedBefore answers a decision on a transaction that is over here or never began.
 func (n *Node) decidedBefore(from protocols.NodeID, id resource.ID, decision resource.Decision, answer bool, out *protocols.Effects) {
 	known, over := n.Store.IsOver(id)
 	if known != resource.Undecided && known != decision {
@@ -287,7 +285,7 @@ func (n *Node) decide(p *Process, decision resource.Decision, out *protocols.Eff
 	n.Force(&p.Pending, p.Transaction, resource.Resolved{Transaction: p.Transaction, Decision: decision}, whatResolved, out)
 }
 
-// onResolved carries out what is decided, on disk.
+// onResolved applies a decision that is on disk.
 func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	decision := resource.Abort
 	if p := n.Processes.Find(id); p != nil {

@@ -30,8 +30,8 @@ func Protocol() protocols.Protocol {
 			Perform{}, Execute{}, CanCommit{}, Performed{}, Executed{}, Vote{}, PreCommit{}, PreAbort{}, Ack{},
 			DoCommit{}, DoAbort{}, Done{}, Poll{}, Report{}),
 		New: newFromConfig,
-		// With termination=simple ac1 and conservation hold only as long as the
-		// silent are dead: that a cut breaks them is the lesson of a scenario.
+		// With termination=simple, ac1 and conservation hold only as long as silent nodes
+		// are dead: a scenario shows that a cut breaks them.
 		Invariants: protocols.Shared("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
 		Rare:       []protocols.NoteKind{protocols.Halted},
 		Glance:     []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
@@ -39,8 +39,8 @@ func Protocol() protocols.Protocol {
 			commitment.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
 			Stuck.With(noQuorum, lastIsAway), protocols.Milestones(Split),
 		),
-		// A cut, and time enough to presume the others dead: it splits. A client that turns to
-		// another node multiplies the states by more than forty, and the split needs none.
+		// A cut, and enough time to presume the others dead: the decision splits. Letting a client turn to
+		// another node multiplies the states by more than forty, and the split does not need it.
 		World:   protocols.Settings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
 		Mutants: mutant.Of[zoo](),
 		Contenders: []protocols.Contender{{

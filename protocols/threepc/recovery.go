@@ -8,14 +8,14 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Recovery must find again every promise, and hold its locks. A process that has
-// failed since it voted may not conclude anything from its own state: those that
-// went on without it may have decided. It asks; and if all have failed, those
-// that have come back wait until the last to fail is among them.
+// Recovery must restore every promise and hold its locks. A process that has failed since
+// it voted may not conclude anything from its own state: those that went on without it may
+// have decided. It asks; and if all have failed, those that have come back wait until the
+// last to fail is among them.
 
-// Enrolled is the record that the node takes part in a transaction. With Bare it
-// is its YES, for it owns no key; else that is the record resource.Prepared,
-// which comes with it.
+// Enrolled is the record that the node takes part in a transaction. With Bare it is the
+// node's YES, because the node owns no key; otherwise the accompanying record
+// resource.Prepared is the YES.
 type Enrolled struct {
 	Transaction resource.ID
 	Cohort      []protocols.NodeID
@@ -34,14 +34,14 @@ type Shift struct {
 // transactions. It need not be forced: they would be told once more.
 type Ended struct{ Transaction resource.ID }
 
-// Table is what a snapshot holds beside the store: the processes that are not
-// decided, and the node's own transactions of which not all know the decision.
+// Table is what a snapshot holds besides the store: the undecided processes, and the node's
+// own transactions whose decision some do not know yet.
 type Table struct {
 	Processes []Process
 	Untold    []Untold
 }
 
-// Untold is a decision that not all are known to know.
+// Untold is a decision that some may not know yet.
 type Untold struct {
 	Transaction resource.ID
 	Cohort      []protocols.NodeID
@@ -65,7 +65,7 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	n.takeUp(out)
 }
 
-// recall takes a process up again as it was on disk.
+// recall restores a process as it was on disk.
 func (n *Node) recall(p Process) {
 	if known := n.Processes.Find(p.Transaction); known != nil {
 		*known = p
@@ -75,7 +75,7 @@ func (n *Node) recall(p Process) {
 	n.own(p.Transaction, p.Cohort)
 }
 
-// own makes the node the coordinator that it was.
+// own restores the node's role as coordinator.
 func (n *Node) own(id resource.ID, cohort []protocols.NodeID) {
 	if n.Coordinates(id) && n.Leads.Find(id) == nil {
 		n.Leads.Add(Lead{Lead: commitment.Lead{Transaction: id, Phase: Deposed}, Cohort: cohort})
@@ -98,9 +98,9 @@ func (n *Node) replay(record protocols.Record) {
 	}
 }
 
-// sift keeps, of what the disk tells, what is not over: processes that are in
-// doubt, and decisions that must still be told. Perhaps the node failed before it
-// could say what it had just written down: now it says so.
+// sift keeps only the unfinished entries on disk: processes in doubt, and decisions that
+// must still be announced. The node may have failed before it could announce what it had
+// just written, so it does that now.
 func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	n.Processes = slices.DeleteFunc(n.Processes, func(p Process) bool {
 		if decision := commitment.Resolved(disk.Log, p.Transaction); decision != resource.Undecided {
@@ -110,8 +110,8 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 			_, over := n.Store.IsOver(p.Transaction)
 			return over
 		}
-		// Also one below its coordinator's watermark may be in doubt here: the
-		// coordinator failed before it had voted, and does not know it.
+		// Even one below its coordinator's watermark may be in doubt here: the coordinator
+		// failed before it voted, and does not know the transaction.
 		_, doubtful := n.Store.Branches[p.Transaction]
 		if doubtful {
 			commitment.NoteVote(p.Transaction, resource.Yes, out)
@@ -124,7 +124,7 @@ func (n *Node) sift(disk protocols.Disk, out *protocols.Effects) {
 	})
 }
 
-// takeUp goes on with what the disk tells.
+// takeUp resumes from the state on disk.
 func (n *Node) takeUp(out *protocols.Effects) {
 	for i := range n.Leads {
 		l := &n.Leads[i]
@@ -142,12 +142,12 @@ func (n *Node) takeUp(out *protocols.Effects) {
 	}
 }
 
-// judgeFailed concludes from the answers to a mere question. As long as somebody
-// lives who has not failed since he voted it is his to decide. If all have
-// failed, the state of the last who did counts: those before him may not have
-// known what he decided. He is among those whom nobody who is back has seen
-// fail, so all of them must be back (Skeen, "Determining the last process to
-// fail", 1985). With quorums no process needs to wait for another like this.
+// judgeFailed draws conclusions from the answers to a non-binding poll. As long as some
+// live process has not failed since it voted, the decision is up to that process. If all
+// have failed, the state of the last to fail counts: the earlier ones may not have known
+// what it decided. It is among those that no recovered process saw fail, so all of those
+// must be back (Skeen, "Determining the last process to fail", 1985). With quorums no
+// process needs to wait for another like this.
 func (n *Node) judgeFailed(l *Lead, out *protocols.Effects) {
 	if n.Settings.Termination != terminationSimple {
 		n.giveUp(l, out)

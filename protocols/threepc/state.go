@@ -21,7 +21,7 @@ type Node struct {
 	Leads commitment.Sorted[Lead]
 }
 
-// Settings are what only three-phase commit has to choose, the same in every life.
+// Settings are the options specific to three-phase commit, the same at every boot.
 type Settings struct {
 	Termination string
 	// CommitQuorum is how many must have precommitted, 0: a majority.
@@ -38,18 +38,18 @@ const (
 	Working = commitment.Working
 	// Waiting (w): it has voted YES. Nobody has committed.
 	Waiting State = "waiting"
-	// Precommitted (p): it knows that all voted YES. Nobody has aborted, if
-	// nobody was taken for dead who was not.
+	// Precommitted (p): it knows that all voted YES. Nobody has aborted, unless a live
+	// process was presumed dead.
 	Precommitted State = "precommitted"
-	// Preaborted: the quorum protocols make ready to abort as well.
+	// Preaborted: the quorum protocols also prepare to abort.
 	Preaborted State = "preaborted"
 	// Committed (c) and Aborted (a): it is decided.
 	Committed = commitment.Committed
 	Aborted   = commitment.Aborted
 )
 
-// Ballot numbers the attempts to bring a transaction to its end. The coordinator's
-// own is the first. 0 is no attempt, but a question.
+// Ballot numbers the attempts to finish a transaction. The coordinator's own is the first.
+// 0 is only a question, not an attempt.
 type Ballot = commitment.Ballot
 
 // first is the ballot of a transaction's coordinator.
@@ -76,15 +76,15 @@ type Process struct {
 
 // The phases.
 const (
-	// Performing, Executing and Voting are the coordinator's only.
+	// Performing, Executing and Voting are for the coordinator only.
 	Performing                  = commitment.Performing
 	Executing                   = commitment.Executing
 	Voting     commitment.Phase = "voting"
 	// Polling: it asks in what state the processes are.
 	Polling commitment.Phase = "polling"
-	// Moving: it makes them ready for what it means to decide.
+	// Moving: it prepares them for the decision it intends.
 	Moving commitment.Phase = "moving"
-	// Telling: it is decided, and not all are known to know.
+	// Telling: it is decided, but some nodes may not know yet.
 	Telling = commitment.Telling
 	// Deposed: another leads, or nobody; the coordinator waits to hear.
 	Deposed commitment.Phase = "deposed"
@@ -108,7 +108,7 @@ type Told struct {
 	Report Report
 }
 
-// What waits for the disk, as the Journal is told.
+// The reasons for waiting for the disk, as given to the Journal.
 const (
 	whatVote      = "vote"
 	whatPrecommit = "precommit"
@@ -127,7 +127,7 @@ const (
 	Preabort  protocols.NoteKind = "preabort"
 	// Stuck: the leader cannot decide; Text says why.
 	Stuck protocols.NoteKind = "stuck"
-	// Split: the process learns that another decided otherwise, as Text names.
+	// Split: the process learns that another decided otherwise, as Text says.
 	Split protocols.NoteKind = "split"
 )
 
@@ -183,8 +183,7 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	n.Release(&p.Pending, out)
 }
 
-// message is what nodes send one another: it tells what becomes of it where it
-// arrives.
+// message is sent between nodes and defines how it is handled on arrival.
 type message interface {
 	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 }
@@ -196,7 +195,7 @@ func (n *Node) Receive(from protocols.NodeID, m protocols.Message, out *protocol
 	}
 }
 
-// noteSplit tells that another has decided otherwise.
+// noteSplit reports that another process decided otherwise.
 func noteSplit(id resource.ID, theirs resource.Decision, out *protocols.Effects) {
 	commitment.Note(Split, id, "elsewhere: "+string(theirs), out)
 }

@@ -8,12 +8,12 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// The termination protocol must bring to an end what a coordinator left that is
-// not heard of. A process stands in for it: it asks the others where they stand,
-// moves them to a common state from which all may decide alike, and decides.
-// What it may conclude from what it hears is where the three variants differ.
+// The termination protocol must finish a transaction whose coordinator has gone silent. A
+// process stands in for it: it asks the others for their states, moves them to a common
+// state from which all may decide alike, and decides. The three variants differ in what it
+// may conclude from the answers.
 
-// onProcessDue acts when nothing was heard of the leader for too long.
+// onProcessDue acts when the leader has been silent for too long.
 func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	p := n.Processes.Find(id)
 	if p == nil || p.State.Decided() {
@@ -49,7 +49,7 @@ func (n *Node) poll(p *Process, ballot Ballot, out *protocols.Effects) {
 	n.enter(l, Polling, l.Cohort, out)
 }
 
-// arrive: the process tells where it stands, and binds it to the ballot.
+// arrive: the process reports its state, and binds itself to the ballot.
 func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	p := n.Processes.Find(m.Transaction)
 	switch {
@@ -92,8 +92,8 @@ func (n *Node) elect(p *Process, leader protocols.NodeID, ballot Ballot, out *pr
 	n.giveUp(l, out)
 }
 
-// reportGone tells of a transaction that is decided here, or was never voted
-// for: then it is aborted now, on disk, lest a late CanCommit change that.
+// reportGone reports a transaction that is decided here or was never voted for. The latter
+// is aborted now, on disk, so that a late CanCommit cannot change that.
 func (n *Node) reportGone(to protocols.NodeID, m Poll, out *protocols.Effects) {
 	id := m.Transaction
 	report := Report{Transaction: id, Ballot: m.Ballot, State: Aborted}
@@ -136,16 +136,16 @@ func (m Report) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// onLate hears an answer to a ballot that is led no more. If it was given up too early
-// the next one is led for longer.
+// onLate handles an answer to an abandoned ballot. If it was abandoned too early, the next
+// one is given more time.
 func (n *Node) onLate(id resource.ID, ballot Ballot) {
 	if p := n.Processes.Find(id); p != nil {
 		p.Late.Hear(ballot)
 	}
 }
 
-// judge concludes from the reports. None is of a decision: that would have been
-// taken over at once.
+// judge evaluates the reports. None carries a decision: that would have been adopted at
+// once.
 func (n *Node) judge(l *Lead, out *protocols.Effects) {
 	if p := n.Processes.Find(l.Transaction); p == nil || p.State.Decided() {
 		n.enter(l, Deposed, nil, out) // it is on its way to the disk
@@ -163,7 +163,7 @@ func (n *Node) judge(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// in returns who of those who reported is in a state.
+// in returns the processes that reported a given state.
 func (l *Lead) in(state State) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, told := range l.Reports {
@@ -174,10 +174,10 @@ func (l *Lead) in(state State) []protocols.NodeID {
 	return nodes
 }
 
-// judgeSimply counts on the silent being dead. If one of those alive has
-// precommitted, none has aborted, and they commit; if none has, no dead one can
-// have committed, and they abort (Skeen 1981; Bernstein, Hadzilacos and Goodman,
-// section 7.5). Who has failed meanwhile does not count.
+// judgeSimply assumes that silent processes are dead. If a live one has precommitted, none
+// has aborted, and they commit; if none has, no dead one can have committed, and they abort
+// (Skeen 1981; Bernstein, Hadzilacos and Goodman, section 7.5). A process that has failed
+// meanwhile does not count.
 func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 	l.Reports = slices.DeleteFunc(l.Reports, func(t Told) bool { return t.Report.Recovered })
 	if len(l.in(Precommitted)) == 0 {
@@ -190,8 +190,8 @@ func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 	n.enter(l, Moving, group, out)
 }
 
-// judgeByQuorums decides only what as many are ready for as make the opposite
-// impossible: whoever has moved to one side never moves to the other (Skeen, "A
+// judgeByQuorums decides only when enough processes are ready to make the opposite
+// impossible: a process that has moved to one side never moves to the other (Skeen, "A
 // quorum-based commit protocol", 1982).
 func (n *Node) judgeByQuorums(l *Lead, out *protocols.Effects) {
 	size := len(l.Cohort)
@@ -208,10 +208,10 @@ func (n *Node) judgeByQuorums(l *Lead, out *protocols.Effects) {
 	n.move(l, waiting, out)
 }
 
-// judgeByAttempts goes by the latest attempt that a quorum knows of, and makes it
-// again (Keidar and Dolev, "Increasing the resilience of distributed and
-// replicated database systems", 1998): unlike above, processes change sides, for
-// a later attempt of a quorum outweighs all earlier ones.
+// judgeByAttempts repeats the latest attempt that a quorum knows of (Keidar and Dolev,
+// "Increasing the resilience of distributed and replicated database systems", 1998): unlike
+// above, processes change sides, because a quorum's later attempt outweighs all earlier
+// ones.
 func (n *Node) judgeByAttempts(l *Lead, out *protocols.Effects) {
 	if len(l.Reports) < n.Settings.quorum(Precommitted, len(l.Cohort)) {
 		n.stuck(l, noQuorum, out)
@@ -277,7 +277,7 @@ func (n *Node) stuck(l *Lead, why string, out *protocols.Effects) {
 	n.giveUp(l, out)
 }
 
-// giveUp leads no longer. The coordinator keeps the transaction in mind.
+// giveUp stops leading. The coordinator still remembers the transaction.
 func (n *Node) giveUp(l *Lead, out *protocols.Effects) {
 	if n.Coordinates(l.Transaction) {
 		n.enter(l, Deposed, nil, out)

@@ -9,18 +9,18 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// The coordinator must not tell a decision, to anybody, before it is where the
-// presumption needs it (on disk, for all but what is presumed), and must not
-// forget one as long as a participant may ask and be told otherwise.
+// The coordinator must not announce a decision to anybody before it is stored as the
+// presumption requires (on disk, unless it is the presumed one), and must not forget it
+// while a participant may ask and be told otherwise.
 
-// Busy implements commitment.Protocol. What a client asks for anew it no longer
-// waits for; one over several participants goes on, for it has a fate of its own.
+// Busy implements commitment.Protocol. A new request from a client abandons its old one;
+// one that spans several participants continues, because it has its own outcome.
 //
-// A client that heard nothing asks again. If it asks the same coordinator, that must
-// tell it what it told before, also after a restart: the participants have the answers
-// to their parts only as long as the client asks for nothing else, and who has only
-// read has none at all. So the record Decision has the client's answer, and the last
-// one of each client is remembered in Outcomes.
+// A client that heard nothing asks again. If it asks the same coordinator, it must get the
+// same answer as before, even after a restart: the participants keep the answers to their
+// parts only until the client asks for something else, and a read-only participant keeps
+// none. So the record Decision holds the client's answer, and each client's last answer is
+// remembered in Outcomes.
 func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 	asked, busy := n.Asked[r.Client]
 	switch {
@@ -91,7 +91,7 @@ func (n *Node) askAgain(id resource.ID, t *Transaction, out *protocols.Effects) 
 	n.setTimer(timerRetry, id, n.Settings.Retry, out)
 }
 
-// requestTo returns what a participant is to do, and whom it can ask in doubt.
+// requestTo returns what a participant is to do, and whom it can ask when in doubt.
 func requestTo(id resource.ID, errand *commitment.Errand, node protocols.NodeID) resource.Request {
 	r := errand.RequestTo(id, node)
 	r.Voters = resource.Voters(errand.Parts)
@@ -106,7 +106,7 @@ func (n *Node) oldest() uint64 {
 	return n.Open[0].Count()
 }
 
-// setTimer lets a timer fire after one to two times a span.
+// setTimer sets a timer to fire after one to two times a span.
 func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *protocols.Effects) {
 	out.SetTimer(commitment.TimerOf(name, id), span, 2*span)
 }
@@ -161,8 +161,8 @@ func (m Ballotted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects
 	n.count(m.Transaction, &t, out)
 }
 
-// count decides when all have voted. Those of whom a client's request was carried out
-// before are waited for as well: if all say so the client is told what it was then.
+// count decides when all have voted. It also waits for participants that have already
+// carried out the client's request: if all say so, the client gets the earlier answer.
 func (n *Node) count(id resource.ID, t *Transaction, out *protocols.Effects) {
 	yes, no := 0, 0
 	for i := range t.Ballots {
@@ -193,7 +193,7 @@ func (n *Node) refused(id resource.ID, t *Transaction, b *Ballot, why commitment
 	n.decide(id, t, resource.Abort, out)
 }
 
-// onVotesLate: a participant that has not answered in time is taken for dead.
+// onVotesLate: a participant that has not answered in time is presumed dead.
 func (n *Node) onVotesLate(id resource.ID, out *protocols.Effects) {
 	t, known := n.Transactions[id]
 	if known && (t.Stage == StageVoting || t.Stage == StageWorking) {
@@ -201,8 +201,8 @@ func (n *Node) onVotesLate(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// logs reports whether a decision is forced, by the coordinator before it is told
-// and by participants before they acknowledge it: all but what is presumed.
+// logs reports whether a decision is forced, by the coordinator before announcing it and by
+// participants before acknowledging it: true unless it is presumed.
 func (s *Settings) logs(decision resource.Decision) bool {
 	switch s.Presume {
 	case presumeAbort:
@@ -213,8 +213,8 @@ func (s *Settings) logs(decision resource.Decision) bool {
 	return true
 }
 
-// decide makes a decision. It is told once it is on disk. Even the commit that
-// is presumed must be: till then it is the record Collecting that counts.
+// decide makes a decision, which is announced once it is on disk. Even a presumed commit
+// must be on disk: until then the record Collecting counts.
 func (n *Node) decide(id resource.ID, t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var tell []protocols.NodeID
@@ -238,10 +238,9 @@ func (n *Node) decide(id resource.ID, t *Transaction, decision resource.Decision
 	n.Journal.Force(record, id, awaitDecision, out)
 }
 
-// mustKnow reports whether a participant is told a decision. One that voted NO
-// need not be; but where commit is presumed it must have the abort on its disk: a
-// copy of Prepare that comes late might make it vote YES, and what it then asks
-// about would be presumed committed.
+// mustKnow reports whether a participant is told a decision. One that voted NO need not be,
+// but under presumed commit it must have the abort on disk: a late copy of Prepare might
+// make it vote YES, and when it then asks, the transaction would be presumed committed.
 func (n *Node) mustKnow(b *Ballot) bool {
 	switch b.Vote {
 	case resource.ReadOnly:
@@ -252,7 +251,7 @@ func (n *Node) mustKnow(b *Ballot) bool {
 	return true
 }
 
-// tell tells a decision to the client and the participants.
+// tell announces a decision to the client and the participants.
 func (n *Node) tell(id resource.ID, out *protocols.Effects) {
 	t, known := n.Transactions[id]
 	if !known {

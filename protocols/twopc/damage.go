@@ -10,8 +10,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// damageReported is the invariant of heuristic decisions: whoever decides by itself, and
-// wrongly, says so in the end, and nobody else speaks of damage.
+// damageReported is the invariant of heuristic decisions: a node that decides wrongly on
+// its own eventually says so, and no other node reports damage.
 func damageReported() protocols.Invariant {
 	return protocols.Invariant{
 		Name:     "heuristic-damage",
@@ -22,14 +22,14 @@ func damageReported() protocols.Invariant {
 	}
 }
 
-// Damages is its watcher. It keeps no order of what it hears: none decides anything.
+// Damages is its watcher. It does not keep the order of what it hears, which is irrelevant.
 type Damages struct{ Transactions map[uint64]Fate }
 
 // Fate is what was said of one transaction.
 type Fate struct {
 	Begun time.Duration
-	// Decided holds who has said how it was decided, Alone who has decided by itself,
-	// Damaged who has spoken of damage.
+	// Decided holds the nodes that reported the decision, Alone those that decided on their
+	// own, Damaged those that reported damage.
 	Decided, Alone, Damaged Sayings
 }
 
@@ -51,8 +51,8 @@ func (all *Sayings) add(s Saying) {
 	}
 }
 
-// truth is what was decided by whoever did not decide by itself, as far as anybody said
-// so; "" if nobody did.
+// truth is the decision reported by nodes that did not decide on their own; "" if there is
+// no such report.
 func (f *Fate) truth() string {
 	for _, s := range f.Decided {
 		if !slices.Contains(f.Alone, s) { // it carries out what it decides by itself in the same step
@@ -87,7 +87,7 @@ func (d *Damages) Hear(said protocols.Said) (tested bool, violation string) {
 	return slices.ContainsFunc(f.Alone, func(s Saying) bool { return s.Text == truth }), ""
 }
 
-// wrongly says in words what is wrong with what a node says of damage, "" if nothing is.
+// wrongly describes what is wrong with a node's damage report, "" if nothing is.
 func (f *Fate) wrongly(number uint64, s Saying) string {
 	otherwise := func(o Saying) bool { return o.Text != s.Text }
 	if truth := f.truth(); truth != "" && truth != s.Text {

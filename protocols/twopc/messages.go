@@ -10,11 +10,11 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Oldest, in the messages of a coordinator, is the lowest count of all that it
-// has not forgotten: what it began before is over.
+// Oldest, in a coordinator's messages, is the lowest count that it has not forgotten: all
+// its earlier transactions are over.
 
-// Work asks a participant to execute its part and keep the locks. It is sent
-// only if somebody takes part who only reads: see package resource.
+// Work asks a participant to execute its part and keep the locks. It is sent only if some
+// participant is read-only: see package resource.
 type Work struct {
 	Request resource.Request
 	Oldest  uint64
@@ -29,7 +29,7 @@ type Worked struct {
 	Results             []machine.Result
 }
 
-// Answer returns what came of the participant's part.
+// Answer returns the outcome of the participant's part.
 func (m Worked) Answer() commitment.Answer {
 	return commitment.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
@@ -52,7 +52,7 @@ type Ballotted struct {
 	Results             []machine.Result
 }
 
-// Answer returns what came of the participant's part.
+// Answer returns the outcome of the participant's part.
 func (m Ballotted) Answer() commitment.Answer {
 	return commitment.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
@@ -63,8 +63,8 @@ func (m Ballotted) Kept(durable protocols.Disk) string {
 		"transaction %v is not prepared on its disk", m.Transaction)
 }
 
-// Decide tells a decision. Logged: who tells it has it on disk (else nobody needs to
-// have, or it is presumed, or a participant passes on a commit).
+// Decide announces a decision. Logged: the sender has it on disk (otherwise nobody needs it
+// there, or it is presumed, or a participant is passing on a commit).
 type Decide struct {
 	Transaction resource.ID
 	Decision    resource.Decision
@@ -140,8 +140,8 @@ type Decision struct {
 	Transaction resource.ID
 	Decision    resource.Decision
 	Tell        []protocols.NodeID
-	// Client, Request and Result are the client's and what it is answered, if it is
-	// committed.
+	// Client, Request and Result are the client, its request and its answer, if the
+	// transaction commits.
 	Client  protocols.ClientID
 	Request uint64
 	Result  protocols.Result
@@ -150,8 +150,8 @@ type Decision struct {
 // End is the record that all have acknowledged; it is not forced.
 type End struct{ Transaction resource.ID }
 
-// Settled is the record that a participant knows what was decided on a transaction
-// that it had decided by itself.
+// Settled is the record that a participant knows the real decision on a transaction that it
+// had decided on its own.
 type Settled struct {
 	Transaction resource.ID
 	Decision    resource.Decision

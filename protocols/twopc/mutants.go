@@ -95,7 +95,7 @@ check: {from: 3s, clients: 2, idle: 0}
 	},
 }
 
-// hastyWith takes records of type R for durable at once, if they are like that.
+// hastyWith treats records of type R as durable at once, if like matches them.
 func hastyWith[R any](like func(R) bool) protocols.Rule {
 	return mutant.Hasty(func(_ *protocols.Mutated, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
@@ -119,9 +119,8 @@ func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	}
 }
 
-// forgetOwnBranch has a node not find, when it recovers, the branches of those
-// transactions that it had itself decided to commit and not yet carried out. The records
-// are there; it reads over them.
+// forgetOwnBranch makes a recovering node miss the branches of transactions that it had
+// itself decided to commit and not yet carried out. The records are there; it skips them.
 func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	recovered, ok := event.(protocols.Recovered)
 	if !ok {
@@ -137,8 +136,8 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	return recovered
 }
 
-// decidedOnly tells whether a log has a decision to commit and not that it was
-// carried out.
+// decidedOnly reports whether a log has a commit decision but no record that it was carried
+// out.
 func decidedOnly(log []protocols.Record, id resource.ID) bool {
 	decided := false
 	for _, record := range log {

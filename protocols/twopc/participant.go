@@ -9,9 +9,9 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// A participant must have forced all that it needs to commit before it says YES,
-// and from then on neither commit nor abort by itself, however long it takes
-// (but see onPatienceEnds), and keep its locks.
+// A participant must force everything it needs to commit before it votes YES. From then on
+// it must keep its locks and neither commit nor abort on its own, however long it waits
+// (but see onPatienceEnds).
 
 // execute executes a request, and parks the message if it has to wait.
 func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.Request, out *protocols.Effects) resource.Outcome {
@@ -27,7 +27,7 @@ func (n *Node) execute(from protocols.NodeID, m protocols.Message, r *resource.R
 	return outcome
 }
 
-// wake lets requests try again that waited for locks.
+// wake retries requests that were waiting for locks.
 func (n *Node) wake(free []resource.Request) {
 	for i := range free {
 		if parked, waits := n.Parked[free[i].Transaction]; waits {
@@ -120,8 +120,8 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 }
 
-// sayNo votes NO. It needs no record: to vote otherwise after a restart, if it is
-// asked again, does no harm.
+// sayNo votes NO. No record is needed: voting differently when asked again after a restart
+// does no harm.
 func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, out *protocols.Effects) {
 	n.Denied[id] = true
 	commitment.Note(protocols.Voted, id, protocols.VoteNo, out)
@@ -152,9 +152,9 @@ func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 	}, out)
 }
 
-// arrive: the participant carries a decision out: at once, for it cannot change any more. It is
-// acknowledged when the participant has it on disk, if the coordinator is not to
-// forget it before.
+// arrive: the participant carries out a decision at once, since it can no longer change. If
+// the coordinator must not forget it earlier, it is acknowledged once the participant has
+// it on disk.
 func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	id := m.Transaction
 	branch, executed := n.Store.Branches[id]
@@ -167,9 +167,9 @@ func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 		n.onTruth(h, m.Decision, out)
 		return
 	case over:
-		// Once that is on disk the coordinator is told so again. If it says otherwise
-		// now, it has forgotten the transaction, since all had acknowledged it, and
-		// answered a late inquiry by its presumption: that counts for nothing.
+		// Once that is on disk, the coordinator is told again. If it now says otherwise, it
+		// forgot the transaction after all had acknowledged it and answered a late inquiry
+		// by its presumption; that answer is ignored.
 		if decision == m.Decision && n.Settings.logs(decision) && !n.awaits(id, awaitResolved) {
 			n.Send(id.Coordinator(), Ack{Transaction: id, Decision: decision}, out)
 		}
@@ -225,8 +225,8 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 	}
 }
 
-// One-phase commit: the only participant decides by itself. The coordinator only
-// carries the request there and the answer back, and must not answer for it.
+// One-phase commit: the sole participant decides on its own. The coordinator only relays
+// the request and the answer, and must not answer in its place.
 
 func (n *Node) perform(id resource.ID, e *commitment.Errand, out *protocols.Effects) {
 	node := e.Parts[0].Node

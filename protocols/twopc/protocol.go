@@ -52,8 +52,8 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// settles is in how many ticks, once all is well, a transaction is decided: somebody
-// has waited, asked and been answered, some times over.
+// settles is the number of ticks it takes to decide a transaction once all is well: several
+// rounds of waiting, asking and being answered.
 func settles(parameters map[string]string) int {
 	ticks := 0
 	for _, name := range []string{"vote_timeout", "doubt_after", "retry"} {

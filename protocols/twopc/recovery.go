@@ -9,10 +9,10 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Recovery must bring back every promise: each branch in doubt with its locks,
-// and each decision that somebody may not have heard of. What a coordinator had
-// not decided it aborts: by the presumption, without a word, or where commit is
-// presumed by a decision of its own.
+// Recovery must restore every promise: each in-doubt branch with its locks, and each
+// decision that some node may not have heard. A coordinator aborts whatever it had not
+// decided: silently, by the presumption, or, under presumed commit, by an explicit
+// decision.
 
 // Recover implements commitment.Protocol.
 func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocols.Effects) {
@@ -25,7 +25,7 @@ func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocol
 	n.redrive(found, out)
 }
 
-// redrive takes up what the coordinator had on disk.
+// redrive resumes the work that the coordinator had on disk.
 func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
 	collecting, decisions := map[resource.ID]Collecting{}, map[resource.ID]Decision{}
 	table, ok := found.Protocol.(Table)
@@ -76,7 +76,7 @@ func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
 	}
 }
 
-// ballots makes those of participants of whom nothing more is known.
+// ballots makes ballots for participants of which nothing else is known.
 func ballots(nodes []protocols.NodeID) []Ballot {
 	made := make([]Ballot, len(nodes))
 	for i, node := range nodes {
@@ -114,13 +114,12 @@ func (n *Node) Table() protocols.Record {
 	return table
 }
 
-// Termination: how a participant in doubt gets out of it. It asks the
-// coordinator, which answers from its table or, if it has forgotten the
-// transaction, by the presumption. With inquiry=cooperative it asks the other
-// participants too (Bernstein, Hadzilacos and Goodman, section 7.4: cooperative
-// termination): one that knows tells, and one that has not voted YES makes sure
-// that it never will. If all that can be reached are in doubt, all stay so: this
-// is the window in which two-phase commit blocks.
+// Termination: how a participant in doubt learns the outcome. It asks the coordinator,
+// which answers from its table or, if it has forgotten the transaction, by the presumption.
+// With inquiry=cooperative it also asks the other participants (Bernstein, Hadzilacos and
+// Goodman, section 7.4: cooperative termination): one that knows the outcome reports it,
+// and one that has not voted YES makes sure it never will. If all reachable participants
+// are in doubt, they stay in doubt: this is the window in which two-phase commit blocks.
 
 // onDoubtful: the decision is late.
 func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
@@ -164,14 +163,13 @@ func (s *Settings) presumed() resource.Decision {
 	if s.Presume == presumeCommit {
 		return resource.Commit
 	}
-	// A coordinator that presumes nothing forgets, in a crash, what it had not
-	// decided: it will never decide to commit that.
+	// A coordinator that presumes nothing forgets undecided transactions in a crash; it
+	// will never decide to commit them.
 	return resource.Abort
 }
 
-// inquiredPeer: an abort is told only when it is on disk. A participant that
-// aborts because it has not voted must still know of it if it crashes, and then
-// gets a late Prepare.
+// inquiredPeer: an abort is reported only once it is on disk. A participant that aborts
+// because it has not voted must still know this if it crashes and then gets a late Prepare.
 func (n *Node) inquiredPeer(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
 	branch, executed := n.Store.Branches[id]
 	decision, over := n.Store.IsOver(id)
@@ -198,15 +196,15 @@ func (n *Node) inquiredPeer(from protocols.NodeID, id resource.ID, out *protocol
 	}
 }
 
-// A heuristic decision (IBM LU 6.2; X/Open XA) frees locks that were held in doubt for
-// too long, and may be wrong. The participant must find out if it was, however long that
-// takes, and say so: it goes on asking the coordinator, and forgets the transaction only
-// when it has the answer on its disk. Till then it tells nobody else what it did: that is
-// no decision of the transaction's. The coordinator is told as well, if it awaits an
+// A heuristic decision (IBM LU 6.2; X/Open XA) frees locks that were held in doubt for too
+// long, and may be wrong. The participant must find out whether it was, however long that
+// takes, and report it: it keeps asking the coordinator, and forgets the transaction only
+// once the answer is on its disk. Until then it tells nobody else what it did, since that
+// is not the transaction's decision. The coordinator is also told if it awaits an
 // acknowledgement or the participant was wrong.
 
-// Heuristic is what a participant decided by itself: Did. Decided is what the
-// coordinator has decided, as far as it was told.
+// Heuristic is a participant's unilateral decision: Did. Decided is the coordinator's
+// decision, as far as the participant knows.
 type Heuristic struct {
 	Transaction  resource.ID
 	Did, Decided resource.Decision
@@ -215,16 +213,16 @@ type Heuristic struct {
 // damaged reports whether it was wrong.
 func (h *Heuristic) damaged() bool { return h.Decided != resource.Undecided && h.Decided != h.Did }
 
-// waitPatiently begins the time after which a participant decides alone. The coordinator
-// does not: its own branch waits for nobody but itself.
+// waitPatiently starts the timeout after which a participant decides alone. The coordinator
+// has none: its own branch waits only for itself.
 func (n *Node) waitPatiently(id resource.ID, out *protocols.Effects) {
 	if n.Settings.Heuristic != resource.Undecided && !n.Coordinates(id) {
 		n.setTimer(timerHeuristic, id, n.Settings.HeuristicAfter, out)
 	}
 }
 
-// onPatienceEnds: the locks were held for too long. They are freed when it is on disk that
-// the participant decides by itself; till then it is in doubt, and after a crash again.
+// onPatienceEnds: the locks were held for too long. They are freed once the participant's
+// unilateral decision is on disk; until then it is in doubt, also after a crash.
 func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
 	if _, inDoubt := n.Doubts[id]; !inDoubt {
 		return
@@ -242,7 +240,7 @@ func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
 }
 
-// onTruth: the participant is told what was decided on what it decided by itself.
+// onTruth: the participant learns the real outcome of a transaction it decided on its own.
 func (n *Node) onTruth(h Heuristic, decision resource.Decision, out *protocols.Effects) {
 	id := h.Transaction
 	if h.Decided != resource.Undecided {
@@ -272,8 +270,8 @@ func (n *Node) acknowledge(h *Heuristic, out *protocols.Effects) {
 	}
 }
 
-// recallHeuristics takes up what the disk tells of heuristic decisions. Perhaps the node
-// failed before it could say what it had just written down: now it says so.
+// recallHeuristics restores heuristic decisions from disk. The node may have failed before
+// it could report what it had just written, so it reports it now.
 func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *protocols.Effects) {
 	for _, h := range table.Heuristics {
 		n.Heuristics[h.Transaction] = h
@@ -302,8 +300,8 @@ func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *prot
 	}
 }
 
-// forgetHeuristics forgets those below a count that a coordinator has forgotten, and of
-// which the truth is known.
+// forgetHeuristics drops the decisions below a count that a coordinator has forgotten, if
+// their real outcome is known.
 func (n *Node) forgetHeuristics(coordinator protocols.NodeID, oldest uint64) {
 	if len(n.Heuristics) == 0 {
 		return

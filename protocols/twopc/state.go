@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/resource"
 )
 
-// Node is one participant, and coordinator of what clients ask it:
-// protocols.Node as plain data.
+// Node is one participant, and the coordinator of its clients' requests: protocols.Node as
+// plain data.
 type Node struct {
 	Settings Settings
 	commitment.Site
@@ -27,20 +27,20 @@ type Node struct {
 	// As a participant.
 	// Doubts holds the branches that are prepared on disk and undecided.
 	Doubts map[resource.ID]Doubt
-	// Denied holds the transactions to which it voted NO in this life.
+	// Denied holds the transactions on which it has voted NO since boot.
 	Denied map[resource.ID]bool
-	// Heuristics holds those that it decided by itself, until it knows what was
-	// decided and their coordinator forgets them.
+	// Heuristics holds the transactions it decided on its own, until it knows their outcome
+	// and their coordinator forgets them.
 	Heuristics map[resource.ID]Heuristic
 	// Parked holds the messages whose requests wait for locks.
 	Parked map[resource.ID]protocols.Received
 	// Refusing holds the refusals of Perform that are being forced.
 	Refusing map[resource.ID]resource.Finished
-	// Inquirers holds who is to be told of an abort once it is on disk.
+	// Inquirers holds the nodes to notify of an abort once it is on disk.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
 
-// Settings are what only two-phase commit has to choose, the same in every life.
+// Settings are the options specific to two-phase commit, unchanged across restarts.
 type Settings struct {
 	Presume string
 	// Cooperative: in doubt, the other participants are asked too.
@@ -54,7 +54,7 @@ type Settings struct {
 	DoubtAfter     time.Duration
 }
 
-// Asked is a client's request that this node is at work on.
+// Asked is a client's request that this node is working on.
 type Asked struct {
 	Number      uint64
 	Transaction resource.ID
@@ -76,15 +76,15 @@ const (
 	StageVoting Stage = "voting"
 	// StageDeciding: the decision is being forced; nobody is told.
 	StageDeciding Stage = "deciding"
-	// StageTelling: the decision is told until all have acknowledged it.
+	// StageTelling: the decision is sent until all have acknowledged it.
 	StageTelling Stage = "telling"
 )
 
-// Transaction is what a coordinator knows of one that is not forgotten.
+// Transaction is a coordinator's state for a transaction not yet forgotten.
 type Transaction struct {
 	Stage Stage
-	// Errand is the client's. After a restart it is empty: only who takes part is
-	// still known.
+	// Errand is the client's. After a restart it is empty: only the participants are still
+	// known.
 	Errand   commitment.Errand
 	Ballots  []Ballot // in growing order of Node
 	Decision resource.Decision
@@ -97,12 +97,12 @@ type Ballot struct {
 	// known.
 	Executed bool
 	Vote     resource.Vote
-	// Tell: it is to be told the decision; Acked: it needs to be told no more.
+	// Tell: it must be told the decision; Acked: it need not be told again.
 	Tell, Acked bool
 }
 
-// Doubt is a participant's branch that is prepared on disk. Told tells that the
-// coordinator was told YES in this life.
+// Doubt is a participant's branch that is prepared on disk. Told records that YES was sent
+// to the coordinator since boot.
 type Doubt struct{ Told bool }
 
 // The names of the timers; the key is the transaction.
@@ -119,8 +119,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	n.Site.Step(n, now, event, out)
 }
 
-// message is what nodes send one another: it tells what becomes of it where it
-// arrives.
+// message is what nodes send one another; each defines how it is handled on arrival.
 type message interface {
 	arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 }

@@ -5,9 +5,9 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Broadcast must commit a transaction only when a quorum has it on disk, and in
-// the order of zxids; and it must deliver what is committed, everywhere in that
-// order. Links are FIFO and ACKs cumulative, so a learner's last ACK tells all.
+// Broadcast must commit a transaction only when a quorum has it on disk, and in zxid order;
+// and it must deliver committed transactions in that order everywhere. Links are FIFO and
+// ACKs cumulative, so a learner's last ACK is enough.
 
 // broadcast proposes a command as the epoch's next transaction. It reports
 // false, and does nothing, if the leader is closing.
@@ -30,7 +30,7 @@ func (n *Node) broadcast(
 	return true
 }
 
-// sendLearners sends to all learners that got NEWLEADER, or to those of them who vote.
+// sendLearners sends to all learners that got NEWLEADER, or only to the voters among them.
 func (n *Node) sendLearners(votersOnly bool, message protocols.Message, out *protocols.Effects) {
 	for p := range n.Leading.Learners {
 		if n.Leading.Learners[p].Stage >= Syncing && (!votersOnly || n.voter(p)) {
@@ -130,17 +130,17 @@ func (n *Node) committable() Zxid {
 	return zxid
 }
 
-// acknowledged reports whether a quorum has a transaction on disk: one of each
-// configuration from a pending one on.
+// acknowledged reports whether a quorum has a transaction on disk; from a pending
+// configuration on, a quorum of each.
 func (n *Node) acknowledged(zxid Zxid) bool {
 	backs := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
 	return n.Active.backed(n.Disks, backs) &&
 		(n.Pending.Quorum == 0 || zxid < n.Pending.Configuration.Version || n.Pending.backed(n.Disks, backs))
 }
 
-// tellCommitted tells the learners how far the leader has committed: by COMMIT
-// those that have the transactions, by INFORM the observers, who get them only
-// now. If it activates, the last is a configuration.
+// tellCommitted tells the learners how far the leader has committed: COMMIT goes to those
+// that have the transactions, INFORM to the observers, which get them only now. If
+// activates is set, the last is a configuration.
 func (n *Node) tellCommitted(activates bool, out *protocols.Effects) {
 	g := &n.Leading
 	var commit protocols.Message = Commit{Epoch: g.Epoch, Zxid: g.Committed}

@@ -2,10 +2,9 @@ package zab
 
 import "quorumlab/protocols"
 
-// A client's write must take effect once, however often and wherever it is
-// asked, and must be answered only by what was delivered. A node refuses only
-// what it surely never hands on; of what it handed on and then lost sight of it
-// says nothing.
+// A client's write must take effect once, however often and wherever it is submitted, and
+// must be answered only from delivered transactions. A node refuses only requests that it
+// will certainly never forward; if it loses track of a forwarded one, it says nothing.
 
 // Write is a client's request that waits for its transaction to be delivered.
 type Write struct {
@@ -68,8 +67,8 @@ func (n *Node) handOn(w Write, out *protocols.Effects) {
 	n.Writes = append(n.Writes, w)
 }
 
-// atLeader: the leader proposes what a learner's client asked. If the leader is closing the
-// learner will ask in the next epoch.
+// atLeader: the leader proposes the request of a learner's client. If the leader is
+// closing, the learner retries in the next epoch.
 func (m Request) atLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	if n.Phase != Broadcast || l.Stage != Serving || n.closing() {
@@ -92,10 +91,10 @@ func (m Request) atLeader(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// answerWrite answers the client of a transaction that was delivered, if it
-// waits here. What this node hands on is proposed and delivered in the order of
-// Writes, so only the first of them can be meant. One that is not was asked of
-// another node, or of this one in an earlier epoch.
+// answerWrite answers the client of a delivered transaction, if it is waiting here. This
+// node's requests are proposed and delivered in the order of Writes, so only the first can
+// match. Any other transaction was submitted to another node, or to this one in an earlier
+// epoch.
 func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, out *protocols.Effects) {
 	if len(n.Writes) == 0 || n.Writes[0].Client != t.Client || n.Writes[0].Request != t.Request {
 		return
@@ -109,8 +108,8 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 	out.Reply(t.Client, t.Request, result)
 }
 
-// behind returns a queue without its first. An empty one keeps its room: most often
-// one waits at a time.
+// behind returns a queue without its head. An empty queue keeps its capacity: usually one
+// item waits at a time.
 func behind[T any](queue []T) []T {
 	if len(queue) > 1 {
 		return queue[1:]
@@ -119,7 +118,7 @@ func behind[T any](queue []T) []T {
 	return queue[:0]
 }
 
-// hear takes note, as the leader, of a client's sign of life.
+// hear records, at the leader, a client's sign of life.
 func (n *Node) hear(client protocols.ClientID) {
 	if n.Options.SessionTimeout > 0 {
 		n.Leading.Activity.Hear(&n.Sessions, client)
@@ -132,8 +131,8 @@ func (m Touch) atLeader(n *Node, _ int, _ *protocols.Effects) {
 	}
 }
 
-// expire ends sessions that were silent for too long. Only a leader does, and
-// through the log: no two nodes differ on who is gone.
+// expire ends sessions that were silent for too long. Only a leader does so, through the
+// log, so all nodes agree on which are gone.
 func (n *Node) expire(out *protocols.Effects) {
 	if n.Phase != Broadcast || n.Options.SessionTimeout == 0 {
 		return
@@ -143,9 +142,8 @@ func (n *Node) expire(out *protocols.Effects) {
 	}
 }
 
-// giveUpClients lets go of all clients. Writes that were sent may still be
-// delivered, so their clients hear nothing; what was not sent, and a read that was
-// not answered, did nothing.
+// giveUpClients releases all clients. Writes that were sent may still be delivered, so
+// their clients hear nothing; unsent requests and unanswered reads had no effect.
 func (n *Node) giveUpClients(out *protocols.Effects) {
 	for i := range n.Writes {
 		if w := &n.Writes[i]; !w.Sent {

@@ -2,14 +2,14 @@ package zab
 
 import "quorumlab/protocols"
 
-// Discovery must find an epoch above all that any quorum took part in, and bind
-// a quorum to it: who sent ACKEPOCH takes part in no lower epoch any more, so
-// that nothing of one can be committed behind the new leader's back. It must
-// also make sure that the leader's history is at least as good as that of every
-// node in the quorum, for it becomes the initial history of the epoch.
+// Discovery must find an epoch higher than any that a quorum took part in, and bind a
+// quorum to it: a node that sent ACKEPOCH no longer takes part in lower epochs, so they can
+// commit nothing behind the new leader's back. It must also make sure that the leader's
+// history is at least as good as that of every node in the quorum, because it becomes the
+// epoch's initial history.
 
-// introduce begins the attempt to follow, once this life's number is on disk:
-// with it no attempt has the number of an earlier one.
+// introduce begins the attempt to follow once the boot number is on disk, so that no
+// attempt reuses the number of an earlier one.
 func (n *Node) introduce(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage != Connecting || n.Stable.Durable == 0 {
@@ -47,7 +47,7 @@ func (m FollowerInfo) arrive(n *Node, position int, out *protocols.Effects) {
 		n.admit(position, m)
 		switch {
 		case m.Version > n.seen():
-			// What decided it is not in this log: another has to lead.
+			// The deciding transaction is not in this log: another must lead.
 			n.look("a follower knows of a newer configuration", out)
 		case n.Leading.Epoch == 0:
 			n.chooseEpoch(out)
@@ -60,8 +60,7 @@ func (m FollowerInfo) arrive(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// admit connects a learner. A former connection of it is over: the learner
-// itself gave it up.
+// admit connects a learner. Any earlier connection is over: the learner itself gave it up.
 func (n *Node) admit(position int, m FollowerInfo) {
 	g := &n.Leading
 	l := &g.Learners[position]
@@ -80,8 +79,8 @@ func (n *Node) admit(position int, m FollowerInfo) {
 	}
 }
 
-// chooseEpoch fixes the epoch once a quorum has told what it accepted. The
-// leader is the first to accept it.
+// chooseEpoch fixes the epoch once a quorum has reported its accepted epochs. The leader is
+// the first to accept it.
 func (n *Node) chooseEpoch(out *protocols.Effects) {
 	g := &n.Leading
 	if g.Epoch != 0 || !n.quorum(func(p int) bool { return g.Learners[p].Informed }) {
@@ -165,8 +164,8 @@ func (m AckEpoch) atLeader(n *Node, position int, out *protocols.Effects) {
 	}
 	if m.CurrentEpoch > n.CurrentEpoch ||
 		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.Had) > n.History.last() {
-		// The epoch must form without it. ZooKeeper closes its connection, and it comes
-		// back as fast as the network lets it, until the epoch has; here it waits.
+		// The epoch must form without this learner. ZooKeeper closes its connection, and it
+		// reconnects as fast as the network allows until the epoch has formed; here it waits.
 		l.Stage = Ahead
 		n.needQuorum(out)
 		return

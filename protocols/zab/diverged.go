@@ -2,22 +2,22 @@ package zab
 
 import "quorumlab/protocols"
 
-// Two histories must never be taken for one because they have the same zxids. No run of the
-// protocol makes such, as long as disks keep what they were given. But a node may get an older copy
-// of its disk back, and lead or follow beside one that has been away; they cannot know better,
-// and give an epoch that they have forgotten a second time. The node that comes back then,
-// with the first, finds its zxids in the leader's log, though what they name was another
-// transaction.
+// Two histories must never be mistaken for one because they have the same zxids. No run of
+// the protocol produces such histories as long as disks keep their data. But a node may be
+// restored from an older copy of its disk, and lead or follow alongside one that has been
+// away; knowing no better, they reuse an epoch that they have forgotten. A node that then
+// returns with the original epoch finds its zxids in the leader's log, although they name
+// different transactions.
 //
-// So each epoch has a nonce, too, which its transactions carry: what the leader's clock read when it
-// chose the epoch. DIFF and TRUNC have that of the last transaction that is to be kept. Who has
-// another there, or none, or has delivered what it is told to cut, asks for SNAP. Which of the
-// histories is lost the next leader decides, as always; that something is lost had been certain
-// before the two met. (ZooKeeper compares the copies' digests since version 3.6, and leaves what to
-// do to people.)
+// So each epoch also has a nonce, which its transactions carry: the leader's clock reading
+// when it chose the epoch. DIFF and TRUNC carry the nonce of the last transaction to keep.
+// A node that has a different nonce there, or none, or has delivered what it is told to
+// cut, asks for SNAP. As always, the next leader decides which history is lost; some loss
+// was certain before the two met. (ZooKeeper has compared the replicas' digests since
+// version 3.6, and leaves the remedy to operators.)
 
-// shares reports whether the node's log is the leader's as far as that tells it to keep it. If
-// not, the node begins anew to follow, for a snapshot.
+// shares reports whether the node's log matches the leader's in the part it is told to
+// keep. If not, the node starts following again, to get a snapshot.
 func (n *Node) shares(kept Diff, out *protocols.Effects) bool {
 	nonce, found := n.History.find(kept.Zxid)
 	same := nonce == kept.Nonce || nonce == 0 || kept.Nonce == 0 // 0: of a damaged record nobody knows

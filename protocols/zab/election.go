@@ -16,8 +16,7 @@ import (
 type Election struct {
 	// Round is the logical clock. It is not kept across a crash.
 	Round uint64
-	// Vote is what this node proposes; of a node that does not look, what it
-	// answers to those that do.
+	// Vote is this node's proposal or, if it is not looking, its answer to nodes that are.
 	Vote Vote
 	// Votes are those of this round (recvset), Settled those of nodes that
 	// follow or lead, of any round (outofelection), both by position.
@@ -70,8 +69,8 @@ func (n *Node) elect(out *protocols.Effects) {
 	n.askToMend(out)
 }
 
-// ownVote is the vote for this node itself; that of one that cannot lead names nobody, and only
-// tells what a leader must have.
+// ownVote is this node's vote for itself. If it cannot lead, the vote names nobody and only
+// states what a leader must have.
 func (n *Node) ownVote() Vote {
 	vote := Vote{Zxid: n.Had, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
@@ -130,7 +129,7 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	if n.eligible() { // who only asks is no trouble to the others
 		e.Wait = min(2*e.Wait, notificationWaitMax*n.Options.Tick)
 	}
-	// To all: of the voters that this node knows of none may be left.
+	// Send to all: none of the voters this node knows of may be left.
 	n.notify(func(int) bool { return true }, out)
 	n.tellLost(out)
 	n.armNotification(out)
@@ -157,8 +156,8 @@ func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {
 	if !n.eligible() && m.State == Looking && (m.Vote.Leader == n.Self || !m.Vote.better(n.ownVote())) {
 		return // that one could not lead, or not make up for what is missing here
 	}
-	// The leader need not vote, as far as this node knows: it may be one of a
-	// pending configuration that others have in their logs.
+	// As far as this node knows, the leader may not be a voter: it may belong to a pending
+	// configuration that others have in their logs.
 	_, names := n.lookup(m.Vote.Leader)
 	if n.eligible() && !names {
 		if n.Election.Vote.Leader == n.Nodes[position] { // it was fit to lead when it got this vote
@@ -182,9 +181,9 @@ func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {
 	}
 }
 
-// onVote takes the vote of a node that looks, too. A node that does not vote
-// backs others as well: some may have in their logs that it does. It answers only
-// what makes it change its mind, lest two answer one another for ever.
+// onVote handles the vote of another looking node. A non-voting node also backs others,
+// since some logs may list it as a voter. It answers only votes that change its mind, so
+// that two nodes do not answer each other forever.
 func (n *Node) onVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	switch {
@@ -215,8 +214,7 @@ func (n *Node) onVote(position int, m Notification, out *protocols.Effects) {
 	n.countLooking(out)
 }
 
-// answerStranger tells the vote to a node that is not among the members, who have
-// been told.
+// answerStranger sends the vote to a non-member; the members have already been told.
 func (n *Node) answerStranger(position int, out *protocols.Effects) {
 	if !n.member(position) {
 		n.answer(position, out)
@@ -224,8 +222,8 @@ func (n *Node) answerStranger(position int, out *protocols.Effects) {
 }
 
 // countLooking settles the election if a quorum backs the vote. It gives better votes a
-// last chance if not all members do, or if some know of voters that this node does not
-// know of. A member that may not vote goes by all others.
+// last chance if not all members back it, or if some know of voters unknown to this node. A
+// member that may not vote relies on all the others.
 func (n *Node) countLooking(out *protocols.Effects) {
 	e := &n.Election
 	if !n.member(n.Position) || e.Vote.Leader == 0 || !n.backed() {
@@ -256,9 +254,9 @@ func (n *Node) onFinalizeTimeout(out *protocols.Effects) {
 	}
 }
 
-// onSettledVote takes the vote of a node that follows or leads: this is how a
-// node joins a running ensemble. That of a pending configuration need not back it:
-// the ensemble may have gone on without that transaction.
+// onSettledVote handles the vote of a following or leading node: this is how a node joins a
+// running ensemble. A pending configuration's quorum need not back it: the ensemble may
+// have gone on without that transaction.
 func (n *Node) onSettledVote(position int, m Notification, out *protocols.Effects) {
 	e := &n.Election
 	if m.Vote.Round == e.Round {
@@ -275,8 +273,8 @@ func (n *Node) onSettledVote(position int, m Notification, out *protocols.Effect
 	}
 }
 
-// leads reports whether the leader of a settled vote says so itself. Without it
-// nodes would go on electing a dead leader that others still follow.
+// leads reports whether the leader named in a settled vote itself claims to lead. Otherwise
+// nodes would keep electing a dead leader that others still follow.
 func (n *Node) leads(vote Vote, votes []Notification) bool {
 	if vote.Leader == n.Self {
 		return vote.Round == n.Election.Round && n.eligible()

@@ -17,7 +17,7 @@ import (
 // the log, and the value of the notes Broadcast and Delivered.
 type Transaction struct {
 	Zxid Zxid
-	// Nonce is its leader's for the epoch, see diverged.go.
+	// Nonce is the leader's nonce for the epoch; see diverged.go.
 	Nonce   protocols.Nonce
 	Client  protocols.ClientID
 	Request uint64
@@ -42,11 +42,11 @@ type Meta struct {
 	Configured Zxid
 }
 
-// History is the end of the log: what is not delivered, and the last of what is, for those
-// who lag behind (ZooKeeper's ring of committed proposals). The disk has all since the snapshot.
+// History is the tail of the log: the undelivered transactions and, for lagging nodes, the latest delivered
+// ones (ZooKeeper's ring of committed proposals). The disk has everything since the snapshot.
 type History struct {
-	// Base is the zxid of the transaction before Entries[0], which was let go of;
-	// 0 if none was. BaseNonce is that transaction's Nonce.
+	// Base is the zxid of the discarded transaction before Entries[0], or 0 if there is
+	// none. BaseNonce is that transaction's Nonce.
 	Base      Zxid
 	BaseNonce protocols.Nonce
 	// First is the disk's index of Entries[0].
@@ -55,10 +55,10 @@ type History struct {
 	// Applied is the disk's index of the last transaction that the state
 	// includes; First-1 if that is the one at Base.
 	Applied uint64
-	// Snapshot is the same of the saved snapshot.
+	// Snapshot is the same index for the saved snapshot.
 	Snapshot uint64
 	Weight   machine.Weight
-	// Delivered is how many bytes the commands of Entries have that are delivered.
+	// Delivered is the size in bytes of the delivered commands in Entries.
 	Delivered int
 }
 
@@ -69,22 +69,21 @@ type Entry struct {
 	Transaction protocols.Record
 }
 
-// Stable is what the node knows of its disk. Writes are numbered from 1 in the
-// order they were wanted.
+// Stable is what the node knows about its disk. Writes are numbered from 1 in the order
+// requested.
 type Stable struct {
 	// Mark is that of the last Persist; Writing says that it is under way.
 	Mark    uint64
 	Writing bool
 	// Waiting are the writes for the next Persist.
 	Waiting []protocols.Write
-	// Queued, Handed and Durable are the numbers of the last write that was
-	// wanted, given to the disk, and finished.
+	// Queued, Handed and Durable are the numbers of the last write requested, given to the
+	// disk, and finished.
 	Queued, Handed, Durable uint64
 	// MetaWrite and LogWrite are the numbers of the last write of each kind.
 	MetaWrite, LogWrite uint64
-	// IndexHanded and IndexDurable are the disk's indices up to which the
-	// log of History was given to the disk, and is on it; IndexFirst is that where
-	// the disk's log begins.
+	// IndexHanded and IndexDurable are the disk indices up to which History's log was given
+	// to the disk and is durable; IndexFirst is the index where the disk's log begins.
 	IndexHanded, IndexDurable, IndexFirst uint64
 }
 
@@ -116,7 +115,7 @@ func (h *History) zxidAt(index uint64) Zxid {
 	return 0
 }
 
-// find reports whether the log has a transaction, and its Nonce.
+// find reports whether the log has a transaction, and returns its Nonce.
 func (h *History) find(z Zxid) (nonce protocols.Nonce, found bool) {
 	if z == h.Base {
 		return h.BaseNonce, true
@@ -144,7 +143,7 @@ func (n *Node) queue(write protocols.Write) {
 	n.Stable.Queued++
 }
 
-// appendLog adds a transaction, which is given twice, to the log.
+// appendLog adds a transaction, passed in two forms, to the log.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
 	n.configure(transaction.Zxid, transaction)
@@ -182,8 +181,8 @@ func (n *Node) writeMeta() {
 	n.Stable.MetaWrite = n.Stable.Queued
 }
 
-// flush gives the disk all that waits, unless it is still busy. This is group
-// commit: whatever gathers during one write goes into the next.
+// flush gives the disk all waiting writes, unless it is still busy. This is group commit:
+// whatever accumulates during one write goes into the next.
 func (n *Node) flush(out *protocols.Effects) {
 	s := &n.Stable
 	if s.Writing || len(s.Waiting) == 0 {
@@ -217,17 +216,15 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 // zxidDurable returns the end of the log's part that is on disk.
 func (n *Node) zxidDurable() Zxid { return n.History.zxidAt(n.Stable.IndexDurable) }
 
-// Snapshots must bound the log without ever leaving a crash a state that is
-// worse than the one before. A snapshot is taken between two transactions of a
-// broadcast, and the disk takes its time with it, so that proposals go on; never on the way to
-// leading or following, which would make a failover take longer the more data
-// there are.
+// Snapshots must bound the log without ever letting a crash leave a worse state than
+// before. A snapshot is taken between two transactions during broadcast and written in the
+// background, so that proposals continue. It is never taken on the way to leading or
+// following, which would make failover time grow with the amount of data.
 
-// Snapshot is the record of the state after a transaction, all before it
-// included.
+// Snapshot records the state up to and including a transaction.
 type Snapshot struct {
-	// Zxid is that transaction's. The log goes on after Base, which is at most
-	// Zxid: the transactions between them are kept for those who lag behind.
+	// Zxid is that transaction's. The log continues after Base, which is at most Zxid: the
+	// transactions between them are kept for lagging nodes.
 	Zxid      Zxid
 	Base      Zxid
 	BaseNonce protocols.Nonce
@@ -237,15 +234,15 @@ type Snapshot struct {
 	State protocols.Record
 }
 
-// snapshot lets go of the log's head, and takes a snapshot if enough was delivered since the last.
+// snapshot discards the log's head, and takes a snapshot if enough was delivered since the last one.
 func (n *Node) snapshot() {
 	h := &n.History
 	every := n.Options.SnapCount
 	if every == 0 {
 		return
 	}
-	// Nodes take theirs at different times, so that not all disks are busy
-	// at once (ZooKeeper draws lots).
+	// Nodes snapshot at different times, so that not all disks are busy at once (ZooKeeper
+	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
 	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == Fetching && l.Snap >= h.Base })
 	if sending && h.Applied-h.Snapshot < snapPatience*every && !h.Weight.Full(snapPatience) {
@@ -271,9 +268,9 @@ func (n *Node) present() Snapshot {
 	}
 }
 
-// shed lets go of delivered transactions that nobody needs who lags behind by little. The disk
-// has them. A node that lags by more has to get the whole state, so beyond commitLogCount the log
-// is kept as long as it is shorter than that, up to 4 MiB or an eighth of the state.
+// shed discards delivered transactions that no slightly lagging node needs. The disk has
+// them. A node that lags further must get the whole state, so beyond commitLogCount the log
+// is kept while it is smaller than the state, up to 4 MiB or an eighth of the state.
 func (n *Node) shed() {
 	h := &n.History
 	count, most := 0, max(machine.WeightKept, h.Weight.Room/8)
@@ -294,13 +291,12 @@ func (n *Node) shed() {
 // entryBytes is about how much memory an entry takes beside its command.
 const entryBytes = 256
 
-// snapPatience is how many times as long as else a leader keeps the log and goes on without
-// a new snapshot while it sends one: who gets that needs the log from there on.
+// snapPatience is how many times longer than usual a leader keeps the log and defers a new
+// snapshot while it is sending one: the receiver needs the log from that point on.
 const snapPatience = 8
 
-// install takes a leader's snapshot in the place of the whole log, which ends
-// before it. A crash after the first of the writes leaves a log that the
-// snapshot stands for.
+// install replaces the whole log, which ends earlier, with a leader's snapshot. A crash
+// after the first write leaves a log that the snapshot covers.
 func (n *Node) install(s Snapshot, out *protocols.Effects) {
 	n.letGo()
 	n.Diverged = false
@@ -314,7 +310,7 @@ func (n *Node) install(s Snapshot, out *protocols.Effects) {
 	n.activate(s.Configuration, out)
 }
 
-// restore makes the state that of the saved snapshot, before all entries.
+// restore resets the state to the saved snapshot, before all entries.
 func (n *Node) restore(out *protocols.Effects) {
 	h := &n.History
 	h.Base, h.BaseNonce = n.Saved.Base, n.Saved.BaseNonce

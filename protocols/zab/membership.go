@@ -8,12 +8,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// This file keeps who votes. A configuration is decided by a transaction, whose
-// zxid is its version, and a new one is proposed only when the one before it is
-// committed. So of all configurations in a log only the last can be in doubt: it
-// is pending, the one before it active. As long as one is pending whatever needs
-// a quorum needs one of each (joint quorums), so that no quorum of the one or the
-// other can act on its own. The nodes that do not vote are observers.
+// This file tracks the voters. A configuration is decided by a transaction, whose zxid is
+// its version, and a new one is proposed only when the previous one is committed. So only
+// the last configuration in a log can be in doubt: it is pending, and the one before it is
+// active. While one is pending, anything that needs a quorum needs one from each (joint
+// quorums), so that neither configuration's quorum can act on its own. Nodes that do not
+// vote are observers.
 
 // Configuration says who votes from a transaction on.
 type Configuration struct {
@@ -30,11 +30,11 @@ func configurationOf(version Zxid, command protocols.Reconfigure) Configuration 
 	return Configuration{Version: version, Members: command.Members, Disks: command.Disks}
 }
 
-// Electorate is a configuration, made ready to count by.
+// Electorate is a configuration prepared for counting votes.
 type Electorate struct {
 	Configuration Configuration
-	// Voters names by position the disk with which a node votes, or noDisk; Quorum is how
-	// many are a majority, 0 stands for no configuration.
+	// Voters gives, by position, the disk a node votes with, or noDisk. Quorum is the size
+	// of a majority; 0 means no configuration.
 	Voters []Disk
 	Quorum int
 }
@@ -80,7 +80,7 @@ func (n *Node) electorate(c Configuration) Electorate {
 	return e
 }
 
-// has reports whether a node votes with the disk that it has.
+// has reports whether a node's current disk is its voting disk.
 func (e *Electorate) has(disks []Disk, position int) bool {
 	return e.Voters[position] == disks[position]
 }
@@ -113,8 +113,8 @@ func (n *Node) member(position int) bool {
 	return n.Active.Voters[position] != noDisk || n.Pending.Quorum > 0 && n.Pending.Voters[position] != noDisk
 }
 
-// eligible reports whether this node may be elected: a member with the disk that has a vote, and
-// a whole log.
+// eligible reports whether this node may be elected: it is a member with its voting disk
+// and an intact log.
 func (n *Node) eligible() bool {
 	return n.Had == 0 && (n.Active.Voters[n.Position] == n.Serial ||
 		n.Pending.Quorum > 0 && n.Pending.Voters[n.Position] == n.Serial)
@@ -125,7 +125,7 @@ func (n *Node) Repaired() bool {
 	return !n.Halted && n.Had == 0 && (!n.member(n.Position) || n.Active.has(n.Disks, n.Position))
 }
 
-// presume takes the members to have the disks with which they vote, until they are heard.
+// presume assumes that members have their voting disks until they are heard from.
 func (n *Node) presume() {
 	for _, e := range []*Electorate{&n.Active, &n.Pending} {
 		for p, disk := range e.Voters {
@@ -137,7 +137,7 @@ func (n *Node) presume() {
 	n.identify()
 }
 
-// tellLost says once if no quorum can be until lost disks are back, and whose they are.
+// tellLost reports, once, that no quorum can form until lost disks return, and whose they are.
 func (n *Node) tellLost(out *protocols.Effects) {
 	lost := !n.quorum(func(int) bool { return true })
 	if lost && !n.Bereft {
@@ -152,7 +152,7 @@ func (n *Node) tellLost(out *protocols.Effects) {
 	n.Bereft = lost
 }
 
-// identify has the node go by its disk, as that is now.
+// identify sets the node's identity from its current disk.
 func (n *Node) identify() {
 	n.Disks[n.Position] = n.Serial
 	if n.Had == unknown {
@@ -208,14 +208,13 @@ func (n *Node) activate(c Configuration, out *protocols.Effects) {
 	})
 }
 
-// Reconfiguration must never leave two quorums that know nothing of one another.
-// The command is a transaction like others; it is refused while another is
-// pending, and unless a quorum of the new members is connected and synchronized,
-// so that they can go on at once, and each was heard. From it on commits need a quorum of the old and
-// one of the new members. The leader tells that it is committed
-// by COMMITANDACTIVATE and INFORMANDACTIVATE.
+// Reconfiguration must never leave two quorums that know nothing of each other. The command
+// is an ordinary transaction. It is refused while another is pending, and unless each new
+// member has been heard from and a quorum of them is connected and synchronized, so that
+// they can go on at once. From then on, commits need a quorum of both the old and the new
+// members. The leader announces its commit with COMMITANDACTIVATE and INFORMANDACTIVATE.
 
-// reconfigure proposes new members. If that cannot be it returns the reason.
+// reconfigure proposes new members. If it cannot, it returns the reason.
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	g := &n.Leading
 	switch {
@@ -244,8 +243,8 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	return ""
 }
 
-// enlist sends a learner that is to vote from now on, and so to get proposals, those that are
-// not committed yet.
+// enlist sends the uncommitted proposals to a learner that will vote, and so get proposals,
+// from now on.
 func (n *Node) enlist(position int, out *protocols.Effects) {
 	g := &n.Leading
 	for _, entry := range n.History.between(g.Learners[position].Sent, n.History.last()) {
@@ -253,8 +252,8 @@ func (n *Node) enlist(position int, out *protocols.Effects) {
 	}
 }
 
-// disksOf returns the disks with which nodes are to vote: those that they have, but of members
-// that are not synchronized the ones with which they voted.
+// disksOf returns the disks that nodes will vote with: their current ones or, for members
+// that are not synchronized, the ones they voted with before.
 func (n *Node) disksOf(members []protocols.NodeID) []uint64 {
 	disks := make([]uint64, len(members))
 	for i, id := range members {
@@ -267,20 +266,20 @@ func (n *Node) disksOf(members []protocols.NodeID) []uint64 {
 	return disks
 }
 
-// A member whose disk was lost must not vote with the empty one that took its place: it
-// has forgotten what it promised and acknowledged, and with its help a quorum could form
-// that has not got what was committed (ZOOKEEPER-261). Nor can it know when that would do no
-// harm. So who votes is a disk rather than a name (as in Apache Kafka, KIP-853): with
-// another the node is an observer until a configuration that names it is committed,
-// by a quorum of the disks that were there before. What the lost disk vowed goes on to
-// count for whoever heard it, like that of a node which never comes back.
+// A member whose disk was lost must not vote with the empty replacement: it has forgotten
+// what it promised and acknowledged, and could help form a quorum that lacks committed
+// transactions (ZOOKEEPER-261). Nor can it know when voting would be harmless. So a voter
+// is a disk rather than a name (as in Apache Kafka, KIP-853): with a different disk the
+// node is an observer until a configuration that names it is committed by a quorum of the
+// earlier disks. The lost disk's promises still count for any node that heard them, like
+// those of a node that never comes back.
 //
-// If a majority of the disks is lost, nobody can tell what was committed, nor whether the
-// disks come back: one that is not mounted looks like one that is lost. So the members wait
-// for them. To go on without is an operator's decision, and makes a new cluster.
+// If a majority of the disks is lost, nobody can tell what was committed, or whether the
+// disks will return: an unmounted disk looks like a lost one. So the members wait for them.
+// Going on without them is an operator's decision, and creates a new cluster.
 
-// readmit proposes that members vote with the disks that they have now, if one that has
-// another is synchronized.
+// readmit proposes that members vote with their current disks, if a member whose disk has
+// changed is synchronized.
 func (n *Node) readmit(out *protocols.Effects) {
 	if n.Phase != Broadcast || n.closing() {
 		return
@@ -307,7 +306,7 @@ func (n *Node) pendingIs(w Write) bool {
 	return transaction.Client == w.Client && transaction.Request == w.Request
 }
 
-// commitPending commits all up to the pending configuration, which then is active.
+// commitPending commits everything up to the pending configuration, which becomes active.
 func (n *Node) commitPending(out *protocols.Effects) {
 	g := &n.Leading
 	g.Committed = n.Pending.Configuration.Version
@@ -329,7 +328,7 @@ func (n *Node) takeLearnerRole(out *protocols.Effects) {
 	}
 }
 
-// atLearner: the learner lets go of a request that the leader does not propose.
+// atLearner: the learner drops a request that the leader will not propose.
 func (m Refused) atLearner(n *Node, out *protocols.Effects) {
 	at := slices.IndexFunc(n.Writes, func(w Write) bool {
 		return w.Client == m.Client && w.Request == m.Request

@@ -7,10 +7,9 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Every message names what it belongs to, so that what is left over from an
-// earlier role or attempt is recognised: a notification its round, CLOSE and
-// FOLLOWERINFO the attempt, the others the epoch or both. The comments give the
-// names of ZooKeeper's packets.
+// Every message names what it belongs to, so that leftovers from an earlier role or attempt
+// are recognised: a notification names its round, CLOSE and FOLLOWERINFO the attempt, and
+// the others the epoch or both. The comments give the names of ZooKeeper's packets.
 
 // Notification is a vote of fast leader election.
 type Notification struct {
@@ -19,8 +18,8 @@ type Notification struct {
 	// State is the sender's role.
 	State Role
 	Vote  Vote
-	// Configuration is the sender's active one, zero if that is still the one
-	// that the ensemble began with. Seen is the version of the last in its log.
+	// Configuration is the sender's active one, or zero if that is still the ensemble's
+	// initial one. Seen is the version of the last configuration in its log.
 	Configuration Configuration
 	Seen          Zxid
 }
@@ -29,12 +28,12 @@ type Notification struct {
 type Vote struct {
 	// Leader is 0 in the vote of a node that does not count.
 	Leader protocols.NodeID
-	// Zxid is the last of the proposed leader's log.
+	// Zxid is the last zxid in the proposed leader's log.
 	Zxid Zxid
 	// Round is the election's number (logical clock).
 	Round uint64
-	// PeerEpoch is the proposed leader's current epoch; of an established
-	// epoch, that epoch.
+	// PeerEpoch is the proposed leader's current epoch or, once an epoch is established,
+	// that epoch.
 	PeerEpoch Epoch
 }
 
@@ -59,8 +58,8 @@ type LeaderInfo struct {
 	Epoch   Epoch
 }
 
-// AckEpoch (ACKEPOCH) tells that the sender goes behind Epoch no more, and how
-// long its history is.
+// AckEpoch (ACKEPOCH) promises that the sender will not go back before Epoch, and reports
+// the length of its history.
 type AckEpoch struct {
 	Attempt uint64
 	Epoch   Epoch
@@ -69,7 +68,7 @@ type AckEpoch struct {
 	Counted      bool
 	CurrentEpoch Epoch
 	LastZxid     Zxid
-	// Had is that of Node: the leader must have that, too.
+	// Had is Node's Had: the leader must have that much, too.
 	Had Zxid
 	// Diverged asks for SNAP.
 	Diverged bool
@@ -79,7 +78,7 @@ type AckEpoch struct {
 type Diff struct {
 	Attempt uint64
 	Epoch   Epoch
-	// Zxid is the end of the follower's log, Nonce its own in the leader's.
+	// Zxid is the end of the follower's log; Nonce is its nonce in the leader's log.
 	Zxid  Zxid
 	Nonce protocols.Nonce
 }
@@ -87,8 +86,8 @@ type Diff struct {
 // Trunc (TRUNC) tells a follower to cut its log after Zxid; proposals follow.
 type Trunc Diff
 
-// Snap (SNAP) tells a follower that the whole state comes, in parts, and takes
-// the place of its log; proposals follow.
+// Snap (SNAP) tells a follower that the whole state is coming, in parts, to replace its
+// log; proposals follow.
 type Snap struct {
 	Attempt uint64
 	Epoch   Epoch
@@ -123,8 +122,8 @@ type NewLeader struct {
 	Zxid Zxid
 }
 
-// AckNewLeader (ACK of NEWLEADER) tells that the history is on the sender's
-// disk, and then Epoch as its current epoch. Zxid is the last on that disk.
+// AckNewLeader (ACK of NEWLEADER) reports that the sender has written the history to disk,
+// and then Epoch as its current epoch. Zxid is the last zxid on that disk.
 type AckNewLeader struct {
 	// Disk is the sender's, which is not damaged any more, see Node.Disks.
 	Disk    Disk
@@ -133,8 +132,7 @@ type AckNewLeader struct {
 	Zxid    Zxid
 }
 
-// UpToDate (UPTODATE) tells that the epoch is established and the follower may
-// serve.
+// UpToDate (UPTODATE) announces that the epoch is established and the follower may serve.
 type UpToDate struct {
 	Attempt uint64
 	Epoch   Epoch
@@ -151,10 +149,10 @@ type Propose struct {
 	Transaction protocols.Record
 }
 
-// Ack (ACK) tells that the sender has everything up to Zxid on disk.
+// Ack (ACK) reports that the sender has everything up to Zxid on disk.
 type Ack Commit
 
-// Commit (COMMIT) tells that everything up to Zxid is committed.
+// Commit (COMMIT) announces that everything up to Zxid is committed.
 type Commit struct {
 	Epoch Epoch
 	Zxid  Zxid
@@ -163,7 +161,7 @@ type Commit struct {
 // CommitAndActivate (COMMITANDACTIVATE) is the Commit of a configuration.
 type CommitAndActivate Commit
 
-// Inform (INFORM) carries a transaction that is committed to an observer.
+// Inform (INFORM) carries a committed transaction to an observer.
 type Inform struct {
 	Epoch Epoch
 	// Transaction is a Transaction, see Propose.
@@ -173,8 +171,8 @@ type Inform struct {
 // InformAndActivate (INFORMANDACTIVATE) is the Inform of a configuration.
 type InformAndActivate Inform
 
-// HandOver tells that all of the epoch is committed, and who is to lead the next.
-// It does what the designated leader in ZooKeeper's COMMITANDACTIVATE does.
+// HandOver announces that the whole epoch is committed, and names the next leader. It plays
+// the role of the designated leader in ZooKeeper's COMMITANDACTIVATE.
 type HandOver struct {
 	Epoch  Epoch
 	Leader protocols.NodeID
@@ -186,12 +184,12 @@ type Ping struct {
 	Round uint64
 }
 
-// Pong (the answer to PING) tells that the sender got the ping of Round while
-// it followed in Epoch.
+// Pong (the answer to PING) confirms that the sender got the ping of Round while following
+// in Epoch.
 type Pong Ping
 
-// Touch tells of clients that the sender heard and the leader did not. In ZooKeeper
-// the answer to PING does.
+// Touch lists clients that the sender heard from and the leader did not. In ZooKeeper the
+// answer to PING does this.
 type Touch struct {
 	Epoch   Epoch
 	Clients []protocols.ClientID
@@ -217,7 +215,7 @@ type Refused struct {
 // ReadIndex (SYNC, to the leader) asks how far to apply before a read.
 type ReadIndex struct {
 	Epoch Epoch
-	// Client asks; the leader takes it for a sign of life.
+	// Client is the asker; the leader counts this as a sign of life.
 	Client protocols.ClientID
 	Number uint64
 }
@@ -289,8 +287,8 @@ func metaOf(disk protocols.Disk) Meta {
 	return meta
 }
 
-// continues reports whether the log on disk goes on from where the snapshot says.
-// What is before, a crash may have left there.
+// continues reports whether the log on disk continues from where the snapshot says. A crash
+// may have left earlier records there.
 func continues(disk protocols.Disk) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	if len(disk.Log) == 0 {
@@ -345,6 +343,6 @@ func (z Zxid) follows(last Zxid) bool {
 	return z > last && z.Counter() == 1
 }
 
-// Advises implements protocols.Advisory: an election only picks, whoever is picked
-// has yet to find a quorum (election.go).
+// Advises implements protocols.Advisory: an election only picks a node, which has yet to
+// find a quorum (election.go).
 func (Notification) Advises() {}

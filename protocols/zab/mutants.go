@@ -92,8 +92,8 @@ check: {from: 10500ms}
 		Error:    "the accepted epoch, which is the vote for a leader, is never written to disk",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: f.p and f.a are kept on stable storage",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		// The first election is at stake: votes arrive in any order, for a run with the fewest of
-		// them, and twice a node waits no longer for the vote of one that is down.
+		// This concerns the first election: votes arrive in any order, to get a run with the fewest
+		// of them, and twice a node stops waiting for the vote of one that is down.
 		World: protocols.World{Breaks: "force-order", Steps: 6, Set: protocols.Settings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(forgetAcceptedEpoch),
 	},
@@ -126,7 +126,7 @@ check: {from: 9s, losses: 1, idle: 2, fires: finalize}
 	},
 }
 
-// takeCopyForWhole has a node vote with any disk on which there is something.
+// takeCopyForWhole makes a node vote with any non-empty disk.
 func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
 	if recovered, boots := event.(protocols.Recovered); boots && !recovered.Disk.Blank() {
 		recovered.Disk.Serial = 0
@@ -135,9 +135,9 @@ func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
 	return event
 }
 
-// appendsOfFollowers lets a follower take what it appends to its log for durable as soon
-// as the write is asked for. It lies about the log alone: a write of metadata or of a
-// snapshot, and whatever is asked for while one is under way, is waited for.
+// appendsOfFollowers makes a follower treat a log append as durable as soon as the write is
+// requested. It lies only about the log: it still waits for a write of metadata or of a
+// snapshot, and for anything requested while one is under way.
 func appendsOfFollowers(m *protocols.Mutated, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
@@ -148,8 +148,8 @@ func truncateMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	mutant.Rewrite(*effects, mutant.Omits[protocols.CutTail])
 }
 
-// writeAfterTruncating has the writer of the log still run when the next role cuts the
-// log: it writes the last transaction of the old role after the cut.
+// writeAfterTruncating leaves the log writer running when the next role cuts the log: it
+// writes the old role's last transaction after the cut.
 func writeAfterTruncating(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
 	trunc, truncates := received.Message.(Trunc)
@@ -170,8 +170,8 @@ func writeAfterTruncating(m *protocols.Mutated, now time.Duration, event protoco
 	}
 }
 
-// keepSnapInMemory has a follower take over a snapshot that it was sent, and go on before
-// that is on its disk.
+// keepSnapInMemory makes a follower adopt a snapshot it was sent, and go on before the
+// snapshot is on its disk.
 func keepSnapInMemory(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if n.Following.Stage != 0 && n.Following.Stage <= Adopting {
 		mutant.Rewrite(*effects, mutant.Omits[protocols.SaveSnapshot])
@@ -203,9 +203,9 @@ func forgetAcceptedEpoch(_ *Node, _ protocols.Event, effects *protocols.Effects)
 	mutant.RewriteMeta(*effects, func(meta *Meta) { meta.AcceptedEpoch = meta.CurrentEpoch })
 }
 
-// orphan is a scenario in which n3 has led, and is down with a transaction in its log that
-// the next leader, who has another, lacks. What follows it is how often a node crashes
-// then.
+// orphan is a scenario in which n3, a former leader, is down with a logged transaction that
+// the next leader lacks, having a different one. The text appended to it says how often a
+// node then crashes.
 const orphan = `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}

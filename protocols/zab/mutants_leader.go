@@ -56,7 +56,7 @@ check: {from: 6s, crashes: 2, fires: finalize, timers: 2}
 		Error:    "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
-		// What clients see of it within these bounds is right: what is wrong is the step.
+		// Within these bounds clients see nothing wrong: the step itself is wrong.
 		World: protocols.World{Breaks: "refines-zab-spec", Steps: 9, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
@@ -71,7 +71,7 @@ check: {from: 8s, refine: "on"}
 		Source:   "ZOOKEEPER-1277",
 		Scenario: "zab-rollover", Seeds: 1000, Seed: 8,
 		Torture: "zab-rollover",
-		// The second write is one of the next epoch, broadcast before the first is delivered.
+		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
 		World: protocols.World{Breaks: "primary-integrity", Steps: 4, Scenario: `
 parameters: {counterMax: 1}
 clients: [{at: n3}, {at: n3}]
@@ -102,8 +102,8 @@ check: {from: 9s}
 		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
 		Scenario: "zab-restarts", Seeds: 1000, Seed: 1,
 		Torture: "zab-late-answers",
-		// n3 has asked whether it is still followed, and n1's answer is on its way when it is
-		// cut off. The two others have given it up, and follow n2.
+		// n3 has asked whether it is still followed, and n1's answer is in flight when it
+		// is cut off. The other two have given up on it and follow n2.
 		World: protocols.World{Breaks: "linearizable", Steps: 8, Scenario: `
 parameters: {syncLimit: 1}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
@@ -126,8 +126,8 @@ check: {from: 14s, clients: 2}
 	},
 }
 
-// keepOrphan has a follower keep its whole log (DIFF), though the end of that is not in
-// the leader's.
+// keepOrphan makes a follower keep its whole log (DIFF), although its tail is not in the
+// leader's log.
 func keepOrphan(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i, effect := range *effects {
 		send, _ := effect.(protocols.Send)
@@ -174,9 +174,9 @@ func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	}
 }
 
-// snapBehindNewLeader has a leader fix what a snapshot and NEWLEADER stand for before it
-// takes the snapshot's state from what it saved: what comes between the two it never
-// sends.
+// snapBehindNewLeader makes a leader fix what a snapshot and NEWLEADER cover before it
+// takes the snapshot's state from what it saved: it never sends the transactions in
+// between.
 func snapBehindNewLeader(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 	for i := 0; i < len(*effects); i++ {
 		send, _ := (*effects)[i].(protocols.Send)
@@ -224,8 +224,8 @@ func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out
 	if n.Role != LeadingFollowers || n.Leading.Counter <= most {
 		return
 	}
-	// move gives a transaction whose counter is too high the zxid that comes of
-	// counting on.
+	// move gives a transaction whose counter is too high the zxid that further counting
+	// would reach.
 	move := func(record protocols.Record) protocols.Record {
 		t, ok := record.(Transaction)
 		if !ok {
@@ -263,11 +263,11 @@ func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out
 	}
 }
 
-// proposeEarly has a leader send its proposals to all that have connected, those
-// included that have not yet acknowledged the epoch, and a follower log what comes
-// while it is still accepting the epoch. It then acknowledges the epoch with a log
-// whose end the leader knows, and whose middle is missing: the leader takes the log
-// for the beginning of its own and sends what comes after.
+// proposeEarly makes a leader send its proposals to all connected nodes, even those that
+// have not yet acknowledged the epoch, and makes a follower log them while it is still
+// accepting the epoch. The follower then acknowledges the epoch with a log whose end the
+// leader knows but whose middle is missing: the leader mistakes it for a prefix of its own
+// log and sends the rest.
 func proposeEarly(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n, ok := m.Inner.(*Node)
 	received, _ := event.(protocols.Received)

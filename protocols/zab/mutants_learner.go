@@ -36,8 +36,8 @@ check: {from: 7s, disks: any}
 		Error:    "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		// It costs progress alone: the leader refuses the early acknowledgement, and the
-		// follower begins anew, each time under another number. What is wrong is the step.
+		// Only progress suffers: the leader refuses the early acknowledgement, and the
+		// follower starts over, each time under a new number. The step itself is wrong.
 		World: protocols.World{Breaks: "refines-zab-spec", Steps: 11, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
@@ -156,9 +156,9 @@ func serveUnapplied(m *protocols.Mutated, now time.Duration, event protocols.Eve
 	}
 }
 
-// overlookCommits has a follower take the transactions of its history for the past once
-// NEWLEADER has come: a COMMIT before UPTODATE finds none that it belongs to, and is only
-// counted. They are applied when the next COMMIT passes over them.
+// overlookCommits makes a follower treat the transactions of its history as past once
+// NEWLEADER has arrived: a COMMIT before UPTODATE finds no matching transaction, and is
+// only counted. They are applied when the next COMMIT covers them.
 func overlookCommits(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n, ok := m.Inner.(*Node)
 	received, _ := event.(protocols.Received)
@@ -191,8 +191,8 @@ func overlookCommits(m *protocols.Mutated, now time.Duration, event protocols.Ev
 	m.Inner.Step(now, event, out)
 }
 
-// keepMemory has a node keep its state when it looks for a leader, and take the end of
-// its log, which it has not applied, for a part of it.
+// keepMemory makes a node keep its state when it looks for a leader, and treat the
+// unapplied tail of its log as part of that state.
 func keepMemory(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n, ok := m.Inner.(*Node)
 	if !ok {

@@ -13,7 +13,7 @@ const (
 	Left protocols.NoteKind = "left"
 	// Elected: fast leader election ended; Slot is the node that it picked.
 	Elected protocols.NoteKind = "elected"
-	// Mended: what was damaged of the log came back from peers.
+	// Mended: the damaged part of the log was restored from peers.
 	Mended protocols.NoteKind = "mended"
 )
 
@@ -24,8 +24,8 @@ const (
 	timerTick         = "tick"         // heartbeats and time-outs
 )
 
-// Step implements protocols.Node. Time passes for Zab only in timers: of the clock it makes but
-// a nonce.
+// Step implements protocols.Node. Zab sees time only through timers; it uses the clock only
+// to make a nonce.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -48,7 +48,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		g.Nonce = protocols.Nonce(now)
 	}
 	if n.Unknown != 0 && !n.Halted {
-		// It could neither count that one's votes nor reach it.
+		// It could neither count that member's votes nor reach it.
 		n.halt(fmt.Sprintf("node %d is a member, but this node does not know its address: add it to the peers", n.Unknown), out)
 	}
 	if !n.Halted {
@@ -56,9 +56,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-// What nodes send one another tells what becomes of it where it arrives. What
-// belongs to an attempt to follow, or to what comes of it, names the epoch and,
-// until the learner serves, the attempt, which else is 0.
+// Each message between nodes defines how it is handled on arrival. A message that belongs
+// to an attempt to follow, or results from one, names the epoch and, until the learner
+// serves, the attempt; otherwise the attempt is 0.
 type (
 	// fromLeader is a message that a leader sends to a learner.
 	fromLeader interface {
@@ -70,7 +70,7 @@ type (
 		of() (epoch Epoch, attempt uint64)
 		atLeader(n *Node, position int, out *protocols.Effects)
 	}
-	// fromAnybody is one of those that come before, or end an attempt.
+	// fromAnybody is a message that precedes or ends an attempt.
 	fromAnybody interface {
 		arrive(n *Node, position int, out *protocols.Effects)
 	}

@@ -53,10 +53,10 @@ func Protocol() protocols.Protocol {
 	}
 }
 
-// milestones are the roles, the ways of synchronization and the reasons to look
-// again that faults alone lead to. Two of these are not among them, for no sweep
-// has come to them yet: that a follower accepted a higher epoch than its leader's,
-// or the leader's is behind what it accepted. This package's tests have both.
+// milestones are the roles, the synchronization methods and the reasons to look again that
+// faults alone lead to. Two reasons are left out because no sweep has reached them yet: a
+// follower accepted a higher epoch than its leader's, or the leader's epoch is behind the
+// one it accepted. This package's tests cover both.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.Lost),

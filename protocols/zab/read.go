@@ -55,7 +55,7 @@ func (n *Node) onRead(e protocols.Requested, result protocols.Result, out *proto
 	}
 }
 
-// askReadIndex asks for the index of a read, and of all before it.
+// askReadIndex asks for the read index of a read and all earlier ones.
 func (n *Node) askReadIndex(read Read, out *protocols.Effects) {
 	if n.Role == LeadingFollowers {
 		n.hear(read.Client)
@@ -115,8 +115,8 @@ func (m Pong) atLeader(n *Node, position int, out *protocols.Effects) {
 	n.confirmRound(out)
 }
 
-// confirmRound finds the last round that a quorum answered, and lets go of the
-// reads that it confirms. If others wait it begins the next round.
+// confirmRound finds the last round that a quorum answered, and releases the reads it
+// confirms. If others are waiting, it begins the next round.
 func (n *Node) confirmRound(out *protocols.Effects) {
 	g := &n.Leading
 	for i := range g.Learners {

@@ -7,10 +7,9 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Recovery must take up the promises and the history that the disk kept, and
-// nothing else: what is not on disk was never vowed. It delivers nothing beyond
-// the snapshot. The end of the log may be uncommitted, and only an established
-// leader can tell.
+// Recovery must restore the promises and the history that the disk kept, and nothing else:
+// anything not on disk was never promised. It delivers nothing beyond the snapshot. The end
+// of the log may be uncommitted, and only an established leader can tell.
 
 // onRecovered begins a life.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
@@ -25,8 +24,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 	n.Serial = Disk(disk.Serial)
 	if disk.MetaDamaged {
-		// Which epochs it accepted and how many lives it had nobody can
-		// tell it.
+		// Nobody can tell it which epochs it accepted or how often it booted.
 		return disk.Unreadable()
 	}
 	if disk.Meta != nil {
@@ -71,11 +69,11 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 	return why
 }
 
-// readable returns the records that continue the snapshot's base. What is before them has to
-// be cut off the disk (before cutHead): a crash left it between the writes of a snapshot and of
-// the cut. What follows from a damaged record on becomes Torn, unless
-// the snapshot stands for what the damaged records said: to go on with a hole would be to vote,
-// and perhaps lead, without what was acknowledged.
+// readable returns the records that continue from the snapshot's base. Earlier records must
+// be cut from the disk (before cutHead): a crash between writing a snapshot and the cut
+// left them there. Everything from a damaged record on becomes Torn, unless the snapshot
+// covers the damaged records: going on with a hole would mean voting, and perhaps leading,
+// without acknowledged transactions.
 func (n *Node) readable(disk protocols.Disk) (records []protocols.Record, cutHead uint64, ok bool) {
 	if disk.SnapshotDamaged { // the log does not begin anywhere
 		n.Torn = Torn{Records: append([]protocols.Record{nil}, disk.Log...), From: disk.First, Snapshot: true}

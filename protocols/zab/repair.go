@@ -8,32 +8,32 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// A record that cannot be read any more must not cost more than itself: if each of two of
-// three nodes has lost one, all that was committed is still there (Alagappan et al.,
-// "Protocol-aware recovery for consensus-based storage", FAST 2018). A zxid names a
-// transaction and the log before it. So whoever has the transaction behind the gap, or the one
-// numbered right before that, has just those that are missing.
+// An unreadable record must cost no more than that record: if two of three nodes have each
+// lost one, everything committed is still there (Alagappan et al., "Protocol-aware recovery
+// for consensus-based storage", FAST 2018). A zxid names a transaction and the log before
+// it. So any node that has the transaction after the gap, or the one numbered just before
+// that, has exactly the missing ones.
 //
-// Until its gaps are closed the node cannot lead, and its disk keeps all: what is behind a gap may be
-// all that is left of something committed. But it can tell how long its log was, as every record after
-// the first damaged one says so, and if there is none the epoch. So it backs, and counts for, a
-// leader that has as much: that one's history has all that the node ever acknowledged. From then on
-// the log may be cut, for the node goes on to ask for as much (Meta.Had). Only if nobody can tell how long it
-// was its vote does not count until a leader has given it a whole history.
+// Until its gaps are closed the node cannot lead, and its disk keeps everything: the records after a gap
+// may be the last copy of something committed. But it can tell how long its log was, from any record after
+// the first damaged one or, if there is none, from the epoch. So it backs, and counts for, a leader that
+// has at least as much: that leader's history has everything the node ever acknowledged. From then on the
+// log may be cut, because the node still demands that much (Meta.Had). Only if the log's length is unknown
+// is its vote ignored, until a leader has given it a whole history.
 
 // Torn is the end of a log that cannot be read as a whole.
 type Torn struct {
-	// Records are what the disk has from index From on, nil where it is damaged. There are
-	// none if nothing behind the first damaged one can be read.
+	// Records are the disk's records from index From on, nil where damaged. There are none
+	// if nothing after the first damaged one is readable.
 	Records []protocols.Record
 	From    uint64
 	// After is the last transaction before them.
 	After Zxid
-	// Snapshot: it is the snapshot that is damaged, and others alone can use the log.
+	// Snapshot: the snapshot is damaged, and only other nodes can use the log.
 	Snapshot bool
 }
 
-// Mend asks for the Count transactions right before one.
+// Mend asks for the Count transactions just before a given one.
 type Mend struct {
 	Before Zxid
 	Count  int
@@ -46,8 +46,8 @@ type Missing struct {
 	Transactions []protocols.Record
 }
 
-// gap returns where the first damaged records are, and the transaction that follows, or would
-// if the log went on; that is 0 if it cannot be told, and from is the end if there are none.
+// gap returns the range of the first damaged records and the transaction that follows, or would if
+// the log went on. before is 0 if unknown, and from is the end if no record is damaged.
 func (n *Node) gap() (from, to int, before Zxid) {
 	records := n.Torn.Records
 	for from < len(records) && records[from] != nil {
@@ -87,8 +87,8 @@ func (m Mend) arrive(n *Node, position int, out *protocols.Effects) {
 	out.Send(n.Nodes[position], Missing{Before: m.Before, Transactions: n.rightBefore(m.Before, m.Count)})
 }
 
-// rightBefore returns so many transactions right before one, nil if the node does not surely
-// have them.
+// rightBefore returns the count transactions just before next, or nil if the node is not
+// sure it has them.
 func (n *Node) rightBefore(next Zxid, count int) []protocols.Record {
 	var log []protocols.Record
 	for _, entry := range n.History.Entries {
@@ -112,14 +112,14 @@ func (n *Node) rightBefore(next Zxid, count int) []protocols.Record {
 	return log[end-count : end]
 }
 
-// zxidOfRecord returns a transaction's, 0 if the record cannot be read.
+// zxidOfRecord returns a record's zxid, or 0 if the record is unreadable.
 func zxidOfRecord(record protocols.Record) Zxid {
 	transaction, _ := record.(Transaction)
 	return transaction.Zxid
 }
 
-// askForRest asks a node whose log is damaged, and went further than this one's in the same epoch, for
-// the end of it: this one may lead then.
+// askForRest requests the log's tail from a node whose log is damaged and went further than
+// this one's in the same epoch; this node may then lead.
 func (n *Node) askForRest(position int, had Vote, out *protocols.Effects) {
 	last := n.History.last()
 	if had.PeerEpoch != n.CurrentEpoch || had.Zxid.Epoch() != n.CurrentEpoch || had.Zxid <= last {
@@ -132,8 +132,8 @@ func (n *Node) askForRest(position int, had Vote, out *protocols.Effects) {
 	out.Send(n.Nodes[position], Mend{Before: had.Zxid + 1, Count: int(count)})
 }
 
-// takeRest takes up what it asked for, as if the leader of the epoch had sent it: each transaction
-// must be of this epoch, and the next.
+// takeRest accepts the requested records as if the epoch's leader had sent them: each
+// transaction must be the next one in this epoch.
 func (n *Node) takeRest(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
@@ -185,7 +185,7 @@ func (n *Node) knit(out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: Mended, Slot: uint64(n.History.last())})
 }
 
-// letGo cuts off the log on disk what was torn, since a leader has what matters of it.
+// letGo cuts the torn part off the log on disk, since a leader has all of it that matters.
 func (n *Node) letGo() {
 	if n.Torn.Records == nil {
 		return
@@ -199,10 +199,10 @@ func (n *Node) letGo() {
 	n.identify()
 }
 
-// unknown stands for the end of a log that nobody can tell.
+// unknown stands for a log end that cannot be determined.
 const unknown Zxid = math.MaxUint64
 
-// end returns the last transaction that a torn log had at most, or unknown.
+// end returns the last transaction that a torn log can have had, or unknown.
 func (n *Node) end() Zxid {
 	records, last := n.Torn.Records, n.Torn.After
 	whole := len(records)
@@ -218,7 +218,7 @@ func (n *Node) end() Zxid {
 	return last + Zxid(len(records)-whole)
 }
 
-// regain takes note of a log that has all again that it had.
+// regain records that the log again has everything it had.
 func (n *Node) regain() {
 	if n.Torn.Records == nil && n.Had <= n.History.last() {
 		n.Had = 0

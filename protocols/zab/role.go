@@ -2,9 +2,9 @@ package zab
 
 import "quorumlab/protocols"
 
-// A change of role must leave nothing of the old one behind: both ends of every
-// attempt learn that it is over, clients hear of what surely did not happen, and
-// of the rest nothing.
+// A change of role must leave nothing of the old one behind: both ends of every attempt
+// learn that it is over, and clients are told only about requests that certainly had no
+// effect.
 
 // look gives up whatever the node was doing, and begins an election.
 func (n *Node) look(why string, out *protocols.Effects) {
@@ -50,7 +50,7 @@ func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	n.introduce(out)
 }
 
-// lead takes up the role of a leader, to begin with of an unknown epoch.
+// lead takes up the role of a leader, at first of an unknown epoch.
 func (n *Node) lead(out *protocols.Effects) {
 	n.Role = LeadingFollowers
 	n.Phase = Discovery
@@ -69,8 +69,8 @@ func (n *Node) lead(out *protocols.Effects) {
 }
 
 func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
-	// A vote that may be lost is sent again by the timeout; at once would be
-	// a busy loop while the peer is away.
+	// A possibly lost vote is resent on timeout; resending at once would be a busy loop
+	// while the peer is away.
 	if position, ok := n.lookup(peer); ok {
 		n.onGone(position, func(uint64) bool { return true }, "the link to the leader broke", out)
 	}
@@ -111,9 +111,9 @@ func (n *Node) drop(position int, out *protocols.Effects) {
 	n.needQuorum(out)
 }
 
-// needQuorum has a leader whose epoch is chosen give up as soon as too few are
-// connected that can help it to a quorum: the others look already, and cannot elect
-// without it.
+// needQuorum makes a leader whose epoch is chosen give up as soon as too few nodes are
+// connected to give it a quorum: the others are already looking, and cannot elect without
+// it.
 func (n *Node) needQuorum(out *protocols.Effects) {
 	if n.Leading.Epoch == 0 {
 		return
@@ -127,9 +127,9 @@ func (n *Node) needQuorum(out *protocols.Effects) {
 	}
 }
 
-// Contact must be noticed when it is lost: a leader that a quorum does not hear
-// must make room for another, and a follower must not wait for a dead leader.
-// Both count ticks of their own clock, which matters for liveness only.
+// Loss of contact must be noticed: a leader that a quorum does not hear must make room for
+// another, and a follower must not wait for a dead leader. Both count ticks of their own
+// clock, which matters only for liveness.
 
 // leaderOnTick is called every half tick. It sends heartbeats; on every other
 // call a tick has passed.
@@ -203,21 +203,20 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
 }
 
-// Hand-over must change the epoch, or the leader, without an election and
-// without waiting for a timeout: when the zxids of an epoch are used up, when the
-// leader is no longer a member, and when an operator wants another one. The leader stops proposing, commits what
-// is proposed, and names its successor, which is itself where it can be. All who
-// are told begin discovery with the successor as if they had elected it; whatever
-// goes wrong on the way ends in an election as always. Clients notice nothing but
-// a pause: what they ask meanwhile, and what was on its way to the old epoch, is
-// asked of the new one. (ZooKeeper names a successor when members change, and at
-// the end of the zxids lets timeouts do their work, ZOOKEEPER-1277.)
+// Hand-over must change the epoch, or the leader, without an election and without waiting
+// for a timeout: when an epoch's zxids are used up, when the leader is no longer a member,
+// and when an operator wants another leader. The leader stops proposing, commits its
+// proposals, and names its successor: itself, if possible. All notified nodes begin
+// discovery with the successor as if they had elected it; any failure on the way ends in an
+// election as usual. Clients notice only a pause: requests made meanwhile, and those on
+// their way to the old epoch, go to the new one. (ZooKeeper names a successor when members
+// change, and relies on timeouts when the zxids run out, ZOOKEEPER-1277.)
 
 // HandingOver is the kind of a Note: the leader of Term hands over to the node
 // Slot; Text says why.
 const HandingOver protocols.NoteKind = "handing-over"
 
-// closing reports whether the leader proposes nothing any more in its epoch.
+// closing reports whether the leader has stopped proposing in its epoch.
 func (n *Node) closing() bool {
 	return n.Leading.Counter >= n.Options.CounterMax || n.Leading.Successor != 0 ||
 		n.Pending.Quorum > 0 && !n.Pending.has(n.Disks, n.Position) || !n.Active.has(n.Disks, n.Position)
@@ -321,10 +320,10 @@ func (n *Node) succeed(epoch Epoch, leader protocols.NodeID, out *protocols.Effe
 	}
 }
 
-// resume asks anew, once the epoch after a handover is established, what clients
-// asked before. A write that was on its way may have been proposed in the old
-// epoch, and then is delivered by now, or it never will be. What is nobody's is
-// not repeated, for nobody could tell the two.
+// resume resubmits earlier client requests once the epoch after a handover is established.
+// A write in flight may have been proposed in the old epoch; if so, it has been delivered
+// by now or never will be. Anonymous requests are not repeated, since duplicates could not
+// be detected.
 func (n *Node) resume(out *protocols.Effects) {
 	if n.HandedOver == 0 {
 		return

@@ -12,23 +12,23 @@ import (
 // is its server id (sid).
 type Node struct {
 	Self protocols.NodeID
-	// Nodes holds all nodes in increasing order, Position the index of Self.
-	// Slices with an entry a node are indexed by position.
+	// Nodes holds all nodes in increasing order; Position is the index of Self. Slices with
+	// one entry per node are indexed by position.
 	Nodes    []protocols.NodeID
 	Position int
 	Options  Options
 
-	// Disks names by position the disk with which each node was heard last, and the own
-	// (protocols.Disk.Serial), damagedDisk or unknownDisk.
+	// Disks gives, by position, the disk each node was last heard with, including this
+	// node's own (protocols.Disk.Serial), or damagedDisk or unknownDisk.
 	Disks []Disk
 
-	// Active is the last configuration that is known to be committed,
-	// Pending a later one in the log, of which that is not known.
+	// Active is the last configuration known to be committed; Pending is a later one in the
+	// log, not yet known to be.
 	Active  Electorate
 	Pending Electorate
-	// Serial is that of the node's disk. Had is not 0 if the log lacks some of what it had: then
-	// it is the last of that, or unknown. Torn is what is behind the first damaged record, and may be
-	// mended (repair.go); once a leader is found that has it the log is cut there.
+	// Serial is the serial of the node's disk. Had is nonzero if the log has lost transactions: it
+	// is then the last one it had, or unknown. Torn is the part after the first damaged record, and
+	// may be mended (repair.go); once a leader that has it is found, the log is cut there.
 	Serial Disk
 	Had    Zxid
 	Torn   Torn
@@ -36,7 +36,7 @@ type Node struct {
 	// Diverged: the node's history is not the leader's, and will be replaced (diverged.go).
 	Diverged bool
 
-	// Bereft: the node has said that most disks which vote are lost.
+	// Bereft: the node has reported that most voting disks are lost.
 	Bereft bool
 
 	// Halted says that the node found its disk broken, or a member that is not among its
@@ -46,13 +46,12 @@ type Node struct {
 	Role    Role
 	Phase   Phase
 
-	// AcceptedEpoch is the highest epoch that this node promised not to go
-	// behind, CurrentEpoch that of the last leader whose history it adopted.
-	// The disk has them once Stable says so.
+	// AcceptedEpoch is the highest epoch that this node promised not to go below;
+	// CurrentEpoch is that of the last leader whose history it adopted. They are on disk
+	// once Stable says so.
 	AcceptedEpoch Epoch
 	CurrentEpoch  Epoch
-	// Life counts the node's boots, Attempts its attempts to join a leader in
-	// this one.
+	// Life counts the node's boots, Attempts its attempts to join a leader since boot.
 	Life     uint32
 	Attempts uint32
 
@@ -68,8 +67,8 @@ type Node struct {
 	// HandedOver is the epoch whose leader handed over, from then on until the
 	// next is established; else 0.
 	HandedOver Epoch
-	// Parked holds what nodes that already follow this one sent while it did
-	// not yet know that it leads, by position; Attempt 0 stands for nothing.
+	// Parked holds, by position, what this node's followers sent before it knew that it
+	// leads; Attempt 0 marks an empty entry.
 	Parked []FollowerInfo
 
 	Sessions machine.Sessions
@@ -78,10 +77,10 @@ type Node struct {
 	// it waits for; both in the order asked.
 	Writes []Write
 	Reads  []Read
-	// ReadsAsked numbers the reads of this life.
+	// ReadsAsked numbers the reads since boot.
 	ReadsAsked uint64
-	// Touched are clients heard since the last ping, of whom the leader does
-	// not learn by other messages.
+	// Touched are the clients heard since the last ping that no other message reports to
+	// the leader.
 	Touched []protocols.ClientID
 }
 
@@ -168,8 +167,7 @@ func (r Role) String() string {
 	return protocols.Word(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
-// Phase is how far a learner or leader has got in its epoch; of a looking node
-// it is 0.
+// Phase is how far a learner or leader has got in its epoch; it is 0 for a looking node.
 type Phase uint8
 
 // The phases.
@@ -200,7 +198,7 @@ type Following struct {
 	Await uint64
 	// How is the way the history was brought up to date.
 	How string
-	// Snap is the SNAP of which Parts come in.
+	// Snap is the SNAP whose Parts are arriving.
 	Snap  Snap
 	Parts machine.Assembly
 	// Committed is the highest zxid that the leader called committed.
@@ -216,7 +214,7 @@ type FollowerStage uint8
 
 // The stages of a follower.
 const (
-	// Connecting: the number of this life is not yet on disk.
+	// Connecting: the boot number is not yet on disk.
 	Connecting FollowerStage = iota + 1
 	// Introduced: FOLLOWERINFO is sent, LEADERINFO is to come.
 	Introduced
@@ -232,14 +230,14 @@ const (
 	Recording
 	// Adopting: currentEpoch is not yet on disk.
 	Adopting
-	// Adopted: NEWLEADER is acknowledged; Phase tells of UPTODATE.
+	// Adopted: NEWLEADER is acknowledged; Phase shows whether UPTODATE came.
 	Adopted
 )
 
 // Leading is what a leader knows of its epoch.
 type Leading struct {
-	// Epoch is 0 until a quorum has told which epochs it accepted; EpochSeen
-	// is the highest of those.
+	// Epoch is 0 until a quorum has reported its accepted epochs; EpochSeen is the highest
+	// of those.
 	Epoch     Epoch
 	EpochSeen Epoch
 	// Nonce is what the clock read when Epoch was chosen.
@@ -253,15 +251,15 @@ type Leading struct {
 	Promised     bool
 	Recorded     bool
 	Adopted      bool
-	// Learners has an entry a node, this one's own included.
+	// Learners has one entry per node, including this one.
 	Learners []Learner
 	// Counter is that of the last proposal, Committed the last zxid committed.
 	Counter   uint32
 	Committed Zxid
-	// Successor is who an operator wants to lead, 0 if nobody.
+	// Successor is the operator's choice of leader, or 0.
 	Successor protocols.NodeID
-	// HalfTicks counts the heartbeats, Since is the tick when the phase began, or
-	// a follower got on with a snapshot.
+	// HalfTicks counts the heartbeats; Since is the tick when the phase began or a follower
+	// made progress on a snapshot.
 	HalfTicks uint64
 	Since     uint64
 	// Round numbers the rounds of pings, Confirmed is the last that a quorum
@@ -270,8 +268,8 @@ type Leading struct {
 	Confirmed uint64
 	// Reads wait for a round of pings, in the order asked.
 	Reads []ReadWaiting
-	// Activity tells when clients were last heard. It is new with each epoch,
-	// so that a new leader gives every session its whole time.
+	// Activity records when clients were last heard. It is reset in each epoch, so that a
+	// new leader gives every session its full timeout.
 	Activity machine.Activity
 }
 
@@ -279,8 +277,8 @@ type Leading struct {
 type Learner struct {
 	Stage   LearnerStage
 	Attempt uint64
-	// LastZxid is the end of the learner's log when it promised, Diverged whether that is of
-	// no use.
+	// LastZxid is the end of the learner's log when it promised; Diverged says that this
+	// log is unusable.
 	LastZxid Zxid
 	Diverged bool
 	// Snap is the snapshot that it is getting, Chunks its parts that are still
@@ -289,12 +287,12 @@ type Learner struct {
 	Chunks []machine.Chunk
 	// Acked is the zxid up to which its log is known to be on its disk.
 	Acked Zxid
-	// Sent is, of an observer, the last transaction it was sent.
+	// Sent is the last transaction sent to an observer.
 	Sent Zxid
 	// Ponged is the last round of pings it answered.
 	Ponged uint64
-	// Joined and Deadline are ticks: when it connected, or got on with a
-	// snapshot, and until when it must be heard again.
+	// Joined and Deadline are ticks: when it connected or made progress on a snapshot, and
+	// by when it must be heard again.
 	Joined   uint64
 	Deadline uint64
 	// Due is a zxid that it must acknowledge by the tick DueTick.
@@ -319,8 +317,8 @@ const (
 	Invited
 	// Waiting: ACKEPOCH came; a quorum of them is awaited.
 	Waiting
-	// Ahead: so it is for one whose history is better than the leader's, but it does
-	// not help to the quorum.
+	// Ahead: the same, for a learner whose history is better than the leader's; it does not
+	// count toward the quorum.
 	Ahead
 	// Fetching: the parts of a snapshot are sent as it asks for them.
 	Fetching

@@ -5,24 +5,23 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Synchronization must make the follower's log equal to the leader's before the
-// follower says so, and must not let an epoch begin until a quorum did: history
-// on disk, then currentEpoch on disk, then ACK. In the other order a node with a
-// short log could win the next election by its epoch, and cut what was committed
-// (ZOOKEEPER-3911, 4643). Once a quorum acknowledged, the leader's whole initial
-// history is committed.
+// Synchronization must make the follower's log equal to the leader's before the follower
+// says so, and must not let an epoch begin until a quorum has said so: history on disk,
+// then currentEpoch on disk, then ACK. In the opposite order a node with a short log could
+// win the next election by its epoch, and cut committed transactions (ZOOKEEPER-3911,
+// 4643). Once a quorum has acknowledged, the leader's whole initial history is committed.
 //
-// Where the logs part is found from the end of the follower's log alone. A zxid
-// names one transaction and the log before it: its primary broadcast it on top
-// of its own initial history, and whoever logged it had adopted that. So if the
-// follower's last is in the leader's log, the follower's log is a prefix (DIFF).
-// Else let e be its epoch. That epoch was established, hence its initial history
-// is a prefix of the leader's log, and what follows there is of epoch e or later;
-// so the leader's last zxid below the follower's is where they part (TRUNC), if
-// the leader still has it. ZooKeeper resorts to a snapshot rather than cut across
-// an epoch's start; here the follower makes sure that it has the zxid it shall cut
-// after. A snapshot (SNAP) takes the place of a log that ends before the leader's
-// begins. So, with the leader's log from Base, exclusively, to its last:
+// The point where the logs diverge is found from the end of the follower's log alone. A
+// zxid names one transaction and the log before it: its primary broadcast it on top of its
+// own initial history, which any node that logged it had adopted. So if the follower's last
+// zxid is in the leader's log, the follower's log is a prefix (DIFF). Otherwise let e be
+// its epoch. That epoch was established, hence its initial history is a prefix of the
+// leader's log, and the rest of that log is from epoch e or later; so they diverge at the
+// leader's last zxid below the follower's (TRUNC), if the leader still has it. ZooKeeper
+// resorts to a snapshot rather than cut across an epoch's start; here the follower checks
+// that it has the zxid it must cut after. A snapshot (SNAP) replaces a log that ends before
+// the leader's begins. So, with the leader's log running from Base (exclusive) to its last
+// zxid:
 //
 //	the follower's last is    the leader sends
 //	the leader's last         DIFF
@@ -93,7 +92,7 @@ func (n *Node) sendSnapshot(position int, out *protocols.Effects) {
 	n.sendParts(position, n.Options.SnapWindow, out)
 }
 
-// sendParts sends the parts up to one, and after the last of all what comes then.
+// sendParts sends the parts up to upTo and, after the final part, whatever follows it.
 func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
 	for len(l.Chunks) > 0 && l.Chunks[0].Position <= upTo {
@@ -110,8 +109,8 @@ func (n *Node) sendParts(position int, upTo uint32, out *protocols.Effects) {
 // with parts of 64 KiB and ticks of 100 ms, 10 MB a second.
 const partsPerTick = 16
 
-// atLeader: the leader sends more parts. To get on with a long snapshot is worth more time, and
-// so is to write it: a quorum may be waiting for it.
+// atLeader: the leader sends more parts. Progress on a long snapshot earns more time, and
+// so does writing it: a quorum may be waiting for it.
 func (m SnapNext) atLeader(n *Node, position int, out *protocols.Effects) {
 	g := &n.Leading
 	l := &g.Learners[position]
@@ -219,8 +218,8 @@ func (m NewLeader) atLearner(n *Node, out *protocols.Effects) {
 	n.followerAdopt(out)
 }
 
-// followerAdopt takes over the leader's epoch once its history is on disk, and
-// says so once that is.
+// followerAdopt adopts the leader's epoch once its history is on disk, and acknowledges
+// once the epoch is too.
 func (n *Node) followerAdopt(out *protocols.Effects) {
 	f := &n.Following
 	if f.Stage == Recording && n.Stable.Durable >= f.Await {

@@ -2,12 +2,12 @@ package zookeeper
 
 import "quorumlab/protocols"
 
-// Audience tells what the clients of real servers see. They leave no records, so it goes by
-// what the servers hear from them and send.
+// Audience reports what the clients of real servers see. They leave no records, so it
+// relies on what the servers receive and send.
 //
-// What was sent need not have arrived. So each connection stands for itself, and begins with
-// the last change that the client says it has seen. Why a client is told of a change is not
-// known either: each is taken to want all.
+// A sent message may not have arrived. So each connection is treated separately, and begins
+// with the last change that the client says it has seen. Why a client is notified of a
+// change is also unknown: each is assumed to want all changes.
 type Audience struct {
 	connections map[connected]uint64
 	last        uint64
@@ -16,8 +16,8 @@ type Audience struct {
 // connected is a client's connection; the server gives its number to others later.
 type connected struct{ server, client protocols.NodeID }
 
-// Notes returns what a client would note of a message between it and a server, whoever sent it.
-// Their Term numbers the connection.
+// Notes returns the notes a client would make of a message between it and a server, in
+// either direction. Their Term numbers the connection.
 func (a *Audience) Notes(server, client protocols.NodeID, message protocols.Message) []protocols.Note {
 	at := connected{server, client}
 	switch m := message.(type) {

@@ -8,13 +8,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Client is a node that uses the service, from outside: people ask it for keys and values,
-// and it keeps them in znodes, as an application does: see Reading and Writing.
+// Client is a node that uses the service from outside. It takes requests for keys and
+// values and keeps them in znodes, as an application would; see Reading and Writing.
 type Client struct {
 	Session Session
 	// Stale has it read without a sync first.
 	Stale bool
-	// Errands are what it was asked and has not answered, in order.
+	// Errands are its unanswered requests, in order.
 	Errands []Errand
 }
 
@@ -83,7 +83,7 @@ func (c *Client) answered(now time.Duration, a *Answer, out *protocols.Effects) 
 	c.Errands = slices.Delete(c.Errands, at, at+1)
 }
 
-// lost begins anew what was only read. Of what was written nobody knows.
+// lost restarts what was only a read. The outcome of a write is unknown.
 func (c *Client) lost(l *Lost) {
 	for _, call := range l.Calls {
 		at := slices.IndexFunc(c.Errands, func(e Errand) bool { return e.Xid == call.Xid })

@@ -14,8 +14,8 @@ import (
 // Spec says where a server is, and whether it votes, as ZooKeeper's configurations do.
 type Spec struct {
 	ID protocols.NodeID
-	// Address is host:port:electionPort, or several such with | between them. Client is
-	// host:port, "" if that is told to nobody.
+	// Address is host:port:electionPort, or several of these separated by |. Client is
+	// host:port, or "" if it is not advertised.
 	Address, Client string
 	Observer        bool
 }
@@ -32,7 +32,7 @@ func (s Spec) String() string {
 	return fmt.Sprintf("server.%d=%s%s%s", s.ID, s.Address, role, client)
 }
 
-// ports returns all that nobody else may use. Port 0 is none.
+// ports returns the ports nobody else may use. Port 0 is none.
 func (s *Spec) ports() []string {
 	all := []string{s.Client}
 	for address := range strings.SplitSeq(s.Address, "|") {
@@ -81,7 +81,7 @@ func isPort(text string) bool {
 	return err == nil
 }
 
-// isAddress tells whether a text is host:port, with an IPv6 address in brackets.
+// isAddress reports whether a text is host:port, with an IPv6 address in brackets.
 func isAddress(text string) bool {
 	at := strings.LastIndexByte(text, ':')
 	if at <= 0 || !isPort(text[at+1:]) {
@@ -94,8 +94,8 @@ func isAddress(text string) bool {
 	return !strings.ContainsAny(host, ":|=; \n")
 }
 
-// parseSpecs reads specs that stand one a line, or with commas between them. It reports false if
-// one of them is none, or there are two of a server.
+// parseSpecs reads specs separated by newlines or commas. It reports false if one is
+// invalid or a server has two.
 func parseSpecs(text string) (all []Spec, ok bool) {
 	for part := range strings.FieldsFuncSeq(text, func(c rune) bool { return c == ',' || c == '\n' }) {
 		s, ok := parseSpec(part)
@@ -108,7 +108,7 @@ func parseSpecs(text string) (all []Spec, ok bool) {
 	return all, true
 }
 
-// textOf returns the text of a configuration, but for its version.
+// textOf returns the text of a configuration, without its version.
 func textOf(all []Spec) string {
 	var text strings.Builder
 	for _, s := range all {
@@ -117,7 +117,7 @@ func textOf(all []Spec) string {
 	return text.String()
 }
 
-// votersOf returns who votes by a configuration.
+// votersOf returns the voters of a configuration.
 func votersOf(all []Spec) (voters []protocols.NodeID) {
 	for _, s := range all {
 		if !s.Observer {

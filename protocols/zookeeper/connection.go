@@ -8,12 +8,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A client is answered in the order in which it asked, and each of its calls is executed
-// after those before it. A read is answered from the server's own tree as soon as nothing
-// of its connection is under way. If a write comes behind a read that still waits, both go
-// through the log: executed later, the read would see what the client wrote after it. What is
-// about watches cannot, and a list is not worth being made by every server, so writes behind these
-// wait.
+// A client is answered in request order, and each of its calls is executed after the
+// earlier ones. A read is answered from the server's own tree as soon as its connection has
+// nothing in flight. If a write arrives behind a waiting read, both go through the log:
+// executed later, the read would see the client's later write. Calls about watches cannot
+// go through the log, and a list is not worth building on every server, so writes behind
+// these wait.
 
 // receive takes what a client sent.
 func (s *Server) receive(now time.Duration, from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
@@ -50,7 +50,7 @@ func (s *Server) greet(now time.Duration, id protocols.NodeID, hello Hello, out 
 	s.attach(hello, s.tree().Sessions[hello.Session].Attachment)
 }
 
-// attach hands on what a Hello asks for; attachment is the session's present one.
+// attach forwards a Hello's request; attachment is the session's current one.
 func (s *Server) attach(hello Hello, attachment uint64) {
 	operation := tree.Operation{
 		Op: tree.Enter, Secret: hello.Secret, Timeout: hello.Timeout, Identities: hello.Identities,
@@ -61,7 +61,7 @@ func (s *Server) attach(hello Hello, attachment uint64) {
 	s.Queue = append(s.Queue, tree.Entry{Operation: operation})
 }
 
-// welcome tells a client what became of its Hello, and goes on with what it asked since.
+// welcome tells a client the outcome of its Hello, and goes on with the calls it has made since.
 func (s *Server) welcome(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[id]
 	r := &o.Result
@@ -115,7 +115,7 @@ func (s *Server) call(now time.Duration, id protocols.NodeID, c *Connection, mes
 	s.Connections[id] = *c
 }
 
-// writes tells whether a call has to go through the log.
+// writes reports whether a call has to go through the log.
 func writes(op tree.Op) bool { return !onWatches(op) && op.Writes() }
 
 // enqueue has a call replicated.
@@ -127,7 +127,7 @@ func (s *Server) enqueue(c *Connection, w *Waiting) {
 	})
 }
 
-// executed answers the call that an outcome is of.
+// executed answers the call that an outcome belongs to.
 func (s *Server) executed(id protocols.NodeID, o *tree.Outcome, out *protocols.Effects) {
 	c := s.Connections[id]
 	if c.Attachment != o.Attachment || len(c.Waiting) == 0 || c.Waiting[0].Number != o.Number {
@@ -139,9 +139,9 @@ func (s *Server) executed(id protocols.NodeID, o *tree.Outcome, out *protocols.E
 	s.answer(id, &c, &call, o.Zxid, o.Result, out)
 }
 
-// resume goes on with what was not handed on, once nothing before it is under way. All that
-// the tree has gone through has been passed on by then: the client is told of what it watches
-// before it reads it.
+// resume goes on with calls not yet forwarded, once nothing before them is in flight. By
+// then all changes to the tree have been passed on: the client is notified of a watched
+// change before it reads it.
 func (s *Server) resume(now time.Duration, id protocols.NodeID, out *protocols.Effects) {
 	c, connected := s.Connections[id]
 	if !connected || len(c.Waiting) == 0 || c.Waiting[0].Number != 0 {
@@ -168,7 +168,7 @@ func (s *Server) answerRead(id protocols.NodeID, c *Connection, call *Call, out 
 	s.answer(id, c, call, s.tree().Zxid, result, out)
 }
 
-// answer answers a call, and has the client told of changes if it wants to be.
+// answer answers a call, and subscribes the client to changes if it asked for them.
 func (s *Server) answer(id protocols.NodeID, c *Connection, call *Call, zxid int64, result tree.Result, out *protocols.Effects) {
 	if call.Watch {
 		s.watch(id, call, result.Code)

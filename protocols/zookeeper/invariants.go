@@ -11,14 +11,14 @@ import (
 
 // The notes of the service's clients. Term is the session, unless it says otherwise.
 const (
-	// Saw: an answer came; Slot is the zxid that it shows. Text, unless "", is the path of
-	// which the client will be told the next change.
+	// Saw: an answer came; Slot is the zxid it shows. Text, unless "", is the path whose
+	// next change the client will be told about.
 	Saw protocols.NoteKind = "saw"
-	// Notified: an event came, of the change Slot, which Value names; Text is the path. Slot is 0
-	// for what happened while the client was not connected.
+	// Notified: an event came for the change Slot, which Value names; Text is the path.
+	// Slot is 0 for changes made while the client was disconnected.
 	Notified protocols.NoteKind = "notified"
-	// Missed: the answer that shows Slot shows, too, that the node in Text was created or deleted,
-	// which the client watches and was not told.
+	// Missed: the answer that shows Slot also shows that the node in Text was created or
+	// deleted; the client watches it but was not notified.
 	Missed protocols.NoteKind = "missed"
 	// Following: from now on the client is told of every change below the path in Text.
 	Following protocols.NoteKind = "following"
@@ -78,7 +78,7 @@ func invariants() []protocols.Invariant {
 // Seen watches the order of states and changes, in each session.
 type Seen struct {
 	Events bool
-	// Shown is the last change that an answer has shown, Told the last that an event was of.
+	// Shown is the last change shown by an answer, Told the last reported by an event.
 	Shown, Told map[uint64]uint64
 }
 
@@ -104,9 +104,9 @@ func (s *Seen) Hear(said protocols.Said) (tested bool, violation string) {
 	return s.Events, ""
 }
 
-// Watched watches those that are told once.
+// Watched checks the one-time watches.
 type Watched struct {
-	// Waits holds the paths of which a session is to be told a change, or all ("").
+	// Waits holds the paths on which a session awaits a change, or all ("").
 	Waits map[uint64]map[string]bool
 }
 
@@ -130,10 +130,10 @@ func (w *Watched) Hear(said protocols.Said) (tested bool, violation string) {
 	return false, ""
 }
 
-// Followed watches those that are told of everything: they count versions.
+// Followed checks clients that are notified of every change: they count versions.
 type Followed struct {
-	// Versions are those that a session knows by what it read, and what it was told since; each
-	// is one more, and 0 if there is no node.
+	// Versions are those a session knows from its reads and later notifications; each is
+	// stored plus one, and 0 means no node.
 	Versions map[uint64]map[string]uint64
 }
 
@@ -165,7 +165,7 @@ func (f *Followed) Hear(said protocols.Said) (tested bool, violation string) {
 
 // Sequence watches the numbers of nodes.
 type Sequence struct {
-	// Given are those below each path, in the order in which they were given.
+	// Given are the numbers assigned below each path, in order of assignment.
 	Given map[string][]Given
 }
 

@@ -8,10 +8,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// This file keeps the lab's keys in znodes: the key a/b at the path /a/b. Who executes a command sends
-// what Reading returns, and then what Writing makes of the answers. That takes effect if no znode has
-// changed since; else the client has been overtaken (see Overtaken), and begins anew. The simulated
-// Client does so, and the real ones.
+// This file keeps the lab's keys in znodes: the key a/b at the path /a/b. To execute a command, a
+// client sends what Reading returns, and then what Writing makes of the answers. The write takes
+// effect if no znode has changed since; otherwise the client has been overtaken (see Overtaken) and
+// starts over. Both the simulated Client and the real ones do this.
 //
 // A znode that was deleted and created again in between can have the version that was read. ZooKeeper
 // has no check against that, so such a client overwrites what it has not seen. Sweeps of
@@ -20,7 +20,7 @@ import (
 // path returns where a key is kept.
 func path(key string) string { return "/" + key }
 
-// keys returns those that a command is about, each once.
+// keys returns the keys that a command touches, each once.
 func keys(command protocols.Command) []string {
 	switch command := command.(type) {
 	case machine.Command:
@@ -37,8 +37,8 @@ func keys(command protocols.Command) []string {
 	return nil
 }
 
-// Reading returns the operation that reads what a command is about: the values of its keys, and of
-// what is above those whether it is there (GetChildren).
+// Reading returns the operation that reads what a command touches: the values of its keys,
+// and whether their ancestors exist (GetChildren).
 func Reading(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
 	for _, key := range keys(command) {
@@ -57,9 +57,9 @@ func Reading(command protocols.Command) tree.Operation {
 	return read
 }
 
-// Writing returns the result of a command, by the answers to the parts of its Reading, and the
-// operation that makes it so. If that changes nothing it only confirms what was read, which whoever has
-// read it all at once does not need.
+// Writing returns the result of a command, given the answers to the parts of its Reading,
+// and the operation that applies it. If that changes nothing, it only confirms what was
+// read, which a client that read everything at once can skip.
 func Writing(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
 	w := writer{there: map[string]bool{"/": true}}
 	before, after := machine.NewKV(), machine.NewKV()
@@ -95,13 +95,13 @@ func Writing(command protocols.Command, read []tree.Result) (write tree.Operatio
 	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
 }
 
-// writer collects the parts of a Multi, and knows which znodes are there after those.
+// writer collects the parts of a Multi, and knows which znodes exist after them.
 type writer struct {
 	parts []tree.Operation
 	there map[string]bool
 }
 
-// create makes a znode, and what is above it.
+// create makes a znode and its ancestors.
 func (w *writer) create(path, value string) {
 	if above := parent(path); !w.there[above] {
 		w.create(above, "")
@@ -110,8 +110,8 @@ func (w *writer) create(path, value string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Create, Path: path, Data: value, ACL: tree.Open()})
 }
 
-// miss has a Multi fail if a znode is there that was not: only one who creates it can tell. Of several
-// that are missing one above the other it is the highest.
+// miss makes a Multi fail if a missing znode now exists, which only creating it can detect.
+// Of several nested missing znodes it uses the highest.
 func (w *writer) miss(path string) {
 	if w.there[path] {
 		return // it is created before
@@ -124,8 +124,8 @@ func (w *writer) miss(path string) {
 	w.parts = append(w.parts, tree.Operation{Op: tree.Delete, Path: path, Version: -1})
 }
 
-// Overtaken tells whether a part of what Writing returned failed with this code because somebody else
-// has written since the Reading.
+// Overtaken reports whether a part of Writing's operation failed with this code because
+// another client has written since the Reading.
 func Overtaken(code tree.Code) bool {
 	return code == tree.BadVersion || code == tree.NodeExists || code == tree.NoNode
 }

@@ -8,14 +8,14 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Who votes is decided by the protocol that replicates. Clients read it in the node
-// /zookeeper/config, which the leader's server keeps as it is: whoever changed the members. A
-// client that changes them asks its own server, which has the leader's do it: there the members
-// are known as they are now, and one change is made after the other. The client's call is executed
-// when the new members are in force, by an entry that writes them into the node.
+// The replication protocol decides who votes. Clients read the voters from the node
+// /zookeeper/config, which the leader's server keeps current, no matter who changed the
+// members. A client that changes them asks its own server, which forwards to the leader's:
+// that one knows the current members and makes one change at a time. The client's call is
+// executed once the new members are in force, by an entry that writes them into the node.
 
-// MemberChange is what a client wants to be changed of the configuration: Joining are specs of
-// servers and Leaving their numbers, with commas between them; or Members are all specs.
+// MemberChange is a client's requested change to the configuration: Joining lists server
+// specs and Leaving server numbers, separated by commas; or Members lists all specs.
 type MemberChange struct {
 	Joining, Leaving, Members string
 	// From is the version that the configuration must have, -1 for any.
@@ -34,8 +34,8 @@ type Unchanged struct {
 	Code  tree.Code
 }
 
-// Changing is a change that the protocol makes of its members for a client at the server From.
-// Request is 0 if there is none; Answered tells that the protocol has answered it.
+// Changing is a membership change that the protocol is making for a client at the server
+// From. Request is 0 if there is none; Answered says that the protocol has answered it.
 type Changing struct {
 	Request  uint64
 	From     protocols.NodeID
@@ -44,7 +44,7 @@ type Changing struct {
 	Refusal  string
 }
 
-// refusedAs are the errors for what the protocol says.
+// refusedAs maps the protocol's refusals to errors.
 var refusedAs = map[string]tree.Code{
 	protocols.Conflict: tree.ReconfigInProgress, protocols.NoQuorum: tree.NewConfigNoQuorum, protocols.Aborted: tree.BadArguments,
 }
@@ -76,8 +76,8 @@ func (s *Server) changeMembers(now time.Duration, id protocols.NodeID, c *Connec
 	}
 }
 
-// change makes a change as the leader's server. One that does not lead is not asked any more by
-// who knows it.
+// change makes a change as the leader's server. A server known not to lead is no longer
+// asked.
 func (s *Server) change(now time.Duration, from protocols.NodeID, m *ChangeMembers, out *protocols.Effects) {
 	if s.LedBy != s.Self {
 		return
@@ -125,7 +125,7 @@ func (s *Server) changed(now time.Duration, out *protocols.Effects) {
 	s.ask(now, []tree.Entry{c.Entry}, out)
 }
 
-// leave tells the server of a client that nothing is changed.
+// leave tells a client's server that nothing was changed.
 func (s *Server) leave(now time.Duration, from protocols.NodeID, entry tree.Entry, code tree.Code, out *protocols.Effects) {
 	if told := (Unchanged{Entry: entry, Code: code}); from == s.Self {
 		s.unchanged(now, &told, out)
@@ -148,13 +148,13 @@ func (s *Server) unchanged(now time.Duration, u *Unchanged, out *protocols.Effec
 	s.resume(now, id, out)
 }
 
-// changes tells whether the client waits for a change of the members.
+// changes reports whether the client is waiting for a membership change.
 func (c *Connection) changes() bool {
 	return len(c.Waiting) > 0 && c.Waiting[0].Number != 0 && c.Waiting[0].Op == tree.Reconfigure
 }
 
-// forsake lets those clients go who wait for a change that the leader was to make, which is gone.
-// Nobody knows whether it did.
+// forsake disconnects clients waiting for a change by a leader that is now gone. Nobody
+// knows whether it made the change.
 func (s *Server) forsake(out *protocols.Effects) {
 	s.Changing, s.RecordedAt = Changing{}, 0
 	for _, id := range sorted(s.Connections) {
@@ -164,7 +164,7 @@ func (s *Server) forsake(out *protocols.Effects) {
 	}
 }
 
-// record has the node /zookeeper/config tell who votes, if it does not.
+// record writes the voters to /zookeeper/config, if it is out of date.
 func (s *Server) record(now time.Duration, out *protocols.Effects) {
 	if len(s.Options.Specs) == 0 || s.Changing.Request != 0 || s.RecordedAt != 0 && now-s.RecordedAt <= retryAfter*s.Options.Tick {
 		return
@@ -194,7 +194,7 @@ func (s *Server) record(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// Voters returns who votes now, and who does besides after a change, if that can be made.
+// Voters returns the current voters, plus those that a change would add, if it can be made.
 func (s *Server) Voters(change MemberChange) []protocols.NodeID {
 	text, _ := s.tree().Configuration()
 	specs, _ := parseSpecs(text)

@@ -4,10 +4,10 @@ import "quorumlab/protocols/zookeeper/tree"
 
 // What a client and a server send each other, on a stream. The client begins with a Hello.
 
-// Hello opens a session, or takes one up again.
+// Hello opens or resumes a session.
 type Hello struct {
-	// LastZxid is the last that the client has seen: no server that is behind it may
-	// serve it.
+	// LastZxid is the last zxid the client has seen; a server that is behind it must not
+	// serve the client.
 	LastZxid int64
 	// Timeout, of the session, is in milliseconds; the server bounds it.
 	Timeout int32
@@ -16,14 +16,14 @@ type Hello struct {
 	Password string
 	// Secret is the password of a new session. On real connections the server draws it.
 	Secret string
-	// ReadOnly says that the client can do with a server that only reads.
+	// ReadOnly says that the client accepts a read-only server.
 	ReadOnly bool
 	// Identities are those that the connection itself proves.
 	Identities []tree.Identity
 }
 
-// Welcome answers a Hello. If the session is over, or the password wrong, Session is 0, and
-// the server hears the client no more.
+// Welcome answers a Hello. If the session is over or the password is wrong, Session is 0
+// and the server ignores the client from then on.
 type Welcome struct {
 	Secret   string // the Hello's
 	Timeout  int32
@@ -36,15 +36,15 @@ type Welcome struct {
 type Call struct {
 	// Xid is the client's number for it.
 	Xid int32
-	// Time is that of the wall clock, in milliseconds since 1970, when it reached the server.
+	// Time is the wall-clock time when it reached the server, in milliseconds since 1970.
 	Time      int64
 	Operation tree.Operation
-	// Watch has the server tell the client of the next change of what a read reads.
+	// Watch asks the server to notify the client of the next change to what was read.
 	Watch bool
-	// Watching is what a call is about whose Operation.Op is AddWatch, RemoveWatches,
+	// Watching is the argument of a call whose Operation.Op is AddWatch, RemoveWatches,
 	// CheckWatches or SetWatches.
 	Watching Watching
-	// Change is what a call is about whose Operation.Op is tree.Reconfigure.
+	// Change is the argument of a call whose Operation.Op is tree.Reconfigure.
 	Change MemberChange
 }
 
@@ -58,7 +58,7 @@ const (
 	AddWatch      tree.Op = 106
 )
 
-// Watching is what is asked about watches.
+// Watching is a request about watches.
 type Watching struct {
 	Path string
 	// Kind is the mode of AddWatch (0 persistent, 1 persistent and recursive), and the type
@@ -84,6 +84,6 @@ type Event struct {
 	Change tree.Change
 }
 
-// Bye is the last message on a connection: whoever gets it closes it. Where one connection
-// follows the other on the same stream, Secret names one that had no session yet.
+// Bye is the last message on a connection: the receiver closes it. When connections follow
+// each other on the same stream, Secret names one that had no session yet.
 type Bye struct{ Secret string }

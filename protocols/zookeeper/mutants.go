@@ -242,7 +242,7 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 	return received
 }
 
-// takeUpAtOnce has a server go on with a session without asking for it, as long as it knows it.
+// takeUpAtOnce makes a server resume any session it knows, without asking for it.
 func takeUpAtOnce(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
 	hello, _ := received.Message.(Hello)
@@ -274,7 +274,7 @@ func takeUpAtOnce(m *protocols.Mutated, now time.Duration, event protocols.Event
 	})
 }
 
-// isEvent tells whether an effect tells a client of a change of a kind, 0 for any.
+// isEvent reports whether an effect notifies a client of a change of a kind; 0 matches any.
 func isEvent(effect protocols.Effect, kind tree.ChangeKind) bool {
 	send, _ := effect.(protocols.Send)
 	event, ok := send.Message.(Event)
@@ -289,7 +289,7 @@ func tellLate(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	})
 }
 
-// tellTwice has a server tell of each deletion twice.
+// tellTwice makes a server report each deletion twice.
 func tellTwice(_ *Server, _ protocols.Event, effects *protocols.Effects) {
 	var told protocols.Effects
 	for _, effect := range *effects {
@@ -307,8 +307,8 @@ applications: {web: [u1, u2]}
 cluster: {nodes: [s1]}
 clients: [{name: a, at: u1}, {name: b, at: u2}]`
 
-// threeServers have clients each at a server of its own; b's leads. At first the clients found no
-// server, for none had a leader.
+// threeServers gives each client its own server; b's is the leader. At first the clients
+// found no server, because none had a leader.
 const threeServers = `
 applications: {web: [u1, u2]}
 cluster: {nodes: [s1, s2, s3]}

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Protocol describes the service on a protocol that replicates.
+// Protocol describes the service on top of a replication protocol.
 func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p := replicator
 	p.Name = name

@@ -8,22 +8,22 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A server that has no leader cannot tell whether its tree is the newest, but it has one. Clients
-// that say so are content with that, until there is a leader: a look at a configuration is better
-// than none (ZOOKEEPER-704). Such a connection is known to this server only. Whoever comes with a
-// session of before keeps it; the others get one with a negative number, in whose place a server
-// with a leader opens a real one.
+// A server without a leader cannot tell whether its tree is the newest, but it has one.
+// Clients that opt in accept that tree until there is a leader: some view of a
+// configuration is better than none (ZOOKEEPER-704). Only this server knows of such a
+// connection. A client with an earlier session keeps it; the others get one with a negative
+// number, which a server with a leader replaces with a real one.
 
-// readOnlyAfter is how long the leader is missed until a server serves those who only read. An
-// election takes less, and moves no client twice.
+// readOnlyAfter is how long a server goes without a leader before it serves read-only
+// clients. An election takes less, so it moves no client twice.
 const readOnlyAfter = 2 * time.Second
 
-// readOnly tells whether the server serves only those who only read.
+// readOnly reports whether the server serves only read-only clients.
 func (s *Server) readOnly(now time.Duration) bool {
 	return s.Options.ReadOnly && s.LedBy == 0 && now-s.LostAt >= max(readOnlyAfter, s.Options.Tick)
 }
 
-// greetReader begins a connection that only reads.
+// greetReader begins a read-only connection.
 func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hello, out *protocols.Effects) {
 	session, password := hello.Session, hello.Password
 	if known, open := s.tree().Sessions[session]; session <= 0 {
@@ -44,7 +44,7 @@ func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hell
 	out.Send(id, Welcome{Secret: hello.Secret, Timeout: hello.Timeout, Session: session, Password: password, ReadOnly: true})
 }
 
-// callReader answers a call on a connection that only reads.
+// callReader answers a call on a read-only connection.
 func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) {
 	result := tree.Result{Op: call.Operation.Op}
 	switch op := call.Operation.Op; {
@@ -63,8 +63,8 @@ func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out 
 	s.answer(id, c, call, s.tree().Zxid, result, out)
 }
 
-// dismissReaders lets those go who only read, for there is a leader: they come back to all that
-// there is.
+// dismissReaders disconnects read-only clients once there is a leader: they reconnect for
+// full service.
 func (s *Server) dismissReaders(out *protocols.Effects) {
 	for _, id := range sorted(s.Connections) {
 		if s.Connections[id].ReadOnly {

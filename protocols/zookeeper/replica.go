@@ -5,17 +5,17 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Replica is the tree with what the server around it has not looked at yet. It is the state
-// machine that the Replicator has; its snapshots are those of the tree.
+// Replica is the tree plus the outcomes that the enclosing server has not seen yet. It is
+// the Replicator's state machine; its snapshots are the tree's.
 type Replica struct {
 	tree.Tree
-	// Done are the outcomes since the last step, in order. Restored counts how often the state
-	// was replaced: of what happened in between there are none.
+	// Done are the outcomes since the last step, in order. Restored counts how often the
+	// state was replaced; the skipped operations have no outcomes.
 	Done     tree.Outcomes
 	Restored uint64
 }
 
-// Apply implements protocols.StateMachine. Of a Batch there is no result: the outcomes wait in Done.
+// Apply implements protocols.StateMachine. A Batch has no result: its outcomes wait in Done.
 func (r *Replica) Apply(command protocols.Command) protocols.Result {
 	if batch, ok := command.(tree.Batch); ok {
 		r.Done = r.Execute(batch, r.Done)
@@ -47,10 +47,10 @@ func (r *Replica) take() tree.Outcomes {
 	return done
 }
 
-// reusedFrom is from how many outcomes on their memory is worth being kept for the next ones.
+// reusedFrom is the minimum number of outcomes whose memory is worth keeping for reuse.
 const reusedFrom = 16
 
-// recycle takes back what take returned, and nobody needs any more.
+// recycle takes back a result of take that is no longer needed.
 func (r *Replica) recycle(done tree.Outcomes) {
 	if clear(done); r.Done == nil && cap(done) >= reusedFrom {
 		r.Done = done[:0]

@@ -48,7 +48,7 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 	s.follow(now, out)
 }
 
-// consult takes what another server says.
+// consult handles a message from another server.
 func (s *Server) consult(now time.Duration, e protocols.Received, out *protocols.Effects) {
 	switch m := e.Message.(type) {
 	case Alive:
@@ -62,9 +62,9 @@ func (s *Server) consult(now time.Duration, e protocols.Received, out *protocols
 	}
 }
 
-// request takes what an operator asks: who is to vote, or to lead. Users cannot be made members:
-// to who replicates they are no nodes. Clients do not come this way; and when nobody asks for
-// something else, it is to find out if the service answers.
+// request handles an operator's request to change the voters or the leader. Users cannot be
+// made members: the replicator does not see them as nodes. Clients do not come this way;
+// any other anonymous request checks whether the service answers.
 func (s *Server) request(now time.Duration, e protocols.Requested, out *protocols.Effects) {
 	switch e.Command.(type) {
 	case protocols.Reconfigure, protocols.TransferLeadership, tree.Load, tree.Mark:
@@ -78,14 +78,14 @@ func (s *Server) request(now time.Duration, e protocols.Requested, out *protocol
 	s.replicate(now, e, out)
 }
 
-// serves tells whether a node is a server.
+// serves reports whether a node is a server.
 func (s *Server) serves(id protocols.NodeID) bool {
 	_, found := slices.BinarySearch(s.Servers, id)
 	return found
 }
 
-// replicate has the replicating node make a step. What it says to the server of its batches is
-// of no use: the Outcomes tell more, and in order.
+// replicate steps the replicating node. Its replies about the server's batches are not
+// needed: the Outcomes say more, and in order.
 func (s *Server) replicate(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
@@ -105,11 +105,11 @@ func (s *Server) replicate(now time.Duration, event protocols.Event, out *protoc
 	*out = (*out)[:first+len(kept)]
 }
 
-// follow passes on what became of the tree in this step, and hands on what waits.
+// follow passes on this step's changes to the tree, and forwards waiting entries.
 func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 	if restored := s.replica().Restored; restored != s.Restored {
-		// What happened in between is known to nobody here, nor what became of the queue. Clients
-		// come back and ask for it.
+		// This server does not know what happened in between, or what became of the queue.
+		// Clients reconnect and ask.
 		s.Restored, s.Queue, s.Handed = restored, nil, 0
 		s.hangUpAll(out)
 	}
@@ -154,7 +154,7 @@ const (
 	batchBytes = 1 << 20
 )
 
-// handOn has what waits replicated, one batch at a time.
+// handOn replicates the waiting entries, one batch at a time.
 func (s *Server) handOn(now time.Duration, out *protocols.Effects) {
 	if s.Handed > 0 || len(s.Queue) == 0 || s.LedBy == 0 {
 		return
@@ -175,7 +175,7 @@ func (s *Server) ask(now time.Duration, entries []tree.Entry, out *protocols.Eff
 	}}, out)
 }
 
-// number returns one for the next request. It is nobody else's, for who replicates tells
+// number returns the next request's number. It is unique, because the replicator identifies
 // requests by it.
 func (s *Server) number() uint64 {
 	s.Asked++
@@ -192,7 +192,7 @@ func (s *Server) setWall(now time.Duration, milliseconds int64) {
 	}
 }
 
-// pass passes on what an operation came to: first to those who watch, then to who asked.
+// pass passes on an operation's outcome: first to the watchers, then to the caller.
 func (s *Server) pass(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
 	s.setWall(now, s.tree().Time)
 	s.fire(o, out)
@@ -215,7 +215,7 @@ func (s *Server) pass(now time.Duration, o *tree.Outcome, out *protocols.Effects
 	}
 }
 
-// named tells whether an outcome is that of an entry.
+// named reports whether an outcome belongs to an entry.
 func named(e *tree.Entry, o *tree.Outcome) bool {
 	if o.Secret != "" {
 		return e.Operation.Secret == o.Secret

@@ -11,20 +11,20 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Session is the client's side: it keeps a session with some server, sets its watches anew
-// after each connection, and numbers calls. A node that uses the service has one, and hands
-// it what comes. It does what ZooKeeper's clients do, by their times.
+// Session is the client's side: it keeps a session with some server, sets its watches again
+// on each new connection, and numbers calls. A node that uses the service has one, and
+// passes it incoming events. It behaves like ZooKeeper's clients, with the same timing.
 type Session struct {
-	// Self is the client, Servers are those that it may ask, in the order in which it does.
+	// Self is the client; Servers are the servers it may ask, in the order tried.
 	Self    protocols.NodeID
 	Servers []protocols.NodeID
-	// Timeout is wanted for the session, in milliseconds.
+	// Timeout is the requested session timeout, in milliseconds.
 	Timeout int32
-	// Follows, unless "", is a path of which, and of all below it, every change is to be told.
+	// Follows, unless "", is a path at and below which every change is to be reported.
 	Follows string
 
-	// Server is whom it is connected to, or trying to be; Attached says which. It is 0 while the
-	// client waits, having tried them all in vain: Tried counts those since it was attached.
+	// Server is the server it is connected or connecting to; Attached says which. It is 0 while the client
+	// waits after trying them all in vain; Tried counts the tries since it was last attached.
 	Server   protocols.NodeID
 	Attached bool
 	Tried    int
@@ -37,7 +37,7 @@ type Session struct {
 	Calls  int32
 	// Open are the calls without an answer on this connection, in order.
 	Open []Call
-	// Heard is when the server was heard last, Spoken when it was told something.
+	// Heard is when the server was last heard from, Spoken when it was last sent something.
 	Heard, Spoken time.Duration
 	// Watched holds what is watched, by kind.
 	Watched map[Kinds]map[string]bool
@@ -56,8 +56,8 @@ type Expired struct{}
 
 var timerSession = protocols.Timer{Name: "session"}
 
-// Step takes an event, and returns what it told, in order; mine is false if the event is not
-// the session's.
+// Step takes an event and returns what there is to report, in order; mine is false if the
+// event is not the session's.
 func (s *Session) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (told []Told, mine bool) {
 	switch e := event.(type) {
 	case protocols.Recovered:
@@ -103,15 +103,15 @@ func (s *Session) send(now time.Duration, call Call, out *protocols.Effects) {
 	out.Send(s.Server, call)
 }
 
-// third is a third of the session's time. After one without a word to the server it is pinged;
-// after two without a word from it the client leaves it. So whoever is cut off knows that
-// before the session can end.
+// third is a third of the session timeout. The client pings the server after sending
+// nothing for one third, and leaves it after hearing nothing for two. So a client that is
+// cut off knows it before the session can end.
 func (s *Session) third() time.Duration { return time.Duration(s.Timeout) * time.Millisecond / 3 }
 
-// pause is how long a client waits that has tried all servers.
+// pause is how long a client waits after trying all servers.
 func (s *Session) pause() time.Duration { return time.Duration(s.Timeout) * time.Millisecond / 20 }
 
-// look sets the timer to when there is something to do next.
+// look sets the timer for the next action that is due.
 func (s *Session) look(now time.Duration, out *protocols.Effects) {
 	if s.Server == 0 {
 		out.SetTimer(timerSession, s.pause(), s.pause())
@@ -149,7 +149,7 @@ func (s *Session) connect(now time.Duration, out *protocols.Effects) {
 	})
 }
 
-// secret names the present connection. That of a real client has to be one that nobody guesses.
+// secret names the current connection. A real client's secret must be unguessable.
 func (s *Session) secret() string { return fmt.Sprint(s.Self, " ", s.Hellos) }
 
 // lose gives a connection up, and tries the next server, after a pause if none took the client.
@@ -237,7 +237,7 @@ func (s *Session) welcomed(now time.Duration, m Welcome, out *protocols.Effects)
 	return nil
 }
 
-// note tells what an answer shows, for those who judge the service.
+// note records what an answer shows, for the service's checkers.
 func (s *Session) note(call *Call, a *Answer, out *protocols.Effects) {
 	saw := protocols.Note{Kind: Saw, Term: uint64(s.ID), Slot: uint64(a.Zxid)}
 	if call.Watch {
@@ -271,8 +271,8 @@ func (s *Session) note(call *Call, a *Answer, out *protocols.Effects) {
 	}
 }
 
-// watches takes note of a watch that an answer set. Of a node that is not there it waits for
-// the creation (kind 0).
+// watches records a watch that an answer set. On a missing node it waits for the creation
+// (kind 0).
 func (s *Session) watches(call *Call, code tree.Code) {
 	kind := OfData
 	switch op := call.Operation.Op; {

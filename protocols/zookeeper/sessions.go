@@ -10,23 +10,23 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Only the leader ends sessions, and through the log, so that no two servers differ on who
-// is gone. Every tick each server tells it whose clients it has heard in the last third of their
-// sessions' time, and then has the leader, confirmed by a quorum, answer a Probe. A new leader
-// gives each session its whole time anew. So a session ends not before its time is over since
-// its client spoke last, and at most a third of that and three ticks later, unless the leader
-// changes.
+// Only the leader ends sessions, and through the log, so all servers agree on which are
+// gone. Every tick each server tells the leader which clients it has heard in the last
+// third of their session timeouts, and then has the leader, confirmed by a quorum, answer a
+// Probe. A new leader gives each session its full timeout again. So a session ends no
+// sooner than one timeout after its client last spoke, and at most a third of a timeout
+// plus three ticks later, unless the leader changes.
 //
-// A client trusts its session as long as it hears its server, and for two thirds of the time
-// after that. So a server that has no answer from a leader for the other third hangs up. (One
-// of ZooKeeper's serves on until it finds out by itself that it has lost the leader; with a
-// session that is shorter, a lock can have two holders.) A Hello goes through the log and so
-// counts as such an answer for its own connection, which may begin right after an election.
+// A client trusts its session as long as it hears its server, and for two thirds of the timeout
+// after that. So a server that gets no answer from a leader for the remaining third hangs up. (A
+// ZooKeeper server keeps serving until it notices on its own that it has lost the leader; with a
+// shorter session, a lock can have two holders.) A Hello goes through the log and so counts as such
+// an answer for its own connection, which may begin right after an election.
 
-// Alive tells the leader of sessions whose clients were heard.
+// Alive tells the leader which sessions' clients were heard.
 type Alive struct{ Sessions []int64 }
 
-// retryAfter is after how many ticks a batch is asked for again of which nothing is seen.
+// retryAfter is the number of ticks after which a batch with no visible effect is resubmitted.
 const retryAfter = 10
 
 // tick looks after sessions.
@@ -63,7 +63,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	s.replicate(now, protocols.Requested{Request: s.Probe, Command: tree.Probe{}}, out)
 }
 
-// hear gives sessions, at the leader, their whole time anew.
+// hear renews the full timeout of sessions, at the leader.
 func (s *Server) hear(now time.Duration, sessions []int64) {
 	if s.LedBy != s.Self {
 		return
@@ -75,9 +75,8 @@ func (s *Server) hear(now time.Duration, sessions []int64) {
 	}
 }
 
-// expire ends what is over: sessions, and nodes that are there for a time only. What is lost
-// of it is asked for again later. A session without a deadline is new, at least to this leader, and
-// has its whole time.
+// expire ends expired sessions and temporary nodes. Lost requests are retried later. A
+// session without a deadline is new, at least to this leader, and gets its full timeout.
 func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
 	for _, session := range sorted(s.tree().Sessions) {
@@ -101,8 +100,8 @@ func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 	}
 }
 
-// due returns the containers, and the nodes whose time is over, that are to be deleted: those
-// that were so the last time, too. Who uses a container that is empty for a moment keeps it.
+// due returns the containers and expired nodes to delete: those that were also due the last
+// time. A container in use thus survives being empty for a moment.
 func (s *Server) due(now time.Duration) []string {
 	if now < s.DueAt {
 		return nil

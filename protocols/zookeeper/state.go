@@ -7,54 +7,54 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Server is one server of the service. Around it are the clients that are connected to it,
-// inside is the node that replicates.
+// Server is one server of the service. It sits between its connected clients and the
+// replicating node that it wraps.
 type Server struct {
 	Self protocols.NodeID
-	// Servers are all of them, in growing order. Whoever else sends something is a client.
+	// Servers lists all servers, in increasing order. Any other sender is a client.
 	Servers    []protocols.NodeID
 	Options    Options
 	Replicator protocols.Replicator
 
-	// LedBy is who led after the last step.
+	// LedBy is the leader after the last step.
 	LedBy protocols.NodeID
-	// LostAt is when there was a leader last; ReadOnly tells that since then the server serves those
-	// who only read.
+	// LostAt is when there last was a leader; ReadOnly says that the server has since begun
+	// serving read-only clients.
 	LostAt   time.Duration
 	ReadOnly bool
-	// Probed is when this server last told the leader whom it has heard, and asked to be
-	// answered by the request Probe; Confirmed is when it had last done what was answered.
+	// Probed is when this server last told the leader whom it has heard, and asked for an answer
+	// with the request Probe; Confirmed is when it sent the last one that was answered.
 	Probed, Confirmed time.Duration
 	Probe             uint64
 	// Restored is the Replica's, as of the last step.
 	Restored uint64
-	// Wall is the last time of the wall clock that this server heard of, in milliseconds
-	// since 1970, and WallAt when that was by its own clock.
+	// Wall is the latest wall-clock time that this server heard of, in milliseconds since
+	// 1970; WallAt is when that was by its own clock.
 	Wall   int64
 	WallAt time.Duration
 
 	Connections map[protocols.NodeID]Connection
-	// Attached are the connections of sessions, Greeting those of secrets that wait for an
-	// Enter or Attach.
+	// Attached maps sessions to their connections; Greeting does so for secrets that await
+	// an Enter or Attach.
 	Attached map[int64]protocols.NodeID
 	Greeting map[string]protocols.NodeID
-	// Queue holds what the clients here asked to be replicated and is not seen executed, in
-	// order. The first Handed of it are in the batch that is under way since HandedAt.
+	// Queue holds, in order, the entries that local clients submitted and that have not been seen
+	// executed. The first Handed of them are in the batch in flight since HandedAt.
 	Queue    []tree.Entry
 	Handed   int
 	HandedAt time.Duration
-	// Asked numbers what the Replicator was asked.
+	// Asked numbers the requests to the Replicator.
 	Asked   uint64
 	Watches Watches
 	// Deadlines, at the leader, are when sessions end, by its clock, if nothing is heard.
 	Deadlines map[int64]time.Duration
-	// Members are who votes, as far as this server knows; Changing is what the leader changes of
-	// it for a client, and RecordedAt when it last had that written.
+	// Members are the voters, as far as this server knows; Changing is the change the
+	// leader is making to them for a client, and RecordedAt when it last had them written.
 	Members    []protocols.NodeID
 	Changing   Changing
 	RecordedAt time.Duration
-	// Due are what the leader found the last time to be deleted, and DueAt is when it looks
-	// the next time.
+	// Due are the nodes that the leader's last check found due for deletion; DueAt is the
+	// time of its next check.
 	Due   []string
 	DueAt time.Duration
 }
@@ -64,13 +64,13 @@ type Options struct {
 	Tick time.Duration
 	// TimeoutMin and TimeoutMax bound what clients ask for, in milliseconds.
 	TimeoutMin, TimeoutMax int32
-	// ContainerInterval is how often it is looked for containers to delete.
+	// ContainerInterval is how often to look for containers to delete.
 	ContainerInterval time.Duration
-	// EnforceQuota has the hard limits of quotas hold.
+	// EnforceQuota enforces the hard limits of quotas.
 	EnforceQuota bool
-	// ReadOnly has a server without a leader serve those who only read.
+	// ReadOnly lets a server without a leader serve read-only clients.
 	ReadOnly bool
-	// Specs are where the servers are, as clients are told; none: nothing. Reconfigure lets clients
+	// Specs are the server addresses given to clients, if any. Reconfigure lets clients
 	// change the members.
 	Specs       []Spec
 	Reconfigure bool
@@ -94,8 +94,8 @@ type Connection struct {
 	Identities []tree.Identity
 }
 
-// Waiting is a call without an answer. Number is that of its entry, 0 if it was not handed
-// on: it is a read then, and waits for what is before it.
+// Waiting is an unanswered call. Number is that of its entry, or 0 if it was not forwarded:
+// it is then a read, waiting for the calls before it.
 type Waiting struct {
 	Call   protocols.Message // a Call, which would be large to move
 	Op     tree.Op
@@ -111,5 +111,5 @@ func (s *Server) tree() *tree.Tree { return &s.replica().Tree }
 // Replicated implements protocols.Replica.
 func (s *Server) Replicated() protocols.StateMachine { return s.tree() }
 
-// Unwrap returns the node that replicates, for who looks for one.
+// Unwrap returns the replicating node, for callers that need it.
 func (s *Server) Unwrap() protocols.Node { return s.Replicator }

@@ -7,12 +7,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Status is what a server tells operators of itself.
+// Status is what a server reports about itself to operators.
 type Status struct {
 	// Role is leader, follower, observer, standalone or read-only; "" while it serves nobody.
 	Role string
 	Zxid int64
-	// Leader is 0 if there is none; Members are how many vote.
+	// Leader is 0 if there is none; Members is the number of voters.
 	Leader  protocols.NodeID
 	Members int
 	// Followers and Observers are how many of them are up to date with this leader.
@@ -41,7 +41,7 @@ type WatchStatus struct {
 	Path    string
 }
 
-// Status tells what the server is like.
+// Status returns the server's current status.
 func (s *Server) Status() Status {
 	t := s.tree()
 	status := Status{
@@ -70,7 +70,7 @@ func (s *Server) Status() Status {
 	return status
 }
 
-// SessionList returns all sessions, by growing number.
+// SessionList returns all sessions, sorted by number.
 func (s *Server) SessionList() []SessionStatus {
 	list := make([]SessionStatus, 0, len(s.tree().Sessions))
 	for _, id := range sorted(s.tree().Sessions) {
@@ -80,7 +80,7 @@ func (s *Server) SessionList() []SessionStatus {
 	return list
 }
 
-// WatchList returns what is watched at this server, by growing path.
+// WatchList returns the watches at this server, sorted by path.
 func (s *Server) WatchList() []WatchStatus {
 	var list []WatchStatus
 	for _, path := range sorted(s.Watches.Paths) {

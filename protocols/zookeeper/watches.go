@@ -8,14 +8,14 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// A watch belongs to a connection. After it breaks the client sets its watches anew, and
-// says what it has seen last: what it missed it is told at once. An event leaves the server
-// before any answer that shows what it tells of, for both go out in the order in which the
-// tree changed.
+// A watch belongs to a connection. After that breaks, the client sets its watches again and
+// says what it saw last; it is told at once what it missed. An event leaves the server
+// before any answer that shows the same change, because both go out in the order in which
+// the tree changed.
 
 // Watches are those of all connections here.
 type Watches struct {
-	// Paths holds who watches a path, in the order in which they began.
+	// Paths holds each path's watchers, in the order in which they began.
 	Paths map[string][]Watch
 	// Watched holds the paths that a connection watches.
 	Watched map[protocols.NodeID]map[string]bool
@@ -54,8 +54,8 @@ var (
 	kindsByMode = []Kinds{Persistent, Recursive}
 )
 
-// onWatches tells whether a call is about watches, the connection or the members alone: it is no
-// operation that can be handed on as it is.
+// onWatches reports whether a call concerns only watches, the connection or the members,
+// and so cannot be forwarded as it is.
 func onWatches(op tree.Op) bool {
 	switch op {
 	case Ping, tree.Reconfigure, CheckWatches, RemoveWatches, SetWatches, SetWatches2, AddWatch:
@@ -79,7 +79,7 @@ func (w *Watches) add(id protocols.NodeID, path string, kinds Kinds) {
 	put(&w.Paths, path, append(list, Watch{Connection: id, Kinds: kinds}))
 }
 
-// remove ends some ways in which a connection watches a path, and returns those it had of them.
+// remove ends some kinds of watch that a connection has on a path, and returns the ones it had.
 func (w *Watches) remove(id protocols.NodeID, path string, kinds Kinds) Kinds {
 	list := w.Paths[path]
 	at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })
@@ -109,8 +109,8 @@ func (w *Watches) drop(id protocols.NodeID) {
 	delete(w.Bytes, id)
 }
 
-// limitWatches disconnects the clients that watch most, as long as all watches together take too
-// much memory. Anybody may watch any path, also one that does not exist.
+// limitWatches disconnects the clients with the most watches while all watches together
+// take too much memory. Anybody may watch any path, even one that does not exist.
 func (s *Server) limitWatches(out *protocols.Effects) {
 	for {
 		var greediest protocols.NodeID
@@ -128,7 +128,7 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 	}
 }
 
-// watch has a client told of the next change of what it read.
+// watch subscribes a client to the next change of what it read.
 func (s *Server) watch(id protocols.NodeID, call *Call, code tree.Code) {
 	path := call.Operation.Path
 	switch op := call.Operation.Op; {
@@ -139,7 +139,7 @@ func (s *Server) watch(id protocols.NodeID, call *Call, code tree.Code) {
 	}
 }
 
-// fire tells those who watch of what an operation changed.
+// fire notifies watchers of an operation's changes.
 func (s *Server) fire(o *tree.Outcome, out *protocols.Effects) {
 	if len(s.Watches.Paths) == 0 {
 		return
@@ -156,7 +156,7 @@ func (s *Server) fire(o *tree.Outcome, out *protocols.Effects) {
 	}
 }
 
-// tell tells those who watch a path of a change there, or below it, but for those who are told.
+// tell notifies a path's watchers of a change at or below it, except those already told.
 func (s *Server) tell(told []protocols.NodeID, path string, there bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
 	for _, w := range slices.Clone(s.Watches.Paths[path]) {
 		c := o.Changes[change]
@@ -186,7 +186,7 @@ func (s *Server) tell(told []protocols.NodeID, path string, there bool, o *tree.
 // parent returns the path of a node's parent.
 func parent(path string) string { return path[:max(1, strings.LastIndexByte(path, '/'))] }
 
-// watching answers a call that is about watches, or the connection, alone.
+// watching answers a call that concerns only watches or the connection.
 func (s *Server) watching(id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) tree.Result {
 	w := call.Watching
 	result := tree.Result{Op: call.Operation.Op}
@@ -229,7 +229,7 @@ func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *Watching, out
 			}
 		}
 	}
-	// since returns what a node that is there has gone through, if that is new.
+	// since returns the change to an existing node, if it is new.
 	since := func(zxid int64, kind tree.ChangeKind) tree.ChangeKind {
 		if zxid > w.Since {
 			return kind

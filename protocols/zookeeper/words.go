@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// This file has what clients and servers tell each other in words, without passwords.
+// This file puts messages between clients and servers into words, without passwords.
 
 // Words says what a client wants.
 func (h Hello) Words() string {

@@ -10,17 +10,16 @@ import (
 	"gonum.org/v1/plot"
 )
 
-// Measures of text of the size of labels, in points: about the width of a character,
-// and the height of a line.
+// Metrics of label text, in points: the approximate width of a character, and the height of
+// a line.
 const (
 	labelCharacter = 4.9
 	labelLine      = 11
 )
 
-// Spread moves the labelled points of a panel with Names and a logarithmic scale
-// apart, those of each name among themselves, so that no label covers another or
-// leaves the panel. It returns the height that the panel needs at a width; both in
-// points.
+// Spread moves apart the labelled points of a panel with Names and a logarithmic scale,
+// separately for each name, so that no label covers another or leaves the panel. It returns
+// the height that the panel needs at a given width; both are in points.
 func (p *Panel) Spread(width float64) (height float64) {
 	var points []*Point
 	longest, low, high := 0, math.Inf(1), 0.0

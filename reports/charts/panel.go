@@ -26,7 +26,7 @@ type Series struct {
 	Points []Point
 	// Style picks colour, dashes and glyph: equal ones look alike.
 	Style int
-	// Dots draws points only, Step a line that stays until the next point.
+	// Dots draws points only, Step a line that stays level until the next point.
 	Dots, Step bool
 }
 
@@ -41,10 +41,10 @@ type Panel struct {
 	LogX, LogY  bool
 	// Low and High bound the vertical axis, if High is above Low.
 	Low, High float64
-	// Names, if not nil, stand at 0, 1, … of the vertical axis; Ticks at those
-	// of the horizontal axis.
+	// Names, if not nil, label 0, 1, … on the vertical axis; Ticks do so on the horizontal
+	// axis.
 	Names, Ticks []string
-	// Legend tells the names of the series: of bars above them, else below.
+	// Legend shows the names of the series: above for bars, otherwise below.
 	Legend bool
 	// Bars draws each series as bars beside each other, at 0, 1, …
 	Bars bool
@@ -80,7 +80,7 @@ var dashes = [][]vg.Length{
 	nil, {6, 3}, {2, 2}, {8, 2, 2, 2}, {10, 4}, {1, 3}, {5, 1}, {3, 3, 1, 3}, {12, 2},
 }
 
-// bandColor shades what lasts: light enough for a line of any colour on it.
+// bandColor shades time spans: light enough for a line of any colour on it.
 var bandColor = color.NRGBA{0x80, 0x80, 0x80, 0x30}
 
 // finite leaves out what a panel cannot show.
@@ -99,8 +99,8 @@ func (p *Panel) shows(at Point) bool {
 	return !bad(at.X, p.LogX) && !bad(at.Y, p.LogY)
 }
 
-// build makes the gonum plot. Bands lie below what is drawn, and are as high as
-// that makes the axes: so it is drawn twice.
+// build makes the gonum plot. Bands lie under the data and span the axes, which depend on
+// the data, so the plot is drawn twice.
 func (p *Panel) build() (*plot.Plot, error) {
 	sized, drawn, err := p.drawn(nil)
 	if err != nil || drawn == 0 || len(p.Bands) == 0 {
@@ -110,8 +110,8 @@ func (p *Panel) build() (*plot.Plot, error) {
 	return made, err
 }
 
-// drawn draws the panel, with bands if it is known how large it is, and returns
-// how many points it shows.
+// drawn draws the panel, with bands if its size is known, and returns how many points it
+// shows.
 func (p *Panel) drawn(sized *plot.Plot) (*plot.Plot, int, error) {
 	made := plot.New()
 	made.Title.Text, made.X.Label.Text, made.Y.Label.Text = p.Title, p.X, p.Y
@@ -183,7 +183,7 @@ func (p *Panel) scales(made *plot.Plot) {
 	}
 }
 
-// decades widens a range to whole powers of ten, which are not equal.
+// decades widens a range to two distinct whole powers of ten.
 func decades(low, high float64) (float64, float64) {
 	from, to := math.Floor(math.Log10(low)+1e-9), math.Ceil(math.Log10(high)-1e-9)
 	if to <= from {
@@ -303,7 +303,7 @@ func (p *Panel) bars(made *plot.Plot, i int, points plotter.XYs) error {
 	return nil
 }
 
-// Draw draws panels in so many columns, each of a width and height in points.
+// Draw draws panels in the given number of columns; each panel's width and height are in points.
 func Draw(panels []Panel, columns int, width, height float64) ([]byte, error) {
 	if len(panels) == 0 {
 		return nil, fmt.Errorf("charts: there is no panel to draw")

@@ -33,16 +33,16 @@ func (d Draw) Choice(name string, values ...string) string {
 	return name + ": " + rapid.SampledFrom(values).Draw(d.T, name)
 }
 
-// Banks is the property test of atomic commitment: rapid draws banks, which are how
-// many nodes and keys there are, how the keys are spread, how bad the links are, what
-// clients do, and the parameters as the protocol says. Under random faults all
-// invariants must hold, and what clients see must be linearizable; when the faults
-// are over all must be decided (ac5). What fails is kept as by Check.
+// Banks is the property test of atomic commitment. rapid draws banks: the numbers of nodes
+// and keys, how the keys are spread, how bad the links are, what clients do, and the
+// parameters as the protocol specifies. Under random faults all invariants must hold, and
+// what clients see must be linearizable; once the faults are over everything must be
+// decided (ac5). Failures are saved as in Check.
 //
-// Transfers join all keys into one object, whose order is hard to find: for one or two
-// of a hundred histories the whole search took a minute, and the others together some
-// seconds. So it ends early, and a quarter may stay undecided; but in the long run it is
-// whole, and a tenth may.
+// Transfers join all keys into one object, whose order is hard to find: the full search
+// took a minute for one or two histories in a hundred, and a few seconds for all the others
+// together. So the search ends early, and a quarter may stay undecided; in the long test
+// run it is complete, and a tenth may.
 func Banks(t *testing.T, protocol protocols.Protocol, parameters func(d Draw, nodes int) string) {
 	t.Helper()
 	made := checksWanted()
@@ -135,8 +135,8 @@ type Price struct {
 	Delays int
 }
 
-// Check checks what a number of equal operations have cost. Of those that are
-// refused no delays are known.
+// Check checks the cost of a number of equal operations. Delays are unknown for refused
+// ones.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
 	if sent := o.Sent(); sent != p.Messages*operations {

@@ -15,17 +15,17 @@ import (
 )
 
 // Workbench is a cluster of three nodes on which nothing fails, every message takes 2
-// milliseconds and every force 1. Its one client asks commands, which no document need be
-// able to say, half a second apart, and a second after the last all is over. Ann's account, which holds 1000, and bob's are on n1,
-// kim's is on n2, zoe's on n3.
+// milliseconds and every force 1. Its one client issues commands half a second apart; they
+// need not be expressible in a document. The run ends a second after the last. Ann's
+// account, which holds 1000, and bob's are on n1, kim's is on n2, zoe's on n3.
 type Workbench struct {
 	Protocol   string
 	Parameters map[string]string
 	At         protocols.NodeID // whom the client asks
 }
 
-// Run has the commands done. It returns what they have cost, and, in their order, what was
-// sent and what was forced: "1.002s n1→n2", "1.003s n2".
+// Run executes the commands. It returns their cost and, in order, what was sent and what
+// was forced: "1.002s n1→n2", "1.003s n2".
 func (b Workbench) Run(t testing.TB, commands ...protocols.Command) (cost.Cost, []string) {
 	t.Helper()
 	protocol, err := catalog.All().Lookup(b.Protocol)

@@ -28,7 +28,7 @@ const (
 // afterwards returns how long clients go on after the repair.
 func (s *Space) afterwards() time.Duration { return max(s.Liveness, after) }
 
-// draw draws a run and returns it as the scenario that a file with it would be.
+// draw draws a run and returns it as a scenario, as if read from a file.
 func (c *checks) draw(t *rapid.T) (*language.Scenario, error) {
 	nodes := rapid.SampledFrom(c.space.Nodes).Draw(t, "nodes")
 	clients := rapid.IntRange(1, 4).Draw(t, "clients")
@@ -109,7 +109,7 @@ func (d *drawing) surroundings() {
 	}
 }
 
-// operations draws what clients ask, and has each read and write every second
+// operations draws the clients' requests, and has each client read and write every second
 // once all is repaired.
 func (d *drawing) operations(clients int, afterwards time.Duration) {
 	operation := rapid.Custom(func(t *rapid.T) language.Operation {
@@ -146,7 +146,7 @@ func (d *drawing) operations(clients int, afterwards time.Duration) {
 	d.run.Script = script
 }
 
-// faults draws what strikes, and has it repaired at the end.
+// faults draws the faults, and has them repaired at the end.
 func (d *drawing) faults(kinds []language.FaultKind) {
 	fault := rapid.Custom(func(t *rapid.T) []language.Entry {
 		f := drawing{t: t, run: d.run, nodes: d.nodes, leads: d.leads}
@@ -160,8 +160,8 @@ func (d *drawing) faults(kinds []language.FaultKind) {
 		d.add(settled, language.Restart{Node: language.Target{Node: protocols.NodeID(i + 1)}})
 	}
 	if d.run.Liveness > 0 {
-		// Progress is demanded from the end of the last fault that took effect, and
-		// perhaps none of those drawn does: this one does.
+		// Progress is required from the end of the last fault that took effect. The drawn
+		// faults may all have no effect, but this one does.
 		d.add(settled, language.Pause{Node: target(1), For: time.Millisecond})
 	}
 	slices.SortStableFunc(d.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
@@ -257,15 +257,15 @@ func (d *drawing) disk(at, lasts time.Duration) {
 	}
 }
 
-// LoseDisks is a Space.Shape: disks are lost, of three or four nodes one, of five up to
-// two.
+// LoseDisks is a Space.Shape that loses disks: one with three or four nodes, up to two with
+// five.
 func LoseDisks(t *rapid.T, run *language.Run) {
 	for range (len(run.Cluster.Nodes) - 1) / 2 {
 		LoseDisk(t, run)
 	}
 }
 
-// LoseDisk has one disk be lost, and an empty one or an older copy take its place.
+// LoseDisk loses one disk, and replaces it with an empty one or an older copy.
 func LoseDisk(t *rapid.T, run *language.Run) {
 	d := drawing{t: t, run: run, nodes: len(run.Cluster.Nodes), entries: run.Timeline}
 	node, at, older := d.node(), d.ms("loses it at", 3000, 10_000), time.Duration(0)

@@ -10,8 +10,8 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// memberships tells whether the members are drawn: where the protocol can change
-// them, and such a change may strike.
+// memberships reports whether members are drawn: they are if the protocol can change them
+// and such a change may strike.
 func (s *Space) memberships() bool {
 	return s.Protocol.Learners && s.Protocol.Reconfigures && slices.Contains(s.Faults, language.FaultMembership)
 }
@@ -23,7 +23,7 @@ func (s *Space) kinds() []language.FaultKind {
 	})
 }
 
-// members draws a set of nodes that is not empty, growing.
+// members draws a non-empty set of nodes, in increasing order.
 func (d *drawing) members() []protocols.NodeID {
 	who := rapid.IntRange(1, 1<<d.nodes-1).Draw(d.t, "members") // a bit a node
 	var members []protocols.NodeID
@@ -35,7 +35,7 @@ func (d *drawing) members() []protocols.NodeID {
 	return members
 }
 
-// reconfigure has the operator ask for members, whoever votes by then.
+// reconfigure has the operator ask for members, regardless of who votes by then.
 func (d *drawing) reconfigure(at time.Duration) {
 	change := language.Reconfigure{Least: 1}
 	for _, id := range d.members() {

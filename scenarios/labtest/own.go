@@ -15,8 +15,8 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// labOf returns a lab that knows a protocol beside those that come with it, or in the place
-// of the one with its name.
+// labOf returns a lab that knows a protocol in addition to the built-in ones, replacing any
+// with the same name.
 func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })

@@ -27,9 +27,9 @@ func (c *checks) scenarioFile() string { return filepath.Join(c.folder, "smalles
 
 func (c *checks) traceFile() string { return filepath.Join(c.folder, "smallest.trace.jsonl") }
 
-// save makes the failure that rapid leaves smaller still, without what rapid
-// cannot leave out, and writes its scenario, in the form of those in
-// scenarios/regressions, and the trace of its run.
+// save further shrinks the failure that rapid leaves, removing what rapid cannot, and
+// writes its scenario, in the form of those in scenarios/regressions, and the trace of its
+// run.
 func (c *checks) save(test string) error {
 	if err := os.MkdirAll(c.folder, 0o755); err != nil {
 		return err
@@ -62,8 +62,7 @@ func (c *checks) save(test string) error {
 	return os.WriteFile(c.traceFile(), trace.Bytes(), 0o644)
 }
 
-// latest returns the file of a failure that rapid wrote last, "" if there is
-// none.
+// latest returns the failure file that rapid wrote last, or "" if there is none.
 func latest(folder string) string {
 	files, err := filepath.Glob(filepath.Join(folder, "*.fail"))
 	if err != nil || len(files) == 0 {

@@ -27,7 +27,7 @@ type Space struct {
 	// Liveness is how long after the last fault is repaired some operation
 	// must have succeeded; 0: progress is not demanded.
 	Liveness time.Duration
-	// Expect is what is expected of properties other than that they hold.
+	// Expect lists the properties with an expectation other than holding.
 	Expect map[string]language.Verdict
 	// Mutant names the mutant that all nodes are wrapped in; "": none.
 	Mutant string
@@ -35,10 +35,9 @@ type Space struct {
 	Shape func(t *rapid.T, run *language.Run)
 }
 
-// Check draws runs, executes each with a seed that is drawn as well, and fails
-// if one does not show what is expected. rapid makes what fails small; the
-// scenario and the trace of the smallest are then in the folder where rapid
-// leaves its own file of the failure, testdata/rapid/TEST, and the three name
+// Check draws runs, executes each with a drawn seed, and fails if one does not meet
+// expectations. rapid shrinks the failure; the scenario and trace of the smallest run are
+// saved next to rapid's own failure file, in testdata/rapid/TEST, and the three files name
 // each other.
 //
 // It also fails if not all the checks were made, or if they showed nothing: no
@@ -71,7 +70,7 @@ func (c *checks) keep(t rapid.TB) {
 	}
 }
 
-// vacuous tells whether the checks made showed nothing.
+// vacuous reports whether the checks made showed nothing.
 func (c *checks) vacuous() bool {
 	return c.succeeded == 0 || c.struck == 0 && len(c.space.Faults) > 0
 }
@@ -124,8 +123,8 @@ func (c *checks) one(t *rapid.T) {
 		}
 		c.failed = &failure{scenario: scenario, seed: seed, verdict: v}
 		t.Logf("%s", v.Witness)
-		// What rapid makes smaller must fail with the same words, so there is
-		// nothing in them that another run would say otherwise.
+		// A run that rapid shrinks must fail with the same message, so the message has
+		// nothing that varies between runs.
 		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Verdict, c.scenarioFile(), c.traceFile())
 	}
 	c.done++
@@ -141,8 +140,8 @@ func (c *checks) one(t *rapid.T) {
 	}
 }
 
-// wrong tells whether a verdict fails a check. That nobody can tell whether
-// there was progress does not: what was drawn may have left no quorum.
+// wrong reports whether a verdict fails a check. An unknown verdict on progress does not:
+// the drawn faults may have left no quorum.
 func wrong(v verdict.Verdict) bool {
 	return !v.AsExpected && (v.Verdict == verdict.Violated || v.Property != scenarios.Termination)
 }

@@ -69,7 +69,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	return v.Around(protocol, counts), true
 }
 
-// alike returns how many nodes are before those that do the same as a node, and how many they are.
+// alike returns the number of nodes before the group that does the same as a node, and the group's size.
 func (r *Run) alike(node int) (first, count int) {
 	if first = len(r.Servers()); node <= first {
 		return 0, first
@@ -83,7 +83,7 @@ func (r *Run) alike(node int) (first, count int) {
 	return first, count
 }
 
-// Servers are the nodes that are no applications, the first ones.
+// Servers are the nodes that are not applications; they come first.
 func (r *Run) Servers() []Node {
 	return r.Cluster.Nodes[:len(r.Cluster.Nodes)-len(r.Applications.names())]
 }

@@ -16,7 +16,7 @@ const (
 	Below   Relation = "<"
 )
 
-// Bound is a demand on a number; the field that holds it says the unit.
+// Bound is a constraint on a number; the field that holds it gives the unit.
 type Bound struct {
 	Relation Relation
 	Value    int64
@@ -41,7 +41,7 @@ func (b Bound) Met(measured int64) bool {
 	panic("language: a bound without a relation")
 }
 
-// bounds tells what the bounds of each unit look like, by the value of the tag `as`.
+// bounds describes the bounds of each unit, by the value of the tag `as`.
 var bounds = map[string]string{
 	"share":    `a bound such as 100%, ">= 99%" or "97% ± 0.5%"`,
 	"duration": `a bound such as ">= 4s", "< 100ms" or "1s ± 200ms"`,

@@ -13,12 +13,12 @@ type Client struct {
 	ID protocols.ClientID // Clients[i].ID == i+1
 	// Its name. Default c1, c2, … in order.
 	Name string `yaml:"name" as:"name"`
-	// Nodes are asked in turn: the home node (`at`) first, then those of
-	// `retry`. After a time-out or a refusal the same request goes to the
-	// next; after the last the outcome is recorded. The client stands beside
-	// the home node: what is cut off from that is cut off from the client.
+	// Nodes are asked in turn: the home node (`at`) first, then those of `retry`. After a
+	// time-out or a refusal the same request goes to the next; after the last the outcome
+	// is recorded. The client is next to the home node: anything cut off from that node is
+	// cut off from the client.
 	Nodes []protocols.NodeID
-	// Outside: it stands beside none of them, and no cut keeps it from any.
+	// Outside: it is next to none of them, and no cut separates it from any.
 	Outside bool
 	// A label for the availability figures. Default: the name of the node.
 	Side string `yaml:"side"`
@@ -26,7 +26,7 @@ type Client struct {
 	Timeout time.Duration `yaml:"timeout" above0:"a time-out"`
 }
 
-// clientForm is what an entry of `clients` tells beside the fields of Client.
+// clientForm holds the keys of a `clients` entry beyond the fields of Client.
 type clientForm struct {
 	// Creates several clients, with 1, 2, … after the name.
 	Count int `yaml:"count,omitempty"`
@@ -112,7 +112,7 @@ func (d *decoder) complete(c *Client, form clientForm, t *tree, number int) {
 	}
 }
 
-// outside is where clients are that stand beside no node.
+// outside is the location of clients that are next to no node.
 const outside = "outside"
 
 func (c *Client) encode(e encoder) *tree {

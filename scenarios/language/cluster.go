@@ -77,7 +77,7 @@ func (c *Cluster) decode(d *decoder, t *tree) {
 	d.tryProtocol()
 }
 
-// encode leaves out the applications, which are lodged when it is read.
+// encode leaves out the applications, which are added when it is read.
 func (c *Cluster) encode(e encoder) *tree {
 	written := *c
 	if written.Nodes = e.run.Servers(); len(written.Nodes) == 0 {
@@ -121,7 +121,7 @@ func nodesNamed(names []string) []Node {
 
 func (n *Node) encode(encoder) *tree { return textual(n.Name) }
 
-// nodes reads a number of nodes or their names; of a wrong number it returns one.
+// nodes reads a number of nodes or their names; for an invalid number it returns one node.
 func (d *decoder) nodes(t *tree) []Node {
 	names, count := d.namesOrCount(t)
 	switch {
@@ -157,7 +157,7 @@ func (d *decoder) namesOrCount(t *tree) (names []string, count int) {
 	return nil, 0
 }
 
-// once refuses texts that occur again in a list; again says so, with %s for the text.
+// once refuses duplicates in a list; again is the message, with %s for the text.
 func (d *decoder) once(items []*tree, again, expected string) {
 	seen := make(map[string]bool, len(items))
 	for _, item := range items {

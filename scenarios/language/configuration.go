@@ -53,8 +53,8 @@ func (d *decoder) refused(err error) {
 	d.fail(where, "the parameter "+wrong.Name+" as "+quote(wrong.Value), wrong.Must, d.helpFor(wrong.Name))
 }
 
-// shape is where the document tells how many nodes there are and who votes, or
-// else which protocol they run: the place of what no given parameter causes.
+// shape is where the document gives the node count and the voters, or else the protocol:
+// the place for problems that no given parameter causes.
 func (d *decoder) shape() place {
 	if cluster := child(d.document, "cluster"); cluster != nil {
 		for _, key := range []string{"members", "nodes"} {
@@ -66,7 +66,7 @@ func (d *decoder) shape() place {
 	return d.document.at("protocol")
 }
 
-// helpFor tells what a parameter is for.
+// helpFor explains what a parameter is for.
 func (d *decoder) helpFor(name string) string {
 	at := slices.IndexFunc(d.protocol.Parameters, func(p protocols.Parameter) bool { return p.Name == name })
 	if at < 0 {

@@ -35,7 +35,7 @@ type decoder struct {
 // that a file full of nonsense takes.
 const problemsKept = 100
 
-// full reports whether no more problems are recorded.
+// full reports whether the limit on recorded problems is reached.
 func (d *decoder) full() bool { return len(d.problems) >= problemsKept }
 
 // fail records a problem, once.
@@ -50,12 +50,12 @@ func (d *decoder) fail(where place, found, expected, hint string) {
 	}
 }
 
-// unknown records that there is no such thing as the document names.
+// unknown records that the document names something that does not exist.
 func (d *decoder) unknown(where place, what, name string, known []string) {
 	d.fail(where, "the unknown "+what+" "+quote(name), "one of "+list(known), nearest(name, known))
 }
 
-// refuse records a problem of what the document means.
+// refuse records a problem with the document's meaning.
 func (d *decoder) refuse(where place, found, expected, hint string) {
 	if d.meaning {
 		d.fail(where, found, expected, hint)
@@ -147,7 +147,7 @@ func (d *decoder) value(t *tree, v reflect.Value, syntax string) {
 	}
 }
 
-// special fills a value whose type has a syntax of its own; false: it has none.
+// special fills a value whose type has its own syntax; it returns false if it has none.
 func (d *decoder) special(t *tree, target any, syntax string) bool {
 	if syntax == asProtocol && t.kind == kindMapping {
 		d.structure(t, &Program{}) // its form; findProgram reads it
@@ -227,7 +227,7 @@ func (d *decoder) checkKeys(t *tree, what string, known []string) {
 	}
 }
 
-// choose returns the first form whose key a mapping has, and reports if there is none.
+// choose returns the first form whose key a mapping has, and reports a problem if there is none.
 func (d *decoder) choose(t *tree, forms []form) (form, bool) {
 	for _, f := range forms {
 		if t.kind == kindMapping && t.entry(f.key) != nil {

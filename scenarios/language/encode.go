@@ -12,10 +12,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Render writes a scenario as a document with nothing left to defaults, as
-// JSON on one line: what Canonical is to a file, for scenarios that were
-// changed (shrunk, say) or made by a program. Parse reads it back to an equal
-// scenario, Text and Canonical apart.
+// Render writes a scenario as a document with nothing left to defaults, as JSON on one
+// line. It is the equivalent of Canonical for scenarios that were changed (shrunk, say) or
+// made by a program. Parse reads it back to an equal scenario, except for Text and
+// Canonical.
 func Render(s *Scenario) string {
 	root := encoder{notation: notation{}}.structure(&s.Heading)
 	runs, expect := object(), object()
@@ -30,7 +30,7 @@ func Render(s *Scenario) string {
 	return root.render()
 }
 
-// signs are those of a file that people can do without, and what is so unless it is said.
+// signs strips a file's punctuation that people can do without, and default values.
 var signs = strings.NewReplacer(`, "keep": "random"`, "", `, "torn": false`, "", `, "power": false`, "", `"`, "", "{", "", "}", "", "], [", " | ", "[", "", "]", "", ",", "")
 
 // Notation shows what an entry of a run's timeline does, as files write it: "partition: N1 | N2".
@@ -61,12 +61,12 @@ type encodable interface {
 	encode(e encoder) *tree
 }
 
-// selective is a type whose keys do not all stand together.
+// selective is a type whose keys do not all appear together.
 type selective interface {
 	has(key string) bool
 }
 
-// encoder writes what the decoder reads, of one run.
+// encoder writes what the decoder reads, for one run.
 type encoder struct {
 	notation
 	run *Run

@@ -118,7 +118,7 @@ func (f *diskForm) action() Action {
 	return DiskRot{f.Node, f.Rot.what, f.Rot.records, f.Spared}
 }
 
-// formOf returns the form by which an action is written: what action is to a form.
+// formOf returns the form in which an action is written: the inverse of action.
 func formOf(action Action) any {
 	switch a := action.(type) {
 	case Partition:
@@ -149,7 +149,7 @@ func formOf(action Action) any {
 	return pointerTo(action)
 }
 
-// timeline reads entries, and puts them in the order of time.
+// timeline reads entries, and sorts them by time.
 func (d *decoder) timeline(t *tree) []Entry {
 	var entries []Entry
 	for _, item := range d.items(t, false) {

@@ -43,17 +43,17 @@ func (e *Expectation) Figures() bool {
 	return len(e.Availability)+len(e.Waits)+len(e.Happens) > 0 || e.InDoubt != Doubts{}
 }
 
-// AvailabilityExpectation bounds the share of operations answered ok within
-// Run.Deadline, of those due while faults lasted, or, if none did, from the first fault on.
+// AvailabilityExpectation bounds the share of operations answered ok within Run.Deadline,
+// among those due while faults lasted or, if none lasted, from the first fault on.
 type AvailabilityExpectation struct {
 	Side  string
 	Kind  OperationKind // "": all kinds together
 	Bound Bound         // of parts per million: 100% is 1_000_000
 }
 
-// WaitExpectation bounds the longest time that an operation, in the end
-// answered ok, took from when it was due. With Since and Until it bounds how long it took from a
-// note to those of other nodes that follow from it.
+// WaitExpectation bounds the longest time that an operation eventually answered ok took
+// from when it was due. With Since and Until it bounds the time from a note to the
+// resulting notes of other nodes.
 type WaitExpectation struct {
 	// The side of the client. Default: each.
 	Side string `yaml:"side,omitempty"`
@@ -291,7 +291,7 @@ func (d *decoder) note(t *tree, key string, kind protocols.NoteKind) {
 	}
 }
 
-// All yields the bounds that there are, by their keys.
+// All yields the bounds that are set, by their keys.
 func (d *Doubts) All() iter.Seq2[string, Bound] {
 	return func(yield func(string, Bound) bool) {
 		for i, bound := range []*Bound{d.Longest, d.LockTime, d.Bystanders} {

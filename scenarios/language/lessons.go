@@ -3,8 +3,8 @@ package language
 // Lessons is what a run teaches, by the row of the project's source that it shows.
 type Lessons map[string]string
 
-// Rows returns the systems and claims that the project's source speaks of, lecture notes on distributed systems,
-// in the order of the notes.
+// Rows returns the systems and claims covered by the project's source, lecture notes on
+// distributed systems, in the order of the notes.
 func Rows() []string {
 	return []string{
 		"from one application to distributed services",

@@ -138,8 +138,8 @@ func (r *Reordering) decode(d *decoder, t *tree) {
 	d.into(t, &r.Chance)
 }
 
-// changeTo returns the change that makes conditions c of any others. To write through it
-// changes c.
+// changeTo returns the change that turns any conditions into c. Writing through it changes
+// c.
 func changeTo(c *network.Conditions) ConditionsChange {
 	return ConditionsChange{
 		Delay: &c.Delay, Loss: &c.Loss, Duplicate: &c.Duplicate, Corrupt: &c.Corrupt, Bandwidth: &c.Bandwidth,
@@ -147,7 +147,7 @@ func changeTo(c *network.Conditions) ConditionsChange {
 	}
 }
 
-// check refuses on streams what happens to datagrams only.
+// check refuses datagram-only conditions on streams.
 func (c *ConditionsChange) check(d *decoder, t *tree) {
 	if d.run.Links.Kind != protocols.Stream {
 		return

@@ -6,9 +6,9 @@ import "strconv"
 // members. No client has this name.
 const Operator = "operator"
 
-// Reconfigure has the operator ask for other members, until it is answered. If Members is
-// nil they are the members in force when the operator first asks, without Remove and with
-// Add. The lists are nil where the document does not have them.
+// Reconfigure has the operator ask for new members until it is answered. If Members is nil,
+// they are the members in force when the operator first asks, minus Remove and plus Add.
+// Lists that the document omits are nil.
 type Reconfigure struct {
 	// The new members: a node, a list, roles, or all. Not together with add or remove.
 	Members []Target `yaml:"members,omitempty" as:"several"`
@@ -20,10 +20,9 @@ type Reconfigure struct {
 	Least int `yaml:"least"`
 }
 
-// Core ends what is wrong with a part of the nodes for good, and leaves the rest
-// alone: the core is the first nodes of Order, at least Size of them and enough
-// for a majority of the members in force and of those that were asked for.
-// What is outside is cut off, or (Crash) crashes.
+// Core permanently ends the faults of some nodes, and leaves the rest alone. The core is
+// the first nodes of Order: at least Size of them, and enough for a majority of both the
+// current and the requested members. Nodes outside it are cut off or (Crash) crash.
 type Core struct {
 	// All nodes, in order of preference for the core: from now on, the first ones that
 	// make a majority of the members, or more, are healthy.
@@ -39,7 +38,7 @@ type Core struct {
 // has leaves out `keep` if nothing crashes.
 func (c *Core) has(key string) bool { return key != "keep" || c.Crash }
 
-// changeable refuses what changes the members of a protocol that cannot.
+// changeable refuses a membership change if the protocol does not support one.
 func (d *decoder) changeable(where place, what string) {
 	if d.protocol.Name == "" || d.protocol.Reconfigures {
 		return

@@ -8,19 +8,19 @@ import (
 
 // The exported types of this package are also the language: a field with the tag
 // `yaml:"key"` is a key of the document, and its comment is the key's description in the
-// JSON Schema, so it is written for those who write scenarios. The decoder reads such
-// structs, and the encoder writes them. Tags tell what the Go type does not:
+// JSON Schema, so it is written for scenario authors. The decoder reads such structs, and
+// the encoder writes them. Tags say what the Go type does not:
 //
 //   - `yaml:"key,omitempty"`: the encoder leaves the key out if the field is zero.
 //   - `jsonschema:"required"`: the document must have the key.
 //   - `as:"…"`: the syntax of the value, one of numbers (scalar.go) or of the words below.
 //   - `above0:"a tick"`: 0 is refused; the text says what it would be of.
 //
-// Where the document says something in another way than the Go type, a form (a struct with
-// the keys of the document) stands between the two: see form and align.
+// Where the document expresses something differently from the Go type, a form (a struct
+// with the document's keys) sits between the two: see form and align.
 
-// Values of the tag `as` beside the keys of numbers and words joined by |. Without it a
-// string is any scalar, a bool true or false, and a number what usualSyntax says.
+// Values of the tag `as`, besides the keys of numbers and words joined by |. Without the
+// tag a string is any scalar, a bool is true or false, and a number follows usualSyntax.
 const (
 	asName    = "name"    // of a node, client, key, …
 	asInstant = "instant" // a duration that is not beyond the run's end
@@ -80,7 +80,7 @@ func (n notation) keys(parts ...any) []string {
 	return keys
 }
 
-// form is one of the ways to write something: a struct, told by a key that only it has.
+// form is one of the ways to write something: a struct, identified by a key that only it has.
 type form struct {
 	key    string
 	fields any // a struct of the form, with its defaults
@@ -95,8 +95,8 @@ func pointerTo(value any) any {
 	return pointer.Interface()
 }
 
-// align calls do with each field of a form and the field of the same name of what the
-// form is one way to write. Both are pointers to structs.
+// align calls do with each field of a form and the same-named field of the value that the
+// form represents. Both are pointers to structs.
 func align(written, meant any, do func(written, meant reflect.Value)) {
 	alignFields(reflect.ValueOf(written).Elem(), reflect.ValueOf(meant).Elem(), do)
 }

@@ -58,9 +58,8 @@ func (t *tree) clone() *tree {
 	return &c
 }
 
-// apply changes the document. What stands at the top level (or in
-// expect.all) is meant for every run: where a run has a value of its own that
-// would hide the new one, that is changed too.
+// apply changes the document. A value at the top level (or in expect.all) applies to every
+// run: a run's own value that would hide the new one is changed too.
 func (o override) apply(root *tree) *Problem {
 	var runs []*entry // what lies over the value
 	path := o.path    // of the value in a run
@@ -89,7 +88,7 @@ func (o override) apply(root *tree) *Problem {
 	return o.set(root, o.path)
 }
 
-// checkRun checks that there is the run that the path leads into: none is made.
+// checkRun checks that the run named in the path exists; it is never created.
 func (o override) checkRun(runs *tree) *Problem {
 	if runs == nil || runs.kind != kindMapping {
 		return o.place.problem("a path into `runs`", "a scenario with runs", "set "+quote(strings.Join(o.path[min(2, len(o.path)-1):], "."))+" at the top level")
@@ -119,9 +118,8 @@ func (t *tree) hides(path []string) bool {
 	return section.kind != kindMapping || len(path) == 1 || section.entry(path[1]) != nil
 }
 
-// set puts a copy of the value at a path below t. Keys that are missing are
-// made; whether the language knows them shows when the document is decoded,
-// and is then reported at the override's place.
+// set puts a copy of the value at a path below t. Missing keys are created; unknown ones
+// are found when the document is decoded, and reported at the override's place.
 func (o override) set(t *tree, path []string) *Problem {
 	for i, step := range path {
 		last := i == len(path)-1
@@ -138,7 +136,7 @@ func (o override) set(t *tree, path []string) *Problem {
 	return nil
 }
 
-// slot returns where the value of one step of the path stands.
+// slot returns the location of the value for one step of the path.
 func (o override) slot(t *tree, step string) (**tree, *Problem) {
 	if t.kind == kindNull {
 		t.kind, t.text = kindMapping, ""

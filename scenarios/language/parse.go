@@ -12,26 +12,26 @@ import (
 	"quorumlab/protocols"
 )
 
-// MaxFileSize is how big a scenario may be, in bytes. People write a few kilobytes; what
-// a sweep draws, and keeps in its traces, has all operationsMax operations one by one.
+// MaxFileSize is the maximum size of a scenario, in bytes. People write a few kilobytes, but a scenario
+// that a sweep draws, and keeps in its traces, lists all operationsMax operations one by one.
 const MaxFileSize = 64 << 20
 
 // Vocabulary is what a scenario may name beyond the language itself.
 type Vocabulary struct {
 	Protocols []protocols.Protocol
-	// Applications are the names of what other nodes can do, and Around returns the protocol in which
-	// so many of each use those that run a protocol.
+	// Applications names what other nodes can do. Around returns the protocol in which a
+	// given number of each use the nodes that run a protocol.
 	Applications []string
 	Around       func(service protocols.Protocol, applications map[string]int) protocols.Protocol
-	// Programs is what holds where the nodes are a foreign program.
+	// Programs applies where the nodes are an external program.
 	Programs Programs
-	// Machine makes what the nodes replicate. With it the protocols' own
-	// judgement of their parameters is asked for; without it, it is not.
+	// Machine makes what the nodes replicate. Protocols are asked to validate their own
+	// parameters only if it is set.
 	Machine func() protocols.StateMachine
-	// Properties are the names that may stand in `expect`, beside those of
-	// the protocol's invariants.
+	// Properties are the names allowed in `expect`, besides those of the protocol's
+	// invariants.
 	Properties []string
-	// Bounds are the names that may stand in `check`.
+	// Bounds are the names allowed in `check`.
 	Bounds []string
 }
 

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Partition cuts links, in addition to those already cut. Cuts tells which.
+// Partition cuts links, in addition to those already cut. Cuts says which.
 type Partition struct {
 	// Who is cut off from whom: groups [[n1], [n2, n3]], or one of {isolate: n1},
 	// {minority: n1}, {majority: n1}, {one-way: {from: n1, to: n2}}, {bridge: n3}, {cut:
@@ -227,10 +227,9 @@ func (h *Heal) encode(e encoder) *tree {
 	return t
 }
 
-// Cuts returns the links that the partition cuts in a network of so many
-// nodes, growing. resolve finds the node of a target whose role is not Rest,
-// 0 if there is none: then that target is left out. It is asked once for each
-// mention, in the order of the fields.
+// Cuts returns, in increasing order, the links that the partition cuts in a network of the
+// given size. resolve finds the node of a target whose role is not Rest, or returns 0,
+// which leaves that target out. It is called once per mention, in the order of the fields.
 func (p Cut) Cuts(nodes int, resolve func(Target) protocols.NodeID) []network.Pair {
 	switch p.Form {
 	case FormRing:
@@ -281,8 +280,8 @@ func (p Cut) members(nodes int, resolve func(Target) protocols.NodeID) [][]proto
 	return groups
 }
 
-// ResolvePairs returns the ordered pairs, growing, each once, without those
-// whose two targets turned out to be one node.
+// ResolvePairs returns the ordered pairs, sorted and deduplicated, without those whose two
+// targets resolve to the same node.
 func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []network.Pair {
 	out := make([]network.Pair, 0, len(pairs))
 	for _, p := range pairs {

@@ -20,7 +20,7 @@ type Problem struct {
 	Excerpt string
 }
 
-// Error tells the problem in two to four lines.
+// Error describes the problem in two to four lines.
 func (p *Problem) Error() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s:%d:%d: found %s, expected %s", p.File, p.Line, p.Column, p.Found, p.Expected)
@@ -36,8 +36,8 @@ func (p *Problem) Error() string {
 // problemsMax is how many problems Problems shows.
 const problemsMax = 10
 
-// Problems is the error of Parse and Load: what is wrong (of very much not
-// all), in the order of the file, never empty.
+// Problems is the error of Parse and Load: what is wrong (truncated if there is a lot), in
+// file order, never empty.
 type Problems []*Problem
 
 // Error lists the first problems.
@@ -107,7 +107,7 @@ func (p place) excerpt() string {
 	return fmt.Sprintf("%s | %s\n%5s | %s^", number, shown, "", strings.Repeat(" ", column-first))
 }
 
-// printable keeps what is shown from moving the cursor.
+// printable keeps displayed text from moving the cursor.
 func printable(r rune) rune {
 	switch {
 	case r == '\t':

@@ -31,7 +31,7 @@ type Program struct {
 type Programs struct {
 	// Protocol describes the nodes that run one.
 	Protocol protocols.Protocol
-	// Workloads has the names of the workloads; those that end with final requests have true.
+	// Workloads has the names of the workloads; those that end with final requests map to true.
 	Workloads map[string]bool
 	// Registers is the workload of reads, writes and cas.
 	Registers string
@@ -137,8 +137,8 @@ func (b *Body) encode(encoder) *tree {
 	return &tree{kind: kindNumber, text: string(*b)} // which is rendered as it is
 }
 
-// anchorPrograms makes the relative paths of programs begin where the file is, so that they
-// also hold in a trace, which embeds the document.
+// anchorPrograms resolves relative program paths against the file's folder, so that they
+// also work in a trace, which embeds the document.
 func anchorPrograms(root *tree, file string) {
 	sections := []*tree{root}
 	if runs := child(root, "runs"); runs != nil {

@@ -17,13 +17,13 @@ import (
 type syntax struct {
 	// expects says what they look like.
 	expects string
-	// parse reads a scalar; false: it is no such number.
+	// parse reads a scalar; it returns false if that is not such a number.
 	parse func(t *tree) (int64, bool)
 	// least and most bound what is read.
 	least, most int64
 	// write writes a number so that parse gives it again.
 	write func(n int64) *tree
-	// hint says what is often meant by a scalar that is refused; nil: nothing.
+	// hint suggests what a refused scalar often means; it may be nil.
 	hint func(t *tree) string
 }
 
@@ -42,7 +42,7 @@ var numbers = map[string]syntax{
 
 const durationExpected = "a duration such as 5ms, 2s or 1m30s, from 0 to 24h"
 
-// read reads a scalar; false: it is no such number.
+// read reads a scalar; it returns false if that is not such a number.
 func (s syntax) read(t *tree) (int64, bool) {
 	if t.kind >= kindSequence {
 		return 0, false
@@ -144,7 +144,7 @@ func parseDecimal(text string, unit int64) (int64, bool) {
 	return value, !strings.HasSuffix(digits, ".")
 }
 
-// parseRate reads the time between two of what is so frequent.
+// parseRate reads a rate as the time between two events.
 func parseRate(t *tree) (int64, bool) {
 	count, per, ok := strings.Cut(t.text, "/")
 	n, err := strconv.ParseUint(strings.TrimSpace(count), 10, 20)
@@ -161,7 +161,7 @@ func parseRate(t *tree) (int64, bool) {
 
 func rate(gap int64) *tree { return textual("1/" + time.Duration(gap).String()) }
 
-// parseSpeed reads bytes a second, 0 for no limit.
+// parseSpeed reads bytes per second, 0 for no limit.
 func parseSpeed(t *tree) (int64, bool) {
 	if t.text == "0" {
 		return 0, true
@@ -195,8 +195,8 @@ func speed(bytes int64) *tree {
 // choice is a text that is one of a few words.
 type choice interface{ choices() []string }
 
-// wordsOf returns the words that may stand for a value, given as a pointer; nil if it is
-// no choice. Of a bool they are false and true.
+// wordsOf returns the words allowed for a value, given as a pointer, or nil if it is not a
+// choice. For a bool they are false and true.
 func wordsOf(target any, syntax string) []string {
 	if c, ok := target.(choice); ok {
 		return c.choices()

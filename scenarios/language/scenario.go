@@ -6,8 +6,7 @@ import (
 )
 
 // Scenario is one scenario file, checked. Everything that the file leaves out has its
-// default, names of nodes and clients are resolved to ids, and every run stands for
-// itself.
+// default, names of nodes and clients are resolved to ids, and every run is self-contained.
 type Scenario struct {
 	Heading
 	// Runs are in the order of the file; a file without `runs` has one run,
@@ -26,7 +25,7 @@ func (s *Scenario) Swarms() bool {
 	return slices.ContainsFunc(s.Runs, func(r Run) bool { return r.Swarms() })
 }
 
-// Heading is what a scenario tells of itself.
+// Heading is a scenario's description of itself.
 type Heading struct {
 	// The scenario's name, in-kebab-case; in the library that of the file.
 	Name string `yaml:"name" jsonschema:"required"`
@@ -55,11 +54,11 @@ const MainRun = "main"
 // Run is one run of a scenario: the file's top level with the run's own
 // section laid over it (mappings merge, everything else is replaced).
 //
-// Parameters holds only what the file sets; the rest are the protocol's defaults.
-// Initial is no operation: the runner puts it into every node's fresh state machine and
-// into the model that judges the history. Script and Timeline are ordered by At, then by
-// the file's order. Deadline is the patience of the availability figure; clients wait
-// their own Timeout.
+// Parameters holds only what the file sets; the rest are the protocol's defaults. Initial
+// is not an operation: the runner puts it into every node's fresh state machine and into
+// the model that judges the history. Script and Timeline are ordered by At, then by the
+// file's order. Deadline is the time limit for the availability figure; clients wait their
+// own Timeout.
 type Run struct {
 	Name string
 	// One line: what this run shows.
@@ -97,13 +96,13 @@ type Run struct {
 	// 1}, and the protocol's parameters that differ there; `quorumlab check SCENARIO`
 	// prints them all.
 	Check map[string]string `yaml:"check"`
-	// What it teaches about the systems and claims in the lecture notes that the project
-	// started from, by their names; `quorumlab list rows` lists them.
+	// What it teaches about the systems and claims in the project's original lecture notes,
+	// keyed by name; `quorumlab list rows` lists them.
 	Lessons Lessons `yaml:"lessons,omitempty"`
 
 	Expect Expectation
-	// Sometimes are conditions that are counted, but not demanded of this run:
-	// a sweep must come to them. No file has them: see scenarios.Swarm.
+	// Sometimes holds conditions that are counted but not required of this run: a sweep
+	// must reach them. They appear in no file: see scenarios.Swarm.
 	Sometimes []Condition
 }
 

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Swarm is what a sweep may add to the timeline, a random subset a seed.
+// Swarm is what a sweep may add to the timeline: a random subset per seed.
 type Swarm struct {
 	// Kinds of fault that may occur; each seed uses a random subset of them.
 	Faults []FaultKind `yaml:"faults"`

@@ -13,20 +13,20 @@ type Target struct {
 	Role Role
 }
 
-// Role is found out when its entry is due.
+// Role is resolved to a node when its entry is due.
 type Role string
 
 // The roles of a Target.
 const (
-	// Leader is the node that last noted Leading, of the highest term. While
-	// there is none the entry waits until there is.
+	// Leader is the node that last noted Leading in the highest term. If there is none, the
+	// entry waits until there is.
 	Leader Role = "leader"
 	// Follower is a node that is up and neither the Leader nor an application, drawn by the seed.
 	Follower Role = "a-follower"
 	// AnyNode is a node that is up, drawn by the seed.
 	AnyNode Role = "any"
-	// Spare, in the `add` of a Reconfigure only, is a node that is up and no
-	// member, drawn by the seed.
+	// Spare, valid only in the `add` of a Reconfigure, is a non-member that is up, drawn by
+	// the seed.
 	Spare Role = "a-spare"
 	// Rest, in groups only, is all nodes that no other target there names.
 	Rest Role = "rest"
@@ -52,8 +52,8 @@ func (d *decoder) targetNamed(where place, name string) Target {
 	return Target{Node: d.nodeNamed(where, name)}
 }
 
-// targets reads nodes, roles (unless they make no sense) and `all`. With several a single
-// one may stand for a list of it.
+// targets reads nodes, roles (where they make sense) and `all`. If several is set, a single
+// target may stand for a one-element list.
 func (d *decoder) targets(t *tree, several, roles bool) []Target {
 	items := d.items(t, several)
 	if len(items) == 1 && items[0].text == "all" && d.meaning {
@@ -85,7 +85,7 @@ func (t *Target) encode(e encoder) *tree {
 	return textual(e.run.Cluster.Nodes[t.Node-1].Name)
 }
 
-// pairs reads arrows, of which some stand for two pairs.
+// pairs reads arrows, some of which stand for two pairs.
 func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 	items := d.items(t, several)
 	pairs := make([]TargetPair, 0, len(items))
@@ -109,7 +109,7 @@ func (d *decoder) pairs(t *tree, several bool) []TargetPair {
 
 const arrowExpected = "an ordered pair of nodes such as n1 -> n2"
 
-// cutArrow takes an ordered pair of nodes, or both orders, apart.
+// cutArrow splits a one-way or two-way arrow into its nodes.
 func cutArrow(text string) (from, to string, both, ok bool) {
 	for _, sign := range []string{"<->", "↔", "->", "→"} {
 		if from, to, ok := strings.Cut(text, sign); ok {

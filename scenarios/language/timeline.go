@@ -50,8 +50,8 @@ type Crash struct {
 // has leaves out `when` if the crash waits for no fsync.
 func (c *Crash) has(key string) bool { return key != "when" || c.OnFsync > 0 }
 
-// Keep is how many of the unsynced writes a crash keeps: a number from 0 on, or one of
-// the constants.
+// Keep is how many unsynced writes a crash keeps: a non-negative number, or one of the
+// constants.
 type Keep int
 
 // Values of Keep beside numbers.
@@ -67,7 +67,7 @@ type Restart struct {
 	Node Target `yaml:"restart" jsonschema:"required" as:"each"`
 }
 
-// Pause stops a node, and what reaches it waits; For 0: to the run's end.
+// Pause stops a node and holds its input; For 0: until the run ends.
 type Pause struct {
 	// The node that pauses, a list, or a role.
 	Node Target `yaml:"pause" jsonschema:"required" as:"each"`
@@ -75,7 +75,7 @@ type Pause struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// Slow makes every step of a node By later; For 0: to the run's end.
+// Slow delays every step of a node by By; For 0: until the run ends.
 type Slow struct {
 	// The node that becomes slow, a list, or a role.
 	Node Target `yaml:"slow" jsonschema:"required" as:"each"`
@@ -91,7 +91,7 @@ type ClockJump struct {
 	Jump time.Duration
 }
 
-// ClockDrift has a node's clock run fast by Drift from now on.
+// ClockDrift makes a node's clock run fast by Drift from now on.
 type ClockDrift struct {
 	Node  Target
 	Drift int64 // parts per million
@@ -123,18 +123,18 @@ type DiskRot struct {
 	Spared bool
 }
 
-// DiskLost stops a node and replaces its disk by an empty one or, if Older is not 0, by
-// a copy that was made so long before. Others notice that such a copy has forgotten
-// something (protocols.Disk.Serial).
+// DiskLost stops a node and replaces its disk with an empty one or, if Older is not 0, with
+// a copy of that age. Other nodes notice that such a copy has forgotten something
+// (protocols.Disk.Serial).
 type DiskLost struct {
 	Node  Target
 	Older time.Duration
-	// Spared: it happens only if the nodes whose disks are whole can do without it.
+	// Spared: the loss happens only if the nodes with intact disks can tolerate it.
 	Spared bool
 }
 
-// DisksExchanged stops two nodes and gives each the disk that the other has. Neither boots with
-// another node's disk.
+// DisksExchanged stops two nodes and swaps their disks. Neither boots with another node's
+// disk.
 type DisksExchanged struct{ Node, With Target }
 
 // Edit changes a node's configuration, as an operator does by hand. The node reads it at its next
@@ -149,8 +149,8 @@ type Edit struct {
 	Parameters map[string]string `yaml:"parameters,omitempty"`
 }
 
-// Deliver, Fire and Fsync have something happen now that was to happen at some time. Where
-// there is nothing to choose they do nothing.
+// Deliver, Fire and Fsync make a pending event happen now. If no such event is pending,
+// they do nothing.
 type Deliver struct {
 	// Ordered pairs such as n1 -> n3: on each, the oldest message in flight arrives now.
 	Link TargetPair `yaml:"deliver" jsonschema:"required" as:"each"`
@@ -180,8 +180,8 @@ const (
 	RotSnapshot Rot = "snapshot"
 )
 
-// LinksChange changes conditions of links; For 0: to the run's end. When it
-// is over the links return to their conditions before all changes.
+// LinksChange changes link conditions; For 0: until the run ends. Afterwards the links
+// return to the conditions they had before any change.
 type LinksChange struct {
 	// Conditions that change; others stay as they are. While any are worse than at first,
 	// it is a fault.

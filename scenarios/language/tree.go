@@ -28,8 +28,8 @@ const (
 	kindMapping
 )
 
-// tree is a YAML document without its tricks: no anchors, aliases, tags or
-// merge keys, and every key a text that occurs once.
+// tree is a YAML document without the tricks: no anchors, aliases, tags or merge keys, and
+// every key is a unique string.
 type tree struct {
 	kind    kind
 	text    string   // scalars: as written, without quotes
@@ -99,7 +99,7 @@ func parseTree(name, text string) (*tree, *Problem) {
 	return newSource(name, text).parse(text)
 }
 
-// parse reads one YAML document, whose text stands in the source at the same places.
+// parse reads one YAML document, whose text has the same positions as in the source.
 func (src *source) parse(text string) (*tree, *Problem) {
 	if p := checkCharacters(src); p != nil {
 		return nil, p
@@ -121,11 +121,11 @@ func (src *source) parse(text string) (*tree, *Problem) {
 	return t, b.problem
 }
 
-// emptyMax bounds the empty lines in a row: the YAML library takes the square of them.
+// emptyMax bounds consecutive empty lines: the YAML library is quadratic in their number.
 const emptyMax = 1000
 
-// checkCharacters refuses what is no text: invalid UTF-8, control characters, and any number
-// of empty lines.
+// checkCharacters rejects non-text input: invalid UTF-8, control characters, and too many
+// empty lines.
 func checkCharacters(src *source) *Problem {
 	empty := 0
 	for i, line := range src.lines {
@@ -154,8 +154,8 @@ func isControl(r rune) bool {
 	return (r < ' ' && r != '\t') || (r >= 0x7f && r < 0xa0)
 }
 
-// refused are the parts of YAML that a scenario does not need. Without
-// aliases no document is bigger than its file.
+// refused names the parts of YAML that a scenario does not need. Without aliases no
+// document is bigger than its file.
 func refused(t token.Type) (what, hint string) {
 	switch t {
 	case token.AnchorType, token.AliasType, token.MergeKeyType:
@@ -170,8 +170,8 @@ func refused(t token.Type) (what, hint string) {
 	return "", ""
 }
 
-// checkTokens refuses what the language leaves out of YAML, and nesting so
-// deep that the recursion of the YAML parser could exhaust the stack.
+// checkTokens rejects the YAML features that the language omits, and nesting so deep that
+// the YAML parser's recursion could exhaust the stack.
 func checkTokens(src *source, tokens token.Tokens) *Problem {
 	flow, blockKeys := 0, 0
 	var columns []int // where the open block collections begin
@@ -223,7 +223,7 @@ func tokenPlace(src *source, t *token.Token) place {
 	return p
 }
 
-// syntaxProblem makes a Problem of an error of the YAML parser.
+// syntaxProblem converts a YAML parser error into a Problem.
 func syntaxProblem(src *source, err error) *Problem {
 	var syntax *yaml.SyntaxError
 	if !errors.As(err, &syntax) {

@@ -30,7 +30,7 @@ const (
 	Delete OperationKind = "delete"
 	// Transfer moves an amount from one key to another.
 	Transfer OperationKind = "transfer"
-	// Transaction appends to lists and reads them, all in one.
+	// Transaction appends to lists and reads them, atomically.
 	Transaction OperationKind = "transaction"
 	// Request is any request to a Program.
 	Request OperationKind = "request"
@@ -46,7 +46,7 @@ func operationKinds() []string {
 
 func (k OperationKind) choices() []string { return append(operationKinds(), string(AnyOperation)) }
 
-// Plural names several operations of the kind, "" those of any kind.
+// Plural returns the plural name of the kind; "" means any kind.
 func (k OperationKind) Plural() string {
 	switch k {
 	case "":
@@ -57,26 +57,26 @@ func (k OperationKind) Plural() string {
 	return string(k) + "s"
 }
 
-// Operation is one scripted operation. If its client still has one open it
-// starts when that one ends. Its kind tells which of operationForms it has.
+// Operation is one scripted operation. If its client still has one open, it starts when
+// that one ends. Its kind selects its form in operationForms.
 type Operation struct {
 	// When the operation starts.
 	At time.Duration `yaml:"at" jsonschema:"required" as:"instant"`
-	// Who starts it. Default: the only client.
+	// The client that starts it. Default: the only client.
 	Client protocols.ClientID `yaml:"client"`
 	Kind   OperationKind
 	Key    string
-	// Value is what Write writes and what CAS puts in the place of Expect or,
-	// with Absent, of nothing.
+	// Value is what Write writes, and what CAS stores if it finds Expect or, with Absent,
+	// no value.
 	Value  string
 	Expect string // CAS only
 	Absent bool   // CAS only
-	// To and Amount are what a Transfer adds Amount to, taken from Key.
+	// To and Amount describe a Transfer: it moves Amount from Key to To.
 	To     string
 	Amount int64
 	// Lists is what a Transaction does, in order.
 	Lists []ListStep
-	// Look is a third key that a Transfer looks at, "" if it does not.
+	// Look is a third key that a Transfer reads, "" if none.
 	Look string
 	// Body is the JSON of a Request.
 	Body Body
@@ -188,9 +188,9 @@ func (o *Operation) encode(e encoder) *tree {
 	return t
 }
 
-// ListStep is a part of a Transaction: an append of Element to the list that Key
-// holds, or without one a read of it. Nothing but transactions touches lists, and
-// each element of one is appended once in a run.
+// ListStep is a part of a Transaction: it appends Element to the list at Key or, without an
+// Element, reads the list. Only transactions touch lists, and each element of a list is
+// appended once per run.
 type ListStep struct{ Key, Element string }
 
 var listStepForms = []form{{"append", appendForm{}}, {"read", readListForm{}}}
@@ -221,9 +221,9 @@ func (s *ListStep) encode(e encoder) *tree {
 	return e.oneOf("append", listStepForms, s)
 }
 
-// Generator makes random operations for each of its clients on its own, open
-// loop: the intended starts do not wait for answers. Every value written is
-// unique in the run. Gap is the mean time between two starts of one client.
+// Generator makes random operations for each of its clients independently, open loop: the
+// intended starts do not wait for answers. Every value written is unique in the run. Gap is
+// the mean time between two starts of one client.
 type Generator struct {
 	// When it begins. Default 0s.
 	From time.Duration `yaml:"from" as:"instant"`
@@ -243,7 +243,7 @@ type Generator struct {
 	Clients []protocols.ClientID `yaml:"clients" as:"several"`
 }
 
-// Weight is how often a kind of operation occurs, as against others; it is above 0.
+// Weight is the relative frequency of a kind of operation; it is above 0.
 type Weight struct {
 	Kind   OperationKind
 	Weight int

@@ -18,11 +18,11 @@ import (
 	"quorumlab/sim"
 )
 
-// This file has the applications that act by themselves: they take locks. Each is a process, so that it
-// can be killed and made to stand still as any other. Who only asks what the scenario says is a client in
-// this process.
+// This file holds the applications that act on their own: they take locks. Each is a
+// process, so it can be killed and paused like any other. One that only issues the
+// scenario's requests is a client in this process.
 
-// applications are those, by their nodes.
+// applications holds them, by node.
 type applications struct {
 	running map[protocols.NodeID]*exec.Cmd
 	// locks judges what they note.
@@ -38,8 +38,8 @@ type Noted struct {
 	Slot uint64
 }
 
-// judgeApplications begins to judge what applications note. They start as nodes do in a simulation, by a
-// restart.
+// judgeApplications starts judging the applications' notes. Like simulated nodes, they
+// start with a restart.
 func (s *stage) judgeApplications() (err error) {
 	setup := s.play.Ledger.World.Setup()
 	var invariants []protocols.Invariant
@@ -80,7 +80,7 @@ func (s *stage) startApplication(node protocols.NodeID, arguments []string) erro
 	return nil
 }
 
-// hear takes up what an application notes. With its process ends what it has.
+// hear records an application's notes. What it holds ends with its process.
 func (s *stage) hear(node protocols.NodeID, notes io.Reader) {
 	held := map[string]bool{}
 	take := func(n Noted) {
@@ -103,7 +103,7 @@ func (s *stage) hear(node protocols.NodeID, notes io.Reader) {
 	}
 }
 
-// strikeApplication has a fault strike an application.
+// strikeApplication injects a fault into an application.
 func (s *stage) strikeApplication(f sim.Fault) error {
 	var arguments []string
 	if service := s.options.Services[s.play.Run.Protocol]; service != nil {
@@ -140,11 +140,11 @@ func (s *stage) strikeApplication(f sim.Fault) error {
 	return s.startApplication(f.Node, arguments)
 }
 
-// outlives is how long after a session's time its ephemeral nodes may still be there.
+// outlives is how long ephemeral nodes may remain after their session times out.
 const outlives = 5 * time.Second
 
-// ephemeral kills all applications, and judges whether their ephemeral nodes go. Another leader gives all
-// sessions their whole time again. Servers that do not answer any more put it to no test.
+// ephemeral kills all applications and checks that their ephemeral nodes disappear. A new leader
+// resets all session timeouts. If the servers no longer answer, the property is untested.
 func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 	if len(s.applications.running) == 0 {
 		return nil
@@ -175,8 +175,8 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 	return v
 }
 
-// ordered sorts what clients and applications did by time. What a resource has let in comes in the
-// order in which it did (Note.Slot): whoever heard of it may have been late.
+// ordered sorts the steps of clients and applications by time. A resource's admissions keep
+// the order in which it made them (Note.Slot): they may have been heard of late.
 func ordered(steps []sim.Step) []sim.Step {
 	slices.SortStableFunc(steps, func(a, b sim.Step) int { return cmp.Compare(a.Time, b.Time) })
 	var places []int
@@ -207,7 +207,7 @@ func noted(step sim.Step) (protocols.NoteKind, uint64) {
 	return note.Kind, note.Slot
 }
 
-// replace puts verdicts in the place of those on the same properties.
+// replace substitutes verdicts for those on the same properties.
 func replace(findings []verdict.Verdict, better ...verdict.Verdict) []verdict.Verdict {
 	for _, v := range better {
 		findings = slices.DeleteFunc(findings, func(f verdict.Verdict) bool { return f.Property == v.Property })

@@ -11,7 +11,7 @@ import (
 	"quorumlab/sim"
 )
 
-// clients are the run's, a goroutine each.
+// clients are the run's clients, one goroutine each.
 type clients struct {
 	all    sync.WaitGroup
 	ctx    context.Context
@@ -48,8 +48,8 @@ func (c *clients) start(s *stage) error {
 	return s.judgeApplications()
 }
 
-// stop ends all clients, and returns what they did and saw, in order. What was under way
-// has no end.
+// stop ends all clients, and returns what they did and saw, in order. Pending operations
+// stay open.
 func (c *clients) stop() ([]sim.Step, error) {
 	if c.cancel != nil {
 		c.cancel()
@@ -58,13 +58,13 @@ func (c *clients) stop() ([]sim.Step, error) {
 	return ordered(c.steps), c.failed
 }
 
-// saw takes up a step of a client, which is made now.
+// saw records a client step that happens now.
 func (s *stage) saw(step sim.ClientStep) {
 	s.clients.take(sim.Step{Time: s.now(), Client: step, Done: true})
 }
 
-// live asks what a client's script says, one thing after the other: each node once, as a
-// simulated client does.
+// live issues a client's scripted requests in order, trying each node once, as a simulated
+// client does.
 func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 	for i := range c.Script {
 		operation := &c.Script[i]
@@ -88,8 +88,8 @@ func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 	}
 }
 
-// fate tells what an error says of an operation: that it was surely not executed, or that
-// nobody knows; and the reason in a word.
+// fate maps an error to an operation's outcome, either definitely not executed or unknown,
+// and a one-word reason.
 func fate(command protocols.Command, err error) (sim.Outcome, string) {
 	fault, told := errors.AsType[*door.Fault](err)
 	_, unknown := errors.AsType[*door.UnknownError](err)

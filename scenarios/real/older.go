@@ -10,13 +10,14 @@ import (
 	"quorumlab/sim"
 )
 
-// This file has disks replaced by older copies. A node cannot tell that its disk is one; a peer
-// that dealt with it since can (network/tcp, older_disk.go). If none of those is up, what only the
-// node had is lost as surely as with most disks, and a run that showed that would accuse
-// nobody. So the node comes back when all others are there, and nothing strikes until they
-// have met.
+// This file replaces disks with older copies. A node cannot tell that its disk is such a
+// copy; a peer that has dealt with it since can (network/tcp, older_disk.go). If no such
+// peer is up, data that only this node had is lost as surely as if most disks were, and a
+// run showing that would reveal no bug. So the node returns when all others are up, and no
+// fault strikes until they have connected.
 
-// known reports whether all servers but one run, and can reach it. Applications know nothing of disks.
+// known reports whether all other servers are running and can reach the given one.
+// Applications know nothing of disks.
 func (s *stage) known(id protocols.NodeID) bool {
 	w := s.play.Ledger.World
 	for _, pair := range network.All(len(w.Nodes)) {

@@ -24,9 +24,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Options say what processes to play with.
+// Options specify the processes on which runs are played.
 type Options struct {
-	// Dir is where each run gets a folder of its name, for its cluster. It is absolute.
+	// Dir is the absolute path under which each run gets a cluster folder named after it.
 	Dir string
 	// Program, with Arguments and Extra, is what is started for a node: see cluster.Options.
 	Program   string
@@ -37,13 +37,12 @@ type Options struct {
 	// Judge judges what the nodes of a cluster's folder have recorded, and shows a watcher
 	// every step.
 	Judge func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error)
-	// Services are those whose clients speak a protocol of their own, by the protocol of the nodes.
-	// All others are asked by package door.
+	// Services are the services whose clients speak their own protocol, keyed by the nodes'
+	// protocol. All others are accessed through package door.
 	Services map[string]Service
 }
 
-// Stage returns what makes the stages of runs, for scenarios.Options. They end with the
-// context.
+// Stage returns a stage factory for scenarios.Options. The stages end with the context.
 func (o Options) Stage(ctx context.Context) func(scenarios.Play) (scenarios.Stage, error) {
 	return func(play scenarios.Play) (scenarios.Stage, error) {
 		return &stage{
@@ -59,19 +58,18 @@ type stage struct {
 	play    scenarios.Play
 	ctx     context.Context
 	dir     string
-	// cluster is nil until the run begins, at began; links is what stands between clients
-	// and nodes.
+	// cluster is nil until the run begins, at began; links sits between clients and nodes.
 	cluster *cluster.Supervisor
 	links   *proxy.Mesh
 	began   time.Time
 	clients clients
-	// applications use the servers by themselves.
+	// applications use the servers on their own.
 	applications applications
-	// recut: the ledger's cuts are to become those of the links.
+	// recut: the ledger's cuts must be applied to the links.
 	recut bool
-	// doomed are nodes that are to end by themselves, by a fault of this kind.
+	// doomed are nodes that should exit on their own, from a fault of this kind.
 	doomed map[protocols.NodeID]sim.FaultKind
-	// spared is when such a fault was called off, which a node may hear too late.
+	// spared is when such a fault was canceled; a node may learn of that too late.
 	spared   map[protocols.NodeID]time.Time
 	leader   leader
 	unplayed []string
@@ -136,7 +134,7 @@ func (s *stage) startNodes(ctx context.Context) error {
 	s.cluster = nodes
 	for {
 		err := nodes.Layout().Ready(ctx)
-		// Who serves at the address of a node that has ended is somebody else's.
+		// If a node has exited, the server at its address belongs to someone else.
 		for _, status := range nodes.Status() {
 			if status.State == "exited" {
 				return fmt.Errorf("node %d has ended. Its output: %s", status.ID, cluster.LastLines(nodes.LogFile(status.ID), 2))
@@ -148,7 +146,7 @@ func (s *stage) startNodes(ctx context.Context) error {
 	}
 }
 
-// initialize brings about what holds when the run begins: links, disks, clocks, values.
+// initialize sets up the run's initial state: links, disks, clocks, values.
 func (s *stage) initialize(ctx context.Context, doors []string) error {
 	run := s.play.Run
 	for _, pair := range network.All(len(run.Cluster.Nodes)) {
@@ -263,7 +261,7 @@ func (s *stage) refuses(id protocols.NodeID) error {
 	return nil
 }
 
-// strike has a fault strike the processes. What they cannot suffer is left out, and told.
+// strike injects a fault into the processes. Unsupported faults are skipped and reported.
 func (s *stage) strike(f sim.Fault) error {
 	switch c := f.Conditions; {
 	case (f.Kind == sim.CrashNode || f.Kind == sim.CrashAtSync) && f.Torn:
@@ -291,7 +289,7 @@ func (s *stage) packets() bool {
 	return s.play.Run.Links.Kind == protocols.Datagram && !s.options.Namespaces
 }
 
-// cut has those links cut that the ledger has cut, and no others.
+// cut cuts exactly the links that are cut in the ledger.
 func (s *stage) cut() error {
 	s.recut = false
 	var cut, whole []network.Pair
@@ -315,7 +313,7 @@ func (s *stage) cut() error {
 	return s.strike(sim.Fault{Kind: sim.HealLinks, Pairs: whole})
 }
 
-// lack tells once what cannot be played.
+// lack reports, once, something that cannot be played.
 func (s *stage) lack(format string, args ...any) {
 	if what := fmt.Sprintf(format, args...); !slices.Contains(s.unplayed, what) {
 		s.unplayed = append(s.unplayed, what)
@@ -353,14 +351,14 @@ func (s *stage) RunUntil(until time.Duration, stop func() bool) (stopped bool, e
 	return false, s.ctx.Err()
 }
 
-// ended looks for nodes that have ended by themselves, which is an error unless a fault
-// had them do so.
+// ended looks for nodes that have exited on their own, which is an error unless a fault
+// caused it.
 func (s *stage) ended() error {
 	for _, status := range s.cluster.Status() {
 		if status.State != "exited" || !s.play.Ledger.World.Nodes[status.ID-1].Up {
 			continue
 		}
-		// Who panics is not killed: that is a failure, whatever was called off.
+		// A node that panics was not killed: that is a failure, whatever was canceled.
 		said := strings.ReplaceAll(cluster.LastLines(s.cluster.LogFile(status.ID), 2), "\n", "; ")
 		struck := status.Last == "signal: killed" || strings.Contains(said, syscall.EIO.Error()) || strings.Contains(said, syscall.ENOSPC.Error())
 		late := s.doomed[status.ID] == "" && struck && time.Since(s.spared[status.ID]) < hearsWithin
@@ -419,7 +417,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	return c, nil
 }
 
-// relate tells of what a node did. What struck it is known.
+// relate reports what a node did. Its faults are already known.
 func (s *stage) relate(run *live.Run, step *sim.Step) {
 	if step.Node == 0 || step.Node > protocols.NodesMost { // a client told what it saw
 		return
@@ -429,7 +427,7 @@ func (s *stage) relate(run *live.Run, step *sim.Step) {
 	s.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }
 
-// leader is who led when the nodes were asked last.
+// leader is the leader as of the last time the nodes were asked.
 type leader struct {
 	node  protocols.NodeID
 	epoch uint64
@@ -459,8 +457,8 @@ func (s *stage) Reconfigure(client protocols.ClientID, contacts []protocols.Node
 	}()
 }
 
-// Leader implements scenarios.Stage: it asks the nodes. One that leads no more, but is up
-// and knows of no other, is taken for the leader still, as in a simulation.
+// Leader implements scenarios.Stage: it asks the nodes. A former leader that is up and
+// knows of no successor still counts as the leader, as in a simulation.
 func (s *stage) Leader() protocols.NodeID {
 	const fresh, patience = 50 * time.Millisecond, 200 * time.Millisecond
 	nodes := s.play.Ledger.World.Nodes
@@ -488,7 +486,7 @@ func (s *stage) Leader() protocols.NodeID {
 	return s.leader.node
 }
 
-// rest waits, and reports false if the context ends before.
+// rest waits, and reports false if the context ends first.
 func rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

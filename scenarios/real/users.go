@@ -11,27 +11,27 @@ import (
 	"quorumlab/sim"
 )
 
-// In a simulation nodes can use the others (protocols.Protocol.Users), as applications use a
-// coordination service. Here whoever stands beside such a node is a client in this process, with a
-// session of its own; what the node does by itself has a process (see applications).
+// In a simulation, nodes can use the others (protocols.Protocol.Users), as applications use
+// a coordination service. Here a client at such a node runs in this process, with its own
+// session; what the node does on its own runs in a separate process (see applications).
 
-// Client is what asks a cluster. An error that is a door.UnknownError says that the command may
-// have been executed; any other, that it was not and will not be.
+// Client sends commands to a cluster. A door.UnknownError means that the command may have
+// been executed; any other error, that it was not and will not be.
 type Client interface {
 	Do(ctx context.Context, command protocols.Command) (protocols.Result, error)
 }
 
 // Service is how clients use a service.
 type Service interface {
-	// Open opens a session with some servers (host:port), until the context ends. A command may take
-	// as long as patience; 0: as long as its own context.
+	// Open opens a session with some servers (host:port), until the context ends. patience
+	// bounds each command; if it is 0, only the command's context does.
 	Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (Client, error)
-	// Application returns the arguments with which the program does what an application does by itself that
-	// follows a recipe, nil if that is nothing. It ends with its standard input, and prints what the
-	// application notes (Noted). What a resource has let in (protocols.Admitted) has its place in Slot.
+	// Application returns the arguments that make the program do what an application following a recipe does on its
+	// own, nil if it does nothing. The program exits when its standard input ends, and prints the application's
+	// notes (Noted). For a resource's admissions (protocols.Admitted), Slot gives the order.
 	Application(recipe string, setup *sim.Setup, servers []string) []string
-	// Silence is after how long without a sign of life a session ends, and Left returns the ephemeral
-	// nodes that applications have made and that still are there.
+	// Silence is how long a session lasts without a sign of life. Left returns the
+	// ephemeral nodes that applications created and that still exist.
 	Silence() time.Duration
 	Left(ctx context.Context, servers []string) ([]string, error)
 }
@@ -41,10 +41,10 @@ func (s *stage) servers() int {
 	return s.play.Ledger.World.Setup().Servers()
 }
 
-// uses tells whether a node uses the others.
+// uses reports whether a node uses the others.
 func (s *stage) uses(node protocols.NodeID) bool { return int(node) > s.servers() }
 
-// parameters returns those of the processes.
+// parameters returns the processes' parameters.
 func (s *stage) parameters() map[string]string {
 	parameters := map[string]string{}
 	for _, p := range s.play.Service.Parameters { // the applications have theirs
@@ -53,8 +53,8 @@ func (s *stage) parameters() map[string]string {
 	return parameters
 }
 
-// strikeLinks changes the conditions of links with applications, and returns those between servers:
-// how they are cut is known to whoever has cut them.
+// strikeLinks changes the conditions of links to applications, and returns the links
+// between servers: whoever cut those knows how they are cut.
 func (s *stage) strikeLinks(f sim.Fault) []network.Pair {
 	pairs := f.Pairs
 	if pairs == nil && f.Kind != sim.CutLinks {
@@ -80,9 +80,9 @@ func (s *stage) connect(ctx context.Context, nodes []string, options door.Client
 	return door.NewClient(nodes, options), nil
 }
 
-// reached returns the addresses at which a client reaches the nodes that it asks. It stands
-// beside its home node: what is cut off from that is cut off from the client. One of Place 0 no
-// cut touches.
+// reached returns the addresses at which a client reaches the nodes it asks. It sits next
+// to its home node: anything cut off from that node is cut off from the client. No cut
+// affects a client with Place 0.
 func (s *stage) reached(c *sim.Client) []string {
 	doors, contacts := s.cluster.Layout().Doors(), c.Contacts
 	if s.uses(c.Place) {

@@ -20,7 +20,7 @@ type Band struct {
 // Broken reports whether anything is.
 func (b *Band) Broken() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
 
-// band records what a step broke, or made whole.
+// band records what a step broke or repaired.
 func (r *recording) band(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {

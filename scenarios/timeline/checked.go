@@ -17,8 +17,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Checked is the run of a check. Its steps are the model's, so what somebody may do in it is
-// what the model's bounds allow; nothing goes on by itself, and no time passes.
+// Checked is the run of a check. Its steps are the model's, so the user may do only what
+// the model's bounds allow; nothing happens by itself, and no time passes.
 type Checked struct {
 	model explore.Model
 	nodes *world.Model // the same, if it is one of nodes
@@ -26,8 +26,8 @@ type Checked struct {
 	path  *explore.Path
 }
 
-// NewChecked returns the subject of a run of a check. The error tells that it is
-// none of the model, or that the simulator makes something else of it.
+// NewChecked returns the subject for a run of a check. An error means that the run is not
+// one of the model's, or that the simulator executes it differently.
 func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Subject, error) {
 	c := &Checked{model: model, trace: *t}
 	var err error
@@ -51,14 +51,14 @@ func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Sub
 	return &Subject{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Checked: c}, nil
 }
 
-// execute makes a line: the whole run, or that of another up to where somebody does
-// something, and that.
+// execute makes a line: the whole run, or another line's run up to and including an
+// intervention.
 func (c *Checked) execute(d *Draft) (*Line, error) {
 	l := d.line
 	l.Run = &d.subject.Scenario.Runs[0]
 	l.path = c.path
 	if p := l.Parent; p != nil {
-		// A step of the model may be several of the world's, of which the later are no choices.
+		// One model step may be several world steps; only the first is a choice.
 		upTo, _ := slices.BinarySearch(p.ends, d.skip)
 		from := Line{steps: p.steps, unseen: p.unseen, snapshots: l.snapshots} // those of p may change meanwhile
 		var err error
@@ -94,8 +94,8 @@ func (c *Checked) execute(d *Draft) (*Line, error) {
 	return l, nil
 }
 
-// make makes a step of the model, which may be several of the line. It returns the number of
-// the last.
+// make executes a model step, which may be several steps of the line. It returns the number
+// of the last.
 func (c *Checked) make(l *Line, w *sim.World, i int, watch *recording) (number int, err error) {
 	var step sim.Step
 	label, number := l.path.Steps[i], l.ends[i]
@@ -116,8 +116,8 @@ func (c *Checked) make(l *Line, w *sim.World, i int, watch *recording) (number i
 	return number, err
 }
 
-// onward returns the beginning of a path, after which the world is w, and the step behind it
-// that an intervention is. The error is ErrImpossible if the model has no such step there.
+// onward returns the prefix of a path that leads to world w, followed by the step that
+// matches an intervention. The error is ErrImpossible if the model has no such step there.
 func (c *Checked) onward(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
 	states, labels := explore.NewStepper(c.model).Next(path.States[upTo])
 	for i, label := range labels {
@@ -135,7 +135,7 @@ func (c *Checked) onward(w *sim.World, path *explore.Path, upTo int, interventio
 	return nil, fmt.Errorf("%w within the bounds of the model", ErrImpossible)
 }
 
-// isIntervention reports whether a step of the model is what somebody wants to do.
+// isIntervention reports whether a step of the model matches an intervention.
 func isIntervention(intervention *trace.Intervention, choice sim.Choice, fault *sim.Fault) bool {
 	want := intervention.InjectFault
 	switch {
@@ -157,7 +157,7 @@ func samePairs(a, b []network.Pair) bool {
 	return len(a) == len(b) && !slices.ContainsFunc(a, func(p network.Pair) bool { return !slices.Contains(b, p) })
 }
 
-// judge tells which of the model's properties a run breaks, and by which step.
+// judge reports which of the model's properties a run violates, and at which step.
 func (c *Checked) judge(l *Line) *scenarios.Result {
 	result := &scenarios.Result{Steps: uint64(l.ends[len(l.path.Steps)])}
 	expander, expected := c.model.Expander(), string(language.Holds)
@@ -197,7 +197,7 @@ func (c *Checked) save(l *Line, w io.Writer) error {
 	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, l.path).Write(w)
 }
 
-// origin tells the parameters of the model.
+// origin describes the model's parameters.
 func (c *Checked) origin() string {
 	var all []string
 	for name, value := range c.trace.Parameters {

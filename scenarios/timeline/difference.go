@@ -11,9 +11,9 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Difference returns what differs between two worlds of a timeline: changed leaves
-// only, the nodes under their names. only, if not nil, are the nodes that may
-// differ. What did not change as a whole is passed over quickly.
+// Difference returns what differs between two worlds of a timeline: changed leaves only,
+// with nodes listed by name. If not nil, only lists the nodes that may differ. Entirely
+// unchanged parts are skipped quickly.
 func Difference(before, after *sim.World, only []protocols.NodeID) []state.Change {
 	var all []state.Change
 	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {
@@ -38,7 +38,7 @@ func Difference(before, after *sim.World, only []protocols.NodeID) []state.Chang
 			all = append(all, c)
 		}
 	}
-	// Of two runs of a scenario one may have more nodes, or clients.
+	// Two runs of a scenario may differ in their number of nodes or clients.
 	for i := range min(len(before.Nodes), len(after.Nodes)) {
 		if only != nil && !slices.Contains(only, after.Nodes[i].ID) {
 			continue
@@ -55,8 +55,7 @@ func Difference(before, after *sim.World, only []protocols.NodeID) []state.Chang
 	return all
 }
 
-// beyond lists the nodes that one of two worlds has from a place on, which the other
-// does not have.
+// beyond lists a world's nodes from an index on, which the other world lacks.
 func beyond(w *sim.World, from int, kind state.Kind) []state.Change {
 	var all []state.Change
 	for i := from; i < len(w.Nodes); i++ {

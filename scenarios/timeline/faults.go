@@ -119,8 +119,8 @@ func (t *Timeline) Presets(node, leader protocols.NodeID) []Preset {
 	}
 }
 
-// Leader returns the node that leads at the current step, 0 if none does: the last of the
-// highest term to note it, unless it has stopped since. So scenarios have it, too.
+// Leader returns the node that leads at the current step, 0 if none does: the last to note
+// so in the highest term, unless it has stopped since. Scenarios use the same rule.
 func (t *Timeline) Leader() protocols.NodeID {
 	reigns := t.at.Line.reigns
 	n := sort.Search(len(reigns), func(i int) bool { return reigns[i].step > t.at.Step })
@@ -130,7 +130,7 @@ func (t *Timeline) Leader() protocols.NodeID {
 	return reigns[n-1].node
 }
 
-// reign is that a node leads from a step on; node 0: none does.
+// reign records the leader from a step on; node 0 means none.
 type reign struct {
 	step int
 	node protocols.NodeID

@@ -15,7 +15,7 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Verb is what somebody may do with an item of the inbox.
+// Verb is something the user may do with an inbox item.
 type Verb string
 
 // The verbs.
@@ -56,12 +56,12 @@ var itemGlyphs = map[Kind]string{
 // Item is one thing that may happen next.
 type Item struct {
 	Kind Kind
-	// Node is where it would happen, From who sent it; 0 if there is none.
+	// Node is where it would happen, From is its sender; 0 if there is none.
 	Node, From protocols.NodeID
-	// Name is a word or two, Detail all that is in it.
+	// Name is a word or two; Detail is the full content.
 	Name, Detail string
-	// Next is the step of the line by which it happens, 0 if it does not within
-	// the steps that are looked at; At is when.
+	// Next is the step of the line at which it happens, 0 if that is not within the
+	// lookahead; At is its time.
 	Next int
 	At   time.Duration
 
@@ -92,14 +92,14 @@ func (i *Item) In(now time.Duration) string {
 	}
 }
 
-// DelayBy is by how much Delay puts off.
+// DelayBy is how long Delay postpones an item.
 const DelayBy = 500 * time.Millisecond
 
-// lookAhead is how many steps are looked at for when an item comes.
+// lookAhead is how many steps are searched to find when an item happens.
 const lookAhead = 5000
 
-// Inbox returns all that may happen next at the current step: the earliest to come
-// first, then what does not come in the steps that are looked at.
+// Inbox returns everything that may happen next at the current step: earliest first, then
+// the items that do not happen within the lookahead.
 func (t *Timeline) Inbox() []Item {
 	w, l := t.World(), t.at.Line
 	if t.Checked != nil && t.Checked.nodes == nil {
@@ -134,7 +134,7 @@ func (i *Item) rank() int {
 	return 0
 }
 
-// awaited is a choice without what it is not known by beforehand.
+// awaited returns a choice without the fields that are not known in advance.
 func awaited(c sim.Choice) sim.Choice {
 	switch c.Kind {
 	case sim.Sync:
@@ -152,8 +152,7 @@ type inbox struct {
 	items []Item
 }
 
-// add adds an item; each verb of which nothing is said otherwise does what interventions
-// says.
+// add adds an item; unless specified otherwise, each verb does what interventions says.
 func (b *inbox) add(i Item, interventions map[Verb]trace.Intervention, why map[Verb]string) {
 	delay := trace.Intervention{Delay: &trace.Delay{Choice: i.choice, By: DelayBy}}
 	if _, said := why[Delay]; !said {
@@ -165,7 +164,7 @@ func (b *inbox) add(i Item, interventions map[Verb]trace.Intervention, why map[V
 
 func choose(c sim.Choice) trace.Intervention { return trace.Intervention{Choose: &c} }
 
-// of returns a choice as one of another kind.
+// of returns a choice with its kind changed.
 func of(c sim.Choice, kind sim.Kind) sim.Choice {
 	c.Kind = kind
 	return c
@@ -289,8 +288,7 @@ func (b *inbox) call(call *sim.Call) {
 	b.add(item, map[Verb]trace.Intervention{Deliver: choose(c), Drop: choose(of(c, sim.Lose))}, why)
 }
 
-// plan returns what the scenario's timeline will do, of what nobody kept from
-// happening.
+// plan returns what the scenario's timeline will do, except for prevented entries.
 func (t *Timeline) plan() []Item {
 	l := t.at.Line
 	var items []Item
@@ -314,8 +312,8 @@ func (l *Line) cancelled(entry int) bool {
 	return slices.ContainsFunc(l.Interventions, func(d trace.Intervention) bool { return d.Cancel == entry })
 }
 
-// Prevent returns the position and the intervention by which the last planned fault up to a step
-// is kept from happening, and the step with which it strikes, 0 if there is none.
+// Prevent returns the position and the intervention that prevent the last planned fault up
+// to a step, and the step at which that fault strikes, 0 if there is none.
 func (l *Line) Prevent(from int) (p Position, intervention trace.Intervention, fault int) {
 	for _, band := range slices.Backward(l.bands) {
 		if band.Step <= from {

@@ -9,7 +9,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// State is how a property stands at a step.
+// State is the status of a property at a step.
 type State string
 
 // The states.
@@ -19,17 +19,17 @@ const (
 	Open     State = "open"     // nobody can tell yet, or at all
 )
 
-// Property is how a property stands at the current step, and in the end.
+// Property is the status of a property at the current step and at the end.
 type Property struct {
 	verdict.Verdict
 	State State
-	// First is the step with which it is violated, 0 if it is not.
+	// First is the step at which it is violated, 0 if it is not.
 	First int
 	// Known: the verdict is reached at the current step, and nothing changes it.
 	Known bool
 }
 
-// Line says how the property stands: in the words of the verdict once it is known.
+// Line describes the property's status, in the verdict's words once that is known.
 func (p Property) Line() string {
 	name := p.Property
 	if p.Subject != "" {
@@ -46,9 +46,9 @@ func (p Property) Line() string {
 	return verdict.GlyphHolds + " " + name + ": holds"
 }
 
-// Properties returns how all properties stand after a step, in the order in which
-// they were judged; none while the line is not judged. What the scenario expects of
-// the run as planned is said only of that.
+// Properties returns the status of all properties after a step, in the order in which they
+// were judged; none until the line is judged. The scenario's expectations are given only
+// for the run as planned.
 func (l *Line) Properties(step int) []Property {
 	if l.result == nil {
 		return nil

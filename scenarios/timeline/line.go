@@ -18,13 +18,13 @@ import (
 // Line is one run from its start to its end.
 type Line struct {
 	Name string
-	// Parent is the line that this one left after its step Fork, by the last of the
-	// Interventions; nil if it is a run as planned.
+	// Parent is the line that this one branched from after step Fork, through the last of
+	// the Interventions; nil for a run as planned.
 	Parent *Line
 	Fork   int
-	// continued: somebody went on from its end, to a line that is the same branch.
+	// continued: the user went on from its end, onto a line of the same branch.
 	continued bool
-	// Interventions is all that was done by the user on it, in order.
+	// Interventions is everything the user did on it, in order.
 	Interventions []trace.Intervention
 	// Run is the run, its random operations drawn.
 	Run *language.Run
@@ -33,7 +33,7 @@ type Line struct {
 	calls []world.Call  // of its clients
 	ends  []int         // of that path: how many steps of the line its first ones are
 	root  int           // place of the run in the scenario
-	// again makes the steps of a run that no simulator made; else nil.
+	// again replays the steps of a run not made by a simulator; else nil.
 	again     func(w *sim.World, step int, made *sim.Step)
 	steps     steps
 	unseen    []sim.Unseen
@@ -41,13 +41,13 @@ type Line struct {
 	reigns    []reign
 	bands     []Band
 	until     time.Duration // when the run ended
-	// frontier is the step up to which everything was done by the user or before;
-	// seen is the last step that the user looked at.
+	// frontier is the step of the user's last action; seen is the last step that the user
+	// looked at.
 	frontier, seen int
 	running        *scenarios.Running // until it is judged
 	result         *scenarios.Result  // nil until it is judged
 	points         map[int]int64      // see Judgement
-	// used tells which lines were looked at last.
+	// used orders lines by when they were last viewed.
 	used int
 }
 
@@ -65,8 +65,8 @@ func (l *Line) Time(step int) time.Duration {
 // Until returns when the run ended.
 func (l *Line) Until() time.Duration { return l.until }
 
-// StepAt returns after how many steps an instant has come: all steps before it
-// are made, and none at it or later.
+// StepAt returns the number of steps before an instant: all earlier steps count, and none
+// at that instant or later.
 func (l *Line) StepAt(at time.Duration) int {
 	return l.steps.first(func(e *entry) bool { return e.at >= at }) - 1
 }
@@ -109,7 +109,7 @@ func (l *Line) Judging() func(context.Context) (*Judgement, error) {
 	}
 }
 
-// Of long histories, and those that are hard to decide, no points are told.
+// No points are reported for long or hard-to-decide histories.
 const (
 	pointsMax   = 5000
 	pointsSteps = 200_000
@@ -176,7 +176,7 @@ func (r *recording) reign(step *sim.Step) {
 	}
 }
 
-// worldAt returns a world of its own after the given number of steps.
+// worldAt returns a private copy of the world after the given number of steps.
 func (l *Line) worldAt(step int) *sim.World {
 	from := l.snapshots.before(step)
 	w := from.state.Clone()
@@ -190,7 +190,7 @@ func (l *Line) worldAt(step int) *sim.World {
 	return w
 }
 
-// redoAll takes a world on from one step to another.
+// redoAll advances a world from one step to another.
 func (l *Line) redoAll(w *sim.World, from, to int) {
 	var made sim.Step
 	for n := from + 1; n <= to; n++ {
@@ -198,7 +198,7 @@ func (l *Line) redoAll(w *sim.World, from, to int) {
 	}
 }
 
-// redo takes a world on by its next step.
+// redo advances a world by its next step.
 func (l *Line) redo(w *sim.World, step int, made *sim.Step) {
 	if l.again != nil {
 		l.again(w, step, made)
@@ -214,7 +214,7 @@ func (l *Line) redo(w *sim.World, step int, made *sim.Step) {
 	w.Redo(e.at, e.choice, e.fault, made)
 }
 
-// hashOf returns the hash of a world: of the canonical bytes of all that is in it.
+// hashOf returns the hash of the canonical bytes of everything in a world.
 func hashOf(w *sim.World) (sum uint64, size int) {
 	hash := fnv.New64a()
 	state := w.Setup().Codec.Canonical(w.State)

@@ -35,8 +35,8 @@ type lived struct {
 
 var errLived = errors.New("this is a recording of real nodes, so it cannot be changed")
 
-// NewLived returns the subject of what the nodes of one cluster did, from the traces that
-// they left. The error is a *trace.Problem, behind the file's name.
+// NewLived returns the subject for what one cluster's nodes did, from the traces that they
+// left. The error is a *trace.Problem, prefixed with the file's name.
 func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
@@ -52,7 +52,7 @@ func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
 	return &Subject{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Lived: &Lived{files: files}}, nil
 }
 
-// execute executes again what the nodes did, and judges it.
+// execute re-executes what the nodes did, and judges it.
 func (v *Lived) execute(ctx context.Context, d *Draft) (*Line, error) {
 	l := d.line
 	if l.Parent != nil {
@@ -92,7 +92,7 @@ func (v *Lived) execute(ctx context.Context, d *Draft) (*Line, error) {
 	return l, nil
 }
 
-// step keeps a step. What a client of the service noticed is told in words.
+// step records a step. What a client of the service noticed is put into words.
 func (v *Lived) step(run *live.Run, step *sim.Step) lived {
 	kept := lived{Step: *step}
 	kept.Effects = nil
@@ -105,7 +105,7 @@ func (v *Lived) step(run *live.Run, step *sim.Step) lived {
 	return kept
 }
 
-// again makes a step again, in a world in which only nodes do something.
+// again replays a step, in a world in which only nodes act.
 func (v *Lived) again(w *sim.World, number int, made *sim.Step) {
 	kept := &v.steps[number-1]
 	*made = kept.Step
@@ -123,7 +123,7 @@ func (v *Lived) again(w *sim.World, number int, made *sim.Step) {
 	}
 }
 
-// save writes the trace anew, if it is one.
+// save rewrites the trace, if there is just one.
 func (v *Lived) save(w io.Writer) error {
 	if len(v.files) > 1 {
 		return errors.New("each node has its trace already")

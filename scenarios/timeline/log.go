@@ -7,12 +7,12 @@ import (
 	"quorumlab/sim"
 )
 
-// entry is one step, written down in little room.
+// entry is one step, stored compactly.
 type entry struct {
 	choice sim.Choice
 	at     time.Duration
 	fault  *sim.Fault // in the place of choice, if not nil
-	// packets and calls are how many there have ever been after the step.
+	// packets and calls are the running totals after the step.
 	packets, calls uint32
 	node           protocols.NodeID // that handled an event, or stopped; 0 if none
 	asked          protocols.NodeID // whose answer it is, if it is one
@@ -23,8 +23,7 @@ type entry struct {
 // chunkSize is how many entries are kept in one piece.
 const chunkSize = 1024
 
-// steps is a list of entries that grows, and shares its beginning with the lists
-// that were made of it.
+// steps is a growing list of entries that shares its prefix with the lists derived from it.
 type steps struct {
 	chunks []*[chunkSize]entry
 	n      int
@@ -52,8 +51,8 @@ func (s *steps) upTo(n int) steps {
 	return copied
 }
 
-// first returns the first step of which something is true that, once true, stays
-// so; n+1 if it never is.
+// first returns the first step that satisfies a predicate which, once true, stays true; n+1
+// if none does.
 func (s *steps) first(is func(*entry) bool) int {
 	low, high := 1, s.n+1
 	for low < high {
@@ -67,8 +66,7 @@ func (s *steps) first(is func(*entry) bool) int {
 	return low
 }
 
-// sentBy returns the step that put a packet under way, calledBy the one that made
-// a call.
+// sentBy returns the step that sent a packet, calledBy the one that made a call.
 func (s *steps) sentBy(packet uint64) int {
 	if packet == 0 { // real nodes do not number them
 		return 0

@@ -8,7 +8,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// Operation is what a client wants, as a bar from its beginning to its end.
+// Operation is a client's request, as a bar from its beginning to its end.
 type Operation struct {
 	Client string
 	Text   string // what it wants
@@ -16,8 +16,8 @@ type Operation struct {
 	Outcome string
 	// Invoke and Return are steps; Return is 0 while it is open.
 	Invoke, Return int
-	// Point is its linearization point: after which step it may have taken effect; 0
-	// if none is known.
+	// Point is its linearization point: the step after which it may have taken effect; 0 if
+	// none is known.
 	Point int
 	// Its outcome, if it is not ok.
 	Failed, Unknown bool
@@ -25,9 +25,8 @@ type Operation struct {
 	Offends string
 }
 
-// Operations returns what the clients wanted on a line up to a step, in the order
-// in which they began: the last of them, most at most. It returns none while the
-// line is not judged.
+// Operations returns the clients' requests on a line up to a step, in the order in which
+// they began; most limits them to the latest. It returns none until the line is judged.
 func (l *Line) Operations(step, most int) []Operation {
 	if l.result == nil {
 		return nil
@@ -59,7 +58,7 @@ func (l *Line) Operations(step, most int) []Operation {
 	return all
 }
 
-// called is Operations of the run of a check.
+// called is Operations for the run of a check.
 func (l *Line) called(step, most int) []Operation {
 	// A step of the model may be several here: a call begins with the first of them, and
 	// ends with the last.

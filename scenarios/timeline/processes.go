@@ -12,10 +12,10 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// This file has the runs of models that have processes, and no nodes.
+// This file handles runs of models that have processes instead of nodes.
 
-// Processes is what a model tells of its state, by places. In the world of its run it stands
-// for the first process, and for all of them.
+// Processes is a model's description of its state, by place. In the run's world it is the
+// first process and stands for all of them.
 type Processes struct{ State map[string]string }
 
 // Step implements protocols.Node. The model makes the steps.
@@ -48,7 +48,7 @@ func (c *Checked) boot() (*sim.World, error) {
 	return w, nil
 }
 
-// show has a world show a state of the model.
+// show makes a world show a state of the model.
 func (c *Checked) show(w *sim.World, words []uint32) {
 	all := map[string]string{}
 	for _, line := range c.model.Describe(words) {
@@ -58,7 +58,7 @@ func (c *Checked) show(w *sim.World, words []uint32) {
 	w.Nodes[0].Node = &Processes{all}
 }
 
-// again returns what makes the steps of a run in its world.
+// again returns a function that replays a run's steps in its world.
 func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, made *sim.Step) {
 		label, node := path.Steps[number-1], protocols.NodeID(1)
@@ -75,7 +75,7 @@ func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 // stepChoice stands for one of the steps that are possible in a state of the model.
 func stepChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
-// next returns the steps that are possible after one of a line.
+// next returns the steps that are possible after a step of a line.
 func (c *Checked) next(l *Line, at int) []Item {
 	var b inbox
 	states, labels := explore.NewStepper(c.model).Next(l.path.States[at])

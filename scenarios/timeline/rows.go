@@ -23,8 +23,7 @@ type rowCache struct {
 	rows map[int]Row
 }
 
-// Rows returns the steps from first to last of the current line: those
-// of them that there are.
+// Rows returns the current line's steps from first to last, as far as they exist.
 func (t *Timeline) Rows(first, last int) []Row {
 	l := t.at.Line
 	if t.rows.line != l || len(t.rows.rows) > rowsMax {
@@ -46,7 +45,7 @@ func (t *Timeline) Rows(first, last int) []Row {
 // Row returns a step of the current line.
 func (t *Timeline) Row(step int) Row { return t.Rows(step, step)[0] }
 
-// makeRows makes the steps from first to last again, and remembers their rows.
+// makeRows replays the steps from first to last, and caches their rows.
 func (t *Timeline) makeRows(first, last int) {
 	l := t.at.Line
 	w := t.view.worldAt(l, first-1)
@@ -64,7 +63,7 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 	if of < 1 || of > l.Len() {
 		return past
 	}
-	// caused are steps that are in it for what they caused; upTo is, for each node, the last step of it that is in the past.
+	// caused are steps included for what they caused; upTo is each node's last step in the causal past.
 	upTo := map[protocols.NodeID]int{}
 	caused := map[int]bool{of: true}
 	for step := of; step >= max(first, 1); step-- {
@@ -85,9 +84,9 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 	return past
 }
 
-// Matches reports whether a step has all words that the user looks for, in lower case:
-// node:NAME, type:NAME (of a message, a timer, a kind of step), key:NAME, and others that
-// stand in the step's sentence. name names nodes.
+// Matches reports whether a step has all the lower-case search words: node:NAME, type:NAME
+// (of a message, a timer, a kind of step), key:NAME, and other words that occur in the
+// step's sentence. name names nodes.
 func (r *Row) Matches(name func(protocols.NodeID) string, words []string) bool {
 	text := strings.ToLower(r.Text)
 	return !slices.ContainsFunc(words, func(word string) bool {
@@ -104,8 +103,8 @@ func (r *Row) Matches(name func(protocols.NodeID) string, words []string) bool {
 	})
 }
 
-// Search looks for steps of a line. It may be used by another goroutine than that
-// of the Timeline.
+// Search looks for steps of a line. It may be used from a goroutine other than the
+// Timeline's.
 type Search struct {
 	line  *Line // a copy, of which nothing changes
 	words []string

@@ -6,7 +6,7 @@ import (
 	"quorumlab/sim"
 )
 
-// The bounds of what is kept: see the package's documentation.
+// Limits on what is kept: see the package documentation.
 const (
 	SnapshotsMax = 64
 	SnapshotsAll = 3 * SnapshotsMax
@@ -19,13 +19,13 @@ type snapshot struct {
 	state *sim.World
 }
 
-// snapshots are those of one run, in ascending order.
+// snapshots are one run's snapshots, in ascending order.
 type snapshots struct {
 	kept    []snapshot
 	spacing int
 }
 
-// newSnapshots returns the one of the start.
+// newSnapshots returns just the initial snapshot.
 func newSnapshots(start *sim.World) snapshots {
 	return snapshots{kept: []snapshot{{0, start}}, spacing: SpacingMin}
 }
@@ -35,8 +35,7 @@ func (s *snapshots) due(step int) bool {
 	return step >= s.kept[len(s.kept)-1].step+s.spacing
 }
 
-// add keeps the state after a step that is above all others, and thins out what
-// is too much.
+// add keeps the state after a step later than all others, and thins out any excess.
 func (s *snapshots) add(step int, state *sim.World) {
 	s.kept = append(s.kept, snapshot{step, state})
 	if len(s.kept) <= SnapshotsMax {
@@ -53,8 +52,8 @@ func (s *snapshots) add(step int, state *sim.World) {
 	s.kept = thinned
 }
 
-// wants reports whether the state after a step is worth keeping on a way that was
-// longer than it should be: snapshots were forgotten.
+// wants reports whether the state after a step is worth keeping during a replay that is too
+// long because snapshots were dropped.
 func (s *snapshots) wants(step int) bool {
 	return step%s.spacing == 0 && len(s.kept) < SnapshotsMax
 }
@@ -76,7 +75,7 @@ func (s *snapshots) before(step int) snapshot {
 	return s.kept[at]
 }
 
-// upTo returns the snapshots that a line has which leaves at a step.
+// upTo returns the snapshots for a line that branches off at a step.
 func (s *snapshots) upTo(step int) snapshots {
 	n := len(s.kept)
 	for n > 1 && s.kept[n-1].step > step {
@@ -85,7 +84,7 @@ func (s *snapshots) upTo(step int) snapshots {
 	return snapshots{kept: slices.Clone(s.kept[:n]), spacing: s.spacing}
 }
 
-// forget lets go of all but the first.
+// forget drops all but the first.
 func (s *snapshots) forget() {
 	clear(s.kept[1:])
 	s.kept = s.kept[:1]

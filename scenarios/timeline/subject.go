@@ -21,10 +21,10 @@ type Subject struct {
 	Mutant   string
 	// Refine is as in scenarios.Options.
 	Refine bool
-	// Interventions is what a run, by its name, begins with: those of a trace.
+	// Interventions are the interventions, from a trace, that each run begins with, by run name.
 	Interventions map[string][]trace.Intervention
-	// Checked, if not nil, is the run of a check: then Scenario is what Checked made
-	// of it, and Seed and Mutant count for nothing.
+	// Checked, if not nil, is the run of a check; Scenario is then derived from it, and
+	// Seed and Mutant are ignored.
 	Checked *Checked
 	// Lived, if not nil, is what real nodes did, likewise.
 	Lived *Lived
@@ -33,7 +33,7 @@ type Subject struct {
 // Simulated reports whether the runs are the simulator's, not those of a check or of real nodes.
 func (s *Subject) Simulated() bool { return s.Checked == nil && s.Lived == nil }
 
-// Source says what a run is of: its seed, or the parameters of its model.
+// Source says where a run comes from: its seed, or its model's parameters.
 func (s *Subject) Source() string {
 	switch {
 	case s.Lived != nil:
@@ -47,7 +47,7 @@ func (s *Subject) Source() string {
 // ErrImpossible says that an intervention could not be done.
 var ErrImpossible = errors.New("it is not possible (any more)")
 
-// nodesMost is how many nodes a run may have: what is kept of it grows with the square of that.
+// nodesMost is the most nodes a run may have: its memory use is quadratic in that number.
 const nodesMost = 500
 
 // Draft is a line that is yet to be executed.
@@ -57,8 +57,8 @@ type Draft struct {
 	skip    int
 }
 
-// draft prepares a line of a run with interventions; p, if it has a line, is where that is
-// left by the last of them.
+// draft prepares a line of a run with interventions; if p has a line, p is where the last
+// intervention branches off it.
 func (s *Subject) draft(root int, p Position, interventions []trace.Intervention) *Draft {
 	d := &Draft{subject: s, line: &Line{Parent: p.Line, Interventions: interventions, root: root}, skip: p.Step}
 	if p.Line != nil {
@@ -69,7 +69,7 @@ func (s *Subject) draft(root int, p Position, interventions []trace.Intervention
 	return d
 }
 
-// upTo returns a copy of the beginning of which something is true.
+// upTo returns a copy of the prefix that satisfies a predicate.
 func upTo[T any](all []T, is func(T) bool) []T {
 	n := 0
 	for n < len(all) && is(all[n]) {
@@ -78,8 +78,8 @@ func upTo[T any](all []T, is func(T) bool) []T {
 	return slices.Clone(all[:n])
 }
 
-// Execute executes the line. It may be called by another goroutine than that of
-// the Timeline. The error is ErrImpossible, one of usage, or the context's.
+// Execute executes the line. It may be called from a goroutine other than the Timeline's.
+// The error is ErrImpossible, a usage error, or the context's.
 func (d *Draft) Execute(ctx context.Context) (*Line, error) {
 	s, l := d.subject, d.line
 	switch {
@@ -129,8 +129,8 @@ func (l *Line) settle(done []scenarios.Done) error {
 	return nil
 }
 
-// effectOf returns how many steps an intervention is at least: one, unless it only changes
-// what is to come.
+// effectOf returns the minimum number of steps an intervention takes: one, unless it only
+// changes future events.
 func effectOf(d *trace.Intervention) int {
 	if d.Cancel != 0 || d.Delay != nil {
 		return 0
@@ -138,8 +138,8 @@ func effectOf(d *trace.Intervention) int {
 	return 1
 }
 
-// interventionsUpTo returns the interventions of a line that lie before somebody who stands after a
-// step: what was done at that very step counts only if it made no step.
+// interventionsUpTo returns a line's interventions that precede the position after a step;
+// one made at that very step counts only if it took no step.
 func (l *Line) interventionsUpTo(step int) []trace.Intervention {
 	var before []trace.Intervention
 	for _, d := range l.Interventions {
@@ -150,8 +150,8 @@ func (l *Line) interventionsUpTo(step int) []trace.Intervention {
 	return before
 }
 
-// Save writes a line as a trace that `replay` accepts. It may be used by another goroutine
-// than that of the Timeline.
+// Save writes a line as a trace that `replay` accepts. It may be called from a goroutine
+// other than the Timeline's.
 func (s *Subject) Save(ctx context.Context, l *Line, w io.Writer) error {
 	switch {
 	case s.Checked != nil:

@@ -13,7 +13,7 @@ type Timeline struct {
 	*Subject
 	lines []*Line
 	at    Position
-	// back and forth are where one stood before what one did, and undid.
+	// back and forth are the positions for undo and redo.
 	back, forth []Position
 	marks       map[string]Position
 	roots       []*Line // by the run's place; nil if it was not executed yet
@@ -22,7 +22,7 @@ type Timeline struct {
 	rows        rowCache
 }
 
-// New returns a timeline that stands at the start of a run of a subject.
+// New returns a timeline positioned at the start of a run of a subject.
 func New(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
 	t := &Timeline{Subject: subject, roots: make([]*Line, len(subject.Scenario.Runs))}
 	root, err := t.DraftRun(ctx, run)
@@ -42,7 +42,7 @@ func (t *Timeline) visited() {
 	t.forget()
 }
 
-// forget keeps what all lines keep together within its bound.
+// forget keeps the total memory of all lines within its bound.
 func (t *Timeline) forget() {
 	for {
 		kept := 0
@@ -75,17 +75,16 @@ func (t *Timeline) DraftRun(ctx context.Context, run int) (*Line, error) {
 	return l, err
 }
 
-// Draft prepares to do something where p is, and to let the run go on from there:
-// a line that leaves p's. It changes nothing: Execute makes the line, Adopt takes
-// it up.
+// Draft prepares a line that branches off at p with an intervention, after which the run
+// continues. It changes nothing: Execute makes the line, Adopt adds it.
 func (t *Timeline) Draft(p Position, intervention trace.Intervention) *Draft {
 	intervention.After = uint64(p.Step)
 	return t.draft(p.Line.root, p, append(p.Line.interventionsUpTo(p.Step), intervention))
 }
 
-// Adopt adds a line that was drafted, and goes to it: to the start of a run,
-// or behind the intervention by which it leaves its parent. A line that was adopted
-// before is only gone to.
+// Adopt adds a drafted line and moves to it: to the start of a run, or just after the
+// intervention at which it leaves its parent. If the line was adopted before, Adopt only
+// moves to it.
 func (t *Timeline) Adopt(l *Line) {
 	if t.at.Line != nil {
 		t.Leave()
@@ -97,7 +96,7 @@ func (t *Timeline) Adopt(l *Line) {
 	t.GoTo(Position{l, l.arrival()})
 }
 
-// arrival is at the current step after the intervention by which a line came to be.
+// arrival is the step just after the intervention that created a line.
 func (l *Line) arrival() int {
 	if l.Parent == nil {
 		return 0
@@ -105,8 +104,8 @@ func (l *Line) arrival() int {
 	return min(l.frontier, l.Len())
 }
 
-// place finds out whose a new line is. Where somebody goes on acting, and never looked at
-// what would have come of it otherwise, the branch goes on; elsewhere a new one begins.
+// place decides which branch a new line belongs to. If the user acts again without having looked at
+// what would have happened otherwise, the branch continues; else a new one begins.
 func (t *Timeline) place(l *Line) {
 	switch p := l.Parent; {
 	case p == nil:
@@ -116,15 +115,14 @@ func (t *Timeline) place(l *Line) {
 	}
 }
 
-// Runs returns the lines of the scenario's runs by their places; nil where one was
-// not executed yet.
+// Runs returns the lines of the scenario's runs by index; nil for a run not yet executed.
 func (t *Timeline) Runs() []*Line { return t.roots }
 
-// Hash returns the hash of all that the world is at the current step.
+// Hash returns the hash of the whole world at the current step.
 func (t *Timeline) Hash() uint64 { return t.view.hash(t.at) }
 
-// Hashed returns Hash if it is known, or is known quickly: that of a large world
-// takes some milliseconds.
+// Hashed returns Hash if it is known or quick to compute: hashing a large world takes a few
+// milliseconds.
 func (t *Timeline) Hashed() (hash uint64, ok bool) {
 	if t.view.hashed != t.at && t.view.size > heavy {
 		return 0, false

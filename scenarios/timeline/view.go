@@ -2,12 +2,12 @@ package timeline
 
 import "quorumlab/sim"
 
-// view holds the worlds before and after the step that led to at the current step.
+// view holds the worlds before and after the step that led to the current position.
 type view struct {
 	at            Position
 	before, after *sim.World
-	// near is a world some steps before those that were looked at last: a user
-	// who steps back usually continues to.
+	// near is a world a few steps before those last viewed: a user who steps back usually
+	// keeps stepping back.
 	near     snapshot
 	nearLine *Line
 	step     sim.Step // that led from before to after
@@ -16,8 +16,8 @@ type view struct {
 	size     int // of what was hashed, in bytes
 }
 
-// strides is up to how many steps on the two worlds are taken there step by step,
-// rather than copied anew.
+// strides is the most steps by which the two worlds are advanced one step at a time rather
+// than copied afresh.
 const strides = 100
 
 // now has the view show a position.
@@ -45,7 +45,7 @@ func (v *view) now(p Position) *view {
 // nearby is how many steps before a visit the view keeps a world.
 const nearby = 128
 
-// worldAt is that of the line, but quicker near to where one was.
+// worldAt is like the line's worldAt, but faster near recent positions.
 func (v *view) worldAt(l *Line, step int) *sim.World {
 	if v.nearLine != l || step < v.near.step || step > v.near.step+2*nearby {
 		at := max(step-nearby, l.snapshots.before(step).step)
@@ -64,7 +64,7 @@ func (v *view) hash(p Position) uint64 {
 	return v.sum
 }
 
-// heavy is from how many bytes on a world takes a while to hash.
+// heavy is the size in bytes from which a world is slow to hash.
 const heavy = 64 << 10
 
 // WorldAt returns the world at any position, for comparison. It is a copy.

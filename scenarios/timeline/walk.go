@@ -15,18 +15,18 @@ type Position struct {
 // At returns the current position.
 func (t *Timeline) At() Position { return t.at }
 
-// Line returns the current line, Step the step after which, and Last how many
-// steps it has.
+// Line returns the current line, Step the current step, and Last the line's number of
+// steps.
 func (t *Timeline) Line() *Line { return t.at.Line }
 func (t *Timeline) Step() int   { return t.at.Step }
 func (t *Timeline) Last() int   { return t.at.Line.Len() }
 
-// Properties returns how all properties stand at the current step, Violations what the line
-// violates.
+// Properties returns the status of all properties at the current step; Violations returns
+// what the line violates.
 func (t *Timeline) Properties() []Property { return t.at.Line.Properties(t.at.Step) }
 func (t *Timeline) Violations() []Property { return t.at.Line.Violations() }
 
-// Go moves to a step of the line: to the nearest that it has.
+// Go moves to a step of the line, or to the nearest one that exists.
 func (t *Timeline) Go(step int) {
 	t.at.Step = max(0, min(step, t.at.Line.Len()))
 	t.visited()
@@ -38,8 +38,8 @@ func (t *Timeline) GoTo(p Position) {
 	t.Go(p.Step)
 }
 
-// Origin returns the current position or, on a branch, where that leaves a line that was there
-// from the beginning.
+// Origin returns the current position or, on a branch, the point where it forks from one of
+// the original lines.
 func (t *Timeline) Origin() Position {
 	p := t.at
 	for b := p.Line; b.Parent != nil; b = p.Line {
@@ -58,13 +58,13 @@ func (t *Timeline) Add(l *Line) {
 	t.lines = append(t.lines, l)
 }
 
-// Branches returns the lines that people see: those that nobody went on from, and
-// the current one.
+// Branches returns the lines shown to the user: those that were not continued, and the
+// current one.
 func (t *Timeline) Branches() []*Line {
 	return slices.DeleteFunc(slices.Clone(t.lines), func(l *Line) bool { return l.continued && l != t.at.Line })
 }
 
-// Named returns the branch of a name; nil if there is none.
+// Named returns the named branch; nil if there is none.
 func (t *Timeline) Named(name string) *Line {
 	for _, l := range t.lines {
 		if l.Name == name && !l.continued {
@@ -83,11 +83,11 @@ func (t *Timeline) Rename(name string) error {
 	return nil
 }
 
-// Leave remembers the current position, for Undo, before one acts.
+// Leave remembers the current position, for Undo, before an action.
 func (t *Timeline) Leave() { t.back, t.forth = append(t.back, t.at), nil }
 
-// Undo goes to where one stood before one last acted. It reports false if one did
-// not act. What was done stays a branch.
+// Undo returns to the position before the last action. It reports false if there was none.
+// The undone action remains as a branch.
 func (t *Timeline) Undo() bool { return t.swap(&t.back, &t.forth) }
 
 // Redo takes Undo back.
@@ -118,7 +118,7 @@ func (t *Timeline) Marked(name string) (Position, bool) {
 	return p, ok
 }
 
-// Jump goes to a mark. It reports false if there is none of the name.
+// Jump goes to a mark. It reports false if no mark has that name.
 func (t *Timeline) Jump(name string) bool {
 	p, ok := t.marks[name]
 	if ok {

@@ -32,7 +32,7 @@ const (
 	Faults     Mark = "fault" // a partition and other changes of the environment
 )
 
-// Glyph returns the sign of such a step on every screen: one column wide, with a shape of its own.
+// Glyph returns the symbol for such a step on every screen: one column wide, with a distinct shape.
 func (m Mark) Glyph() rune {
 	return signs[slices.IndexFunc(signs, func(s Sign) bool { return s.Mark == m })].Glyph
 }
@@ -78,14 +78,14 @@ type Row struct {
 // Entry is the outline of a step.
 type Entry struct {
 	Mark Mark
-	// Node is where it happened, 0 if at no node; From the sender of what
-	// arrived or was lost on the way to Node, 0 if there is none.
+	// Node is where it happened, 0 if at no node; From is the sender of the message that
+	// arrived at Node or was lost on the way, 0 if none.
 	Node, From protocols.NodeID
 	// Cause is the step that caused it, 0 if it is not known.
 	Cause int
 }
 
-// outline tells the kind of a step, from what is written down of it.
+// outline determines the kind of a step from its record.
 func (l *Line) outline(step int) Entry {
 	e := l.steps.at(step)
 	c := e.choice
@@ -119,8 +119,8 @@ func (l *Line) outline(step int) Entry {
 	return o
 }
 
-// repliedBefore returns the last step before one by which a node answered a client,
-// not before the step that asked; that, if there is none.
+// repliedBefore returns the last earlier step at which a node answered a client, searching
+// back to the request step; if there is none, it returns the request step.
 func (l *Line) repliedBefore(step int, node protocols.NodeID, asked int) int {
 	for n := step - 1; n > asked; n-- {
 		if e := l.steps.at(n); e.node == node && e.replies {

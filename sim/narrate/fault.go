@@ -83,7 +83,7 @@ func longer(by time.Duration) string {
 	return by.String() + " longer"
 }
 
-// links tells the ordered pairs of a fault; both ways of a pair become one arrow.
+// links describes a fault's ordered pairs; both directions of a pair become one arrow.
 func (n *Narrator) links(f *sim.Fault) string {
 	var words []string
 	for _, p := range f.Pairs {

@@ -71,7 +71,7 @@ func (n *Narrator) Glance(node protocols.Node, path string) string {
 	return n.value(v, false)
 }
 
-// Holds tells the value that a node holds for a key; ok is false if it stores no keys.
+// Holds returns the value that a node holds for a key; ok is false if it stores no keys.
 func (n *Narrator) Holds(node protocols.Node, key string) (value string, ok bool) {
 	var holds protocols.StateMachine
 	if replica, is := protocols.As[protocols.Replica](node); is {

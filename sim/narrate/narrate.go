@@ -15,12 +15,12 @@ import (
 type Narrator struct {
 	Node func(protocols.NodeID) string
 	Who  func(protocols.ClientID) string // of clients
-	// Most is how many characters of a value are told; 0: all, nonces too, so that what
-	// differs reads differently.
+	// Most is how many characters of a value are shown; 0 means all, including nonces, so
+	// that different values look different.
 	Most int
 }
 
-// Short is a good Most where a value stands in a line among others.
+// Short is a good Most for a value that shares a line with others.
 const Short = 160
 
 // Of returns a Narrator that takes the names from a setup. Nodes and clients without a name
@@ -43,7 +43,7 @@ func Of(setup *sim.Setup) *Narrator {
 	}
 }
 
-// Step tells a step in one line: what happened, and what a node did about it.
+// Step describes a step in one line: what happened, and what a node did about it.
 func (n *Narrator) Step(s *sim.Step) string {
 	text := strings.Join(append([]string{n.Event(s)}, n.Effects(s.Effects)...), "; ")
 	if s.Lost > 0 && s.Event != nil {
@@ -52,7 +52,7 @@ func (n *Narrator) Step(s *sim.Step) string {
 	return text
 }
 
-// Event tells what happened in a step, in one sentence.
+// Event describes what happened in a step, in one sentence.
 func (n *Narrator) Event(s *sim.Step) string {
 	return joined(n.event(s))
 }
@@ -107,7 +107,7 @@ func (n *Narrator) event(s *sim.Step) (lead, what string) {
 	return n.client(&s.Client)
 }
 
-// Client tells what a client did or learned.
+// Client describes what a client did or learned.
 func (n *Narrator) Client(c *sim.ClientStep) string { return joined(n.client(c)) }
 
 func (n *Narrator) client(c *sim.ClientStep) (lead, what string) {
@@ -136,7 +136,7 @@ func (n *Narrator) disk(d *protocols.Disk) string {
 	return strings.Join(kept, ", ")
 }
 
-// Change tells what happened to nodes, links or messages in a step: a fault, or its end.
+// Change describes what happened to nodes, links or messages in a step: a fault, or its end.
 func (n *Narrator) Change(s *sim.Step) string {
 	c := &s.Choice
 	node, way := n.Node(c.Node), n.Node(c.Node)+"→"+n.Node(c.Peer)
@@ -173,7 +173,7 @@ func (n *Narrator) Change(s *sim.Step) string {
 	return c.Kind.String()
 }
 
-// Answer tells the outcome of a client's request.
+// Answer describes the outcome of a client's request.
 func (n *Narrator) Answer(c *sim.ClientStep) string {
 	switch c.Outcome {
 	case sim.Fail:
@@ -184,8 +184,8 @@ func (n *Narrator) Answer(c *sim.ClientStep) string {
 	return n.result(c.Command, c.Result)
 }
 
-// Effects tells what a node did, its timers aside: one line each, and one for a message to
-// several others.
+// Effects describes what a node did, except for timers: one line per effect, and one for a
+// message to several nodes.
 func (n *Narrator) Effects(effects protocols.Effects) []string {
 	var lines []string
 	for i := 0; i < len(effects); i++ {
@@ -252,7 +252,7 @@ var verbs = map[protocols.NoteKind]string{
 	protocols.Due: "waits for", protocols.Performed: "performs", protocols.Configured: "has new members",
 }
 
-// Note tells a milestone, without the node: "leads, term 3".
+// Note describes a milestone, without the node: "leads, term 3".
 func (n *Narrator) Note(note *protocols.Note) string {
 	text := cmp.Or(verbs[note.Kind], "notes "+string(note.Kind)+":")
 	if note.Text == "" {

@@ -7,15 +7,15 @@ import (
 	"strings"
 )
 
-// jsonParts are the parts of a JSON view that people read otherwise: the type of a value
-// with what follows it, texts, signs, and nothing.
+// jsonParts are the parts of a JSON view that are rewritten for readers: a value's type
+// with what follows it, strings, punctuation, and null.
 var jsonParts = regexp.MustCompile(`\{"type":"[^"]*"[,}]|"(?:[^"\\]|\\.)*"|[,:]|null`)
 
-// bare are the texts that need no quotes.
+// bare matches strings that need no quotes.
 var bare = regexp.MustCompile(`^[\pL\pN_.:+/-]+$`)
 
-// Plain shows the JSON view of a value, as the codec for plain data writes it, with as few signs as tell its parts apart: Vote{leader: 1}
-// for {"type":"zab.Vote","leader":1}. What is no JSON stays as it is.
+// Plain shows a value's JSON view, as the plain-data codec writes it, with only the punctuation needed to
+// tell its parts apart: Vote{leader: 1} for {"type":"zab.Vote","leader":1}. Non-JSON text is unchanged.
 func Plain(text string) string {
 	if !json.Valid([]byte(text)) {
 		return text

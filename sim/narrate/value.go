@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Value shows plain data: what clients ask as people write it, all else by its type and its
-// fields. Fields that are zero are left out; nodes and clients have their names.
+// Value shows plain data: client requests as people write them, everything else by type and
+// fields. Zero fields are left out; nodes and clients appear by name.
 func (n *Narrator) Value(v any) string {
 	text := n.value(reflect.ValueOf(v), true)
 	if runes := []rune(text); n.Most > 0 && len(runes) > n.Most {
@@ -23,7 +23,7 @@ func (n *Narrator) Value(v any) string {
 	return text
 }
 
-// worded is a value that says itself in words.
+// worded is a value that describes itself in words.
 type worded interface{ Words() string }
 
 // value shows a value; named reports whether a struct shows its type.
@@ -129,7 +129,7 @@ func Text(text string) string {
 	return strconv.Quote(text)
 }
 
-// transaction shows commands that are executed as one. A transfer is told as such.
+// transaction shows commands that are executed as one. A transfer is shown as such.
 func transaction(all []machine.Command) string {
 	var parts []string
 	if len(all) > 1 && all[0].Op == machine.Add && all[1].Op == machine.Add && all[0].Value == "-"+all[1].Value {
@@ -160,7 +160,7 @@ func command(c *machine.Command) string {
 	return fmt.Sprintf("%s %s to %s", c.Op, Text(c.Value), c.Key)
 }
 
-// result tells the answer to a command; nil: to one that is not known.
+// result describes the answer to a command, which is nil if unknown.
 func (n *Narrator) result(command protocols.Command, result protocols.Result) string {
 	switch result := result.(type) {
 	case nil:

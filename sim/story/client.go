@@ -12,7 +12,7 @@ import (
 	"quorumlab/sim"
 )
 
-// clientNamed returns the client of a name, 0 if there is none.
+// clientNamed returns the named client, 0 if there is none.
 func (p *player) clientNamed(name string) protocols.ClientID {
 	for _, c := range p.sim.World.Clients {
 		if c.Name == name {
@@ -49,8 +49,8 @@ func (p *player) clientDoes(id protocols.ClientID, words []string) {
 	p.choose(sim.Choice{Kind: sim.Invoke, Client: id})
 }
 
-// each: CLIENT to CLIENT asks …: one after the other, in the order in which they stand
-// in the setup, and each is served as by settle. What they were told is summed up.
+// each: CLIENT to CLIENT asks …: the clients ask in turn, in setup order, and each is
+// served as by settle. Their answers are summarized.
 func (p *player) each(words []string) {
 	if len(words) < 4 || words[1] != "to" {
 		fail(`write "each CLIENT to CLIENT asks NODE: COMMAND"`)

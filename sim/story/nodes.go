@@ -68,7 +68,7 @@ func condition(cell *sim.Cell) string {
 	return "up"
 }
 
-// sync: NODES, or all that force something.
+// sync: NODES, or all nodes with a force in progress.
 func (p *player) sync(words []string) {
 	done := 0
 	for _, id := range p.nodes(words) {
@@ -98,7 +98,7 @@ func (p *player) fire(words []string) {
 	}
 }
 
-// at takes words apart that end in "at NODE".
+// at splits words that end in "at NODE".
 func (p *player) at(words []string) (what []string, id protocols.NodeID) {
 	last := len(words) - 1
 	if last < 2 || words[last-1] != "at" {
@@ -107,7 +107,7 @@ func (p *player) at(words []string) (what []string, id protocols.NodeID) {
 	return words[:last-1], p.node(words[last])
 }
 
-// timer returns the armed timer of a name, with the key if one is given.
+// timer returns the named armed timer, with the key if one is given.
 func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
 	var found, set []string
 	var armed sim.Armed

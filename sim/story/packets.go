@@ -12,14 +12,14 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// packet is a message in flight, or the news of a broken stream.
+// packet is a message in flight, or the notice of a broken stream.
 type packet struct {
 	from, to protocols.NodeID
 	id       uint64
 	kind     string
 }
 
-// breakKind is the kind of the news that a stream broke.
+// breakKind is the kind of a broken-stream notice.
 const breakKind = "break"
 
 // flying returns what is in flight on some links, in the order sent.
@@ -84,7 +84,7 @@ func isLinks(words []string) bool {
 		len(words) > 1 && slices.Contains([]string{"from", "to", "around"}, words[0])
 }
 
-// links reads LINKS; no words stand for all.
+// links reads LINKS; an empty list means all.
 func (p *player) links(words []string) (pairs []network.Pair) {
 	n := len(p.sim.World.Nodes)
 	if len(words) == 0 {
@@ -150,7 +150,7 @@ func (p *player) handle(kind sim.Kind, words []string) {
 	}
 }
 
-// stuck says why a packet cannot be moved so.
+// stuck says why a packet cannot be moved that way.
 func (p *player) stuck(kind sim.Kind, q packet) string {
 	link := p.sim.World.Network.Link(q.from, q.to)
 	at, flying := link.Index(q.id)

@@ -18,8 +18,8 @@ type player struct {
 	sim      *sim.Simulator
 	text     strings.Builder
 	narrator *narrate.Narrator
-	// brief: steps are told by their notes and answers alone. asked is what a
-	// line asked for, "" if nothing.
+	// brief: only the notes and answers of steps are shown. asked is what a line asked for,
+	// "" if nothing.
 	brief bool
 	asked string
 	// muted: nothing is told.
@@ -29,7 +29,7 @@ type player struct {
 	notes   []noted
 	sent    []message
 	answers map[protocols.ClientID]string
-	// copies are those of disks that were made last.
+	// copies are the latest copies made of disks.
 	copies map[protocols.NodeID]protocols.Disk
 	// moved is the packet that is being moved by hand, if its kind is not "".
 	moved packet
@@ -49,8 +49,8 @@ type message struct {
 	kind     string
 }
 
-// problem is what is wrong with a line of a script. Whatever finds one throws it, and
-// perform catches it: what plays a line reads as if all were right.
+// problem is an error in a line of a script. Code that finds one throws it, and perform
+// catches it, so the code that plays a line needs no error handling.
 type problem struct {
 	error
 	unmet bool // an expectation does not hold: the tale goes on
@@ -67,7 +67,7 @@ func must(err error) {
 
 type command func(p *player, words []string)
 
-// commands lists the verbs of a script, but for what clients do.
+// commands lists the verbs of a script, except client actions.
 func commands() map[string]command {
 	return map[string]command{
 		"boot": (*player).boot, "restart": (*player).boot, "crash": (*player).crash,
@@ -146,7 +146,7 @@ func (p *player) node(name string) protocols.NodeID {
 	return protocols.NodeID(at + 1)
 }
 
-// nodes returns the nodes of some names, or all.
+// nodes returns the named nodes, or all.
 func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 	if len(names) == 0 {
 		fail("name the nodes")
@@ -160,8 +160,8 @@ func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 	return ids
 }
 
-// choose makes a choice, and lets clients and nodes that sit beside each other
-// hear at once.
+// choose makes a choice, and delivers messages between co-located clients and nodes at
+// once.
 func (p *player) choose(c sim.Choice) (done bool) {
 	done, err := p.sim.Choose(c)
 	must(err)
@@ -175,7 +175,7 @@ func (p *player) injectFault(f sim.Fault) {
 	p.carry()
 }
 
-// carry takes requests and answers where they go.
+// carry delivers requests and answers.
 func (p *player) carry() {
 	for again := true; again; {
 		again = false

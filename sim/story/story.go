@@ -136,7 +136,7 @@ func linesOf(number int, text string) (lines []line) {
 	return lines
 }
 
-// difference shows where two texts part.
+// difference shows where two texts diverge.
 func difference(want, got string) string {
 	a, b := strings.Split(want, "\n"), strings.Split(got, "\n")
 	at := 0
@@ -162,8 +162,8 @@ func tail(text string, most int) string {
 	return "\t" + strings.Join(lines[max(0, len(lines)-most):], "\n\t")
 }
 
-// play plays a tale: what it led to, the bytes of the world at its end, and
-// what is wrong with it.
+// play plays a tale and returns what it led to, the bytes of the final world, and any
+// problems.
 func (s Suite) play(t *tale) (text, end string, problems []error) {
 	p, err := s.begin(t)
 	if err != nil {

@@ -8,8 +8,7 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Observe implements sim.Observer: it tells of a step and keeps what
-// expectations ask for.
+// Observe implements sim.Observer: it narrates a step and keeps what expectations need.
 func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	p.remember(step)
 	if step.Node != 0 {
@@ -51,7 +50,7 @@ func (p *player) remember(step *sim.Step) {
 	}
 }
 
-// effects tells what a node did. Its answer is told by the client who hears it.
+// effects narrates what a node did. Its answer is narrated when the client receives it.
 func (p *player) effects(step *sim.Step) {
 	told := slices.DeleteFunc(slices.Clone(step.Effects), func(effect protocols.Effect) bool {
 		_, answers := effect.(protocols.Reply)

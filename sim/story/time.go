@@ -10,8 +10,8 @@ import (
 	"quorumlab/sim"
 )
 
-// settleMax is after how many choices a cluster that does not come to rest by
-// itself is given up.
+// settleMax is the number of choices after which settle gives up on a cluster that does not
+// quiesce.
 const settleMax = 10_000
 
 // settle lets all packets arrive and all forces complete, and what follows
@@ -28,7 +28,7 @@ func (p *player) settle(words []string) {
 	fail("it does not come to rest: messages lead to messages for ever")
 }
 
-// settleOne moves the oldest packet that can, else completes a force.
+// settleOne moves the oldest movable packet, or else completes a force.
 func (p *player) settleOne() (moved bool) {
 	for _, q := range p.flying(p.links(nil)) {
 		if !p.sim.Held(q.from, q.to) && p.move(sim.Deliver, q) {
@@ -44,7 +44,7 @@ func (p *player) settleOne() (moved bool) {
 	return false
 }
 
-// untilMax is how much time "run until" takes at most, unless told otherwise.
+// untilMax is the default time limit of "run until".
 const untilMax = time.Minute
 
 // run lets time pass: DURATION, or until CONDITION [within DURATION].
@@ -91,7 +91,7 @@ func (p *player) summarize(when string) {
 	p.say("  (%sarrived %d, lost %d, forced %d)", when, p.count.delivered, p.count.lost, p.count.forces)
 }
 
-// condition returns what tells whether the words came true since now.
+// condition returns a test of whether the words have since come true.
 func (p *player) condition(words []string) func() bool {
 	switch {
 	case len(words) == 0:
@@ -132,8 +132,8 @@ func (p *player) quiet() bool {
 	return !slices.ContainsFunc(p.sim.World.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
-// countNotes counts the notes of a kind, of a text (in quotes) or of both (the
-// text then without), from a position on; at a node, or (0) anywhere.
+// countNotes counts the notes that match a kind, a quoted text, or both (the text then
+// unquoted), from a position on; at a node, or anywhere if that is 0.
 func (p *player) countNotes(from int, phrase string, at protocols.NodeID) (n int) {
 	for _, noted := range p.notes[from:] {
 		kind, text := string(noted.note.Kind), noted.note.Text

@@ -16,7 +16,7 @@ import (
 type Problem struct {
 	Line, Column int // from 1; Column counts bytes, 0 if it is the whole line
 	What, Hint   string
-	// Diverged: the trace is sound, but running again gives something else.
+	// Diverged: the trace is valid, but rerunning it gives a different result.
 	Diverged bool
 }
 
@@ -39,8 +39,8 @@ const LineBytesMax = 64 << 20
 type Reader struct {
 	lines  *bufio.Reader
 	number int // of the line read last
-	// again is a line that was read and is to be read again. torn: the file ends
-	// within the line that was read last.
+	// again is a line that was pushed back to be reread. torn: the file ends within the
+	// last line read.
 	again []byte
 	torn  bool
 }
@@ -48,8 +48,8 @@ type Reader struct {
 // NewReader returns a reader of a trace.
 func NewReader(r io.Reader) *Reader { return &Reader{lines: bufio.NewReaderSize(r, 1<<16)} }
 
-// Next reads the header of the next section. It returns io.EOF at the end, if
-// at least one section was there, and a *Problem if this is no trace.
+// Next reads the header of the next section. It returns io.EOF at the end, if there was at
+// least one section, and a *Problem if this is not a trace.
 func (r *Reader) Next() (Header, error) {
 	line, err := r.line()
 	if errors.Is(err, io.EOF) {
@@ -81,9 +81,9 @@ func (r *Reader) Next() (Header, error) {
 	return header, nil
 }
 
-// Skip goes to the end of the section whose header was read last. It does not look at
-// what the lines say, but sees that the steps are those that were written: one that
-// does not fit its own hash is a *Problem.
+// Skip goes to the end of the section whose header was read last. It does not interpret the
+// lines, but checks that the steps are as written: one that does not match its own hash is
+// a *Problem.
 func (r *Reader) Skip(header Header) error {
 	hash, err := header.identity()
 	if err != nil {
@@ -111,7 +111,7 @@ func (r *Reader) Skip(header Header) error {
 	}
 }
 
-// line returns the next line without its end. It returns io.EOF at the end.
+// line returns the next line without its newline. It returns io.EOF at the end.
 func (r *Reader) line() ([]byte, error) {
 	if line := r.again; line != nil {
 		r.again = nil
@@ -144,9 +144,8 @@ func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
 
-// Comparer is an io.Writer that compares what a recorder writes anew with the
-// section that a Reader is in. Its Write returns a *Problem at the first line
-// that differs.
+// Comparer is an io.Writer that compares a recorder's new output with a Reader's current
+// section. Its Write returns a *Problem at the first line that differs.
 type Comparer struct {
 	reader  *Reader
 	hash    uint64 // rolling hash of the records read
@@ -181,7 +180,7 @@ func (c *Comparer) Write(line []byte) (int, error) {
 	return len(line), c.compare(found, want)
 }
 
-// compare compares a line of the section with the one that was written anew.
+// compare compares a line of the section with the newly written one.
 func (c *Comparer) compare(found, want []byte) error {
 	if !bytes.Equal(found, want) {
 		return c.difference(found, want)
@@ -194,19 +193,19 @@ func (c *Comparer) compare(found, want []byte) error {
 
 var (
 	hashKey = []byte(`,"hash":"`)
-	// verdictKey and endKey begin the lines that are no steps.
+	// verdictKey and endKey begin the lines that are not steps.
 	verdictKey = []byte(`{"verdict":`)
 	endKey     = []byte(`{"end":`)
 )
 
-// unfit is the hint about a line that is not as it was written.
+// unfit is the hint for a line that was altered.
 const unfit = "the line does not fit its own hash: the file was changed after it was written"
 
 func sum(before uint64, record []byte) uint64 {
 	return xxhash.Sum64(append(binary.LittleEndian.AppendUint64(nil, before), record...))
 }
 
-// difference tells a damaged line from one that running again does not give.
+// difference distinguishes a damaged line from one that a rerun does not reproduce.
 func (c *Comparer) difference(found, want []byte) error {
 	column := 0
 	for column < min(len(found), len(want)) && found[column] == want[column] {
@@ -226,9 +225,8 @@ func (c *Comparer) difference(found, want []byte) error {
 	return p
 }
 
-// fits reports whether a line, whose hash stands at a place, is the one that was
-// written behind those before it, of which the hash is given. The end's is that of
-// the last step.
+// fits reports whether a line, whose hash is at the given offset, is the one written after
+// the lines with the given hash. The end line carries the last step's hash.
 func fits(hash uint64, line []byte, at int, end bool) bool {
 	stored := line[at+len(hashKey):]
 	if end {
@@ -246,7 +244,7 @@ func excerpt(line []byte) string {
 	return fmt.Sprintf("%q", line)
 }
 
-// Damaged returns the problem that the header read last cannot be used.
+// Damaged returns a problem saying that the last header read is unusable.
 func (r *Reader) Damaged(err error) *Problem {
 	return r.problem(0, "the header cannot be used: "+err.Error(), "")
 }

@@ -9,33 +9,31 @@ import (
 	"quorumlab/sim"
 )
 
-// Intervention is something that somebody does in a run by hand, which neither the
-// seed drew nor the scenario planned. The run goes on afterwards by itself: by
-// the same seed, with what is left of the plan. Exactly one of Choose, InjectFault,
-// Delay and Cancel is set.
+// Intervention is a manual action in a run, neither drawn by the seed nor planned by the
+// scenario. Afterwards the run continues on its own, with the same seed and the rest of the
+// plan. Exactly one of Choose, InjectFault, Delay and Cancel is set.
 type Intervention struct {
-	// After is the number of steps before it: it is done as soon as there are
-	// as many, and whatever the scenario is doing then is done as a whole.
+	// After is the number of steps before it: it is applied as soon as that many are done,
+	// but whatever the scenario is then doing completes first.
 	After uint64 `json:"after"`
-	// Choose is made now, out of its turn.
+	// Choose is made now, out of turn.
 	Choose *sim.Choice `json:"choose,omitempty"`
 	// InjectFault strikes now.
 	InjectFault *sim.Fault `json:"fault,omitempty"`
 	// Delay puts off what is to come.
 	Delay *Delay `json:"delay,omitempty"`
-	// Cancel keeps an entry of the scenario's timeline, the first being 1, from
-	// happening.
+	// Cancel prevents an entry of the scenario's timeline, numbered from 1.
 	Cancel int `json:"cancel,omitempty"`
 }
 
-// Delay has a choice, which is scheduled, come later.
+// Delay postpones a scheduled choice.
 type Delay struct {
 	Choice sim.Choice    `json:"choice"`
 	By     time.Duration `json:"by"`
 }
 
-// Check reports what makes an intervention one that no run of so many nodes, clients and
-// timeline entries can have.
+// Check reports why an intervention is impossible in a run with the given numbers of nodes,
+// clients and timeline entries.
 func (d *Intervention) Check(nodes, clients, entries int) error {
 	set := 0
 	for _, is := range []bool{d.Choose != nil, d.InjectFault != nil, d.Delay != nil, d.Cancel != 0} {
@@ -58,13 +56,13 @@ func (d *Intervention) Check(nodes, clients, entries int) error {
 	return nil
 }
 
-// within reports whether a choice names what there is.
+// within reports whether a choice names only things that exist.
 func within(c sim.Choice, nodes, clients int) bool {
 	return c.Kind != 0 && int(c.Node) <= nodes && int(c.Peer) <= nodes && int(c.Client) <= clients
 }
 
-// checkFault reports what makes a fault one that nobody injects by hand, or
-// that names what there is not.
+// checkFault reports an error if a fault cannot be injected by hand, or names something
+// that does not exist.
 func checkFault(f *sim.Fault, nodes int) error {
 	ofLinks := []sim.FaultKind{sim.CutLinks, sim.HealLinks, sim.BreakStream}
 	ofNodes := []sim.FaultKind{

@@ -13,8 +13,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Live describes a node that ran for real. It is the Document of a section that
-// tells one life of it: what is needed to make the node again.
+// Live describes a real node. It is the Document of a section that records one incarnation
+// of the node, and holds what is needed to recreate it.
 type Live struct {
 	Cluster    string             `json:"cluster"`
 	Protocol   string             `json:"protocol"`
@@ -24,13 +24,13 @@ type Live struct {
 	Machine    string             `json:"machine"`
 	Tick       time.Duration      `json:"tick"`
 	Parameters map[string]string  `json:"parameters,omitempty"`
-	// Started is the wall clock when the life began, at which times are 0. Host names
-	// the machine whose clock it was.
+	// Started is the wall-clock time when the incarnation began; times count from it. Host
+	// names the machine whose clock that was.
 	Started time.Time `json:"started"`
 	Host    string    `json:"host,omitempty"`
 }
 
-// liveDocument keeps a Live apart from a scenario.
+// liveDocument distinguishes a Live from a scenario.
 type liveDocument struct {
 	Live *Live `json:"live"`
 }
@@ -51,7 +51,7 @@ func (l *Live) Header(mutant, code string) (Header, error) {
 	return h, nil
 }
 
-// Live returns the node that ran for real in this section, nil if it is one of a
+// Live returns the real node that ran in this section, nil if the section is from a
 // simulated run.
 func (h *Header) Live() *Live {
 	var document liveDocument
@@ -74,8 +74,8 @@ func (r *Recorder) Record(step *sim.Step) error {
 	return r.err
 }
 
-// LiveChoice names what came about at a real node as the choice that a scheduler
-// would have made.
+// LiveChoice expresses an event at a real node as the choice that a scheduler would have
+// made.
 func LiveChoice(step *sim.Step) sim.Choice {
 	switch e := step.Event.(type) {
 	case protocols.Recovered:
@@ -94,7 +94,7 @@ func LiveChoice(step *sim.Step) sim.Choice {
 	return sim.Choice{}
 }
 
-// Player executes what a real node did in one life, step by step, and compares.
+// Player re-executes one incarnation of a real node, step by step, and compares.
 type Player struct {
 	Live *Live
 	Node protocols.Node
@@ -108,14 +108,14 @@ type Player struct {
 	recorder *Recorder
 	codec    *state.Codec
 	want     bytes.Buffer
-	// line is the record of the next step, if that was looked at.
+	// line is the record of the next step, if it was peeked at.
 	line []byte
 	next sim.Step
 	over bool // the end was found
 }
 
-// NewPlayer returns a player of the section whose header was read last. The node
-// is one as the header's Live says that has yet to be given Recovered.
+// NewPlayer returns a player for the section whose header was read last. The node must
+// match the header's Live and not yet have received Recovered.
 func NewPlayer(reader *Reader, header Header, codec *state.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
@@ -137,8 +137,8 @@ type liveLine struct {
 	End   json.RawMessage  `json:"end"`
 }
 
-// Peek returns the next step as it came about, without what came of it: it has yet to
-// be executed. Errors are as those of Next.
+// Peek returns the next step's cause without its effects: it has not been executed yet.
+// Errors are as for Next.
 func (p *Player) Peek() (*sim.Step, error) {
 	switch {
 	case p.over:
@@ -191,8 +191,8 @@ func (p *Player) end(line []byte) error {
 	return io.EOF
 }
 
-// Next executes the next step. It returns io.EOF when the section is over, and a
-// *Problem if a line is damaged, or the node does something else than it did.
+// Next executes the next step. It returns io.EOF when the section is over, and a *Problem
+// if a line is damaged or the node behaves differently than before.
 func (p *Player) Next() error {
 	if _, err := p.Peek(); err != nil {
 		return err
@@ -218,7 +218,7 @@ func (p *Player) execute() (err error) {
 	return p.recorder.Record(&p.Step)
 }
 
-// compare compares a line with the one that was written anew.
+// compare compares a line with the newly written one.
 func (p *Player) compare(line []byte) error {
 	return p.comparer.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
 }

@@ -25,23 +25,22 @@ type Header struct {
 	Run      string `json:"run"`
 	Seed     uint64 `json:"seed"`
 	Mutant   string `json:"mutant,omitempty"`
-	// Refine: the run is held against the specification of its protocol, too. That
-	// changes no step, and does not enter the hash.
+	// Refine: the run is also checked against its protocol's specification. That changes no
+	// step, and is not part of the hash.
 	Refine bool `json:"refine,omitempty"`
-	// Interventions is what somebody did in the run by hand, in order.
+	// Interventions are the manual actions in the run, in order.
 	Interventions []Intervention `json:"interventions,omitempty"`
 	// Nodes and Clients are names: number i+1 has the i'th.
 	Nodes   []string `json:"nodes"`
 	Clients []string `json:"clients"`
-	// Document is the scenario, compiled. Its form is the business of who
-	// runs scenarios.
+	// Document is the compiled scenario. Its form is up to the code that runs scenarios.
 	Document json.RawMessage `json:"document"`
 	// Code is the version of the program. It does not enter the hash.
 	Code string `json:"code,omitempty"`
 }
 
-// identity returns the hash before the first step: that of all that the header
-// says of the run.
+// identity returns the hash before the first step: it covers everything the header says
+// about the run.
 func (h Header) identity() (uint64, error) {
 	h.Code, h.Refine = "", false
 	line, err := json.Marshal(h)
@@ -109,8 +108,8 @@ func (r *Recorder) observe(step *sim.Step, event []byte) {
 	r.write(r.buf[hashBytes:])
 }
 
-// Verdict writes a verdict behind the steps it is about. Its form, a struct of plain
-// data, is the business of who judges runs.
+// Verdict writes a verdict after the steps it is about. Its form, a struct of plain data,
+// is up to the code that judges runs.
 func (r *Recorder) Verdict(v any) { r.writeJSON(map[string]any{"verdict": v}) }
 
 // Close writes the end of the section, and returns the first error there was.
@@ -127,7 +126,7 @@ func (r *Recorder) writeJSON(content any) {
 	r.write(append(line, '\n'))
 }
 
-// Hash returns the rolling hash so far, as it stands in the trace.
+// Hash returns the rolling hash so far, as it appears in the trace.
 func (r *Recorder) Hash() string { return string(appendHash(nil, r.hash)) }
 
 func (r *Recorder) write(line []byte) {
@@ -139,8 +138,8 @@ func (r *Recorder) write(line []byte) {
 	}
 }
 
-// hashBytes is how many bytes of the hash before stand in front of a record
-// when its own hash is computed.
+// hashBytes is how many bytes of the previous hash are prepended to a record to compute its
+// own hash.
 const hashBytes = 8
 
 // appendHash appends a hash as 16 hexadecimal digits.

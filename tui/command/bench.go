@@ -10,7 +10,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// benchedOn tells on what something was measured.
+// benchedOn describes the machine that was measured.
 type benchedOn struct {
 	Schema int    `json:"schema"`
 	Go     string `json:"go"`
@@ -105,7 +105,7 @@ type bench struct {
 	line    *progress
 }
 
-// measure fills in the figures of something: in each round there is a value for each.
+// measure fills in a benchmark's figures: each round yields one value per figure.
 func (b *bench) measure(what string, figures []figure, values func(round int) ([]float64, error)) ([]figure, error) {
 	for round := range b.options.rounds {
 		b.line.update(func() string { return fmt.Sprintf("measuring %s: round %d of %d", what, round+1, b.options.rounds) })
@@ -123,7 +123,7 @@ func (b *bench) measure(what string, figures []figure, values func(round int) ([
 	return figures, nil
 }
 
-// sumUp sums up the values, at least one.
+// sumUp summarizes the values; there is at least one.
 func (f *figure) sumUp() {
 	sorted := slices.Sorted(slices.Values(f.Values))
 	f.N = len(sorted)
@@ -164,7 +164,7 @@ func (r *benchReport) print(l *lab) {
 	}
 }
 
-// number shows a figure with as many digits as mean something.
+// number shows a figure with only its significant digits.
 func number(x float64) string {
 	if x >= 100 {
 		return grouped(uint64(x))

@@ -43,7 +43,7 @@ func newBenchExplore(l *lab) *cobra.Command {
 	return cmd
 }
 
-// benchModel is a model that is explored from nothing so many times in a round.
+// benchModel is a model explored from scratch a given number of times per round.
 type benchModel struct {
 	name  string
 	set   map[string]string
@@ -60,7 +60,7 @@ func benchModels() []benchModel {
 	}
 }
 
-// title names the model and what is set of it.
+// title names the model and its settings.
 func (m *benchModel) title() string {
 	title := []string{m.name}
 	for _, name := range slices.Sorted(maps.Keys(m.set)) {
@@ -69,8 +69,8 @@ func (m *benchModel) title() string {
 	return strings.Join(title, " ")
 }
 
-// explored measures a model with one worker, with two, and twice at once: in turn, and
-// every other round the other way round.
+// explored measures a model with one worker, with two, and twice at once: in turn,
+// reversing the order every other round.
 func (b *bench) explored(m benchModel) ([]figure, error) {
 	entry, err := b.lab.checkedEntry(m.name, "")
 	if err != nil {

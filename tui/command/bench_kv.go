@@ -44,7 +44,7 @@ type kvReport struct {
 	Runs  []kvRun `json:"runs"`
 }
 
-// kvRun is what one way of putting the load on came to. Times are in milliseconds.
+// kvRun is the result of one way of applying the load. Times are in milliseconds.
 type kvRun struct {
 	Loop string `json:"loop"` // closed or open
 	// Rate is how many requests a second were due in an open loop.
@@ -55,16 +55,15 @@ type kvRun struct {
 	// Late is how many were due and not sent when the time was up.
 	Late      uint64  `json:"late"`
 	PerSecond float64 `json:"per_second"`
-	// WritesPerSecond is the share of writes of it.
+	// WritesPerSecond is the part of it that is writes.
 	WritesPerSecond float64 `json:"writes_per_second"`
 	P50             float64 `json:"p50_ms"`
 	P90             float64 `json:"p90_ms"`
 	P99             float64 `json:"p99_ms"`
 	P999            float64 `json:"p999_ms"`
 	Max             float64 `json:"max_ms"`
-	// ProcessorNodes and ProcessorLoad are the processor time of a request, in
-	// microseconds, of all nodes on this machine and of this program; 0 if it is
-	// not known.
+	// ProcessorNodes and ProcessorLoad are the processor time per request, in microseconds,
+	// used by all nodes on this machine and by this program; 0 if unknown.
 	ProcessorNodes float64 `json:"nodes_processor_us"`
 	ProcessorLoad  float64 `json:"load_processor_us"`
 	// Resident is the largest resident memory of a node afterwards, in bytes; 0 if
@@ -200,7 +199,7 @@ func measureKV(ctx context.Context, servers []string, processes []int, flags *be
 	return newKVRun(result, flags), nil
 }
 
-// benchBelow is the key below which the keys are.
+// benchBelow is the parent key of all the keys.
 const benchBelow = "bench"
 
 // keyBench is what clients ask.
@@ -209,7 +208,7 @@ type keyBench struct {
 	made  []atomic.Bool // the keys that are there
 }
 
-// ask reads or writes a key. The first write makes it.
+// ask reads or writes a key. The first write creates it.
 func (b *keyBench) ask(z *znodes, number int, reads bool) error {
 	key := fmt.Sprintf("/%s/%d", benchBelow, number)
 	if reads && b.made[number].Load() {

@@ -9,7 +9,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// benchProtocol is the one that stands for the simulator itself.
+// benchProtocol is the protocol used to measure the simulator itself.
 const benchProtocol = "zab"
 
 // speed measures the bare world of a protocol.
@@ -87,12 +87,12 @@ func (b *bench) virtualTime() ([]figure, error) {
 	})
 }
 
-// scalingSeeds is how many times as many seeds a sweep has as the other figures:
-// with few of them the last one, alone on its core, would decide.
+// scalingSeeds is the factor by which a sweep has more seeds than the other figures: with
+// few seeds, the last one, running alone, would dominate.
 const scalingSeeds = 8
 
-// sweepOn sweeps on so many cores, with as many jobs, and returns how long it
-// took in seconds. The garbage collector gets no core of its own.
+// sweepOn sweeps on the given number of cores, one job each, and returns how long it took
+// in seconds. The garbage collector gets no core of its own.
 func (b *bench) sweepOn(cores int, sweep scenarios.Sweep) (float64, error) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(cores))
 	sweep.Jobs = cores
@@ -103,9 +103,8 @@ func (b *bench) sweepOn(cores int, sweep scenarios.Sweep) (float64, error) {
 	return report.Seconds, b.ctx.Err()
 }
 
-// scaling measures a sweep on one core and on two, in turn, and every other
-// round the other way round: a machine that others share gets slower and faster
-// in the course of seconds.
+// scaling measures a sweep on one core and on two, in turn, reversing the order every other
+// round: the speed of a shared machine varies within seconds.
 func (b *bench) scaling() ([]figure, error) {
 	if runtime.GOMAXPROCS(0) < 2 {
 		b.lab.hint("only one core: the scaling of a sweep is not measured")

@@ -158,8 +158,8 @@ func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
 	return nil, usage("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.checkedNames()))
 }
 
-// subject returns what is to be explored: a model or, if no model has the name, what is
-// around a run of a scenario. set are the parameters that the flags set.
+// subject returns what to explore: a model or, if no model has the name, the states around
+// a run of a scenario. set holds the parameters that the flags set.
 func (f *checkFlags) subject(l *lab, name string) (entry *explore.Entry, run *language.Run, set map[string]string, err error) {
 	if set, err = parameters(f.sets); err != nil {
 		return nil, nil, nil, err
@@ -259,7 +259,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		return internal(err)
 	}
 	c.warnUnset(l)
-	// The trace comes first: who reads what is printed may leave, and that ends this.
+	// Write the trace first: the reader of our output may exit, which ends this process.
 	kept, err := c.keep(l, result)
 	report := c.report(result)
 	l.show(flags.json, report, func() { c.print(l, result, report) })
@@ -284,7 +284,7 @@ func (c *checking) warnEndless(l *lab, o explore.Options) {
 	fmt.Fprintf(l.err, "%s has endlessly many states here: %s\n  hint: set --max-depth or --max-states, or the search ends only when it reaches --memory\n", c.name, m.Endless())
 }
 
-// warnUnset says that no timer has the name of those that alone may run out.
+// warnUnset warns that no timer has the name given for the timers allowed to fire.
 func (c *checking) warnUnset(l *lab) {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
 		if w, ok := c.model.(*world.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
@@ -311,8 +311,7 @@ func (c *checking) code(r *explore.Result) int {
 	return exitHeld
 }
 
-// exploreProgress is the line that tells how far a search is. It fits on a terminal of
-// 80 columns.
+// exploreProgress is the progress line of a search. It fits on a terminal of 80 columns.
 func exploreProgress(p explore.Progress, elapsed time.Duration) string {
 	rate := uint64(float64(p.Generated) / max(elapsed.Seconds(), 1e-3))
 	return fmt.Sprintf("%s states, %s distinct, depth %d, %s to expand, %s/s, %sB, %s",
@@ -355,7 +354,7 @@ func (f *checkFlags) parse(l *lab, name string) (*checking, explore.Options, err
 	return c, options, nil
 }
 
-// options checks what the flags say of the search, around a scenario or not.
+// options checks the search flags, for a search around a scenario or not.
 func (f *checkFlags) options(around bool) (explore.Options, error) {
 	options := explore.Options{
 		Workers: f.workers, StatesMax: f.statesMax, DepthMax: f.depthMax, Symmetry: f.symmetry,
@@ -380,11 +379,11 @@ func (f *checkFlags) options(around bool) (explore.Options, error) {
 	return options, nil
 }
 
-// aroundStatesMax bounds the states around a scenario, unless --max-states does: nobody
-// has chosen its bounds so that there is an end of them soon.
+// aroundStatesMax bounds the states around a scenario, unless --max-states does: a
+// scenario's bounds were not chosen to make the search end soon.
 const aroundStatesMax = 5_000_000
 
-// parameters reads values as --set has them.
+// parameters reads values in the format of --set.
 func parameters(sets []string) (map[string]string, error) {
 	set := map[string]string{}
 	for _, argument := range sets {
@@ -397,9 +396,9 @@ func parameters(sets []string) (map[string]string, error) {
 	return set, nil
 }
 
-// memoryMax returns the bound of the memory, and has the garbage collector keep to it.
-// Tables grow in place, so that there is little garbage: to collect more often would take
-// time and give next to nothing.
+// memoryMax returns the memory limit, and makes the garbage collector keep to it. Tables
+// grow in place, so there is little garbage: collecting more often would take time and gain
+// next to nothing.
 func (f *checkFlags) memoryMax() (bound uint64, err error) {
 	if bound = freeMemory() / 4 * 3; f.memory != "" {
 		if bound, err = parseSize(f.memory); err != nil {
@@ -412,7 +411,7 @@ func (f *checkFlags) memoryMax() (bound uint64, err error) {
 	return bound, nil
 }
 
-// freeMemory returns how much memory can be had, 0 if the system does not tell.
+// freeMemory returns how much memory is available, 0 if the system does not say.
 func freeMemory() uint64 {
 	text, _ := os.ReadFile("/proc/meminfo")
 	_, rest, _ := strings.Cut(string(text), "MemAvailable:")

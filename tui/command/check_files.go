@@ -43,8 +43,8 @@ type checkReplay struct {
 	Run        []explore.Told    `json:"run"`
 }
 
-// replayCheck makes the run of a check again; if it is one of a world then in
-// the simulator's world too.
+// replayCheck replays the run of a check; a run of a world is also replayed in the
+// simulator's world.
 func (l *lab) replayCheck(name string, file io.Reader, asJSON bool) error {
 	t, err := explore.ReadTrace(file)
 	if err != nil {
@@ -84,7 +84,7 @@ func (l *lab) replayCheck(name string, file io.Reader, asJSON bool) error {
 	return finished(exitViolated)
 }
 
-// settings tells the values of parameters. Those that are nothing are left out.
+// settings formats the values of parameters. Empty ones are left out.
 func settings(values map[string]string) string {
 	var set []string
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -95,7 +95,7 @@ func settings(values map[string]string) string {
 	return strings.Join(set, ", ")
 }
 
-// checkpointing says how the search is kept.
+// checkpointing says how the search is saved.
 func (c *checking) checkpointing() *explore.Checkpointing {
 	last := time.Now()
 	subject := c.name + ": " + settings(c.values) + c.values["scenario"]
@@ -120,7 +120,7 @@ func (c *checking) checkpointing() *explore.Checkpointing {
 	}
 }
 
-// goOn continues a search that was kept.
+// goOn resumes a saved search.
 func (c *checking) goOn(ctx context.Context, options explore.Options) (*explore.Result, error) {
 	file, err := os.Open(c.flags.resume)
 	if err != nil {

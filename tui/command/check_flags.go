@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// wrongModel is the error of a model that cannot be made: what was found and what may
-// stand there, with a hint. where is the flag, or the file, that the values are from.
+// wrongModel is the error for a model that cannot be built: what was found and what is
+// allowed, with a hint. where is the flag or file that the values come from.
 func wrongModel(where string, err error) error {
 	wrong, ok := errors.AsType[*explore.WrongParameter](err)
 	switch {
@@ -26,7 +26,7 @@ func wrongModel(where string, err error) error {
 	return usage(wrong.Hint, "%s %s=%s: found %s, expected %s", where, wrong.Name, wrong.Value, wrong.Found, wrong.Expected)
 }
 
-// ofAnother is the error that a mutant is none of a protocol, nil if it may be one.
+// ofAnother returns an error if a mutant does not belong to a protocol, nil if it may.
 func (l *lab) ofAnother(mutant, protocol string) error {
 	m, err := l.Catalog.Mutant(mutant)
 	if err != nil || m.Protocol == "" || m.Protocol == protocol {
@@ -36,8 +36,8 @@ func (l *lab) ofAnother(mutant, protocol string) error {
 		"mutant %s is one of %s, but the model is %s", mutant, m.Protocol, protocol)
 }
 
-// writes tells, before a long search, whether a file can be written after it. It
-// leaves all as it was.
+// writes checks, before a long search, that a file can be written afterwards. It changes
+// nothing.
 func writes(name string) error {
 	if name == "" {
 		return nil
@@ -54,7 +54,7 @@ func writes(name string) error {
 	return errors.Join(file.Close(), os.Remove(file.Name()))
 }
 
-// heeded tells of a flag that would do nothing.
+// heeded reports a flag that would have no effect.
 func (f *checkFlags) heeded(cmd *cobra.Command, args []string) error {
 	changed := cmd.Flags().Changed
 	for _, flag := range [][2]string{{"walks", "walk"}, {"walk-steps", "walk"}, {"walk-depth", "walk"}, {"every", "checkpoint"}} {
@@ -73,7 +73,7 @@ func (f *checkFlags) heeded(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// The ways of partial-order reduction.
+// The modes of partial-order reduction.
 const (
 	porBoth       = "both"
 	porPersistent = "persistent"

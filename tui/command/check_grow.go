@@ -115,7 +115,7 @@ func (l *lab) grow(ctx context.Context, name string, flags checkFlags) error {
 	return cmp.Or(stopped, finished(worst(judged))) // of an interruption what is known is printed
 }
 
-// growAll explores with one combination of values after the other, and each reduction.
+// growAll explores each combination of values in turn, with each reduction.
 func (l *lab) growAll(ctx context.Context, all []growing, flags checkFlags, options explore.Options, report *growReport) error {
 	line := newProgress(l.streams)
 	defer line.clear()
@@ -183,8 +183,7 @@ func (l *lab) printGrowth(all []growing, report *growReport) {
 	w.Flush()
 }
 
-// checkGrown tells what is wrong with the parameters that grow, before anything is
-// explored.
+// checkGrown validates the growing parameters before anything is explored.
 func checkGrown(entry *explore.Entry, all []growing, set map[string]string) error {
 	grown := map[string]bool{}
 	for _, g := range all {

@@ -18,7 +18,7 @@ type checkReport struct {
 	Schema     int               `json:"schema"`
 	Model      string            `json:"model"`
 	Parameters map[string]string `json:"parameters"`
-	// Bounds says in words what of a world's runs is explored.
+	// Bounds says in words which of a world's runs are explored.
 	Bounds        []string `json:"bounds,omitempty"`
 	Generated     uint64   `json:"generated"`
 	Distinct      uint64   `json:"distinct"`
@@ -34,7 +34,7 @@ type checkReport struct {
 	// POR: partial-order reduction.
 	POR    bool   `json:"por"`
 	PORWay string `json:"por_way,omitempty"` // both, persistent or sleep
-	// PORNothing says why it leaves nothing out of this model, if so.
+	// PORNothing says why the reduction prunes nothing in this model, if so.
 	PORNothing     string           `json:"por_nothing,omitempty"`
 	Search         string           `json:"search"` // breadth, depth or walk
 	Walk           string           `json:"walk,omitempty"`
@@ -59,12 +59,12 @@ type checkVerdict struct {
 	Sentence string `json:"sentence"`
 	Expected string `json:"expected"` // always, sometimes, eventually or again and again
 	Verdict  string `json:"verdict"`
-	// Length is that of the run that shows it, in steps.
+	// Length is the number of steps in the run that shows it.
 	Length int `json:"length,omitempty"`
-	// Loop is the step after which the run goes on for ever with the steps
-	// behind it; it is missing if the run ends.
+	// Loop is the step after which the remaining steps repeat forever; it is absent if the
+	// run ends.
 	Loop *int `json:"loop,omitempty"`
-	// Reason says what the nodes' steps break where the run ends, or why nothing put it to the test.
+	// Reason says what the nodes' steps violate at the end of the run, or why the property was never tested.
 	Reason string         `json:"reason,omitempty"`
 	Run    []explore.Told `json:"run,omitempty"`
 	// Outline has the steps of a long run that matter to the property.
@@ -118,7 +118,7 @@ func (c *checking) report(r *explore.Result) *checkReport {
 	return report
 }
 
-// judge holds what was found against what the scenario expects, if there is one.
+// judge compares the findings with what the scenario expects, if there is one.
 func (c *checking) judge(r *explore.Result) []verdict.Verdict {
 	if c.run == nil {
 		return make([]verdict.Verdict, len(r.Findings))
@@ -178,7 +178,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	}
 }
 
-// printWalks tells how far a model was walked.
+// printWalks prints how far a model was walked.
 func (c *checking) printWalks(l *lab, r *explore.Result) {
 	how, ended := c.flags.scheduler, ""
 	if how != string(explore.Uniform) {
@@ -197,7 +197,7 @@ func (c *checking) printWalks(l *lab, r *explore.Result) {
 		grouped(r.Generated), r.Elapsed.Seconds(), plural(r.Terminal, "walk"))
 }
 
-// printSearch tells how much of a model was explored.
+// printSearch prints how much of a model was explored.
 func (c *checking) printSearch(l *lab, r *explore.Result, report *checkReport) {
 	what := "every reachable state was explored"
 	if !r.Complete() {
@@ -242,8 +242,8 @@ func (c *checking) collisions(bound float64) string {
 	return fmt.Sprintf("none, except with a probability below %.1g", bound)
 }
 
-// sameRun names the property that the run of a violation has been shown for, "" if
-// there is none.
+// sameRun names the property for which a violation's run was already shown, "" if there is
+// none.
 func sameRun(shown []explore.Finding, f *explore.Finding) string {
 	for _, other := range shown {
 		if f.Path != nil && other.Path != nil && other.Verdict == verdict.Violated && slices.Equal(other.Path.Steps, f.Path.Steps) &&
@@ -254,8 +254,8 @@ func sameRun(shown []explore.Finding, f *explore.Finding) string {
 	return ""
 }
 
-// printFinding tells the verdict of a number, and the run that breaks a property, unless
-// that has been shown for another one.
+// printFinding prints the verdict with the given number, and the run that violates the
+// property, unless it was already shown for another.
 func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkVerdict) {
 	f := &r.Findings[number]
 	told, glyph := verdict.Judgement(v.Verdict).Words(), verdict.Judgement(v.Verdict).Glyph()
@@ -297,7 +297,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	}
 }
 
-// printSteps tells a run step by step.
+// printSteps prints a run step by step.
 func (l *lab) printSteps(run []explore.Told, loop int) {
 	for i, step := range run {
 		fmt.Fprintf(l.out, "    %3d  %s\n", i+1, clip(step.Step, lineMax))
@@ -326,10 +326,10 @@ func clip(text string, most int) string {
 	return text
 }
 
-// changeShort is how long values are of which both fit on a line.
+// changeShort is the maximum length at which both values fit on one line.
 const changeShort = 30
 
-// changeLines shows a change: on one line what is now and what was, if both are short.
+// changeLines shows a change: the new and the old value on one line, if both are short.
 func changeLines(c explore.Change) []string {
 	where, before, named := strings.Cut(c.Before, ": ")
 	after, same := strings.CutPrefix(c.After, where+": ")

@@ -73,7 +73,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	return finished(worst(judged))
 }
 
-// printZoo shows a table, and what is not as it should be.
+// printZoo shows a table, and any unexpected results.
 func (l *lab) printZoo(report *zooReport, code int) {
 	w := tabwriter.NewWriter(l.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "mutant\tbreaks\tsteps\tstates\ttime\ttwin")
@@ -103,7 +103,7 @@ func brief(s float64) string {
 	return time.Duration(s * float64(time.Second)).Round(10 * time.Millisecond).String()
 }
 
-// twinInWords tells what became of a twin.
+// twinInWords describes a twin's outcome.
 func twinInWords(t *scenarios.Twin) string {
 	how := "sound in all " + grouped(t.Distinct) + " states"
 	if !t.Complete {

@@ -41,7 +41,7 @@ func newCluster(l *lab) *cobra.Command {
 	)
 }
 
-// clusterFlags are those of starting a cluster.
+// clusterFlags are the flags for starting a cluster.
 type clusterFlags struct {
 	dir        string
 	nodes      int
@@ -51,7 +51,7 @@ type clusterFlags struct {
 	secure     bool
 	trace      bool
 	direct     bool
-	// given tells whether a flag was given to `cluster up`.
+	// given reports whether a flag was given to `cluster up`.
 	given func(name string) bool
 }
 
@@ -83,8 +83,8 @@ func (f *clusterFlags) arguments(dir string) []string {
 	return arguments
 }
 
-// fit returns how the cluster that is up in a folder is another one than the flags that
-// were given ask for.
+// fit reports how the cluster running in a folder differs from what the given flags ask
+// for.
 func (f *clusterFlags) fit(dir string) error {
 	layout, err := cluster.ReadLayout(dir)
 	if err != nil {
@@ -97,7 +97,7 @@ func (f *clusterFlags) fit(dir string) error {
 	return nil
 }
 
-// take has what was not given be as it is in the folder.
+// take fills in the flags that were not given from the folder.
 func (f *clusterFlags) take(layout cluster.Layout) {
 	if !f.given("nodes") {
 		f.nodes = len(layout.Nodes)
@@ -129,7 +129,7 @@ func (f *clusterFlags) options(l *lab, dir, program string) (cluster.Options, er
 	if f.tick < cluster.TickLeast || f.tick > cluster.TickMost {
 		return o, usage("", "--tick %v: use 1ms to 1m", f.tick)
 	}
-	// What a node would refuse is told here, before there are any.
+	// Report here what a node would refuse, before any node is started.
 	protocol, _, err := l.serveProtocol(&cluster.Config{Protocol: o.Protocol, Parameters: o.Parameters})
 	o.Links = protocol.Links
 	if problem, ok := errors.AsType[*cluster.Problem](err); ok {
@@ -171,8 +171,7 @@ type located struct {
 	cluster.Layout
 }
 
-// locate finds the cluster that is meant: that in the folder which is given, or the last that
-// was started.
+// locate finds the intended cluster: the one in the given folder, or the last one started.
 func locate(given string) (located, error) {
 	dir := cmp.Or(given, rememberedCluster())
 	if dir == "" {
@@ -215,8 +214,8 @@ func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 	})
 }
 
-// runs returns an error if the cluster is down: then another one may have its addresses, and must
-// not be taken for it.
+// runs returns an error if the cluster is down: another one may then have its addresses,
+// and must not be mistaken for it.
 func (c located) runs(ctx context.Context) error {
 	_, err := cluster.Send(ctx, c.dir, cluster.Order{})
 	if errors.Is(err, cluster.ErrDown) {

@@ -18,7 +18,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// operate asks something at admin addresses, and reads the first JSON object of the answer.
+// operate sends a request to admin addresses, and reads the first JSON object of the answer.
 func operate(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker, into any) error {
 	answer, err := door.Operate(ctx, method, admins, path, body)
 	if err != nil {
@@ -28,7 +28,7 @@ func operate(ctx context.Context, method string, admins []string, path string, b
 	return json.NewDecoder(answer).Decode(into)
 }
 
-// operateEach asks the same of each node, all at once: answers and errors are in their order.
+// operateEach sends the same request to all nodes at once; answers and errors are in node order.
 func operateEach[T any](ctx context.Context, admins []string, path string) ([]T, []error) {
 	answers, errs := make([]T, len(admins)), make([]error, len(admins))
 	var all sync.WaitGroup
@@ -102,10 +102,10 @@ func (l *lab) keepBackup(from io.Reader, name string) error {
 	})
 }
 
-// copyWithin is how long nodes may take to tell how far their copies are.
+// copyWithin is how long nodes may take to report their copies' progress.
 const copyWithin = 2 * time.Second
 
-// tellCopies says how far the copy of each node is.
+// tellCopies prints the progress of each node's copy.
 func (l *lab) tellCopies(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()

@@ -46,7 +46,7 @@ func newClusterRestart(l *lab) *cobra.Command {
 // with an empty disk stays silent until it reaches a peer.
 const startWithin = 3 * time.Second
 
-// awaitStart waits until a node answers, and returns what it said if it refuses to start.
+// awaitStart waits until a node answers; if it refuses to start, awaitStart returns its message.
 func (l *lab) awaitStart(ctx context.Context, dir string, id protocols.NodeID) error {
 	for limit := time.Now().Add(startWithin); time.Now().Before(limit); time.Sleep(20 * time.Millisecond) {
 		s, err := l.status(ctx, dir)
@@ -94,7 +94,7 @@ func nodeNumber(text string) (protocols.NodeID, error) {
 	return protocols.NodeID(id), nil
 }
 
-// nodeNumbers reads nodes that are parted by commas, none of which may be among the others.
+// nodeNumbers reads a comma-separated list of nodes, none of which may be in others.
 func nodeNumbers(text string, others ...protocols.NodeID) ([]protocols.NodeID, error) {
 	var nodes []protocols.NodeID
 	for word := range strings.SplitSeq(text, ",") {

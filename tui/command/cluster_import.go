@@ -92,7 +92,7 @@ func readDataDir(snapshots, logs string) (*datadir.Data, error) {
 
 const otherServer = "take the folder of another server of the ensemble"
 
-// keepImport writes what a server held as a backup, and tells what is not in it.
+// keepImport writes a server's data as a backup, and reports what the backup omits.
 func (l *lab) keepImport(data *datadir.Data, name string) error {
 	load, ephemerals, err := data.Load()
 	if err != nil {

@@ -38,7 +38,7 @@ func newClusterMembers(l *lab) *cobra.Command {
 // membersWithin is how long the members may take to change.
 const membersWithin = 15 * time.Second
 
-// reconfigure has the cluster go on with other members.
+// reconfigure changes the cluster's members.
 func reconfigure(ctx context.Context, c located, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, membersWithin)
 	defer cancel()
@@ -171,7 +171,7 @@ func newClusterLead(l *lab) *cobra.Command {
 	})
 }
 
-// voters returns who votes, and which node leads, as the one of the highest epoch says.
+// voters returns the voters and the leader, according to the node with the highest epoch.
 func (s *clusterStatus) voters() (members []protocols.NodeID, leader *nodeStatus) {
 	epoch := uint64(0)
 	for i := range s.Nodes {
@@ -197,7 +197,7 @@ func awaitReady(ctx context.Context, admin string) error {
 	return until(ctx, func() error { return cluster.Ready(ctx, admin) })
 }
 
-// until tries again and again, until there is no error or the context ends.
+// until retries until there is no error or the context ends.
 func until(ctx context.Context, try func() error) error {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
@@ -214,7 +214,7 @@ func until(ctx context.Context, try func() error) error {
 	}
 }
 
-// joinNodes writes nodes as people give them.
+// joinNodes formats nodes the way users type them.
 func joinNodes(nodes []protocols.NodeID) string {
 	words := make([]string, len(nodes))
 	for i, id := range nodes {

@@ -17,7 +17,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// clusterStatus is what `cluster status` tells.
+// clusterStatus is what `cluster status` reports.
 type clusterStatus struct {
 	Schema   int            `json:"schema"`
 	Dir      string         `json:"dir"`
@@ -32,7 +32,7 @@ type nodeStatus struct {
 	cluster.ProcessStatus
 	Clients string `json:"clients"`
 	Admin   string `json:"admin"`
-	// Door is what the node says of itself, nil if it says nothing.
+	// Door is the node's own status report, nil if it gives none.
 	Door *door.Status `json:"door,omitempty"`
 }
 
@@ -46,7 +46,7 @@ func newClusterStatus(l *lab) *cobra.Command {
 	return cmd
 }
 
-// statusWithin is how long a node may take to tell its status.
+// statusWithin is how long a node may take to report its status.
 const statusWithin = time.Second
 
 // status asks the supervisor and all nodes.

@@ -83,8 +83,8 @@ func (l *lab) clusterUp(ctx context.Context, dir string, flags *clusterFlags, fo
 	return <-ended
 }
 
-// keepProgram puts a copy of this program into the cluster's folder: that of `go run`
-// is gone when it returns, and a node may have to be started again.
+// keepProgram copies this program into the cluster's folder: the binary of `go run` is
+// deleted when it returns, and a node may have to be restarted.
 func keepProgram(dir string) (string, error) {
 	self, err := os.Executable()
 	if err != nil {
@@ -122,7 +122,7 @@ func copyProgram(from, to string) error {
 	return errors.Join(err, target.Close())
 }
 
-// background starts the supervisor as a process that goes on when this one ends.
+// background starts the supervisor as a process that outlives this one.
 func background(dir, program string, flags *clusterFlags) (<-chan error, error) {
 	log, err := os.Create(filepath.Join(dir, "log"))
 	if err != nil {
@@ -147,7 +147,7 @@ func background(dir, program string, flags *clusterFlags) (<-chan error, error) 
 // upWithin is how long a cluster may take to serve.
 const upWithin = 60 * time.Second
 
-// nodeEnded tells how a node has ended, with the end of its log.
+// nodeEnded reports how a node exited, with the end of its log.
 func nodeEnded(dir string, node cluster.ProcessStatus) error {
 	return fmt.Errorf("node %d has ended (%s). Its output:\n%s",
 		node.ID, node.Last, cluster.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))

@@ -32,11 +32,11 @@ func Main(own ...protocols.Protocol) {
 	os.Exit(execute(context.Background(), os.Args[1:], processStreams(), own...))
 }
 
-// garbagePercent lets the heap grow to 17 times what is in use before it is
-// collected: a run makes much garbage and keeps a few megabytes. To collect at
-// each doubling took a sixth of a sweep's time and kept two cores from being
-// nearly twice as fast as one; this makes it 120 megabytes in place of 20. Near
-// memoryBytes it is collected as often as it takes to stay below.
+// garbagePercent lets the heap grow to 17 times the live data before it is collected: a run
+// makes much garbage and keeps a few megabytes. Collecting at each doubling took a sixth of
+// a sweep's time and kept two cores from being nearly twice as fast as one; this setting
+// uses 120 megabytes instead of 20. Near memoryBytes the heap is collected as often as
+// needed to stay below it.
 const (
 	garbagePercent = 1600
 	memoryBytes    = 2 << 30
@@ -64,9 +64,9 @@ func execute(ctx context.Context, args []string, s streams, own ...protocols.Pro
 	})
 }
 
-// interruptible returns a context that the first signal ends; the next signal, once
-// that is said, has its usual effect: it kills. timeout(1) and others who start a
-// process signal it and its group, so that it gets the same signal twice.
+// interruptible returns a context that the first signal cancels; once that is announced,
+// the next signal kills the process as usual. timeout(1) and similar launchers signal both
+// a process and its group, so it gets the same signal twice.
 func interruptible(ctx context.Context, s streams) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
@@ -98,7 +98,7 @@ func run(ctx context.Context, args []string, s streams, own []protocols.Protocol
 	return root.ExecuteContext(ctx)
 }
 
-// tellError prints an error, unless everything has been said.
+// tellError prints an error, unless it was already reported.
 func tellError(s streams, err error) {
 	if e, ok := errors.AsType[*exit](err); ok && e.err == nil || codeOf(err) == exitInterrupted {
 		return
@@ -137,7 +137,7 @@ const programName = "quorumlab"
 // calledAs begins the commands that repeat a run. A program with protocols of its own must name itself.
 var calledAs = programName
 
-// quoteArgument quotes an argument that a shell would take apart.
+// quoteArgument quotes an argument that a shell would split.
 func quoteArgument(arg string) string {
 	plain := func(r rune) bool {
 		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=,@%+", r)

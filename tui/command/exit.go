@@ -59,7 +59,7 @@ func heldIf(held bool) error {
 	return finished(exitViolated)
 }
 
-// internal marks an error as one of the program itself.
+// internal marks an error as a fault of the program itself.
 func internal(err error) error {
 	if err == nil {
 		return nil
@@ -67,7 +67,7 @@ func internal(err error) error {
 	return &exit{code: exitInternal, err: err}
 }
 
-// usage makes an error of usage, with a hint if there is one.
+// usage makes a usage error, with a hint if there is one.
 func usage(hint, format string, args ...any) error {
 	err := fmt.Errorf(format, args...)
 	if hint != "" {
@@ -76,7 +76,7 @@ func usage(hint, format string, args ...any) error {
 	return &exit{code: exitUsage, err: err}
 }
 
-// worst returns the code to exit with after verdicts: that of the worst.
+// worst returns the exit code for the worst of the verdicts.
 func worst(verdicts []verdict.Judgement) int {
 	switch {
 	case slices.Contains(verdicts, verdict.Violated):
@@ -87,8 +87,8 @@ func worst(verdicts []verdict.Judgement) int {
 	return exitHeld
 }
 
-// codeOf returns the code for the error of a verb. Errors without a code are
-// about what was given: arguments, files, scenarios.
+// codeOf returns the exit code for a verb's error. Errors without a code concern the input:
+// arguments, files, scenarios.
 func codeOf(err error) int {
 	if e, ok := errors.AsType[*exit](err); ok {
 		return e.code

@@ -156,7 +156,7 @@ func (l *lab) chosen(argument string, p *played) (*language.Scenario, error) {
 	return scenario, l.admit(scenario)
 }
 
-// single is chosen for verbs with one seed, which draws the faults of --faults.
+// single is like chosen, for verbs with one seed; that seed draws the faults of --faults.
 func (l *lab) single(argument string, p *played) (*language.Scenario, error) {
 	scenario, err := l.chosen(argument, p)
 	if err == nil && p.foreign.node != "" && scenario.Swarms() {
@@ -185,7 +185,7 @@ func (l *lab) admit(scenario *language.Scenario) error {
 	return nil
 }
 
-// newHost returns what opens programs, with a cache in the user's folder for caches.
+// newHost returns the host that opens programs, with a cache in the user's cache folder.
 func newHost() *program.Host {
 	folder, err := os.UserCacheDir()
 	if err != nil {

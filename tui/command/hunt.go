@@ -14,7 +14,7 @@ import (
 	"quorumlab/scenarios"
 )
 
-// huntsAlone checks that `sweep --mutants` is given nothing that it does not heed.
+// huntsAlone checks that `sweep --mutants` is given nothing that it would ignore.
 func huntsAlone(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
 		return usage("", "--mutants takes no scenario: every mutant has its own")
@@ -62,7 +62,7 @@ func (l *lab) mutantsNamed(text string) ([]protocols.Mutant, error) {
 	return wanted, nil
 }
 
-// printHunt shows a table, and what is not as it should be.
+// printHunt shows a table, and any unexpected results.
 func (l *lab) printHunt(report *scenarios.HuntReport) {
 	w := tabwriter.NewWriter(l.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "mutant\tbreaks\tin\tfound by seed\tshrunk to\ttwin")

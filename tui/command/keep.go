@@ -11,13 +11,13 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// keptMax is how many failures of a sweep are shrunk and kept. The others are
-// listed: their seeds give them again.
+// keptMax is how many failures of a sweep are shrunk and kept. The others are listed: their
+// seeds reproduce them.
 const keptMax = 10
 
-// keep shrinks failures, saves their traces in a folder, and writes the files'
-// names into the failures. An end of the context ends the shrinking, not the
-// saving: what was found is not lost.
+// keep shrinks failures, saves their traces in a folder, and records the file names in the
+// failures. Canceling the context stops the shrinking but not the saving, so no finding is
+// lost.
 func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder string, line *progress) (map[int]*scenarios.Shrunk, error) {
 	kept := map[int]*scenarios.Shrunk{}
 	for _, i := range chosen(failed, keptMax) {
@@ -61,8 +61,8 @@ func chosen(failed []scenarios.Failure, most int) []int {
 	return all[:min(len(all), most)]
 }
 
-// saveFailure runs a failure's document once more, writes the trace to a
-// file, and makes sure that it still shows the same.
+// saveFailure reruns a failure's document, writes the trace to a file, and checks that it
+// still shows the same failure.
 func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *language.Scenario, name string) (*scenarios.Report, error) {
 	report, err := l.record(ctx, document, scenarios.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.Refines()}, name)
 	if err != nil {
@@ -86,5 +86,5 @@ func traceName(f *scenarios.Failure) string {
 	return strings.Join(append(words, f.Property), "-") + traceExtension
 }
 
-// traceExtension is how the names of traces end.
+// traceExtension is the suffix of trace file names.
 const traceExtension = ".trace.jsonl"

@@ -72,14 +72,14 @@ func serversOf(ctx context.Context, given []string, dir string) ([]string, error
 	return c.Doors(), c.runs(ctx)
 }
 
-// requestMost is the most bytes of a request, and valueMost of a value: servers take a little more
-// than 1 MiB, if nobody has configured them otherwise.
+// requestMost is the maximum size of a request in bytes, valueMost that of a value: by
+// default, servers accept a little more than 1 MiB.
 const (
 	requestMost = valueMost + 64<<10
 	valueMost   = 1 << 20
 )
 
-// ask has something asked of the cluster, within the time that there is.
+// ask runs a request against the cluster, within the time limit.
 func (f *kvFlags) ask(ctx context.Context, ask func(context.Context, real.Client) error) error {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
@@ -97,7 +97,7 @@ func (f *kvFlags) ask(ctx context.Context, ask func(context.Context, real.Client
 	return kvError(ctx, servers, ask(ctx, z))
 }
 
-// kvError gives an error of a client its code, and a hint.
+// kvError adds an exit code and a hint to a client error.
 func kvError(ctx context.Context, servers []string, err error) error {
 	_, unknown := errors.AsType[*door.UnknownError](err)
 	switch {
@@ -117,7 +117,7 @@ func kvError(ctx context.Context, servers []string, err error) error {
 	return &exit{code: exitUsage, err: err}
 }
 
-// keyOf returns the key that a name means, which may begin with a slash as paths do.
+// keyOf returns the key for a name, which may begin with a slash like a path.
 func keyOf(key string) (string, error) {
 	name := strings.TrimPrefix(key, "/")
 	for part := range strings.SplitSeq(name, "/") {
@@ -133,7 +133,7 @@ type kvAnswer struct {
 	Schema int    `json:"schema"`
 	Key    string `json:"key"`
 	Found  bool   `json:"found"`
-	// Done tells whether a write was made: its condition held.
+	// Done reports whether a write was made: its condition held.
 	Done *bool `json:"done,omitempty"`
 	// Version is how often the value was replaced since the key was made.
 	Version *int32 `json:"version,omitempty"`
@@ -152,10 +152,10 @@ func answerOf(key string, now znode) kvAnswer {
 	return answer
 }
 
-// unversioned is the version of a value that was told without one.
+// unversioned is the version of a value that was reported without one.
 const unversioned = -1
 
-// seen returns what a result tells of its key.
+// seen returns what a result says about its key.
 func seen(r machine.Result) znode { return znode{found: r.Found, value: r.Value, version: unversioned} }
 
 // printValue prints the value that a key has.
@@ -191,8 +191,8 @@ func newKVPut(l *lab, flags *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// content returns the beginning of a file that is to be a value: enough to find out that
-// it is too large.
+// content returns the beginning of a file to be used as a value: enough to detect that it
+// is too large.
 func (l *lab) content(name string) ([]byte, error) {
 	if name == "-" {
 		return io.ReadAll(io.LimitReader(l.in, valueMost+1))
@@ -209,8 +209,8 @@ func (l *lab) content(name string) ([]byte, error) {
 	return content, nil
 }
 
-// change has a command change a key, if that has a version unless it is nil, and tells what the key had
-// if the condition did not hold.
+// change applies a command to a key, provided the key has the given version (unless that is
+// nil), and reports what the key held if the condition failed.
 func (l *lab) change(ctx context.Context, flags *kvFlags, c machine.Command, version *int32) error {
 	var err error
 	if c.Key, err = keyOf(c.Key); err != nil {
@@ -250,7 +250,7 @@ func (l *lab) change(ctx context.Context, flags *kvFlags, c machine.Command, ver
 	return heldIf(done)
 }
 
-// replaceVersion writes a value in the place of one that has a version, or returns what the key has.
+// replaceVersion replaces a value that has the given version, or returns what the key holds.
 func replaceVersion(ctx context.Context, client real.Client, c machine.Command, version int32) (done bool, now znode, err error) {
 	z, versioned := client.(*znodes)
 	if !versioned {
@@ -370,7 +370,7 @@ func newKVWatch(l *lab, flags *kvFlags) *cobra.Command {
 	return cmd
 }
 
-// connect opens a session with the cluster, which is to be closed, and tells its servers.
+// connect opens a session with the cluster, and returns its servers. The caller must close the session.
 func (f *kvFlags) connect(ctx context.Context) (servers []string, z *znodes, err error) {
 	if servers, err = serversOf(ctx, f.servers, f.dir); err == nil {
 		z, err = openZnodes(ctx, servers, f.timeout, requestMost, net.DialTimeout)
@@ -378,7 +378,7 @@ func (f *kvFlags) connect(ctx context.Context) (servers []string, z *znodes, err
 	return servers, z, err
 }
 
-// follow tells what a key has, and then each change of it, until tell returns false or it is interrupted.
+// follow reports a key's value, and then each change to it, until tell returns false or it is interrupted.
 func (f *kvFlags) follow(ctx context.Context, key string, tell func(znode) bool) error {
 	servers, z, err := f.connect(ctx)
 	if err != nil {

@@ -66,7 +66,7 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 	}
 }
 
-// wordsOf returns the words of a text; one in double quotes is as in Go and JSON.
+// wordsOf splits a text into words; a double-quoted word is read as in Go and JSON.
 func wordsOf(text string) ([]string, error) {
 	var words []string
 	for rest := strings.TrimSpace(text); rest != ""; rest = strings.TrimSpace(rest) {

@@ -48,8 +48,8 @@ type judgedFile struct {
 	Order      string `json:"order"` // that was kept: real-time or session
 	Operations int    `json:"operations"`
 	Keys       int    `json:"keys"`
-	// Open, Faults, Shifted and Unused tell what of the file was read in a
-	// way that needs telling: see linear.Report.
+	// Open, Faults, Shifted and Unused report the parts of the file that needed special
+	// handling: see linear.Report.
 	Open        int               `json:"open"`
 	Faults      int               `json:"faults"`
 	Shifted     int               `json:"shifted"`
@@ -62,7 +62,7 @@ type judgedFile struct {
 	Explanation string            `json:"explanation"`
 	Levels      []judgedLevel     `json:"levels,omitempty"` // of transactions
 	Seconds     float64           `json:"seconds"`
-	// Error tells why the file could not be judged; Verdict is then "".
+	// Error says why the file could not be judged; Verdict is then "".
 	Error string `json:"error,omitempty"`
 
 	promise string // that the verdict is about
@@ -72,14 +72,14 @@ type judgedFile struct {
 type judgedLevel struct {
 	Level   string            `json:"level"`
 	Verdict verdict.Judgement `json:"verdict"`
-	// Anomaly is the worst that the level forbids and that was found; Witness
-	// holds the ids of the transactions that prove it.
+	// Anomaly is the worst anomaly found that the level forbids; Witness holds the ids of
+	// the transactions that prove it.
 	Anomaly     string `json:"anomaly,omitempty"`
 	Witness     []int  `json:"witness,omitempty"`
 	Explanation string `json:"explanation,omitempty"`
 }
 
-// newLinearize makes `linearize`: recorded histories judged.
+// newLinearize makes `linearize`, which judges recorded histories.
 func newLinearize(l *lab) *cobra.Command {
 	var flags linearizeFlags
 	cmd := &cobra.Command{
@@ -322,7 +322,7 @@ func (j *judgedFile) words() string {
 	return "not known to be " + j.promise
 }
 
-// printLevels shows how far the transactions are isolated.
+// printLevels shows how well the transactions are isolated.
 func (l *lab) printLevels(j *judgedFile) {
 	fmt.Fprintf(l.out, "    %s on %s, format %s, judged in %.3f s\n",
 		plural(j.Operations, "transaction"), plural(j.Keys, "key"), j.Format, j.Seconds)

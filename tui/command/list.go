@@ -22,8 +22,8 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// inventory is what there is. Its JSON form is that of `list --json`; what was
-// not asked for is left out.
+// inventory is what the lab offers. Its JSON form is that of `list --json`; what was not
+// asked for is left out.
 type inventory struct {
 	Schema       int                 `json:"schema"`
 	Protocols    []listedProtocol    `json:"protocols,omitempty"`
@@ -39,7 +39,7 @@ type listedProtocol struct {
 	Name    string `json:"name"`
 	Summary string `json:"summary"`
 	Links   string `json:"links"`
-	// Learners: nodes need not all vote. Reconfigures: who votes can change.
+	// Learners: nodes need not all vote. Reconfigures: the voters can change.
 	Learners     bool              `json:"learners"`
 	Reconfigures bool              `json:"reconfigures"`
 	Parameters   []listedParameter `json:"parameters"`
@@ -86,11 +86,11 @@ type listedInvariant struct {
 	Name     string `json:"name"`
 	Sentence string `json:"sentence"`
 	Source   string `json:"source"`
-	// Stages is nil for what is no invariant, but a property of a whole run.
+	// Stages is nil for a whole-run property, as opposed to an invariant.
 	Stages []listedStage `json:"stages,omitempty"`
 }
 
-// listedStage says whether an invariant is judged where a verb makes runs, or why not.
+// listedStage says whether an invariant is judged in a verb's runs, or why not.
 type listedStage struct {
 	Verb   string `json:"verb"`
 	Judged bool   `json:"judged"`
@@ -102,7 +102,7 @@ func kindsListed() []string {
 	return []string{"protocols", "applications", "scenarios", "models", "mutants", "invariants", "rows"}
 }
 
-// newList makes `list`: what there is, a line each.
+// newList makes `list`: what the lab offers, one per line.
 func newList(l *lab) *cobra.Command {
 	var asJSON bool
 	cmd := &cobra.Command{
@@ -190,7 +190,7 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 	return found, nil
 }
 
-// promising returns all protocols, and last what stands for the applications around them.
+// promising returns all protocols, followed by an entry for the applications around them.
 func (l *lab) promising() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
@@ -199,7 +199,7 @@ func (l *lab) promising() []protocols.Protocol {
 	return append(slices.Clone(l.Catalog), applications)
 }
 
-// stages tells where an invariant is judged.
+// stages reports where an invariant is judged.
 func (l *lab) stages(name string) (all []listedStage) {
 	invariant := protocols.Invariant{Name: name}
 	for _, p := range l.promising() {
@@ -233,8 +233,8 @@ func (l *lab) stages(name string) (all []listedStage) {
 	return all
 }
 
-// tortures tells whether torture judges the invariants of a protocol. Those of the coordination service are about
-// what applications note, and in their place are clients that note nothing.
+// tortures reports whether torture judges a protocol's invariants. The coordination service's invariants
+// concern what applications note, and torture replaces those with clients that note nothing.
 func (l *lab) tortures(protocol string) bool {
 	p, err := l.Catalog.Lookup(protocol)
 	return err == nil && p.Machine == nil && p.LabOnly == ""
@@ -332,7 +332,7 @@ func (i *inventory) print(w io.Writer, paint paint) {
 	}
 }
 
-// expectedText is what a list says of the verdicts expected.
+// expectedText is what a list says about the expected verdicts.
 func expectedText(r scenarios.Row) string {
 	var marks []string
 	judged := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return slices.Contains(r.Story, of) })

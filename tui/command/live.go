@@ -18,7 +18,7 @@ import (
 	"quorumlab/sim"
 )
 
-// This file is `replay` of what real nodes did.
+// This file implements `replay` for real nodes' traces.
 
 // liveReplay is the JSON form of `replay --json` of real nodes' traces.
 type liveReplay struct {
@@ -28,7 +28,7 @@ type liveReplay struct {
 	Verdicts []verdict.Verdict `json:"verdicts"`
 }
 
-// liveLife is one life of a real node.
+// liveLife is one incarnation of a real node.
 type liveLife struct {
 	Cluster  string    `json:"cluster"`
 	Node     uint64    `json:"node"`
@@ -38,12 +38,12 @@ type liveLife struct {
 	Steps    uint64    `json:"steps"`
 	Seconds  float64   `json:"seconds"`
 	Hash     string    `json:"hash"`
-	// Killed: the life has no end: the node was killed, or still runs.
+	// Killed: the incarnation has no end: the node was killed, or still runs.
 	Killed bool `json:"killed"`
 }
 
-// clusterTraces returns the traces of a cluster's nodes, from the folder that it has; none
-// if that is no folder.
+// clusterTraces returns the traces of a cluster's nodes from its folder; none if dir is not
+// a folder.
 func clusterTraces(dir string) []string {
 	names, err := filepath.Glob(filepath.Join(dir, "n*", nodeTraceName)) // sorted
 	if err != nil {
@@ -52,8 +52,8 @@ func clusterTraces(dir string) []string {
 	return names
 }
 
-// judgeLives executes again what the nodes of a cluster recorded in these files, and
-// judges it. An error comes beside a report if there is anything to report. Each watcher is
+// judgeLives re-executes and judges what a cluster's nodes recorded in these files. If
+// there is anything to report, a report is returned even with an error. Each watcher is
 // shown every step.
 func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run, *sim.Step)) (*live.Report, error) {
 	var sources []live.Source
@@ -68,11 +68,11 @@ func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*
 	return live.Judge(ctx, l.Catalog, sources, watchers...)
 }
 
-// historyName is the file in which a cluster's folder has what its clients saw.
+// historyName is the file in a cluster's folder that holds what its clients saw.
 const historyName = "history.jsonl"
 
-// clientsOf judges what the clients of a cluster saw, if that stands beside the folders of its
-// nodes, in one of which the trace is: `torture` writes it there.
+// clientsOf judges what a cluster's clients saw, if that history is next to the node
+// folders, one of which holds the trace: `torture` writes it there.
 func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
 	file, err := os.Open(name)

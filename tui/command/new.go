@@ -25,7 +25,7 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// newNew makes `new`, which writes what a person starts from.
+// newNew makes `new`, which writes starter files.
 func newNew(l *lab) *cobra.Command {
 	var dir, checkout string
 	protocol := &cobra.Command{
@@ -100,7 +100,7 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 
 var newName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 
-// checkNewName refuses a name that the lab has already, or that makes no name of a package.
+// checkNewName refuses a name that the lab already has, or that yields no valid package name.
 func (l *lab) checkNewName(name, pkg string) error {
 	imported := strings.Fields("main init testdata internal vendor command labtest language story testing t")
 	models, err := l.checked("")

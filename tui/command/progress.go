@@ -6,15 +6,14 @@ import (
 	"time"
 )
 
-// How often progress is shown: on a terminal, where the line is written over,
-// and elsewhere.
+// How often progress is shown: on a terminal, where the line is overwritten, and elsewhere.
 const (
 	progressEveryLive = 200 * time.Millisecond
 	progressEvery     = 10 * time.Second
 )
 
-// progress is a line on the error stream that tells how far work is. Its
-// methods are for one goroutine at a time.
+// progress is a line on the error stream that shows how far the work has got. Its methods
+// are for one goroutine at a time.
 type progress struct {
 	w     io.Writer
 	live  bool
@@ -24,8 +23,8 @@ type progress struct {
 	shown bool // on a terminal: something stands on the line
 }
 
-// What terminals do: a line that is longer than they are wide would go on in the
-// next row, and only that one would be written over.
+// Terminal controls: a line wider than the terminal would wrap to the next row, and only
+// that row would be overwritten.
 const (
 	wrapOff   = "\x1b[?7l"
 	wrapOn    = "\x1b[?7h"
@@ -52,7 +51,7 @@ func (p *progress) show(format string, args ...any) {
 	p.shown = true
 }
 
-// update writes a line if it is time to; only then text is called.
+// update writes a line if one is due; only then is text called.
 func (p *progress) update(text func() string) {
 	if p.now().Sub(p.last) >= p.every {
 		p.show("%s", text())

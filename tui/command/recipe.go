@@ -22,7 +22,7 @@ type recipeFlags struct {
 	session time.Duration
 }
 
-// newRecipe makes `recipe` with its verbs: what the scenarios' applications do, for commands of people.
+// newRecipe makes `recipe` with its verbs: what the scenarios' applications do, applied to the user's commands.
 func newRecipe(l *lab) *cobra.Command {
 	flags := &recipeFlags{kvFlags: kvFlags{timeout: 15 * time.Second}}
 	cmd := &cobra.Command{
@@ -82,7 +82,7 @@ func newRecipeElect(l *lab, flags *recipeFlags) *cobra.Command {
 	return flags.held(cmd, "leadership")
 }
 
-// held completes a verb that has something while its command runs.
+// held completes a verb that holds something while its command runs.
 func (f *recipeFlags) held(cmd *cobra.Command, what string) *cobra.Command {
 	cmd.Args = f.command
 	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
@@ -90,7 +90,7 @@ func (f *recipeFlags) held(cmd *cobra.Command, what string) *cobra.Command {
 	return cmd
 }
 
-// command demands a name, and a command that there is.
+// command requires a name and an existing command.
 func (f *recipeFlags) command(cmd *cobra.Command, args []string) (err error) {
 	switch {
 	case f.name == "" || f.name == "/":
@@ -104,7 +104,7 @@ func (f *recipeFlags) command(cmd *cobra.Command, args []string) (err error) {
 	return runnable(cmd, args)
 }
 
-// runnable demands a command that there is.
+// runnable requires an existing command.
 func runnable(cmd *cobra.Command, args []string) error {
 	if len(args) == 0 {
 		return usage(helpHint(cmd), "%s needs a command after --", cmd.CommandPath())
@@ -115,8 +115,8 @@ func runnable(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// hold runs a command while it has a lock of some kind (recipes.ZnodeLock). When it loses that, lost tells
-// whether to end, or to wait for it again.
+// hold runs a command while holding a lock of some kind (recipes.ZnodeLock). If the lock is
+// lost, lost decides whether to exit or to wait for it again.
 func (l *lab) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, lost func() error) error {
 	ctx, end := untilHangup(cmd.Context())
 	defer end()

@@ -29,7 +29,7 @@ func (c calendar) Next(after time.Duration) time.Duration {
 	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
 }
 
-// parseTimes returns the times that a text means, of which there is one at least.
+// parseTimes returns the times that a text specifies; there is at least one.
 func parseTimes(at string) (cron.Schedule, error) {
 	if at == "" {
 		return nil, errors.New("give the times at which the job is due")
@@ -46,7 +46,7 @@ func parseTimes(at string) (cron.Schedule, error) {
 
 func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
 
-// instantWords shows a time of that clock.
+// instantWords formats a time on that clock.
 func instantWords(t time.Duration) string { return time.Unix(0, int64(t)).Format(time.DateTime) }
 
 func newRecipeSchedule(l *lab, flags *recipeFlags) *cobra.Command {
@@ -139,7 +139,7 @@ func (l *lab) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 	return ctx.Err()
 }
 
-// row returns the row of a job, after a change if it is to have one.
+// row returns a job's row, after applying the change, if any.
 func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
 	key, err := keyOf(name)
 	if err != nil {
@@ -167,7 +167,7 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 	return row, err
 }
 
-// job is row, for a job that there is.
+// job is like row, but the job must exist.
 func (f *recipeFlags) job(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
 	row, err := f.row(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
 	if err == nil && row.Instant == 0 {
@@ -191,7 +191,7 @@ func newRecipeOrder(flags *recipeFlags, order, short string) *cobra.Command {
 type jobHistory struct {
 	Schema int  `json:"schema"`
 	Paused bool `json:"paused"`
-	// Worker is who is at it, "" if nobody is.
+	// Worker is the worker running it, "" if none.
 	Worker string   `json:"worker"`
 	Runs   []jobRun `json:"runs"`
 }

@@ -18,7 +18,7 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// open returns the servers of the cluster, by numbers, and a session with them for an application.
+// open returns the cluster's servers, by number, and a session with them for an application.
 func (f *recipeFlags) open(ctx context.Context) (map[protocols.NodeID]string, zookeeper.Session, error) {
 	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(f.session.Milliseconds())} // spread over the servers
 	all, err := serversOf(ctx, f.servers, f.dir)
@@ -30,7 +30,7 @@ func (f *recipeFlags) open(ctx context.Context) (map[protocols.NodeID]string, zo
 	return servers, session, err
 }
 
-// untilHangup returns a context that ends with the terminal, too, unless nohup(1) prevents that.
+// untilHangup returns a context that also ends when the terminal hangs up, unless nohup(1) prevents that.
 func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	if signal.Ignored(syscall.SIGHUP) {
 		return context.WithCancel(ctx)
@@ -38,16 +38,16 @@ func untilHangup(ctx context.Context) (context.Context, context.CancelFunc) {
 	return signal.NotifyContext(ctx, syscall.SIGHUP)
 }
 
-// turn is a time for which an application has something: a lock, a job to do.
+// turn is a period during which an application holds something: a lock, or a job to do.
 type turn struct {
 	ctx    context.Context // ends with it
 	end    context.CancelFunc
 	number uint64
 }
 
-// turns runs an application, and yields each of its turns with a context that ends with it. Number tells the
-// application's present turn, 0 for none. Its session is closed when the loop ends, or it is interrupted. If the
-// first turn is long in coming a person is told why it waits.
+// turns runs an application, and yields each of its turns with a context that ends with the turn.
+// Number returns the application's current turn, 0 for none. Its session is closed when the loop
+// ends or is interrupted. If the first turn is slow to come, the user is told why it waits.
 func (l *lab) turns(ctx context.Context, app *door.Application, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		present, next := turn{end: func() {}}, make(chan turn, 1)
@@ -93,8 +93,8 @@ func (l *lab) turns(ctx context.Context, app *door.Application, waits func() str
 	}
 }
 
-// command runs a command, with some more variables in its environment, until it ends. When the context does
-// it is told to end, and it is killed after some time. The error has its code.
+// command runs a command to completion, with extra environment variables. When the context ends,
+// the command is told to exit, and killed after a while. The error carries its exit code.
 func (l *lab) command(ctx context.Context, args []string, grace time.Duration, in io.Reader, environment ...string) error {
 	cmd := exec.CommandContext(ctx, args[0], args[1:]...)
 	cmd.Env = append(os.Environ(), environment...)
@@ -102,8 +102,8 @@ func (l *lab) command(ctx context.Context, args []string, grace time.Duration, i
 	if to, ok := l.out.(*sink); ok {
 		cmd.Stdout = to.w // the terminal itself, if it is one
 	}
-	// What it has started gets its signals, too, unless it is at a terminal: there it must be in the group that
-	// may read, and that Ctrl-C and Ctrl-Z are for.
+	// Its children get its signals too, unless it runs at a terminal: there it must be in
+	// the foreground group, which may read and receives Ctrl-C and Ctrl-Z.
 	own := !isTerminal(os.Stdin)
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: own}
 	signal := func(which syscall.Signal) error {
@@ -131,9 +131,9 @@ func (l *lab) command(ctx context.Context, args []string, grace time.Duration, i
 	return finished(status.ExitStatus())
 }
 
-// killIfOrphaned has a process, or its group, killed if this process dies before it calls release, say by
-// SIGKILL: the lock is then about to go to somebody else. A shell waits for that at a pipe, which closes
-// however its writer ends. Where there is no shell, only the fencing token protects.
+// killIfOrphaned has a process, or its group, killed if this process dies before it calls release,
+// say by SIGKILL: the lock is then about to pass to someone else. A shell waits for that on a pipe,
+// which closes however its writer exits. Without a shell, the fencing token is the only protection.
 func killIfOrphaned(pid int, group bool) (release func()) {
 	if group {
 		pid = -pid

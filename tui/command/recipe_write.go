@@ -41,8 +41,8 @@ func newRecipeWrite(l *lab) *cobra.Command {
 	}
 }
 
-// replaceFenced replaces a file, if the resource of the scenarios lets the token in, whose disk is another file.
-// It returns the highest token that has come.
+// replaceFenced replaces a file if the scenarios' resource, which uses another file as its
+// disk, admits the token. It returns the highest token seen.
 func replaceFenced(name string, token uint64, content []byte) (highest uint64, err error) {
 	lock, err := cluster.LockFile(name+".token", true)
 	if err != nil {

@@ -106,7 +106,7 @@ func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool,
 	return finished(code)
 }
 
-// printAll prints every step of a run that a trace has.
+// printAll prints every step of a run in a trace.
 func (l *lab) printAll(ctx context.Context, file io.ReadSeeker, run, lang string) error {
 	if _, err := file.Seek(0, io.SeekStart); err != nil {
 		return err
@@ -135,8 +135,8 @@ const (
 	ofNode               // a real one
 )
 
-// kindOf tells what a file is the trace of, by its beginning. What is none of the others
-// is taken for that of a scenario, whose reader says what is wrong.
+// kindOf determines a file's kind of trace from its beginning. Anything unrecognized is
+// treated as a scenario's trace, whose reader says what is wrong.
 func kindOf(file io.ReadSeeker) (traceKind, error) {
 	var beginning [32]byte
 	n, err := io.ReadFull(file, beginning[:])
@@ -177,7 +177,7 @@ type memoryFile struct{ *bytes.Reader }
 
 func (memoryFile) Close() error { return nil }
 
-// inFile puts a file's name before an error about what is in it.
+// inFile prefixes an error about a file's contents with its name.
 func inFile(name string, err error) error {
 	if problem, ok := errors.AsType[*trace.Problem](err); ok {
 		err = problem // without what it went through on its way

@@ -9,8 +9,8 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// printReport shows a report to people: of each run the story, the verdicts,
-// what was answered and what was given up; then the figures of the whole.
+// printReport shows a report to people: for each run the story, the verdicts, what was
+// answered and what was given up; then the overall figures.
 func (l *lab) printReport(scenario *language.Scenario, report *scenarios.Report) {
 	fmt.Fprintf(l.out, "%s: %s\n", l.paint.strong(scenario.Name), scenario.Title)
 	if scenario.Source != "" {
@@ -43,12 +43,12 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	paragraph(l.out, "  ", "    ", l.phrases.Say("given up: "+strings.Join(result.GivenUp(0), "; ")))
 }
 
-// judged shows a judgement as a glyph and with a text, painted.
+// judged shows a judgement as a glyph with a text, in colour.
 func (p paint) judged(judgement verdict.Judgement, text string) string {
 	return p.glyph(judgement.Glyph(), judgement.Glyph()+" "+text)
 }
 
-// glyph paints a text as the glyph of a verdict is to look.
+// glyph colours a text in the style of a verdict's glyph.
 func (p paint) glyph(glyph, text string) string {
 	switch glyph {
 	case verdict.GlyphHolds:
@@ -59,8 +59,8 @@ func (p paint) glyph(glyph, text string) string {
 	return p.unknown(text)
 }
 
-// printVerdicts prints a line a verdict. Invariants that hold as expected share one,
-// and so do those that nothing put to the test.
+// printVerdicts prints one line per verdict. Invariants that hold as expected share one,
+// and so do those that were never tested.
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	var plain, untested []string
 	for _, v := range verdicts {
@@ -93,7 +93,7 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 	paragraph(l.out, "  "+l.paint.glyph(v.Glyph(), lead)+" ", "      ", words)
 }
 
-// printAvailability prints what was answered, a line a side.
+// printAvailability prints what was answered, one line per side.
 func (l *lab) printAvailability(result *scenarios.Result) {
 	sides := result.Sides()
 	if len(sides) == 0 {
@@ -119,7 +119,7 @@ func (l *lab) printAvailability(result *scenarios.Result) {
 	}
 }
 
-// printInDoubt prints what being in doubt cost.
+// printInDoubt prints the cost of being in doubt.
 func (l *lab) printInDoubt(d *scenarios.InDoubt) {
 	if d == nil {
 		return
@@ -132,7 +132,7 @@ func (l *lab) printInDoubt(d *scenarios.InDoubt) {
 	paragraph(l.out, "  in doubt: ", "    ", text)
 }
 
-// printSummary prints the figures of the whole, and the verdict on it.
+// printSummary prints the overall figures and verdict.
 func (l *lab) printSummary(report *scenarios.Report) {
 	hash, virtual := ", hash "+report.Hash, " of virtual time"
 	if report.Hash == "" { // real nodes

@@ -32,7 +32,7 @@ type reportFlags struct {
 	json      bool
 }
 
-// seedsDefault are those of a report that is asked for without saying.
+// seedsDefault are a report's seeds if none are given.
 const seedsDefault = "1..30"
 
 // newReport makes `report`: what each protocol gives up, measured.
@@ -89,7 +89,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	}
 	report := collected.Summary(flags.command(), scenarios.CodeVersion())
 	report.Lang, l.phrases = flags.lang, scenarios.Phrases(flags.lang)
-	// What was interrupted is written all the same: that takes a moment.
+	// An interrupted report is still written: that takes only a moment.
 	err = collected.Write(context.WithoutCancel(ctx), l.Lab, report, func(name string, write func(io.Writer) error) error {
 		name = filepath.Join(flags.out, filepath.FromSlash(name))
 		if err := os.MkdirAll(filepath.Dir(name), 0o777); err != nil {
@@ -114,7 +114,7 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	return nil
 }
 
-// command returns the command that makes the report again, but for its folder.
+// command returns the command that regenerates the report, without its folder.
 func (f reportFlags) command() string {
 	args := []string{"report"}
 	if len(f.protocols) > 0 {
@@ -166,7 +166,7 @@ func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Collecte
 	return collected, err
 }
 
-// reportSeedsMax bounds what is held of all runs.
+// reportSeedsMax bounds the memory held for all runs.
 const reportSeedsMax = 10_000
 
 // reportRows returns what is to be run.
@@ -229,8 +229,8 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	return r, nil
 }
 
-// writable makes sure that a folder can be written to, before minutes are spent on what
-// is to be in it. undo removes it again if it is new, and nothing was.
+// writable checks that a folder is writable, before minutes are spent on its contents. undo
+// removes it again if it is new and nothing was written.
 func writable(folder string) (undo func(), err error) {
 	folder = cmp.Or(folder, ".")
 	undo = func() {}

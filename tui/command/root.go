@@ -69,8 +69,8 @@ func verbs(cmd *cobra.Command) []string {
 	return names
 }
 
-// family makes a command one that does nothing but have verbs. of is what a wrong one is
-// said to be of, if anything.
+// family turns a command into a mere group of verbs. of, if not empty, names the group in
+// the error for an unknown verb.
 func family(cmd *cobra.Command, of string, members ...*cobra.Command) *cobra.Command {
 	cmd.Args = func(cmd *cobra.Command, args []string) error {
 		if len(args) > 0 {
@@ -87,9 +87,8 @@ func unknownVerb(cmd *cobra.Command, of, name string) error {
 	return usage("", "no verb %q%s; %s", name, of, hint.For(name, verbs(cmd)))
 }
 
-// flagError tells a mistake in the flags, with the nearest flag that exists.
-// If the verb is a wrong one then that is the mistake: its flags were taken
-// for those of the root.
+// flagError reports a mistake in the flags, with the nearest existing flag. If the verb is
+// unknown, that is the mistake: its flags were taken for the root's.
 func flagError(root, cmd *cobra.Command, err error) error {
 	unknown, ok := strings.CutPrefix(err.Error(), "unknown flag: --")
 	if number, wrong := errors.AsType[*strconv.NumError](err); wrong {
@@ -121,7 +120,7 @@ func numberOf(function string) string {
 	return "a number"
 }
 
-// flagNames returns the flags of a verb as its help shows them, one a line.
+// flagNames returns the flags of a verb as its help shows them, one per line.
 func flagNames(cmd *cobra.Command) []string {
 	var names []string
 	for line := range strings.Lines(cmd.Flags().FlagUsages()) {
@@ -139,7 +138,7 @@ func helpHint(cmd *cobra.Command) string {
 	return fmt.Sprintf("see `%s --help`", cmd.CommandPath())
 }
 
-// atLeast demands n arguments of a kind, or more.
+// atLeast requires n or more arguments of a kind.
 func atLeast(n int, what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) < n {
@@ -149,7 +148,7 @@ func atLeast(n int, what string) cobra.PositionalArgs {
 	}
 }
 
-// exactlyOne demands one argument of a kind.
+// exactlyOne requires one argument of a kind.
 func exactlyOne(what string) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
 		if len(args) != 1 {
@@ -177,7 +176,7 @@ func noArguments(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// mapped returns what a function makes of each: its name, say.
+// mapped applies a function to each element, to get its name, say.
 func mapped[T, U any](all []T, of func(T) U) []U {
 	made := make([]U, len(all))
 	for i, one := range all {
@@ -186,7 +185,7 @@ func mapped[T, U any](all []T, of func(T) U) []U {
 	return made
 }
 
-// complete makes a completion of names that are known only when asked.
+// complete makes a completion for names that are computed on demand.
 func complete(names func() []string) cobra.CompletionFunc {
 	return func(_ *cobra.Command, _ []string, begun string) ([]string, cobra.ShellCompDirective) {
 		matching := slices.DeleteFunc(names(), func(name string) bool { return !strings.HasPrefix(name, begun) })

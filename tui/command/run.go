@@ -40,7 +40,7 @@ func (p *played) add(l *lab, cmd *cobra.Command) {
 	languageFlag(cmd, &p.lang)
 }
 
-// arguments returns what a command must have to play it so again, but for the seed.
+// arguments returns the arguments that play it the same way again, except for the seed.
 func (p *played) arguments() []string {
 	args := p.foreign.arguments()
 	for _, set := range p.sets {
@@ -164,7 +164,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 	return finished(reportCode(report))
 }
 
-// again returns the command that runs the same once more.
+// again returns the command that repeats the run.
 func again(argument string, p *played) string {
 	return commandLine(append(verbWith("run", argument, "--seed", strconv.FormatUint(p.seed, 10)), p.arguments()...)...)
 }
@@ -207,7 +207,7 @@ func reportCode(report *scenarios.Report) int {
 }
 
 // writeHistories writes the history of each run: to the file itself if there is only one,
-// else to a file a run, with its name before the extension.
+// else to one file per run, with its name before the extension.
 func writeHistories(file string, report *scenarios.Report) error {
 	for i := range report.Runs {
 		name := file
@@ -225,7 +225,7 @@ func writeHistory(name string, result *scenarios.Result) error {
 	return result.WriteHistory(create, name, beside(name, ".transactions"))
 }
 
-// completeFlag has a flag's value completed from names.
+// completeFlag completes a flag's value from names.
 func completeFlag(cmd *cobra.Command, flag string, names func() []string) {
 	if err := cmd.RegisterFlagCompletionFunc(flag, complete(names)); err != nil {
 		panic(err) // the flag is defined a line above
@@ -239,7 +239,7 @@ func languageFlag(cmd *cobra.Command, lang *string) {
 	completeFlag(cmd, "lang", scenarios.Languages)
 }
 
-// translate has a report tell its stories in a language.
+// translate translates a report's stories into a language.
 func translate(report *scenarios.Report, lang string) error {
 	t, err := scenarios.Translation(report.Scenario, lang)
 	if err != nil {
@@ -259,8 +259,8 @@ func translate(report *scenarios.Report, lang string) error {
 // saveRoot is the folder below which --save puts results.
 const saveRoot = "runs"
 
-// saved makes the folder runs/SCENARIO/TIME-seedN for what --save keeps, and
-// has the flags name the files in it that they do not name already.
+// saved creates the folder runs/SCENARIO/TIME-seedN for what --save keeps, and points the
+// file flags that are still unset at files in it.
 func saved(scenario string, flags *runFlags) (folder string, err error) {
 	stamp := fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed)
 	folder = filepath.Join(saveRoot, scenario, stamp)
@@ -276,8 +276,8 @@ func saved(scenario string, flags *runFlags) (folder string, err error) {
 	return folder, nil
 }
 
-// saveReport writes the report beside the trace and the history, and has the
-// link `latest` name the folder.
+// saveReport writes the report next to the trace and the history, and points the link
+// `latest` at the folder.
 func saveReport(folder string, report *scenarios.Report) error {
 	err := create(filepath.Join(folder, "report.json"), func(w io.Writer) error {
 		encoder := json.NewEncoder(w)

@@ -165,7 +165,7 @@ func failure(err error) error {
 	return &exit{code: exitViolated, err: err}
 }
 
-// newLog returns a log as the configuration wants it.
+// newLog returns a logger as configured.
 func newLog(w io.Writer, config cluster.Log) *slog.Logger {
 	var level slog.Level
 	if config.Level != "" {
@@ -198,9 +198,9 @@ type server struct {
 	servers       []*http.Server
 	closers       []io.Closer
 	failed        chan error
-	// reloads are asked for at the admin address.
+	// reloads are requested at the admin address.
 	reloads chan chan<- error
-	// driver runs the present life, of which the rest is to be closed with it.
+	// driver runs the current incarnation, whose other parts must be closed with it.
 	driver *tcp.Driver
 	life   []io.Closer
 }
@@ -249,7 +249,7 @@ func (s *server) open(ctx context.Context) error {
 	return s.live(ctx)
 }
 
-// listenHTTP serves HTTP at an address: on this machine only, if that has no host.
+// listenHTTP serves HTTP at an address; only locally if the address has no host.
 func (s *server) listenHTTP(path, address string, handler http.Handler) (net.Listener, error) {
 	if host, port, err := net.SplitHostPort(address); err == nil && host == "" {
 		address = net.JoinHostPort("127.0.0.1", port)
@@ -290,7 +290,7 @@ func (l *lab) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 	return protocol, parameters, nil
 }
 
-// parameterPath returns where the parameter is that an error names.
+// parameterPath returns the path of the parameter that an error names.
 func parameterPath(c *cluster.Config, err error) string {
 	for _, name := range slices.Sorted(maps.Keys(c.Parameters)) {
 		if strings.Contains(err.Error(), name) {
@@ -311,8 +311,8 @@ func (s *server) listen(path, address string, with *[]io.Closer) (net.Listener, 
 	return listener, nil
 }
 
-// listen listens at an address. One that is taken may be so for an instant: who starts a
-// cluster on this machine tries which ports are free.
+// listen listens at an address. It may be in use for just a moment: starting a cluster on
+// this machine probes for free ports.
 func listen(address string) (net.Listener, error) {
 	for end := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := net.Listen("tcp", address)
@@ -322,7 +322,7 @@ func listen(address string) (net.Listener, error) {
 	}
 }
 
-// The bounds of an HTTP connection: of a request's headers, of its body, and of idling.
+// The limits of an HTTP connection: for a request's headers, its body, and idle time.
 const (
 	headerWithin = 5 * time.Second
 	bodyWithin   = 30 * time.Second
@@ -330,8 +330,8 @@ const (
 	drainWithin  = 3 * time.Second
 )
 
-// connectionsMost is how many connections a door has at once. One more takes the place of
-// that which was quiet for longest.
+// connectionsMost is how many connections a door has at once. A further one replaces the
+// one that has been idle longest.
 const connectionsMost = 4096
 
 // run serves a door.
@@ -349,7 +349,7 @@ func (s *server) run(listener net.Listener, handler http.Handler) {
 	}()
 }
 
-// drain lets requests under way be answered, for a while, and takes no new ones.
+// drain gives pending requests some time to finish, and accepts no new ones.
 func (s *server) drain() {
 	ctx, cancel := context.WithTimeout(context.Background(), drainWithin)
 	defer cancel()
@@ -374,15 +374,15 @@ func (s *server) close() {
 	closeAll(s.closers)
 }
 
-// closeAll closes what is open, the last first.
+// closeAll closes what is open, in reverse order.
 func closeAll(all []io.Closer) {
 	for _, one := range slices.Backward(all) {
 		one.Close()
 	}
 }
 
-// tellRole logs what a step says of the node's role, and why it gave one up: what who
-// tends a cluster looks for first.
+// tellRole logs what a step says about the node's role, and why it gave one up: the first
+// thing an operator looks for.
 func (s *server) tellRole(step tcp.Step) {
 	for _, effect := range step.Effects {
 		note, ok := effect.(protocols.Note)
@@ -411,8 +411,8 @@ func (s *server) tellRole(step tcp.Step) {
 	}
 }
 
-// setAside keeps what a node has before it takes over another history: some of it may have been
-// acknowledged, and be nowhere else.
+// setAside saves a node's data before it adopts another history: some of it may have been
+// acknowledged and exist nowhere else.
 func (s *server) setAside(node protocols.Node) {
 	write := s.door.Keep(node)
 	go func() {
@@ -426,7 +426,7 @@ func (s *server) setAside(node protocols.Node) {
 	}()
 }
 
-// advised adds to an error of a node that halted for its disk what can be done.
+// advised adds advice to the error of a node that halted because of its disk.
 func (s *server) advised(err error) error {
 	halted, ok := errors.AsType[*tcp.HaltedError](err)
 	if !ok || strings.Contains(halted.Why, "peers") {

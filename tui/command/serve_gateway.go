@@ -13,8 +13,8 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// At the port of ZooKeeper's clients curl and browsers are served, too. Each request is a short
-// session of one such client, so it may do what its login may.
+// The ZooKeeper client port also serves curl and browsers. Each request is a short
+// ZooKeeper session, with the permissions of its login.
 
 // handedOn is a listener for connections that another one accepted.
 type handedOn struct {
@@ -57,7 +57,7 @@ func (h *handedOn) Close() error {
 // Addr implements net.Listener.
 func (h *handedOn) Addr() net.Addr { return &net.TCPAddr{} }
 
-// execute has a command of the gateway executed on znodes.
+// execute executes a gateway command on znodes.
 func (s *server) execute(ctx context.Context, login string, c machine.Command) (result machine.Result, err error) {
 	if c.Key, err = keyOf(c.Key); err != nil {
 		return result, err

@@ -18,11 +18,11 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// A process runs one life of its node after the other: with other peers the node begins
-// anew from its disk, as after a restart, while its doors stay open.
+// A process runs successive incarnations of its node: when the peers change, the node
+// starts afresh from its disk, as after a restart, while its doors stay open.
 
-// live begins a life with the present configuration: it finds out how the cluster began,
-// and starts the node.
+// live begins an incarnation with the current configuration: it finds out how the cluster
+// began, and starts the node.
 func (s *server) live(ctx context.Context) error {
 	c := s.config
 	protocol, parameters, err := s.lab.serveProtocol(c)
@@ -67,7 +67,7 @@ func (s *server) live(ctx context.Context) error {
 	return s.begin(&driver, life)
 }
 
-// lifeOf describes a life, as a trace does.
+// lifeOf describes an incarnation, as a trace does.
 func (s *server) lifeOf(parameters map[string]string) *trace.Live {
 	c := s.config
 	return &trace.Live{
@@ -96,7 +96,7 @@ func (s *server) newNode(life *trace.Live) (protocols.Node, error) {
 	return node, nil
 }
 
-// found finds out how the cluster began. It returns who voted then.
+// found finds out how the cluster began. It returns the initial voters.
 func (s *server) found(ctx context.Context, driver *tcp.Config) ([]protocols.NodeID, error) {
 	c := s.config
 	members := c.Members
@@ -150,7 +150,7 @@ type closer func() error
 
 func (c closer) Close() error { return c() }
 
-// askReload has the configuration read again, and returns when the node goes on with it.
+// askReload requests a configuration reload, and returns once the node uses it.
 func (s *server) askReload(ctx context.Context) error {
 	told := make(chan error, 1)
 	select {
@@ -161,8 +161,8 @@ func (s *server) askReload(ctx context.Context) error {
 	}
 }
 
-// reload goes on with the peers that the configuration file has now. If something else has
-// changed there nothing happens, and the error says so.
+// reload switches to the peers now in the configuration file. If anything else has changed
+// there, nothing happens, and the error says so.
 func (s *server) reload(ctx context.Context) error {
 	next, err := s.config.Again()
 	switch {
@@ -187,8 +187,8 @@ func (s *server) reload(ctx context.Context) error {
 	return nil
 }
 
-// handOver has another node lead, if this one does and there is one: that is faster than
-// to be missed.
+// handOver transfers leadership, if this node leads and there is another: that is faster
+// than waiting to be missed.
 func (s *server) handOver() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()

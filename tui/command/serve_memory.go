@@ -7,21 +7,21 @@ import (
 	"runtime/metrics"
 )
 
-// This file bounds the memory of a node that serves: most of its heap is what it
-// stores, which a percentage of it would double. So the collector is given a fixed
-// room beside what is alive instead: a small heap is collected less often than with
-// the default, and a large one does not grow by half before it is looked at.
+// This file bounds the memory of a serving node: most of its heap is stored data, which
+// percentage-based collection would double. So the collector gets fixed headroom above the
+// live heap instead: a small heap is collected less often than by default, and a large one
+// does not grow by half before it is collected.
 
 const (
-	// collectRoomBytes is how much is allocated between two collections, as long as
-	// that is between the two percentages of what is alive.
+	// collectRoomBytes is how much is allocated between two collections, as long as that
+	// lies between the two percentages of the live heap.
 	collectRoomBytes    = 8 << 20
 	collectPercentLeast = 12
 	collectPercentMost  = 400
 )
 
-// paceCollector has the collector keep to that room from now on. Whoever runs the
-// program with GOGC knows better.
+// paceCollector makes the collector keep to that headroom from now on. An explicit GOGC
+// takes precedence.
 func paceCollector() {
 	if os.Getenv("GOGC") != "" {
 		return
@@ -35,7 +35,7 @@ func paceCollector() {
 	})
 }
 
-// collectPercent returns the percentage that stands for the room now.
+// collectPercent returns the percentage equal to the headroom now.
 func collectPercent() int {
 	samples := []metrics.Sample{
 		{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/globals:bytes"}, {Name: "/gc/scan/stack:bytes"},

@@ -17,13 +17,13 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// serveOptions are what a node is told beside its configuration: what is for the
-// laboratory, and for no node that people rely on.
+// serveOptions are a node's settings besides its configuration: they are for the
+// laboratory, not for nodes that people rely on.
 type serveOptions struct {
 	trace  string
 	mutant string
 	follow bool
-	// injector injects what the supervisor tells; nil if nobody is followed.
+	// injector injects the supervisor's faults; nil if no supervisor is followed.
 	injector *cluster.Injector
 }
 
@@ -35,8 +35,8 @@ func (o *serveOptions) add(cmd *cobra.Command) {
 	f.MarkHidden("follow-stdin")
 }
 
-// following returns a context that ends when a supervisor does, whose faults strike until
-// then.
+// following returns a context that ends when the supervisor does; until then its faults are
+// injected.
 func (o *serveOptions) following(ctx context.Context, supervisor io.Reader) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
 	o.injector = cluster.NewInjector()
@@ -47,7 +47,7 @@ func (o *serveOptions) following(ctx context.Context, supervisor io.Reader) cont
 	return ctx
 }
 
-// suffer has a node suffer what its supervisor injects.
+// suffer exposes a node to the faults its supervisor injects.
 func (o *serveOptions) suffer(driver *tcp.Config, disk *durable.Options) {
 	if o.injector == nil {
 		return
@@ -62,15 +62,15 @@ func (o *serveOptions) suffer(driver *tcp.Config, disk *durable.Options) {
 	}
 }
 
-// nodeTraceName is the file in a node's folder that a supervisor has it write.
+// nodeTraceName is the trace file that a supervised node writes in its folder.
 const nodeTraceName = "trace.jsonl"
 
-// traced returns the arguments that have a node write a trace into its folder.
+// traced returns the arguments that make a node write a trace into its folder.
 func traced(dir string, id protocols.NodeID) []string {
 	return []string{"--trace", filepath.Join(dir, fmt.Sprintf("n%d", id), nodeTraceName)}
 }
 
-// record has a driver's steps written to a trace, before anything comes of them.
+// record writes a driver's steps to a trace, before they take effect.
 func (s *server) record(driver *tcp.Config, life trace.Live) error {
 	recording, err := live.Record(s.options.trace, driver.Codec, life, s.options.mutant)
 	if err != nil {

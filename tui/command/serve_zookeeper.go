@@ -15,7 +15,7 @@ import (
 	"quorumlab/network/tcp/zookeeper"
 )
 
-// newPort returns the port for ZooKeeper's clients, which hands on those of HTTP.
+// newPort returns the port for ZooKeeper's clients, which forwards HTTP clients.
 func (s *server) newPort(parameters map[string]string, http func(net.Conn)) (*zookeeper.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
 	if len(c.Unheeded) > 0 {
@@ -73,7 +73,7 @@ func (s *server) newPort(parameters map[string]string, http func(net.Conn)) (*zo
 	return zookeeper.New(config), nil
 }
 
-// transport returns that of the clients' address.
+// transport returns the transport of the client address.
 func transport(z *cluster.ZooKeeper) zookeeper.Transport {
 	switch {
 	case z.Unified:
@@ -101,7 +101,7 @@ func (s *server) listenZooKeeper() (err error) {
 	return err
 }
 
-// openAppending opens a file to write behind what it has, which others may read or move away.
+// openAppending opens a file for appending; others may read it or move it away.
 func openAppending(name string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func openAppending(name string) (*os.File, error) {
 	return os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 }
 
-// isLoopback tells whether only this machine reaches an address.
+// isLoopback reports whether only this machine can reach an address.
 func isLoopback(address string) bool {
 	host, _, _ := net.SplitHostPort(address)
 	ip, err := netip.ParseAddr(host)

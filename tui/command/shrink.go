@@ -32,8 +32,8 @@ type shrunkReport struct {
 	Trace            string `json:"trace"`
 }
 
-// newShrink makes `shrink`: the smallest plan of faults and operations that
-// still fails in the same property.
+// newShrink makes `shrink`: the smallest plan of faults and operations that still violates
+// the same property.
 func newShrink(l *lab) *cobra.Command {
 	var out string
 	var asJSON bool
@@ -92,7 +92,7 @@ func (l *lab) shrink(ctx context.Context, name, out string, asJSON bool) error {
 	return nil
 }
 
-// shrinkable refuses traces of which nothing can be left out.
+// shrinkable refuses traces from which nothing can be removed.
 func shrinkable(name string, file io.ReadSeeker) error {
 	kind, err := kindOf(file)
 	switch {

@@ -16,7 +16,7 @@ import (
 	"quorumlab/reports/site"
 )
 
-// simulatorPackage is what becomes the simulator of the page.
+// simulatorPackage is the package built into the page's simulator.
 const simulatorPackage = "quorumlab/reports/site/wasm"
 
 // newSite makes `site`: the lab as a folder that a browser opens.
@@ -64,8 +64,8 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	return nil
 }
 
-// buildSimulator returns the simulator as a script that has it compressed, in base64: pages
-// opened from a disk may load nothing else. The other script is the one by which Go runs there.
+// buildSimulator returns the simulator as a script that holds it compressed, in base64: pages
+// opened from disk may load nothing else. The other script is Go's runtime support for browsers.
 func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) {
 	folder, err := os.MkdirTemp("", "quorumlab-site-")
 	if err != nil {
@@ -103,7 +103,7 @@ func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) 
 	return script.Bytes(), runtime, nil
 }
 
-// goTool runs the go command as for a browser, and returns what it prints.
+// goTool runs the go command targeting a browser, and returns its output.
 func goTool(ctx context.Context, args ...string) ([]byte, error) {
 	cmd := exec.CommandContext(ctx, "go", args...)
 	cmd.Env = append(os.Environ(), "GOOS=js", "GOARCH=wasm")

@@ -50,7 +50,7 @@ func runNames(scenario *language.Scenario) []string {
 	return mapped(scenario.Runs, func(r language.Run) string { return r.Name })
 }
 
-// runIndex returns the place of the run that --run names, 0 if it names none.
+// runIndex returns the index of the run that --run names, 0 if it names none.
 func runIndex(scenario *language.Scenario, name string) (int, error) {
 	names := runNames(scenario)
 	at := slices.Index(names, name)
@@ -103,7 +103,7 @@ func fileError(name string, err error) error {
 	return usage("", "%s: %w", name, err)
 }
 
-// create writes a file by a function; if that fails no file is left, but a device stays.
+// create writes a file using a function; on failure the file is removed, unless it is a device.
 func create(name string, write func(io.Writer) error) error {
 	file, err := os.Create(name)
 	if err != nil {
@@ -122,8 +122,8 @@ func create(name string, write func(io.Writer) error) error {
 	return nil
 }
 
-// replace writes a file as a whole: until it is complete and on the disk, what was there before
-// stays, and so do its permissions. Of a link it is the file behind it. A device is written to.
+// replace writes a file atomically: the old contents stay until the new ones are complete and on
+// disk, and the permissions are kept. A link is followed. A device is written to directly.
 func replace(name string, write func(io.Writer) error) error {
 	if !regular(name) {
 		return create(name, write)
@@ -150,14 +150,14 @@ func replace(name string, write func(io.Writer) error) error {
 	return os.Rename(name+".new", name)
 }
 
-// regular reports whether a file is one that can be taken away or replaced, or is none yet:
+// regular reports whether a file can be removed or replaced, or does not exist yet: it is
 // not a device or a pipe.
 func regular(name string) bool {
 	info, err := os.Stat(name)
 	return err != nil || info.Mode().IsRegular()
 }
 
-// diverged reports whether an error is that a sound trace is not reproduced.
+// diverged reports whether an error means that a valid trace was not reproduced.
 func diverged(err error) bool {
 	problem, ok := errors.AsType[*trace.Problem](err)
 	return ok && problem.Diverged

@@ -36,8 +36,8 @@ type stepFlags struct {
 	svg    bool
 }
 
-// newStep makes `step`: somebody walks through a run, acts in it, and sees what
-// comes of it; where there is no terminal its events are printed.
+// newStep makes `step`: the user walks through a run, intervenes, and sees the result;
+// without a terminal the run's events are printed.
 func newStep(l *lab) *cobra.Command {
 	var flags stepFlags
 	cmd := &cobra.Command{
@@ -122,9 +122,9 @@ func (l *lab) onScreen() bool { return l.screen && os.Getenv("TERM") != "dumb" }
 // stepped is what an argument of `step` means.
 type stepped struct {
 	subject *timeline.Subject
-	// runs are those of a trace; nil: all that the scenario has.
+	// runs are a trace's runs; nil means all the scenario's runs.
 	runs []string
-	// verify executes a trace again and compares; nil if it is none.
+	// verify re-executes a trace and compares; nil if this is not a trace.
 	verify func(context.Context) error
 }
 
@@ -154,7 +154,7 @@ func (l *lab) stepOpen(argument string, flags stepFlags, seeded bool) (*stepped,
 	return l.stepTrace(argument, data)
 }
 
-// stepTrace opens a trace, of whatever.
+// stepTrace opens a trace of any kind.
 func (l *lab) stepTrace(argument string, data []byte) (*stepped, error) {
 	switch kind, err := kindOf(bytes.NewReader(data)); {
 	case err != nil:
@@ -207,8 +207,8 @@ func traceBytes(name string) (data []byte, is bool, err error) {
 	return append(first, rest...), true, nil
 }
 
-// chosenRuns finds the run of a name or, without one, all of them, and which is shown first: the first or, where a
-// violation is asked for, one that has it.
+// chosenRuns finds the named run or, without a name, all runs, and picks the one to show
+// first: the first or, if a violation is requested, one that has it.
 func chosenRuns(s *stepped, flags stepFlags) (first int, all []int, err error) {
 	var names []string
 	for i, run := range s.subject.Scenario.Runs {
@@ -232,7 +232,7 @@ func chosenRuns(s *stepped, flags stepFlags) (first int, all []int, err error) {
 	return all[violated], all, nil
 }
 
-// branched has somebody act in a run, as --branch says.
+// branched intervenes in a run, as --branch specifies.
 func branched(s *timeline.Subject, run int, branch string) error {
 	var acts []trace.Intervention
 	if err := json.Unmarshal([]byte(branch), &acts); err != nil {
@@ -318,7 +318,7 @@ func (l *lab) stepCourse(ctx context.Context, flags stepFlags) error {
 	return nil
 }
 
-// stepPrint prints runs, a line an event.
+// stepPrint prints runs, one line per event.
 func (l *lab) stepPrint(ctx context.Context, subject *timeline.Subject, runs []int, flags stepFlags) error {
 	printed := stepJSON{Schema: 1, Scenario: subject.Scenario.Name, Seed: subject.Seed, Mutant: subject.Mutant}
 	report := &scenarios.Report{}
@@ -367,7 +367,7 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// add adds the line on which somebody stands.
+// add adds the timeline's current line.
 func (s *stepJSON) add(t *timeline.Timeline) {
 	line := t.Line()
 	run := runJSON{Run: line.Run.Name, Verdicts: line.Result().Verdicts}

@@ -8,9 +8,9 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// This file is what of `step` is about models, and real nodes.
+// This file holds the parts of `step` for models and real nodes.
 
-// stepByName opens a scenario or, if it is the name of none, a model.
+// stepByName opens a scenario or, if none has that name, a model.
 func (l *lab) stepByName(argument string, flags stepFlags) (*stepped, error) {
 	if !slices.Contains(l.scenarioNames(), argument) && slices.Contains(l.checkedNames(), argument) {
 		set, err := parameters(flags.sets)
@@ -41,7 +41,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (*stepped, error) {
 	return &stepped{subject: subject}, nil
 }
 
-// modelOf makes the model that a trace is of, and completes the parameters of that.
+// modelOf builds a trace's model, and completes the trace's parameters.
 func (l *lab) modelOf(name string, t *explore.Trace) (explore.Model, error) {
 	var entry *explore.Entry
 	var err error

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// progressFile is where the lessons stand of which somebody saw the end, a line each.
+// progressFile is the file that lists the finished lessons, one per line.
 func progressFile() (string, error) {
 	dir, err := os.UserConfigDir()
 	return filepath.Join(dir, "quorumlab", "progress"), err

@@ -14,10 +14,10 @@ import (
 	"quorumlab/tui"
 )
 
-// textWidth is where text for people is broken into lines, in characters.
+// textWidth is the width at which text for people is wrapped, in characters.
 const textWidth = 92
 
-// storyIndent stands under the time and the word for the kind of a line of a story.
+// storyIndent is as wide as the time and kind columns of a story line.
 const storyIndent = "                    "
 
 // printStory prints what happened, a line each, by virtual time.
@@ -44,12 +44,11 @@ func (l *lab) printStory(story []scenarios.Line) {
 	}
 }
 
-// clientsToldMax is up to how many operations a story tells what each client
-// did; of more only a replay tells.
+// clientsToldMax is the most operations for which a story shows what each client did;
+// beyond that only a replay does.
 const clientsToldMax = 24
 
-// waitTold is how long an operation must take for its beginning to be told
-// apart from its end.
+// waitTold is how long an operation must take for its start and end to be shown separately.
 const waitTold = 100 * time.Millisecond
 
 // withClients returns a run's story together with what its clients did.

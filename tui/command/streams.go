@@ -13,13 +13,13 @@ type streams struct {
 	out, err io.Writer
 	// paint colours what goes to out, errPaint what goes to err.
 	paint, errPaint paint
-	// live: err is a terminal, on which a line can be written over.
+	// live: err is a terminal, on which a line can be overwritten.
 	live bool
 	// screen: in and out are a terminal, to draw on and to type at.
 	screen bool
 }
 
-// processStreams returns those of the process.
+// processStreams returns the process's streams.
 func processStreams() streams {
 	return streams{
 		in: os.Stdin, out: os.Stdout, err: os.Stderr,
@@ -30,13 +30,13 @@ func processStreams() streams {
 	}
 }
 
-// hint writes a line for the person, not the result.
+// hint writes a line for the user that is not part of the result.
 func (s streams) hint(format string, args ...any) {
 	fmt.Fprintf(s.err, format+"\n", args...)
 }
 
-// show writes a result: as one object of JSON, or as print does for people. Whoever
-// calls need not look for errors of writing: see sink.
+// show writes a result: as one JSON object, or for people using print. Callers need not
+// check for write errors: see sink.
 func (s streams) show(asJSON bool, result any, print func()) {
 	if !asJSON {
 		print()
@@ -72,8 +72,8 @@ func wantsColour(file *os.File, getenv func(string) string) bool {
 	return getenv("TERM") != "dumb" && isTerminal(file)
 }
 
-// paint colours words, if it is on. The colours are told apart by people who
-// do not see red and green apart, and no meaning rests on them.
+// paint colours words, if it is on. People with red-green colour blindness can tell the
+// colours apart, and no meaning depends on them.
 type paint struct{ on bool }
 
 func (p paint) code(code, text string) string {

@@ -24,17 +24,16 @@ type sweepFlags struct {
 	shard  string
 	keep   string
 	mode   string
-	// mutants names those to hunt, "" if none.
+	// mutants names the mutants to hunt, "" if none.
 	mutants string
 	json    bool
-	// all: what is never reached or tested counts.
+	// all: anything never reached or tested counts.
 	all bool
 	// once: each seed is run only as a swarm, if there is one.
 	once bool
 }
 
-// newSweep makes `sweep`: many seeds, on all cores; what fails is made small
-// and kept as a trace.
+// newSweep makes `sweep`: many seeds, on all cores; failures are shrunk and kept as traces.
 func newSweep(l *lab) *cobra.Command {
 	var flags sweepFlags
 	cmd := &cobra.Command{
@@ -164,8 +163,8 @@ func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.S
 	}
 }
 
-// reproduce returns the command that shows a failure again. arguments has, by
-// a scenario's name, what it was called by.
+// reproduce returns the command that reproduces a failure. arguments maps a scenario's name
+// to the argument that selected it.
 func reproduce(f *scenarios.Failure, arguments map[string]string, flags sweepFlags) string {
 	if f.Trace != "" {
 		return commandLine("replay", f.Trace)
@@ -234,7 +233,7 @@ func parseSeeds(text string) (from, to uint64, err error) {
 	return from, to, nil
 }
 
-// Bounds of a sweep, beyond which a number is a slip.
+// Limits of a sweep; a larger number is taken for a typo.
 const (
 	seedsMax  = uint64(1 << 40)
 	jobsMax   = 1 << 10

@@ -15,12 +15,12 @@ import (
 	"quorumlab/scenarios"
 )
 
-// listedMax is how many failures are listed one by one, beside those of which
-// the trace is kept.
+// listedMax is how many failures are listed individually, besides those whose traces are
+// kept.
 const listedMax = 20
 
-// printSweep shows a sweep's report to people. kept holds, by the position of
-// the failure, what shrinking made of it.
+// printSweep shows a sweep's report to people. kept holds the shrunk failures, by failure
+// index.
 func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.Shrunk) {
 	fmt.Fprintf(l.out, "%s: seeds %d..%d", l.paint.strong("sweep of "+strings.Join(report.Scenarios, ", ")),
 		report.Range.From, report.Range.To)
@@ -114,7 +114,7 @@ func (l *lab) printSweepVerdict(report *scenarios.SweepReport) {
 	fmt.Fprintln(l.out, l.paint.judged(judged, text))
 }
 
-// sweepProgress is the line that tells how far a sweep is.
+// sweepProgress is the progress line of a sweep.
 func sweepProgress(p scenarios.Progress, elapsed time.Duration) string {
 	left := "?"
 	if p.Done > 0 {
@@ -189,7 +189,7 @@ func (l *lab) merge(names []string, asJSON bool) error {
 // shardBytesMax bounds the file of one shard.
 const shardBytesMax = 64 << 20
 
-// readShard reads a report, and nothing that is not one.
+// readShard reads a report, and rejects anything else.
 func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 	decoder := json.NewDecoder(io.LimitReader(r, shardBytesMax))
 	decoder.DisallowUnknownFields()

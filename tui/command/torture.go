@@ -35,11 +35,11 @@ type tortureFlags struct {
 	json     bool
 }
 
-// tortureScenario is what `torture` plays if it is told nothing else.
+// tortureScenario is what `torture` plays by default.
 const tortureScenario = "torture"
 
-// mutantScenario is what it plays with a mutant then: most of them err when a leader ends
-// with writes under way.
+// mutantScenario is the default with a mutant: most mutants go wrong when a leader dies
+// with writes in flight.
 const mutantScenario = "deposed-leaders"
 
 // newTorture makes `torture`: a scenario on real processes, judged as a simulated one.
@@ -180,8 +180,8 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			continue
 		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
 			run = l.Swarm(run, f.seed)
-			// A real disk belongs to nobody until its node has met a peer. When that is cannot be foretold, nor
-			// which of two nodes would refuse the other's.
+			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
+			// that happens, and which of two nodes would refuse the other's disk.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
 				_, exchanged := e.Action.(language.DisksExchanged)
 				return exchanged

@@ -27,8 +27,8 @@ import (
 // zookeeperClients are a scenario's clients of the coordination service, on real servers.
 type zookeeperClients struct{}
 
-// briefSession is how long a session of theirs lasts without a sign of life: so short that they leave
-// a server that is cut off or stands still while the fault lasts.
+// briefSession is how long their sessions last without a sign of life: short enough that
+// they leave a cut-off or paused server while the fault lasts.
 const briefSession = 2 * time.Second
 
 // Open implements real.Service.
@@ -44,7 +44,7 @@ func (zookeeperClients) Open(ctx context.Context, setup *sim.Setup, servers []st
 	return impatient{z, patience}, nil
 }
 
-// impatient is a client whose commands may take only so long.
+// impatient is a client whose commands have a time limit.
 type impatient struct {
 	*znodes
 	patience time.Duration
@@ -59,7 +59,7 @@ func (i impatient) Do(ctx context.Context, command protocols.Command) (protocols
 
 const (
 	lockPath = "/lock"
-	// fencedKey is what the lock protects: it has the fencing token of whoever wrote last.
+	// fencedKey is what the lock protects: it holds the last writer's fencing token.
 	fencedKey = "fenced"
 )
 
@@ -75,12 +75,12 @@ func (zookeeperClients) Application(recipe string, setup *sim.Setup, servers []s
 	return []string{"kv", "lock", "--servers", strings.Join(servers, ","), "--hold", ticks("hold"), "--rest", ticks("rest")}
 }
 
-// lockUser is an application of the scenarios that takes a lock by turns, and writes while it has it.
+// lockUser is a scenario application that takes a lock in turn with others, and writes while holding it.
 type lockUser struct {
 	hold, rest time.Duration
 	out        io.Writer
-	// store is a session for what the lock protects. It goes on when that of the lock is over, as a
-	// database would: only the token keeps it from who has stood still.
+	// store is a session for what the lock protects. It outlives the lock's session, as a
+	// database would: only the token protects it from a holder that was paused.
 	store *znodes
 }
 
@@ -111,7 +111,7 @@ func (u *lockUser) note(kind protocols.NoteKind, text string, term, slot uint64)
 	json.NewEncoder(u.out).Encode(real.Noted{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
 }
 
-// live runs the application, and has it work whenever it has the lock.
+// live runs the application, which works whenever it holds the lock.
 func (u *lockUser) live(ctx context.Context, flags *recipeFlags) error {
 	servers, session, err := flags.open(ctx)
 	if err != nil {
@@ -135,14 +135,14 @@ func (u *lockUser) live(ctx context.Context, flags *recipeFlags) error {
 	return nil
 }
 
-// work writes to what the lock protects, until the context ends or somebody with a later token was there.
+// work writes to what the lock protects, until the context ends or a later token has been written.
 func (u *lockUser) work(ctx context.Context, token uint64) {
 	for ctx.Err() == nil && u.admit(token) == nil {
 		pause(ctx, u.rest)
 	}
 }
 
-// admit writes a token to what the lock protects, unless a later one was there.
+// admit writes a token to what the lock protects, unless it has seen a later one.
 func (u *lockUser) admit(token uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*briefSession)
 	defer cancel()
@@ -194,7 +194,7 @@ func (zookeeperClients) Left(ctx context.Context, servers []string) (names []str
 	return names, err
 }
 
-// pause waits, unless the context ends before.
+// pause waits, unless the context ends first.
 func pause(ctx context.Context, d time.Duration) {
 	select {
 	case <-time.After(d):

@@ -19,7 +19,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// sessionTimeout is after how long servers drop the session of a program that was killed.
+// sessionTimeout is how long servers keep the session of a program that was killed.
 const sessionTimeout = 10 * time.Second
 
 // znodes is a session with servers that speak ZooKeeper's protocol, until its context ends.
@@ -29,14 +29,14 @@ type znodes struct {
 	stale   bool // it reads what its server has, which may be old
 }
 
-// mute drops what the client library logs: what fails is told as an error.
+// mute drops the client library's logs: failures are reported as errors.
 type mute struct{}
 
 func (mute) Printf(string, ...any) {}
 
-// connectZnodes begins to open a session with one of some servers (host:port), which drop it after some
-// time without a sign of life. It is for requests of up to so many bytes, and larger answers. Hear,
-// if it is not nil, is told what becomes of the session.
+// connectZnodes starts opening a session with one of the servers (host:port), which drop it
+// after some time without a sign of life. It allows requests up to the given size in bytes,
+// and larger answers. Hear, if not nil, receives the session's events.
 func connectZnodes(ctx context.Context, servers []string, silence time.Duration, bytes int, dial zk.Dialer, hear func(zk.Event)) (*znodes, error) {
 	conn, _, err := zk.Connect(servers, silence, zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
 		conn, err := dial(network, address, timeout)
@@ -49,8 +49,8 @@ func connectZnodes(ctx context.Context, servers []string, silence time.Duration,
 	return &znodes{Conn: conn, release: context.AfterFunc(ctx, conn.Close)}, nil
 }
 
-// greeted is a connection whose server has to greet within some time: the library would wait for one that
-// stands still, or is cut off, until the session is over.
+// greeted is a connection whose server must greet within a time limit: the library would
+// wait for a paused or cut-off server until the session is over.
 type greeted struct {
 	net.Conn
 	within time.Duration
@@ -64,8 +64,8 @@ func (g *greeted) SetReadDeadline(t time.Time) error {
 	return g.Conn.SetReadDeadline(t)
 }
 
-// openZnodes opens a session with one of some servers (host:port) within some time, for requests of
-// up to so many bytes, and larger answers.
+// openZnodes opens a session with one of the servers (host:port) within a time limit, for
+// requests up to the given size in bytes, and larger answers.
 func openZnodes(ctx context.Context, servers []string, within time.Duration, bytes int, dial zk.Dialer) (*znodes, error) {
 	opened := make(chan struct{})
 	var once sync.Once
@@ -103,17 +103,17 @@ func (z *znodes) close() {
 	}
 }
 
-// unanswered is the error of whoever was not answered in time.
+// unanswered is the error for a request not answered in time.
 func unanswered(servers []string, why error) error {
 	return &exit{code: exitInconclusive, err: fmt.Errorf("no node serves at %s: %w\n  hint: `quorumlab cluster status` shows which nodes run; a node also rejects connections above its limit per client address (maxClientCnxns)", strings.Join(servers, ", "), why)}
 }
 
-// notZooKeeper finds out whether it is the gateway of another protocol that was asked.
+// notZooKeeper checks whether the server asked is another protocol's gateway.
 func notZooKeeper(ctx context.Context, servers []string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, server := range servers {
-		// A node of zookeeper answers this, too, also while it has no leader.
+		// A zookeeper node answers this too, even while it has no leader.
 		if status, err := door.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
 			return otherProtocol(server, status.Protocol)
 		}
@@ -121,15 +121,15 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 	return nil
 }
 
-// otherProtocol is the error of who asks a gateway for znodes.
+// otherProtocol is the error for asking a gateway for znodes.
 func otherProtocol(server, protocol string) error {
 	return usage(fmt.Sprintf("ask its gateway: curl http://%s/v1/kv/a\n"+
 		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q", server),
 		"the node at %s runs %s for the lab, and has no znodes", server, protocol)
 }
 
-// ask asks until there is an answer, also of another server. Lost tells that an earlier asking may
-// have been executed. Then the error is nil, what the servers say, or that of the context.
+// ask retries until it gets an answer, possibly from another server. Lost means that an earlier
+// attempt may have been executed. The error is then nil, the servers' error, or the context's.
 func (z *znodes) ask(ctx context.Context, request func() error) (lost bool, err error) {
 	for {
 		err := request()
@@ -148,8 +148,8 @@ func (z *znodes) ask(ctx context.Context, request func() error) (lost bool, err 
 	}
 }
 
-// Do implements real.Client: it keeps keys in znodes. A command takes effect once, whatever breaks, for
-// all that it writes has the version that was read.
+// Do implements real.Client: it keeps keys in znodes. A command takes effect once, whatever
+// fails, because every write carries the version that was read.
 func (z *znodes) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
 	for {
 		read, err := z.read(ctx, zookeeper.Reading(command))
@@ -166,7 +166,7 @@ func (z *znodes) Do(ctx context.Context, command protocols.Command) (protocols.R
 	}
 }
 
-// read answers the parts of a MultiRead, one after the other, by the newest state unless z is stale.
+// read answers the parts of a MultiRead in order, from the latest state unless z is stale.
 func (z *znodes) read(ctx context.Context, read tree.Operation) ([]tree.Result, error) {
 	answers := make([]tree.Result, len(read.Parts))
 	for i, part := range read.Parts {
@@ -199,8 +199,8 @@ func (z *znodes) read(ctx context.Context, read tree.Operation) ([]tree.Result, 
 	return answers, nil
 }
 
-// write has the parts of a Multi take effect as one, at most once: each depends on what was read.
-// Overtaken: none did, for something has changed since. A door.UnknownError tells that they may have.
+// write applies the parts of a Multi atomically, at most once: each depends on what was read. Overtaken:
+// none was applied, because something has changed since. A door.UnknownError means that they may have been.
 func (z *znodes) write(ctx context.Context, write tree.Operation) (overtaken bool, err error) {
 	var requests []any
 	for _, part := range write.Parts {
@@ -219,7 +219,7 @@ func (z *znodes) write(ctx context.Context, write tree.Operation) (overtaken boo
 		_, err := z.Multi(requests...)
 		return err
 	})
-	// These are zookeeper.Overtaken, in the library's words.
+	// These are the library's equivalents of zookeeper.Overtaken.
 	overtaken = errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNodeExists) || errors.Is(err, zk.ErrNoNode)
 	switch {
 	case lost && overtaken:
@@ -240,8 +240,8 @@ type znode struct {
 	zxid    int64 // of the last change
 }
 
-// follow tells what a path has, and then each change of it, until tell returns false or the context
-// ends.
+// follow reports a path's value, and then each change to it, until tell returns false or
+// the context ends.
 func (z *znodes) follow(ctx context.Context, path string, tell func(znode) bool) error {
 	for last, first := (znode{}), true; ; first = false {
 		var now znode

@@ -7,16 +7,16 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// CapStrategies enumerates all that two nodes could do in the figures of the CAP
-// proof (Gilbert and Lynch, 2002, as retold by Browne, 2009): N1 is asked to
-// write V1, N2 to read; the message M tells N2 of the write, an acknowledgement
-// tells N1 that it did. A strategy says, for every sequence of events that a node
-// can have seen while a request is open, whether it answers, and what, or waits.
+// CapStrategies enumerates everything two nodes could do in the figures of the CAP proof
+// (Gilbert and Lynch, 2002, as retold by Browne, 2009): N1 is asked to write V1, N2 to
+// read; the message M informs N2 of the write, and an acknowledgement tells N1 that M
+// arrived. For every sequence of events that a node can have seen while a request is open,
+// a strategy says whether the node waits or answers, and with what.
 //
-// A state is a strategy, and every one is an initial state: there are no steps.
-// Whether it is linearizable is told from every run in which it is followed,
-// whatever is delivered and in whatever order; whether it is available, from
-// those in which the link is cut, from the beginning or after M.
+// A state is a strategy, and every state is initial: there are no steps. Linearizability is
+// judged over all runs that follow the strategy, whatever is delivered and in whatever
+// order; availability is judged over those in which the link is cut, from the beginning or
+// after M.
 type CapStrategies struct{ specification }
 
 // What a node decides. Answers of N2 are the value that it returns.
@@ -26,8 +26,8 @@ const (
 	wait
 )
 
-// capSituation is what a node has seen when it decides, and what it may decide
-// then. Nobody can return V1 who has not heard of it.
+// capSituation is what a node has seen when it decides, and what it may decide then. A node
+// cannot return V1 unless it has heard of it.
 type capSituation struct {
 	words   string
 	answers []int
@@ -88,7 +88,7 @@ func (*CapStrategies) Expand([]uint32, *explore.Batch) {}
 // capRun is a run in which a strategy is followed.
 type capRun struct {
 	written, told, acked, asked bool // what has happened
-	// writeDone, and before: it was when the read began.
+	// writeDone: the write is done; before: it was done when the read began.
 	writeDone, before bool
 	read              int // what the read returned; wait: nothing yet
 }
@@ -109,9 +109,8 @@ func (m *CapStrategies) Hits(strategy []uint32) uint64 {
 	return hits
 }
 
-// follow goes on with a run in every way, and reports whether all of them are
-// linearizable, and whether in all of them that end in a cut both requests are
-// answered.
+// follow extends a run in every possible way. It reports whether all extensions are
+// linearizable, and whether both requests are answered in all that end in a cut.
 func (m *CapStrategies) follow(strategy []uint32, r capRun) (linearizable, available bool) {
 	linearizable = r.read != answerOld || !r.before
 	available = !r.written || !r.asked || r.acked || r.writeDone && r.read != wait

@@ -74,7 +74,7 @@ func (o *outbox) send(to, kind int, payload uint64) {
 	o.sent = append(o.sent, makeEnvelope(o.self, to, kind, payload))
 }
 
-// broadcast sends to all servers but oneself.
+// broadcast sends to all other servers.
 func (o *outbox) broadcast(servers, kind int, payload uint64) {
 	for to := range servers {
 		if to != o.self {

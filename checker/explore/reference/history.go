@@ -6,8 +6,8 @@ type operation struct {
 	// answer is 0 while there is none, wroteAnswer for a write's, and
 	// readAnswer+v for a read's that returned v.
 	answer uint8
-	// seen has, of every other client, how many operations it had completed
-	// when this one was invoked.
+	// seen holds, for every other client, how many operations it had completed when this
+	// one was invoked.
 	seen [clientsMax]uint8
 }
 
@@ -19,8 +19,7 @@ const (
 // history is what the clients saw: each client's operations in their order. A
 // client invokes two at most.
 type history struct {
-	// invalid: an answer came that nobody waited for. What follows is not
-	// recorded any more.
+	// invalid: an unexpected answer arrived. Nothing after it is recorded.
 	invalid    bool
 	completed  [clientsMax]uint8
 	open       [clientsMax]bool
@@ -67,8 +66,8 @@ func (h *history) linearizable() bool {
 	return !h.invalid && h.linearize([clientsMax]uint8{}, 0)
 }
 
-// linearize continues an order that has of each client the first done
-// operations, after which the register holds a value.
+// linearize extends an order that contains each client's first done operations and leaves
+// the given value in the register.
 func (h *history) linearize(done [clientsMax]uint8, value uint8) bool {
 	finished := true
 	for client, n := range done {
@@ -111,7 +110,7 @@ func (h *history) linearize(done [clientsMax]uint8, value uint8) bool {
 	return false
 }
 
-// precede reports whether all that had completed is in the order.
+// precede reports whether all operations seen as complete are in the order.
 func precede(seen, done *[clientsMax]uint8) bool {
 	for client, n := range seen {
 		if done[client] < n {

@@ -2,11 +2,11 @@ package reference
 
 import "slices"
 
-// networkKind says what the network does to what is under way.
+// networkKind says how the network treats messages in flight.
 type networkKind uint8
 
 const (
-	// nondup: what is under way is a multiset, a delivery takes out one.
+	// nondup: messages in flight form a multiset; a delivery removes one.
 	nondup networkKind = iota
 	// dup: it is a set that never shrinks, and the state has the envelope
 	// that was delivered last.
@@ -17,8 +17,8 @@ const (
 
 var networkNames = []string{nondup: "nondup", dup: "dup", ordered: "ordered"}
 
-// inbox is what is under way to one actor. Envelopes stand in their order, or,
-// on an ordered network, those of one sender as they were sent.
+// inbox holds the messages in flight to one actor. Envelopes are sorted; on an ordered
+// network, each sender's are in sending order.
 type inbox []envelope
 
 // add returns the inbox with one more envelope.
@@ -42,8 +42,8 @@ func (k networkKind) delivered(box inbox, i int) inbox {
 	return slices.Delete(slices.Clone(box), i, i+1)
 }
 
-// deliverable reports whether the i'th envelope can be delivered as such: not if
-// an equal one has its turn, nor if one of its sender is before it.
+// deliverable reports whether the i'th envelope can be delivered: not if an equal one goes
+// first, or if one from the same sender precedes it.
 func (k networkKind) deliverable(box inbox, i int) bool {
 	switch {
 	case i == 0:

@@ -9,13 +9,11 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// PaxosCommit is the TLA+ specification PaxosCommit of the transaction_commit
-// examples (Gray and Lamport): an instance of Paxos a resource manager, on
-// common acceptors.
+// PaxosCommit is the TLA+ specification PaxosCommit of the transaction_commit examples
+// (Gray and Lamport): one Paxos instance per resource manager, on shared acceptors.
 //
-// A state has a word for each resource manager and acceptor (column acceptor,
-// row resource manager), then one a resource manager, then one for the
-// decision.
+// A state has a word for each resource manager and acceptor (column acceptor, row resource
+// manager), then one per resource manager, then one for the decision.
 type PaxosCommit struct {
 	specification
 	managers, acceptors, ballots int
@@ -28,8 +26,8 @@ const (
 	pcAcceptorsMax = 5
 )
 
-// The fields of an acceptor's word for an instance. A vote is 1 + 2 × ballot +
-// value, or 0; a 1b is 1 + the vote that it tells, or 0 if it is not sent.
+// The fields of an acceptor's word for an instance. A vote is 1 + 2 × ballot + value, or 0;
+// a 1b is 1 + the vote it reports, or 0 if it has not been sent.
 const (
 	pcPromised = 0  // 3 bits: mbal
 	pcVote     = 3  // 4 bits
@@ -100,7 +98,7 @@ func (m *PaxosCommit) Hits(state []uint32) uint64 {
 	return decisionHits(of)
 }
 
-// set adds the successor in which one word is another.
+// set adds the successor in which one word is replaced.
 func (m *PaxosCommit) set(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
 	room := b.Next()
 	copy(room, state)
@@ -173,9 +171,9 @@ func (m *PaxosCommit) expandLeader(state []uint32, b *explore.Batch, i, ballot i
 	}
 }
 
-// decide adds the announcement of a decision: a commit once for each choice, of
-// every resource manager, of a ballot and a quorum that chose prepared in it,
-// an abort once for each ballot and quorum that chose aborted.
+// decide adds the announcement of a decision: a commit once for each way to pick, per
+// resource manager, a ballot and a quorum that chose prepared in it; an abort once for each
+// ballot and quorum that chose aborted.
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
 	for i := range m.managers {

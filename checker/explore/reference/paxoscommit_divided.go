@@ -6,12 +6,11 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// What each acceptor does for each instance is an actor's (explore.Divided); then
-// come the resource managers, those who lead a ballot of an instance, and whoever
-// decides. What one does matters to others only by what it sends: 1a and 2a let
-// acceptors answer that have promised no later ballot, 1b lets a leader propose that
-// has not yet, 2b lets the decision be announced, and that is for the resource
-// managers.
+// Each pair of acceptor and instance is an actor (explore.Divided); then come the resource
+// managers, the leaders of each instance's ballots, and the decider. An actor affects
+// others only through its messages: 1a and 2a enable acceptors that have promised no later
+// ballot, 1b enables a leader that has not yet proposed, 2b enables the announcement of the
+// decision, and that goes to the resource managers.
 
 // Actors implements explore.Divided.
 func (m *PaxosCommit) Actors() int { return m.decider() + 1 }
@@ -65,13 +64,13 @@ func (m *PaxosCommit) proposed(state []uint32, i, ballot int) uint32 {
 	return state[m.manager(i)] >> (pc2a + 2*ballot) & 3
 }
 
-// asked reports whether 1a is sent. That of ballot 0 needs not be.
+// asked reports whether 1a has been sent. Ballot 0 needs none.
 func (m *PaxosCommit) asked(state []uint32, i, ballot int) bool {
 	return ballot == 0 || state[m.manager(i)]>>(pc1a+ballot)&1 != 0
 }
 
-// below returns the acceptors, as actors of an instance, that have promised nothing
-// but ballots below one.
+// below returns the acceptors, as actors of an instance, that have promised only ballots
+// below the given one.
 func (m *PaxosCommit) below(state []uint32, i, ballot int) uint32 {
 	var mask uint32
 	for acceptor := range m.acceptors {
@@ -86,8 +85,8 @@ func (m *PaxosCommit) promised(state []uint32, i, acceptor int) int {
 	return int(state[m.cell(i, acceptor)] >> pcPromised & 7)
 }
 
-// Pending implements explore.Divided. Who can only say again what is said already
-// is not to be followed by itself.
+// Pending implements explore.Divided. An actor that can only resend messages must not be
+// explored on its own.
 func (m *PaxosCommit) Pending(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	switch manager := actor - m.manager(0); {
@@ -138,8 +137,8 @@ func (m *PaxosCommit) cellTouched(state []uint32, i, acceptor int) bool {
 	return false
 }
 
-// electable reports whether a leader may still get a 1b of a whole quorum, while one
-// acceptor does nothing.
+// electable reports whether a leader may still get 1b from a whole quorum while one
+// acceptor is idle.
 func (m *PaxosCommit) electable(state []uint32, i, ballot, idle int) bool {
 	var able uint32
 	for acceptor := range m.acceptors {
@@ -188,11 +187,11 @@ func (m *PaxosCommit) decisionComes(state []uint32, idle int) bool {
 	return commits && decision&pcCommit == 0 || aborts && decision&pcAbort == 0
 }
 
-// mayChoose reports whether an instance may choose, or has chosen, that its resource
-// manager has prepared, and that it has aborted, while one does nothing.
+// mayChoose reports whether an instance may choose (or has chosen) prepared, and likewise
+// aborted, for its resource manager, while one is idle.
 func (m *PaxosCommit) mayChoose(state []uint32, i, idle int) (commit, abort bool) {
-	// Ballot 0 is the resource manager's own; the leaders of later ones may propose
-	// to abort, and what somebody has voted for.
+	// Ballot 0 is the resource manager's own; leaders of later ballots may propose abort,
+	// or any value that has a vote.
 	at0 := m.proposed(state, i, 0)
 	undecided := at0 == 0 && i != idle && state[m.manager(i)]>>pcState&3 == working
 	return at0 == 1+pcPrepared || undecided, at0 == 1+pcAborted || undecided || m.ballots > 1

@@ -11,9 +11,9 @@ import (
 // PaxosSpec is the TLA+ specification Paxos of the TLA+ examples (Lamport):
 // acceptors, and the set of all messages ever sent.
 //
-// A state has a word an acceptor (what it promised and voted, and which of its
-// messages are sent), and a word for the messages of leaders. An acceptor sends
-// one 1b a ballot, and a ballot has one value, so that numbers say which.
+// A state has one word per acceptor (what it promised and voted, and which messages it has
+// sent), and a word for the leaders' messages. An acceptor sends one 1b per ballot, and a
+// ballot has one value, so numbers can identify them.
 type PaxosSpec struct {
 	specification
 	acceptors, values, ballots int
@@ -27,8 +27,8 @@ const (
 	specBallotsMax   = 4
 )
 
-// The fields of an acceptor's word. A vote is 1 + ballot × values + value, or 0;
-// a 1b is 1 + the vote that it tells, or 0 if it is not sent.
+// The fields of an acceptor's word. A vote is 1 + ballot × values + value, or 0; a 1b is 1
+// + the vote it reports, or 0 if it has not been sent.
 const (
 	pxPromised = 0 // 3 bits: 1 + maxBal
 	pxVote     = 3 // 5 bits
@@ -141,7 +141,7 @@ func (m *PaxosSpec) expandAcceptor(state []uint32, a int, b *explore.Batch) {
 	}
 }
 
-// set adds the successor in which one word is another.
+// set adds the successor in which one word is replaced.
 func (m *PaxosSpec) set(b *explore.Batch, state []uint32, at int, word uint32, kind, first, second int) {
 	room := b.Next()
 	copy(room, state)

@@ -2,15 +2,14 @@ package reference
 
 import "quorumlab/checker/explore"
 
-// The acceptors are actors and, after them, those who lead a ballot
-// (explore.Divided). What one does matters to others only by what it sends: 1a and
-// 2a let acceptors answer that have promised no later ballot, 1b lets a leader
-// propose that has not yet; nobody waits for 2b.
+// The actors are the acceptors, then the ballot leaders (explore.Divided). An actor affects
+// others only through its messages: 1a and 2a enable acceptors that have promised no later
+// ballot, 1b enables a leader that has not yet proposed; nobody waits for 2b.
 
 // Actors implements explore.Divided.
 func (m *PaxosSpec) Actors() int { return m.acceptors + m.ballots }
 
-// owned says whose a step is, which makes a word what it is now.
+// owned names the actor of the step that gives a word its new value.
 func (m *PaxosSpec) owned(b *explore.Batch, state []uint32, word uint32, kind, first, second int) {
 	switch kind {
 	case pxPhase1a:
@@ -32,7 +31,7 @@ func (m *PaxosSpec) owned(b *explore.Batch, state []uint32, word uint32, kind, f
 	}
 }
 
-// below returns the acceptors that have promised nothing but ballots below one.
+// below returns the acceptors that have promised only ballots below the given one.
 func (m *PaxosSpec) below(state []uint32, ballot int) uint32 {
 	var mask uint32
 	for a, word := range state[:m.acceptors] {
@@ -43,8 +42,8 @@ func (m *PaxosSpec) below(state []uint32, ballot int) uint32 {
 	return mask
 }
 
-// Pending implements explore.Divided. Who can only say again what is said already
-// is not to be followed by itself.
+// Pending implements explore.Divided. An actor that can only resend messages must not be
+// explored on its own.
 func (m *PaxosSpec) Pending(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor < m.acceptors {
@@ -79,8 +78,8 @@ func (m *PaxosSpec) heard(state []uint32, ballot int) bool {
 	return leaders>>(px2a+3*ballot)&7 == 0 && leaders>>(px1a+ballot)&1 != 0 && m.below(state, ballot) != 0
 }
 
-// electable reports whether a leader may still get a 1b of a whole quorum, while one
-// acceptor does nothing.
+// electable reports whether a leader may still get 1b from a whole quorum while one
+// acceptor is idle.
 func (m *PaxosSpec) electable(state []uint32, ballot, idle int) bool {
 	able := m.below(state, ballot) &^ (1 << idle)
 	for a, word := range state[:m.acceptors] {

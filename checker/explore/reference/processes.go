@@ -6,7 +6,7 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// This file tells whose the steps are, for who draws a run with a lane a process, and
+// This file attributes steps to processes, for drawing a run with one lane per process, and
 // for walks that give processes turns.
 
 // Processes implements explore.Peopled: the transaction manager and the resource
@@ -74,7 +74,7 @@ func (m *Register) Processes() []string {
 	return names
 }
 
-// Actor implements explore.Acting: that of who is given something.
+// Actor implements explore.Acting: the actor is the receiver.
 func (m *Register) Actor(label explore.Label) int {
 	return m.envelopes.At(uint32(label >> 8)).to()
 }

@@ -7,8 +7,8 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// quorums returns the sets of acceptors that are quorums, as masks: all
-// majorities, or only those of which no part is one.
+// quorums returns the sets of acceptors that are quorums, as masks: all majorities, or only
+// the minimal ones.
 func quorums(acceptors int, minimal bool) []uint32 {
 	var found []uint32
 	majority := acceptors/2 + 1
@@ -28,7 +28,7 @@ func holds(quorums []uint32, set uint32) bool {
 
 var quorumNames = []string{"majorities", "minimal"}
 
-// quorumParameter is the parameter that tells which.
+// quorumParameter is the parameter that selects them.
 func quorumParameter(standard string) explore.Parameter {
 	return explore.Parameter{
 		Name: "quorums", Default: standard, Choices: quorumNames,

@@ -7,14 +7,14 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// Register is a system of servers that keep a register and of clients that
-// each write a value of their own and then read, as Stateright's examples have
-// them. Servers have the numbers from 0 on, clients those after.
+// Register is a system of servers that keep a register and of clients that each write a
+// value of their own and then read, as in Stateright's examples. Servers are numbered from
+// 0, and clients after them.
 //
-// A state has a word an actor, which names a site (the actor's state with what
-// is under way to it), a word that names the history of the clients, and on a
-// network that duplicates one that names the envelope delivered last. What a
-// delivery does is computed once for each site and then looked up.
+// A state has one word per actor, naming a site (the actor's state and the messages in
+// flight to it), a word naming the clients' history and, on a duplicating network, one
+// naming the envelope delivered last. The effect of a delivery is computed once per site
+// and then looked up.
 type Register struct {
 	protocol         protocol
 	servers, clients int
@@ -37,17 +37,17 @@ type Register struct {
 type protocol interface {
 	// start returns the state in which a server starts.
 	start(self int) cell
-	// handle lets a server handle an envelope. touched: the server's state is
-	// set anew, though perhaps to what it was.
+	// handle lets a server handle an envelope. touched: the server's state was assigned,
+	// though perhaps to the same value.
 	handle(self int, c *cell, e envelope, out *outbox) (touched bool)
 	// kinds names the messages between servers.
 	kinds() []string
-	// tell tells a server's state, tellMessage the payload of a message.
+	// tell describes a server's state, tellMessage a message's payload.
 	tell(c *cell) string
 	tellMessage(e envelope) string
 }
 
-// site names an actor's state and, above siteBits, what is under way to it.
+// site names an actor's state and, above siteBits, the messages in flight to it.
 type site struct{ cell, inbox uint32 }
 
 const (
@@ -55,10 +55,10 @@ const (
 	siteBits   = iota
 )
 
-// under returns what is under way to a site.
+// under returns the messages in flight to a site.
 func (m *Register) under(s site) inbox { return m.inboxes.At(s.inbox >> siteBits) }
 
-// move is what a delivery at a site does: the site that it becomes, and the outcome.
+// move is the effect of a delivery at a site: the new site and the outcome.
 type move struct{ site, outcome uint32 }
 
 // delivery names an envelope and the state of its receiver.
@@ -210,7 +210,7 @@ func (m *Register) expandActor(state []uint32, actor int, b *explore.Batch) {
 	}
 }
 
-// site interns an actor's state with what is under way to it.
+// site interns an actor's state with the messages in flight to it.
 func (m *Register) site(cell uint32, box inbox) uint32 {
 	s := site{cell, number(&m.inboxes, box) << siteBits}
 	if slices.ContainsFunc(box, func(e envelope) bool { return e.kind() == getOkMessage && e.value() != 0 }) {
@@ -274,7 +274,7 @@ func (m *Register) outcome(cell uint32, e envelope) uint32 {
 	})
 }
 
-// add returns the site that a site becomes when one more envelope is under way to it.
+// add returns the site that results when one more envelope is in flight to a site.
 func (m *Register) add(id, letter uint32) uint32 {
 	if known, ok := m.added.Get(id, letter); ok {
 		return known
@@ -290,7 +290,7 @@ func (m *Register) history(h history) uint32 {
 	return m.histories.Number(h, 0, h.linearizable)
 }
 
-// record returns the history that a history becomes by an event.
+// record returns the history extended by an event.
 func (m *Register) record(id, event uint32) uint32 {
 	if known, ok := m.recorded.Get(id, event); ok {
 		return known

@@ -26,7 +26,7 @@ const (
 
 func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "AckRecord"} }
 
-// A sequence number is (clock, server), as one number that is ordered alike. In
+// A sequence number is (clock, server), packed into one number with the same ordering. In
 // payloads it follows the value.
 const (
 	clockBits    = 24
@@ -52,7 +52,7 @@ func (abd) start(self int) cell {
 	return c
 }
 
-// newest returns sequence and value of a server as they stand in answers.
+// newest returns a server's sequence number and value as encoded in answers.
 func (c *cell) newest() uint64 {
 	return c.get(0, abdSequence, sequenceBits) | c.get(0, abdValue, valueBits)<<sequenceBits
 }

@@ -23,9 +23,9 @@ func event(client int, answer uint8, reads bool) uint32 {
 // request that it waits for.
 func (m *Register) clientStart(self int) cell { return cell{uint64(self)} }
 
-// handleClient lets a client handle an envelope: on the answer to its write it
-// reads, at the next server; on the answer to its read it stops. Any answer is
-// recorded, also one that the client does not wait for.
+// handleClient lets a client handle an envelope: on the answer to its write it reads from
+// the next server; on the answer to its read it stops. Every answer is recorded, even one
+// that the client is not waiting for.
 func (m *Register) handleClient(self int, c *cell, e envelope, out *outbox) (touched bool, recorded uint32) {
 	client := self - m.servers
 	awaited := c[0] != 0 && e.request() == c[0]

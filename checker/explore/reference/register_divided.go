@@ -6,11 +6,11 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// Each delivery is a step of its receiver (explore.Divided). Steps of different
-// actors do not depend on each other, but for two things. What clients record
-// does: the history tells which operations were over when another began. And on
-// a network that duplicates the state has the envelope delivered last, so there
-// every step depends on every other, and nothing is reduced.
+// Each delivery is a step of its receiver (explore.Divided). Steps of different actors are
+// independent, with two exceptions. Steps in which clients record something are dependent:
+// the history shows which operations were over when another began. And on a duplicating
+// network the state holds the envelope delivered last, so every step depends on every
+// other, and nothing is reduced.
 
 // Inseparable implements explore.Inseparable.
 func (m *Register) Inseparable() string {
@@ -26,9 +26,8 @@ func (m *Register) Actors() int { return m.servers + m.clients }
 // Attributes implements explore.Attributed.
 func (m *Register) Attributes() bool { return true }
 
-// touched returns whom an outcome touches: those to whom something is sent; if a
-// client records something, the other clients; and on a network that duplicates,
-// all.
+// touched returns the actors an outcome touches: the receivers of its messages; if a client
+// records something, the other clients; and on a duplicating network, all.
 func (m *Register) touched(o *outcome) uint32 {
 	if m.network == dup {
 		return 1<<(m.servers+m.clients) - 1
@@ -52,8 +51,8 @@ func (m *Register) Pending(state []uint32, actor int, b *explore.Batch) bool {
 	return true
 }
 
-// Aside implements explore.Divided: the history matters to nobody, nor does what
-// is under way to who does nothing, but whether something of a sender is.
+// Aside implements explore.Divided: the history affects nobody, nor do the messages in
+// flight to the idle actor, except whether a sender has any.
 func (m *Register) Aside(state []uint32, actor int) {
 	state[m.servers+m.clients] = 0
 	if m.network == nondup {
@@ -91,7 +90,7 @@ func (m *Register) Meanwhile(state []uint32, actor int, b *explore.Batch) (touch
 	return false
 }
 
-// waits reports whether something of a sender is under way to a site.
+// waits reports whether a message from a sender is in flight to a site.
 func (m *Register) waits(id uint32, sender int) bool {
 	return slices.ContainsFunc(m.under(m.sites.Key(id)), func(e envelope) bool { return e.from() == sender })
 }

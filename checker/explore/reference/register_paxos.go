@@ -29,9 +29,9 @@ func (paxos) kinds() []string {
 	return []string{"Prepare", "Prepared", "Accept", "Accepted", "Decided"}
 }
 
-// A ballot is (round, server) as one number that is ordered alike. A proposal
-// is 1 + the number of the client whose write it is, 0 if there is none. A vote
-// is the ballot and proposal that were accepted, 0 if nothing was.
+// A ballot is (round, server), packed into one number with the same ordering. A proposal is
+// 1 + the number of the client whose write it is, 0 if there is none. A vote is the ballot
+// and proposal that were accepted, 0 if nothing was.
 const (
 	roundBits    = 8
 	ballotBits   = roundBits + actorBits

@@ -2,8 +2,8 @@ package reference
 
 import "quorumlab/checker/explore"
 
-// specification is what models have in common whose words mean the same in every run:
-// they intern nothing. All begin with zeros, and tell whose each of their steps is.
+// specification is the common part of models whose words mean the same in every run: they
+// intern nothing. All start from zeros and name the actor of each step.
 type specification struct {
 	width int
 	kinds []string
@@ -27,8 +27,7 @@ func (s *specification) Initial(b *explore.Batch) {
 // Attributes implements explore.Attributed.
 func (s *specification) Attributes() bool { return true }
 
-// Aside implements explore.Divided: what can touch an actor can be told from the
-// whole state.
+// Aside implements explore.Divided: the full state shows what can touch an actor.
 func (s *specification) Aside([]uint32, int) {}
 
 // decisionProperties are those of models in which transactions commit.
@@ -40,8 +39,8 @@ func decisionProperties() []explore.Property {
 	}
 }
 
-// decisionHits tells which of them a state hits in which so many resource managers are in
-// each state.
+// decisionHits returns the ones a state hits, given the number of resource managers in each
+// state.
 func decisionHits(of [4]int) uint64 {
 	var hits uint64
 	if of[committed] > 0 && of[aborted] > 0 {

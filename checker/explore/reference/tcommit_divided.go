@@ -33,9 +33,9 @@ func (m *TCommit) Pending(state []uint32, actor int, b *explore.Batch) bool {
 	return true
 }
 
-// Meanwhile implements explore.Divided. Nothing needs to be followed: while one is
-// working, nobody can commit; one that has prepared is touched if the last other
-// prepares, or if another commits or aborts, as long as nobody has.
+// Meanwhile implements explore.Divided. Nothing needs to be followed: while one is working,
+// nobody can commit; a prepared one is touched if the last of the others prepares, or if
+// another commits or aborts when none has yet.
 func (m *TCommit) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
 	of := countManagers(state, m.managers)
 	return managerState(state, actor) == prepared && of[committed] == 0 && of[aborted] == 0

@@ -18,18 +18,17 @@ const (
 
 var managerStates = [...]string{working: "working", prepared: "prepared", committed: "committed", aborted: "aborted"}
 
-// The states of the transaction manager, which is a resource manager's without
-// working and prepared; 0 is init.
+// The states of the transaction manager: those of a resource manager, without working and
+// prepared; 0 is init.
 var coordinatorStates = [...]string{"init", "committed", "aborted"}
 
 // TwoPhase is the TLA+ specification TwoPhase of the transaction_commit
 // examples (Gray and Lamport, "Consensus on Transaction Commit", 2006): resource
 // managers, a transaction manager, and a set of messages that never shrinks.
 //
-// A state is two words. The first has two bits a resource manager, its state,
-// and the set of those whose Prepared is sent; the second has the transaction
-// manager's set of those prepared, its own state, and the messages Commit and
-// Abort.
+// A state is two words. The first has two state bits per resource manager, and the set of
+// those that have sent Prepared; the second has the transaction manager's set of prepared
+// ones, its own state, and the messages Commit and Abort.
 type TwoPhase struct {
 	specification
 	managers int
@@ -134,8 +133,8 @@ func (m *TwoPhase) expandManager(state []uint32, i int, b *explore.Batch) {
 	}
 }
 
-// Canonical implements explore.Symmetric: resource managers can be
-// interchanged. What belongs to one is four bits; they are sorted.
+// Canonical implements explore.Symmetric: resource managers are interchangeable. Each has
+// four bits; these groups are sorted.
 func (m *TwoPhase) Canonical(state []uint32) {
 	var of [managersMax]uint32
 	for i := range m.managers {

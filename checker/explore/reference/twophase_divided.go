@@ -2,10 +2,9 @@ package reference
 
 import "quorumlab/checker/explore"
 
-// Steps are made by the resource managers and, last, by the transaction manager
-// (explore.Divided). Those of different ones depend on each other only by what is
-// sent: Prepared lets the transaction manager make a step, Commit and Abort the
-// resource managers.
+// The actors are the resource managers and, last, the transaction manager
+// (explore.Divided). Their steps depend on each other only through messages: Prepared
+// enables the transaction manager, Commit and Abort enable the resource managers.
 
 // Actors implements explore.Divided.
 func (m *TwoPhase) Actors() int { return m.managers + 1 }
@@ -25,8 +24,8 @@ func (m *TwoPhase) owned(b *explore.Batch, kind, argument int) {
 	}
 }
 
-// Pending implements explore.Divided. Who has nothing left but to be told again is
-// not to be followed by itself.
+// Pending implements explore.Divided. An actor that can only receive a message again must
+// not be explored on its own.
 func (m *TwoPhase) Pending(state []uint32, actor int, b *explore.Batch) bool {
 	before := b.Len()
 	if actor == m.managers {

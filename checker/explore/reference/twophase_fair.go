@@ -2,10 +2,9 @@ package reference
 
 import "quorumlab/checker/explore"
 
-// fairTwoPhase is TwoPhase with the question whether all come to a decision at
-// last. The published specification asks nothing of the kind: it allows to stop
-// anywhere. Here every action that stays possible is taken some time, for each
-// resource manager by itself.
+// fairTwoPhase is TwoPhase plus the property that all eventually decide. The published
+// specification has no such property: it allows stopping anywhere. Here every action that
+// stays enabled is eventually taken, separately for each resource manager.
 type fairTwoPhase struct {
 	*TwoPhase
 	fair bool

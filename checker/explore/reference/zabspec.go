@@ -7,17 +7,16 @@ import (
 )
 
 // ZabSpec is the TLA+ specification of Zab in the ZooKeeper repository
-// (zookeeper-specifications/protocol-spec/Zab.tla), the protocol as the paper of
-// 2011 has it, with an oracle in place of the election. All its variables are
-// part of the state, the recorder with the last action too.
+// (zookeeper-specifications/protocol-spec/Zab.tla): the protocol of the 2011 paper, with an
+// oracle in place of the election. All its variables are part of the state, including the
+// recorder of the last action.
 //
 // Its authors have a second edition, high-level-spec/Zab.tla in the repository
-// Disalg-ICS-NJU/zookeeper-tla-spec, which begins when a first transaction is
-// committed everywhere, and in which restarts are bounded by their own number
-// alone.
+// Disalg-ICS-NJU/zookeeper-tla-spec, which starts with a first transaction committed
+// everywhere, and in which restarts are limited only by their own bound.
 //
-// A state has a word a server, one an ordered pair of servers for what is under
-// way, and one for the rest; each names an interned content.
+// A state has one word per server, one per ordered pair of servers for messages in flight,
+// and one for the rest; each names an interned content.
 type ZabSpec struct {
 	zbTables
 	n                                           int
@@ -142,7 +141,7 @@ func (m *ZabSpec) decode(words []uint32, s *zbState) {
 	s.zbGlobal = m.globals.At(words[m.n*m.n])
 }
 
-// encode writes a state. What is as in the state before keeps its word.
+// encode writes a state. Unchanged parts keep their words.
 func (m *ZabSpec) encode(s, before *zbState, beforeWords, words []uint32) {
 	copy(words, beforeWords)
 	for i := range m.n {
@@ -174,7 +173,7 @@ func (x *zbExpander) Initial(b *explore.Batch) {
 	b.Done(0)
 }
 
-// settle has all servers begin with a transaction that is committed.
+// settle starts all servers with one committed transaction.
 func (x *zbExpander) settle(s *zbState) {
 	first := zxid{0, 1}
 	history := x.history([]txn{{zxid: first, acks: 1<<x.n - 1}})
@@ -227,8 +226,8 @@ func (x *zbExpander) begin() *zbState {
 	return &x.next
 }
 
-// step ends the successor as one of an action of server i, and of j unless it
-// is negative: the recorder takes it down.
+// step completes the successor for an action of server i, and of j unless it is negative;
+// the recorder logs the action.
 func (x *zbExpander) step(action, i, j int) {
 	s := &x.next
 	switch action {
@@ -259,7 +258,7 @@ func (x *zbExpander) step(action, i, j int) {
 
 func (m *ZabSpec) quorum(set uint8) bool { return 2*bits.OnesCount8(set) > m.n }
 
-// sids returns the servers of a set of what was received.
+// sids returns the servers in a set of received messages.
 func sids(set *[zbServersMax]zbReceived) uint8 {
 	var mask uint8
 	for sid, r := range set {

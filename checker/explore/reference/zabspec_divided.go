@@ -2,9 +2,9 @@ package reference
 
 import "quorumlab/checker/explore"
 
-// The recorder of the specification takes down which action was the last, and of whom.
-// So two steps in either order never lead to one state: every step depends on every
-// other, and partial-order reduction (explore.Divided) leaves nothing out.
+// The specification's recorder logs the last action and its actor. So the two orders of two
+// steps never lead to the same state: every step depends on every other, and partial-order
+// reduction (explore.Divided) omits nothing.
 
 // Inseparable implements explore.Inseparable.
 func (m *ZabSpec) Inseparable() string {
@@ -14,7 +14,7 @@ func (m *ZabSpec) Inseparable() string {
 // Actors implements explore.Divided: the servers.
 func (m *ZabSpec) Actors() int { return m.n }
 
-// Pending implements explore.Divided: nothing may be done ahead of what others do.
+// Pending implements explore.Divided: no step may be taken ahead of other actors' steps.
 func (m *ZabSpec) Pending([]uint32, int, *explore.Batch) bool { return false }
 
 // Aside implements explore.Divided.

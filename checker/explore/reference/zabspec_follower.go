@@ -2,8 +2,8 @@ package reference
 
 import "slices"
 
-// onNEWEPOCH has a follower accept an epoch and tell its history, or go back to
-// the election if it has accepted a later one.
+// onNEWEPOCH has a follower accept an epoch and report its history, or go back to the
+// election if it has accepted a later epoch.
 func (x *zbExpander) onNEWEPOCH(i, j int, m zbMessage) {
 	s := x.begin()
 	follower := &s.servers[i]

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// onCEPOCH has a leader choose a new epoch when a quorum has told its own.
+// onCEPOCH has a leader choose a new epoch once a quorum has reported theirs.
 func (x *zbExpander) onCEPOCH(i, j int, m zbMessage) {
 	if x.epochMax > 0 && x.now.epoch >= x.epochMax {
 		return
@@ -35,15 +35,15 @@ func (x *zbExpander) onCEPOCH(i, j int, m zbMessage) {
 	x.step(zbLeaderCEPOCH, i, j)
 }
 
-// expectPhase takes down that a server is not in the phase it should be in.
+// expectPhase records that a server is not in the expected phase.
 func (x *zbExpander) expectPhase(i int, phase uint8) {
 	if x.now.servers[i].phase != phase {
 		x.next.violated |= zbStateInconsistent
 	}
 }
 
-// onACKEPOCH has a leader choose the history of its epoch when a quorum has
-// told its own, and send it.
+// onACKEPOCH has a leader choose and send the history of its epoch once a quorum has
+// reported theirs.
 func (x *zbExpander) onACKEPOCH(i, j int, m zbMessage) {
 	s := x.begin()
 	leader := &s.servers[i]
@@ -72,7 +72,7 @@ func (x *zbExpander) onACKEPOCH(i, j int, m zbMessage) {
 	x.step(zbLeaderACKEPOCH, i, j)
 }
 
-// mostRecent returns the history of those told that is the most recent one.
+// mostRecent returns the most recent of the reported histories.
 func (x *zbExpander) mostRecent(i int) uint32 {
 	best := -1
 	acke := &x.next.servers[i].acke
@@ -186,8 +186,8 @@ func (x *zbExpander) broadcast(i int) {
 	x.step(zbLeaderPROPOSE, i, -1)
 }
 
-// indexOf returns where a zxid stands in a history, from 1: 0 for that of
-// nothing, the length plus 1 if it is not there, -1 if it is there twice.
+// indexOf returns the position of a zxid in a history, from 1: 0 for the null zxid, the
+// length plus 1 if it is absent, -1 if it occurs twice.
 func (m *ZabSpec) indexOf(history uint32, z zxid) int {
 	if z == (zxid{}) {
 		return 0
@@ -258,7 +258,7 @@ func (x *zbExpander) onACK(i, j int, m zbMessage) {
 	x.step(zbLeaderACK, i, j)
 }
 
-// truths counts what is true: TLC generates a successor for each disjunct.
+// truths counts the true facts: TLC generates a successor for each disjunct.
 func truths(facts ...bool) int {
 	n := 0
 	for _, fact := range facts {

@@ -28,7 +28,7 @@ func (x *zbExpander) reply(i, j int, m zbMessage) {
 	x.send(i, j, m)
 }
 
-// sendAll sends a message from i to all of a set that are its learners.
+// sendAll sends a message from i to those of its learners that are in a set.
 func (x *zbExpander) sendAll(i int, to uint8, m zbMessage) {
 	to &= x.now.servers[i].learners
 	for j := range x.n {
@@ -199,8 +199,8 @@ func (x *zbExpander) receive(i, j int) {
 	}
 }
 
-// expects tells whether server i can have such a message from j: a leader what a learner of
-// its sends, a follower what its leader does.
+// expects reports whether server i can get such a message from j: a leader expects its
+// learners' messages, a follower its leader's.
 func (x *zbExpander) expects(i, j int, kind uint8) bool {
 	server := &x.now.servers[i]
 	switch kind {
@@ -210,7 +210,7 @@ func (x *zbExpander) expects(i, j int, kind uint8) bool {
 	return server.state == zbFollowing && int(server.leader) == 1+j
 }
 
-// filter throws away what should not be under way to a server.
+// filter discards messages that should not be in flight to a server.
 func (x *zbExpander) filter(i int) {
 	for j := range x.n {
 		if m, ok := x.head(i, j); ok && !x.expects(i, j, m.kind) {

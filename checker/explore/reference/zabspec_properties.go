@@ -7,9 +7,9 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// Properties implements explore.Model: those of the specification. Its local
-// primary order says that some two transactions of a primary are in order,
-// which is nearly always true; ours says it of all.
+// Properties implements explore.Model: those of the specification. Its local primary order
+// says that some two transactions of a primary are in order, which is nearly always true;
+// ours requires it of all pairs.
 func (m *ZabSpec) Properties() []explore.Property {
 	return []explore.Property{
 		{Name: "should not be triggered", Sentence: "No server meets what it takes for impossible."},
@@ -74,8 +74,7 @@ func (v *zbView) impossible() bool {
 // committed returns what a server has committed.
 func (v *zbView) committed(i int) []txn { return v.histories[i][:v.servers[i].committedIndex] }
 
-// place returns where a transaction stands in what a server has committed, -1
-// if nowhere.
+// place returns a transaction's position among those a server has committed, -1 if absent.
 func (v *zbView) place(i int, t txn) int { return slices.IndexFunc(v.committed(i), t.equal) }
 
 func (v *zbView) someCommitted(settled uint8) bool {

@@ -65,7 +65,7 @@ const (
 	zbCOMMIT
 )
 
-// zbReceived is what a leader knows of a server by a message of it.
+// zbReceived is what a leader knows about a server from its message.
 type zbReceived struct {
 	in, connected bool
 	epoch         uint8
@@ -87,7 +87,7 @@ type zbServer struct {
 	leader            uint8 // connectInfo: 1 + the server, 0 if none
 }
 
-// zbGlobal is all variables that are no server's and under way nowhere.
+// zbGlobal holds all variables that belong to no server or channel.
 type zbGlobal struct {
 	oracle      uint8 // 1 + the server, 0 if none
 	proposals   uint32
@@ -115,7 +115,7 @@ type zbState struct {
 	zbGlobal
 }
 
-// zbTables has what the states of a ZabSpec are made of.
+// zbTables holds the components of ZabSpec states.
 type zbTables struct {
 	histories explore.Interner[string, []txn]
 	channels  explore.Interner[string, []zbMessage]
@@ -129,7 +129,7 @@ func (t *zbTables) bytes() uint64 {
 		t.servers.Bytes() + t.globals.Bytes()
 }
 
-// number gives a number to items that are all bytes, without gaps: these are the key.
+// number interns items that are plain bytes without padding; the bytes are the key.
 func number[T txn | zbProposal | envelope](n *explore.Interner[string, []T], items []T) uint32 {
 	data := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(items))), len(items)*int(unsafe.Sizeof(*new(T))))
 	return explore.NumberBytes(n, data, len(data), func() []T { return slices.Clone(items) })

@@ -6,9 +6,8 @@ import (
 	"quorumlab/checker/explore"
 )
 
-// Canonical implements explore.Symmetric: the specification's servers can be
-// interchanged, for nothing in it orders them. Of all permutations the one is
-// taken whose words are the least.
+// Canonical implements explore.Symmetric: the servers are interchangeable, because nothing
+// in the specification orders them. It takes the permutation with the smallest words.
 func (x *zbExpander) Canonical(words []uint32) {
 	var bestRoom, nowRoom [zbServersMax*zbServersMax + 1]uint32
 	best, now := bestRoom[:len(words)], nowRoom[:len(words)]
@@ -54,7 +53,7 @@ func (m *ZabSpec) permuteName(k int, name uint8) uint8 {
 	return uint8(1 + m.permutations[k][name-1])
 }
 
-// renamed returns what a content becomes under a permutation, which is remembered.
+// renamed returns what a content becomes under a permutation; results are cached.
 func renamed(known *explore.Memo, k int, id uint32, rename func() uint32) uint32 {
 	if after, ok := known.Get(id, uint32(k)); ok {
 		return after

@@ -20,7 +20,7 @@ var (
 
 func (z zxid) String() string { return fmt.Sprintf("%d.%d", z.epoch, z.counter) }
 
-// tellHistory tells a history, and who acknowledged what.
+// tellHistory describes a history and who acknowledged what.
 func (m *ZabSpec) tellHistory(id uint32) string {
 	var told []string
 	for _, t := range m.histories.At(id) {

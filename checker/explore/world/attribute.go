@@ -6,15 +6,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// Attributes implements explore.Attributed. Where a hint that is under way comes first,
-// all steps depend on all.
+// Attributes implements explore.Attributed. If hints in flight go first, all steps depend
+// on each other.
 func (x *expander) Attributes() bool { return !x.config.Limits.PromptHints }
 
-// attribute says whose the step is that leads to the successor, and whom it
-// touches: deliveries, completed forces and requests are their node's, what
-// clients begin and end is theirs. All other steps depend on all: faults, timers
-// and restarts, what is sent to a node that is down, and what of a client is done
-// at a node at once.
+// attribute sets the actor of the step that leads to the successor, and the actors it
+// touches: deliveries, completed forces and requests belong to their node, invocations and
+// returns to their client. All other steps depend on every step: faults, timers and
+// restarts, sends to a node that is down, and client steps that act on a node at once.
 func (x *expander) attribute(kind, a, b int) {
 	if !x.batch.Attributing() {
 		return
@@ -43,13 +42,12 @@ func (x *expander) attribute(kind, a, b int) {
 	}
 }
 
-// touches compares the successor with the state. own: the step is made at no node
-// but the actor.
+// touches compares the successor with the state. own: the step involves no node other than
+// the actor.
 //
-// What nodes send goes behind what is under way, so that it does not matter to the
-// steps of the sender's peer whether it has been sent; to the peer it is something
-// new. A reply goes to a client that waits at this very node, so that no other
-// node's reply is in its way.
+// New messages queue behind those in flight, so the steps of the sender's peer do not
+// depend on whether they have been sent; for the peer they are something new. A reply goes
+// to a client that waits at this very node, so no other node's reply is in its way.
 func (x *expander) touches(actor int) (touched uint32, own bool) {
 	now, next := x.now, x.next.words
 	for i := range x.nodes {
@@ -86,8 +84,8 @@ func (x *expander) touches(actor int) (touched uint32, own bool) {
 	return touched, true
 }
 
-// sameTowards reports whether two pairs are the same to a node but for what is
-// under way from it to the peer.
+// sameTowards reports whether two pairs look the same to a node, ignoring its messages in
+// flight to the peer.
 func (x *expander) sameTowards(a, b uint32, node, peer protocols.NodeID) bool {
 	was, is := x.pairOf(a), x.pairOf(b)
 	if was.established != is.established {

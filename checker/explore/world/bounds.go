@@ -8,7 +8,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// Bounds says in words what of the world's runs is explored, a bound a line.
+// Bounds describes which of the world's runs are explored, one bound per line.
 func (m *Model) Bounds() []string {
 	b, l := &m.config.Budgets, &m.config.Limits
 	streams := m.config.Protocol.Links == protocols.Stream

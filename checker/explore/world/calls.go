@@ -11,13 +11,13 @@ import (
 // Call is what a client asks in a run, and what becomes of it.
 type Call struct {
 	Client, Text string
-	// Outcome is "" if the run has none; Failed and Unknown tell those that are not ok.
+	// Outcome is "" if the run has none; Failed and Unknown mark outcomes that are not ok.
 	Outcome         string
 	Failed, Unknown bool
 	// Invoked and Returned are steps of the run, from 1; 0 is before the first, and
 	// Returned is -1 if there is no outcome.
 	Invoked, Returned int
-	// Point is by which step it may have taken effect, -1 if none is known.
+	// Point is the step by which it may have taken effect, -1 if unknown.
 	Point int
 	// Offends: with its answer the history stops being linearizable.
 	Offends bool
@@ -26,7 +26,7 @@ type Call struct {
 // callsSteps bounds the search for the points.
 const callsSteps = 200_000
 
-// Calls returns what the clients ask in a run, in the order in which they do.
+// Calls returns the clients' calls in a run, in order of invocation.
 func (m *Model) Calls(path *explore.Path) []Call {
 	last := path.States[len(path.States)-1]
 	entries := m.histories.At(last[len(last)-3]).entries
@@ -55,7 +55,7 @@ func (m *Model) Calls(path *explore.Path) []Call {
 	return calls
 }
 
-// stepsOf returns by which steps of a run the entries of its last history came.
+// stepsOf returns the steps of a run that produced the entries of its last history.
 func (m *Model) stepsOf(path *explore.Path, entries []entry) []int {
 	type kind struct {
 		client  uint8

@@ -12,7 +12,7 @@ import (
 	"quorumlab/sim"
 )
 
-// content is all of a node that is part of the state.
+// content is everything about a node that is part of the state.
 type content struct {
 	ID     protocols.NodeID
 	Up     bool
@@ -21,11 +21,11 @@ type content struct {
 	Timers []protocols.Timer // that are set, in order
 	Waits  []uint32          // the ticks until each of them runs out, with Turns only
 	Shadow Shadow            // nil when down, if there is none, or if it has parted
-	// Ticks is how much time has passed, and Lags in how many of them the node's clock
+	// Ticks counts the ticks that have passed, and Lags those in which the node's clock
 	// lagged (passage.go).
 	Ticks, Lags uint32
-	// Copy is of what the disk held before the last force: the number of an interned disk
-	// from 1, 0 if none can take the disk's place any more.
+	// Copy is the disk as it was before the last force: the number of an interned disk,
+	// from 1, or 0 if no copy can replace the disk any more.
 	Copy uint32
 }
 
@@ -38,8 +38,8 @@ type act struct {
 	client  protocols.ClientID
 	request uint64
 	members uint8 // of a request of the operator: those it wants
-	// keep is how many unforced writes a crash keeps, unsaved added if it loses the snapshot
-	// that is being written; of restart see kept, emptied and copied.
+	// keep is how many unforced writes a crash keeps, plus unsaved if it loses the snapshot
+	// being written; for a restart see kept, emptied and copied.
 	keep int
 	// atomic: the disk completes at once what the node gives it.
 	atomic bool
@@ -58,15 +58,15 @@ const (
 	tick // of the node's clock
 )
 
-// outcome is what an act does to a node. Steps mostly wait for memory, so the frequent
-// ones find all of it in one line of the processor's cache, two to a line.
+// outcome is the effect of an act on a node. Steps mostly wait for memory, so all that
+// frequent steps need is in one cache line, two outcomes per line.
 type outcome struct {
 	cell uint32
 	// notes is an interned observation of what the node noted, 0 if nothing.
 	notes uint32
-	// sends are the first messages that it sent, 0 behind the last.
+	// sends are the first messages that it sent, padded with 0.
 	sends [4]send
-	// rare is nil if there is nothing of it, as mostly.
+	// rare is nil if empty, as it usually is.
 	*rare
 }
 
@@ -74,11 +74,11 @@ type outcome struct {
 type rare struct {
 	sends   []send // behind the first
 	replies []reply
-	// broken says what the node did that it may never do, "" if nothing.
+	// broken describes the node's forbidden action, "" if none.
 	broken string
 	hits   uint64 // the properties that this breaks
 	leads  bool   // the node is established as a leader
-	// commits: the node tells that a transaction is committed.
+	// commits: the node reports a transaction as committed.
 	commits bool
 	// timers are the classes of timers that ran out, were set or cancelled (liveness.go).
 	timers uint64
@@ -90,7 +90,7 @@ func (r *rare) empty() bool {
 	return len(r.sends) == 0 && len(r.replies) == 0 && r.broken == "" && r.hits == 0 && !r.leads && !r.commits && r.timers == 0
 }
 
-// send is a message on its way out: to whom above its number.
+// send is an outgoing message: the receiver above its number.
 type send uint32
 
 func (m *Model) send(e protocols.Send) send {
@@ -101,7 +101,7 @@ func (s send) to() protocols.NodeID { return protocols.NodeID(s >> detailBits) }
 
 func (s send) message() uint32 { return uint32(s) & (1<<detailBits - 1) }
 
-// send returns the i'th message that it sent, 0 if there were not so many.
+// send returns the i'th message that it sent, or 0 if it sent fewer.
 func (o *outcome) send(i int) send {
 	switch {
 	case i < len(o.sends):
@@ -129,8 +129,8 @@ type reply struct {
 	result  uint32 // interned, of protocols.Reply
 }
 
-// The word of a cell has its number, and below that what is asked of it most often:
-// looking at the cell itself would cost about as much as all else in a step.
+// A cell's word holds its number and, below that, its most often queried facts: reading the
+// cell itself would cost about as much as the rest of a step.
 const (
 	cellUp uint32 = 1 << iota
 	cellSyncing
@@ -151,7 +151,7 @@ func (m *Model) cellWord(c *content) uint32 {
 
 func (m *Model) cellOf(word uint32) *content { return m.cells.At(word >> cellBits) }
 
-// numbered returns a word with a number above so many bits.
+// numbered returns a word with a number above the given low bits.
 func numbered(number uint32, bits int) uint32 {
 	if number >= 1<<(32-bits) {
 		panic("world: too many contents for a word")
@@ -159,7 +159,7 @@ func numbered(number uint32, bits int) uint32 {
 	return number << bits
 }
 
-// react returns what an act does to a node: from memory, or by the node's own
+// react returns the effect of an act on a node, from the cache or by calling the node's
 // Step.
 func (m *Model) react(cell uint32, a act) *outcome {
 	what := m.key(a)
@@ -197,10 +197,10 @@ func (m *Model) key(a act) uint32 {
 	return key
 }
 
-// detailBits is what a key has for the detail, beside the kind and a node.
+// detailBits is a key's width for the detail, besides the kind and a node.
 const detailBits = 24
 
-// checked returns a detail, which fits.
+// checked returns a detail if it fits.
 func checked(detail uint32) uint32 {
 	if detail >= 1<<detailBits {
 		panic("world: too many messages for a key")
@@ -292,8 +292,8 @@ func (m *Model) replaceDisk(c *content, how int) {
 	}
 }
 
-// step has the node handle the event, and carries out what is the node's own of
-// the effects. It returns the notes with those of the step.
+// step has the node handle the event, and carries out the effects local to the node. It
+// returns the notes with the step's notes added.
 func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []protocols.Note) []protocols.Note {
 	var effects protocols.Effects
 	failure := handle(c.Node, m.clock(c), event, &effects)
@@ -389,15 +389,15 @@ func (m *Model) result(e protocols.Reply) uint32 {
 	return canonically(m, &m.results, e, func() protocols.Reply { return e })
 }
 
-// rooms are where canonically has its bytes made. Most of them it only looks up.
+// rooms holds the buffers in which canonically builds its bytes. Most are only looked up.
 var rooms = gosync.Pool{New: func() any { return new([]byte) }}
 
-// unfolded is how many times as much memory as its canonical bytes a value takes: it has
-// room for what is not there, and pointers.
+// unfolded is the ratio of a value's memory size to its canonical bytes: the value has room
+// for absent parts, and pointers.
 const unfolded = 5
 
-// canonically interns what is equal if its canonical bytes are; keep returns what is kept
-// of it.
+// canonically interns a value, identified by its canonical bytes; keep returns the data
+// stored for it.
 func canonically[T any](m *Model, n *explore.Interner[string, T], value any, keep func() T) uint32 {
 	room := rooms.Get().(*[]byte)
 	defer rooms.Put(room)

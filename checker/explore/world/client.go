@@ -30,7 +30,7 @@ type clientState struct {
 // lateRequest is one of them; node 0 if there is none.
 type lateRequest struct{ node, request uint8 }
 
-// expirationsMax bounds how often a client waits no longer.
+// expirationsMax bounds how often a client times out.
 const expirationsMax = 4
 
 type phase uint8
@@ -72,8 +72,8 @@ func (m *Model) arriveRequest(s *situation, client int) {
 	}))
 }
 
-// uses tells whether the node that a client has asked uses the others: what it says is done it had
-// them do, by requests of its own.
+// uses reports whether the node that a client asked is itself a client of the others: it
+// gets the work it acknowledges done by sending them requests.
 func (m *Model) uses(client int, attempt uint8) bool {
 	contacts := m.config.Clients[client].Contacts
 	asked := contacts[int(attempt-1)%len(contacts)]
@@ -99,8 +99,8 @@ func (m *Model) arriveAnswer(s *situation, client int) {
 	m.retry(s, client, c)
 }
 
-// expire ends the client's patience with the node that it asked. A request that
-// is still on its way stays so.
+// expire times out the client's request to a node. A request that is still in flight stays
+// in flight.
 func (m *Model) expire(s *situation, client int) {
 	c := m.clients.At(s.client(client))
 	c.unknown = true
@@ -114,8 +114,8 @@ func (m *Model) expire(s *situation, client int) {
 	m.retry(s, client, c)
 }
 
-// arriveLate has a request arrive that its client has given up. Nobody waits for
-// an answer; a node that is down never sees it.
+// arriveLate delivers a request that its client has abandoned. Nobody waits for an answer;
+// a node that is down never sees it.
 func (m *Model) arriveLate(s *situation, client, at int) {
 	c := m.clients.At(s.client(client))
 	late := c.late[at]

@@ -8,9 +8,9 @@ import (
 	"quorumlab/sim"
 )
 
-// With Turns the clocks of all nodes tick in turn, and what timers are set to counts,
-// in ticks. Of the range within which a timer may run out each node has a part of its
-// own, so that nodes are not at one.
+// With Turns the nodes' clocks tick in turn, and timer durations count, in ticks. Each node
+// gets its own part of the range in which a timer may fire, so that nodes do not act in
+// unison.
 
 // setTimer sets a timer of a node.
 func (m *Model) setTimer(c *content, e *protocols.SetTimer) {
@@ -38,7 +38,7 @@ func (c *content) drop(timer protocols.Timer) {
 	}
 }
 
-// due returns the timers that the next tick lets run out.
+// due returns the timers that fire on the next tick.
 func (c *content) due() (due []protocols.Timer) {
 	for i, timer := range c.Timers {
 		if c.Waits[i] == 1 {
@@ -66,11 +66,11 @@ func (m *Model) tick(c *content, o *outcome) (notes []protocols.Note) {
 	return notes
 }
 
-// patience is for how many ticks of the clock of each node a client waits.
+// patience is how many ticks of each node's clock a client waits.
 const patience = 10
 
-// expandWeary adds that clients wait no longer that have done so for long enough, and
-// reports whether there are any.
+// expandWeary adds the timeouts of clients that have waited long enough, and reports
+// whether there are any.
 func (x *expander) expandWeary() (any bool) {
 	for client := range x.config.Clients {
 		c := x.clients.At(x.now[x.clientAt(client)])
@@ -83,8 +83,8 @@ func (x *expander) expandWeary() (any bool) {
 	return any
 }
 
-// expandTurn adds that the clock of a node ticks: of the next one that has timers. It
-// reports whether there is one.
+// expandTurn adds a clock tick of the next node that has timers. It reports whether there
+// is one.
 func (x *expander) expandTurn() bool {
 	first := max(1, used(x.now[len(x.now)-1], usedIdle)) // the field holds whose turn it is
 	for i := range x.nodes {
@@ -110,8 +110,8 @@ func (x *expander) expandTurn() bool {
 	return false
 }
 
-// takeTurn has do let those timers of a node run out that its next tick lets, and that
-// stay set as they are until then.
+// takeTurn calls do to fire those timers of a node that are due on its next tick and stay
+// unchanged until then.
 func (m *Model) takeTurn(w *sim.World, node protocols.NodeID, before []uint32, do func(sim.Choice, *sim.Fault)) {
 	var due []uint64
 	for _, timer := range m.cellOf(before[node-1]).due() {

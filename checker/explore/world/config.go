@@ -16,22 +16,22 @@ type Config struct {
 	Tick       time.Duration
 	// Names are those of the nodes; node i+1 has Names[i].
 	Names []string
-	// Members are those who vote at the start, nil for all.
+	// Members are the initial voters, nil for all.
 	Members []protocols.NodeID
 	Machine func() protocols.StateMachine
 	// Wrap, if not nil, wraps every node (a mutant).
 	Wrap func(protocols.Node) protocols.Node
-	// Shadow, if not nil, makes what follows a node that boots.
+	// Shadow, if not nil, creates the shadow of a booting node.
 	Shadow func(protocols.NodeID) Shadow
 	// Codec knows the types of the protocol, the machine, the shadows and those of Types.
 	Codec   *state.Codec
 	Clients []Client
 	Budgets Budgets
 	Limits  Limits
-	// Seen is what is asked of what the clients saw; nil: nothing.
+	// Seen holds the checks on client histories; nil means none.
 	Seen *Seen
-	// AtLast asks what comes at last (liveness.go), of runs that have no end.
-	// Turns: what timers are set to counts then, and the nodes' clocks tick in turn.
+	// AtLast checks liveness (liveness.go) on infinite runs. Turns: timer durations then
+	// count, and the nodes' clocks tick in turn.
 	AtLast, Turns bool
 	// Skew is how wrong the rate of a clock may be, in parts per million (passage.go).
 	Skew int64
@@ -39,7 +39,7 @@ type Config struct {
 
 // Seen judges what the clients saw.
 type Seen struct {
-	// Initial is what keys had before anything began.
+	// Initial holds the keys' initial values.
 	Initial map[string]linear.Value
 	// Record fills in what an operation asks and, if it has a result, what it answered.
 	Record func(op *linear.Operation, command protocols.Command, result protocols.Result)
@@ -48,22 +48,22 @@ type Seen struct {
 	Judge      func(linear.History) []SeenVerdict
 }
 
-// SeenVerdict is what a history says of a property: how it breaks it, "" if it does not, and
-// whether it could have.
+// SeenVerdict is a history's verdict on a property: how it violates it ("" if it does not),
+// and whether it could have.
 type SeenVerdict struct {
 	Broken string
 	Tested bool
 }
 
-// Client is a client session: it asks the commands one after the other, each at
-// its contacts in turn until one does not refuse.
+// Client is a client session: it issues the commands one after the other, trying its
+// contacts in turn until one does not refuse.
 type Client struct {
 	Name     string
 	Contacts []protocols.NodeID
 	Commands []protocols.Command
 }
 
-// Budgets bound how often what may happen at any time happens in a run.
+// Budgets bound how often the events that are possible at any time occur in a run.
 type Budgets struct {
 	// Timers counts the timers that run out at any time, Idle those that run out
 	// when nothing else can happen but a fault or a restart.
@@ -78,12 +78,11 @@ type Budgets struct {
 	Cuts int
 	// Ticks counts the ticks of time that pass on the nodes' clocks.
 	Ticks int
-	// Changes counts how often an operator asks for other members (operator.go).
+	// Changes counts an operator's requests to change the membership (operator.go).
 	Changes int
 }
 
-// Limits leave out runs: some because they show nothing that others do not, some
-// to bound what is explored.
+// Limits omit runs: some because they show nothing new, some to bound the exploration.
 type Limits struct {
 	// Before is what happens before exploration begins, in order (start.go); nil: it
 	// begins with every order of booting.
@@ -93,24 +92,24 @@ type Limits struct {
 	PromptDisks bool
 	// PromptCalls: no time passes between a client and the node that it asks.
 	PromptCalls bool
-	// PromptHints: what is protocols.Advisory arrives before anything else happens
-	// but a fault, a restart or a timer; of several, in one order. That is a bound.
-	// With AllHints so does every message: what is left to explore is when timers fire and faults strike.
+	// PromptHints: protocols.Advisory messages arrive before anything else happens except a fault,
+	// a restart or a timer; several arrive in one fixed order. This is a bound. AllHints does the
+	// same for every message, leaving only the timing of timers and faults to explore.
 	PromptHints, AllHints bool
 	// Fires, unless empty, are the names of the timers that run out; the others do not.
 	// That is a bound.
 	Fires []string
-	// Power: a crash may take the machine with it, and what it has not sent yet (power.go).
+	// Power: a crash may take down the machine, losing its unsent messages (power.go).
 	Power bool
 	// Deathly: a node that crashed stays down.
 	Deathly bool
-	// Effectless datagrams, those that would change nothing and answer nothing,
-	// are not delivered, as long as that is so.
+	// Effectless datagrams are not delivered as long as they would change nothing and cause
+	// no reply.
 	Effectless bool
 }
 
-// BudgetMax is the most that a budget can be, TicksMax that of Ticks and
-// ExpirationsMax that of Expirations.
+// BudgetMax is the maximum of a budget, TicksMax that of Ticks and ExpirationsMax that of
+// Expirations.
 const (
 	BudgetMax      = 15
 	TicksMax       = ticksMax

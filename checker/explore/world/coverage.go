@@ -19,8 +19,8 @@ type covered struct {
 	types map[string]bool // that were sent, written or received
 }
 
-// branch is named in two parts, which are put together only to be told: to do so at
-// each step took as long as the step.
+// branch has a two-part name, joined only for display: joining it at each step took as long
+// as the step.
 type branch struct{ of, does, name string }
 
 func (b branch) String() string {
@@ -50,8 +50,8 @@ type handled struct {
 	effects protocols.Effects
 }
 
-// cover takes down the steps of an outcome that is kept. Two workers may compute the same
-// at once, and one of them does so for nothing, which must not count.
+// cover records the steps of an outcome that is kept. Two workers may compute the same
+// outcome at once, and the redundant one must not count.
 func (m *Model) cover(o *outcome) {
 	if o.rare == nil {
 		return
@@ -64,7 +64,7 @@ func (m *Model) cover(o *outcome) {
 	}
 }
 
-// step takes down a step: its event and what the node did.
+// step records a step: its event and what the node did.
 func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effects) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
@@ -109,7 +109,7 @@ func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effect
 	}
 }
 
-// wrote takes down the record of a write, if it has one.
+// wrote logs the record of a write, if it has one.
 func (c *covered) wrote(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
@@ -121,7 +121,7 @@ func (c *covered) wrote(write protocols.Write) {
 	}
 }
 
-// eventName tells the events that have no name of their own.
+// eventName names the events that have no name of their own.
 func eventName(event protocols.Event) string {
 	switch event.(type) {
 	case protocols.Recovered:
@@ -196,8 +196,7 @@ func (m *Model) Timers() []string {
 	return names
 }
 
-// Closed implements explore.Closing. It goes by the names that the bounds have as
-// parameters.
+// Closed implements explore.Closing. It uses the bounds' parameter names.
 func (m *Model) Closed(kind int) string {
 	b, l := &m.config.Budgets, &m.config.Limits
 	datagrams, endless := m.config.Protocol.Links == protocols.Datagram, m.config.AtLast

@@ -5,10 +5,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// A world's steps are made by nodes and clients (explore.Divided). What is
-// pending at a node may be explored ahead of all else if no other can put a new
-// first packet or a request before it first. Steps of two nodes do not depend on
-// each other otherwise:
+// A world's steps are made by nodes and clients (explore.Divided). A node's pending steps
+// may be explored ahead of all others if no other actor can first give it a new
+// head-of-queue packet or a request. Otherwise, steps of two nodes are independent:
 //
 //   - on a stream, what one end sends goes behind what the other receives;
 //   - what nodes note is joined, in whatever order;
@@ -18,9 +17,9 @@ import (
 //     they are not explored ahead;
 //   - when time can pass it does for all, and each step may read the clock.
 //
-// What clients see depends on the order of what begins and what ends. So a
-// client is explored ahead only when all others are done; and so is a node's step
-// in which an operation begins or ends, as it does with prompt calls.
+// What clients see depends on the order of invocations and returns. So a client is explored
+// ahead only when all others are done; the same goes for a node's step in which an
+// operation begins or ends, as with prompt calls.
 
 // Inseparable implements explore.Inseparable.
 func (m *Model) Inseparable() string {
@@ -69,8 +68,8 @@ func (x *expander) Pending(words []uint32, actor int, b *explore.Batch) bool {
 	return !x.touched
 }
 
-// settled reports whether no cut can begin any more, no time can pass, and no client can give up
-// or has given up what is still under way.
+// settled reports whether no more cuts can begin, no time can pass, no client can give up,
+// and no abandoned request is still in flight.
 func (x *expander) settled() bool {
 	if x.spends(usedCuts, x.budgets.Cuts) || x.passes(x.now) {
 		return false
@@ -86,8 +85,7 @@ func (x *expander) settled() bool {
 	return true
 }
 
-// spending reports whether something that a budget bounds can happen at a node
-// that runs.
+// spending reports whether a budgeted event can happen at a running node.
 func (x *expander) spending(id protocols.NodeID) bool {
 	b := &x.budgets
 	if x.spends(usedCrashes, b.Crashes) || len(x.content(id).Timers) > 0 && x.spends(usedTimers, b.Timers) {
@@ -110,7 +108,7 @@ func (x *expander) spending(id protocols.NodeID) bool {
 	return false
 }
 
-// towards returns the direction of what is under way to a node from a peer.
+// towards returns the direction of messages from a peer to a node.
 func towards(node, peer protocols.NodeID) int {
 	if node > peer {
 		return 0
@@ -118,9 +116,8 @@ func towards(node, peer protocols.NodeID) int {
 	return 1
 }
 
-// Aside implements explore.Divided: what others do is the same whatever is in a
-// node that does nothing, whatever waits behind the first packet under way to
-// it, and whatever was seen and noted.
+// Aside implements explore.Divided: other actors' steps do not depend on the idle node's
+// content, on what is queued behind the first packet to it, or on what was seen and noted.
 func (x *expander) Aside(words []uint32, actor int) {
 	if actor >= x.nodes { // only what the clients are at matters
 		clear(words[:x.clientAt(0)])
@@ -138,8 +135,7 @@ func (x *expander) Aside(words []uint32, actor int) {
 	}
 }
 
-// blur leaves of what is under way to a node from a peer only whether there is
-// something.
+// blur reduces the messages in flight from a peer to a node to whether there are any.
 func (x *expander) blur(words []uint32, id, peer protocols.NodeID) {
 	at, direction := x.pairAt(min(id, peer), max(id, peer)), towards(id, peer)
 	known, ok := x.blurred.Get(words[at], uint32(direction))
@@ -184,8 +180,8 @@ func (x *expander) Meanwhile(words []uint32, actor int, b *explore.Batch) (touch
 	return x.touched
 }
 
-// turnsTo returns the node at which the next step of a client is made: the one to
-// which its request is under way, or goes as soon as it begins; 0 if it is none.
+// turnsTo returns the node at which a client's next step happens: the one its request is in
+// flight to, or goes to as soon as it begins; 0 if there is none.
 func (x *expander) turnsTo(client int, state uint32) protocols.NodeID {
 	switch c := x.clients.At(state); {
 	case c.phase == asking:
@@ -207,8 +203,8 @@ func (x *expander) othersSee(client int) bool {
 	return false
 }
 
-// heed looks whether a step of others touches the node that does nothing, and
-// leaves out what does not matter.
+// heed checks whether another actor's step touches the idle node, and drops what does not
+// matter.
 func (x *expander) heed() {
 	id, next := x.without, x.next.words
 	for _, peer := range x.ids {

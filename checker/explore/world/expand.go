@@ -29,7 +29,7 @@ type situation struct {
 	blind bool
 	// atomic: the disks complete at once what they are given.
 	atomic bool
-	// hindered: a node sent what depends on a restart, or panicked.
+	// hindered: a node sent a restart-dependent message, or panicked.
 	hindered bool
 	// ups are the nodes that run, as bits.
 	ups uint32
@@ -80,7 +80,7 @@ func (s *situation) record(e entry) {
 	*s.history() = known
 }
 
-// up returns which nodes of a pair run.
+// up returns which nodes of a pair are up.
 func (s *situation) up(a, b protocols.NodeID) [2]bool {
 	return [2]bool{s.runs(a), s.runs(b)}
 }
@@ -139,24 +139,21 @@ type expander struct {
 	batch *explore.Batch
 	now   []uint32
 	next  situation
-	// Which nodes of the state at hand run, and which are given nothing until their
-	// disks are done, as bits.
+	// Bit sets for the current state: the nodes that are up, and those given nothing until
+	// their disks are done.
 	ups, waiting uint32
-	// Of partial-order reduction: that it is asked whether steps may be explored
-	// ahead; the node that only is asked about, or the
-	// one that does nothing, and what was found about it.
+	// For partial-order reduction: whether the query is if steps may be explored ahead; the
+	// single node queried, or the idle one, and what was found about it.
 	ahead         bool
 	only, without protocols.NodeID
 	touched       bool
-	// starting: it looks for the state to begin with, without clients, faults
-	// and limits.
+	// starting: it is computing the start state, without clients, faults or limits.
 	starting   bool
 	budgets    Budgets
 	effectless bool
-	// hinted: a hint is under way, which comes first.
+	// hinted: a hint is in flight and goes first.
 	hinted bool
-	// busy: something can happen in this state that is no fault, restart or
-	// timer.
+	// busy: something other than a fault, restart or timer can happen in this state.
 	busy bool
 }
 
@@ -234,7 +231,7 @@ func (x *expander) look(words []uint32, b *explore.Batch) {
 	}
 }
 
-// content returns what is in a node of the state at hand.
+// content returns a node's content in the current state.
 func (x *expander) content(id protocols.NodeID) *content { return x.cellOf(x.now[id-1]) }
 
 // Expand implements explore.Expander.
@@ -264,7 +261,7 @@ func (x *expander) Expand(words []uint32, b *explore.Batch) {
 	x.expandPassage()
 }
 
-// expandCuts adds that a node is cut off, or that the cut ends.
+// expandCuts adds the steps that cut off a node or end the cut.
 func (x *expander) expandCuts() {
 	now := x.now[len(x.now)-1]
 	if alone := now >> isolated; alone != 0 {
@@ -362,8 +359,8 @@ func (x *expander) expandPair(a, b protocols.NodeID) {
 	}
 }
 
-// expandDatagrams adds what may happen to datagrams under way, but for the delivery of
-// the first. Equal ones are one.
+// expandDatagrams adds what may happen to datagrams in flight, except delivery of the
+// first. Equal ones count as one.
 func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction int) {
 	queue := x.pairOf(x.now[at]).queues[direction]
 	for i, item := range queue {
@@ -377,7 +374,7 @@ func (x *expander) expandDatagrams(at int, from, to protocols.NodeID, direction 
 	}
 }
 
-// expandBreaks adds that the stream of two nodes breaks, and how much still arrives.
+// expandBreaks adds the breaks of two nodes' stream, by how much still arrives.
 func (x *expander) expandBreaks(at int, a, b protocols.NodeID) {
 	x.touched = x.touched || x.without == a || x.without == b
 	p := x.pairOf(x.now[at])

@@ -7,14 +7,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// Held stands for a node in an observation: it holds what the judge may ask of one, and
-// nothing else, so that nodes which differ in other things are judged once.
+// Held stands for a node in an observation: it holds only what the judge may query, so that
+// nodes that differ in other respects are judged once.
 type Held struct {
-	// Machine is what a replica has come to, Answers what it would answer clients that
-	// ask again.
+	// Machine is a replica's current state, Answers its replies to clients that retry.
 	Machine protocols.StateMachine
 	Answers []Answer
-	// Locks are those of the transactions that the step notes something of.
+	// Locks are those of the transactions mentioned in the step's notes.
 	Locks []Lock
 }
 
@@ -95,6 +94,6 @@ func (h *Held) Locked(transaction uint64) int {
 	return 0
 }
 
-// Balance and Pending implement protocols.Resource. Amounts are asked of the states.
+// Balance and Pending implement protocols.Resource. Amounts are read from the states.
 func (*Held) Balance() int64       { return 0 }
 func (*Held) Pending(uint64) int64 { return 0 }

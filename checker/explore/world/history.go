@@ -11,8 +11,7 @@ import (
 	"quorumlab/sim"
 )
 
-// entry is an event that a client saw: that it began its next command, or that
-// it is over.
+// entry is an event that a client saw: its next command began, or its command ended.
 type entry struct {
 	client  uint8
 	invoked bool
@@ -37,9 +36,8 @@ type judged struct {
 	reason  string
 }
 
-// append interns a history with one more entry. Beginnings without an end
-// between them are in no order that anybody could tell, and so for ends: they
-// are sorted.
+// append interns a history with one more entry. Invocations with no return between them
+// have no observable order, and likewise returns, so they are sorted.
 func (m *Model) append(id uint32, e entry) uint32 {
 	entries := append(slices.Clone(m.histories.At(id).entries), e)
 	for i := len(entries) - 1; i > 0; i-- {
@@ -61,7 +59,7 @@ func (m *Model) history(entries []entry) uint32 {
 	return explore.NumberBytes(&m.histories, key, len(key), func() *judged { return m.judge(entries) })
 }
 
-// judge tells what a history breaks, once and for all.
+// judge determines what a history violates, once.
 func (m *Model) judge(entries []entry) *judged {
 	j := &judged{entries: entries}
 	for _, e := range entries {
@@ -83,8 +81,8 @@ func (m *Model) judge(entries []entry) *judged {
 	return j
 }
 
-// operations returns the history as the judges of histories want it: the
-// position of an entry is its instant.
+// operations returns the history in the form the history checkers need: an entry's position
+// is its time.
 func (m *Model) operations(entries []entry) linear.History {
 	var history linear.History
 	begun := make([]int, len(m.config.Clients))
@@ -111,7 +109,7 @@ func (m *Model) operations(entries []entry) linear.History {
 	return history
 }
 
-// tellHistory tells what the clients saw.
+// tellHistory describes what the clients saw.
 func (m *Model) tellHistory(id uint32) string {
 	var told string
 	begun := make([]int, len(m.config.Clients))
@@ -137,7 +135,7 @@ func (m *Model) tellCommand(client, number int) string {
 	return m.narrator.Value(m.config.Clients[client].Commands[number-1])
 }
 
-// tellAnswer tells what a client learned of its command of a number.
+// tellAnswer describes what a client learned about the numbered command.
 func (m *Model) tellAnswer(e *entry, number int) string {
 	return m.narrator.Answer(&sim.ClientStep{
 		Outcome: sim.OK, Command: m.config.Clients[e.client].Commands[number-1], Result: m.results.At(e.result).Result,

@@ -15,31 +15,31 @@ import (
 	"quorumlab/sim"
 )
 
-// What nodes note and clients are told is judged as in every run, by a checker.Set. A
-// state names what the set has come to know, by its facts. A set that knows just that is
-// made again when it is needed, by what led there first: there are few such monitors, and
-// all else is looked up.
+// Nodes' notes and replies to clients are judged by a checker.Set, as in every run. A state
+// names the set's knowledge by its facts. When a set with exactly that knowledge is needed,
+// it is rebuilt along the first path that led there: there are few such monitors, and
+// everything else is looked up.
 
 // monitor is what a set has come to.
 type monitor struct {
-	// before is the monitor that it was come to from first, by the number of what was
-	// observed then, plus one; by is 0 if it was no observation.
+	// before is the monitor from which this one was first reached, and by is the number of
+	// the observation that led here, plus one; by is 0 if there was none.
 	before, by uint32
 	hits       uint64
-	// waits are of what is asked once nothing more comes, owed of what would be violated then.
+	// waits marks what is required once nothing more happens, owed what would be violated then.
 	waits, owed uint64
-	// broken says in words what a node did that it may never do, "" if nothing.
+	// broken describes a node's forbidden action, "" if there was none.
 	broken string
 	// leader is that of the highest term.
 	leader protocols.NodeID
 	term   uint64
-	// promises and committed are what is asked of the nodes' resources in every state.
+	// promises and committed are checked against the nodes' resources in every state.
 	promises  []checker.Promise
 	committed []uint64
 }
 
-// Observation is what a step shows the judge: that a life of a node begins or ends, notes and
-// replies, or that a client was told that its request is done.
+// Observation is what a step shows the judge: a node's incarnation beginning or ending,
+// notes and replies, or a client being told that its request is done.
 type Observation struct {
 	Stopped protocols.NodeID
 	Node    protocols.NodeID
@@ -61,8 +61,8 @@ func Lacks() checker.Lacks {
 	return checker.Lacks{checker.Time: "exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged"}
 }
 
-// prepareJudge finds out what of the protocol's invariants the set judges, and what is
-// judged otherwise: of a step as it is made, or of each state.
+// prepareJudge determines which of the protocol's invariants the set judges, and which are
+// judged otherwise: on each step as it is made, or on each state.
 func (m *Model) prepareJudge() error {
 	for _, i := range m.config.Protocol.Invariants {
 		why, err := checker.Missing(i, Lacks())
@@ -93,7 +93,7 @@ func (v view) Setup() *sim.Setup { return v.m.setup }
 
 func (v view) Lacks() checker.Lacks { return Lacks() }
 
-// Node returns what stands for the node that did the step.
+// Node returns the stand-in for the node that stepped.
 func (v view) Node(id protocols.NodeID) protocols.Node {
 	if v.o.Node == id {
 		return &v.o.Held
@@ -103,7 +103,7 @@ func (v view) Node(id protocols.NodeID) protocols.Node {
 
 func (v view) Durable(protocols.NodeID) protocols.Disk { return protocols.Disk{} }
 
-// Asked returns what a client was just told of, or all that it can ever ask.
+// Asked returns the request just answered to a client, or all it can ever ask.
 func (v view) Asked(client protocols.ClientID) uint64 {
 	if v.o.Client.Client == client {
 		return v.o.Request
@@ -120,7 +120,7 @@ func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 
 func (v view) Whole() bool { return false }
 
-// observed interns what a step showed, 0 if that is nothing that matters.
+// observed interns what a step showed; it returns 0 if none of it matters.
 func (m *Model) observed(c *content, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
 	o := &Observation{Node: c.ID}
 	if e, boots := event.(protocols.Recovered); boots {
@@ -151,7 +151,7 @@ func (m *Model) observationWord(o *Observation) uint32 {
 	return 1 + canonically(m, &m.observations, o, func() *Observation { return o })
 }
 
-// observe returns the monitor that one becomes by what was observed, 0 being nothing.
+// observe returns the monitor that results from an observation; 0 means no observation.
 func (m *Model) observe(id, observed uint32) uint32 {
 	if observed == 0 {
 		return id
@@ -184,7 +184,7 @@ func (m *Model) again(id uint32) *checker.Set {
 	return set
 }
 
-// trail returns what was observed on the first way to a monitor.
+// trail returns the observations on the first path to a monitor.
 func (m *Model) trail(id uint32) (all []*Observation) {
 	for id != 0 {
 		o := m.monitors.At(id)
@@ -240,8 +240,8 @@ func (m *Model) Untested(property string) bool {
 	return bit >= hitsJudged && m.tested.Load()&bit == 0
 }
 
-// Waits says why a property was not put to the test that is required only once all is well, "" for
-// other properties.
+// Waits says why a property that is required only once all is well was not tested; it
+// returns "" for other properties.
 func (m *Model) Waits(property string) string {
 	if at := protocols.Named(m.judged, property); at < 0 || !m.first.Waits(at) {
 		return ""
@@ -254,23 +254,23 @@ func (m *Model) encode(dst []byte, value any) []byte {
 	return binary.AppendUvarint(dst, uint64(canonically(m, &m.values, value, func() struct{} { return struct{}{} })))
 }
 
-// fail returns the monitor with what a node did that it may never do.
+// fail returns the monitor with a node's forbidden action added.
 func (m *Model) fail(id uint32, hits uint64, broken string) uint32 {
 	o := *m.monitors.At(id)
 	o.before, o.by, o.hits, o.broken = id, 0, o.hits|hits, broken
 	return m.monitorOf(m.again(id), &o)
 }
 
-// stopped takes down that a node went down, with the locks that it had.
+// stopped records that a node went down, with the locks it held.
 func (s *situation) stopped(node protocols.NodeID) {
 	if !s.blind && s.m.first.Heeds(protocols.Acquired) {
 		*s.monitor() = s.m.observe(*s.monitor(), s.m.observationWord(&Observation{Stopped: node}))
 	}
 }
 
-// acknowledge takes down that a client was told that its request is done. That
-// and the establishment of a leader depend on each other: neither is explored
-// ahead of other steps (divided.go).
+// acknowledge records that a client was told its request is done. This and the
+// establishment of a leader depend on each other: neither is explored ahead of other steps
+// (divided.go).
 func (s *situation) acknowledge(client int, request uint8) {
 	s.hindered = true
 	if !s.blind {
@@ -281,9 +281,9 @@ func (s *situation) acknowledge(client int, request uint8) {
 	}
 }
 
-// Reason says in words what of a property is broken at the end of a run, as a run of the
-// simulator would be judged; "" if nothing tells. Steps are numbered as in the run; what
-// was done before exploration began was done at step 0, and where is said.
+// Reason describes how a property is violated at the end of a run, as a simulator run would
+// be judged; "" if nothing shows it. Steps are numbered as in the run; anything done before
+// exploration began counts as step 0, with a note on where it happened.
 func (m *Model) Reason(path *explore.Path, property string) string {
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits
@@ -309,9 +309,9 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 	return why
 }
 
-// rests reports whether nothing more happens by itself: all nodes run and reach each other, none waits for a
-// timer or for its disk, and what is under way would change nothing. Then what is owed stays so, whatever
-// clients ask next.
+// rests reports whether nothing more happens by itself: all nodes are up and can reach each
+// other, none waits for a timer or its disk, and the messages in flight would change
+// nothing. Then what is owed stays owed, whatever clients ask next.
 func (x *expander) rests(words []uint32) bool {
 	if words[len(words)-1]>>isolated != 0 {
 		return false

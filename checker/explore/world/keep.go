@@ -7,8 +7,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Keep implements explore.Kept. What nodes hold and send is kept as its canonical
-// bytes; what nodes do is not kept, it is computed again.
+// Keep implements explore.Kept. Node contents and messages are saved as canonical bytes;
+// node transitions are not saved but recomputed.
 func (m *Model) Keep(a *explore.Archive) {
 	m.values.Keep(a)
 	m.messages.KeepKeys(a, decoded[protocols.Message](m))
@@ -23,7 +23,7 @@ func (m *Model) Keep(a *explore.Archive) {
 	m.tested.Store(a.Word(m.tested.Load()))
 }
 
-// decoded returns what reads a value from its canonical bytes.
+// decoded returns a decoder for a value's canonical bytes.
 func decoded[T any](m *Model) func(key string) (T, error) {
 	return func(key string) (value T, err error) {
 		found, err := m.codec.Decode([]byte(key))

@@ -40,9 +40,9 @@ type kind struct {
 	name string
 	// tally is what a step counts as in the tally of a run.
 	tally string
-	// ordinary steps are neither a fault nor a restart, nor that of a timer.
+	// ordinary steps are not faults, restarts or timer steps.
 	ordinary bool
-	// words tell a step, with the parts that Explain fills in.
+	// words describe a step, with placeholders that Explain fills in.
 	words string
 }
 

@@ -8,28 +8,27 @@ import (
 
 // What is left out, and why it may be.
 //
-// Prompt calls. That what the clients saw is linearizable is harder to meet if an
-// operation takes less time: between its beginning and its end others have less
-// room. So if any run violates it, one does in which a request arrives as soon as
-// its client begins, and its answer as soon as it is given; what the nodes do is
-// the same. (A client that may give up is another matter: its request begins at
-// once, but may arrive late.) Client histories are fewer, verdicts are not.
+// Prompt calls. Linearizability is harder to satisfy when an operation takes less time:
+// there is less room for others between its beginning and its end. So if any run violates
+// it, so does one in which each request arrives as soon as its client begins, and each
+// answer as soon as it is given; the nodes behave the same. (A client that may give up is
+// different: its request begins at once, but may arrive late.) There are fewer client
+// histories, but the same verdicts.
 //
-// Effectless datagrams. A state with a datagram under way can do all that the
-// state without it can, for a datagram need never arrive. So if its delivery
-// changes nothing else, the state behind it shows nothing new. It is tried anew
-// when the node has changed. For the same reason nothing is lost but to let
-// timers run out when nothing else can happen.
+// Effectless datagrams. A state with a datagram in flight can do everything the state
+// without it can, because a datagram need never arrive. So if its delivery changes nothing
+// else, the resulting state shows nothing new. Delivery is tried again when the node has
+// changed. For the same reason, datagrams are lost only to let timers fire when nothing
+// else can happen.
 //
-// Prompt hints are a bound: of the orders in which the votes of an election arrive
-// one is explored. Whom it picks matters to no proof of safety, but what the node
-// that is picked meets does, so runs are left out. With them partial-order
-// reduction leaves out nothing: what is under way then decides what comes next.
+// Prompt hints are a bound: only one arrival order of an election's votes is explored. No
+// safety proof depends on who wins, but what the winner encounters does matter, so runs are
+// left out. With prompt hints, partial-order reduction omits nothing: the messages in
+// flight then decide what comes next.
 //
-// Prompt disks are a bound: a node is given nothing while its disk is at work.
-// Where no crash can come any more, what the disk completes is part of the step
-// that gave it work: between the two nothing else can happen at the node, and
-// what others do commutes.
+// Prompt disks are a bound: a node gets no events while its disk is busy. Once no more
+// crashes are possible, a disk completion is part of the step that issued the work: nothing
+// else can happen at the node between the two, and other nodes' steps commute.
 
 // atomic reports whether disks complete at once what they are given.
 func (x *expander) atomic() bool {
@@ -96,13 +95,13 @@ func (x *expander) settle(s *situation) {
 	}
 }
 
-// idle reports whether a step did nothing that anybody could tell.
+// idle reports whether a step had no observable effect.
 func (o *outcome) idle() bool {
 	return o.send(0) == 0 && o.notes == 0 && (o.rare == nil || len(o.replies) == 0 && o.broken == "")
 }
 
-// expandTimers adds the timers that may run out: within their budget at any time,
-// within another if nothing else can happen.
+// expandTimers adds the timers that may fire: at any time within one budget, or within a
+// second budget if nothing else can happen.
 func (x *expander) expandTimers() {
 	field := usedTimers
 	switch {

@@ -8,37 +8,35 @@ import (
 	"quorumlab/protocols"
 )
 
-// What comes at last is asked of runs without end (Config.AtLast): of commit
-// protocols that every participant in doubt decides, of others that clients are
-// served. Faults have their budgets, so that in a run without end there is a last
-// one. What else can happen does, some time, if it is owed for ever:
+// Liveness is checked on infinite runs (Config.AtLast): for commit protocols, that every
+// participant in doubt decides; for others, that clients are served. Faults have budgets,
+// so an infinite run has a last fault. Any other event eventually happens if it is owed
+// forever:
 //
 //   - what is under way on a link arrives, a disk completes, a client goes on, a cut
 //     heals, and a node that is down restarts, unless it stays down (Deathly);
 //   - a timer runs out if it stays set and is not set anew.
 //
-// Without bounds on how long messages take nothing of the kind could be promised
-// (Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty
-// process, JACM 1985). So here timers run out without a budget, but only when
-// nothing else can happen but faults and restarts: messages take less time than
-// timers, from some time on (Dwork, Lynch, Stockmeyer: Consensus in the presence of
-// partial synchrony, JACM 1988). Before that, as often as the budget of timers
-// allows, they run out at any time.
+// Without bounds on message delay no such guarantee is possible (Fischer, Lynch, Paterson:
+// Impossibility of distributed consensus with one faulty process, JACM 1985). So here
+// timers fire without a budget, but only when nothing else can happen except faults and
+// restarts: from some point on, messages are faster than timers (Dwork, Lynch, Stockmeyer:
+// Consensus in the presence of partial synchrony, JACM 1988). Before that they fire at any
+// time, as often as the timer budget allows.
 //
-// Even so an adversary can have two nodes depose each other for ever, each time
-// before the other's attempt has come to its end: then ballots grow, no state comes
-// again, and nothing is said. With Turns the nodes' clocks tick in turn, and the time to
-// which timers are set counts (clock.go).
+// Even so, an adversary can have two nodes depose each other forever, each time before the
+// other's attempt completes: then ballots grow, no state repeats, and there is no verdict.
+// With Turns the nodes' clocks tick in turn, and timer durations count (clock.go).
 //
-// Clients of protocols that replicate ask until they are answered: who was refused
-// by all contacts asks anew when time passes, that is when a timer runs out, and
-// waits no longer when nothing else can happen. What comes after all were
-// answered is not explored: elections could go on for ever, each under a new number.
-// Where they go on for ever before, no bound is too high: nothing is said then.
+// Clients of replication protocols retry until they are answered: a client refused by all
+// contacts retries when time passes, that is, when a timer fires, and times out when
+// nothing else can happen. Nothing is explored after all clients are answered: elections
+// could go on forever, each with a new number. If they go on forever before that, no bound
+// is high enough, and there is no verdict.
 //
-// What is sent to a node that is down is lost; effectless datagrams arrive.
+// Messages to a node that is down are lost; effectless datagrams arrive.
 
-// prepareLiveness makes a model ready for what is asked at last.
+// prepareLiveness prepares a model for liveness checking.
 func (m *Model) prepareLiveness() error {
 	if len(m.config.Clients) == 0 {
 		return errors.New("eventually goes with a client or more: what is to come at last is asked of them")
@@ -51,11 +49,11 @@ func (m *Model) prepareLiveness() error {
 	return nil
 }
 
-// The classes of what is owed, as bits: for each pair of nodes what is under way
-// from the one to the other, and for a node and itself that its disk completes, or it
-// restarts; then the clients; that a cut ends; and timers.
+// The classes of owed events, as bits: for each pair of nodes, the messages in flight from
+// one to the other; for a node paired with itself, its disk completing or its restart; then
+// the clients; the end of a cut; and timers.
 
-// linkClass is that of what is under way to a node, or of the node by itself.
+// linkClass is the class of messages in flight to a node, or of the node itself.
 func (m *Model) linkClass(from, to protocols.NodeID) uint64 {
 	return 1 << (int(from-1)*m.nodes + int(to-1))
 }
@@ -64,8 +62,8 @@ func (m *Model) clientClass(client int) uint64 { return 1 << (m.nodes*m.nodes + 
 
 func (m *Model) healClass() uint64 { return 1 << (m.nodes*m.nodes + len(m.config.Clients)) }
 
-// timerClasses gives each timer of each node a class, as they come. Those of a node
-// that has more than there is room for share the last.
+// timerClasses gives each timer of each node a class, in order of appearance. If a node has
+// too many timers, the extra ones share the last class.
 type timerClasses struct {
 	gosync.Mutex
 	nodes, first int
@@ -78,7 +76,7 @@ type ownedTimer struct {
 	timer protocols.Timer
 }
 
-// timerClass returns the class of a timer, none if nothing is asked at last.
+// timerClass returns the class of a timer, none if liveness is not checked.
 func (m *Model) timerClass(node protocols.NodeID, timer protocols.Timer) uint64 {
 	if !m.config.AtLast {
 		return 0
@@ -148,13 +146,13 @@ func (x *expander) Owes(words []uint32) (owed uint64) {
 	return owed
 }
 
-// missing reports whether what is sent to a node that is down is lost.
+// missing reports whether messages to a node that is down are lost.
 func (x *expander) missing() bool {
 	return x.config.AtLast && x.config.Protocol.Links == protocols.Datagram && !x.starting
 }
 
-// expandIdle adds that time passes, where nothing else can happen: a timer runs out,
-// or a client waits no longer or asks anew.
+// expandIdle lets time pass when nothing else can happen: a timer fires, or a client times
+// out or retries.
 func (x *expander) expandIdle() {
 	switch {
 	case !x.config.Turns:
@@ -180,7 +178,7 @@ func (x *expander) expandIdle() {
 	}
 }
 
-// expandFree adds that a timer of a node runs out.
+// expandFree adds the firing of a node's timer.
 func (x *expander) expandFree(id protocols.NodeID) {
 	for at, timer := range x.content(id).Timers {
 		s, number := x.begin(), x.timers.Number(timer)
@@ -197,7 +195,7 @@ func (x *expander) pass(mark int) {
 	*budgets = *budgets&^((1<<budgetBits-1)<<usedIdle) | uint32(mark)<<usedIdle
 }
 
-// wake has the clients that rest ask anew.
+// wake has the resting clients retry.
 func (x *expander) wake(s *situation) {
 	for client := range x.config.Clients {
 		if x.clients.At(s.client(client)).phase == resting {
@@ -214,7 +212,7 @@ func (x *expander) ask(s *situation, client int) {
 	}))
 }
 
-// atLast returns which of what is asked at last a state has.
+// atLast returns the liveness properties that a state hits.
 func (x *expander) atLast(words []uint32) (hits uint64) {
 	switch {
 	case !x.serving && x.resolved(words):
@@ -225,7 +223,7 @@ func (x *expander) atLast(words []uint32) (hits uint64) {
 	return 0
 }
 
-// served reports whether all clients have been answered all that they ask.
+// served reports whether all requests of all clients have been answered.
 func (x *expander) served(words []uint32) bool {
 	for client := range x.config.Clients {
 		c := x.clients.At(words[x.clientAt(client)])

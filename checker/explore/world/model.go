@@ -15,8 +15,8 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// The properties, as bits: what is told here, then what the judge finds, in the order of
-// Model.judged, then what clients' histories show, in that of Seen.Properties.
+// The properties, as bits: those checked here, then the judge's, in the order of
+// Model.judged, then those of client histories, in the order of Seen.Properties.
 const (
 	hitsForce uint64 = 1 << iota
 	hitsPanic
@@ -27,11 +27,11 @@ const (
 	hitsResolved
 	hitsServed
 	hitsJudged
-	// brokenHits are of what a node did that it may never do.
+	// brokenHits mark a node's forbidden actions.
 	brokenHits = hitsForce | hitsPanic | hitsRefines
 )
 
-// apart are the invariants that are asked of steps and states by themselves.
+// apart are the invariants checked on individual steps and states.
 var apart = map[string]uint64{"force-order": hitsForce, "in-doubt-locks": hitsLocks, "conservation": hitsConserved}
 
 // Model is a world as a model.
@@ -68,13 +68,13 @@ type Model struct {
 	judging   explore.Memo // monitor, observation → monitor
 	blurred   explore.Memo // pair, direction → pair
 	recording explore.Memo // history, entry → history
-	// tested has the judged invariants, as hits, that something put to the test.
+	// tested marks, as hits, the judged invariants that were put to the test.
 	tested  atomic.Uint64
 	entries explore.Set[entry]
 
-	// durable: durability is asked; voting: ac3 is; locking: what is in doubt holds locks;
-	// conserving: the balances sum up to the total.
-	// replaying: what nodes deliver is executed again.
+	// durable: durability is checked; voting: ac3 is; locking: in-doubt transactions hold
+	// locks; conserving: the balances add up to the total. replaying: delivered commands
+	// are re-executed.
 	durable, voting, locking, conserving, replaying bool
 	// operator is the last of the clients, -1 if there is none (operator.go).
 	operator     int
@@ -83,10 +83,10 @@ type Model struct {
 	holding      explore.Memo // cell, question → answer
 	aging        explore.Memo // cell, whether its clock lags → cell
 	born         uint32       // the ticks that had passed where exploration begins
-	// serving: what is asked at last is that clients get what they ask for.
+	// serving: the liveness property is that clients are served.
 	serving bool
 	owed    timerClasses
-	// disturbed: before exploration begins something was wrong, or a timer ran out.
+	// disturbed: a fault occurred or a timer fired before exploration began.
 	disturbed bool
 	// prologue leads from boot to where exploration begins, nil if that is boot.
 	prologue *explore.Path
@@ -94,7 +94,7 @@ type Model struct {
 	coverage covered
 }
 
-// commandsMax is the most that a client can ask: its requests have a byte.
+// commandsMax is the most commands per client: a request number is one byte.
 const commandsMax = 255
 
 // nodesMax is how many nodes have a bit in situation.ups.
@@ -104,7 +104,7 @@ const nodesMax = 32
 // protocol's parameters.
 func New(config Config) (*Model, error) {
 	m := &Model{config: config, codec: config.Codec, nodes: len(config.Names)}
-	// Where nothing only hints the limit is none, and reductions need not heed it.
+	// If no message is a hint, the limit has no effect and reductions can ignore it.
 	m.config.Limits.PromptHints = config.Limits.AllHints || config.Limits.PromptHints && slices.ContainsFunc(config.Protocol.Types, func(value any) bool {
 		_, ok := value.(protocols.Advisory)
 		return ok
@@ -190,14 +190,14 @@ func (m *Model) Bytes() uint64 {
 	return sum
 }
 
-// question is a property with the bit that tells of it.
+// question is a property with the bit that reports it.
 type question struct {
 	explore.Property
 	bit uint64
 }
 
-// asked returns what is asked of this protocol in this world: its invariants, and what no
-// protocol names.
+// asked returns the properties checked for this protocol in this world: its invariants, and
+// those no protocol names.
 func (m *Model) asked() (all []question) {
 	ask := func(bit uint64, name, sentence string, expectation explore.Expectation, asked bool) {
 		if asked {
@@ -233,7 +233,7 @@ func (m *Model) hitsSeen() uint64 { return hitsJudged << len(m.judged) }
 // reasoned is the invariant that speaks of runs without faults and time-outs only.
 const reasoned = "ac4"
 
-// ofRequests are the invariants that no run without a request can break.
+// ofRequests are the invariants that only a run with a request can violate.
 var ofRequests = []string{"durability", "exactly-once", "ac1", "ac2", "ac3", "ac4", "in-doubt-locks", "conservation"}
 
 // Properties implements explore.Model.

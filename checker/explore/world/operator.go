@@ -11,15 +11,15 @@ import (
 	"quorumlab/sim"
 )
 
-// With Budgets.Changes there is an operator beside the clients, who asks for other
-// members: each time for one more or one fewer than are in force as far as it knows,
-// whichever. It turns to all nodes in turn, waits as long as it takes, and is not
+// With Budgets.Changes there is an operator besides the clients, who requests membership
+// changes: each adds any one member to, or removes any one from, the current membership as
+// the operator knows it. It tries all nodes in turn, waits as long as it takes, and is not
 // judged as clients are.
 
 // operatorName is what the operator is called, in scripts too.
 const operatorName = "operator"
 
-// operatorNodesMax is for how many nodes a set of members fits into an act.
+// operatorNodesMax is the most nodes for which a member set fits into an act.
 const operatorNodesMax = 8
 
 // addOperator makes the operator the last of the clients.
@@ -45,7 +45,7 @@ func (m *Model) addOperator() error {
 	return nil
 }
 
-// clientCount is how many clients there are but the operator.
+// clientCount is the number of clients, excluding the operator.
 func (m *Model) clientCount() int {
 	if m.operator >= 0 {
 		return m.operator
@@ -74,7 +74,7 @@ func (m *Model) firstMembers() (all uint8) {
 // servers is how many of the nodes, the first ones, can be members.
 func (m *Model) servers() int { return m.nodes - m.config.Protocol.Users }
 
-// membersOf returns the nodes that are bits of a set.
+// membersOf returns the nodes in a bit set.
 func membersOf(set uint8) (ids []protocols.NodeID) {
 	for ; set != 0; set &= set - 1 {
 		ids = append(ids, protocols.NodeID(bits.TrailingZeros8(set)+1))
@@ -90,7 +90,7 @@ func (m *Model) command(a act) protocols.Command {
 	return m.config.Clients[a.client-1].Commands[a.request-1]
 }
 
-// expandOperator adds that the operator asks for one member more or fewer.
+// expandOperator adds the operator's requests to add or remove one member.
 func (x *expander) expandOperator(c clientState) {
 	for i := range x.servers() {
 		wanted := c.electorate.current ^ 1<<i
@@ -109,8 +109,8 @@ func (x *expander) expandOperator(c clientState) {
 	}
 }
 
-// Asked returns what the operator of the simulator's world has to be given to ask before
-// a step, nil if nothing: it has no script, it chooses.
+// Asked returns the request that the simulator's operator must be given before a step, or
+// nil if none: the operator has no script, it chooses.
 func (m *Model) Asked(label explore.Label) *sim.Asked {
 	client, next, wanted := int(label>>8&0xff), int(label>>16&0xff), uint8(label>>24)
 	if label.Kind() != kindInvoke || client != m.operator {

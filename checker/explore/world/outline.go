@@ -9,9 +9,9 @@ import (
 	"quorumlab/sim"
 )
 
-// Outline tells a run that violates an invariant in short: its requests, timers and faults, and the notes
-// that the invariant is judged by, each with the number of its step. It is nil if that is not much shorter
-// than the run itself.
+// Outline summarizes a run that violates an invariant: its requests, timers and faults, and
+// the notes that the invariant is judged by, each with its step number. It is nil if that
+// is not much shorter than the run itself.
 func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 	at := protocols.Named(m.judged, property)
 	if at < 0 {
@@ -48,7 +48,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 	return lines
 }
 
-// outlined tells the last of some steps, "" if it is left out of an outline.
+// outlined describes the last of the steps, or returns "" if an outline omits it.
 func (m *Model) outlined(steps []explore.Label) string {
 	last := steps[len(steps)-1]
 	switch kind := last.Kind(); {

@@ -10,20 +10,20 @@ import (
 	"quorumlab/protocols"
 )
 
-// pair is what connects two nodes: what is under way from the lower to the
-// higher (0) and back (1), by the numbers of messages plus one, 0 being the news
-// that the stream broke; and whether a stream connects them.
+// pair is the link between two nodes: the messages in flight from the lower to the higher
+// (0) and back (1), as message numbers plus one, where 0 is the notice that the stream
+// broke; and whether a stream connects them.
 type pair struct {
 	queues      [2][]uint32
 	established bool
 }
 
-// The word of a pair has its number, and below that what is asked of it most often, as
-// that of a cell has.
+// A pair's word, like a cell's, holds its number and, below that, its most often queried
+// facts.
 const (
 	// pairUnderway, and this shifted by one: something is under way in direction 0, 1.
 	pairUnderway uint32 = 1 << (2 * iota)
-	// pairHinting, likewise: a hint is, and on a stream it is the first.
+	// pairHinting, likewise: a hint is in flight, and on a stream it is first.
 	pairHinting
 	pairEstablished
 	pairBits = 2*iota - 1
@@ -31,10 +31,9 @@ const (
 
 func (m *Model) pairOf(word uint32) *pair { return m.pairs.At(word >> pairBits) }
 
-// move is what can happen on a pair: deliver or drop or double the packet at
-// position at of a direction, put a message under way, break the stream so that
-// at and back packets still arrive, or have one side crash. up tells which of
-// the two nodes run.
+// move is what can happen on a pair: deliver, drop or duplicate the packet at index at in
+// one direction, send a message, break the stream so that only at and back packets still
+// arrive, or crash one side. up says which of the two nodes are up.
 type move struct {
 	kind      moveKind
 	direction uint8
@@ -55,14 +54,14 @@ const (
 	crashSide // that of direction
 )
 
-// moved is what it did: the pair that is left, and what was delivered.
+// moved is a move's result: the remaining pair and what was delivered.
 type moved struct {
 	pair    uint32
 	outcome network.Outcome
 	message uint32
 }
 
-// pairWord interns a pair. What is under way as datagrams has no order.
+// pairWord interns a pair. Datagrams in flight are unordered.
 func (m *Model) pairWord(p *pair) uint32 {
 	if m.config.Protocol.Links == protocols.Datagram {
 		for i := range p.queues {
@@ -144,7 +143,7 @@ func (v move) key() uint32 {
 	return key | uint32(v.at)<<8 | uint32(v.back)
 }
 
-// The nodes of a pair, as a network of two has them.
+// The nodes of a pair, as numbered in a two-node network.
 var sides = [2]protocols.NodeID{1, 2}
 
 // computeMove has the simulator's network do it, on a network of two nodes.
@@ -196,7 +195,7 @@ func (m *Model) computeMove(p *pair, v move) moved {
 	return d
 }
 
-// packed returns the pair that two nodes of a network are; item returns what stands for a
+// packed returns the pair formed by two nodes of a network; item returns the number for a
 // message.
 func packed(n *network.Network, a, b protocols.NodeID, item func(protocols.Message) uint32) *pair {
 	p := &pair{established: n.Kind == protocols.Stream && n.Connection(a, b).Established}

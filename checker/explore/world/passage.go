@@ -7,17 +7,16 @@ import (
 	"quorumlab/sim"
 )
 
-// With Budgets.Ticks the nodes' clocks go on: now and then a tick of time passes on
-// all of them at once, and within it at most one clock lags behind. Between two such
-// steps no clock moves. What timers are set to does not count: they run out whenever
-// their own budgets allow.
+// With Budgets.Ticks the nodes' clocks advance: now and then one tick passes on all of them
+// at once, and during it at most one clock lags behind. No clock moves between two such
+// steps. Timer durations do not count: timers fire whenever their own budgets allow.
 //
-// Skew is how wrong the rate of any clock may be. While the fastest clock that there
-// can be, one of rate 1+skew, advances by a tick, the slowest advances by
-// (1-skew)/(1+skew) of it. That is how far the clock that lags comes, and the others
-// are taken for the fastest. So an interval of whole ticks on one clock is measured
-// against the shortest that another can make of it, and a lease is broken exactly when
-// skew is above the drift that it allows for.
+// Skew is the maximum rate error of any clock. While the fastest possible clock, of rate
+// 1+skew, advances by a tick, the slowest advances by (1-skew)/(1+skew) of a tick. The
+// lagging clock advances by that much, and the others are treated as the fastest. So an
+// interval of whole ticks on one clock is compared with the shortest that another clock can
+// measure for it, and a lease is broken exactly when skew exceeds the drift that it allows
+// for.
 
 // ticksMax bounds how much time passes.
 const ticksMax = 255
@@ -25,7 +24,7 @@ const ticksMax = 255
 // million is a whole, in parts per million.
 const million = 1_000_000
 
-// lagging returns how far the clock that lags comes within a tick.
+// lagging returns how far the lagging clock advances in a tick.
 func (c *Config) lagging() time.Duration {
 	rate := time.Duration(million + c.Skew)
 	return (c.Tick*time.Duration(million-c.Skew) + rate - 1) / rate
@@ -58,7 +57,7 @@ func (x *expander) passes(words []uint32) bool {
 	return x.starting || x.budgets.Ticks > 0 && int(x.cellOf(words[0]).Ticks-x.born) < x.budgets.Ticks
 }
 
-// expandPassage adds that a tick of time passes, and perhaps the clock of a node lags.
+// expandPassage adds the passing of a tick, during which one node's clock may lag.
 func (x *expander) expandPassage() {
 	if !x.passes(x.now) || x.hinted && x.config.Limits.AllHints {
 		return
@@ -75,7 +74,7 @@ func (x *expander) expandPassage() {
 	}
 }
 
-// passTime has do set the clocks of the simulator's world forward.
+// passTime calls do to advance the clocks of the simulator's world.
 func (m *Model) passTime(w *sim.World, late protocols.NodeID, do func(sim.Choice, *sim.Fault)) {
 	for i := range w.Nodes {
 		id, by := w.Nodes[i].ID, m.config.Tick

@@ -8,11 +8,11 @@ import (
 	"quorumlab/sim"
 )
 
-// A crash may take the machine with it (Limits.Power). Then what the node has sent on a
-// stream and what is still under way may never have left: of each stream a beginning
-// arrives. Datagrams need no such choice, for they may be under way for ever.
+// A crash may take down the machine (Limits.Power). Then messages still in flight from the
+// node on a stream may never have left: only a prefix of each stream arrives. Datagrams
+// need no such choice, because they may stay in flight forever.
 
-// losses tells of each node how many of the last packets to it a crash loses.
+// losses says, for each node, how many of the last packets to it a crash loses.
 type losses uint32
 
 const (
@@ -24,12 +24,12 @@ func (l losses) with(peer protocols.NodeID, n int) losses { return l | losses(n)
 
 func (l losses) of(peer protocols.NodeID) int { return int(l >> (lossBits * (peer - 1)) & lossMax) }
 
-// unsaved is what a label of a crash has beside how many unforced writes are kept.
+// unsaved is a flag in a crash label, next to the number of unforced writes kept.
 const unsaved = 0x80
 
-// expandCrashes adds the crashes of a node that keep so many of its unforced writes:
-// one for each choice of how much of what is under way to its peers, from the given
-// one on, still arrives.
+// expandCrashes adds the crashes of a node that keep the given number of unforced writes:
+// one for each choice of how many packets in flight still reach its peers, from the given
+// peer on.
 func (x *expander) expandCrashes(id protocols.NodeID, keep int, peer protocols.NodeID, lost losses) {
 	if int(peer) > x.nodes {
 		x.crash(id, keep, lost)
@@ -75,8 +75,8 @@ func (x *expander) crash(id protocols.NodeID, keep int, lost losses) {
 	x.done(kindCrash, int(id), keep, uint32(lost))
 }
 
-// losePower has do break the streams of a node that is about to crash, where packets
-// are lost: the simulator's own crash lets all arrive.
+// losePower calls do to break the lossy streams of a node that is about to crash: the
+// simulator's own crash lets all packets arrive.
 func (m *Model) losePower(w *sim.World, id protocols.NodeID, lost losses, do func(sim.Choice, *sim.Fault)) {
 	for _, peer := range m.ids {
 		if n := lost.of(peer); n > 0 {
@@ -86,7 +86,7 @@ func (m *Model) losePower(w *sim.World, id protocols.NodeID, lost losses, do fun
 	}
 }
 
-// tellLosses says in words what a crash loses of what was under way.
+// tellLosses describes the in-flight packets that a crash loses.
 func (m *Model) tellLosses(lost losses) string {
 	var words []string
 	for i := range m.nodes {

@@ -13,16 +13,15 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Replay makes a run of the model in a world of the simulator, and compares the
-// two after every step: nodes, disks, timers and what is under way. The error
-// tells the first step after which they differ, or that the simulator cannot
-// make; then the model is wrong.
+// Replay repeats a run of the model in a simulator world, and compares the two after every
+// step: nodes, disks, timers and messages in flight. The error names the first step after
+// which they differ, or that the simulator cannot take; then the model is wrong.
 func (m *Model) Replay(path *explore.Path) error {
 	return m.play(path, func(*sim.World, *sim.Step) {})
 }
 
-// play is Replay, and shows each step. Steps have the numbers of the run, what comes
-// before it has 0.
+// play is Replay, but shows each step. Steps are numbered as in the run; earlier ones have
+// number 0.
 func (m *Model) play(path *explore.Path, show func(*sim.World, *sim.Step)) error {
 	w, err := m.boot(show)
 	if err != nil {
@@ -56,9 +55,9 @@ func (m *Model) boot(show func(*sim.World, *sim.Step)) (*sim.World, error) {
 	return w, nil
 }
 
-// Make has do carry out a step in the simulator's world, choice by choice or as a
-// fault: what in the model is part of the step comes after it. before and after are
-// the model's states.
+// Make calls do to carry out a step in the simulator's world, choice by choice or as a
+// fault; whatever the model folds into the step follows it. before and after are the
+// model's states.
 func (m *Model) Make(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
 	if err := m.makeFirst(w, label, before, do); err != nil {
 		return err
@@ -78,7 +77,7 @@ func (m *Model) makeStarting(w *sim.World, label explore.Label, before, _ []uint
 	return nil
 }
 
-// ask has do bring a request to its node, if that is part of a step.
+// ask calls do to deliver a request to its node, if that is part of a step.
 func (m *Model) ask(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) {
 	if label.Kind() == kindInvoke && m.meets(before[len(before)-1]) {
 		do(sim.Choice{Kind: sim.Arrive, ID: w.Clients[label>>8&0xff].Call}, nil)
@@ -113,7 +112,7 @@ func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do
 	return err
 }
 
-// settle has do carry out what in the model is part of the step before.
+// settle calls do to carry out what the model folds into the previous step.
 func (m *Model) settle(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
 	if m.config.Limits.PromptDisks && used(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {
@@ -125,7 +124,7 @@ func (m *Model) settle(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fa
 	m.settleCalls(w, do)
 }
 
-// settleCalls has do bring the answers that are under way to their clients.
+// settleCalls calls do to deliver the answers in flight to their clients.
 func (m *Model) settleCalls(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	for m.config.Limits.PromptCalls {
 		at := slices.IndexFunc(w.Calls, func(c sim.Call) bool { return c.Answered })
@@ -136,7 +135,7 @@ func (m *Model) settleCalls(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	}
 }
 
-// follow makes a run in a world of the simulator that is where the run begins.
+// follow replays a run in a simulator world that is in the run's start state.
 func (m *Model) follow(
 	w *sim.World, path *explore.Path,
 	makes func(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error,
@@ -184,14 +183,13 @@ func panics(do func()) (with string) {
 	return ""
 }
 
-// panicked reports whether a node has met what it takes for impossible.
+// panicked reports whether a node has hit a case it considers impossible.
 func (m *Model) panicked(words []uint32) bool {
 	return m.monitors.At(words[len(words)-2]).hits&hitsPanic != 0
 }
 
-// persistence is how often a client of the simulator's world turns to each contact,
-// where it does not give up in the model's: more often than it does in any run that
-// is shown.
+// persistence is how often a simulator client tries each contact when the model's client
+// does not give up: more often than in any run that is shown.
 const persistence = 1 << 10
 
 // setUp describes the simulator's world.
@@ -235,8 +233,8 @@ func (m *Model) bootAll(show func(*sim.World, *sim.Step)) (*sim.World, error) {
 	return w, nil
 }
 
-// Act returns what a step is in the simulator's world first of all: a choice or, if
-// it cuts or heals, a fault.
+// Act returns a step's first action in the simulator's world: a choice or, if it cuts or
+// heals, a fault.
 func (m *Model) Act(w *sim.World, label explore.Label) (c sim.Choice, fault *sim.Fault, err error) {
 	a, b, detail := parts(label)
 	c.Node, c.Peer = protocols.NodeID(a), protocols.NodeID(b)

@@ -6,14 +6,13 @@ import (
 	"quorumlab/protocols"
 )
 
-// What participants of transactions own and hold is asked of the nodes as they are,
-// in every state: that whoever has voted YES and not decided holds locks, and that
-// the sum of all balances, with what is committed and not carried out yet, stays
-// what it was where exploration began. A sum that is wrong once stays so, whatever
-// order of steps led to it.
+// Participants' balances and locks are checked on the nodes themselves, in every state: a
+// node that has voted YES and not decided must hold locks, and the sum of all balances,
+// including amounts committed but not yet applied, must stay as it was when exploration
+// began. Once a sum is wrong it stays wrong, whatever order of steps led to it.
 
-// conserves reports whether what the clients have yet to ask leaves the sum of all
-// balances as it is.
+// conserves reports whether the clients' remaining requests leave the sum of all balances
+// unchanged.
 func (m *Model) conserves(words []uint32) bool {
 	s := &situation{m: m, words: words}
 	for client := range m.clientCount() {
@@ -35,8 +34,8 @@ func (m *Model) owned(cell uint32) protocols.Resource {
 	return nil
 }
 
-// held returns what a node's resource tells of a transaction, or by itself if that is 0:
-// looked up, or asked.
+// held returns what a node's resource reports about a transaction, or about itself if that
+// is 0, cached or by asking.
 func (m *Model) held(cell uint32, question uint32, transaction uint64, ask func(protocols.Resource) int64) int64 {
 	number := m.transactions.Number(transaction)
 	key := number<<2 | question
@@ -69,8 +68,8 @@ func (m *Model) locks(cell uint32, transaction uint64) int {
 	}))
 }
 
-// sum returns the sum of all balances, with what is committed and not carried out.
-// It is known only while all nodes run.
+// sum returns the sum of all balances, including amounts committed but not applied. It is
+// known only while all nodes are up.
 func (m *Model) sum(words []uint32) (sum int64, known bool) {
 	committed := m.monitors.At(words[len(words)-2]).committed
 	for _, cell := range words[:m.nodes] {

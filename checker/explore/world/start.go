@@ -10,12 +10,12 @@ import (
 	"quorumlab/protocols"
 )
 
-// Act is something that happens before exploration begins, as a scenario has it. It
-// costs no budget.
+// Act is something that happens before exploration begins, as given in a scenario. It costs
+// no budget.
 type Act struct {
 	Kind ActKind
-	// Node is whom it happens to; 0: whoever leads the highest term. Peer is the receiver
-	// of Deliver.
+	// Node is the target; 0 means the leader of the highest term. Peer is the receiver of
+	// Deliver.
 	Node, Peer protocols.NodeID
 	Client     int    // of Invoke, counted from 0
 	Timer      string // the name of the timer of Fire
@@ -28,7 +28,7 @@ type ActKind int
 // The kinds of Act. Crash, Restart, Heal and Invoke do nothing where there is nothing to
 // do: to a node that is down already, or for a client that still waits.
 const (
-	// Settle has all that is under way arrive and all disks complete, in one order.
+	// Settle delivers everything in flight and completes all disk writes, in a fixed order.
 	Settle ActKind = -2
 	// Elect has timers run out, one after the other, until the leader of the highest
 	// term runs and is not cut off. Where none can be established it does nothing.
@@ -48,11 +48,11 @@ const (
 // startMax bounds the steps from boot to where exploration begins.
 const startMax = 20000
 
-// electMax bounds the timers that run out until there is a leader: where none can be,
-// what cannot arrive (on a stream that is cut) only grows.
+// electMax bounds the timers fired while waiting for a leader: if there can be none,
+// undeliverable messages (on a cut stream) just pile up.
 const electMax = 1000
 
-// starter is a model of the way there. Faults have budgets that are never used up.
+// starter models the path to the start. Its fault budgets are never used up.
 type starter struct{ *Model }
 
 // Expander implements explore.Model.
@@ -92,7 +92,7 @@ func (m *Model) act(stepper *explore.Stepper, a Act) error {
 	next, labels := stepper.Next(m.here())
 	at := -1
 	for i, label := range labels {
-		// Of several crashes the last keeps all that was written.
+		// Among several crashes, the last keeps all writes.
 		if (at < 0 || a.Kind == Crash && a.Keep < 0) && m.matches(label, a) {
 			at = i
 		}
@@ -162,7 +162,7 @@ func (m *Model) tellAct(a Act) string {
 	return node(a.Node) + " restarts"
 }
 
-// leader returns who leads the highest term, 0 if none is led.
+// leader returns the leader of the highest term, 0 if there is none.
 func (m *Model) leader() protocols.NodeID {
 	words := m.here()
 	return m.monitors.At(words[len(words)-2]).leader
@@ -213,13 +213,13 @@ func nextTimer(labels []explore.Label, after int) int {
 	return fires(0)
 }
 
-// rest carries out what is under way, disks before links.
+// rest completes all pending work, disks before links.
 func (m *Model) rest(stepper *explore.Stepper) error {
 	return m.carryOut(stepper, func(l explore.Label) bool { return kinds[l.Kind()].ordinary && l.Kind() != kindInvoke })
 }
 
-// calm has the disks complete what they were left at work with, if from here on that is
-// a part of the step that gives them work (limits.go).
+// calm completes the disks' outstanding work if, from here on, completion is part of the
+// step that issues the work (limits.go).
 func (m *Model) calm(stepper *explore.Stepper) error {
 	if !m.config.Limits.PromptDisks || m.config.Budgets.Crashes > 0 {
 		return nil

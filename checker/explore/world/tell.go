@@ -12,11 +12,11 @@ import (
 
 // This file tells people what a step changes.
 
-// listShort is how long the elements of a list are that are shown on one line.
+// listShort is the length of list elements that are still shown on one line.
 const listShort = 60
 
-// gathered has a short list that is new, or no longer there, as one change and not
-// as one for each element.
+// gathered reports a short list that was added or removed as one change rather than one per
+// element.
 func gathered(diffs []state.Change) []state.Change {
 	var changes []state.Change
 	for len(diffs) > 0 {
@@ -44,7 +44,7 @@ func gathered(diffs []state.Change) []state.Change {
 	return changes
 }
 
-// pairDifferences tells what is under way between two nodes, and what no longer is.
+// pairDifferences lists messages newly or no longer in flight between two nodes.
 func (m *Model) pairDifferences(was, is *situation, a, b protocols.NodeID) []explore.Change {
 	at := m.pairAt(a, b)
 	if was.words[at] == is.words[at] {
@@ -77,10 +77,10 @@ func (m *Model) tellPacket(from, to protocols.NodeID, item uint32) string {
 	return fmt.Sprintf("%s → %s: %s", m.name(from), m.name(to), m.narrator.Value(m.messages.At(item-1)))
 }
 
-// telling are the kinds of notes that decide most.
+// telling are the most significant kinds of notes.
 var telling = []protocols.NoteKind{protocols.Leading, protocols.Decided, protocols.Chosen, protocols.Delivered}
 
-// notedBetween tells what the nodes noted that they had not noted before.
+// notedBetween lists the notes that the nodes had not made before.
 func (m *Model) notedBetween(was, is uint32) []explore.Change {
 	var changes []explore.Change
 	before := m.trail(was)
@@ -98,8 +98,8 @@ func (m *Model) notedBetween(was, is uint32) []explore.Change {
 	return changes
 }
 
-// Tally tells of what kinds the steps of a run are, the most frequent first: that
-// steps are many may be because they are small.
+// Tally counts a run's steps by kind, most frequent first: a run may have many steps just
+// because they are small.
 func (m *Model) Tally(path *explore.Path) string {
 	counts := map[string]int{}
 	for _, label := range path.Steps {

@@ -35,7 +35,7 @@ func (m *Model) Describe(words []uint32) []string {
 	return append(lines, "broken: "+m.broken(*s.monitor()))
 }
 
-// broken names the invariants that are broken, and what a node did that it may never do.
+// broken names the violated invariants and any forbidden action of a node.
 func (m *Model) broken(id uint32) string {
 	o := m.monitors.At(id)
 	var all []string
@@ -50,8 +50,7 @@ func (m *Model) broken(id uint32) string {
 	return strings.Join(all, ", ")
 }
 
-// Differences implements explore.Differ: of a node it tells the fields that
-// change.
+// Differences implements explore.Differ: for a node it lists the changed fields.
 func (m *Model) Differences(before, after []uint32) []explore.Change {
 	was, is := &situation{m: m, words: before}, &situation{m: m, words: after}
 	var changes []explore.Change

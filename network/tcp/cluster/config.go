@@ -27,7 +27,7 @@ import (
 
 // Config is the configuration of one node, as its file has it.
 type Config struct {
-	// ID is the node's number, Cluster the name of what it belongs to.
+	// ID is the node's number, Cluster the name of its cluster.
 	ID      protocols.NodeID `yaml:"id"`
 	Cluster string           `yaml:"cluster"`
 	// Protocol is zookeeper, zab or paxos, Parameters are its own; Tick is the unit of its
@@ -49,7 +49,7 @@ type Config struct {
 	Limits Limits `yaml:"limits,omitempty"`
 	// ZooKeeper is for the protocol of that name.
 	ZooKeeper ZooKeeper `yaml:"zookeeper,omitempty"`
-	// Unheeded are settings of a ZooKeeper configuration that mean nothing here.
+	// Unheeded are the ZooKeeper settings that are ignored here.
 	Unheeded []string `yaml:"-"`
 	// servers are the nodes as such a configuration has them.
 	servers map[protocols.NodeID]string
@@ -59,7 +59,7 @@ type Config struct {
 	file   *ast.File
 }
 
-// Listen are addresses, as host:port. Without Admin there is none for operators.
+// Listen holds addresses, as host:port. Without Admin there is no operator address.
 type Listen struct {
 	Peers   string `yaml:"peers"`
 	Clients string `yaml:"clients"`
@@ -73,7 +73,7 @@ type TLS struct {
 	Authority   string `yaml:"authority"`
 }
 
-// HTTP says who may ask at the admin address, and at that of the clients if they talk HTTP.
+// HTTP says who may use the admin address, and the client address if clients speak HTTP.
 type HTTP struct {
 	// Login is needed if it is not "": NAME:PASSWORD.
 	Login string `yaml:"login,omitempty"`
@@ -89,7 +89,7 @@ type Log struct {
 	Format string `yaml:"format,omitempty"`
 }
 
-// DefaultTick is the tick of a configuration that says nothing; others are from TickLeast to
+// DefaultTick is the tick if none is configured; a configured one is from TickLeast to
 // TickMost.
 const (
 	DefaultTick = 100 * time.Millisecond
@@ -106,7 +106,7 @@ type Problem struct {
 	Excerpt      string
 }
 
-// Error tells the problem in up to a few lines.
+// Error describes the problem in a few lines at most.
 func (p *Problem) Error() string {
 	text := p.File
 	if p.Line > 0 {
@@ -136,7 +136,7 @@ func Read(name string) (*Config, error) {
 	return Parse(name, source)
 }
 
-// Parse reads a configuration, ours or one of ZooKeeper. An error is a Problem, with its place.
+// Parse reads a configuration, ours or ZooKeeper's. An error is a Problem, with its position.
 func Parse(name string, source []byte) (*Config, error) {
 	c := &Config{name: name, source: source}
 	if len(source) <= sizeMost && isZooKeepers.Match(source) {
@@ -162,8 +162,8 @@ func Parse(name string, source []byte) (*Config, error) {
 	return c, c.check()
 }
 
-// The most bytes of a configuration, how deep it may be nested, and how many of its lines in a
-// row may be empty; one of a hundred nodes has a fifth of the first, and needs three levels.
+// Limits on a configuration's size in bytes, its nesting depth, and its consecutive empty
+// lines; one for a hundred nodes has a fifth of that size, and needs three levels.
 const (
 	sizeMost  = 32 << 10
 	depthMost = 16
@@ -173,7 +173,7 @@ const (
 // manyEmpty matches too many empty lines in a row.
 var manyEmpty = regexp.MustCompile(fmt.Sprintf(`(\n[ \t\r]*){%d}`, emptyMost))
 
-// checkSize refuses what would make the YAML library take much memory, or time.
+// checkSize rejects input that would cost the YAML library much memory or time.
 func (c *Config) checkSize() error {
 	if len(c.source) > sizeMost {
 		return &Problem{File: c.name, Message: fmt.Sprintf("a configuration has at most %d bytes, this has more", sizeMost)}
@@ -209,7 +209,7 @@ func (c *Config) checkSize() error {
 	return nil
 }
 
-// syntax makes a Problem of what the YAML library says.
+// syntax turns an error from the YAML library into a Problem.
 func (c *Config) syntax(err error) error {
 	p := &Problem{File: c.name, Message: err.Error()}
 	if told, ok := errors.AsType[yaml.Error](err); ok {
@@ -227,7 +227,7 @@ func (c *Config) syntax(err error) error {
 	return p
 }
 
-// wrongType says without the words of Go that a value is of another type than is wanted.
+// wrongType says, without Go jargon, that a value has the wrong type.
 func wrongType(message string) (better, hint string) {
 	for _, kind := range []struct{ of, want, hint string }{
 		{"NodeID", "the number of a node, from 1 to 65535", "id: 1"},
@@ -258,8 +258,8 @@ func keys(t reflect.Type) []string {
 	return names
 }
 
-// Wrong returns a Problem with what stands at a path, such as $.listen.peers; if
-// nothing does, with the file.
+// Wrong returns a Problem with the value at a path, such as $.listen.peers, or with the
+// file if there is none.
 func (c *Config) Wrong(path, hint, format string, args ...any) error {
 	p := &Problem{File: c.name, Message: fmt.Sprintf(format, args...), Hint: hint}
 	if where, err := yaml.PathString(path); err == nil && c.file != nil {
@@ -368,7 +368,7 @@ func (c *Config) address(path, address string) error {
 // Again reads the file of the configuration again.
 func (c *Config) Again() (*Config, error) { return Read(c.name) }
 
-// SameButPeers reports whether another configuration says the same, but perhaps for the peers.
+// SameButPeers reports whether another configuration is the same, except perhaps for the peers.
 func (c *Config) SameButPeers(other *Config) bool {
 	a, b := *c, *other
 	a.ZooKeeper.Clients = b.ZooKeeper.Clients

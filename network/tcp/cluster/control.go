@@ -22,20 +22,20 @@ import (
 	"quorumlab/sim"
 )
 
-// Order is what a supervisor is told to do; the zero value has it tell its status.
+// Order is what a supervisor is told to do; the zero value asks for its status.
 type Order struct {
 	// Dir is the folder of the cluster that is meant; Send fills it in.
 	Dir string `json:"dir"`
 	// Fault is to strike, or end.
 	Fault *sim.Fault `json:"fault,omitempty"`
-	// Named are the nodes between which links are cut, as far as somebody named them: if
-	// there is no such node nothing is.
+	// Named are the explicitly named nodes between which links are cut: if one of them does
+	// not exist, nothing is cut.
 	Named []protocols.NodeID `json:"named,omitempty"`
 	// Add has one more node start.
 	Add bool `json:"add,omitempty"`
-	// Stop is a node that is to stop in good order.
+	// Stop is a node to stop gracefully.
 	Stop protocols.NodeID `json:"stop,omitempty"`
-	// Down has all nodes stop, and the supervisor.
+	// Down stops all nodes and the supervisor.
 	Down bool `json:"down,omitempty"`
 }
 
@@ -46,7 +46,7 @@ type Report struct {
 	Error string          `json:"error,omitempty"`
 }
 
-// carry carries out an order, but for going down.
+// carry carries out an order, except for going down.
 func (s *Supervisor) carry(order Order) Report {
 	var err error
 	stranger := slices.IndexFunc(order.Named, func(id protocols.NodeID) bool { return !s.has(id) })
@@ -67,8 +67,8 @@ func (s *Supervisor) carry(order Order) Report {
 	return report
 }
 
-// Serve takes orders until the context ends or one is to go down, and then closes
-// the supervisor. Whoever can read cluster.json can give orders.
+// Serve takes orders until the context ends or an order says to go down, and then closes
+// the supervisor. Anyone who can read cluster.json can give orders.
 func (s *Supervisor) Serve(ctx context.Context) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -139,7 +139,7 @@ func (s *Supervisor) control(address, token string) {
 	s.layout.Control, s.layout.Token = address, token
 }
 
-// ErrDown says that no supervisor of the folder runs.
+// ErrDown says that no supervisor is running for the folder.
 var ErrDown = errors.New("the cluster is down")
 
 // Send gives an order to the supervisor of a folder. The error is ErrDown if there is

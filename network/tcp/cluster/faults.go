@@ -15,10 +15,10 @@ import (
 	"quorumlab/sim"
 )
 
-// This file has faults strike processes: the same that the simulator knows.
+// This file injects the simulator's faults into real processes.
 
-// ErrImpossible is the error of a fault that cannot strike a real cluster, or not this
-// one. What wraps it says why.
+// ErrImpossible is the error for a fault that cannot strike a real cluster, or not this
+// one. The wrapping error says why.
 var ErrImpossible = errors.New("impossible on real nodes")
 
 // Possible returns why a fault cannot strike a real cluster, nil if it can.
@@ -34,9 +34,9 @@ func Possible(f sim.Fault) error {
 	return nil
 }
 
-// links is what is between the nodes, and can be made to fail.
+// links is the network between the nodes, which can be made to fail.
 type links interface {
-	// strike has a fault strike the links of its Pairs, of which there are some.
+	// strike applies a fault to the links in its Pairs, which is not empty.
 	strike(f sim.Fault) error
 	close()
 }
@@ -62,10 +62,10 @@ func (m meshed) strike(f sim.Fault) error {
 
 func (m meshed) close() { m.Close() }
 
-// InjectFault has a fault strike now, or end. What is told to a node that runs lasts until
-// it ends, as at a simulated one, and through restarts. Of a crash the machine's own disk
+// InjectFault starts or ends a fault now. A fault sent to a running node lasts until it is
+// ended, even across restarts, as on a simulated node. In a crash the machine's own disk
 // keeps what was given to it, whatever the fault says; see Injector for what is lost. The
-// error is ErrImpossible if it cannot be.
+// error is ErrImpossible if it cannot be injected.
 func (s *Supervisor) InjectFault(f sim.Fault) error {
 	if err := Possible(f); err != nil {
 		return err
@@ -111,9 +111,9 @@ func (s *Supervisor) copyDisk(id protocols.NodeID) error {
 	return errors.Join(os.RemoveAll(copied), os.CopyFS(copied, os.DirFS(disk)))
 }
 
-// replaceDisk has an empty disk take the place of a node's or, if the fault has an age, what
-// that was when the node last started. However long ago that is: there is no other copy. Of two
-// nodes that exchange their disks each gets the other's.
+// replaceDisk replaces a node's disk with an empty one or, if the fault has an age, with
+// the disk as it was when the node last started, however long ago: there is no other copy.
+// When two nodes exchange disks, each gets the other's.
 func (s *Supervisor) replaceDisk(f sim.Fault) error {
 	disk, copied := s.disk(f.Node)
 	if f.Kind == sim.ExchangeDisks {
@@ -139,8 +139,8 @@ func move(from, to string) error {
 var errDirect = fmt.Errorf("%w: the nodes reach one another directly, and not through a proxy\n"+
 	"  hint: cluster up without --direct", ErrImpossible)
 
-// strikeLinks changes what gets through between the nodes, and how. Pairs of which there
-// are no such nodes are left out, unless there are no others.
+// strikeLinks changes what gets through between the nodes, and how. Pairs that name
+// nonexistent nodes are left out, unless there are no others.
 func (s *Supervisor) strikeLinks(f sim.Fault) error {
 	pairs := network.All(len(s.Layout().Nodes))
 	if f.Pairs != nil || f.Kind == sim.CutLinks {
@@ -171,7 +171,7 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 	return s.links.strike(f)
 }
 
-// tell has a node that runs inject a fault on itself: see Injector.
+// tell has a running node inject a fault into itself: see Injector.
 func (s *Supervisor) tell(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -15,8 +15,8 @@ import (
 // outside: those of its clock, its disk and its pace. Its methods are for the node's
 // driver and its store.
 //
-// What a store has not forced is lost in a kill only while it is in the memory of the
-// process: a slow disk holds it there.
+// A kill loses a store's unforced writes only while they are in the process's memory: a
+// slow disk holds them there.
 type Injector struct {
 	began time.Time
 
@@ -30,7 +30,7 @@ type Injector struct {
 // NewInjector returns an Injector that does nothing yet.
 func NewInjector() *Injector { return &Injector{began: time.Now()} }
 
-// Follow takes faults, a JSON object each, until there are no more.
+// Follow reads faults, one JSON object each, until there are no more.
 func (i *Injector) Follow(r io.Reader) {
 	decoder := json.NewDecoder(r)
 	for {
@@ -73,7 +73,7 @@ func (i *Injector) Clock() time.Duration {
 	return i.clock.Read(time.Since(i.began))
 }
 
-// Step takes as long as a step of a slow node takes longer.
+// Step waits for the extra time that a slow node's step takes.
 func (i *Injector) Step() {
 	i.mu.Lock()
 	slow := i.slow

@@ -18,14 +18,14 @@ import (
 	"quorumlab/protocols"
 )
 
-// Layout is what the file cluster.json of a folder tells.
+// Layout is the content of a folder's cluster.json.
 type Layout struct {
 	Schema   int          `json:"schema"`
 	Cluster  string       `json:"cluster"`
 	Protocol string       `json:"protocol"`
 	Nodes    []NodeLayout `json:"nodes"`
-	// Control is where the supervisor can be told what to do, with Token; both are
-	// empty if none runs that can.
+	// Control is where the supervisor takes orders, with Token; both are empty if no
+	// running supervisor does.
 	Control string `json:"control,omitempty"`
 	Token   string `json:"token,omitempty"`
 }
@@ -88,7 +88,7 @@ func (l Layout) Admins() []string {
 	return admins
 }
 
-// Ready returns why a node does not serve, nil if all do, but for some.
+// Ready returns why a node is not serving, nil if all are, except those in but.
 func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
 	for _, node := range l.Nodes {
 		if slices.Contains(but, node.ID) {
@@ -101,7 +101,7 @@ func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
 	return nil
 }
 
-// Ready returns why a node with this address for operators does not serve, nil if it does.
+// Ready returns why the node at this operator address is not serving, nil if it is.
 func Ready(ctx context.Context, admin string) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/readyz", nil)
 	if err != nil {
@@ -128,12 +128,12 @@ func (l Layout) addresses(of func(NodeLayout) string) map[protocols.NodeID]strin
 	return all
 }
 
-// claims are ports that a cluster holds for as long as it runs, one a node, to which nobody
-// talks: else a node that is down might find its addresses taken, and its clients another
-// cluster.
+// claims are unused ports, one per node, that a cluster holds for as long as it runs:
+// otherwise a node that is down might find its addresses taken, and its clients might reach
+// another cluster.
 type claims []net.Listener
 
-// take reports whether nobody else has the addresses of some nodes: then they are claimed.
+// take reports whether the addresses of some nodes are free, and if so claims them.
 func (c *claims) take(nodes []NodeLayout) bool {
 	var held claims
 	for _, node := range nodes {
@@ -160,7 +160,7 @@ func (c claims) close() {
 	}
 }
 
-// claim is the address by which a node's others are claimed.
+// claim is the address that reserves a node's other addresses.
 func (n *NodeLayout) claim() string {
 	host, port, _ := net.SplitHostPort(n.Clients)
 	clients, _ := strconv.Atoi(port)
@@ -192,14 +192,14 @@ func (s *Supervisor) arrange() (Layout, error) {
 	return layout, layout.write(o.Dir)
 }
 
-// firstPort is the port of node 1's clients, if it is free: node K has K-1 more; its
-// peers' is 100 above, its operators' 200, and its claim 300. Else they begin anywhere
-// further up, below the ports that systems give to outgoing connections: one of those would
-// soon be taken while a node is down.
+// firstPort is node 1's client port, if it is free: node K's is K-1 higher; a node's peer
+// port is 100 above that, its operator port 200, and its claim 300. Otherwise the ports
+// start somewhere higher, but below those that systems give to outgoing connections: one of
+// those would soon be taken while a node is down.
 const firstPort = 4101
 
-// place gives some nodes, from a first one on, addresses that are free: known ones, if they
-// are, so that people can remember them.
+// place assigns free addresses to count nodes, starting at first: the usual ones if they
+// are free, so that people can remember them.
 func (s *Supervisor) place(first protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
 	for range 100 {

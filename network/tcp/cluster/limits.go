@@ -8,8 +8,8 @@ import (
 	"quorumlab/network/tcp"
 )
 
-// Limits bound what others can make the node do. A number of bytes is as in 16777216,
-// 16384KiB or 16MiB; what is left out has the driver's default.
+// Limits bound what others can make the node do. Byte counts are written as 16777216,
+// 16384KiB or 16MiB; an omitted limit has the driver's default.
 type Limits struct {
 	Frame        string `yaml:"frame,omitempty"`
 	Queue        string `yaml:"queue,omitempty"`
@@ -19,8 +19,8 @@ type Limits struct {
 	Strangers    string `yaml:"strangers,omitempty"`
 }
 
-// The least that limits may be: a frame has to hold what a client may send at once and
-// what goes with it, a queue and a mailbox a few heartbeats.
+// The minimum limits: a frame has to hold what a client may send at once plus overhead, and
+// a queue and a mailbox a few heartbeats.
 const (
 	frameLeast = 9 << 20
 	bytesLeast = 1 << 20
@@ -68,7 +68,7 @@ func (c *Config) limits() (tcp.Limits, error) {
 
 func mebibytes(bytes int) string { return fmt.Sprintf("%dMiB", bytes>>20) }
 
-// numberOf reads a whole number, with a unit if it is one of bytes.
+// numberOf reads a whole number, with a unit if it is a byte count.
 func numberOf(text string, bytes bool) (int, bool) {
 	unit := 1
 	if bytes {

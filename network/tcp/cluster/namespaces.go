@@ -15,13 +15,13 @@ import (
 	"quorumlab/sim"
 )
 
-// namespaces gives each node a network namespace, joined by a bridge. The kernel
-// drops what is cut: a route to nowhere in the namespace of who sends.
+// namespaces gives each node a network namespace, joined by a bridge. The kernel drops
+// traffic on cut links, through a route to nowhere in the sender's namespace.
 type namespaces struct {
 	prefix string // of all names, at most 8 letters
 	nodes  int
-	// shape makes the words for tc of a slow link, nil if it knows none here; kills
-	// tells that ss can end a connection.
+	// shape builds the tc arguments for a slow link, nil if none work here; kills says that
+	// ss can end a connection.
 	shape func(delay time.Duration) []string
 	kills bool
 }
@@ -29,7 +29,7 @@ type namespaces struct {
 // subnet is where the namespaces are; the bridge has .254.
 const subnet = "10.213.87."
 
-// MissingNamespaces says why there can be no namespaces here, "" if there can.
+// MissingNamespaces says why namespaces are unavailable here, "" if they are available.
 func MissingNamespaces() string {
 	if os.Geteuid() != 0 {
 		return "that needs root"
@@ -105,7 +105,7 @@ func (n *namespaces) command(id protocols.NodeID, program string, arguments []st
 	return exec.Command("ip", append([]string{"netns", "exec", n.name(int(id)), program}, arguments...)...)
 }
 
-// block has those who send drop what goes to others, or no longer.
+// block makes senders start or stop dropping traffic to the others.
 func (n *namespaces) block(verb string, pairs []network.Pair) error {
 	var errs []error
 	for _, pair := range pairs {
@@ -130,7 +130,7 @@ func (n *namespaces) strike(f sim.Fault) error {
 	return errors.Join(errs...)
 }
 
-// set delays all that the senders of the pairs send, whomever to, by the typical delay.
+// set delays everything the pairs' senders send, to any receiver, by the typical delay.
 func (n *namespaces) set(conditions network.Conditions, pairs []network.Pair) error {
 	if n.shape == nil {
 		return fmt.Errorf("%w: the kernel has no queue that delays", ErrImpossible)
@@ -157,8 +157,8 @@ func (n *namespaces) queue(node int, verb string, words ...string) error {
 	return ip(append([]string{"netns", "exec", n.name(node), "tc", "qdisc", verb, "dev", device, "root"}, words...)...)
 }
 
-// The ways to make a link slow: to delay what it carries, or, where the kernel cannot,
-// to make it so narrow that it queues, and drops what would wait for longer.
+// The ways to slow a link: delay its traffic or, where the kernel cannot, limit its
+// bandwidth so that it queues, and drops packets that would wait longer.
 func delayed(delay time.Duration) []string { return []string{"netem", "delay", delay.String()} }
 
 func narrow(delay time.Duration) []string {
@@ -177,7 +177,7 @@ func (n *namespaces) probe() {
 	n.kills = killsConnections() == nil
 }
 
-// killsConnections tries whether ss ends a connection.
+// killsConnections tests whether ss ends a connection.
 func killsConnections() error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -200,7 +200,7 @@ func killsConnections() error {
 	return nil
 }
 
-// breakUp ends all connections of two nodes, as a firewall does that is reset.
+// breakUp ends all connections between two nodes, as a firewall reset does.
 func (n *namespaces) breakUp(pair network.Pair) error {
 	if !n.kills {
 		return fmt.Errorf("%w: ss cannot end connections here", ErrImpossible)

@@ -6,10 +6,9 @@ import (
 	"syscall"
 )
 
-// timerSlack is by how much timers of a node may be late, in nanoseconds; the system's
-// usual is 50 µs. The runtime of Go looks after threads in system calls every 20 µs as
-// long as there are some, as a node's fsync is: that would be a seventh of its
-// processor time.
+// timerSlack is how late a node's timers may be, in nanoseconds; the system default is 50
+// µs. Go's runtime checks on threads in system calls, such as a node's fsync, every 20 µs
+// while there are any: that would take a seventh of the node's processor time.
 const timerSlack = 1_000_000
 
 // Of prctl(2).

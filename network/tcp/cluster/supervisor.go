@@ -26,14 +26,14 @@ import (
 type Options struct {
 	// Dir is the folder of the cluster, absolute.
 	Dir string
-	// Program is what is started for each node, with Arguments, those of Extra if it is
-	// not nil, and then --config and the name of its configuration file. It has to end
-	// when its standard input does, from which it is told of faults: see Injector.
+	// Program is started for each node, with Arguments, those of Extra if it is not nil,
+	// and then --config and the name of its configuration file. It has to exit when its
+	// standard input ends; it reads faults from there: see Injector.
 	Program   string
 	Arguments []string
 	Extra     func(id protocols.NodeID) []string
-	// Namespaces gives each node a network namespace, and it is the kernel that cuts what
-	// goes between them, and not a proxy. MissingNamespaces says whether that can be.
+	// Namespaces gives each node a network namespace, so that the kernel, not a proxy, cuts
+	// the traffic between them. MissingNamespaces says whether that is possible.
 	Namespaces bool
 	// Direct has the nodes reach each other directly: nothing can be cut then, and
 	// nothing stands between them.
@@ -47,8 +47,8 @@ type Options struct {
 	Tick       time.Duration
 	// Secure has the nodes show certificates to one another.
 	Secure bool
-	// Copies has each node's disk copied before the node starts, so that a fault can bring
-	// back what it was.
+	// Copies has each node's disk copied before the node starts, so that a fault can
+	// restore its old state.
 	Copies bool
 	Log    *slog.Logger
 }
@@ -61,7 +61,7 @@ type Supervisor struct {
 	options Options
 	layout  Layout
 	links   links // nil until there are any
-	// reaches tells where one node reaches another.
+	// reaches returns the address at which one node reaches another.
 	reaches func(from, to NodeLayout) string
 	spaces  *namespaces // nil if the nodes share one
 	lock    io.Closer
@@ -86,7 +86,7 @@ type process struct {
 	last  string
 }
 
-// Start starts a cluster in a folder: a new one, or that which is there.
+// Start starts a cluster in a folder: a new one, or the existing one.
 func Start(options Options) (*Supervisor, error) {
 	if options.Nodes < 1 || options.Nodes > NodesMost {
 		return nil, fmt.Errorf("%d nodes: use 1 to %d", options.Nodes, NodesMost)
@@ -275,8 +275,8 @@ func (s *Supervisor) add() error {
 	return s.restart(id)
 }
 
-// restart starts a node that does not run. One that does is left alone, but for what still
-// waits to strike it.
+// restart starts a node that is not running. A running node is left alone, except for
+// faults still waiting to strike it.
 func (s *Supervisor) restart(id protocols.NodeID) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -331,7 +331,7 @@ func (s *Supervisor) command(id protocols.NodeID) *exec.Cmd {
 
 func (p *process) runs() bool { return p.state == "running" || p.state == "paused" }
 
-// has reports whether a node is one of the cluster.
+// has reports whether a node belongs to the cluster.
 func (s *Supervisor) has(id protocols.NodeID) bool {
 	return slices.ContainsFunc(s.Layout().Nodes, func(n NodeLayout) bool { return n.ID == id })
 }
@@ -387,7 +387,7 @@ func (s *Supervisor) kill(id protocols.NodeID) error {
 	return nil
 }
 
-// stop ends a node in good order, as SIGTERM does, and waits until it is gone.
+// stop ends a node gracefully, as SIGTERM does, and waits until it is gone.
 func (s *Supervisor) stop(id protocols.NodeID) error {
 	s.resume(id) // if it is paused
 	p, err := s.signal(id, syscall.SIGTERM, "running")
@@ -398,7 +398,7 @@ func (s *Supervisor) stop(id protocols.NodeID) error {
 	return nil
 }
 
-// pause has a node stand still, as SIGSTOP does; resume lets it go on.
+// pause suspends a node, as SIGSTOP does; resume lets it continue.
 func (s *Supervisor) pause(id protocols.NodeID) error {
 	_, err := s.signal(id, syscall.SIGSTOP, "paused")
 	return err
@@ -445,11 +445,11 @@ func (s *Supervisor) Cuts() []network.Pair {
 	})
 }
 
-// stopWithin is how long nodes are given to stop in good order.
+// stopWithin is how long nodes are given to stop gracefully.
 const stopWithin = 10 * time.Second
 
-// Close stops all nodes, in good order if they can, and ends the network between
-// them. A second Close does nothing.
+// Close stops all nodes, gracefully if possible, and shuts down the network between them. A
+// second Close does nothing.
 func (s *Supervisor) Close() {
 	s.mu.Lock()
 	if s.closed {

@@ -16,35 +16,35 @@ import (
 	"quorumlab/protocols"
 )
 
-// ZooKeeper is what the port of protocol zookeeper heeds. What is left out has ZooKeeper's
-// default.
+// ZooKeeper configures the port of protocol zookeeper. Omitted settings have ZooKeeper's
+// defaults.
 type ZooKeeper struct {
 	// Words are the four-letter words that are answered, "*" stands for all.
 	Words []string `yaml:"words,omitempty,flow"`
 	// SuperDigest is the user who may do everything, as user:digest.
 	SuperDigest string `yaml:"superDigest,omitempty"`
-	// Packet is the most bytes of a request. Connections is how many there may be,
-	// PerAddress how many from one address (-1: any number), Requests how many may be under
-	// way before those who ask much have to wait.
+	// Packet is the maximum request size in bytes. Connections is how many there may be,
+	// PerAddress how many from one address (-1: any number), Requests how many may be in
+	// progress before heavy users have to wait.
 	Packet      int `yaml:"packet,omitempty"`
 	Connections int `yaml:"connections,omitempty"`
 	PerAddress  int `yaml:"perAddress,omitempty"`
 	Requests    int `yaml:"requests,omitempty"`
-	// Clients holds where clients reach the other nodes: they are told so if that is known of all.
+	// Clients holds the other nodes' client addresses: clients are told them if all are known.
 	Clients map[protocols.NodeID]string `yaml:"clients,omitempty"`
-	// Audit is the file that is told who changes what; "": none.
+	// Audit is the file that logs who changes what; "": none.
 	Audit string `yaml:"audit,omitempty"`
-	// TLS has clients use TLS. They must do so at the clients' address, unless that is Unified and
-	// takes both kinds, or Secure is a second address for those with TLS.
+	// TLS makes clients use TLS. They must do so at the client address, unless that is
+	// Unified and accepts both kinds, or Secure is a second address for TLS clients.
 	TLS     *TLS   `yaml:"tls,omitempty"`
 	Unified bool   `yaml:"unified,omitempty"`
 	Secure  string `yaml:"secure,omitempty"`
-	// ClientAuth says whether they show a certificate of the authority: need (the default), want
-	// or none.
+	// ClientAuth says whether clients present a certificate from the authority: need (the
+	// default), want or none.
 	ClientAuth string `yaml:"clientAuth,omitempty"`
 }
 
-// isZooKeepers matches a configuration of ZooKeeper: ours has no such line.
+// isZooKeepers matches a ZooKeeper configuration: ours has no such line.
 var isZooKeepers = regexp.MustCompile(`(?m)^[ \t]*dataDir[ \t]*[=:]`)
 
 // zooFile is a ZooKeeper configuration that is being read.
@@ -84,7 +84,7 @@ func parseZooKeeper(name string, source []byte) (*Config, error) {
 	return f.config, f.config.check()
 }
 
-// read takes up the settings of a file; line is where another one names it, 0 if none does.
+// read loads the settings of a file; line is where another file names it, 0 if none does.
 func (f *zooFile) read(source []byte, line int) {
 	at := 0
 	for text := range strings.Lines(string(source)) {
@@ -98,7 +98,7 @@ func (f *zooFile) read(source []byte, line int) {
 	}
 }
 
-// value returns a setting, "" if it is not made.
+// value returns a setting, "" if it is not set.
 func (f *zooFile) value(key string) string {
 	f.used[key] = true
 	return f.values[key]
@@ -221,8 +221,8 @@ func (f *zooFile) addresses() error {
 	return nil
 }
 
-// secure reads how clients use TLS. Stores in the formats of Java cannot be read: then all these
-// settings are reported as ignored.
+// secure reads how clients use TLS. Stores in Java's formats cannot be read: all these
+// settings are then reported as ignored.
 func (f *zooFile) secure() {
 	c, z := f.config, &f.config.ZooKeeper
 	pem := func(store string) string {
@@ -255,7 +255,7 @@ func (f *zooFile) secure() {
 	}
 }
 
-// times reads what is in milliseconds, or in ticks of ZooKeeper, which are longer than ours.
+// times reads the settings in milliseconds or in ZooKeeper ticks, which are longer than ours.
 func (f *zooFile) times() error {
 	tick, err := f.number("tickTime", 3000, 1)
 	if err != nil {
@@ -289,7 +289,7 @@ func (f *zooFile) times() error {
 	return nil
 }
 
-// port reads what the clients' port heeds.
+// port reads the settings of the client port.
 func (f *zooFile) port() error {
 	z := &f.config.ZooKeeper
 	z.Words = strings.FieldsFunc(f.value("4lw.commands.whitelist"), func(r rune) bool { return r == ',' || r == ' ' })
@@ -323,8 +323,8 @@ func (f *zooFile) port() error {
 	return nil
 }
 
-// Servers returns where all nodes are, as clients of ZooKeeper are told: server.N=host:port:0 and
-// perhaps ;host:port for them, with commas between the nodes. It is "" if there is one node only.
+// Servers returns all nodes' addresses as ZooKeeper clients are given them: server.N=host:port:0 and
+// perhaps ;host:port for clients, with commas between the nodes. It is "" if there is only one node.
 func (c *Config) Servers() string {
 	if len(c.Peers) == 0 {
 		return ""

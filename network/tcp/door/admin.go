@@ -17,7 +17,7 @@ import (
 // readyWithin is how soon a node that is ready answers a read.
 const readyWithin = time.Second
 
-// Admin returns what serves the operators, behind a Guard.
+// Admin returns the operators' handler, behind a Guard.
 func (d *Door) Admin() http.Handler {
 	mux := http.NewServeMux()
 	bare, fixed := d.config.Bare, d.config.Fixed

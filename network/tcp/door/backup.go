@@ -20,22 +20,22 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Backup is the first line of a backup, which is what one copy holds at one instant. A line a
-// key follows, by growing key, or a line a znode, each after its parent; and after some of them,
-// and at the end, a sum of all lines before it: so nothing is taken up that was changed.
+// Backup is the first line of a backup, which is what one copy holds at one instant. It is followed
+// by one line per key, in key order, or one per znode, each after its parent; after some of them,
+// and at the end, comes a checksum of all earlier lines, so that altered data is never loaded.
 type Backup struct {
 	Schema   int              `json:"schema"`
 	Cluster  string           `json:"cluster"`
 	Protocol string           `json:"protocol"`
 	Node     protocols.NodeID `json:"node"`
-	// Epoch and Revision tell how far the copy is, see protocols.Unsettled. Of znodes, Revision is the
-	// last zxid.
+	// Epoch and Revision say how recent the copy is, see protocols.Unsettled. For znodes,
+	// Revision is the last zxid.
 	Epoch    uint64 `json:"epoch"`
 	Revision uint64 `json:"revision"`
 	// Clients is the number of the last client session, if there are keys.
 	Clients json.Number `json:"clients,omitempty"`
-	// Local tells that nobody was asked whether the node lacks anything; Missing is how many
-	// changes it knows to lack, of which later ones do not tell.
+	// Local says that nobody was asked whether the node lacks anything; Missing is how many
+	// changes it knows it lacks that later ones do not reveal.
 	Local   bool      `json:"local"`
 	Missing int       `json:"missing,omitempty"`
 	Time    time.Time `json:"time"`
@@ -52,8 +52,8 @@ type backupLine struct {
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// partBytes is after how many bytes of lines there is a sum: so many are written by one
-// command. lineMost bounds a line, where JSON makes up to six bytes of one; znodes may be as large as
+// partBytes is how many bytes of lines lie between checksums: one command writes that many.
+// lineMost bounds a line, where JSON may turn one byte into six; znodes may be as large as
 // messages between nodes.
 const (
 	partBytes = 128 << 10
@@ -64,7 +64,7 @@ const (
 func (d *Door) backup(r *request) (any, error) {
 	local := r.URL.Query().Get("local") == "yes"
 	if !local {
-		// When this is executed here, so is all that was answered before.
+		// Once this has executed here, so has everything answered earlier.
 		if _, err := d.mark(r); err != nil {
 			return nil, err
 		}
@@ -83,8 +83,8 @@ func (d *Door) backup(r *request) (any, error) {
 	return answered{}, nil
 }
 
-// Keep keeps all that a node holds, whether the others know of it or not, and returns what writes that
-// as a backup. It is to be called between two steps, what it returns beside them.
+// Keep captures everything a node holds, whether or not the others know of it, and returns a function that
+// writes it as a backup. Call Keep between two steps, and the function concurrently with them.
 func (d *Door) Keep(node protocols.Node) (write func(io.Writer) error) {
 	kept := keep(node, true)
 	return func(w io.Writer) error { return d.writeCopy(w, kept(), true) }
@@ -129,8 +129,8 @@ func copyOf(ctx context.Context, node *tcp.Driver, whole bool) (copied contents)
 	return copied
 }
 
-// keep keeps what a node holds, and returns what makes a copy of it. With whole, all of its log
-// counts as committed, but for what is missing there.
+// keep captures what a node holds, and returns a function that copies it. With whole, its
+// entire log counts as committed, except for what is missing there.
 func keep(n protocols.Node, whole bool) func() contents {
 	like := held(n)
 	pages := like.Snapshot()
@@ -189,7 +189,7 @@ func WriteBackup(w io.Writer, first Backup, copied protocols.StateMachine) error
 	return end(true)
 }
 
-// Part is a part of a backup, of whose lines SHA256 is the sum.
+// Part is a part of a backup; SHA256 is the checksum of its lines.
 type Part struct {
 	Puts   []machine.Command // that write the keys
 	Znodes []tree.Znode
@@ -249,7 +249,7 @@ func ReadBackup(from io.Reader, take func(Backup, Part) error) (first Backup, co
 	return first, count, damaged("it is cut off after")
 }
 
-// add takes up a line with a key or a znode.
+// add adds a line with a key or a znode.
 func (p *Part) add(line *backupLine) error {
 	value, err := line.String()
 	if err != nil {
@@ -271,14 +271,14 @@ type Restored struct {
 	Written int `json:"written"`
 }
 
-// restore writes a backup into a cluster through its log. The cluster may have the first keys
-// of the backup, for that is what an interruption leaves, but no others.
+// restore writes a backup into a cluster through its log. The cluster may have the first
+// keys of the backup, as an interruption would leave it, but no others.
 func (d *Door) restore(r *request) (any, error) {
 	if d.trees() {
 		return d.restoreTree(r)
 	}
-	// In a session each part is written once. When it is open, the node holds all that was
-	// answered before.
+	// In a session each part is written once. Once the session is open, the node holds
+	// everything answered earlier.
 	client, err := d.open(r)
 	if err != nil {
 		return nil, err
@@ -322,7 +322,7 @@ func (d *Door) restore(r *request) (any, error) {
 	return Restored{Count: count, Written: written}, interrupted(err)
 }
 
-// interrupted tells what to do if a part had no answer.
+// interrupted says what to do if a part got no answer.
 func interrupted(err error) error {
 	if fault, ok := errors.AsType[*Fault](err); ok && fault.Done == "unknown" {
 		return &Fault{Kind: fault.Kind, Done: fault.Done, Message: "not all is restored: " + fault.Message, Hint: "send the same backup again: it goes on where this ended"}
@@ -332,7 +332,7 @@ func interrupted(err error) error {
 
 const otherKeys = "the cluster has keys that are not from this backup"
 
-// full is told of a cluster that holds something else.
+// full is the error for a cluster that holds other data.
 func full(why string) error {
 	return &Fault{Kind: protocols.Conflict, Done: "no", Message: why, Hint: "restore it into a new cluster, which clients do not know yet"}
 }

@@ -9,9 +9,9 @@ import (
 	"quorumlab/protocols"
 )
 
-// A bare protocol (Config.Bare) offers the contract and nothing more: it has no log that the
-// door could keep sessions, marks or backups in, and it does not know client 0. So the door is
-// its client, under a few numbers of its own.
+// A bare protocol (Config.Bare) offers the contract and nothing more: it has no log that
+// the door could keep sessions, marks or backups in, and it does not know client 0. So the
+// door acts as its client, using a few client numbers of its own.
 
 // callersMost is how many requests one node of a bare protocol has under way.
 const callersMost = 128
@@ -50,7 +50,7 @@ func (d *Door) unnamed(ctx context.Context, node *tcp.Driver, command protocols.
 	}
 }
 
-// unless serves a request, unless the protocol lacks what it takes.
+// unless serves a request, unless the protocol lacks the needed feature.
 func (d *Door) unless(lacks bool, what string, serve func(*request) (any, error)) func(*request) (any, error) {
 	if !lacks {
 		return serve

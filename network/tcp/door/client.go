@@ -17,14 +17,14 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Client asks a cluster, and asks again, of one node after the other, until it is
-// answered or its context ends: each command takes effect at most once, whatever
-// breaks. It runs one command at a time; several goroutines need several Clients.
+// Client sends a request to a cluster and retries it, on one node after another, until it
+// is answered or its context ends: each command takes effect at most once, whatever breaks.
+// It runs one command at a time; several goroutines need several Clients.
 type Client struct {
 	nodes []string
 	// attempt is how long one node is given to answer.
 	attempt time.Duration
-	// once asks each node once, the first one first.
+	// once asks each node once, starting with the first.
 	once bool
 
 	mu      sync.Mutex
@@ -33,13 +33,13 @@ type Client struct {
 	request uint64
 }
 
-// ClientOptions are what can be chosen of a Client. The zero value is good.
+// ClientOptions are the settings of a Client. The zero value is usable.
 type ClientOptions struct {
 	// Attempt is how long one node is given, 2s if it is 0.
 	Attempt time.Duration
 	// First is the position of the node that is asked first.
 	First int
-	// Once has each question asked of each node once, in order, and not until the
+	// Once sends each request to each node once, in order, instead of retrying until the
 	// context ends.
 	Once bool
 }
@@ -50,8 +50,7 @@ func NewClient(nodes []string, options ClientOptions) *Client {
 	return &Client{nodes: nodes, attempt: cmp.Or(options.Attempt, 2*time.Second), at: options.First, once: options.Once}
 }
 
-// UnknownError is the end of a command of which nobody knows whether it took, or
-// will take, effect.
+// UnknownError means that nobody knows whether a command took, or will take, effect.
 type UnknownError struct{ Why error }
 
 func (e *UnknownError) Error() string {
@@ -70,8 +69,8 @@ const (
 // once a node may have got it.
 const unrepeatable = "-"
 
-// name returns the name of the client's next request. To have asked for a session in vain is
-// harmless.
+// name returns the name of the client's next request. A session request that goes to waste
+// is harmless.
 func (c *Client) name(ctx context.Context) (string, error) {
 	if c.session == "" {
 		var given Session
@@ -143,8 +142,8 @@ func (c *Client) execute(ctx context.Context, path string, reads bool, body, int
 // attemptMost is the most time that a node is given to answer.
 const attemptMost = 30 * time.Second
 
-// pose asks one node after the other, and decodes the answer. Each gets more time than the one before:
-// a large value may take longer than is usual, and whoever always gives up as soon never writes it.
+// pose asks one node after another, and decodes the answer. Each gets more time than the one before: a
+// large value may take longer than usual, and a client with a fixed timeout would never write it.
 func (c *Client) pose(ctx context.Context, path, name string, body []byte, into any) error {
 	patience := c.attempt
 	return c.retry(ctx, name != "", func(node string) error {
@@ -184,8 +183,8 @@ func lastAttempt(err error) error {
 	return &Fault{Kind: "unanswered", Done: "unknown", Message: err.Error()}
 }
 
-// retry asks one node after the other. Where the asking names the request (named) an
-// answer that is unknown is no end; where it does not, nothing is done by asking twice.
+// retry asks one node after another. If the request has a name (named), an unknown outcome
+// does not end the retries; if it has none, asking twice has no effect.
 func (c *Client) retry(ctx context.Context, named bool, ask func(node string) error) error {
 	pause := pauseMin
 	unknown := false
@@ -225,7 +224,7 @@ func (c *Client) retry(ctx context.Context, named bool, ask func(node string) er
 	}
 }
 
-// final reports whether to ask again makes no sense.
+// final reports whether retrying is pointless.
 func final(fault *Fault) bool {
 	switch fault.Kind {
 	case protocols.NoQuorum, protocols.NotLeader, "stopped", "busy", "timeout":

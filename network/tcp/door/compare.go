@@ -16,13 +16,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Digest tells what a node held at a mark, a place of the log: where digests are equal, copies
-// are.
+// Digest summarizes what a node held at a mark, a position in the log: equal digests mean
+// equal copies.
 type Digest struct {
 	Mark     string `json:"mark"`
 	Revision uint64 `json:"revision,omitempty"`
 	SHA256   string `json:"sha256,omitempty"`
-	// Members are the nodes that vote; only who makes a mark is told.
+	// Members are the nodes that vote; only the caller that makes a mark is told.
 	Members []protocols.NodeID `json:"members,omitempty"`
 	made    chan struct{}      // closed when SHA256 and took are known
 	took    time.Duration
@@ -38,8 +38,8 @@ func (d *Door) mark(r *request) (any, error) {
 
 func (d *Door) newMark() string { return strconv.FormatUint(d.request.Add(1), 36) }
 
-// markCommand returns the command for a mark. Behind its name and a space may be another
-// MARK=SHA256: the leader's digest there.
+// markCommand returns the command for a mark. Its name may be followed by a space and
+// another MARK=SHA256: the leader's digest at that mark.
 func (d *Door) markCommand(text string) protocols.Command {
 	if d.trees() {
 		return tree.Mark{Name: text}
@@ -47,9 +47,9 @@ func (d *Door) markCommand(text string) protocols.Command {
 	return machine.Command{Op: machine.Mark, Value: text}
 }
 
-// CompareCopies has the node, while it leads, make a mark at an interval, until the context ends.
-// Each mark carries its digest at the one before, and a node that had another one raises the
-// alarm. Large copies are compared less often, so that it takes a small part of a processor.
+// CompareCopies has the node, while it leads, make a mark at an interval, until the context ends. Each mark
+// carries the leader's digest at the previous mark, and a node whose digest differed raises the alarm.
+// Large copies are compared less often, so that this takes only a small share of a processor.
 func (d *Door) CompareCopies(ctx context.Context, interval time.Duration) {
 	for pause := interval; ; {
 		select {
@@ -72,7 +72,7 @@ func (d *Door) CompareCopies(ctx context.Context, interval time.Duration) {
 	}
 }
 
-// compare makes the digest of a copy that was kept in a step, beside the loop that calls it.
+// compare computes the digest of a copy captured in a step, concurrently with the calling loop.
 func (d *Door) compare(held protocols.StateMachine) {
 	switch m := held.(type) {
 	case *machine.Journal:
@@ -133,7 +133,7 @@ func (d *Door) catchUp(r *request) error {
 
 // digestAt answers with the digest at a mark.
 func (d *Door) digestAt(r *request) (any, error) {
-	// When this is executed here, so is the mark.
+	// Once this has executed here, so has the mark.
 	if err := d.catchUp(r); err != nil {
 		return nil, err
 	}

@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// A node trusts whoever reaches it. That must not be a web page that somebody has open who can:
-// its script may send requests to any address, and by a name that the page's owner points at the
-// node (DNS rebinding) it could even read the answers.
+// A node trusts anyone who reaches it. That must not include a web page open in such a
+// person's browser: its script may send requests to any address, and through a name that
+// the page's owner points at the node (DNS rebinding) it could even read the answers.
 
-// Guard hands on what is no web page's doing, and from those who know the login if there is one.
+// Guard passes on requests that do not come from a web page and that carry the login, if there is one.
 func (d *Door) Guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		fault := &Fault{Kind: "forbidden", Done: "no"}
@@ -48,7 +48,7 @@ func sameHost(origin, host string) bool {
 	return err == nil && strings.EqualFold(from.Host, host)
 }
 
-// admits reports whether a request has the login. How long that takes tells nothing of it.
+// admits reports whether a request has the login. Its timing reveals nothing about the login.
 func (d *Door) admits(r *http.Request) bool {
 	if d.config.Login == "" {
 		return true

@@ -12,7 +12,7 @@ import (
 // This file has what differs between the two state machines that are served, in how operators copy
 // and compare what they hold: a journal of keys, and the coordination service's tree of znodes.
 
-// trees reports whether it is the latter.
+// trees reports whether the znode tree is served.
 func (d *Door) trees() bool { return d.config.Figures != nil }
 
 // held returns the state machine that a node replicates, nil if it does not show one.
@@ -23,7 +23,7 @@ func held(node protocols.Node) protocols.StateMachine {
 	return nil
 }
 
-// copyFrom returns a state machine with what a snapshot has of another one like it.
+// copyFrom returns a state machine restored from a snapshot of another one like it.
 func copyFrom(like protocols.StateMachine, snapshot protocols.Record) protocols.StateMachine {
 	var copied protocols.StateMachine = machine.NewJournal()
 	if _, ok := like.(*tree.Tree); ok {
@@ -44,7 +44,7 @@ func entries(journal *machine.Journal) iter.Seq2[string, string] {
 	}
 }
 
-// linesOf returns what a backup has of a state machine.
+// linesOf returns the backup lines of a state machine.
 func linesOf(copied protocols.StateMachine) iter.Seq[backupLine] {
 	return func(yield func(backupLine) bool) {
 		switch m := copied.(type) {
@@ -64,7 +64,7 @@ func linesOf(copied protocols.StateMachine) iter.Seq[backupLine] {
 	}
 }
 
-// znode is a znode in a backup, but for its data, with the names that its clients know.
+// znode is a znode in a backup, without its data, using the names that its clients know.
 type znode struct {
 	Path string `json:"path,omitempty"`
 	// Null data are not the same as none.
@@ -118,8 +118,8 @@ func (z *znode) node(data string) (tree.Znode, error) {
 	return node, nil
 }
 
-// restoreTree writes a backup into a cluster that has no znodes, or was interrupted when it took
-// the same backup. Until all is there it takes no clients.
+// restoreTree writes a backup into a cluster that has no znodes, or was interrupted while
+// restoring the same backup. It accepts no clients until the restore is done.
 func (d *Door) restoreTree(r *request) (any, error) {
 	if err := d.catchUp(r); err != nil {
 		return nil, err

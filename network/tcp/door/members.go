@@ -55,8 +55,8 @@ func (d *Door) reconfigure(r *request) (any, error) {
 	return wanted, nil
 }
 
-// Leader is the body of PUT /leader, at the operators' address of the node that leads: who
-// is to lead next, 0 for any other member.
+// Leader is the body of PUT /leader, at the leader's operator address: the node that is to
+// lead next, 0 for any other member.
 type Leader struct {
 	Leader protocols.NodeID `json:"leader"`
 }

@@ -21,9 +21,9 @@ const (
 	CommandsMost = 128
 )
 
-// verbatim is a text that is decoded to what was sent, or not at all. For what is no UTF-8, and
-// for half of a surrogate pair, the decoder puts U+FFFD: so a value would be written that
-// nobody had sent.
+// verbatim is a text that decodes to exactly what was sent, or not at all. The decoder
+// substitutes U+FFFD for invalid UTF-8 and for half of a surrogate pair, which would write
+// a value that nobody had sent.
 type verbatim string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -80,7 +80,7 @@ type Command struct {
 	Absent bool      `json:"absent,omitempty"`
 }
 
-// commandOf returns how a command is sent.
+// commandOf returns the wire form of a command.
 func commandOf(c machine.Command) Command {
 	sent := Command{Op: c.Op, Key: verbatim(c.Key), Absent: c.Absent}
 	if c.Op != machine.Get && c.Op != machine.Delete {
@@ -111,7 +111,7 @@ func (c Command) command() (machine.Command, error) {
 	return made, checkCommand(&made)
 }
 
-// checkCommand tells what is wrong with a command, if anything is.
+// checkCommand reports what is wrong with a command, if anything.
 func checkCommand(c *machine.Command) error {
 	if err := checkKey(c.Key); err != nil {
 		return err
@@ -163,7 +163,7 @@ func (t Transaction) transaction() (machine.Transaction, error) {
 	return made, nil
 }
 
-// transactionOf returns how a transaction is sent.
+// transactionOf returns the wire form of a transaction.
 func transactionOf(t machine.Transaction) Transaction {
 	var sent Transaction
 	for _, command := range t.Commands {
@@ -172,7 +172,7 @@ func transactionOf(t machine.Transaction) Transaction {
 	return sent
 }
 
-// Result is the answer to an operation, see machine.Result. What is left out is false or "".
+// Result is the answer to an operation, see machine.Result. Omitted fields are false or "".
 type Result struct {
 	Found   bool `json:"found,omitempty"`
 	Swapped bool `json:"swapped,omitempty"`
@@ -180,7 +180,7 @@ type Result struct {
 	Error string `json:"error,omitempty"`
 }
 
-// resultOf returns how a result is sent.
+// resultOf returns the wire form of a result.
 func resultOf(r machine.Result) Result {
 	sent := Result{Found: r.Found, Swapped: r.Swapped, Error: r.Error}
 	if r.Value != "" {
@@ -218,20 +218,20 @@ func (r TransactionResult) result() (machine.TransactionResult, error) {
 	return made, nil
 }
 
-// Status tells who a node is and how it is.
+// Status describes a node's identity and state.
 type Status struct {
 	Schema   int              `json:"schema"`
 	ID       protocols.NodeID `json:"id"`
 	Cluster  string           `json:"cluster"`
 	Protocol string           `json:"protocol"`
-	// Role is what the protocol calls it; Leading tells that the node is the
+	// Role is the protocol's name for the role; Leading says that the node is the
 	// established leader, as far as it knows. Epoch is the highest that it knows.
 	Role    string `json:"role"`
 	Leading bool   `json:"leading"`
 	Epoch   uint64 `json:"epoch"`
 	// Members are the nodes that vote, as far as it knows.
 	Members []protocols.NodeID `json:"members"`
-	// Revision is that of the node's own copy, Keys how many keys it has.
+	// Revision is the revision of the node's own copy, Keys its number of keys.
 	Revision uint64 `json:"revision"`
 	Keys     int    `json:"keys"`
 	// Connected are the peers to which there is a connection.
@@ -256,7 +256,7 @@ func (f *Fault) Error() string {
 	return text
 }
 
-// Unknown tells that nobody knows whether the request was, or will be, executed.
+// Unknown reports that nobody knows whether the request was, or will be, executed.
 func (f *Fault) Unknown() bool { return f.Done != "no" }
 
 // decode reads one JSON object and nothing else, with no unknown fields.

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols"
 )
 
-// metrics are a node's, for Prometheus.
+// metrics are a node's Prometheus metrics.
 type metrics struct {
 	registry   *prometheus.Registry
 	latency    *prometheus.HistogramVec
@@ -93,7 +93,7 @@ func (m *metrics) observe(step tcp.Step) {
 // figures are read when they are asked for.
 type figures struct{ door *Door }
 
-// Describe implements prometheus.Collector. What there is changes, so nothing is told before.
+// Describe implements prometheus.Collector. The set of metrics changes, so none is declared in advance.
 func (figures) Describe(chan<- *prometheus.Desc) {}
 
 // Collect implements prometheus.Collector.

@@ -46,7 +46,7 @@ func (d *Door) executeOne(r *request, command machine.Command) (machine.Result, 
 	return result, nil
 }
 
-// executeElsewhere has what serves the clients in the place of this door execute a command.
+// executeElsewhere runs a command on the service that serves clients instead of this door.
 func (d *Door) executeElsewhere(r *request, command machine.Command) (machine.Result, error) {
 	timeout, err := r.timeout()
 	if err != nil {
@@ -62,7 +62,7 @@ func (d *Door) executeElsewhere(r *request, command machine.Command) (machine.Re
 	return d.config.Execute(ctx, login, command)
 }
 
-// keyPath is what paths that end in a key begin with.
+// keyPath is the prefix of paths that end in a key.
 const keyPath = "/v1/kv/"
 
 // key reads, writes or deletes the key that the path ends in.
@@ -160,7 +160,7 @@ func (d *Door) status(r *request) (any, error) {
 	return s, nil
 }
 
-// own returns the value of a key of the service's own.
+// own returns the value of one of the service's own keys.
 func own(journal *machine.Journal, key string) machine.Result {
 	result, _ := journal.Query(machine.Command{Op: machine.Get, Key: key})
 	return result.(machine.Result)

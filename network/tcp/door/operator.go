@@ -37,7 +37,7 @@ func readAnswer(response *http.Response, into any) error {
 	return &fault
 }
 
-// AskStatus asks a node who and how it is, at its admin address or its door for clients.
+// AskStatus asks a node for its status, at its admin address or its door for clients.
 func AskStatus(ctx context.Context, node string) (s Status, err error) {
 	answer, err := ask(ctx, http.MethodGet, node, "/v1/status", "", nil)
 	if err != nil {
@@ -70,8 +70,8 @@ func ask(ctx context.Context, method, node, path, name string, body io.ReadSeeke
 			request.Header.Set("Expect", "100-continue") // a cluster that has keys says so before
 		}
 	}
-	// Over a connection that has broken since it was used last what has a name is asked again, and
-	// so is what needs none, for which the header is there without a value.
+	// If a connection has broken since its last use, a named request is retried. So is one
+	// that needs no name, which carries the header without a value.
 	switch name {
 	case "":
 		request.Header[nameHeader] = []string{}
@@ -90,14 +90,14 @@ func ask(ctx context.Context, method, node, path, name string, body io.ReadSeeke
 	return response.Body, nil
 }
 
-// operateWithin is for how long nodes may be starting, or have no leader; aliveWithin is how soon
-// one answers that runs.
+// operateWithin is how long nodes may be starting or have no leader; aliveWithin is how
+// soon a running node answers.
 const (
 	operateWithin = 5 * time.Second
 	aliveWithin   = 2 * time.Second
 )
 
-// unasked is the error of a node that stands still or is gone, and so was asked nothing.
+// unasked is the error for a node that is paused or gone, and so was not asked.
 type unasked struct{ error }
 
 // operate asks a node something at its operators' address. That may take long, so it finds out
@@ -113,8 +113,8 @@ func operate(ctx context.Context, method, admin, path string, name string, body 
 	return ask(ctx, method, admin, path, name, body)
 }
 
-// Operate asks something at the operators' addresses of nodes, of one after the other until one
-// answers, for operateWithin. It must do no harm to ask twice. An error may be a *Fault.
+// Operate sends a request to the nodes' operator addresses, one after another until one answers,
+// for up to operateWithin. The request must be safe to repeat. An error may be a *Fault.
 func Operate(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker) (answer io.ReadCloser, err error) {
 	patience, cancel := context.WithTimeout(ctx, operateWithin)
 	defer cancel()
@@ -125,9 +125,9 @@ func Operate(ctx context.Context, method string, admins []string, path string, b
 	return answer, err
 }
 
-// Reconfigure asks for other members at the operators' addresses of nodes, of one after the other
-// until one answers. All of them are asked under one name of the client's, so that the members
-// change once, whatever breaks. The error tells the same as that of Do.
+// Reconfigure requests new members at the nodes' operator addresses, one after another
+// until one answers. All attempts use the same request name, so that the members change
+// once, whatever breaks. The error means the same as for Do.
 func (c *Client) Reconfigure(ctx context.Context, admins []string, members []protocols.NodeID) error {
 	body, err := json.Marshal(Members{members})
 	if err != nil {
@@ -152,8 +152,8 @@ func (c *Client) Reconfigure(ctx context.Context, admins []string, members []pro
 	})
 }
 
-// TransferLeadership asks the node that leads, at its operators' address, to have another lead.
-// After an error that is no *Fault with Done "no" that one may lead all the same.
+// TransferLeadership asks the leader, at its operator address, to hand over to another
+// node. After any error but a *Fault with Done "no", that node may lead anyway.
 func TransferLeadership(ctx context.Context, admin string, to protocols.NodeID) error {
 	body, err := json.Marshal(Leader{to})
 	if err != nil {
@@ -162,13 +162,13 @@ func TransferLeadership(ctx context.Context, admin string, to protocols.NodeID) 
 	return done(operate(ctx, http.MethodPut, admin, "/leader", "", bytes.NewReader(body)))
 }
 
-// Reload asks a node, at its operators' address, to go on with the peers that its
-// configuration file has now. It returns when the node has begun anew.
+// Reload asks a node, at its operator address, to continue with the peers now in its
+// configuration file. It returns when the node has restarted.
 func Reload(ctx context.Context, admin string) error {
 	return done(operate(ctx, http.MethodPost, admin, "/reload", "", nil))
 }
 
-// done drops an answer that says no more than that there is one.
+// done discards an answer that is only an acknowledgement.
 func done(answer io.ReadCloser, err error) error {
 	if err == nil {
 		err = answer.Close()

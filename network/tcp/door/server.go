@@ -30,10 +30,10 @@ type Config struct {
 	// one.
 	Hosts []string
 	Login string
-	// Figures tells those of what serves the clients in the place of this door, which then is
-	// for operators alone: nil if nothing does.
+	// Figures reports the figures of the service that serves clients instead of this door,
+	// which is then for operators only; nil if there is none.
 	Figures func(tell func(name string, value float64))
-	// Execute has what serves the clients execute a command of the gateway, for one with this login
+	// Execute has that client service execute a gateway command, for a user with this login
 	// (NAME:PASSWORD, or "").
 	Execute func(ctx context.Context, login string, command machine.Command) (machine.Result, error)
 	// Reload has the node read its configuration again, if not nil.
@@ -47,17 +47,17 @@ type Door struct {
 	config  Config
 	metrics *metrics
 	places  chan struct{} // one is taken by each request that is large, or has a large answer
-	// digests are those at the last two marks, the latest first; marked is the text of that one,
-	// which only the loop uses.
+	// digests are the digests at the last two marks, latest first; marked is the latest
+	// mark's text, which only the loop uses.
 	digests atomic.Pointer[[2]*Digest]
 	marked  string
 	view    view
 	callers chan caller // the idle ones, of a bare protocol
 	node    atomic.Pointer[tcp.Driver]
-	// request numbers the requests that have no name of their own. It begins
-	// anywhere, so that no two nodes, or lives, have the same.
+	// request numbers the requests that have no name of their own. It starts at random, so
+	// that no two nodes, or lives, share numbers.
 	request atomic.Uint64
-	// secret proves which sessions the cluster gave; nil as long as nobody asked.
+	// secret proves which sessions the cluster issued; nil until first needed.
 	secret atomic.Pointer[string]
 }
 
@@ -85,7 +85,7 @@ func (d *Door) Observe(step tcp.Step) {
 // ObserveFsync takes note of how long the disk took to force what was written.
 func (d *Door) ObserveFsync(took time.Duration) { d.metrics.fsync.Observe(took.Seconds()) }
 
-// Began tells who voted when the cluster began. It is to be called before the node's first step.
+// Began records who voted when the cluster began. It must be called before the node's first step.
 func (d *Door) Began(members []protocols.NodeID) { d.view.configure(members) }
 
 // Open lets the door lead to a node.
@@ -116,25 +116,25 @@ func (d *Door) Clients() http.Handler {
 	})
 }
 
-// answered is what a handler returns that has answered by itself.
+// answered is returned by a handler that has already answered.
 type answered struct{}
 
 // bodyMost is the most bytes of a request's body: a transaction's values are no more
 // than a few times that of one command.
 const bodyMost = 8 << 20
 
-// bodyWithin is how long an answer may take to be taken.
+// bodyWithin is how long a client may take to read an answer.
 const bodyWithin = 30 * time.Second
 
-// Large requests and answers are few at once, so that they do not take all memory, however many
-// connections there are.
+// Only a few large requests and answers are handled at once, so that they cannot use up
+// memory, however many connections there are.
 const (
 	largeFrom   = 64 << 10
 	largeMost   = 8
 	largeWithin = 10 * time.Second // how long one waits for its place
 )
 
-// enter waits for a place, if what comes or goes is large, or of unknown size (-1).
+// enter waits for a slot if the request or answer is large, or of unknown size (-1).
 func (d *Door) enter(r *request, bytes int64) error {
 	if r.placed || bytes >= 0 && bytes < largeFrom {
 		return nil
@@ -149,7 +149,7 @@ func (d *Door) enter(r *request, bytes int64) error {
 	return busy("too many large requests are under way")
 }
 
-// busy is told of what was not done for want of room.
+// busy is the fault for work refused for lack of room.
 func busy(message string) *Fault {
 	return &Fault{Kind: "busy", Done: "no", Message: message, Hint: "ask again in a second, or another node"}
 }
@@ -194,7 +194,7 @@ func (d *Door) answer(r *request, serve func(r *request) (any, error)) {
 	d.write(r.w, statusOf(fault.Kind), fault)
 }
 
-// request is one of HTTP, with the node that is to answer it.
+// request is an HTTP request, with the node that is to answer it.
 type request struct {
 	*http.Request
 	w    http.ResponseWriter
@@ -203,8 +203,8 @@ type request struct {
 	placed bool
 }
 
-// patient lets a request, all of which has been read, wait for longer than reading it
-// may take: else the server would take the connection for broken.
+// patient lets a fully read request wait beyond the read timeout: otherwise the server
+// would consider the connection broken.
 func (r *request) patient() {
 	http.NewResponseController(r.w).SetReadDeadline(time.Time{}) // not every writer has one
 }
@@ -247,8 +247,8 @@ func statusOf(kind string) int {
 	return http.StatusBadRequest
 }
 
-// faultOf returns what an error tells the client. What is not a Fault already is
-// about what the client sent.
+// faultOf returns the Fault that a client gets for an error. An error that is not already a
+// Fault is about what the client sent.
 func faultOf(err error) *Fault {
 	if fault, ok := errors.AsType[*Fault](err); ok {
 		return fault
@@ -324,8 +324,8 @@ func (d *Door) ask(
 	return a.Result, nil
 }
 
-// faultOfAnswer returns what a client is told of a request without a result, nil if
-// there is one.
+// faultOfAnswer returns the client's error for a request without a result, nil if there is
+// a result.
 func faultOfAnswer(a tcp.Answer) error {
 	switch {
 	case a.Err != nil:
@@ -338,8 +338,7 @@ func faultOfAnswer(a tcp.Answer) error {
 	return nil
 }
 
-// faultOfAsking returns what a client is told of a request that the driver did not
-// have answered.
+// faultOfAsking returns the client's fault for a request that the driver got no answer to.
 func faultOfAsking(err error) *Fault {
 	switch {
 	case errors.Is(err, tcp.ErrBusy):

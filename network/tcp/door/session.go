@@ -17,9 +17,9 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// The replicas remember the last request of each client by the client's number. If clients could
-// choose numbers, one of them could answer for another, or have all others forgotten. So the
-// cluster gives them, each with a proof that only its nodes can make.
+// The replicas remember the last request of each client by the client's number. If clients
+// could choose numbers, one could impersonate another, or cause all others to be forgotten.
+// So the cluster issues the numbers, each with a proof that only its nodes can make.
 
 // The service's own keys: the number of the last session, and what the nodes make proofs with.
 const (
@@ -47,8 +47,8 @@ func (d *Door) session(r *request) (any, error) {
 	return Session{session}, err
 }
 
-// open gives a client a number that nobody had before, by adding to a key. If nobody knows
-// whether that was done a number is left out, which harms nobody.
+// open gives a client a fresh number, by incrementing a key. If the outcome of that is
+// unknown, a number is skipped, which is harmless.
 func (d *Door) open(r *request) (protocols.ClientID, error) {
 	if d.trees() { // the few who tend the cluster have all numbers to themselves
 		return 1 + protocols.ClientID(random.Uint32N(math.MaxUint32)), nil
@@ -69,7 +69,7 @@ func (d *Door) open(r *request) (protocols.ClientID, error) {
 	return protocols.ClientID(before + 1), nil
 }
 
-// prove returns a client's number with its proof. Where only operators have one it needs none.
+// prove returns a client's number with its proof. Where only operators have numbers, no proof is needed.
 func (d *Door) prove(r *request, client protocols.ClientID) (string, error) {
 	if d.trees() {
 		return fmt.Sprint(client), nil
@@ -92,11 +92,11 @@ func (d *Door) prove(r *request, client protocols.ClientID) (string, error) {
 	return fmt.Sprintf("%d-%x", client, proof.Sum(nil)[:16]), nil
 }
 
-// nameHeader names a request: SESSION/NUMBER. HTTP clients that know it ask again by themselves
+// nameHeader names a request: SESSION/NUMBER. HTTP clients that know it retry automatically
 // when a connection breaks.
 const nameHeader = "Idempotency-Key"
 
-// identity reads the name of a request. One without gets a name that nobody else has.
+// identity reads the name of a request. An unnamed request gets a unique name.
 func (d *Door) identity(r *request) (protocols.ClientID, uint64, error) {
 	name := r.Header.Get(nameHeader)
 	if name == "" {
@@ -119,9 +119,9 @@ func (d *Door) identity(r *request) (protocols.ClientID, uint64, error) {
 	return protocols.ClientID(client), request, err
 }
 
-// insist asks the node until it is answered, again each time that another leads. A leader that is
-// gone may have had the request, and whoever waits for its answer waits in vain. To ask again must
-// do no harm.
+// insist asks the node until it gets an answer, retrying whenever the leader changes. The
+// request may have gone to a former leader, whose answer will never come. The request must
+// be safe to repeat.
 func (d *Door) insist(ctx context.Context, node *tcp.Driver, client protocols.ClientID, request uint64, command protocols.Command) tcp.Answer {
 	for asked, pause := 1, pauseMin; ; asked++ {
 		attempt, cancel := context.WithCancel(ctx)

@@ -23,7 +23,7 @@ type role struct {
 	name    string // that the protocol gives it
 	leading bool   // it is the established leader
 	epoch   uint64 // the highest that it knows
-	// elections is how often it came to know of a higher epoch.
+	// elections is how often it learned of a higher epoch.
 	elections uint64
 }
 

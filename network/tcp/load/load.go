@@ -12,7 +12,7 @@ import (
 type Options struct {
 	// Clients is how many requests can be under way at once.
 	Clients int
-	// Rate is how many requests a second are due in all; 0 is a closed loop.
+	// Rate is the total number of requests due per second; 0 is a closed loop.
 	Rate float64
 	// Warmup is not measured, Duration is.
 	Warmup, Duration time.Duration
@@ -20,7 +20,7 @@ type Options struct {
 	Requests uint64
 	// Processes are those of the service, if they run on this machine.
 	Processes []int
-	// Do carries out request number n (from 0) of all as one of the clients.
+	// Do carries out request number n (from 0, across all clients) as the given client.
 	Do func(ctx context.Context, client int, n uint64) error
 }
 
@@ -29,9 +29,9 @@ type Result struct {
 	// Done is how many were answered in time, Failed how many were not.
 	Done, Failed uint64
 	Elapsed      time.Duration
-	// FirstError is that of the first that failed, nil if none did.
+	// FirstError is the error of the first failed request, nil if none.
 	FirstError error
-	// Latencies are those of the ones that were answered, growing.
+	// Latencies are the latencies of the answered requests, sorted.
 	Latencies []time.Duration
 	// Late is how many requests, in an open loop, were due and not yet sent when
 	// the time was up.
@@ -43,7 +43,7 @@ type Result struct {
 	Resident     int64
 }
 
-// Each returns a processor time's share of one request.
+// Each returns the given processor time per request.
 func (r *Result) Each(processor time.Duration) time.Duration {
 	return processor / time.Duration(max(r.Done+r.Failed, 1))
 }
@@ -51,8 +51,8 @@ func (r *Result) Each(processor time.Duration) time.Duration {
 // PerSecond returns how many were done in a second.
 func (r *Result) PerSecond() float64 { return float64(r.Done) / r.Elapsed.Seconds() }
 
-// Percentile returns the latency that so many percent of the requests did not
-// exceed; 0 if there was none.
+// Percentile returns the latency that the given percentage of requests did not exceed; 0 if
+// there were none.
 func (r *Result) Percentile(percent float64) time.Duration {
 	n := len(r.Latencies)
 	if n == 0 {
@@ -108,7 +108,7 @@ func Run(ctx context.Context, options Options) *Result {
 	return total
 }
 
-// rest waits, and reports false if the context ends before.
+// rest waits, and reports false if the context ends first.
 func rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -28,7 +28,7 @@ func Resident(pid int) int64 {
 	return int64(status.VmRSS)
 }
 
-// processor returns the sums of the service's processes and of this one.
+// processor returns the total processor time of the service's processes and of this one.
 func (r *run) processor() (service, own time.Duration) {
 	for _, pid := range r.Processes {
 		service += Processor(pid)

@@ -12,16 +12,16 @@ import (
 )
 
 // A protocol for datagrams relies on no connection, but its nodes have one all the same. So
-// each frame counts as a packet here: what the conditions of the links say of packets, and
-// a cut, befalls the frame and leaves the connection alone. Its handshake, which is the first
-// frame of either side, and its signs of life, which are frames with nothing in them, get through.
+// each frame counts as a packet here: the links' packet conditions, and cuts, affect the
+// frame and leave the connection alone. Its handshake (the first frame from either side)
+// and its signs of life (empty frames) get through.
 
 // lateMost is how many packets may be late at once in one direction of a wire. Others are
 // lost then, as from a queue that is full.
 const lateMost = 4096
 
-// carryPackets copies what goes one way, each frame for itself. When the sender is gone the
-// receiver learns of it once all before has come.
+// carryPackets copies one direction, frame by frame. When the sender is gone, the receiver
+// learns of it after all earlier frames arrive.
 func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) {
 	defer m.end(w)
 	defer to.Close()
@@ -58,8 +58,8 @@ func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) 
 	}
 }
 
-// packet draws what befalls a packet that goes one way: it returns how late it arrives,
-// which may be never, or twice.
+// packet draws the fate of a packet in one direction: it returns its delays, since it may
+// arrive once, never, or twice.
 func (m *Mesh) packet(direction network.Pair, bytes int) []time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -31,7 +31,7 @@ type Mesh struct {
 	cancel    context.CancelFunc
 }
 
-// way is what holds for one direction.
+// way holds the state of one direction.
 type way struct {
 	cut        bool
 	flip       bool // a bit of the next piece
@@ -39,7 +39,7 @@ type way struct {
 	free       time.Time // when the link has transmitted all that it has taken
 }
 
-// transmitted returns how long it takes until a link has transmitted so many bytes more.
+// transmitted returns how long a link takes to transmit this many more bytes.
 func (w *way) transmitted(bytes int) time.Duration {
 	now := time.Now()
 	if w.free.Before(now) {
@@ -56,9 +56,9 @@ type wire struct {
 	broken   bool
 }
 
-// New opens a listener for each ordered pair of nodes, on the loopback interface,
-// in front of the nodes' own addresses (host:port). Links for datagrams carry frames of
-// package network, others anything.
+// New opens a listener for each ordered pair of nodes, on the loopback interface, in front
+// of the nodes' own addresses (host:port). Datagram links carry frames of package network;
+// other links carry anything.
 func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
 	m := &Mesh{
 		targets: map[protocols.NodeID]string{}, ways: map[network.Pair]*way{},
@@ -108,8 +108,8 @@ func (m *Mesh) Address(from, to protocols.NodeID) string {
 	return listener.Addr().String()
 }
 
-// Cut holds up what goes in some directions. Those that are no pairs of nodes are
-// left out.
+// Cut holds up traffic in some directions. Directions that are not pairs of nodes are
+// ignored.
 func (m *Mesh) Cut(pairs ...network.Pair) { m.change(pairs, func(w *way) { w.cut = true }) }
 
 // Heal ends cuts: those of some directions, or all if none is given.
@@ -235,8 +235,8 @@ func (m *Mesh) join(pair network.Pair, from net.Conn, target string) {
 	to.Close()
 }
 
-// end lets go of a wire of which one direction is over: what still waits in the
-// other has nobody to go to.
+// end releases a wire once one direction is over: data still waiting in the other has no
+// receiver.
 func (m *Mesh) end(w *wire) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -245,21 +245,21 @@ func (m *Mesh) end(w *wire) {
 	m.changed.Broadcast()
 }
 
-// piece is what was read at once, and when it is at the other end at the earliest. The
-// last has no content: the sender has no more to say, or is gone.
+// piece is the data from one read, and its earliest arrival time at the other end. The last
+// has no content: the sender has finished, or is gone.
 type piece struct {
 	content []byte
 	due     time.Time
 }
 
-// underWay is how many pieces may be under way in one direction of a wire. What comes
-// then waits with its sender.
+// underWay is how many pieces may be in flight in one direction of a wire. Further data
+// waits at the sender.
 const underWay = 256
 
-// carryStream copies what goes one way. When the sender has no more to say, or is gone, the
-// receiver learns of it once all before has passed. If it is the receiver that is gone,
-// the sender learns of it by what comes back, as over a network: what the receiver said
-// before is still on its way.
+// carryStream copies one direction. When the sender has finished, or is gone, the receiver
+// learns of it after all earlier data has passed. If it is the receiver that is gone, the
+// sender learns of it from the return direction, as over a network: the receiver's earlier
+// data is still on its way.
 func (m *Mesh) carryStream(w *wire, direction network.Pair, from, to net.Conn) {
 	defer m.end(w)
 	pieces := make(chan piece, underWay)
@@ -276,7 +276,7 @@ func (m *Mesh) carryStream(w *wire, direction network.Pair, from, to net.Conn) {
 	to.Close()
 }
 
-// read takes what a sender says, and draws what befalls each piece.
+// read reads from a sender, and draws the fate of each piece.
 func (m *Mesh) read(direction network.Pair, from net.Conn, pieces chan<- piece) {
 	defer close(pieces)
 	buffer := make([]byte, 64<<10)
@@ -294,7 +294,7 @@ func (m *Mesh) read(direction network.Pair, from net.Conn, pieces chan<- piece) 
 	}
 }
 
-// befalls draws what befalls a piece that goes one way, and returns how late it will be.
+// befalls draws the fate of a piece in one direction, and returns its delay.
 func (m *Mesh) befalls(direction network.Pair, content []byte) time.Duration {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -321,12 +321,12 @@ func (m *Mesh) arrives(w *wire, direction network.Pair, due time.Time) bool {
 	return !w.broken && !m.closed
 }
 
-// chance draws what no seed decides: when which piece comes is not the seed's either.
+// chance draws without a seed: no seed decides when each piece arrives either.
 type chance struct{}
 
 func (chance) Uint64() uint64 { return rand.Uint64() }
 
-// wait lets time pass, and reports false if the mesh ends before.
+// wait lets time pass, and reports false if the mesh ends first.
 func (m *Mesh) wait(d time.Duration) bool {
 	select {
 	case <-time.After(d):

@@ -12,10 +12,10 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// What the node sends to a client waits in its connection until the writer takes it. The node
-// never waits for a client; one for which too much is waiting is disconnected.
+// What the node sends to a client is queued in its connection until the writer takes it.
+// The node never waits for a client; a client with too much queued is disconnected.
 
-// errSlow is why a connection ends whose client does not take what it is sent.
+// errSlow ends a connection whose client does not read what it is sent.
 var errSlow = errors.New("the client does not take what it is sent")
 
 // Send implements tcp.Client.
@@ -58,7 +58,7 @@ func (c *connection) giveUp() {
 // queuesMost is how many full queues may wait for all clients together.
 const queuesMost = 2
 
-// shed disconnects the clients for which most is waiting, as long as too much waits in all.
+// shed disconnects the clients with the most queued, as long as the total is too large.
 func (p *Port) shed() {
 	if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
 		return
@@ -83,8 +83,8 @@ func (p *Port) shed() {
 	}
 }
 
-// answered takes out the request that is answered; mu is held. There is none any more if the
-// connection is over.
+// answered removes the answered request; mu is held. There is none left if the connection
+// is over.
 func (c *connection) answered() asked {
 	if len(c.under) == 0 {
 		return asked{}
@@ -122,10 +122,10 @@ func sizes(message protocols.Message) (all, own int) {
 	return 200 + all, 200 + all
 }
 
-// writeFrom is from how many bytes on what waits is written, though there is more.
+// writeFrom is the size in bytes at which queued data is written even if more follows.
 const writeFrom = 64 << 10
 
-// write sends what the node does, all that waits together.
+// write sends the node's messages, batching all that are queued.
 func (c *connection) write() error {
 	var packets []byte
 	var out []reply

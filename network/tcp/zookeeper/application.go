@@ -14,12 +14,12 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Application runs a node that uses the service by a zookeeper.Session as a process of its own: it
-// is the driver on the clients' side. The node is the one that the simulator runs, and the servers
-// may as well be ZooKeeper's own.
+// Application runs a node that uses the service through a zookeeper.Session as a process of
+// its own: it is the client-side driver. The node is the one that the simulator runs, and
+// the servers may also be ZooKeeper's own.
 type Application struct {
 	Node protocols.Node
-	// Servers are where those of the session are, by the node that each is to it.
+	// Servers are the addresses of the session's servers, by the node id it knows them by.
 	Servers map[protocols.NodeID]string
 	// Clock is what the node's clock shows: the time since the machine was booted, if nobody changes it.
 	Clock func() time.Duration
@@ -38,7 +38,7 @@ type line struct {
 	hangUp context.CancelFunc
 	over   chan struct{}
 	conn   net.Conn // nil before it is made
-	// secret is that of the Hello, by which the session knows the Welcome.
+	// secret is the Hello's secret, by which the session recognizes the Welcome.
 	secret string
 	// asked are the calls without an answer, in order: what an answer means depends on them.
 	asked []tree.Op
@@ -47,7 +47,7 @@ type line struct {
 // farewell is how long a server has to end the session of an application that is done.
 const farewell = 2 * time.Second
 
-// NewApplication makes one that has yet to run.
+// NewApplication makes an Application that has yet to run.
 func NewApplication(node protocols.Node, servers map[protocols.NodeID]string) *Application {
 	return &Application{
 		Node: node, Servers: servers, Clock: tcp.BootTime,
@@ -76,8 +76,8 @@ func (a *Application) Run(ctx context.Context) {
 	}
 }
 
-// Do has something done between two steps of the node, as soon as it runs, unless a context is over
-// before.
+// Do runs a function between two steps of the node, as soon as it is running, unless a
+// context ends first.
 func (a *Application) Do(ctx context.Context, act func(now time.Duration, out *protocols.Effects)) {
 	a.soon(ctx, func() { a.act(act) })
 }
@@ -100,8 +100,8 @@ func (a *Application) close() {
 	}
 }
 
-// due has all timers run out that are due, in their order, and returns how long it is until the next
-// is. A process that stood still does first what it was about to do, and then hears what is new.
+// due fires all due timers, in order, and returns the time until the next is due. A process
+// that was paused first does what it was about to do, and then handles new events.
 func (a *Application) due() time.Duration {
 	for {
 		var first protocols.Timer
@@ -119,7 +119,7 @@ func (a *Application) due() time.Duration {
 	}
 }
 
-// soon has the loop do something, unless a context is over before.
+// soon has the loop do something, unless a context ends first.
 func (a *Application) soon(ctx context.Context, do func()) {
 	select {
 	case a.does <- do:
@@ -132,7 +132,7 @@ func (a *Application) step(event protocols.Event) {
 	a.act(func(now time.Duration, out *protocols.Effects) { a.Node.Step(now, event, out) })
 }
 
-// act does what somebody does with the node wants.
+// act runs a function on the node and carries out its effects.
 func (a *Application) act(act func(now time.Duration, out *protocols.Effects)) {
 	var out protocols.Effects
 	act(a.Clock(), &out)
@@ -183,7 +183,7 @@ func (a *Application) drop(server protocols.NodeID) {
 	}
 }
 
-// connect makes a connection, and hands on what comes until it is over.
+// connect makes a connection, and passes on what arrives until it ends.
 func (a *Application) connect(ctx context.Context, server protocols.NodeID, l *line, hello zookeeper.Hello) {
 	defer close(l.over)
 	defer a.soon(a.ctx, func() {
@@ -217,8 +217,8 @@ func (a *Application) connect(ctx context.Context, server protocols.NodeID, l *l
 			}
 			a.step(protocols.Received{From: server, Message: message})
 			if _, begins := message.(zookeeper.Welcome); begins {
-				// Its timer was set for a server that does not greet. By that it would ping so late that the answer had
-				// a few milliseconds: woken now it finds out when it has to.
+				// Its timer was set for a server that does not greet. With that timer it would ping so late
+				// that the answer had only a few milliseconds; woken now, it works out when to ping.
 				a.step(protocols.TimerFired{Timer: protocols.Timer{Name: "session"}})
 			}
 		})

@@ -16,17 +16,17 @@ import (
 
 // The audit log has a line for each change that a client asked for, in ZooKeeper's format: who it
 // was, what, on which node, and whether it was done. It is written before the client is answered.
-// If a client is gone before its answer comes the result is "invoked": nobody waited to see it.
-// Of nodes that end with a session, which ZooKeeper's log has too, it tells nothing.
+// If a client is gone before its answer comes, the result is "invoked": nobody waited to see it.
+// Unlike ZooKeeper's log, it does not record nodes that end with a session.
 
-// kindNames are those of nodes, by the flags with which they are created.
+// kindNames names the kinds of node, by the flags they are created with.
 var kindNames = map[tree.Flags]string{
 	tree.Persistent: "persistent", tree.Ephemeral: "ephemeral", tree.PersistentSequential: "persistent_sequential",
 	tree.EphemeralSequential: "ephemeral_sequential", tree.Container: "container", tree.WithTTL: "persistent_with_ttl",
 	tree.SequentialWithTTL: "persistent_sequential_with_ttl",
 }
 
-// audited returns what is kept of a call for the audit log, nil if that has nothing of it.
+// audited returns what the audit log needs of a call, nil if the call is not logged.
 func (p *Port) audited(o *tree.Operation) *tree.Operation {
 	if p.config.Audit == nil {
 		return nil
@@ -43,14 +43,14 @@ func (p *Port) audited(o *tree.Operation) *tree.Operation {
 // field is a name and a value.
 type field struct{ name, value string }
 
-// auditor writes the lines of one client, each of which begins with who that is.
+// auditor writes the lines of one client, each beginning with the client's identity.
 type auditor struct {
 	bytes.Buffer
 	now time.Time
 	who []field
 }
 
-// newAuditor returns one for a client, of whom mu is held.
+// newAuditor returns an auditor for a client whose mu is held.
 func (c *connection) newAuditor(now time.Time) *auditor {
 	return &auditor{now: now, who: []field{{"session", sessionName(c.session)}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 }
@@ -78,7 +78,7 @@ func printable(c rune) rune {
 	return c
 }
 
-// operation appends what became of an operation. Without a result nobody saw it.
+// operation appends the outcome of an operation. No result means nobody saw it.
 func (a *auditor) operation(o *tree.Operation, r *tree.Result) {
 	result, path := "invoked", o.Path
 	if r != nil {
@@ -143,7 +143,7 @@ func (p *Port) record(a *auditor) {
 	}
 }
 
-// auditServer has the audit log tell that the server starts or stops.
+// auditServer records in the audit log that the server starts or stops.
 func (p *Port) auditServer(operation, result string) {
 	if p.config.Audit == nil {
 		return
@@ -178,7 +178,7 @@ func (c *connection) auditReplies(now time.Time, out []reply) {
 	c.port.record(a)
 }
 
-// auditRest records, at the end of a connection, what its client is not told any more.
+// auditRest records, at the end of a connection, the outcomes its client is never told.
 func (c *connection) auditRest() {
 	if c.port.config.Audit == nil {
 		return

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// command tells something, as a name and a value. Status is nil if the node serves nobody.
+// command reports names and values. Status is nil if the node is not serving.
 type command func(p *Port, status *zookeeper.Status, tell func(name string, value any))
 
 // commands are those of ZooKeeper's AdminServer, with its names and fields. Its snapshot and

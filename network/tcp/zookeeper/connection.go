@@ -21,7 +21,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// connection is that of a client. One goroutine reads it, another one writes.
+// connection is a client's connection. One goroutine reads it, another writes.
 type connection struct {
 	port *Port
 	// socket is what was accepted. The reader and the writer use conn, which is the socket or TLS
@@ -49,12 +49,12 @@ type connection struct {
 	// under are the requests without an answer, in order. The first is the Hello.
 	under []asked
 	out   []reply
-	// unsent is about how many bytes wait for the client, and own how many of them are held
-	// on its account alone: what nodes contain is the tree's.
+	// unsent is roughly how many bytes are queued for the client, and own how many of them
+	// are held for it alone: node contents belong to the tree.
 	unsent, own int
 	givenUp     bool // own is no longer counted
 	listing     bool // one of the requests under way Lists
-	// freed are requests that were answered since the last Ring, with so many bytes.
+	// freed counts the requests answered since the last Ring, freedBytes their bytes.
 	freed, freedBytes int
 	session           int64
 	users             []string // who the client is, for the audit log
@@ -63,14 +63,14 @@ type connection struct {
 	figures           figures
 }
 
-// asked is a request under way. Of one that is refused with a code the node does not know.
+// asked is a request in progress. The node never sees one that is refused with a code.
 type asked struct {
 	op    tree.Op
 	xid   int32
 	bytes int
 	at    time.Time
 	code  tree.Code
-	// audited is what the audit log needs of it, nil if that is silent about it.
+	// audited is what the audit log needs of it, nil if it is not logged.
 	audited *tree.Operation
 }
 
@@ -173,10 +173,10 @@ func (c *connection) run(transport Transport) {
 // tlsHandshake is the first byte of TLS. A packet whose length began with it would have 369 MB.
 const tlsHandshake = 0x16
 
-// methods are what requests of HTTP begin with. As the length of a packet each is a gigabyte.
+// methods are the beginnings of HTTP requests. Read as a packet length, each is a gigabyte.
 var methods = []string{"GET ", "HEAD", "PUT ", "POST", "DELE", "OPTI"}
 
-// begun is a connection of which the beginning was read.
+// begun is a connection whose first bytes were read.
 type begun struct {
 	net.Conn
 	reader *bufio.Reader
@@ -268,8 +268,8 @@ func (c *connection) read() error {
 	}
 }
 
-// prove returns who a client is that says so: for a password, which goes no further, the user
-// with its digest. It is nobody if nothing is proved.
+// prove returns the identity that a client's claim proves: for a password, which goes no
+// further, the user with its digest. It is nobody if nothing is proved.
 func (c *connection) prove(said tree.Identity) []tree.Identity {
 	switch said.Scheme {
 	case "ip", "x509": // as in ZooKeeper: the connection proves these, whatever the client says
@@ -289,9 +289,9 @@ func (c *connection) prove(said tree.Identity) []tree.Identity {
 // errStopped is why a connection ends whose node stops.
 var errStopped = errors.New("the node has stopped")
 
-// deliver gives messages to the node, as soon as there is room and the client takes its answers.
-// Only the last of them may be a request that Lists. It waits for the answer to the previous one,
-// for nobody knows before how large that is.
+// deliver gives messages to the node, as soon as there is room and the client takes its
+// answers. Only the last of them may be a request that Lists. It waits for the answer to
+// the previous one, since its size is not known in advance.
 func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) error {
 	lists := under[len(under)-1].op.Lists()
 	c.await(func() bool { return c.unsent <= c.port.config.Limits.Unsent && !(lists && c.listing) })
@@ -316,7 +316,7 @@ func (c *connection) isIdle() bool {
 	return len(c.under) == 0
 }
 
-// await waits until something is so that what is sent can change, or the connection is over.
+// await waits until a condition that sending can change holds, or the connection is over.
 func (c *connection) await(until func() bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -25,17 +25,17 @@ type Config struct {
 	// TLS is for the listeners that are not Plain. The subject of a client's certificate is one of
 	// its identities.
 	TLS *tls.Config
-	// HTTP is given the connections on which curl or a browser speaks; nil: they are closed.
+	// HTTP is given the connections from curl or a browser; nil: they are closed.
 	HTTP func(net.Conn)
-	// SuperDigest is user:digest of who may do everything, as an ACL names users; "": nobody.
+	// SuperDigest is the superuser's user:digest, as an ACL names users; "": none.
 	SuperDigest string
 	// Words are the four-letter words that are answered; "*" stands for all.
 	Words []string
-	// Settings are told to who asks for the configuration: lines of name=value.
+	// Settings are returned when the configuration is requested: lines of name=value.
 	Settings string
-	// Data is the folder whose size they are told.
+	// Data is the folder whose size is reported.
 	Data string
-	// Audit is given a line for each change that a client asks for; nil: nobody is.
+	// Audit is given a line for each change that a client asks for; nil: no log.
 	Audit  io.Writer
 	Limits Limits
 	Log    *slog.Logger
@@ -44,19 +44,19 @@ type Config struct {
 // Limits bound what clients can make a node hold. A field that is 0 stands for its default;
 // the names in brackets are ZooKeeper's.
 type Limits struct {
-	// Packet is the most bytes of a packet (jute.maxbuffer).
+	// Packet is the maximum packet size in bytes (jute.maxbuffer).
 	Packet int32
 	// Connections is how many there may be in all (maxCnxns), Address how many from one
 	// address (maxClientCnxns), where -1 is no limit.
 	Connections, Address int
-	// Requests is how many are under way until a connection that has one of them may have no
-	// more (globalOutstandingLimit); RequestBytes is the most bytes of those under way.
+	// Requests is how many may be in progress before a connection that has one of them may send no
+	// more (globalOutstandingLimit); RequestBytes is the limit on their total bytes.
 	Requests, RequestBytes int
-	// Unsent is from how many bytes of answers that wait for a client it may ask no more, and
-	// Queue with how many it is given up. Twice as many may wait for all clients together.
+	// Unsent is the bytes of queued answers at which a client may ask no more, and Queue the bytes
+	// at which it is dropped. Twice as many may be queued for all clients together.
 	Unsent, Queue int
 	// Greeting is how long a client may take to say what it wants, Silence how long it may
-	// take nothing of what is sent.
+	// go without reading what is sent.
 	Greeting, Silence time.Duration
 }
 
@@ -84,7 +84,7 @@ type Port struct {
 	// closed: there are to be no more.
 	closed bool
 
-	// under are the requests under way, and who has more waits for room.
+	// under are the requests in progress; a connection with more waits for room.
 	roomMu            sync.Mutex
 	room              sync.Cond
 	under, underBytes int
@@ -151,7 +151,7 @@ func (p *Port) Dial() (net.Conn, error) {
 	return here, nil
 }
 
-// Errors of connections that are not taken.
+// Errors for refused connections.
 var (
 	errMany        = errors.New("there are too many connections (maxCnxns)")
 	errManyAddress = errors.New("there are too many connections from there (maxClientCnxns)")
@@ -195,8 +195,8 @@ func (p *Port) connections() []*connection {
 	return all
 }
 
-// Close reads no more requests, lets those under way be answered until the context ends, and
-// closes all connections. The listener is to be closed before.
+// Close reads no more requests, lets those in progress be answered until the context ends,
+// and closes all connections. The listener must be closed first.
 func (p *Port) Close(ctx context.Context) {
 	defer p.auditServer("serverStop", "invoked")
 	p.mu.Lock()
@@ -232,7 +232,7 @@ func (p *Port) carry(c *connection, requests, bytes int) bool {
 		if first {
 			p.stats.throttled.Add(1)
 		}
-		// Who finds no room leaves some under way, whose answers wake the next.
+		// If there is no room, some requests are still in progress, and their answers wake the next waiter.
 		c.throttled = true
 		p.room.Wait()
 		c.throttled = false
@@ -256,8 +256,8 @@ func (p *Port) outstanding() int {
 	return p.under
 }
 
-// mayJoin reports whether all servers know where all those are who would vote after a change of
-// the members: one that does not would have to stop.
+// mayJoin reports whether all servers know the addresses of all voters after a membership
+// change: a server that does not would have to stop.
 func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.MemberChange) bool {
 	var voters []protocols.NodeID
 	p.look(func(s server) { voters = s.Voters(change) })

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// figures are those of one connection, or of all. Latencies are from a request's arrival to
-// its answer's leaving.
+// figures are the statistics of one connection, or of all. Latencies run from a request's
+// arrival until its answer is sent.
 type figures struct {
 	received, sent, answered   uint64
 	latency, shortest, longest time.Duration // the first is the sum
@@ -20,7 +20,7 @@ type figures struct {
 	lastAnswer                 time.Time
 }
 
-// latencies are those of requests of one kind.
+// latencies are the latencies of one kind of request.
 type latencies struct {
 	count uint64
 	sum   time.Duration
@@ -100,7 +100,7 @@ func (s *stats) reset() {
 	s.mu.Unlock()
 }
 
-// resetConnections has the figures of each connection begin anew.
+// resetConnections resets the figures of each connection.
 func (p *Port) resetConnections() {
 	for _, c := range p.connections() {
 		c.mu.Lock()
@@ -109,8 +109,8 @@ func (p *Port) resetConnections() {
 	}
 }
 
-// Figures tells operators numbers of the port and its node, by the names under which ZooKeeper
-// exports them to Prometheus. Latencies are in milliseconds.
+// Figures reports metrics of the port and its node, under the names that ZooKeeper exports
+// to Prometheus. Latencies are in milliseconds.
 func (p *Port) Figures(tell func(name string, value float64)) {
 	p.monitor(tell)
 	f := p.stats.now()
@@ -120,7 +120,7 @@ func (p *Port) Figures(tell func(name string, value float64)) {
 	tell("updatelatency_sum", float64(f.updates.sum.Microseconds())/1000)
 }
 
-// monitor tells those of them that the word mntr has, too.
+// monitor reports the figures that the word mntr also has.
 func (p *Port) monitor(tell func(name string, value float64)) {
 	f, s := p.stats.now(), p.status()
 	if s == nil {

@@ -20,11 +20,11 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Version is that of the ZooKeeper which clients take this server for. Tools read the number,
-// and the time in this form.
+// Version is the ZooKeeper version that this server presents to clients. Tools read the
+// number, and the time in this form.
 const Version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 
-// notServing answers most words while no requests would be.
+// notServing answers most words while the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
 // word answers a four-letter word. Status is nil if the node serves nobody.
@@ -131,7 +131,7 @@ func (p *Port) answerWord(c *connection, name string) {
 	}
 }
 
-// server is what a node is beside that, for the words to tell of. The lists may be long.
+// server is the part of a node that the words report on. The lists may be long.
 type server interface {
 	protocols.Node
 	Status() zookeeper.Status
@@ -140,10 +140,10 @@ type server interface {
 	Voters(zookeeper.MemberChange) []protocols.NodeID
 }
 
-// lookWithin is how soon a node that serves tells of itself.
+// lookWithin is how soon a serving node reports its state.
 const lookWithin = 2 * time.Second
 
-// look has the node tell of itself, and reports whether it did.
+// look has the node describe itself, and reports whether it did.
 func (p *Port) look(ask func(server)) bool {
 	driver := p.driver.Load()
 	if driver == nil {
@@ -158,7 +158,7 @@ func (p *Port) look(ask func(server)) bool {
 	})
 }
 
-// status returns the node's. It is nil if the node serves nobody.
+// status returns the node's status, nil if it is not serving.
 func (p *Port) status() *zookeeper.Status {
 	var status zookeeper.Status
 	if !p.look(func(s server) { status = s.Status() }) || status.Role == "" {
@@ -177,7 +177,7 @@ func (p *Port) watches() (all []zookeeper.WatchStatus) {
 	return all
 }
 
-// watched returns how many connections watch how many paths, and how often in all.
+// watched returns how many connections watch how many paths, and the total watches.
 func (p *Port) watched() (connections, paths, watches int) {
 	sessions, watched, all := map[int64]bool{}, map[string]bool{}, p.watches()
 	for _, w := range all {
@@ -200,7 +200,7 @@ func (p *Port) tellFigures(s *zookeeper.Status, to *bytes.Buffer) {
 		len(p.connections()), p.outstanding(), s.Zxid, s.Role, s.Nodes)
 }
 
-// tellConnections tells of each connection in a line.
+// tellConnections writes one line per connection.
 func (p *Port) tellConnections(to *bytes.Buffer, brief bool) {
 	all := p.connections()
 	slices.SortFunc(all, func(a, b *connection) int { return a.since.Compare(b.since) })
@@ -218,7 +218,7 @@ func (p *Port) tellConnections(to *bytes.Buffer, brief bool) {
 	}
 }
 
-// tellSessions tells of sessions, and then of those that have ephemeral nodes.
+// tellSessions lists the sessions, and then those that have ephemeral nodes.
 func tellSessions(all []zookeeper.SessionStatus, to *bytes.Buffer) {
 	fmt.Fprintf(to, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(all))
 	for _, s := range all {
@@ -231,7 +231,7 @@ func tellSessions(all []zookeeper.SessionStatus, to *bytes.Buffer) {
 	}
 }
 
-// operationNames are those that ZooKeeper abbreviates so; the others are NA.
+// operationNames are ZooKeeper's abbreviations; other operations are NA.
 var operationNames = map[tree.Op]string{
 	tree.Enter: "SESS", tree.CloseSession: "CLOS", zookeeper.Ping: "PING", tree.Create: "CREA", tree.CreateStat: "CREA",
 	tree.Delete: "DELE", tree.Exists: "EXIS", tree.GetData: "GETD", tree.SetData: "SETD", tree.GetACL: "GETA", tree.SetACL: "SETA",
@@ -241,7 +241,7 @@ var operationNames = map[tree.Op]string{
 
 func sessionName(id int64) string { return fmt.Sprintf("0x%x", uint64(id)) }
 
-// tellGroups tells members by the groups that they are in.
+// tellGroups lists members by group.
 func tellGroups[T any](all []T, to *bytes.Buffer, of func(T) (group, member string)) {
 	groups := map[string][]string{}
 	var names []string

@@ -43,7 +43,7 @@ func Check(t *testing.T, zeros ...any) {
 	}
 }
 
-// suite holds one property a method, for values of the type root.
+// suite has one method per property, for values of the type root.
 type suite struct {
 	codec *state.Codec
 	root  reflect.Type
@@ -66,7 +66,7 @@ func (s suite) clone(t *rapid.T) {
 	}
 }
 
-// Overwrite changes all of a value that can be changed in place.
+// Overwrite changes every part of a value that can be changed in place.
 func Overwrite(v *any) { walk(reflect.ValueOf(v).Elem(), overwrite) }
 
 // overwrite changes all that can be changed in place.
@@ -89,8 +89,7 @@ func overwrite(p place) {
 	}
 }
 
-// canonical: bytes are equal, and differences empty, just where values are
-// equal.
+// canonical: bytes are equal, and differences empty, exactly when values are equal.
 func (s suite) canonical(t *rapid.T) {
 	a := s.draw(t)
 	b := s.codec.Clone(a)
@@ -231,8 +230,8 @@ func (s suite) json(t *rapid.T) {
 	}
 }
 
-// pieces: in pieces of any size canonical bytes are the same, and so is what decodes,
-// and what does not.
+// pieces: with pieces of any size, the canonical bytes are the same, and decoding succeeds
+// or fails the same way.
 func (s suite) pieces(t *rapid.T) {
 	v := s.draw(t)
 	canonical := s.codec.Canonical(v)

@@ -6,13 +6,13 @@ import (
 	"pgregory.net/rapid"
 )
 
-// nestingMax is how many slices, maps and interfaces may be around a value
-// until all further ones are empty.
+// nestingMax is how many slices, maps and interfaces may enclose a value before all further
+// ones are empty.
 const nestingMax = 4
 
-// Draw returns a random value of one of the types, which are those that would
-// be registered with a codec. Interfaces hold nil, or a value of any of the
-// types that fits, or where any type fits a built-in one.
+// Draw returns a random value of one of the types, which are those that would be registered
+// with a codec. Interfaces hold nil, a value of any of the types that fits, or, if every
+// type fits, a built-in one.
 func Draw(t *rapid.T, types ...reflect.Type) any {
 	return drawOf(t, rapid.SampledFrom(types).Draw(t, "type"), types)
 }

@@ -18,8 +18,8 @@ type place struct {
 	v     reflect.Value // can be set
 }
 
-// walk calls visit for every part of the value in v, which is an interface
-// that can be set, inner parts first. What visit changes comes back into v.
+// walk calls visit for every part of the value in v, a settable interface, inner parts
+// first. Changes that visit makes are written back to v.
 func walk(v reflect.Value, visit func(place)) {
 	walkFrom(place{exact: true, v: v}, visit)
 }

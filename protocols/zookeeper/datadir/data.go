@@ -11,12 +11,12 @@ import (
 
 // Data is what a server held after the last transaction that was read.
 type Data struct {
-	// Zxid and Time, in milliseconds since 1970, are those of that transaction. The snapshot does not
-	// tell the time.
+	// Zxid and Time, in milliseconds since 1970, are those of that transaction. The
+	// snapshot does not record the time.
 	Zxid, Time int64
 	// Sessions are open, with their time-outs in milliseconds.
 	Sessions map[int64]int32
-	// Passed tells of newer snapshots, which are damaged.
+	// Passed reports newer snapshots skipped as damaged.
 	Passed []error
 	// Torn are ends of logs that the server had begun to write when it was killed.
 	Torn []*Damage
@@ -29,12 +29,12 @@ type Data struct {
 type znode struct {
 	tree.Znode
 	session int64 // that it goes with, 0 if it stays
-	// aclUnknown: the snapshot names an ACL that it does not have. It was made while the
-	// snapshot was written, and the transaction that did so tells it.
+	// aclUnknown: the snapshot names an ACL that it lacks. The ACL was created while the
+	// snapshot was being written, and the creating transaction supplies it.
 	aclUnknown bool
 }
 
-// What is no session among the owners of ephemeral nodes.
+// Owners of ephemeral nodes that are not sessions.
 const (
 	container     int64 = -1 << 63
 	extended      int64 = -1 << 56 // and nothing but the time to live below
@@ -42,7 +42,7 @@ const (
 	configuration       = "/zookeeper/config"
 )
 
-// own takes note of whom a node belongs to.
+// own records the owner of a node.
 func (z *znode) own(owner int64) {
 	switch {
 	case owner == container:
@@ -90,7 +90,7 @@ func kept(acl []tree.ACL) []tree.ACL {
 	return acl
 }
 
-// Configuration returns that of the ensemble, "" if there is none.
+// Configuration returns the ensemble's configuration, or "" if none.
 func (d *Data) Configuration() string {
 	if z := d.nodes[configuration]; z != nil {
 		return z.Data
@@ -98,8 +98,8 @@ func (d *Data) Configuration() string {
 	return ""
 }
 
-// Load returns what puts all that stays into a new tree, as if every session had ended after the last
-// transaction, and how many ephemeral nodes go with them.
+// Load returns the operation that fills a new tree with all that remains if every session
+// ends after the last transaction, and the number of ephemeral nodes dropped.
 func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 	load = tree.Load{Part: 1, Last: true, Zxid: d.Zxid, Time: d.Time}
 	paths := slices.Sorted(maps.Keys(d.nodes))

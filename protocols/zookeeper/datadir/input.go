@@ -11,8 +11,8 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// Damage is the error of a file that does not have what it should. Offset counts the bytes before the
-// place, of the file as it is without compression.
+// Damage is the error for a file with invalid contents. Offset is the position of the
+// damage in the uncompressed file, in bytes.
 type Damage struct {
 	File   string
 	Offset int64
@@ -24,7 +24,7 @@ func (d *Damage) Error() string {
 	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.What)
 }
 
-// input reads records. After an error all that is read is zero.
+// input reads records. After an error every read returns zero.
 type input struct {
 	file   string
 	from   io.Reader
@@ -34,7 +34,7 @@ type input struct {
 	number [8]byte
 }
 
-// fail notes what is wrong, if nothing is yet.
+// fail records an error, unless one is already set.
 func (in *input) fail(offset int64, format string, args ...any) {
 	if in.err == nil {
 		in.err = &Damage{File: in.file, Offset: offset, What: fmt.Sprintf(format, args...)}
@@ -80,10 +80,10 @@ func (in *input) bool() bool {
 	return in.err == nil && b[0] != 0
 }
 
-// pieceMost is how many bytes are made room for before they have come.
+// pieceMost is the most bytes allocated before they have been read.
 const pieceMost = 1 << 16
 
-// bytes reads what has its length before it, nil if that is null.
+// bytes reads a length-prefixed buffer, or nil if it is null.
 func (in *input) bytes() []byte {
 	at := in.offset
 	length := int(in.int())

@@ -41,8 +41,8 @@ func (d *Data) ReadLog(name string, from io.Reader) error {
 	return in.err
 }
 
-// end finds out whether a log ends at an offset, behind which some bytes were read. It does unless a
-// whole transaction follows: then the one that should be there is damaged.
+// end determines whether a log ends at an offset, past which some bytes were read. It does
+// unless a whole transaction follows; in that case the one at the offset is damaged.
 func (d *Data) end(in *input, at int64, read []byte) error {
 	rest, err := io.ReadAll(in.from)
 	if err != nil {
@@ -64,7 +64,7 @@ func (d *Data) end(in *input, at int64, read []byte) error {
 	return nil
 }
 
-// wholeTransaction tells whether some bytes begin with one.
+// wholeTransaction reports whether b begins with one.
 func wholeTransaction(b []byte) bool {
 	if len(b) < 12 {
 		return false
@@ -73,7 +73,7 @@ func wholeTransaction(b []byte) bool {
 	return length > 0 && length < int64(len(b)-12) && sum <= math.MaxUint32 && uint64(adler32.Checksum(b[12:12+length])) == sum
 }
 
-// The types of transactions, as far as they are none of package tree.
+// The transaction types that package tree does not define.
 const (
 	failed        tree.Op = -1
 	createSession tree.Op = -10
@@ -122,7 +122,7 @@ func (d *Data) execute(file string, offset int64, packed []byte) error {
 	return t.err
 }
 
-// parts returns those of a Multi, none if one has failed.
+// parts returns the parts of a Multi, or none if one failed.
 func (t transaction) parts() (parts []transaction) {
 	for range t.count() {
 		op, at := tree.Op(t.int()), t.offset+4
@@ -137,7 +137,7 @@ func (t transaction) parts() (parts []transaction) {
 	return parts
 }
 
-// do executes what is no Multi. Of what it is about there may be nothing: then a later transaction has
+// do executes anything but a Multi. Its target may not exist, if a later transaction
 // deleted it before the snapshot was written.
 func (d *Data) do(t transaction) {
 	switch t.op {

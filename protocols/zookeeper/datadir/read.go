@@ -10,21 +10,21 @@ import (
 	"strings"
 )
 
-// Folder is a folder version-2: the names of its files, and what opens one.
+// Folder is a version-2 folder: its file names and a way to open a file.
 type Folder struct {
 	Names []string
 	Open  func(name string) (io.ReadCloser, error)
 }
 
-// The errors of folders that are not all that a server has: it writes a snapshot when it starts, and a log
-// with its first transaction, without which a snapshot is not whole.
+// Errors for folders that hold only part of a server's data. A server writes a snapshot when it
+// starts, and a log with its first transaction; a snapshot is incomplete without the log.
 var (
 	ErrNoSnapshot = errors.New("there is no snapshot")
 	ErrNoLog      = errors.New("there is no log")
 )
 
-// Read returns what a server held that has its snapshots and its logs in two folders, or in one. It takes the newest
-// snapshot that is whole, if the logs have all that came after it.
+// Read returns the data of a server whose snapshots and logs are in two folders, or in one.
+// It takes the newest intact snapshot, provided the logs have everything after it.
 func Read(snapshots, logs Folder) (*Data, error) {
 	var d *Data
 	var passed []error
@@ -69,7 +69,7 @@ func (f Folder) read(name string, read func(io.Reader) error) error {
 	return read(file)
 }
 
-// numbered returns the zxid in the name of a file, false if it is none of a kind.
+// numbered returns the zxid in a file name, or false if the file is of another kind.
 func numbered(name, kind string) (int64, bool) {
 	rest, ok := strings.CutPrefix(name, kind+".")
 	if kind == "snapshot" {
@@ -79,7 +79,7 @@ func numbered(name, kind string) (int64, bool) {
 	return int64(zxid), ok && err == nil
 }
 
-// files returns those of a kind among some files, by growing zxid.
+// files returns the files of one kind, in increasing zxid order.
 func files(names []string, kind string) []string {
 	of := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok := numbered(name, kind); return !ok })
 	slices.SortFunc(of, func(a, b string) int {
@@ -90,7 +90,7 @@ func files(names []string, kind string) []string {
 	return of
 }
 
-// behind returns the logs that may have transactions behind a zxid, in order.
+// behind returns the logs that may have transactions after a zxid, in order.
 func behind(names []string, zxid int64) []string {
 	logs := files(names, "log")
 	for len(logs) > 1 {

@@ -17,7 +17,7 @@ type snappyStream struct {
 
 const (
 	snappyMagic = "\x82SNAPPY\x00"
-	// snappyMost is the most bytes of a block, which has 32 KiB unless somebody wants it otherwise.
+	// snappyMost is the maximum size of a block in bytes; the default size is 32 KiB.
 	snappyMost = 1 << 26
 )
 

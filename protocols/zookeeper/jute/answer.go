@@ -5,7 +5,7 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// connected is the state of a session that every Event tells.
+// connected is the session state that every Event reports.
 const connected = 3
 
 // AppendAnswer appends an answer.
@@ -27,9 +27,9 @@ func AppendEvent(to []byte, e zookeeper.Event) []byte {
 	return c.finish(len(to))
 }
 
-// Reply is a packet of a server after the Welcome, up to what it depends on.
+// Reply is a server packet after the Welcome, up to its call-dependent part.
 type Reply struct {
-	// Xid is that of the Call which is answered. IsEvent tells that none is.
+	// Xid is that of the Call being answered. IsEvent means there is none.
 	Xid     int32
 	IsEvent bool
 
@@ -105,8 +105,8 @@ func (c *coder) result(r *tree.Result) {
 	}
 }
 
-// results are those of a Multi. If one part failed the others did nothing, and are errors
-// too: before it with the code 0.
+// results are those of a Multi. If one part failed, the others did nothing and are errors
+// too; those before it have code 0.
 func (c *coder) results(r *tree.Result) {
 	if !c.writing {
 		c.readResults(r)

@@ -22,8 +22,8 @@ func AppendHello(to []byte, h zookeeper.Hello) []byte {
 	return c.finish(len(to))
 }
 
-// DecodeHello reads the first packet of a client. Older clients do not know of servers that
-// only read: brief tells that, and that the Welcome must not, either.
+// DecodeHello reads a client's first packet. Older clients do not know about read-only
+// servers: brief marks such a client, whose Welcome must omit that too.
 func DecodeHello(packet []byte) (h zookeeper.Hello, brief bool, err error) {
 	c := reader(packet)
 	c.hello(&h)
@@ -84,7 +84,7 @@ func AppendCall(to []byte, call *zookeeper.Call) []byte {
 	return c.finish(len(to))
 }
 
-// ErrHeader tells that a packet is too short to be a request at all.
+// ErrHeader means that a packet is too short to be a request at all.
 var ErrHeader = errors.New("the packet has no xid and operation")
 
 // DecodeCall reads a request. After an error other than ErrHeader its Xid and Op are known.
@@ -182,8 +182,8 @@ func (c *coder) operation(o *tree.Operation, watch *bool) {
 // sasl asks to prove an identity in several steps, of which this is one.
 const sasl tree.Op = 102
 
-// authentication has one identity, which is yet to be proved: of scheme digest it is the
-// user's name, a colon and the password.
+// authentication has one identity, not yet verified; in the digest scheme it is the user
+// name, a colon and the password.
 func (c *coder) authentication(o *tree.Operation) {
 	if !c.writing {
 		o.Identities = make([]tree.Identity, 1)

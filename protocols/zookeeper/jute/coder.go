@@ -30,7 +30,7 @@ func (c *coder) finish(start int) []byte {
 	return c.out
 }
 
-// fail notes what is wrong, if nothing is yet. After that there is nothing more to read.
+// fail records an error, unless one is already set. After that nothing is left to read.
 func (c *coder) fail(format string, args ...any) {
 	if c.err == nil {
 		c.err = fmt.Errorf("at byte %d: %s", c.length-len(c.in), fmt.Sprintf(format, args...))
@@ -38,7 +38,7 @@ func (c *coder) fail(format string, args ...any) {
 	c.in = ""
 }
 
-// take returns the next bytes, or "" if there are not so many.
+// take returns the next bytes, or "" if too few are left.
 func (c *coder) take(length int, what string) string {
 	if length > len(c.in) {
 		c.fail("%s of %d bytes, and only %d are left", what, length, len(c.in))
@@ -117,7 +117,7 @@ func (c *coder) nullable(v *string) (null bool) {
 	return null
 }
 
-// Text returns what bytes mean that Java wrote for a text.
+// Text decodes the bytes that Java wrote for a string.
 func Text(sent string) string {
 	if utf8.ValidString(sent) {
 		return sent
@@ -144,8 +144,8 @@ func surrogates(text string) string {
 	return text
 }
 
-// characters returns a text that is no UTF-8 as such: two surrogates, of three bytes each, are
-// the character that Java writes so, and what is none becomes U+FFFD.
+// characters converts invalid UTF-8 to valid: two surrogates, of three bytes each, become
+// the character that Java writes that way, and other invalid bytes become U+FFFD.
 func characters(text string) string {
 	var read strings.Builder
 	for text != "" {
@@ -162,7 +162,7 @@ func characters(text string) string {
 	return read.String()
 }
 
-// surrogate returns that with which a text begins, 0 if it does with none.
+// surrogate returns the surrogate that starts a text, or 0 if none does.
 func surrogate(text string) rune {
 	if len(text) < 3 || text[0] != 0xed || text[1]&0xe0 != 0xa0 || text[2]&0xc0 != 0x80 {
 		return 0
@@ -170,7 +170,7 @@ func surrogate(text string) rune {
 	return 0xd000 | rune(text[1]&0x3f)<<6 | rune(text[2]&0x3f)
 }
 
-// count is how many items a list has, each of so many bytes at least.
+// count is the number of items in a list, each at least least bytes long.
 func (c *coder) count(items, least int) int {
 	count := int32(items)
 	c.int(&count)
@@ -181,8 +181,8 @@ func (c *coder) count(items, least int) int {
 	return int(max(0, count)) // -1 is null
 }
 
-// list returns the items of a list, to be walked over one by one, each of so many bytes at
-// least.
+// list returns the items of a list, to be walked one by one; least is an item's minimum
+// size in bytes.
 func list[T any](c *coder, v *[]T, least int) []T {
 	if count := c.count(len(*v), least); !c.writing && count > 0 {
 		*v = make([]T, count)

@@ -8,13 +8,13 @@ import (
 	"io"
 )
 
-// PacketMost is the most bytes of a packet that a server reads if nothing else is said:
+// PacketMost is the default size limit, in bytes, of a packet that a server reads:
 // ZooKeeper's jute.maxbuffer.
 const PacketMost = 0xfffff
 
 const lengthBytes = 4
 
-// LengthError is the length of what is no packet, or too large a one.
+// LengthError reports a packet length that is invalid or too large.
 type LengthError struct{ Length, Most int32 }
 
 // Error implements error.
@@ -22,8 +22,8 @@ func (e *LengthError) Error() string {
 	return fmt.Sprintf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", e.Length, e.Most)
 }
 
-// ReadPacket reads a packet, without its length. It may lie in the reader's memory: the next
-// read ends it. A packet that does not come takes no memory.
+// ReadPacket reads a packet, without its length. The result may alias the reader's buffer
+// and is valid until the next read. A packet that never arrives takes no memory.
 func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
 	header, err := from.Peek(lengthBytes)
 	if err != nil {
@@ -47,7 +47,7 @@ func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
 	return packet.Bytes(), err
 }
 
-// HasPacket reports whether the next packet has come wholly, and needs no read.
+// HasPacket reports whether the next packet has fully arrived and needs no read.
 func HasPacket(from *bufio.Reader) bool {
 	if from.Buffered() < lengthBytes {
 		return false

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// anyone is everybody, and superuser the scheme of who may do everything. A server adds it
+// anyone is everybody, and superuser is the scheme that may do everything. A server adds it
 // to the identities of a client that has proved to be its superuser. The tree does not know
-// the superuser's digest: an operator may give it to one server alone, for an hour, and the
-// replicas must not differ by it.
+// the superuser's digest: an operator may give it to just one server, for an hour, and that
+// must not make the replicas differ.
 var anyone = Identity{Scheme: "world", ID: "anyone"}
 
 const superuser = "super"
@@ -17,7 +17,7 @@ const superuser = "super"
 // Open returns the ACL by which everybody may do everything. A node keeps it as nil.
 func Open() []ACL { return []ACL{{Permissions: All, Identity: anyone}} }
 
-// allowed tells whether an ACL grants somebody one of the wanted permissions.
+// allowed reports whether an ACL grants somebody one of the wanted permissions.
 func allowed(acl []ACL, wanted Permissions, who []Identity) bool {
 	if len(acl) == 0 || slices.ContainsFunc(who, func(i Identity) bool { return i.Scheme == superuser }) {
 		return true
@@ -27,7 +27,7 @@ func allowed(acl []ACL, wanted Permissions, who []Identity) bool {
 	})
 }
 
-// covers tells whether what an ACL names includes somebody.
+// covers reports whether an identity in an ACL includes who.
 func (i Identity) covers(who Identity) bool {
 	if i.Scheme != "ip" || who.Scheme != "ip" {
 		return i == who
@@ -37,7 +37,7 @@ func (i Identity) covers(who Identity) bool {
 	return ok && err == nil && network.Contains(address.WithZone(""))
 }
 
-// parseNetwork reads an address, or one with the length of a prefix behind a slash.
+// parseNetwork reads an address, optionally followed by a slash and a prefix length.
 func parseNetwork(text string) (netip.Prefix, bool) {
 	if !strings.Contains(text, "/") {
 		address, err := netip.ParseAddr(text)
@@ -47,8 +47,8 @@ func parseNetwork(text string) (netip.Prefix, bool) {
 	return network, err == nil
 }
 
-// proves tells whether an identity is one that a client had to prove: those are what auth
-// stands for. An address is none.
+// proves reports whether a client had to prove an identity; auth stands for such
+// identities. An address is not one.
 func (i Identity) proves() bool {
 	return i.Scheme == "digest" || i.Scheme == "x509" || i.Scheme == "sasl"
 }
@@ -68,8 +68,8 @@ func aclSize(acl []ACL) (bytes int) {
 	return bytes
 }
 
-// expand returns an ACL as a node keeps it: without what is twice in it, and with the
-// caller's identities in place of auth. It reports false if there is something wrong with it.
+// expand returns an ACL as a node stores it: without duplicates, and with the caller's
+// identities in place of auth. It reports false if the ACL is invalid.
 func expand(acl []ACL, who []Identity) ([]ACL, bool) {
 	if len(acl) == 1 && acl[0] == (ACL{Permissions: All, Identity: anyone}) { // the usual one
 		return nil, true
@@ -102,7 +102,7 @@ func expand(acl []ACL, who []Identity) ([]ACL, bool) {
 	return expanded, len(expanded) > 0
 }
 
-// wellFormed tells whether an ACL may name an identity.
+// wellFormed reports whether an ACL may name an identity.
 func (i Identity) wellFormed() bool {
 	switch i.Scheme {
 	case "digest":
@@ -131,7 +131,7 @@ func masked(acl []ACL) []ACL {
 	return acl
 }
 
-// named returns identities as WhoAmI tells them: by the names of users.
+// named returns identities as WhoAmI reports them: by user name.
 func named(who []Identity) []Identity {
 	who = slices.Clone(who)
 	for i, identity := range who {
@@ -145,8 +145,8 @@ func named(who []Identity) []Identity {
 	return who
 }
 
-// MaySee tells whether a session that watches may be told of a change: it must be allowed to
-// read the node, or to have read it before it was deleted.
+// MaySee reports whether a watching session may be notified of a change: it must be allowed
+// to read the node, or have been allowed before the node was deleted.
 func (t *Tree) MaySee(session int64, change Change) bool {
 	return allowed(change.ACL, Read, t.Sessions[session].Identities)
 }

@@ -11,21 +11,21 @@ const configuration = "/zookeeper/config"
 
 const versionLine = "version="
 
-// Configuration returns the text of the servers' configuration, but for its version, and that.
-// They are "" and 0 before it is written for the first time.
+// Configuration returns the text of the servers' configuration without its version, and the
+// version. They are "" and 0 until it is first written.
 func (t *Tree) Configuration() (text string, version int64) {
 	n, _ := t.node(configuration)
 	text, _, _ = strings.Cut(n.Data, versionLine)
 	return text, n.Mzxid
 }
 
-// MayConfigure tells whether a session may write the configuration.
+// MayConfigure reports whether a session may write the configuration.
 func (t *Tree) MayConfigure(session int64) bool {
 	n, _ := t.node(configuration)
 	return allowed(n.ACL, Write, t.Sessions[session].Identities)
 }
 
-// reconfigure writes the text of the configuration. Whether that may be was found out before the
+// reconfigure writes the text of the configuration. Permission was checked before the
 // members were changed.
 func (c *call) reconfigure(o Operation) Result {
 	n, _ := c.node(configuration)

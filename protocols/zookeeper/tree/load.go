@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// Operators take a tree to another cluster as a series of Loads. Sessions do not come with it:
-// who takes a tree away ends them first (EndSessions), and with them go the ephemeral nodes.
+// Operators move a tree to another cluster as a series of Loads. Sessions do not move with
+// it: the exporter ends them first (EndSessions), which removes the ephemeral nodes.
 
 // Znode is a node as it is taken to another cluster.
 type Znode struct {
@@ -31,12 +31,12 @@ type Znode struct {
 // Load is the command that puts some nodes into a new tree. Until the last part is there the tree
 // has no sessions, so that no client sees half of it. A part that fails leaves an empty tree.
 type Load struct {
-	// Backup names what the nodes are from, in at most backupMost bytes; Part numbers the parts
-	// of it, from 1.
+	// Backup names the source of the nodes, in at most backupMost bytes; Part numbers its
+	// parts, from 1.
 	Backup string
 	Part   int
 	Last   bool
-	// Zxid is the highest that the other cluster had given, Time the latest of its times.
+	// Zxid is the highest that the other cluster had assigned, Time its latest time.
 	Zxid, Time int64
 	// Nodes are in any order in which each comes after its parent. Those that every tree has
 	// may be among them.
@@ -54,7 +54,7 @@ func (l Load) Size() int {
 	return bytes
 }
 
-// Loaded is the result of a Load, and tells how far a tree is loaded: Parts of a Backup.
+// Loaded is the result of a Load, and says how much of a tree is loaded: Parts of a Backup.
 type Loaded struct {
 	Backup string
 	Parts  int
@@ -63,15 +63,15 @@ type Loaded struct {
 	Error string
 }
 
-// Unfinished tells whether parts are missing. Then there are no sessions.
+// Unfinished reports whether parts are missing. If so, there are no sessions.
 func (l *Loaded) Unfinished() bool { return l.Parts > 0 && !l.Done }
 
 // Full is the error of a Load into a tree that has nodes which are not from the same backup.
 const Full = "the cluster has znodes that are not from this backup"
 
-// zxidsOfCluster is how many zxids a cluster has until those of the next one begin that is loaded with its
-// tree. A client refuses servers whose zxid is lower than one that it has seen, and it may have
-// seen some that were given after the backup. These are 256 of ZooKeeper's epochs.
+// zxidsOfCluster is the size of a cluster's zxid range; the next cluster loaded with its tree
+// starts after it. A client refuses servers whose zxid is lower than one it has seen, and it may
+// have seen some assigned after the backup. The range equals 256 ZooKeeper epochs.
 const zxidsOfCluster = 1 << 40
 
 // load executes a Load. One that was executed before changes nothing.
@@ -104,14 +104,14 @@ func (t *Tree) load(l Load) Loaded {
 	return t.Loaded
 }
 
-// clear makes the tree as it was at the beginning, but for its numbers.
+// clear resets the tree to its initial state, except for its numbers.
 func (t *Tree) clear() {
 	empty := New()
 	empty.Zxid, empty.Time, empty.Marked = t.Zxid, t.Time, t.Marked
 	*t = *empty
 }
 
-// grow adds nodes, whose zxids must not be above one.
+// grow adds nodes, whose zxids must not exceed most.
 func (t *Tree) grow(nodes []Znode, most int64) error {
 	above, parent := "", node{} // siblings come together: their parent is written once
 	end := func() {
@@ -200,7 +200,7 @@ func (t *Tree) EndSessions() {
 	c.flush()
 }
 
-// CountQuotas counts anew what is used of each quota, for a tree whose nodes came without that.
+// CountQuotas recounts the usage of each quota, for a tree whose nodes came without it.
 func (t *Tree) CountQuotas() {
 	c := call{Tree: t}
 	var paths []string
@@ -214,12 +214,12 @@ func (t *Tree) CountQuotas() {
 	}
 }
 
-// Mark is the command that keeps what the tree holds at one place of the log, to be compared with
-// that of others.
+// Mark is the command that captures the tree's contents at one log position, for comparison
+// with other trees.
 type Mark struct{ Name string }
 
-// Marked is what the tree held at the last Mark. It goes after markedMost operations, so that it holds
-// little memory.
+// Marked is what the tree held at the last Mark. It is dropped after markedMost operations,
+// to save memory.
 type Marked struct {
 	Name     string
 	Snapshot Snapshot
@@ -231,15 +231,15 @@ func (t *Tree) mark(name string) {
 	t.Marked = Marked{Name: name, Snapshot: t.Snapshot().(Snapshot)}
 }
 
-// unmark forgets a mark that is long ago.
+// unmark forgets an old mark.
 func (t *Tree) unmark() {
 	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > markedMost {
 		t.Marked = Marked{}
 	}
 }
 
-// Entries returns all that a snapshot says as texts, which are equal if and only if the trees are,
-// however their pages are cut.
+// Entries returns a snapshot's contents as strings, which are equal if and only if the
+// trees are, however their pages are split.
 func (s *Snapshot) Entries() iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {
 		if !yield("numbers", fmt.Sprint(s.Zxid, s.Time, s.Loaded)) {

@@ -28,7 +28,7 @@ const (
 	ttlMost   int64 = 1<<40 - 1
 )
 
-// ephemeral tells whether the node goes with its session.
+// ephemeral reports whether the node ends with its session.
 func (n *node) ephemeral() bool { return n.Owner > 0 }
 
 // stat returns what clients are told of the node. Their Cversion counts the children that
@@ -41,7 +41,7 @@ func (n *node) stat() Stat {
 	}
 }
 
-// numbers returns the node's numbers, the later ones by what they differ from the first.
+// numbers returns the node's numbers, the later ones as differences from the first.
 func (n *node) numbers() [10]int64 {
 	return [...]int64{
 		n.Czxid, n.Mzxid - n.Czxid, n.Pzxid - n.Czxid, n.Ctime, n.Mtime - n.Ctime,
@@ -70,7 +70,7 @@ func appendText(packed []byte, text string) []byte {
 	return append(binary.AppendUvarint(packed, uint64(len(text))), text...)
 }
 
-// unpack returns the node that pack made the string of.
+// unpack decodes a node from the string that pack made.
 func unpack(packed string) node {
 	at := 0
 	unsigned := func() uint64 {
@@ -118,8 +118,8 @@ func split(path string) (parent, name string, ok bool) {
 	return path[:slash], path[slash+1:], true
 }
 
-// key returns the key of a node, so that the children of one stand together: "" is that of
-// the root.
+// key returns the key of a node, chosen so that siblings sort together; the root's key is
+// "".
 func key(path string) string {
 	parent, name, ok := split(path)
 	switch {
@@ -131,7 +131,7 @@ func key(path string) string {
 	return parent + "\x00" + name
 }
 
-// root returns "/" for the root, which is "" where its children are spoken of.
+// root returns "/" for the root, which is "" as a parent path.
 func root(path string) string {
 	if path == "" {
 		return "/"
@@ -174,7 +174,7 @@ func within(from func(string) iter.Seq2[string, string], prefix string) iter.Seq
 	}
 }
 
-// ValidPath tells whether a node may have this path.
+// ValidPath reports whether a node may have this path.
 func ValidPath(path string) bool {
 	if path == "/" {
 		return true
@@ -188,8 +188,8 @@ func ValidPath(path string) bool {
 			return false
 		}
 	}
-	// ZooKeeper looks at units of UTF-16. Of the characters above these it sees two that it
-	// refuses, and so it does of what is no UTF-8: that is utf8.RuneError here as well.
+	// ZooKeeper checks UTF-16 units. It sees a character beyond their range as two units, which it
+	// refuses. It also refuses invalid UTF-8, which is utf8.RuneError here as well.
 	return !strings.ContainsFunc(path, func(c rune) bool {
 		return c <= 0x1f || c >= 0x7f && c <= 0x9f || c >= 0xd800 && c <= 0xf8ff || c >= 0xfff0
 	})

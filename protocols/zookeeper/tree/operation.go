@@ -2,8 +2,8 @@ package tree
 
 import "slices"
 
-// Op is what an Operation does. The numbers are ZooKeeper's, but for Enter, Attach and
-// Expire, which it has no message for.
+// Op is what an Operation does. The numbers are ZooKeeper's, except for Enter, Attach and
+// Expire, for which it has no message.
 type Op int32
 
 // The operations of clients.
@@ -49,7 +49,7 @@ const (
 type Operation struct {
 	Op   Op
 	Path string
-	// Data are a node's; NoData tells null from empty, as ZooKeeper does.
+	// Data is a node's data; NoData distinguishes null from empty, as ZooKeeper does.
 	Data   string
 	NoData bool
 	// Version is the one that the node must have; -1 stands for any.
@@ -61,9 +61,9 @@ type Operation struct {
 	ACL []ACL
 	// Parts are those of a Multi or MultiRead.
 	Parts []Operation
-	// Session, Password and Attachment, the present one, are for Attach and Expire; Timeout,
-	// in milliseconds, is for Enter and Attach, and Secret names their connection: no other
-	// has the same. That of Enter becomes the session's password.
+	// Session, Password and Attachment (the current one) are for Attach and Expire.
+	// Timeout, in milliseconds, is for Enter and Attach, and Secret uniquely names their
+	// connection. The Secret of an Enter becomes the session's password.
 	Session    int64
 	Password   string
 	Attachment uint64
@@ -74,7 +74,7 @@ type Operation struct {
 	Identities []Identity
 }
 
-// Writes tells whether an operation has to go through the log.
+// Writes reports whether an operation has to go through the log.
 func (o Op) Writes() bool {
 	switch o {
 	case Exists, GetData, GetACL, GetChildren, GetChildrenStat, MultiRead, GetEphemerals, CountChildren, WhoAmI:
@@ -126,8 +126,8 @@ type ACL struct {
 	Identity    Identity
 }
 
-// Identity is who somebody is by a scheme: world, digest, ip, x509, super, or auth for
-// all that the caller has.
+// Identity identifies somebody under a scheme: world, digest, ip, x509, super, or auth for
+// all of the caller's identities.
 type Identity struct{ Scheme, ID string }
 
 // Code is an error of ZooKeeper, 0 if there is none.
@@ -159,7 +159,7 @@ const (
 	Throttled               Code = -127
 )
 
-// Result is what came of an Operation of the same Op. Which fields count depends on that.
+// Result is the result of an Operation with the same Op, which determines the fields that count.
 type Result struct {
 	Op   Op
 	Code Code
@@ -181,12 +181,12 @@ type Result struct {
 	Attachment uint64
 }
 
-// Failed tells whether the operation changed nothing because of an error, be it that of a part.
+// Failed reports whether the operation changed nothing because of an error, even one in a part.
 func (r *Result) Failed() bool {
 	return r.Code != OK || slices.ContainsFunc(r.Parts, func(part Result) bool { return part.Code != OK })
 }
 
-// Stat is what a node is like, beside its data. Times are in milliseconds since 1970.
+// Stat is a node's metadata. Times are in milliseconds since 1970.
 type Stat struct {
 	Czxid, Mzxid, Ctime, Mtime  int64
 	Version, Cversion, Aversion int32
@@ -225,12 +225,12 @@ type Batch struct {
 	EnforceQuotas bool
 }
 
-// Probe is the command that reads nothing: whoever is answered is in touch with the leader.
+// Probe is a command that reads nothing: an answer proves contact with the leader.
 type Probe struct{}
 
 // Entry is one operation of a Batch. It takes effect at most once, however often it is in
-// the log: only if its Attachment is the session's present one, and its Number the next in
-// that, from 1. Enter, Attach, Expire and DeleteContainer have no session.
+// the log: only if its Attachment is the session's current one and its Number is the next
+// in that attachment, from 1. Enter, Attach, Expire and DeleteContainer have no session.
 type Entry struct {
 	Session    int64
 	Attachment uint64
@@ -241,10 +241,10 @@ type Entry struct {
 // Outcomes are the result of a Batch, in the order of its entries.
 type Outcomes []Outcome
 
-// Outcome is what an Entry came to, for the server that waits for it to pass on, and for
-// all to tell watchers. One that was executed before has none.
+// Outcome is the result of an Entry: the waiting server passes it on, and all servers
+// notify watchers. An entry executed before has none.
 type Outcome struct {
-	// Session, Attachment and Number are the Entry's; of an Enter or Attach, Secret is there
+	// Session, Attachment and Number are the Entry's; an Enter or Attach has Secret
 	// instead.
 	Session    int64
 	Attachment uint64

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// A quota on a node is kept in two others, as ZooKeeper's tools know it: what it allows in
-// /zookeeper/quota<path>/zookeeper_limits, and what is used in zookeeper_stats beside it.
+// A node's quota is kept in two other nodes, as ZooKeeper's tools expect: its limits in
+// /zookeeper/quota<path>/zookeeper_limits, and its usage in zookeeper_stats beside it.
 const (
 	quotas = "/zookeeper/quota"
 	limits = "/zookeeper_limits"
@@ -27,7 +27,7 @@ func (c *call) quota(path string) string {
 	return path
 }
 
-// affords tells whether a quota lets a path have so many nodes and bytes more.
+// affords reports whether a quota allows a path this many more nodes and bytes.
 func (c *call) affords(path string, nodes, bytes int) bool {
 	if !c.enforced {
 		return true
@@ -55,8 +55,7 @@ func amount(text, name string) int64 {
 	return -1
 }
 
-// count adds to what a path uses of its quota. Where its use begins to be counted, it
-// counts all.
+// count adds to a path's quota usage. When counting first begins, it counts everything.
 func (c *call) count(path string, nodes, bytes int) {
 	if of, ok := strings.CutPrefix(path, quotas); ok && nodes > 0 {
 		if of, ok = strings.CutSuffix(of, usage); ok {

@@ -6,8 +6,8 @@ import "strings"
 // large node many thousand times. No client takes an answer that is larger.
 const multiReadMost = 16 << 20
 
-// Read answers an operation that changes nothing, for a session. 0 stands for somebody who
-// has none: then it is for the operation's Identities.
+// Read answers a read-only operation for a session. Session 0 means none; the operation's
+// Identities then apply.
 func (t *Tree) Read(session int64, o Operation) Result {
 	who := o.Identities
 	if session != 0 {

@@ -17,8 +17,8 @@ type Session struct {
 }
 
 const (
-	// sessionsMost are as many as a large ensemble of ZooKeeper has; they take some 20 MB. A
-	// client that opens one after the other must not take all memory before they expire.
+	// sessionsMost is as many sessions as a large ZooKeeper ensemble has; they take about 20 MB. A
+	// client that keeps opening sessions must not exhaust memory before they expire.
 	sessionsMost = 100_000
 	// identityBytes are enough for dozens of users, or for the longest names in certificates.
 	identityBytes = 4096
@@ -83,7 +83,7 @@ func (c *call) expire(o Operation) Result {
 	return Result{}
 }
 
-// authenticate adds identities that a server has found to be the client's.
+// authenticate adds identities that a server has verified for the client.
 func (c *call) authenticate(o Operation) (result Result) {
 	s := c.Sessions[c.session]
 	s.Identities, result.Code = Authenticated(s.Identities, o.Identities)
@@ -130,8 +130,8 @@ func (t *Tree) Ephemerals() int {
 	return count
 }
 
-// Due returns the containers and the nodes with a time to live that are to be deleted at a
-// time, in milliseconds since 1970. The leader has that done (DeleteContainer).
+// Due returns the containers and TTL nodes that are due for deletion at a time, in
+// milliseconds since 1970. The leader has them deleted (DeleteContainer).
 func (t *Tree) Due(now int64) []string {
 	var paths []string
 	for key := range t.Owned.From(owned(container, "")) {
@@ -143,8 +143,8 @@ func (t *Tree) Due(now int64) []string {
 	return paths
 }
 
-// due tells whether a node is to be deleted because nobody needs it any more. A container
-// waits for its first child.
+// due reports whether a node should be deleted as no longer needed. A container waits for
+// its first child.
 func (n *node) due(now int64) bool {
 	switch {
 	case n.Owner >= 0 || n.Children > 0:

@@ -47,7 +47,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 	*t = Tree{Zxid: s.Zxid, Time: s.Time, Sessions: sessions, Nodes: s.Nodes.Copy(), Owned: s.Owned.Copy(), Loaded: s.Loaded}
 }
 
-// partHead is the most that the canonical bytes of a Part have beside its sessions or pages.
+// partHead is the maximum canonical size of a Part, excluding its sessions or pages.
 const partHead = 80 + backupMost + 20
 
 // Divide implements machine.Divisible.
@@ -78,7 +78,7 @@ func (t *Tree) Divide(snapshot protocols.Record, size int) []protocols.Record {
 	return parts
 }
 
-// size returns the most canonical bytes that a session has.
+// size returns a session's maximum canonical size in bytes.
 func (s Session) size() int {
 	size := 60 + len(s.Password)
 	for _, identity := range s.Identities {

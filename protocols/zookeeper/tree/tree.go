@@ -9,24 +9,24 @@ import (
 	"quorumlab/protocols/pages"
 )
 
-// Tree is the state machine. Whoever looks at it must not change it.
+// Tree is the state machine. Readers must not change it.
 type Tree struct {
-	// Zxid is that of the last operation; each has one, also if it failed. They count up, but for a
-	// leap when a tree is loaded (see zxidsOfCluster).
+	// Zxid is that of the last operation; each has one, even if it failed. Zxids count up,
+	// except for a jump when a tree is loaded (see zxidsOfCluster).
 	Zxid int64
 	// Time is the latest of all Batches, in milliseconds since 1970.
 	Time int64
 	// Nodes are packed by their keys: see node.
 	Nodes pages.Map
-	// Owned has the paths of the nodes that do not stay: behind their owner (see node), in
-	// eight bytes.
+	// Owned holds the paths of non-persistent nodes, each prefixed with its owner (see
+	// node) in eight bytes.
 	Owned    pages.Map
 	Sessions map[int64]Session
 	Loaded   Loaded
 	Marked   Marked
 }
 
-// New returns a tree as it is at the beginning: with the nodes of ZooKeeper's own.
+// New returns a tree in its initial state, with ZooKeeper's own nodes.
 func New() *Tree {
 	t := &Tree{Sessions: map[int64]Session{}}
 	set := func(path string, n node) { t.Nodes.Set(key(path), n.pack()) }
@@ -46,7 +46,7 @@ func (t *Tree) Put(path, data string) {
 	t.Nodes.Set(key(path), (&node{Data: data}).pack())
 }
 
-// special tells whether a node is one of those that New makes. They cannot be deleted.
+// special reports whether a node is one of those that New makes. They cannot be deleted.
 func special(path string) bool {
 	return path == "/" || path == "/zookeeper" || path == quotas || path == configuration
 }
@@ -65,7 +65,7 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
-// Execute executes a Batch, and appends what came of it to the outcomes done so far.
+// Execute executes a Batch, and appends its outcomes to those done so far.
 func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 	t.Time = max(t.Time, min(batch.Time, math.MaxInt64/2)) // so that differences do not overflow
 	done = slices.Grow(done, len(batch.Entries))
@@ -78,13 +78,13 @@ func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 	return done
 }
 
-// Query implements protocols.StateMachine, for a Probe. What reads is asked by Read.
+// Query implements protocols.StateMachine, for a Probe. Reads go through Read.
 func (t *Tree) Query(command protocols.Command) (protocols.Result, bool) {
 	_, probe := command.(Probe)
 	return nil, probe
 }
 
-// Stat returns what a node is like, and whether it is there.
+// Stat returns a node's metadata, and whether it exists.
 func (t *Tree) Stat(path string) (Stat, bool) {
 	n, found := t.node(path)
 	if !found {
@@ -103,7 +103,7 @@ type call struct {
 	changes  []Change
 	ended    []int64
 	moved    int64
-	// undo is what a Multi has changed, for it may fail: atomic tells that it is one.
+	// undo records a Multi's changes, in case it fails; atomic says that the call is a Multi.
 	atomic bool
 	undo   []entry
 	// large holds, by path, the large nodes that a Multi or the end of a session has changed. They
@@ -175,7 +175,7 @@ func (c *call) do(o Operation) Result {
 	return c.read(c.session, c.who, o)
 }
 
-// serve executes what only servers ask.
+// serve executes operations that only servers request.
 func (c *call) serve(o Operation) Result {
 	switch o.Op {
 	case Enter:

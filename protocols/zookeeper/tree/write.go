@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Each operation first finds all that is wrong, in the order in which ZooKeeper does, and
-// then changes something.
+// Each operation first makes all its checks, in ZooKeeper's order, and only then changes
+// anything.
 
 func (c *call) create(o Operation) Result {
 	owner, ok := c.owner(o)
@@ -60,8 +60,8 @@ func (c *call) create(o Operation) Result {
 	return Result{Path: path, Stat: n.stat()}
 }
 
-// owner returns that of the node which an operation creates, and false if its Flags or its
-// TTL make no sense.
+// owner returns the owner of the node that an operation creates, or false if its Flags or
+// TTL are invalid.
 func (c *call) owner(o Operation) (int64, bool) {
 	timed := o.Flags == WithTTL || o.Flags == SequentialWithTTL
 	switch {
@@ -183,8 +183,8 @@ func (c *call) check(o Operation) Result {
 	return Result{}
 }
 
-// multi executes all its parts, or none if one fails. A part that creates a node does so by its
-// Flags, whichever Create it is; only a time to live needs its own.
+// multi executes all its parts, or none if one fails. A part creates a node according to
+// its Flags, whichever Create it is; only a time to live needs its own Create.
 func (c *call) multi(o Operation) Result {
 	parts := slices.Clone(o.Parts)
 	for i := range parts {
