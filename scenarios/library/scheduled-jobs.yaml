@@ -89,6 +89,7 @@ runs:
     lessons:
       distributed scheduler: "With idempotent jobs this does no harm: each takes effect once."
     parameters: {once: on}
+    until: 50s # after a swarm the workers may be 13 runs behind, and gain only a few in ten seconds
     check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6}
     timeline:
       - {at: 0s, say: "This time the job writes its result under its scheduled time: a second run changes nothing."}

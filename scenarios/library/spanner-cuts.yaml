@@ -76,9 +76,9 @@ expect:
     happens:
       - {lost: 0, phrase: no acknowledged write is lost}
   # Each partition costs its 3 s and about a quarter of a second for the election, of 60 s.
-  # Now and then an election has to be repeated, which costs up to two seconds more.
+  # Now and then an election has to be repeated, which costs up to three seconds more.
   one-cut:
-    availability: {users: "94% ± 4%"}
+    availability: {users: "94% ± 5%"}
   two-cuts:
     availability: {users: "88% ± 5%"}
   four-cuts:
