@@ -126,7 +126,7 @@ func TestKeysAct(t *testing.T) {
 		t.Error("N2 is up")
 	}
 	s.press("c", "2")
-	s.shows("not possible: N2 is down already")
+	s.shows("N2 is already down")
 	s.press("esc", "r", "2")
 	s.at(6)
 	if !s.t.World().Nodes[1].Up {

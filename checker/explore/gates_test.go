@@ -32,6 +32,18 @@ var worlds = sync.OnceValues(func() ([]explore.Entry, error) {
 
 // gated lists models with parameters: each model there is, in several ways.
 func gated() []string {
+	all := chosen()
+	protocols, _ := worlds() // entries reports the error
+	for _, entry := range protocols {
+		if !slices.ContainsFunc(all, func(told string) bool { return strings.Fields(told)[0] == entry.Name }) {
+			all = append(all, entry.Name+" nodes=2 timers=1"+plain, entry.Name+" nodes=2 crashes=0")
+		}
+	}
+	return all
+}
+
+// chosen lists those with parameters of their own; a protocol that is not among them gets two small worlds.
+func chosen() []string {
 	return []string{
 		"twophase rms=1", "twophase", "twophase rms=5", "twophase rms=7",
 		"twophase-fair", "twophase-fair fairness=none rms=2", "tcommit", "tcommit rms=7", "cap-strategies",

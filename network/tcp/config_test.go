@@ -19,8 +19,8 @@ func TestBadConfigurationsAreTold(t *testing.T) {
 	for want, change := range map[string]func(c *tcp.Config){
 		"has no id":            func(c *tcp.Config) { c.Self = 0 },
 		"a codec and a disk":   func(c *tcp.Config) { c.Disk = nil },
-		"that of the cluster":  func(c *tcp.Config) { c.Cluster = "" },
-		"at most 64 bytes":     func(c *tcp.Config) { c.Format = strings.Repeat("x", 65) },
+		"name of the cluster":  func(c *tcp.Config) { c.Cluster = "" },
+		"format at most 255":   func(c *tcp.Config) { c.Format = strings.Repeat("x", 256) },
 		`kind "carrier"`:       func(c *tcp.Config) { c.Links = "carrier" },
 		"its own peers":        func(c *tcp.Config) { c.Peers = map[protocols.NodeID]string{1: "a:1"} },
 		"a listener is needed": func(c *tcp.Config) { c.Peers = map[protocols.NodeID]string{2: "a:1"} },

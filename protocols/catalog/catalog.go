@@ -35,11 +35,11 @@ func All() Catalog {
 	return Catalog{
 		primarybackup.Protocol(),
 		quorumstore.Protocol(),
-		raft.Protocol(),
 		twopc.Protocol(),
 		threepc.Protocol(),
 		paxoscommit.Protocol(),
 		paxos.Protocol(),
+		raft.Protocol(),
 		zab.Protocol(),
 		zookeeper.Protocol("zookeeper", zab.Protocol()),
 		zookeeper.Protocol("zookeeper-paxos", paxos.Protocol()),

@@ -20,6 +20,7 @@ timeline:
   - at: 2500ms
     ask: "The old leader still reaches three of five nodes, counting itself. May it answer a read?"
     answer: "No. Only members count, and it reaches one of three. The other two may already have accepted new writes."
+  - {at: 2500ms, say: "Learners get the log, but are never part of a quorum."}
 swarm: {faults: [membership, partition, crash], from: 1s, until: 8s, down: 3, every: [100ms, 800ms], last: [20ms, 2s]}
 until: 10s
 

@@ -32,6 +32,7 @@ runs:
       - at: 4s
         ask: "The index arrives, and a new read is waiting. May n2 use it?"
         answer: "No. It is older than a write that was acknowledged before the new read began."
+      - {at: 4s, say: "A read index counts only in the life of the node that asked for it."}
     swarm: {faults: [crash, links], from: 2s, until: 7s, every: [50ms, 400ms], last: [10ms, 1s]}
   damaged-vote:
     title: the only readable vote is of an earlier ballot
@@ -51,6 +52,7 @@ runs:
       - at: 5500ms
         ask: "n3 cannot read its vote, but n1 has one for the same slot. May they use that?"
         answer: "No. The damaged vote was of a later ballot, so another value may have been chosen. They wait for n2."
+      - {at: 5500ms, say: "A damaged vote is replaced only by one whose ballot is at least as high."}
       - {at: 8s, restart: n2}
   large-promise:
     title: a promise has more votes than fit into a message
@@ -65,6 +67,7 @@ runs:
       - at: 2700ms
         ask: "n3 sends its votes in several parts. When does its promise count?"
         answer: "Only with the last part. Otherwise the new leader would treat the remaining slots as free."
+      - {at: 2700ms, say: "A promise is worth nothing without all the votes that come with it."}
       - {at: 6s, restart: n1}
 
 expect:
