@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -94,7 +95,7 @@ func (l *Line) outline(step int) Entry {
 		o.Node = e.fault.Node
 		return o
 	}
-	o.Mark = marks[c.Kind]
+	o.Mark = cmp.Or(marks[c.Kind], Answers) // no choice leads to what a real server's client sees
 	switch c.Kind {
 	case sim.Deliver, sim.Drop, sim.Duplicate, sim.Corrupt:
 		o.From, o.Node, o.Cause = c.Node, c.Peer, l.steps.sentBy(c.ID)
