@@ -8,8 +8,6 @@ import (
 	"net/http/pprof"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus/promhttp"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 )
@@ -62,7 +60,7 @@ func (d *Door) Admin() http.Handler {
 	})
 	mux.Handle("POST /mark", d.handle(d.unless(bare, "log at which to compare copies", d.mark)))
 	mux.Handle("GET /digest", d.handle(d.unless(bare, "log at which to compare copies", d.digestAt)))
-	mux.Handle("GET /metrics", promhttp.HandlerFor(d.metrics.registry, promhttp.HandlerOpts{}))
+	mux.HandleFunc("GET /metrics", d.writeMetrics)
 	mux.HandleFunc("/debug/pprof/", pprof.Index)
 	mux.HandleFunc("/debug/pprof/cmdline", pprof.Cmdline)
 	mux.HandleFunc("/debug/pprof/profile", pprof.Profile)

@@ -115,7 +115,7 @@ func (d *Door) judge(own *Digest, leaders string) {
 		return
 	}
 	if <-own.made; own.SHA256 != sum {
-		d.metrics.mismatches.Inc()
+		d.metrics.mismatches.count()
 		d.config.Log.Error("this node's copy differs from the leader's", "revision", own.Revision,
 			"hint", "quorumlab cluster compare --help tells how to find out which node differs from most")
 	}

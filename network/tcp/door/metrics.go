@@ -1,27 +1,26 @@
 package door
 
 import (
+	"fmt"
+	"io"
+	"net/http"
 	"strconv"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promauto"
+	prometheus "github.com/VictoriaMetrics/metrics"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
-// metrics are a node's Prometheus metrics.
+// metrics are a node's Prometheus metrics. The library is VictoriaMetrics': Prometheus' own client
+// brings protocol buffers, which take a tenth of the lab's first build.
 type metrics struct {
-	registry   *prometheus.Registry
-	latency    *prometheus.HistogramVec
-	persist    prometheus.Histogram
-	fsync      prometheus.Histogram
-	faults     *prometheus.CounterVec
-	roles      *prometheus.CounterVec
-	led        prometheus.Counter
-	mismatches prometheus.Counter
+	latency, persist, fsync        *family
+	faults, roles, led, mismatches *family
+
+	// persisted and synced are the histograms of persist and fsync, which every write updates.
+	persisted, synced *prometheus.PrometheusHistogram
 
 	// handed holds when the Persists under way were handed over. Only the loop
 	// uses it.
@@ -33,36 +32,49 @@ type handed struct {
 	at   time.Time
 }
 
-// latencies are the buckets of histograms, in seconds: from 50 µs to 13 s.
-func latencies() []float64 { return prometheus.ExponentialBuckets(50e-6, 2, 19) }
+// family is the counters or the histograms that share a name, at one node.
+type family struct {
+	kind, name, help string
+	node             protocols.NodeID
+	set              *prometheus.Set
+}
 
-func newMetrics(d *Door) *metrics {
-	m := &metrics{registry: prometheus.NewRegistry()}
-	own := prometheus.WrapRegistererWith(prometheus.Labels{"node": strconv.Itoa(int(d.config.ID))}, m.registry)
-	own.MustRegister(figures{d})
-	m.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	factory := promauto.With(own)
-	m.latency = factory.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "quorumlab_request_seconds", Help: "From a client's request to its answer, by operation; a write is committed then.", Buckets: latencies(),
-	}, []string{"operation"})
-	m.persist = factory.NewHistogram(prometheus.HistogramOpts{
-		Name: "quorumlab_persist_seconds", Help: "From the node's wish to write to its being told that it is on stable storage.", Buckets: latencies(),
-	})
-	m.fsync = factory.NewHistogram(prometheus.HistogramOpts{
-		Name: "quorumlab_fsync_seconds", Help: "What a force of the disk takes.", Buckets: latencies(),
-	})
-	m.faults = factory.NewCounterVec(prometheus.CounterOpts{
-		Name: "quorumlab_request_faults_total", Help: "Requests that were not answered, by kind of error.",
-	}, []string{"error"})
-	m.roles = factory.NewCounterVec(prometheus.CounterOpts{
-		Name: "quorumlab_role_changes_total", Help: "How often the node took up a role.",
-	}, []string{"role"})
-	m.mismatches = factory.NewCounter(prometheus.CounterOpts{
-		Name: "digest_mismatches_count", Help: "How often the node's copy differed from the leader's; it must be 0. The name is ZooKeeper's.",
-	})
-	m.led = factory.NewCounter(prometheus.CounterOpts{
-		Name: "quorumlab_led_total", Help: "How often the node became the established leader.",
-	})
+// series returns the name with the node's label, and one more if it is given as name and value.
+func (f *family) series(label ...string) string {
+	if len(label) == 0 {
+		return fmt.Sprintf(`%s{node="%d"}`, f.name, f.node)
+	}
+	return fmt.Sprintf(`%s{node="%d",%s=%q}`, f.name, f.node, label[0], label[1])
+}
+
+func (f *family) count(label ...string) { f.set.GetOrCreateCounter(f.series(label...)).Inc() }
+
+// latencies are the buckets of histograms, in seconds: from 50 µs to 13 s.
+var latencies = prometheus.ExponentialBuckets(50e-6, 2, 19)
+
+func (f *family) histogram(label ...string) *prometheus.PrometheusHistogram {
+	return f.set.GetOrCreatePrometheusHistogramExt(f.series(label...), latencies)
+}
+
+func (f *family) describe(w io.Writer) {
+	fmt.Fprintf(w, "# HELP %[1]s %[2]s\n# TYPE %[1]s %[3]s\n", f.name, f.help, f.kind)
+}
+
+func newMetrics(node protocols.NodeID) *metrics {
+	of := func(kind, name, help string) *family { return &family{kind, name, help, node, prometheus.NewSet()} }
+	m := &metrics{
+		latency:    of("histogram", "quorumlab_request_seconds", "From a client's request to its answer, by operation."),
+		persist:    of("histogram", "quorumlab_persist_seconds", "From the start of a write until the node learns that it is on stable storage."),
+		fsync:      of("histogram", "quorumlab_fsync_seconds", "How long an fsync takes."),
+		faults:     of("counter", "quorumlab_request_faults_total", "Requests that failed, by kind of error."),
+		roles:      of("counter", "quorumlab_role_changes_total", "How often the node took up a role."),
+		led:        of("counter", "quorumlab_led_total", "How often the node became the established leader."),
+		mismatches: of("counter", "digest_mismatches_count", "How often the node's copy differed from the leader's; it must be 0. The name is ZooKeeper's."),
+	}
+	m.persisted, m.synced = m.persist.histogram(), m.fsync.histogram()
+	for _, f := range []*family{m.led, m.mismatches} {
+		f.set.NewCounter(f.series()) // so that it shows 0
+	}
 	return m
 }
 
@@ -71,7 +83,7 @@ func (m *metrics) observe(step tcp.Step) {
 	if persisted, ok := step.Event.(protocols.Persisted); ok {
 		now := time.Now()
 		for len(m.handed) > 0 && m.handed[0].mark <= persisted.Mark {
-			m.persist.Observe(now.Sub(m.handed[0].at).Seconds())
+			m.persisted.Update(now.Sub(m.handed[0].at).Seconds())
 			m.handed = m.handed[1:]
 		}
 	}
@@ -82,63 +94,78 @@ func (m *metrics) observe(step tcp.Step) {
 		case protocols.Note:
 			switch e.Kind {
 			case protocols.Role:
-				m.roles.WithLabelValues(e.Text).Inc()
+				m.roles.count("role", e.Text)
 			case protocols.Leading:
-				m.led.Inc()
+				m.led.count()
 			}
 		}
 	}
 }
 
-// figures are read when they are asked for.
-type figures struct{ door *Door }
+// writeMetrics answers in Prometheus' text format.
+func (d *Door) writeMetrics(w http.ResponseWriter, _ *http.Request) {
+	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
+	m := d.metrics
+	for _, f := range []*family{m.latency, m.persist, m.fsync, m.faults, m.roles, m.led, m.mismatches} {
+		f.describe(w)
+		f.set.WritePrometheus(w)
+	}
+	d.writeFigures(w)
+	prometheus.WriteProcessMetrics(w)
+	prometheus.WriteFDMetrics(w)
+}
 
-// Describe implements prometheus.Collector. The set of metrics changes, so none is declared in advance.
-func (figures) Describe(chan<- *prometheus.Desc) {}
-
-// Collect implements prometheus.Collector.
-func (f figures) Collect(out chan<- prometheus.Metric) {
-	with := func(labels prometheus.Labels) func(kind prometheus.ValueType, name string, value float64, help string) {
-		return func(kind prometheus.ValueType, name string, value float64, help string) {
-			out <- prometheus.MustNewConstMetric(prometheus.NewDesc("quorumlab_"+name, help, nil, labels), kind, value)
+// writeFigures writes the metrics that are read when they are asked for.
+func (d *Door) writeFigures(w io.Writer) {
+	const gauge, counter, own = "gauge", "counter", "quorumlab_"
+	described := map[string]bool{}
+	tell := func(kind, name string, value float64, help string, label ...string) {
+		f := family{kind: kind, name: name, help: help, node: d.config.ID}
+		if !described[name] {
+			described[name] = true
+			f.describe(w)
 		}
+		fmt.Fprintln(w, f.series(label...), value)
 	}
-	tell := with(nil)
-	const gauge, counter = prometheus.GaugeValue, prometheus.CounterValue
-	role, _ := f.door.view.now()
+	role, _ := d.view.now()
 	if role.name != "" {
-		with(prometheus.Labels{"role": role.name})(gauge, "role", 1, "1 for the role that the node has.")
+		tell(gauge, own+"role", 1, "1 for the role that the node has.", "role", role.name)
 	}
-	tell(counter, "elections_total", float64(role.elections), "How often the node heard of a new epoch (ballot): each begins with an election.")
-	tell(gauge, "leading", zeroOrOne(role.leading), "1 if the node is the established leader.")
-	tell(gauge, "epoch", float64(role.epoch), "The highest epoch (ballot) that the node knows.")
-	node := f.door.node.Load()
+	tell(counter, own+"elections_total", float64(role.elections), "How often the node heard of a new epoch (ballot): each begins with an election.")
+	tell(gauge, own+"leading", zeroOrOne(role.leading), "1 if the node is the established leader.")
+	tell(gauge, own+"epoch", float64(role.epoch), "The highest epoch (ballot) that the node knows.")
+	node := d.node.Load()
 	if node == nil {
 		return
 	}
-	if f.door.config.Figures != nil {
-		f.door.config.Figures(func(name string, value float64) {
-			out <- prometheus.MustNewConstMetric(prometheus.NewDesc(name, "As in ZooKeeper.", nil, nil), gauge, value)
-		})
+	if d.config.Figures != nil {
+		d.config.Figures(func(name string, value float64) { tell(gauge, name, value, "As in ZooKeeper.") })
 	}
 	s := node.Stats()
-	tell(counter, "steps_total", float64(s.Steps), "Steps of the node.")
-	tell(counter, "connections_accepted_total", float64(s.Accepted), "Connections that came in at the peers' port.")
-	tell(counter, "connections_rejected_total", float64(s.Rejected), "Those of them that were turned away.")
-	tell(gauge, "mailbox_events", float64(s.Mailbox), "Events that wait for the node.")
-	tell(gauge, "requests_under_way", float64(s.Requests), "Clients' requests that wait for an answer.")
-	tell(gauge, "request_bytes", float64(s.RequestBytes), "Bytes of their commands.")
-	for _, p := range s.Peers {
-		tell := with(prometheus.Labels{"peer": strconv.Itoa(int(p.ID))})
-		tell(gauge, "peer_connected", zeroOrOne(p.Connected), "1 if there is a connection with the peer.")
-		tell(gauge, "peer_queue_bytes", float64(p.Queued), "Bytes that wait for the peer.")
-		tell(counter, "peer_connects_total", float64(p.Connects), "Connections with the peer so far.")
-		tell(counter, "peer_breaks_total", float64(p.Breaks), "Those of them that broke.")
-		tell(counter, "peer_messages_sent_total", float64(p.Sent), "Messages sent to the peer.")
-		tell(counter, "peer_messages_received_total", float64(p.Received), "Messages received from the peer.")
-		tell(counter, "peer_messages_lost_total", float64(p.Lost), "Messages for which there was no connection or no room.")
-		tell(counter, "peer_bytes_sent_total", float64(p.BytesOut), "Bytes sent to the peer.")
-		tell(counter, "peer_bytes_received_total", float64(p.BytesIn), "Bytes received from the peer.")
+	tell(counter, own+"steps_total", float64(s.Steps), "Steps of the node.")
+	tell(counter, own+"connections_accepted_total", float64(s.Accepted), "Connections that came in at the peers' port.")
+	tell(counter, own+"connections_rejected_total", float64(s.Rejected), "Those of them that were turned away.")
+	tell(gauge, own+"mailbox_events", float64(s.Mailbox), "Events that wait for the node.")
+	tell(gauge, own+"requests_under_way", float64(s.Requests), "Clients' requests that wait for an answer.")
+	tell(gauge, own+"request_bytes", float64(s.RequestBytes), "Bytes of their commands.")
+	for i, of := range []struct{ kind, name, help string }{
+		{gauge, "connected", "1 if there is a connection with the peer."},
+		{gauge, "queue_bytes", "Bytes that wait for the peer."},
+		{counter, "connects_total", "Connections with the peer so far."},
+		{counter, "breaks_total", "Those of them that broke."},
+		{counter, "messages_sent_total", "Messages sent to the peer."},
+		{counter, "messages_received_total", "Messages received from the peer."},
+		{counter, "messages_lost_total", "Messages for which there was no connection or no room."},
+		{counter, "bytes_sent_total", "Bytes sent to the peer."},
+		{counter, "bytes_received_total", "Bytes received from the peer."},
+	} {
+		for _, p := range s.Peers { // the lines of one name must stand together
+			values := []float64{
+				zeroOrOne(p.Connected), float64(p.Queued), float64(p.Connects), float64(p.Breaks),
+				float64(p.Sent), float64(p.Received), float64(p.Lost), float64(p.BytesOut), float64(p.BytesIn),
+			}
+			tell(of.kind, own+"peer_"+of.name, values[i], of.help, "peer", strconv.Itoa(int(p.ID)))
+		}
 	}
 }
 

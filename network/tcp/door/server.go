@@ -67,7 +67,7 @@ func New(config Config) *Door {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
 	d := &Door{config: config, places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
-	d.metrics = newMetrics(d)
+	d.metrics = newMetrics(config.ID)
 	d.digests.Store(new([2]*Digest))
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
 	return d
@@ -83,7 +83,7 @@ func (d *Door) Observe(step tcp.Step) {
 }
 
 // ObserveFsync takes note of how long the disk took to force what was written.
-func (d *Door) ObserveFsync(took time.Duration) { d.metrics.fsync.Observe(took.Seconds()) }
+func (d *Door) ObserveFsync(took time.Duration) { d.metrics.synced.Update(took.Seconds()) }
 
 // Began records who voted when the cluster began. It must be called before the node's first step.
 func (d *Door) Began(members []protocols.NodeID) { d.view.configure(members) }
@@ -187,7 +187,7 @@ func (d *Door) answer(r *request, serve func(r *request) (any, error)) {
 		return
 	}
 	fault := faultOf(err)
-	d.metrics.faults.WithLabelValues(fault.Kind).Inc()
+	d.metrics.faults.count("error", fault.Kind)
 	if fault.Kind == "busy" {
 		r.w.Header().Set("Retry-After", "1")
 	}
@@ -320,7 +320,7 @@ func (d *Door) ask(
 	if d.enter(r, int64(machine.SizeOf(a.Result))) != nil {
 		return nil, faultOfAsking(tcp.ErrUnknown)
 	}
-	d.metrics.latency.WithLabelValues(kind).Observe(time.Since(begin).Seconds())
+	d.metrics.latency.histogram("operation", kind).Update(time.Since(begin).Seconds())
 	return a.Result, nil
 }
 
