@@ -68,7 +68,7 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	if there, _ := os.ReadDir(dir); len(there) > 0 {
 		return usage("choose another name, or another folder with --dir", "%s is not empty", dir)
 	}
-	module := "example.com/" + name
+	module := "example.com/" + name + "-lab" // go build names the program after it, and NAME is a folder
 	files, err := moduleFiles(ctx, module, dir, checkout)
 	if err != nil {
 		return err

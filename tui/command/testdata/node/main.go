@@ -8,6 +8,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"log"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"time"
@@ -85,7 +86,7 @@ func handle(b body) body {
 		broadcast(b["message"])
 	case "read", "write", "cas":
 		if b["key"] != nil {
-			return call("lin-kv", b)
+			return call("lin-kv", maps.Clone(b))
 		}
 		var all []any
 		for value := range seen { // in an order that only the seed decides
