@@ -3,6 +3,7 @@ package scenarios
 import (
 	"errors"
 	"io/fs"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -168,6 +169,28 @@ func TestPhrasebook(t *testing.T) {
 	} {
 		if got := Phrases("zh").Say(english); got != want || Phrases(English).Say(english) != english {
 			t.Errorf("%q becomes %q, want %q", english, got, want)
+		}
+	}
+}
+
+// A scenario that is told in Chinese has its verdicts in Chinese, too.
+func TestExpectationsAreTranslated(t *testing.T) {
+	lab, err := NewLab(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	files, _ := filepath.Glob("library/zh/*.yaml")
+	for _, file := range files {
+		scenario, err := lab.Shipped(strings.TrimSuffix(filepath.Base(file), ".yaml"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range scenario.Runs {
+			for _, c := range scenario.Runs[i].Expect.Happens {
+				if _, known := Phrases("zh").Exact[c.Phrase]; !known && c.Phrase != "" {
+					t.Errorf("%s: phrases-zh.yaml lacks %q", scenario.Name, c.Phrase)
+				}
+			}
 		}
 	}
 }
