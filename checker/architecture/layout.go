@@ -25,8 +25,9 @@ func (m *module) checkRoot() error {
 	}
 	for _, entry := range entries {
 		name := entry.Name()
-		_, noModule := os.Stat(filepath.Join(m.root, name, "go.mod")) // one that `new protocol` wrote is its owner's
-		free := strings.HasPrefix(name, ".") || noModule == nil || slices.Contains(inRoot, name) ||
+		_, err := os.Stat(filepath.Join(m.root, name, "go.mod"))
+		ownModule := err == nil // such as one that `new protocol` wrote
+		free := strings.HasPrefix(name, ".") || ownModule || slices.Contains(inRoot, name) ||
 			slices.ContainsFunc(ignored, func(pattern string) bool {
 				hit, err := path.Match(pattern, name)
 				return err == nil && hit
