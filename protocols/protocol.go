@@ -174,21 +174,21 @@ const (
 
 // Parameter describes one parameter of a protocol.
 type Parameter struct {
-	Name    string
-	Default string
-	Help    string // one line
+	Name    string `json:"name"`
+	Default string `json:"default"`
+	Help    string `json:"help"` // one line
 	// Choices lists the allowed values; nil if they are not a fixed set.
-	Choices []string
+	Choices []string `json:"choices,omitempty"`
 	// Varied holds other values that a swarm may draw: the protocol's guarantees are the
 	// same with them.
-	Varied []string
+	Varied []string `json:"varied,omitempty"`
 	// Fixed says that safety depends on all nodes having the same value, for as long as
 	// their cluster exists. Any other parameter may differ between nodes and between starts.
-	Fixed bool
+	Fixed bool `json:"fixed,omitempty"`
 	// Timed lists the values with which one node relies on how long another waits, as with
 	// leases. For each it names the parameter that sets this time: that parameter and the
 	// length of a tick are then fixed as well.
-	Timed map[string]string
+	Timed map[string]string `json:"timed,omitempty"`
 }
 
 // Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3

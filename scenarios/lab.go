@@ -7,11 +7,14 @@ import (
 	"fmt"
 	"hash/fnv"
 	"io"
+	"io/fs"
 	"runtime/debug"
 	"slices"
+	"sync"
 
 	"quorumlab/checker"
 	"quorumlab/checker/cost"
+	"quorumlab/checker/explore/world"
 	"quorumlab/checker/linear"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
@@ -27,8 +30,11 @@ import (
 // goroutines at once.
 type Lab struct {
 	// Catalog has the protocols that it knows.
-	Catalog    catalog.Catalog
-	codec      *state.Codec
+	Catalog catalog.Catalog
+	codec   *state.Codec
+	shelves map[string]fs.FS // see shelve
+	// worldCodec knows what is in the worlds of all protocols.
+	worldCodec func() (*state.Codec, error)
 	vocabulary language.Vocabulary // with all protocols
 	mutant     func(name string) (protocols.Mutant, error)
 	open       func(path string) (maelstrom.Program, error) // nil: see WithPrograms
@@ -49,7 +55,11 @@ func NewLab(known catalog.Catalog) (*Lab, error) {
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return &Lab{Catalog: known, codec: codec, vocabulary: vocabulary(known), mutant: known.Mutant}, nil
+	worldCodec := sync.OnceValues(func() (*state.Codec, error) {
+		return state.NewCodec(slices.Concat(known.Types(), sim.Types(), world.Types(), refine.Types())...)
+	})
+	shelves, err := shelve(known)
+	return &Lab{Catalog: known, codec: codec, worldCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
 }
 
 // Options is how a scenario is run.
@@ -68,8 +78,6 @@ type Options struct {
 	// Refine checks the run step by step against its protocol's specification, if there is
 	// one.
 	Refine bool
-	// Unwritten: the trace omits that check, because the original trace did.
-	Unwritten bool
 	// Truth enables gathering what an observer of all nodes knows.
 	Truth bool
 	// Stage, if not nil, makes the stage that replaces the simulator for the run. There is
@@ -139,8 +147,7 @@ type execution struct {
 	cost       *cost.Meter         // nil: it is not wanted
 	truth      *omniscientObserver // nil: likewise
 	refinement *refine.Watch       // nil: likewise, or there is no specification
-	unwritten  bool
-	search     linear.Options // for an order of what clients saw
+	search     linear.Options      // for an order of what clients saw
 }
 
 // Execute executes one run of a scenario, and judges it. The run need not be the scenario's
@@ -202,7 +209,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 		x.sim.Watch(x.truth)
 	}
 	if options.Refine && refine.Specified(setup.Protocol.Name) {
-		x.refinement, x.unwritten = refine.NewWatch(), options.Unwritten
+		x.refinement = refine.NewWatch()
 		x.sim.Watch(x.refinement)
 	}
 	if !options.Hashless && options.Stage == nil {
@@ -242,7 +249,7 @@ func (l *Lab) wrapper(mutant, protocol string) (func(protocols.Node) protocols.N
 func header(scenario *language.Scenario, run *language.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
-		Refine:   options.Refine && !options.Unwritten,
+		Refine:   options.Refine,
 		Document: json.RawMessage(scenario.Canonical), Code: CodeVersion(), Nodes: NodeNames(run),
 	}
 	for _, client := range run.Clients {

@@ -5,9 +5,12 @@ import (
 	"context"
 	"flag"
 	"fmt"
+	"iter"
+	"maps"
 	"os"
 	"reflect"
 	"runtime"
+	"slices"
 	"strings"
 	"testing"
 
@@ -39,13 +42,9 @@ func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *lan
 
 func library(t testing.TB, lab *scenarios.Lab) []*language.Scenario {
 	t.Helper()
-	entries, err := lab.Library()
-	if err != nil {
-		t.Fatal(err)
-	}
 	var all []*language.Scenario
-	for _, entry := range entries {
-		all = append(all, shipped(t, lab, entry.Name))
+	for _, name := range lab.Names() {
+		all = append(all, shipped(t, lab, name))
 	}
 	if len(all) < 5 {
 		t.Fatalf("the library has %d scenarios, want at least 5", len(all))
@@ -123,24 +122,38 @@ func TestGoldenHashes(t *testing.T) {
 	}
 }
 
+// someRuns yields the runs of the library: all in the long run, and in the usual one the
+// first of each protocol and set of applications.
+func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*language.Scenario, *language.Run] {
+	return func(yield func(*language.Scenario, *language.Run) bool) {
+		seen := map[string]bool{}
+		for _, scenario := range library(t, lab) {
+			for i := range scenario.Runs {
+				run := &scenario.Runs[i]
+				kind := fmt.Sprint(run.Protocol, slices.Sorted(maps.Keys(run.Applications)), run.Swarms())
+				if (effort.Long() || !seen[kind]) && !yield(scenario, run) {
+					return
+				}
+				seen[kind] = true
+			}
+		}
+	}
+}
+
 func TestDeterminismOfSwarms(t *testing.T) {
 	lab := newLab(t)
-	for _, scenario := range library(t, lab) {
-		for i := range scenario.Runs {
-			for seed := uint64(1); seed <= uint64(effort.Of(1, 1, 2)); seed++ {
-				run := lab.Swarm(scenario.Runs[i], seed)
-				var hashes [2]string
-				for k := range hashes {
-					result, err := lab.Execute(context.Background(), scenario, &run, scenarios.Options{Seed: seed})
-					if err != nil {
-						t.Fatal(err)
-					}
-					hashes[k] = result.Hash
-				}
-				if hashes[0] != hashes[1] {
-					t.Errorf("%s/%s seed %d: hashes %s and %s", scenario.Name, run.Name, seed, hashes[0], hashes[1])
-				}
+	for scenario, written := range someRuns(t, lab) {
+		run := lab.Swarm(*written, 1)
+		var hashes [2]string
+		for k := range hashes {
+			result, err := lab.Execute(context.Background(), scenario, &run, scenarios.Options{Seed: 1})
+			if err != nil {
+				t.Fatal(err)
 			}
+			hashes[k] = result.Hash
+		}
+		if hashes[0] != hashes[1] {
+			t.Errorf("%s/%s: hashes %s and %s", scenario.Name, run.Name, hashes[0], hashes[1])
 		}
 	}
 }

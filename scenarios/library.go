@@ -29,14 +29,13 @@ type Entry struct {
 	Title string `json:"title"`
 }
 
+// Names lists the names of the shipped scenarios, without reading them.
+func (l *Lab) Names() []string { return sortedKeys(l.shelves) }
+
 // Library lists the shipped scenarios, by name.
 func (l *Lab) Library() ([]Entry, error) {
-	shelves, err := l.shipped()
-	if err != nil {
-		return nil, err
-	}
-	entries := make([]Entry, 0, len(shelves))
-	for _, name := range sortedKeys(shelves) {
+	var entries []Entry
+	for _, name := range l.Names() {
 		scenario, err := l.Shipped(name)
 		if err != nil {
 			return nil, err
@@ -46,22 +45,18 @@ func (l *Lab) Library() ([]Entry, error) {
 	return entries, nil
 }
 
-// shelves returns the folders that hold the library: the lab's own, and those of protocols.
-func (l *Lab) shelves() []fs.FS {
+// shelve returns the folder of each scenario of the library, by its name: the lab's own
+// folder, or that of a protocol.
+func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 	own, _ := fs.Sub(library, "library") // the name is valid
-	all := []fs.FS{own}
-	for i := range l.Catalog {
-		if its := l.Catalog[i].Scenarios; its != nil {
-			all = append(all, its)
+	shelves := []fs.FS{own}
+	for i := range known {
+		if its := known[i].Scenarios; its != nil {
+			shelves = append(shelves, its)
 		}
 	}
-	return all
-}
-
-// shipped returns the folder of each scenario of the library, by its name.
-func (l *Lab) shipped() (map[string]fs.FS, error) {
 	byName := map[string]fs.FS{}
-	for _, shelf := range l.shelves() {
+	for _, shelf := range shelves {
 		files, err := fs.Glob(shelf, "*.yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
@@ -80,14 +75,10 @@ func (l *Lab) shipped() (map[string]fs.FS, error) {
 // Shipped returns a scenario from the library. Each element of sets is a `path=value` that
 // overrides part of the document. If the name is unknown, the error suggests another.
 func (l *Lab) Shipped(name string, sets ...string) (*language.Scenario, error) {
-	shelves, err := l.shipped()
-	if err != nil {
-		return nil, err
+	if l.shelves[name] == nil {
+		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.Names()))
 	}
-	if shelves[name] == nil {
-		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, sortedKeys(shelves)))
-	}
-	data, err := fs.ReadFile(shelves[name], name+".yaml")
+	data, err := fs.ReadFile(l.shelves[name], name+".yaml")
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}

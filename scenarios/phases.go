@@ -248,26 +248,12 @@ func (p *phases) in(phase language.Phase, at time.Duration) bool {
 		return faulty && at >= from && at <= to
 	case language.AfterFaults:
 		return faulty && at > to
-	case language.DuringPartition:
-		return p.during(language.FaultPartition, at)
-	case language.DuringCrash:
-		return p.during(language.FaultCrash, at)
-	case language.DuringPause:
-		return p.during(language.FaultPause, at)
 	}
-	panic("scenarios: no phase " + string(phase))
+	return slices.ContainsFunc(p.spans, func(s span) bool { return s.kind == language.FaultKind(phase) && at >= s.from && at <= s.to })
 }
 
 // came reports whether such a phase occurred.
 func (p *phases) came(phase language.Phase) bool {
-	switch phase {
-	case language.DuringPartition:
-		return p.count(language.FaultPartition) > 0
-	case language.DuringCrash:
-		return p.count(language.FaultCrash) > 0
-	case language.DuringPause:
-		return p.count(language.FaultPause) > 0
-	}
 	from, to, faulty := p.faults()
 	switch phase {
 	case language.BeforeFaults:
@@ -277,13 +263,7 @@ func (p *phases) came(phase language.Phase) bool {
 	case language.AfterFaults:
 		return faulty && to != sim.Forever
 	}
-	return true
-}
-
-func (p *phases) during(kind language.FaultKind, at time.Duration) bool {
-	return slices.ContainsFunc(p.spans, func(s span) bool {
-		return s.kind == kind && at >= s.from && at <= s.to
-	})
+	return phase == language.Always || p.count(language.FaultKind(phase)) > 0
 }
 
 // count returns how many faults of a kind took effect.

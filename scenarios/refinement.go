@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"quorumlab/checker/refine"
-	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/language"
 )
 
@@ -18,21 +17,12 @@ import (
 // request.
 func (f *Failure) Refines() bool { return f.Property == refine.Property }
 
-// refinable reports whether some run of a scenario can be checked against a specification.
-func refinable(s *language.Scenario) bool {
-	return slices.ContainsFunc(s.Runs, func(r language.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 })
-}
-
 // Refinable returns an error if no run of a scenario can be checked against a
 // specification.
 func Refinable(s *language.Scenario) error {
-	if refinable(s) {
+	if slices.ContainsFunc(s.Runs, func(r language.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 }) {
 		return nil
 	}
-	return errUnspecified(s)
-}
-
-func errUnspecified(s *language.Scenario) error {
 	protocols := map[string]bool{}
 	for i := range s.Runs {
 		protocols[s.Runs[i].Protocol] = true
@@ -49,10 +39,8 @@ func (j *judgement) refinement() {
 		return
 	}
 	finding := w.Finding()
-	j.add(verdict.Verdict{
-		Property: finding.Property, Verdict: verdict.Judgement(finding.Verdict), Witness: finding.Witness, Step: finding.Step,
-		Checked: finding.Checked, Invariant: true,
-	})
+	finding.Invariant = true
+	j.add(finding)
 	for _, action := range refine.Actions() {
 		j.result.Milestones["zab-spec's "+action.String()] = int64(min(1, w.Taken(action)))
 	}

@@ -40,22 +40,13 @@ func TestRefineOnlyLooks(t *testing.T) {
 	if without.Hash != with.Hash || refined(t, without) != "" || refined(t, with) != verdict.Holds {
 		t.Errorf("hashes %s and %s, verdicts %q and %q", without.Hash, with.Hash, refined(t, without), refined(t, with))
 	}
-	for _, test := range []struct {
-		name   string
-		file   []byte
-		replay func(*Lab, *bytes.Reader) (*Report, error)
-		want   verdict.Judgement
-	}{
-		{"a trace without", plain.Bytes(), func(l *Lab, r *bytes.Reader) (*Report, error) { return l.Replay(context.Background(), r) }, ""},
-		{"a trace without, refined", plain.Bytes(), func(l *Lab, r *bytes.Reader) (*Report, error) { return l.ReplayRefined(context.Background(), r) }, verdict.Holds},
-		{"a trace with", followed.Bytes(), func(l *Lab, r *bytes.Reader) (*Report, error) { return l.Replay(context.Background(), r) }, verdict.Holds},
-		{"a trace with, refined", followed.Bytes(), func(l *Lab, r *bytes.Reader) (*Report, error) { return l.ReplayRefined(context.Background(), r) }, verdict.Holds},
-	} {
-		again, err := test.replay(lab, bytes.NewReader(test.file))
+	for file, want := range map[*bytes.Buffer]verdict.Judgement{&plain: "", &followed: verdict.Holds} {
+		again, err := lab.Replay(context.Background(), file)
 		if err != nil {
-			t.Errorf("%s: %v", test.name, err)
-		} else if got := refined(t, again); got != test.want {
-			t.Errorf("%s: %q, want %q", test.name, got, test.want)
+			t.Fatal(err)
+		}
+		if got := refined(t, again); got != want {
+			t.Errorf("replayed: %q, want %q", got, want)
 		}
 	}
 }
@@ -102,13 +93,6 @@ func TestRefineNeedsASpecification(t *testing.T) {
 	_, err := lab.Sweep(context.Background(), Sweep{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
 	if err == nil || !strings.Contains(err.Error(), "rare has runs of primarybackup alone") || !strings.Contains(err.Error(), "hint: zab-leader-crash") {
 		t.Errorf("%v", err)
-	}
-	var file bytes.Buffer
-	if _, err := lab.Run(context.Background(), parsed(t, lab, rare)[0], Options{Seed: 1, Trace: &file}); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := lab.ReplayRefined(context.Background(), bytes.NewReader(file.Bytes())); err == nil {
-		t.Error("the replay of another protocol's trace is refined")
 	}
 	// Of runs that differ, those of Zab are followed.
 	mixed := `{name: mixed, title: mixed, cluster: {nodes: 3}, until: 1s, runs: {a: {protocol: zab}, b: {protocol: paxos}}}`

@@ -20,17 +20,7 @@ type section struct {
 // Replay re-executes a trace and compares the result with it, line by line. The error is a
 // *trace.Problem if the file is not a valid trace or the runs diverge.
 func (l *Lab) Replay(ctx context.Context, r io.Reader) (*Report, error) {
-	return l.replayed(ctx, r, false)
-}
-
-// ReplayRefined is like Replay, but checks the runs against their protocol's specification
-// even if the trace does not ask for that.
-func (l *Lab) ReplayRefined(ctx context.Context, r io.Reader) (*Report, error) {
-	return l.replayed(ctx, r, true)
-}
-
-func (l *Lab) replayed(ctx context.Context, r io.Reader, refine bool) (*Report, error) {
-	sections, err := l.replay(ctx, r, refine)
+	sections, err := l.replay(ctx, r)
 	if err != nil {
 		return nil, err
 	}
@@ -62,7 +52,7 @@ func (l *Lab) Sections(r io.Reader) ([]trace.Header, error) {
 	}
 }
 
-func (l *Lab) replay(ctx context.Context, r io.Reader, refine bool) ([]section, error) {
+func (l *Lab) replay(ctx context.Context, r io.Reader) ([]section, error) {
 	reader := trace.NewReader(r)
 	var sections []section
 	for {
@@ -73,7 +63,7 @@ func (l *Lab) replay(ctx context.Context, r io.Reader, refine bool) ([]section, 
 		if err != nil {
 			return nil, err
 		}
-		s, err := l.replaySection(ctx, reader, header, refine)
+		s, err := l.replaySection(ctx, reader, header)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +71,7 @@ func (l *Lab) replay(ctx context.Context, r io.Reader, refine bool) ([]section, 
 	}
 }
 
-func (l *Lab) replaySection(ctx context.Context, reader *trace.Reader, read trace.Header, refine bool) (*section, error) {
+func (l *Lab) replaySection(ctx context.Context, reader *trace.Reader, read trace.Header) (*section, error) {
 	scenario, err := language.Parse("the trace's scenario", read.Document, l.vocabulary)
 	if err != nil {
 		return nil, reader.Damaged(err)
@@ -96,12 +86,6 @@ func (l *Lab) replaySection(ctx context.Context, reader *trace.Reader, read trac
 	options := Options{Seed: read.Seed, Mutant: read.Mutant, Interventions: read.Interventions, Refine: read.Refine}
 	if !fits(read, scenario, run, options) {
 		return nil, reader.Damaged(errors.New("its names are not those of the scenario that it holds"))
-	}
-	if refine && !read.Refine {
-		if err := Refinable(scenario); err != nil {
-			return nil, err
-		}
-		options.Refine, options.Unwritten = true, true
 	}
 	comparer, err := trace.NewComparer(reader, read)
 	if err != nil {

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/checker/cost"
@@ -39,21 +40,12 @@ type Report struct {
 // Held reports whether no verdict contradicts what is expected. Verdicts that
 // are unknown do not; see Inconclusive.
 func (r *Report) Held() bool {
-	return !r.any(func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict != verdict.Unknown })
+	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict != verdict.Unknown })
 }
 
 // Inconclusive reports whether some verdict is unknown and not as expected.
 func (r *Report) Inconclusive() bool {
-	return r.any(func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict == verdict.Unknown })
-}
-
-func (r *Report) any(is func(verdict.Verdict) bool) bool {
-	for _, v := range r.Verdicts {
-		if is(v) {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict == verdict.Unknown })
 }
 
 // Availability is how many of one side's operations were answered ok within the run's

@@ -22,12 +22,8 @@ type Row struct {
 
 // Rows lists the lessons of the library in the order of the source.
 func (l *Lab) Rows() ([]Row, error) {
-	shelves, err := l.shipped()
-	if err != nil {
-		return nil, err
-	}
 	var rows []Row
-	for _, name := range sortedKeys(shelves) {
+	for _, name := range l.Names() {
 		scenario, err := l.Shipped(name)
 		if err != nil {
 			return nil, err

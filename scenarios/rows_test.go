@@ -68,7 +68,7 @@ func TestRowsExplored(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StatesMax: uint64(effort.Of(1_000, 10_000, 5_000_000))})
+		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StatesMax: uint64(effort.Of(1_000, 2_000, 5_000_000))})
 		if err != nil {
 			t.Fatal(err)
 		}

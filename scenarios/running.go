@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 
-	"quorumlab/checker/refine"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
@@ -88,9 +87,6 @@ func (r *Running) Judge(ctx context.Context) (*Result, error) {
 	}
 	result.Hash = x.trace.Hash()
 	for _, v := range result.Verdicts {
-		if x.unwritten && v.Property == refine.Property {
-			continue
-		}
 		x.trace.Verdict(v)
 	}
 	return result, x.trace.Close()

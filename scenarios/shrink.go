@@ -16,14 +16,16 @@ import (
 
 // Shrunk is the smallest run found that still violates the same property.
 type Shrunk struct {
-	Failure Failure // its Document is the smaller scenario
+	Failure Failure `json:"-"` // its Document is the smaller scenario
 	// Faults and Operations count the remaining timeline lines (excluding narration) and
 	// operations. FaultsBefore and OperationsBefore are the original counts.
-	Faults, FaultsBefore         int
-	Operations, OperationsBefore int
+	Faults           int `json:"faults"`
+	FaultsBefore     int `json:"faults_before"`
+	Operations       int `json:"operations"`
+	OperationsBefore int `json:"operations_before"`
 	// Minimal: removing any one of them makes the failure disappear.
-	Minimal bool
-	Tests   int // runs that it took
+	Minimal bool `json:"minimal"`
+	Tests   int  `json:"tests"` // runs that it took
 }
 
 // focus returns a run with only the expectations that concern a failure: a smaller run need
@@ -42,6 +44,7 @@ func focus(run language.Run, failure *Failure) language.Run {
 
 // planned is one fault or operation of a plan.
 type planned struct {
+	at        time.Duration
 	entry     *language.Entry
 	operation *language.Operation
 }
@@ -60,7 +63,7 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(string)
 	}
 	shrunk := &Shrunk{Failure: failure}
 	items := plan(s.run)
-	shrunk.FaultsBefore, shrunk.OperationsBefore = tallyPlan(items)
+	shrunk.FaultsBefore, shrunk.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
 	if !s.fails(items) {
 		return nil, cmp.Or(ctx.Err(), fmt.Errorf("seed %d of %s/%s does not fail in %s",
 			failure.Seed, failure.Scenario, failure.Run, failure.Property))
@@ -75,7 +78,7 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(string)
 		return nil, ctx.Err()
 	}
 	shrunk.Minimal, shrunk.Tests = last.Minimal, s.tests
-	shrunk.Faults, shrunk.Operations = tallyPlan(last.Items)
+	shrunk.Faults, shrunk.Operations = len(smallest.Timeline), len(smallest.Script)
 	shrunk.Failure.Document, shrunk.Failure.Verdict = alone(failure.Document, smallest), *witness
 	return shrunk, nil
 }
@@ -109,7 +112,7 @@ func (s *shrinking) shorten(items []planned) {
 	whole := s.run.Until
 	for tenths := time.Duration(1); tenths < 10; tenths++ {
 		s.run.Until = (whole * tenths / 10).Truncate(time.Millisecond)
-		if fitsIn(items, s.run.Until) {
+		if !slices.ContainsFunc(items, func(item planned) bool { return item.at >= s.run.Until }) {
 			s.tests++
 			if s.fails(items) {
 				return
@@ -157,11 +160,11 @@ func plan(run language.Run) []planned {
 		switch run.Timeline[i].Action.(type) {
 		case language.Say, language.Ask:
 		default:
-			items = append(items, planned{entry: &run.Timeline[i]})
+			items = append(items, planned{at: run.Timeline[i].At, entry: &run.Timeline[i]})
 		}
 	}
 	for i := range run.Script {
-		items = append(items, planned{operation: &run.Script[i]})
+		items = append(items, planned{at: run.Script[i].At, operation: &run.Script[i]})
 	}
 	return items
 }
@@ -178,41 +181,17 @@ func assemble(run language.Run, items []planned) language.Run {
 	return run
 }
 
-func tallyPlan(items []planned) (faults, operations int) {
-	for _, item := range items {
-		if item.entry != nil {
-			faults++
-		} else {
-			operations++
-		}
-	}
-	return faults, operations
-}
-
-// fitsIn reports whether all items begin before the end of a run.
-func fitsIn(items []planned, until time.Duration) bool {
-	return !slices.ContainsFunc(items, func(item planned) bool {
-		if item.entry != nil {
-			return item.entry.At >= until
-		}
-		return item.operation.At >= until
-	})
-}
-
 // FailureOf reads a trace and returns the failure that it ends in, by rerunning its first
 // failing section.
 func (l *Lab) FailureOf(ctx context.Context, r io.Reader) (Failure, error) {
-	reports, err := l.replay(ctx, r, false)
+	reports, err := l.replay(ctx, r)
 	if err != nil {
 		return Failure{}, err
 	}
 	for _, section := range reports {
 		for _, v := range section.result.Verdicts {
 			if v.Fails() {
-				h := section.header
-				return Failure{
-					Scenario: h.Scenario, Verdict: v, Seed: h.Seed, Mutant: h.Mutant, Mode: Scripted, Document: alone(section.scenario, section.result.Run),
-				}, nil
+				return failureOf(section.scenario, section.result, &v, Scripted, Options{Seed: section.header.Seed, Mutant: section.header.Mutant}), nil
 			}
 		}
 	}

@@ -147,8 +147,8 @@ func (s *Sweep) check() error {
 		return fmt.Errorf("seeds %d..%d: the last seed is before the first", s.From, s.To)
 	case s.To-s.From == math.MaxUint64:
 		return fmt.Errorf("seeds %d..%d: too many to count", s.From, s.To)
-	case s.Refine && !slices.ContainsFunc(s.Scenarios, refinable):
-		return errUnspecified(s.Scenarios[0])
+	case s.Refine && !slices.ContainsFunc(s.Scenarios, func(s *language.Scenario) bool { return Refinable(s) == nil }):
+		return Refinable(s.Scenarios[0])
 	case !slices.Contains(Modes(), string(s.Mode)):
 		return fmt.Errorf("no mode %q; %s", s.Mode, hint.For(string(s.Mode), Modes()))
 	case s.Shard.Of < 1 || s.Shard.Index < 1 || s.Shard.Index > s.Shard.Of:

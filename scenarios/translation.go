@@ -20,19 +20,11 @@ const English = "en"
 // Languages lists the languages in which lessons are narrated.
 func Languages() []string { return []string{English, "zh"} }
 
-// CheckLanguage returns an error that suggests another language if the name is unknown.
-func CheckLanguage(name string) error {
-	if !slices.Contains(Languages(), name) {
-		return fmt.Errorf("no language %q; %s", name, hint.For(name, Languages()))
-	}
-	return nil
-}
-
 // Translation returns the named scenario's narration in a language. It is empty for an
 // untranslated scenario.
 func Translation(scenario, to string) (language.Translation, error) {
-	if err := CheckLanguage(to); err != nil || to == English {
-		return nil, err
+	if !slices.Contains(Languages(), to) {
+		return nil, fmt.Errorf("no language %q; %s", to, hint.For(to, Languages()))
 	}
 	file := "library/" + to + "/" + scenario + ".yaml"
 	data, err := translations.ReadFile(file)

@@ -16,7 +16,7 @@ import (
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/state"
-	"quorumlab/sim"
+	"quorumlab/scenarios/language"
 )
 
 // The parameters of a world besides the protocol's own, and their maximum values.
@@ -27,7 +27,7 @@ const (
 )
 
 // asks are the values of asks.
-var asks = []string{"turns", "writes", "sides", "parts", "swaps", "moves", "looks"}
+var asks = []string{"turns", "writes", "sides", "parts", "swaps"}
 
 // starts are the values of start.
 var starts = []string{"boot", "rest", "leader"}
@@ -42,8 +42,8 @@ func shapeParameters(links protocols.LinkKind) []explore.Parameter {
 		explore.Count("nodes", 3, 1, worldNodesMax, "nodes"),
 		explore.Count("clients", 1, 0, worldClientsMax, "clients; client i asks node i first"),
 		explore.Count("operations", 1, 1, worldOperationsMax, "operations per client, all on one key; with commit protocols, transactions"),
-		{Name: "asks", Default: "turns", Choices: asks, Help: "what clients ask: turns (write, read, write …; even clients read first), writes alone, sides (odd clients write once, even ones read), parts (odd clients write, even ones read), swaps (write if the key has no value), moves (client 1 sets k1 to 2, then odd clients move 1 from k1 to k2, and even ones read k2 and k1 in turn) or looks (client i sets ki to 2, then moves 1 from there to kib and looks at the next client's key in the same transaction); except with moves and looks, operations of commit protocols are transactions that write everywhere"},
-		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own", "last"}, Help: "whom clients ask: all nodes in turn until one accepts, the same starting with the last node, only their own, or only the last node"},
+		{Name: "asks", Default: "turns", Choices: asks, Help: "what clients ask: turns (write, read, write …; even clients read first), writes alone, sides (odd clients write once, even ones read), parts (odd clients write, even ones read) or swaps (write if the key has no value); with commit protocols, operations are transactions that write everywhere"},
+		{Name: "contacts", Default: "all", Choices: []string{"all", "back", "own"}, Help: "whom clients ask: all nodes in turn until one accepts, the same starting with the last node, or only their own"},
 		{Name: "start", Default: "boot", Choices: starts, Help: "where exploration begins: boot (in every order), rest (after booting in one order), leader (the same, with an established leader)"},
 		{Name: "links", Default: string(links), Choices: kinds, Help: "what connects the nodes: datagrams in any order, or streams in order"},
 	}
@@ -164,11 +164,6 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 	}, nil
 }
 
-// worldCodec knows what is in the worlds of all protocols.
-func (l *Lab) worldCodec() (*state.Codec, error) {
-	return state.NewCodec(slices.Concat(l.Catalog.Types(), sim.Types(), world.Types(), refine.Types())...)
-}
-
 // membership lists the parameter of a protocol whose members may be fewer than its nodes.
 func membership(protocol protocols.Protocol) []explore.Parameter {
 	if !protocol.Learners {
@@ -234,7 +229,7 @@ func newWorld(
 	for i := range values.Number("clients") {
 		config.Clients = append(config.Clients, worldClient(i, len(config.Names), values))
 	}
-	if protocol.Promises("ac1") && values["asks"] != "moves" && values["asks"] != "looks" {
+	if protocol.Promises("ac1") {
 		config.Seen = nil // the judges of histories know no such transactions
 		for i := range config.Clients {
 			transact(&config.Clients[i], keys)
@@ -253,9 +248,9 @@ func boundWorld(config *world.Config, values explore.Values) (explore.Model, err
 	if config.Protocol.Reconfigures {
 		config.Budgets.Changes = values.Number("changes")
 	}
-	var err error
-	if config.Skew, err = share("skew", values["skew"]); err != nil {
-		return nil, err
+	var ok bool
+	if config.Skew, ok = language.ParseShare(values["skew"]); !ok {
+		return nil, &protocols.ParameterError{Name: "skew", Value: values["skew"], Must: "a share from 0% to 100%, such as 2% or 500ppm"}
 	}
 	config.AtLast, config.Turns = values["eventually"] != "off", values["eventually"] == "turns"
 	if values["refine"] == "on" {
@@ -268,19 +263,6 @@ func boundWorld(config *world.Config, values explore.Values) (explore.Model, err
 		PromptCalls: values["calls"] == "prompt", Effectless: values["effectless"] == "skipped",
 	}
 	return world.New(*config)
-}
-
-// share reads a share, in parts per million.
-func share(name, text string) (int64, error) {
-	number, unit := strings.TrimSuffix(text, "%"), 1e4
-	if number == text {
-		number, unit = strings.TrimSuffix(text, "ppm"), 1
-	}
-	value, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-	if value *= unit; err != nil || number == text || !(value >= 0 && value <= 1e6) {
-		return 0, &protocols.ParameterError{Name: name, Value: text, Must: "a share from 0% to 100%, such as 2% or 500ppm"}
-	}
-	return int64(value), nil
 }
 
 // rangesNodes is the value of ranges that gives every node a key.
@@ -306,33 +288,17 @@ func worldClient(i, nodes int, values explore.Values) world.Client {
 			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%nodes+1))
 		}
 	}
-	switch values["contacts"] {
-	case "back":
+	if values["contacts"] == "back" {
 		slices.Reverse(c.Contacts)
-	case "last":
-		c.Contacts = []protocols.NodeID{protocols.NodeID(nodes)}
 	}
 	operations := values.Number("operations")
 	if values["asks"] == "sides" && i%2 == 0 {
 		operations = 1
 	}
 	for n := range operations {
-		if values["asks"] == "looks" {
-			c.Commands = append(c.Commands, lookingCommand(i, n, values.Number("clients")))
-			continue
-		}
 		c.Commands = append(c.Commands, worldCommand(values["asks"], i, n))
 	}
 	return c
-}
-
-// lookingCommand returns the request of a client that transfers between its own keys and
-// reads the next client's key, which is a third key even if there is no other client.
-func lookingCommand(client, n, clients int) protocols.Command {
-	if n == 0 {
-		return machine.Command{Op: machine.Put, Key: worldKey(client), Value: "2"}
-	}
-	return machine.Transfer(worldKey(client), worldKey(client)+"b", 1).Looking(worldKey((client + 1) % max(clients, 2)))
 }
 
 // worldCommand returns what a client asks, both counted from 0.
@@ -342,12 +308,6 @@ func worldCommand(asks string, client, n int) protocols.Command {
 	switch {
 	case asks == "swaps":
 		return machine.Command{Op: machine.CAS, Key: "x", Value: value, Absent: true}
-	case asks == "moves" && even:
-		return machine.Command{Op: machine.Get, Key: worldKey((n + 1) % 2)}
-	case asks == "moves" && client == 0 && n == 0:
-		return machine.Command{Op: machine.Put, Key: worldKey(0), Value: "2"}
-	case asks == "moves":
-		return machine.Transfer(worldKey(0), worldKey(1), 1)
 	case asks == "turns" && (client+n)%2 == 1, (asks == "sides" || asks == "parts") && even:
 		return machine.Command{Op: machine.Get, Key: "x"}
 	}
@@ -360,7 +320,7 @@ func transact(c *world.Client, keys int) {
 	for n := range c.Commands {
 		var writes []machine.Command
 		for k := range keys {
-			writes = append(writes, machine.Command{Op: machine.Put, Key: "k" + strconv.Itoa(k+1), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
+			writes = append(writes, machine.Command{Op: machine.Put, Key: worldKey(k), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
 		}
 		c.Commands[n] = machine.Transaction{Commands: writes}
 	}

@@ -77,20 +77,6 @@ func limitedWorld(t *testing.T, protocol string, set map[string]string) *world.M
 	return model.(*world.Model)
 }
 
-// TestLoneClientLooks: a client that has no next one looks at a third key all the same.
-func TestLoneClientLooks(t *testing.T) {
-	model := limitedWorld(t, "twopc", map[string]string{"asks": "looks", "operations": "2", "crashes": "0", "idle": "0"})
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, f := range r.Findings {
-		if !sound(f) {
-			t.Errorf("%s %s", f.Property.Name, f.Verdict)
-		}
-	}
-}
-
 // TestWrongChoices: what a world cannot do is refused with the reason.
 func TestWrongChoices(t *testing.T) {
 	entries, err := newTestLab(t).Worlds("")

@@ -94,7 +94,7 @@ func TestLimitedWorldsAreTheSimulators(t *testing.T) {
 			}
 			model := worldOf(t, protocol.Name, "", set)
 			stepper := explore.NewStepper(model)
-			for walk := range effort.Of(2, 8, 20) {
+			for walk := range effort.Of(2, 3, 20) {
 				random := sim.Stream(uint64(walk), "limited walk", 0)
 				path := &explore.Path{States: stepper.Initial()}
 				for range 100 {

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"runtime"
 	"sync"
-	"sync/atomic"
-	"time"
 )
 
 // Speed explores a model completely and from scratch the given number of times, in
@@ -40,37 +38,4 @@ func Speed(ctx context.Context, model func() (Model, error), copies, workers, ti
 		perSecond += generated[i] / seconds[i]
 	}
 	return perSecond, bytes, nil
-}
-
-// CoresApart returns the round-trip time of a cache line between two cores, in nanoseconds;
-// data shared by two workers makes this trip. It is about 100 if the cores share a cache;
-// virtual cores can be moved apart at any time, and then it is several times that.
-func CoresApart() float64 {
-	const (
-		tries  = 10 // of which the best tells: in the others a core was busy
-		passes = 5000
-	)
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(2))
-	best := time.Duration(1<<63 - 1)
-	for range tries {
-		var line struct {
-			_    [128]byte
-			turn atomic.Int64
-			_    [128]byte
-		}
-		play := func(first int64) {
-			for turn := first; turn < 2*passes; turn += 2 {
-				for line.turn.Load() != turn {
-				}
-				line.turn.Store(turn + 1)
-			}
-		}
-		started := time.Now()
-		var other sync.WaitGroup
-		other.Go(func() { play(1) })
-		play(0)
-		other.Wait()
-		best = min(best, time.Since(started))
-	}
-	return float64(best.Nanoseconds()) / passes
 }

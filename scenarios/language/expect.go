@@ -168,7 +168,7 @@ func (o Outcome) choices() []string { return texts(OutcomeOK, OutcomeFail, Outco
 // Phase is a part of a run's time.
 type Phase string
 
-// The phases.
+// The phases. Those of one kind of fault have the name of that FaultKind.
 const (
 	Always          Phase = ""
 	BeforeFaults    Phase = "before"    // before the first fault

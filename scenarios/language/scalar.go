@@ -107,6 +107,9 @@ func thousandths(n int64) *tree {
 	return &tree{kind: kindNumber, text: strconv.FormatFloat(float64(n)/1000, 'f', 3, 64)}
 }
 
+// ParseShare reads a share from 0% to 100%, as scenarios write it, in parts per million.
+func ParseShare(text string) (int64, bool) { return numbers["share"].read(textual(text)) }
+
 // parseMillionths reads a percentage, parts per million, or 0.
 func parseMillionths(t *tree) (int64, bool) {
 	if percent, ok := strings.CutSuffix(t.text, "%"); ok {

@@ -61,8 +61,7 @@ func newBenchSim(l *lab) *cobra.Command {
 			"measures how much faster than real time the five nodes of zab-partition run, including the\n" +
 			"checks, and how a sweep scales to two cores (one and two cores take turns, so that other\n" +
 			"load on the machine affects both). Each figure is the median of its rounds, with the\n" +
-			"smallest and the largest.\n" +
-			"its rounds, with the smallest and the largest.",
+			"smallest and the largest.",
 		Example: "  quorumlab bench sim\n  quorumlab bench sim --rounds 11 --json",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -71,30 +70,16 @@ func newBenchSim(l *lab) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().IntVar(&options.rounds, "rounds", 5, "how often to take each measurement")
-	cmd.Flags().Uint64Var(&options.steps, "steps", 500_000, "steps to simulate in each round")
-	cmd.Flags().Uint64Var(&options.seeds, "seeds", 8, "seeds to sweep in each round")
+	countFlag(cmd, &options.rounds, "rounds", 5, 1, 1000, "how often to take each measurement")
+	countFlag(cmd, &options.steps, "steps", 500_000, 1, 20_000_000, "steps to simulate in each round")
+	countFlag(cmd, &options.seeds, "seeds", 8, 1, 10_000, "seeds to sweep in each round")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
 // benchOptions is how much is measured.
 type benchOptions struct {
-	rounds       int
-	steps, seeds uint64
-}
-
-func (o benchOptions) check() error {
-	const roundsMax, stepsMax, seedsMax = 1000, 20_000_000, 10_000
-	switch {
-	case o.rounds < 1 || o.rounds > roundsMax:
-		return usage("", "--rounds %d: expected a number from 1 to %d", o.rounds, roundsMax)
-	case o.steps < 1 || o.steps > stepsMax:
-		return usage("", "--steps %d: expected a number from 1 to %d", o.steps, stepsMax)
-	case o.seeds < 1 || o.seeds > seedsMax:
-		return usage("", "--seeds %d: expected a number from 1 to %d", o.seeds, seedsMax)
-	}
-	return nil
+	rounds, steps, seeds int
 }
 
 // bench measures.
@@ -132,9 +117,6 @@ func (f *figure) sumUp() {
 
 // bench measures one thing after the other, and prints the figures.
 func (l *lab) bench(ctx context.Context, options benchOptions, asJSON bool, measures func(*bench) []func() ([]figure, error)) error {
-	if err := options.check(); err != nil {
-		return err
-	}
 	b := &bench{lab: l, ctx: ctx, options: options, line: newProgress(l.streams)}
 	report := benchReport{thisMachine(), []figure{}}
 	for _, measure := range measures(b) {

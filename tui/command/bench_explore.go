@@ -13,7 +13,7 @@ import (
 
 // newBenchExplore makes `bench explore`: the figures of the explorer.
 func newBenchExplore(l *lab) *cobra.Command {
-	options := benchOptions{steps: 1, seeds: 1}
+	var options benchOptions
 	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "explore",
@@ -23,10 +23,8 @@ func newBenchExplore(l *lab) *cobra.Command {
 			"distinct state takes (including what is needed to reconstruct the run that leads to it),\n" +
 			"and how much faster two cores are than one. To show what the machine itself allows, it\n" +
 			"also runs two explorations that share nothing, one on each core, and reports how much\n" +
-			"faster they are together than one alone. It also reports how long data takes to get from\n" +
-			"one core to the other, because that varies on virtual machines. Models with few states\n" +
-			"finish before two workers can share them. Each figure is the median of its rounds, with\n" +
-			"the smallest and the largest.",
+			"faster they are together than one alone. Models with few states finish before two workers\n" +
+			"can share them. Each figure is the median of its rounds, with the smallest and the largest.",
 		Example: "  quorumlab bench explore\n  quorumlab bench explore --rounds 11 --json",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -38,7 +36,7 @@ func newBenchExplore(l *lab) *cobra.Command {
 			})
 		},
 	}
-	cmd.Flags().IntVar(&options.rounds, "rounds", 5, "how often to take each measurement")
+	countFlag(cmd, &options.rounds, "rounds", 5, 1, 1000, "how often to take each measurement")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
 	return cmd
 }
@@ -82,18 +80,12 @@ func (b *bench) explored(m benchModel) ([]figure, error) {
 		{Name: title + ", memory", Unit: "bytes", About: "per distinct state, with traces"},
 		{Name: title + ", two workers", Unit: "× one", About: "of the same"},
 		{Name: title + ", two at once", Unit: "× one", About: "explorations that share nothing: what this machine allows"},
-		{Name: title + ", core to core", Unit: "ns", About: "a cache line there and back: the higher it is, the more sharing costs two workers"},
 	}
 	turns := []struct{ copies, workers int }{{1, 1}, {1, 2}, {2, 1}}
-	alone := runtime.GOMAXPROCS(0) < 2
-	if alone {
+	if runtime.GOMAXPROCS(0) < 2 {
 		figures, turns = figures[:2], turns[:1]
 	}
 	return b.measure(title, figures, func(round int) ([]float64, error) {
-		apart := 0.0
-		if !alone {
-			apart = explore.CoresApart()
-		}
 		var speed, bytes [3]float64
 		for k := range turns {
 			i := k
@@ -109,6 +101,6 @@ func (b *bench) explored(m benchModel) ([]figure, error) {
 				return nil, err
 			}
 		}
-		return []float64{speed[0], bytes[0], speed[1] / speed[0], speed[2] / speed[0], apart}[:len(figures)], nil
+		return []float64{speed[0], bytes[0], speed[1] / speed[0], speed[2] / speed[0]}[:len(figures)], nil
 	})
 }

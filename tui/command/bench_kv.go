@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"sync"
@@ -96,12 +97,12 @@ func newBenchKV(l *lab) *cobra.Command {
 	f := cmd.Flags()
 	dirFlag(cmd, &flags.dir)
 	f.StringSliceVar(&flags.servers, "servers", nil, "`addresses` of servers, host:port,…")
-	f.IntVar(&flags.clients, "clients", 64, "number of sessions")
-	f.IntVar(&flags.ahead, "ahead", 1, "requests that each session may have in progress at once")
+	countFlag(cmd, &flags.clients, "clients", 64, 1, 10_000, "number of sessions")
+	countFlag(cmd, &flags.ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
 	f.Float64Var(&flags.rate, "rate", 0, "open loop: requests due per second")
-	f.IntVar(&flags.keys, "keys", 640, "how many `keys` are used")
-	f.IntVar(&flags.bytes, "bytes", 100, "size of a value in `bytes`")
-	f.IntVar(&flags.reads, "reads", 0, "`percent` of requests that are reads")
+	countFlag(cmd, &flags.keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
+	countFlag(cmd, &flags.bytes, "bytes", 100, 0, valueMost, "size of a value in `bytes`")
+	countFlag(cmd, &flags.reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
 	f.Uint64Var(&flags.requests, "requests", 0, "end after so many requests; 0: when the time is up")
 	f.DurationVar(&flags.warmup, "warmup", 3*time.Second, "how long to run before measuring")
 	f.DurationVar(&flags.duration, "duration", 10*time.Second, "how long to measure")
@@ -111,18 +112,8 @@ func newBenchKV(l *lab) *cobra.Command {
 
 func (f *benchKVFlags) check() error {
 	switch {
-	case f.clients < 1 || f.clients > 10_000:
-		return usage("", "--clients %d: expected 1 to 10000", f.clients)
-	case f.ahead < 1 || f.ahead > 1000:
-		return usage("", "--ahead %d: expected 1 to 1000", f.ahead)
 	case f.rate < 0:
 		return usage("", "--rate %v: expected a number that is not negative", f.rate)
-	case f.keys < 1:
-		return usage("", "--keys %d: expected a number from 1", f.keys)
-	case f.bytes < 0 || f.bytes > valueMost:
-		return usage("", "--bytes %d: expected 0 to %d", f.bytes, valueMost)
-	case f.reads < 0 || f.reads > 100:
-		return usage("", "--reads %d: expected 0 to 100", f.reads)
 	case f.duration <= 0 || f.warmup < 0:
 		return usage("", "--duration %v, --warmup %v: expected times that are not negative", f.duration, f.warmup)
 	}

@@ -15,7 +15,7 @@ const benchProtocol = "zab"
 // speed measures the bare world of a protocol.
 func (b *bench) speed(what, protocol string, traced io.Writer, figures []figure) ([]figure, error) {
 	return b.measure(what, figures, func(int) ([]float64, error) {
-		perSecond, allocations, err := b.lab.Speed(b.ctx, protocol, b.options.steps, traced)
+		perSecond, allocations, err := b.lab.Speed(b.ctx, protocol, uint64(b.options.steps), traced)
 		return []float64{perSecond, allocations}[:len(figures)], err
 	})
 }
@@ -75,7 +75,7 @@ func (b *bench) virtualTime() ([]figure, error) {
 		{Name: "judged run", Unit: "steps/s", About: "of the same"},
 	}, func(int) ([]float64, error) {
 		virtual, steps, started := 0.0, uint64(0), time.Now()
-		for seed := range b.options.seeds {
+		for seed := range uint64(b.options.seeds) {
 			result, err := b.lab.Execute(b.ctx, scenario, run, scenarios.Options{Seed: seed + 1, Hashless: true})
 			if err != nil {
 				return nil, err
@@ -114,7 +114,7 @@ func (b *bench) scaling() ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
-	sweep := scenarios.Sweep{From: 1, To: scalingSeeds * b.options.seeds, Mode: scenarios.BothModes}
+	sweep := scenarios.Sweep{From: 1, To: scalingSeeds * uint64(b.options.seeds), Mode: scenarios.BothModes}
 	sweep.Scenarios = append(sweep.Scenarios, scenario)
 	return b.measure("the scaling of a sweep", []figure{
 		{Name: "sweep on two cores", Unit: "× one core", About: "zab-partition, scripted and swarm, one job per core"},

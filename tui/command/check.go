@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,24 +26,16 @@ import (
 
 // checkFlags are the flags of `check`.
 type checkFlags struct {
+	explore.Options
+	walk      explore.WalkOptions
 	sets      []string
 	run       string
-	grow      []string
 	mutant    string
-	symmetry  bool
 	por       string
-	stop      bool
 	dfs       bool
-	wide      bool
-	audit     bool
-	workers   int
-	statesMax uint64
-	depthMax  int
 	memory    string
 	trace     string
-	walk      explore.WalkOptions
 	scheduler string
-	seed      uint64
 	coverage  bool
 	json      bool
 
@@ -72,16 +65,12 @@ func newCheck(l *lab) *cobra.Command {
 			"  quorumlab check cap-partition --run figure-3-answer\n" +
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
-			"  quorumlab check --mutant all paxos zab\n" +
-			"  quorumlab check primarybackup --grow crashes=0..2 --grow operations=1..2",
+			"  quorumlab check --mutant all paxos zab",
 		Args:              checkArguments(&flags),
-		ValidArgsFunction: complete(func() []string { return append(l.checkedNames(), l.scenarioNames()...) }),
+		ValidArgsFunction: complete(func() []string { return append(l.checkedNames(), l.Names()...) }),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutant == zooAll {
 				return l.zoo(cmd.Context(), args, flags)
-			}
-			if len(flags.grow) > 0 {
-				return l.grow(cmd.Context(), args[0], flags)
 			}
 			return l.check(cmd.Context(), args[0], flags)
 		},
@@ -89,33 +78,32 @@ func newCheck(l *lab) *cobra.Command {
 	f := cmd.Flags()
 	f.StringArrayVar(&flags.sets, "set", nil, "set a `parameter=value` of the model, or a path=value of the scenario")
 	f.StringVar(&flags.run, "run", "", "explore this `run` of the scenario instead of the first")
-	f.StringArrayVar(&flags.grow, "grow", nil, "explore with one value after another, with each reduction alone and with all together: a `parameter=values` such as crashes=0..2; several are combined")
 	f.StringVar(&flags.mutant, "mutant", "", "wrap all nodes in a `mutant`, and explore a world that shows it; all: each in turn")
-	f.BoolVar(&flags.symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
+	f.BoolVar(&flags.Symmetry, "symmetry", false, "treat states that differ only by swapping equivalent parts as one (symmetry reduction)")
 	f.StringVar(&flags.por, "por", "", "skip orders of steps that make no difference (partial-order reduction), by persistent sets, sleep sets or, without a `way`, both; the runs shown may not be the shortest")
 	f.Lookup("por").NoOptDefVal = porBoth
-	f.BoolVar(&flags.stop, "stop", false, "stop after the level, or the walk, that has the first violation")
+	f.BoolVar(&flags.Stop, "stop", false, "stop after the level, or the walk, that has the first violation")
 	f.BoolVar(&flags.dfs, "dfs", false, "search depth first: needs less memory, but only one worker, and the runs shown are not the shortest")
-	f.BoolVar(&flags.wide, "wide", false, "use fingerprints of 128 bits instead of 64")
-	f.BoolVar(&flags.audit, "audit", false, "keep whole states and prove that no two share a fingerprint (for small models)")
-	f.IntVar(&flags.workers, "workers", runtime.GOMAXPROCS(0), "number of cores to use")
-	f.Uint64Var(&flags.statesMax, "max-states", 0, "maximum number of distinct states; 0: unlimited")
-	f.IntVar(&flags.depthMax, "max-depth", 0, "maximum depth; 0: unlimited")
+	f.BoolVar(&flags.Wide, "wide", false, "use fingerprints of 128 bits instead of 64")
+	f.BoolVar(&flags.Audit, "audit", false, "keep whole states and prove that no two share a fingerprint (for small models)")
+	countFlag(cmd, &flags.Workers, "workers", runtime.GOMAXPROCS(0), 1, jobsMax, "number of cores to use")
+	f.Uint64Var(&flags.StatesMax, "max-states", 0, "maximum number of distinct states; 0: unlimited")
+	countFlag(cmd, &flags.DepthMax, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
-	f.Uint64Var(&flags.seed, "seed", 0, "selects the fingerprint function")
+	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken, and which never")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
-	f.IntVar(&flags.walk.Walks, "walks", 1000, "number of walks")
-	f.IntVar(&flags.walk.StepsMax, "walk-steps", 200, "maximum number of steps in a walk")
-	f.IntVar(&flags.walk.Depth, "walk-depth", 3, "depth of the bugs that pct looks for, or number of delays for delay")
+	countFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")
+	countFlag(cmd, &flags.walk.StepsMax, "walk-steps", 200, 1, math.MaxInt, "maximum number of steps in a walk")
+	countFlag(cmd, &flags.walk.Depth, "walk-depth", 3, 1, math.MaxInt, "depth of the bugs that pct looks for, or number of delays for delay")
 	f.StringVar(&flags.trace, "trace", "", "write the first run that violates a property to a `file`, for replay")
 	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a bound or is interrupted")
 	f.DurationVar(&flags.every, "every", time.Minute, "how often --checkpoint saves it")
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	completeFlag(cmd, "por", porWays)
+	choices(cmd, "por", "way", porWays)
 	completeFlag(cmd, "mutant", l.mutantNames)
-	completeFlag(cmd, "walk", explore.Schedulers)
+	choices(cmd, "walk", "scheduler", explore.Schedulers)
 	return cmd
 }
 
@@ -164,7 +152,7 @@ func (f *checkFlags) subject(l *lab, name string) (entry *explore.Entry, run *la
 	if set, err = parameters(f.sets); err != nil {
 		return nil, nil, nil, err
 	}
-	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.scenarioNames(), name)) {
+	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.Names(), name)) {
 		if f.run != "" {
 			return nil, nil, nil, usage("", "--run %s: %s is not a scenario, so it has no runs", f.run, name)
 		}
@@ -214,9 +202,13 @@ type checking struct {
 }
 
 func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
-	c, options, err := flags.parse(l, name)
+	c, err := flags.parse(l, name)
 	if err != nil {
 		return err
+	}
+	options := c.flags.Options
+	if flags.checkpoint != "" || flags.resume != "" {
+		options.Checkpoint = c.checkpointing()
 	}
 	c.warnEndless(l, options)
 	line := newProgress(l.streams)
@@ -231,11 +223,11 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	var result *explore.Result
 	switch {
 	case flags.scheduler != "":
-		flags.walk.Scheduler, flags.walk.Seed = explore.Scheduler(flags.scheduler), flags.seed
-		flags.walk.Stop, flags.walk.MemoryMax = flags.stop, options.MemoryMax
+		flags.walk.Scheduler, flags.walk.Seed = explore.Scheduler(flags.scheduler), flags.Seed
+		flags.walk.Stop, flags.walk.MemoryMax = flags.Stop, options.MemoryMax
 		result, err = explore.Walk(ctx, c.model, flags.walk)
 	case flags.dfs:
-		c.flags.workers = 1
+		c.flags.Workers = 1
 		result, err = explore.RunDepthFirst(ctx, c.model, options)
 	case flags.resume != "":
 		result, err = c.goOn(ctx, options)
@@ -333,50 +325,24 @@ func short(n uint64) string {
 	return fmt.Sprintf("%.0fT", x)
 }
 
-// parse checks the flags, and makes the model and the options.
-func (f *checkFlags) parse(l *lab, name string) (*checking, explore.Options, error) {
+// parse checks the flags, completes the options, and makes the model.
+func (f checkFlags) parse(l *lab, name string) (*checking, error) {
 	entry, run, set, err := f.subject(l, name)
 	if err != nil {
-		return nil, explore.Options{}, err
+		return nil, err
 	}
-	options, err := f.options(run != nil)
-	if err != nil {
-		return nil, options, err
+	f.PartialOrder, f.Awake, f.Insistent = f.por != "", f.por == porPersistent, f.por == porSleep
+	if run != nil && f.StatesMax == 0 {
+		f.StatesMax = aroundStatesMax
+	}
+	if err := cmp.Or(f.together(), f.limitMemory(), writes(f.trace), writes(f.checkpoint)); err != nil {
+		return nil, err
 	}
 	model, values, err := entry.Make(set)
 	if err != nil {
-		return nil, options, wrongModel("--set", err)
+		return nil, wrongModel("--set", err)
 	}
-	c := &checking{lab: l.Lab, name: entry.Name, run: run, model: model, values: values, flags: *f}
-	if f.checkpoint != "" || f.resume != "" {
-		options.Checkpoint = c.checkpointing()
-	}
-	return c, options, nil
-}
-
-// options checks the search flags, for a search around a scenario or not.
-func (f *checkFlags) options(around bool) (explore.Options, error) {
-	options := explore.Options{
-		Workers: f.workers, StatesMax: f.statesMax, DepthMax: f.depthMax, Symmetry: f.symmetry,
-		PartialOrder: f.por != "", Awake: f.por == porPersistent, Insistent: f.por == porSleep,
-		Stop: f.stop, Wide: f.wide, Audit: f.audit, Seed: f.seed,
-	}
-	if around && options.StatesMax == 0 {
-		options.StatesMax = aroundStatesMax
-	}
-	if err := f.together(); err != nil {
-		return options, err
-	}
-	var err error
-	if options.MemoryMax, err = f.memoryMax(); err != nil {
-		return options, err
-	}
-	for _, file := range []string{f.trace, f.checkpoint} {
-		if err := writes(file); err != nil {
-			return options, err
-		}
-	}
-	return options, nil
+	return &checking{lab: l.Lab, name: entry.Name, run: run, model: model, values: values, flags: f}, nil
 }
 
 // aroundStatesMax bounds the states around a scenario, unless --max-states does: a
@@ -396,19 +362,17 @@ func parameters(sets []string) (map[string]string, error) {
 	return set, nil
 }
 
-// memoryMax returns the memory limit, and makes the garbage collector keep to it. Tables
+// limitMemory sets the memory limit, and makes the garbage collector keep to it. Tables
 // grow in place, so there is little garbage: collecting more often would take time and gain
 // next to nothing.
-func (f *checkFlags) memoryMax() (bound uint64, err error) {
-	if bound = freeMemory() / 4 * 3; f.memory != "" {
-		if bound, err = parseSize(f.memory); err != nil {
-			return 0, err
-		}
+func (f *checkFlags) limitMemory() (err error) {
+	if f.MemoryMax = freeMemory() / 4 * 3; f.memory != "" {
+		f.MemoryMax, err = parseSize(f.memory)
 	}
-	if bound > 0 && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(int64(bound + bound/3))
+	if f.MemoryMax > 0 && os.Getenv("GOMEMLIMIT") == "" {
+		debug.SetMemoryLimit(int64(f.MemoryMax + f.MemoryMax/3))
 	}
-	return bound, nil
+	return err
 }
 
 // freeMemory returns how much memory is available, 0 if the system does not say.

@@ -10,7 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/protocols/hint"
 )
 
 // wrongModel is the error for a model that cannot be built: what was found and what is
@@ -82,19 +81,15 @@ const (
 
 func porWays() []string { return []string{porBoth, porPersistent, porSleep} }
 
-// together checks which flags go together, and their bounds.
+// together checks which flags go together.
 func (f *checkFlags) together() error {
 	walks := f.scheduler != ""
 	switch {
-	case f.workers < 1 || f.workers > jobsMax:
-		return usage("", "--workers %d: expected a number from 1 to %d", f.workers, jobsMax)
-	case f.por != "" && !slices.Contains(porWays(), f.por):
-		return usage("write --por or --por=WAY", "--por=%s: %s", f.por, hint.For(f.por, porWays()))
-	case f.dfs && (f.audit || walks):
+	case f.dfs && (f.Audit || walks):
 		return usage("", "--dfs cannot be combined with --audit or --walk")
 	case f.por != "" && (f.dfs || walks):
 		return usage("", "--por cannot be combined with --dfs or --walk")
-	case (f.checkpoint != "" || f.resume != "") && (f.dfs || walks || f.audit):
+	case (f.checkpoint != "" || f.resume != "") && (f.dfs || walks || f.Audit):
 		return usage("", "--checkpoint and --continue cannot be combined with --dfs, --walk or --audit")
 	case f.trace != "" && (f.trace == f.checkpoint || f.trace == f.resume):
 		return usage("", "--trace %s: that file holds the saved search", f.trace)
@@ -102,12 +97,6 @@ func (f *checkFlags) together() error {
 		return usage("", "--checkpoint %s: expected a file that can be replaced", f.checkpoint)
 	case f.every <= 0:
 		return usage("", "--every %s: expected a time greater than 0, as 60s", f.every)
-	case walks && !slices.Contains(explore.Schedulers(), f.scheduler):
-		return usage("", "--walk %s: %s", f.scheduler, hint.For(f.scheduler, explore.Schedulers()))
-	case f.walk.Walks < 1 || f.walk.StepsMax < 1 || f.walk.Depth < 1:
-		return usage("", "--walks, --walk-steps and --walk-depth: expected numbers from 1")
-	case f.depthMax < 0:
-		return usage("", "--max-depth %d: expected a number of levels, or 0", f.depthMax)
 	}
 	return nil
 }
@@ -120,12 +109,7 @@ func checkArguments(flags *checkFlags) cobra.PositionalArgs {
 		}
 		if flags.mutant == zooAll {
 			return apart(cmd, "mutant all", ": every mutant has its own world",
-				"set", "grow", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
-		}
-		if len(flags.grow) > 0 {
-			if err := apart(cmd, "grow", "", "symmetry", "por", "dfs", "audit", "trace", "walk", "coverage", "checkpoint", "continue"); err != nil {
-				return err
-			}
+				"set", "symmetry", "por", "stop", "dfs", "audit", "max-depth", "trace", "walk", "coverage", "checkpoint", "continue")
 		}
 		return exactlyOne("a model")(cmd, args)
 	}

@@ -81,9 +81,9 @@ func (c *checking) report(r *explore.Result) *checkReport {
 		Schema: 1, Model: c.name, Parameters: c.values, Generated: r.Generated, Distinct: r.Distinct,
 		Depth: r.Depth, Terminal: r.Terminal, Seconds: r.Elapsed.Seconds(),
 		PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
-		Bytes:     r.Bytes, Workers: c.flags.workers, Mutant: c.flags.mutant, Symmetry: c.flags.symmetry, POR: c.flags.por != "", PORWay: c.flags.por,
+		Bytes:     r.Bytes, Workers: c.flags.Workers, Mutant: c.flags.mutant, Symmetry: c.flags.Symmetry, POR: c.flags.por != "", PORWay: c.flags.por,
 		Search: "breadth", Walk: c.flags.scheduler, Walks: r.Walks, Complete: r.Complete(), Bound: string(r.Bound),
-		Frontier: r.Frontier, CollisionBound: r.CollisionBound, Seed: c.flags.seed, Verdicts: []checkVerdict{},
+		Frontier: r.Frontier, CollisionBound: r.CollisionBound, Seed: c.flags.Seed, Verdicts: []checkVerdict{},
 	}
 	if r.Distinct > 0 { // walks keep none
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)
@@ -188,7 +188,7 @@ func (c *checking) printWalks(l *lab, r *explore.Result) {
 		ended = fmt.Sprintf(" (%s)", r.Bound)
 	}
 	fmt.Fprintf(l.out, "  inconclusive: random walks (%s, seed %d), %s of up to %s%s; they prove nothing\n",
-		how, c.flags.seed, plural(r.Walks, "walk"), plural(c.flags.walk.StepsMax, "step"), ended)
+		how, c.flags.Seed, plural(r.Walks, "walk"), plural(c.flags.walk.StepsMax, "step"), ended)
 	if how := &c.flags.walk; r.Actors > 0 {
 		paragraph(l.out, "  ", "      ", fmt.Sprintf("a bug of depth %d (that many steps in one order) is found by at least 1 in %s walks, if each of the %d participants has only one possible step at a time",
 			how.Depth, grouped(uint64(min(1e18, float64(r.Actors)*math.Pow(float64(how.StepsMax), float64(how.Depth-1))))), r.Actors))
@@ -218,7 +218,7 @@ func (c *checking) printSearch(l *lab, r *explore.Result, report *checkReport) {
 
 func (c *checking) reductions() string {
 	var all []string
-	if c.flags.symmetry {
+	if c.flags.Symmetry {
 		all = append(all, "symmetry")
 	}
 	switch c.flags.por {
@@ -236,7 +236,7 @@ func (c *checking) collisions(bound float64) string {
 		return "impossible (there is only one state)"
 	case bound == 0:
 		return "impossible (fingerprints and states correspond one to one)"
-	case c.flags.audit:
+	case c.flags.Audit:
 		return "none (the states themselves were compared)"
 	}
 	return fmt.Sprintf("none, except with a probability below %.1g", bound)

@@ -10,7 +10,6 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
@@ -42,9 +41,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	})
 	line := newProgress(l.streams)
 	defer line.clear()
-	options := explore.Options{Workers: flags.workers, StatesMax: flags.statesMax, Wide: flags.wide, Seed: flags.seed}
-	var err error
-	if options.MemoryMax, err = flags.memoryMax(); err != nil {
+	if err := flags.limitMemory(); err != nil {
 		return err
 	}
 	twins := map[string]*scenarios.Twin{}
@@ -52,7 +49,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	var judged []verdict.Judgement
 	for i := range wanted {
 		line.show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
-		entry, err := l.Exhibit(ctx, &wanted[i], options, twins)
+		entry, err := l.Exhibit(ctx, &wanted[i], flags.Options, twins)
 		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
 			break // what is known is printed
 		}

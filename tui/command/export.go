@@ -6,12 +6,12 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/protocols/hint"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
@@ -45,22 +45,15 @@ func newExport(l *lab) *cobra.Command {
 	f.StringVar(&flags.format, "format", "html", "the `form`: "+strings.Join(formatNames(), ", "))
 	f.StringVar(&flags.out, "out", "-", "write to a `file`; - is the standard output")
 	f.StringVar(&flags.run, "run", "", "of a trace with several runs, the one with this `name`; default: the first with a violation")
-	f.IntVar(&flags.At, "at", 0, "the `step` at which a page opens; default: the first violation, or else the decisive moment")
-	f.IntVar(&flags.From, "from", 0, "the first `step` shown")
-	f.IntVar(&flags.To, "to", 0, "the last `step` shown")
+	countFlag(cmd, &flags.At, "at", 0, 0, math.MaxInt, "the `step` at which a page opens; default: the first violation, or else the decisive moment")
+	countFlag(cmd, &flags.From, "from", 0, 0, math.MaxInt, "the first `step` shown")
+	countFlag(cmd, &flags.To, "to", 0, 0, math.MaxInt, "the last `step` shown")
 	languageFlag(cmd, &flags.Lang)
-	completeFlag(cmd, "format", formatNames)
+	choices(cmd, "format", "format", formatNames)
 	return cmd
 }
 
 func (l *lab) export(ctx context.Context, name string, flags exportFlags) error {
-	format := slices.Index(formatNames(), flags.format)
-	if format < 0 {
-		return usage("", "no format %q; %s", flags.format, hint.For(flags.format, formatNames()))
-	}
-	if min(flags.At, flags.From, flags.To) < 0 {
-		return usage("", "--at, --from and --to take step numbers, which are not negative")
-	}
 	file, err := l.openTrace(name)
 	if err != nil {
 		return err
@@ -85,14 +78,14 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	var made bytes.Buffer
 	opened.subject.Scenario, err = scenarios.Translate(opened.subject.Scenario, flags.Lang)
 	if err != nil {
-		return usage("", "--lang: %w", err)
+		return err
 	}
 	t, err := timeline.New(ctx, opened.subject, first)
 	if err == nil {
 		err = t.Line().Judge(ctx)
 	}
 	if err == nil {
-		err = site.Formats()[format].Write(t, flags.Cut, &made)
+		err = site.Formats()[slices.Index(formatNames(), flags.format)].Write(t, flags.Cut, &made)
 	}
 	if err != nil {
 		return cmp.Or(ctx.Err(), inFile(name, err))
@@ -107,9 +100,6 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	})
 }
 
-func formatNames() (names []string) {
-	for _, format := range site.Formats() {
-		names = append(names, format.Name)
-	}
-	return names
+func formatNames() []string {
+	return mapped(site.Formats(), func(f site.Format) string { return f.Name })
 }

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,7 +14,6 @@ import (
 
 	"quorumlab/checker/workloads"
 	"quorumlab/network/program"
-	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 )
@@ -54,14 +54,14 @@ func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
 	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
-	set.IntVar(&f.nodes, "nodes", 3, "with --node: how many nodes there are, named n0, n1, …")
-	set.IntVar(&f.rate, "rate", 50, "with --node: requests per second, of all clients together; about half are reads")
+	countFlag(cmd, &f.nodes, "nodes", 3, 1, 99, "with --node: how many nodes there are, named n0, n1, …")
+	countFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
 	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
 	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
 	set.StringVar(&f.consistency, "consistency", scenarios.Strictest(), "with --node: the isolation `level` that transactions must keep")
-	completeFlag(cmd, "workload", workloads.Names)
-	completeFlag(cmd, "faults", faultNames)
-	completeFlag(cmd, "consistency", levelNames)
+	choices(cmd, "workload", "workload", workloads.Names)
+	choices(cmd, "faults", "kind", faultNames)
+	choices(cmd, "consistency", "isolation level", levelNames)
 }
 
 // arguments returns the flags that were given.
@@ -96,21 +96,10 @@ func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
 
 func (f *foreignFlags) check() error {
 	switch {
-	case !slices.Contains(workloads.Names(), f.workload):
-		return usage("", "no workload %q; %s", f.workload, hint.For(f.workload, workloads.Names()))
-	case !slices.Contains(levelNames(), f.consistency):
-		return usage("", "no isolation level %q; %s", f.consistency, hint.For(f.consistency, levelNames()))
-	case f.nodes < 1 || f.nodes > 99:
-		return usage("", "--nodes %d: expected a number from 1 to 99", f.nodes)
 	case f.limit < 2*time.Second || f.limit > time.Hour:
 		return usage("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
-	case f.rate < 1 || float64(f.rate)*f.limit.Seconds() > 200_000:
-		return usage("", "--rate %d: expected at least 1, and at most 200000 requests within --time-limit", f.rate)
-	}
-	for _, kind := range f.faults {
-		if !slices.Contains(faultNames(), kind) {
-			return usage("", "--faults: no kind %q; %s", kind, hint.For(kind, faultNames()))
-		}
+	case float64(f.rate)*f.limit.Seconds() > 200_000:
+		return usage("", "--rate %d: expected at most 200000 requests within --time-limit", f.rate)
 	}
 	return nil
 }

@@ -29,9 +29,6 @@ func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
 	if err != nil {
 		return err
 	}
-	if _, err := flags.parse(); err != nil {
-		return err
-	}
 	line := newProgress(l.streams)
 	line.show("looking for %s", plural(len(wanted), "mutant"))
 	report, err := l.Hunt(ctx, scenarios.Hunt{

@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -109,12 +110,12 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringVar(&flags.initial, "initial", "", "the `value` that every key had at first, or KEY=VALUE,... for each its own")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
-	f.IntVar(&flags.steps, "steps", linear.StepsDefault, "limit of the search on each key, the same on every machine")
+	countFlag(cmd, &flags.steps, "steps", linear.StepsDefault, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	completeFlag(cmd, "model", modelNames)
-	completeFlag(cmd, "order", orderNames)
+	choices(cmd, "model", "model", modelNames)
+	choices(cmd, "order", "order", orderNames)
 	completeFlag(cmd, "level", levelNames)
 	return cmd
 }
@@ -143,24 +144,18 @@ func (f *linearizeFlags) check(files []string) (linear.Model, error) {
 	if f.model == "" {
 		return linear.Model{}, usage("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
 	}
-	model, err := linear.ModelByName(f.model)
+	model, _ := linear.ModelByName(f.model) // the flag has checked it
 	levels := levelNames()
 	if f.order == orderSession {
 		levels[len(levels)-1] = linear.SessionSerializable // the others say nothing of time
 	}
 	switch {
-	case err != nil:
-		return model, usage("", "no model %q; %s", f.model, hint.For(f.model, modelNames()))
-	case !slices.Contains(orderNames(), f.order):
-		return model, usage("", "no order %q; %s", f.order, hint.For(f.order, orderNames()))
 	case f.html != "" && len(files) > 1:
 		return model, usage("judge them one by one", "--html is for one history, found %d", len(files))
 	case f.html != "" && (!model.Linearizable() || f.order == orderSession):
 		return model, usage("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", f.model)
 	case f.order == orderSession && !model.Linearizable() && !model.Transactional():
 		return model, usage("", "--order session does not apply to --model %s", f.model)
-	case f.steps < 1:
-		return model, usage("", "--steps %d: expected a number from 1", f.steps)
 	case f.level != "" && !slices.Contains(levels, f.level):
 		return model, usage("", "no level %q; %s", f.level, hint.For(f.level, levels))
 	case f.level != "" && !model.Transactional():

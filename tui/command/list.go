@@ -40,36 +40,26 @@ type listedProtocol struct {
 	Summary string `json:"summary"`
 	Links   string `json:"links"`
 	// Learners: nodes need not all vote. Reconfigures: the voters can change.
-	Learners     bool              `json:"learners"`
-	Reconfigures bool              `json:"reconfigures"`
-	Parameters   []listedParameter `json:"parameters"`
-	Invariants   []string          `json:"invariants"`
-	Milestones   []string          `json:"milestones"`
+	Learners     bool                  `json:"learners"`
+	Reconfigures bool                  `json:"reconfigures"`
+	Parameters   []protocols.Parameter `json:"parameters"`
+	Invariants   []string              `json:"invariants"`
+	Milestones   []string              `json:"milestones"`
 }
 
 type listedApplication struct {
-	Name       string            `json:"name"`
-	Summary    string            `json:"summary"`
-	Parameters []listedParameter `json:"parameters"`
-}
-
-type listedParameter struct {
-	Name    string            `json:"name"`
-	Default string            `json:"default"`
-	Help    string            `json:"help"`
-	Choices []string          `json:"choices,omitempty"`
-	Varied  []string          `json:"varied,omitempty"`
-	Fixed   bool              `json:"fixed,omitempty"`
-	Timed   map[string]string `json:"timed,omitempty"`
+	Name       string                `json:"name"`
+	Summary    string                `json:"summary"`
+	Parameters []protocols.Parameter `json:"parameters"`
 }
 
 // listedModel is a model of histories, for `linearize`, or of a system, for
 // `check`; only the latter have parameters.
 type listedModel struct {
-	Name       string            `json:"name"`
-	Summary    string            `json:"summary"`
-	Verb       string            `json:"verb"`
-	Parameters []listedParameter `json:"parameters,omitempty"`
+	Name       string                `json:"name"`
+	Summary    string                `json:"summary"`
+	Verb       string                `json:"verb"`
+	Parameters []protocols.Parameter `json:"parameters,omitempty"`
 }
 
 type listedMutant struct {
@@ -151,7 +141,7 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 			found.Protocols = l.listProtocols()
 		case "applications":
 			for _, r := range recipes.All() {
-				found.Applications = append(found.Applications, listedApplication{r.Name, r.Summary, listParameters(r.Parameters)})
+				found.Applications = append(found.Applications, listedApplication{r.Name, r.Summary, append([]protocols.Parameter{}, r.Parameters...)})
 			}
 		case "scenarios":
 			entries, err := l.Library()
@@ -262,15 +252,11 @@ func (l *lab) listProtocols() []listedProtocol {
 	return mapped(l.Catalog, func(p protocols.Protocol) listedProtocol {
 		return listedProtocol{
 			Name: p.Name, Summary: p.Summary, Links: string(p.Links), Learners: p.Learners, Reconfigures: p.Reconfigures,
-			Parameters: listParameters(p.Parameters),
+			Parameters: append([]protocols.Parameter{}, p.Parameters...),
 			Invariants: mapped(p.Invariants, func(i protocols.Invariant) string { return i.Name }),
 			Milestones: mapped(p.Milestones, protocols.Milestone.String),
 		}
 	})
-}
-
-func listParameters(parameters []protocols.Parameter) []listedParameter {
-	return mapped(parameters, func(p protocols.Parameter) listedParameter { return listedParameter(p) })
 }
 
 func listChecked(entry explore.Entry) listedModel {
@@ -281,7 +267,7 @@ func listChecked(entry explore.Entry) listedModel {
 			help = fmt.Sprintf("%s (%d to %d)", p.Help, p.Min, p.Max)
 		}
 		listed.Parameters = append(listed.Parameters,
-			listedParameter{Name: p.Name, Default: p.Default, Help: help, Choices: p.Choices})
+			protocols.Parameter{Name: p.Name, Default: p.Default, Help: help, Choices: p.Choices})
 	}
 	return listed
 }

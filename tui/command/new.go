@@ -111,7 +111,7 @@ func (l *lab) checkNewName(name, pkg string) error {
 		return usage("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
 	case token.IsKeyword(pkg) || types.Universe.Lookup(pkg) != nil || slices.Contains(imported, pkg):
 		return usage("try my-"+name, "a package cannot be called %s here", pkg)
-	case name == language.Alone || slices.Contains(l.scenarioNames(), name) || slices.Contains(reports.Names(l.Lab), name) ||
+	case name == language.Alone || slices.Contains(l.Names(), name) || slices.Contains(reports.Names(l.Lab), name) ||
 		slices.ContainsFunc(models, func(e explore.Entry) bool { return e.Name == name }):
 		return usage("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
 	}

@@ -7,21 +7,18 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
 	"quorumlab/sim/trace"
-	"quorumlab/tui"
 )
 
 // newReplay makes `replay`: a trace is executed again, compared byte by byte,
 // and its story told.
 func newReplay(l *lab) *cobra.Command {
-	var all, asJSON, refine bool
+	var asJSON bool
 	var lang string
 	cmd := &cobra.Command{
 		Use:   "replay TRACE…|DIR",
@@ -32,7 +29,7 @@ func newReplay(l *lab) *cobra.Command {
 			"replayed in its model, and one of real nodes in the simulator. For a file from `serve\n" +
 			"--trace`, it replays every period between two restarts of the node, and compares each\n" +
 			"effect; the traces of all nodes together, or their cluster's folder, are judged as one\n" +
-			"run. TRACE - is the standard input.\n\n" + exitCodes,
+			"run. TRACE - is the standard input. `quorumlab step TRACE` shows every step.\n\n" + exitCodes,
 		Example: "  quorumlab run zab-partition --trace zab.trace.jsonl\n" +
 			"  quorumlab replay zab.trace.jsonl\n" +
 			"  quorumlab replay /tmp/cluster",
@@ -44,20 +41,15 @@ func newReplay(l *lab) *cobra.Command {
 			if len(args) > 1 {
 				return l.replayLives(cmd.Context(), args, asJSON)
 			}
-			return l.replay(cmd.Context(), args[0], all, asJSON, refine, lang)
+			return l.replay(cmd.Context(), args[0], asJSON, lang)
 		},
 	}
-	cmd.Flags().BoolVar(&all, "all", false, "tell every step, not only faults, milestones and client requests")
-	cmd.Flags().BoolVar(&refine, "refine", false, "check every step of Zab against the specification, zab-spec, as is always done with real nodes")
 	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object, the same as that of run")
 	languageFlag(cmd, &lang)
 	return cmd
 }
 
-func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool, lang string) error {
-	if err := scenarios.CheckLanguage(lang); err != nil {
-		return usage("", "--lang: %w", err)
-	}
+func (l *lab) replay(ctx context.Context, name string, asJSON bool, lang string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
 		return err
@@ -71,11 +63,7 @@ func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool,
 	case kind == ofNode:
 		return l.replayLives(ctx, []string{name}, asJSON)
 	}
-	again := l.Replay
-	if refine {
-		again = l.ReplayRefined
-	}
-	report, err := again(ctx, file)
+	report, err := l.Replay(ctx, file)
 	if err != nil {
 		return inFile(name, err)
 	}
@@ -89,13 +77,7 @@ func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool,
 	}
 	fmt.Fprintf(l.out, "%s\n", l.paint.strong(report.Scenario))
 	for i := range report.Runs {
-		result, story := &report.Runs[i], []scenarios.Line(nil)
-		if !all {
-			story = withClients(result)
-		} else if err := l.printAll(ctx, file, result.Run.Name, lang); err != nil {
-			return inFile(name, err)
-		}
-		l.printRun(result, story)
+		l.printRun(&report.Runs[i], withClients(&report.Runs[i]))
 	}
 	l.printSummary(report)
 	fmt.Fprintf(l.out, "replayed %d steps to the same hash\n", report.Steps)
@@ -104,26 +86,6 @@ func (l *lab) replay(ctx context.Context, name string, all, asJSON, refine bool,
 		fmt.Fprintln(l.out, commandLine("replay", name))
 	}
 	return finished(code)
-}
-
-// printAll prints every step of a run in a trace.
-func (l *lab) printAll(ctx context.Context, file io.ReadSeeker, run, lang string) error {
-	if _, err := file.Seek(0, io.SeekStart); err != nil {
-		return err
-	}
-	subject, _, err := timeline.FromTrace(l.Lab, file)
-	if err != nil {
-		return err
-	}
-	if subject.Scenario, err = scenarios.Translate(subject.Scenario, lang); err != nil {
-		return err
-	}
-	t, err := timeline.New(ctx, subject, slices.Index(runNames(subject.Scenario), run))
-	if err != nil {
-		return err
-	}
-	fmt.Fprintln(l.out)
-	return tui.Text(l.out, t, t.Line())
 }
 
 // traceKind is what a trace tells of.

@@ -65,16 +65,13 @@ func newReport(l *lab) *cobra.Command {
 	f.BoolVar(&flags.json, "json", false, "print what is in report.json")
 	languageFlag(cmd, &flags.lang)
 	completeFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
-	completeFlag(cmd, "scenario", l.scenarioNames)
+	completeFlag(cmd, "scenario", l.Names)
 	return cmd
 }
 
 func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	if flags.scenario != "" && len(flags.histories) > 0 {
 		return usage("use one of them", "--scenario and --history make different reports")
-	}
-	if err := scenarios.CheckLanguage(flags.lang); err != nil {
-		return usage("", "--lang: %w", err)
 	}
 	started := time.Now()
 	undo, err := writable(flags.out)

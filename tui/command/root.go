@@ -1,9 +1,12 @@
 package command
 
 import (
+	"cmp"
 	"errors"
+	"flag"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -90,6 +93,9 @@ func unknownVerb(cmd *cobra.Command, of, name string) error {
 // flagError reports a mistake in the flags, with the nearest existing flag. If the verb is
 // unknown, that is the mistake: its flags were taken for the root's.
 func flagError(root, cmd *cobra.Command, err error) error {
+	if refused, ok := errors.AsType[*exit](err); ok {
+		return refused
+	}
 	unknown, ok := strings.CutPrefix(err.Error(), "unknown flag: --")
 	if number, wrong := errors.AsType[*strconv.NumError](err); wrong {
 		flag, _, _ := strings.Cut(err.Error(), ": strconv.")
@@ -174,6 +180,61 @@ func noArguments(cmd *cobra.Command, args []string) error {
 		return usage(helpHint(cmd), "%s takes no arguments, found %q", cmd.CommandPath(), args[0])
 	}
 	return nil
+}
+
+// typed is the value of a flag.
+type typed interface {
+	flag.Value
+	Type() string
+}
+
+// checkedValue is a value that is checked as it is set, so no verb has to.
+type checkedValue struct {
+	typed
+	check func(text string) error
+}
+
+// Set implements flag.Value.
+func (v checkedValue) Set(text string) error { return cmp.Or(v.typed.Set(text), v.check(text)) }
+
+// choices restricts a flag to some names, and completes them; what says what they name.
+func choices(cmd *cobra.Command, name, what string, names func() []string) {
+	completeFlag(cmd, name, names)
+	f := cmd.Flag(name)
+	f.Value = checkedValue{f.Value, func(text string) error {
+		words := []string{text}
+		if f.Value.Type() == "stringSlice" {
+			words = strings.Split(text, ",")
+		}
+		for _, word := range words {
+			if !slices.Contains(names(), word) {
+				return usage("", "--%s: no %s %q; %s", name, what, word, hint.For(word, names()))
+			}
+		}
+		return nil
+	}}
+}
+
+// countFlag adds a flag for a whole number from least to most.
+func countFlag(cmd *cobra.Command, into *int, name string, usual, least, most int, help string) {
+	cmd.Flags().IntVar(into, name, usual, help)
+	f := cmd.Flag(name)
+	f.Value = checkedValue{f.Value, func(text string) error {
+		switch {
+		case *into < least && most == math.MaxInt:
+			return usage("", "--%s %s: expected a number from %d", name, text, least)
+		case *into < least || *into > most:
+			return usage("", "--%s %s: expected %d to %d", name, text, least, most)
+		}
+		return nil
+	}}
+}
+
+// completeFlag completes a flag's value from names.
+func completeFlag(cmd *cobra.Command, flag string, names func() []string) {
+	if err := cmd.RegisterFlagCompletionFunc(flag, complete(names)); err != nil {
+		panic(err) // the flag is defined a line above
+	}
 }
 
 // mapped applies a function to each element, to get its name, say.

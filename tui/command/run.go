@@ -84,7 +84,7 @@ func newRun(l *lab) *cobra.Command {
 			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
 			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
 		Args:              flags.foreign.or(exactlyOne("a scenario")),
-		ValidArgsFunction: complete(l.scenarioNames),
+		ValidArgsFunction: complete(l.Names),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.run(cmd.Context(), strings.Join(args, ""), flags)
 		},
@@ -107,7 +107,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		return err
 	}
 	if scenario, err = scenarios.Translate(scenario, flags.lang); err != nil {
-		return usage("", "--lang: %w", err)
+		return err
 	}
 	last, folder := again(argument, &flags.played), ""
 	if flags.run != "" {
@@ -225,18 +225,11 @@ func writeHistory(name string, result *scenarios.Result) error {
 	return result.WriteHistory(create, name, beside(name, ".transactions"))
 }
 
-// completeFlag completes a flag's value from names.
-func completeFlag(cmd *cobra.Command, flag string, names func() []string) {
-	if err := cmd.RegisterFlagCompletionFunc(flag, complete(names)); err != nil {
-		panic(err) // the flag is defined a line above
-	}
-}
-
 // languageFlag adds the flag that says in which language a scenario tells its story.
 func languageFlag(cmd *cobra.Command, lang *string) {
 	cmd.Flags().StringVar(lang, "lang", scenarios.English,
 		"the `language` of narration, titles, verdicts and keys: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
-	completeFlag(cmd, "lang", scenarios.Languages)
+	choices(cmd, "lang", "language", scenarios.Languages)
 }
 
 // translate translates a report's stories into a language.

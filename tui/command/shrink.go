@@ -9,27 +9,21 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
 
 // shrunkReport is the JSON form of `shrink --json`.
 type shrunkReport struct {
-	Schema           int    `json:"schema"`
-	Scenario         string `json:"scenario"`
-	Run              string `json:"run"`
-	Seed             uint64 `json:"seed"`
-	Mutant           string `json:"mutant,omitempty"`
-	Property         string `json:"property"`
-	Witness          string `json:"witness"`
-	Faults           int    `json:"faults"`
-	FaultsBefore     int    `json:"faults_before"`
-	Operations       int    `json:"operations"`
-	OperationsBefore int    `json:"operations_before"`
-	Minimal          bool   `json:"minimal"`
-	Tests            int    `json:"tests"` // runs that it took
-	Steps            uint64 `json:"steps"`
-	Trace            string `json:"trace"`
+	Schema   int    `json:"schema"`
+	Scenario string `json:"scenario"`
+	Run      string `json:"run"`
+	Seed     uint64 `json:"seed"`
+	Mutant   string `json:"mutant,omitempty"`
+	Property string `json:"property"`
+	Witness  string `json:"witness"`
+	*scenarios.Shrunk
+	Steps uint64 `json:"steps"`
+	Trace string `json:"trace"`
 }
 
 // newShrink makes `shrink`: the smallest plan of faults and operations that still violates
@@ -58,12 +52,11 @@ func (l *lab) shrink(ctx context.Context, name, out string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
+	defer file.Close()
 	if err := shrinkable(name, file); err != nil {
-		file.Close()
 		return err
 	}
 	failure, err := l.FailureOf(ctx, file)
-	file.Close()
 	if err != nil {
 		return inFile(name, err)
 	}
@@ -81,7 +74,8 @@ func (l *lab) shrink(ctx context.Context, name, out string, asJSON bool) error {
 	if err != nil {
 		return err
 	}
-	l.show(asJSON, newShrunkReport(shrunk, report, out), func() {
+	f := &shrunk.Failure
+	l.show(asJSON, shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Witness, shrunk, report.Steps, out}, func() {
 		fmt.Fprintln(l.out, shrunkInWords(shrunk))
 		for i := range report.Runs {
 			l.printRun(&report.Runs[i], withClients(&report.Runs[i]))
@@ -104,21 +98,6 @@ func shrinkable(name string, file io.ReadSeeker) error {
 		return usage(commandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
 	}
 	return nil
-}
-
-func newShrunkReport(s *scenarios.Shrunk, report *scenarios.Report, out string) *shrunkReport {
-	r := &shrunkReport{
-		Schema: 1, Scenario: s.Failure.Scenario, Run: s.Failure.Run, Seed: s.Failure.Seed, Mutant: s.Failure.Mutant,
-		Property: s.Failure.Property, Faults: s.Faults, FaultsBefore: s.FaultsBefore,
-		Operations: s.Operations, OperationsBefore: s.OperationsBefore, Minimal: s.Minimal, Tests: s.Tests,
-		Steps: report.Steps, Trace: out,
-	}
-	for _, v := range report.Verdicts {
-		if v.Property == r.Property && v.Verdict == verdict.Violated && r.Witness == "" {
-			r.Witness = v.Witness
-		}
-	}
-	return r
 }
 
 // beside returns a file's name with a word put before its extension.

@@ -12,7 +12,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim/trace"
 )
@@ -29,14 +28,10 @@ func (l *lab) scenario(argument string, sets ...string) (*language.Scenario, err
 // readScenario reads a file if the argument looks like a path, else a scenario that is shipped.
 func (l *lab) readScenario(argument string, sets []string) (*language.Scenario, error) {
 	if !isPath(argument) {
-		scenario, err := l.Shipped(argument, sets...)
-		if err == nil || slices.Contains(l.scenarioNames(), argument) {
-			return scenario, err
-		}
-		if _, stat := os.Stat(argument); stat == nil {
+		if _, err := os.Stat(argument); err == nil && !slices.Contains(l.Names(), argument) {
 			return nil, usage("to name the file, write ./"+argument, "no scenario %q", argument)
 		}
-		return nil, usage("", "no scenario %q; %s", argument, hint.For(argument, l.scenarioNames()))
+		return l.Shipped(argument, sets...)
 	}
 	file, err := openFile(argument)
 	if err != nil {
@@ -63,14 +58,6 @@ func runIndex(scenario *language.Scenario, name string) (int, error) {
 func isPath(argument string) bool {
 	return strings.ContainsAny(argument, `/\`) ||
 		slices.Contains([]string{".yaml", ".yml", ".json"}, filepath.Ext(argument))
-}
-
-func (l *lab) scenarioNames() []string {
-	entries, err := l.Library()
-	if err != nil {
-		return nil // the scenario asked for will say what is wrong
-	}
-	return mapped(entries, func(e scenarios.Entry) string { return e.Name })
 }
 
 // mutantNames are for completion.

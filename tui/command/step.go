@@ -62,7 +62,7 @@ func newStep(l *lab) *cobra.Command {
 			}
 			return exactlyOne("a scenario or a trace")(cmd, args)
 		}),
-		ValidArgsFunction: complete(l.scenarioNames),
+		ValidArgsFunction: complete(l.Names),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.step(cmd.Context(), strings.Join(args, ""), flags, cmd.Flags().Changed("seed"))
 		},
@@ -81,9 +81,6 @@ func newStep(l *lab) *cobra.Command {
 func (l *lab) step(ctx context.Context, argument string, flags stepFlags, seeded bool) error {
 	if _, err := strconv.ParseUint(flags.at, 10, 31); err != nil && flags.at != "" && flags.at != tui.AtViolation {
 		return usage("", "--at %q: expected a step number, or %s", flags.at, tui.AtViolation)
-	}
-	if err := scenarios.CheckLanguage(flags.lang); err != nil {
-		return usage("", "--lang: %w", err)
 	}
 	if argument == "" && flags.foreign.node == "" {
 		return l.stepCourse(ctx, flags)
@@ -284,7 +281,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags stepFlags, 
 		return commandLine(append(args, "--at", strconv.Itoa(step))...)
 	}
 	options.In, options.Out, options.At, options.Lang = l.in, os.Stdout, flags.at, flags.lang
-	if argument == "" && flags.foreign.node == "" || slices.Contains(l.scenarioNames(), argument) {
+	if argument == "" && flags.foreign.node == "" || slices.Contains(l.Names(), argument) {
 		course, err := l.Course(flags.lang)
 		if err != nil {
 			return err

@@ -12,7 +12,7 @@ import (
 
 // stepByName opens a scenario or, if none has that name, a model.
 func (l *lab) stepByName(argument string, flags stepFlags) (*stepped, error) {
-	if !slices.Contains(l.scenarioNames(), argument) && slices.Contains(l.checkedNames(), argument) {
+	if !slices.Contains(l.Names(), argument) && slices.Contains(l.checkedNames(), argument) {
 		set, err := parameters(flags.sets)
 		if err != nil {
 			return nil, err

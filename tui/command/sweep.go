@@ -60,7 +60,7 @@ func newSweep(l *lab) *cobra.Command {
 			}
 			return flags.foreign.or(atLeast(1, "a scenario"))(cmd, args)
 		},
-		ValidArgsFunction: complete(l.scenarioNames),
+		ValidArgsFunction: complete(l.Names),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return l.hunt(cmd.Context(), flags)
@@ -74,7 +74,7 @@ func newSweep(l *lab) *cobra.Command {
 	}
 	f := cmd.Flags()
 	f.StringVar(&flags.seeds, "seeds", "1..100", "the seeds, as `A..B`, both included, or one")
-	f.IntVar(&flags.jobs, "jobs", runtime.GOMAXPROCS(0), "how many seeds to run at a time")
+	countFlag(cmd, &flags.jobs, "jobs", runtime.GOMAXPROCS(0), 1, jobsMax, "how many seeds to run at a time")
 	f.StringVar(&flags.shard, "shard", "1/1", "do only part `i/n` of the seeds, i from 1")
 	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and keep their traces in a `folder`")
 	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "scripted, swarm or both")
@@ -86,7 +86,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.json, "json", false, "print one JSON object")
 	flags.foreign.add(cmd, string(language.FaultPartition))
 	completeFlag(cmd, "mutant", l.mutantNames)
-	completeFlag(cmd, "mode", scenarios.Modes)
+	choices(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
 	return cmd
 }
@@ -204,9 +204,6 @@ func (f *sweepFlags) parse() (*scenarios.Sweep, error) {
 	shard, err := parseShard(f.shard)
 	if err != nil {
 		return nil, err
-	}
-	if f.jobs < 1 || f.jobs > jobsMax {
-		return nil, usage("", "--jobs %d: expected a number from 1 to %d", f.jobs, jobsMax)
 	}
 	return &scenarios.Sweep{
 		From: from, To: to, Shard: shard, Jobs: f.jobs, Mode: scenarios.Mode(f.mode), Mutant: f.mutant, Refine: f.refine,

@@ -64,7 +64,7 @@ func newTorture(l *lab) *cobra.Command {
 			"  quorumlab torture zab-partition --dir /tmp/p --run three-nodes\n" +
 			"  quorumlab torture --dir /tmp/m --mutant zab-ack-before-durable --seed 3",
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: complete(l.scenarioNames),
+		ValidArgsFunction: complete(l.Names),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.torture(cmd.Context(), strings.Join(args, ""), flags)
 		},
