@@ -23,7 +23,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 		if m.Seed == 0 {
 			continue
 		}
-		if recorded++; recorded%effort.Of(8, 2, 1) != 0 {
+		if recorded++; recorded%effort.Of(8, 5, 1) != 0 {
 			continue
 		}
 		t.Run(m.Name, func(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/linear"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -29,7 +30,7 @@ func longTorture(t *testing.T) (*Lab, *language.Scenario) {
 // job of an operator, and one disk at a time is lost.
 func TestLongSwarmsMaintain(t *testing.T) {
 	lab, torture := longTorture(t)
-	for seed := range uint64(40) {
+	for seed := range uint64(effort.Of(2, 8, 40)) {
 		run := lab.Swarm(Lasting(torture.Runs[0], 10*time.Minute), seed)
 		jobs := map[string]int{}
 		var restarted, order []protocols.NodeID
@@ -76,7 +77,7 @@ func TestLongSwarmsMaintain(t *testing.T) {
 // the next ones from being served, so that each has something to lose.
 func TestLongSwarmsServe(t *testing.T) {
 	lab, torture := longTorture(t)
-	for seed := range uint64(10) {
+	for seed := range uint64(effort.Of(1, 3, 10)) {
 		run := lab.Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
 		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, Hashless: true})
 		if err != nil {

@@ -29,16 +29,14 @@ func (s *spoken) Observe(w *sim.World, step *sim.Step) {
 // scenario which names another is wrong.
 func TestNotesAreKnown(t *testing.T) {
 	lab := newLab(t)
-	for _, scenario := range library(t, lab) {
-		for i := range scenario.Runs {
-			running, err := lab.Begin(scenario, &scenario.Runs[i], scenarios.Options{Seed: 1, Hashless: true})
-			if err != nil {
-				t.Fatal(err)
-			}
-			running.Watch(&spoken{t, running.World().Setup().Protocol.Notes()})
-			if err := running.CarryOut(context.Background()); err != nil {
-				t.Error(err)
-			}
+	for scenario, run := range someRuns(t, lab) {
+		running, err := lab.Begin(scenario, run, scenarios.Options{Seed: 1, Hashless: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		running.Watch(&spoken{t, running.World().Setup().Protocol.Notes()})
+		if err := running.CarryOut(context.Background()); err != nil {
+			t.Error(err)
 		}
 	}
 }

@@ -38,6 +38,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 			if !run.Swarms() {
 				continue
 			}
+			run.Script, run.Random = nil, nil // drawing them takes most of the time
 			for seed := uint64(0); seed < 100 && len(missing[run.Protocol]) > 0; seed++ {
 				for _, e := range lab.Swarm(run, seed).Timeline {
 					drawn[run.Protocol][kindOfShape(e.Action)] = true

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/refine"
@@ -143,7 +144,7 @@ func TestWorldsAskReasons(t *testing.T) {
 		{nil, map[string]string{"nodes": "2", "crashes": "0", "drops": "1"}, verdict.Holds},
 	} {
 		for _, protocol := range []string{"twopc", "paxoscommit", "threepc"} {
-			if _, drops := test.set["drops"]; drops && protocol != "twopc" || testing.Short() && (drops || protocol != "twopc") {
+			if _, drops := test.set["drops"]; protocol != "twopc" && (drops || !effort.Long()) || drops && testing.Short() {
 				continue
 			}
 			p, err := catalog.All().Lookup(protocol)

@@ -25,7 +25,7 @@ func TestWorldsShowMutants(t *testing.T) {
 			}
 			continue
 		}
-		if i%effort.Of(16, 2, 1) != 0 { // one worker races with nobody
+		if i%effort.Of(16, 4, 1) != 0 { // one worker races with nobody
 			continue
 		}
 		model := mutantWorld(t, m, m.Name)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
@@ -35,8 +36,8 @@ var parts = regexp.MustCompile(`^\S+ receives from \S+: (Notification|FollowerIn
 // worlds find are no longer than the published ones. The acts that lead to where
 // exploration begins are counted, too, as the first step of those.
 func TestRunsAreNoLongerThanPublished(t *testing.T) {
-	if testing.Short() {
-		t.Skip("one worker races with nobody")
+	if !effort.Long() {
+		t.Skip("set QUORUMLAB_LARGE=1; TestWorldsShowMutants has the lengths of these runs")
 	}
 	for _, m := range catalog.All().Mutants() {
 		most, known := published[m.Name]

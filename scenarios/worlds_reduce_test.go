@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
@@ -83,7 +84,10 @@ var reducedWorlds = []struct {
 // TestWorldsPartialOrder holds worlds with partial-order reduction against
 // those without.
 func TestWorldsPartialOrder(t *testing.T) {
-	for _, test := range reducedWorlds {
+	for i, test := range reducedWorlds {
+		if i%effort.Of(3, 2, 1) != 0 {
+			continue
+		}
 		model := worldOf(t, test.protocol, "", test.set)
 		nodes := int(test.set["nodes"][0] - '0')
 		whole, parts := visit(t, model, nodes, false, false)
@@ -141,7 +145,7 @@ func TestDiamonds(t *testing.T) {
 		actors := model.Expander().(explore.Attributed).Actors()
 		stepper := explore.NewStepper(model)
 		diamonds := 0
-		for walk := range 20 {
+		for walk := range effort.Of(5, 5, 20) {
 			random := sim.Stream(uint64(walk), "diamonds", 0)
 			state := stepper.Initial()[0]
 			for range 60 {

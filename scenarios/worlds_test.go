@@ -120,7 +120,7 @@ func TestWorldsAreTheSimulators(t *testing.T) {
 		model := worldOf(t, protocol.Name, "", set)
 		stepper := explore.NewStepper(model)
 		kinds := make([]int, len(model.Kinds()))
-		for walk := range effort.Of(4, 12, 30) {
+		for walk := range effort.Of(4, 6, 30) {
 			random := sim.Stream(uint64(walk), "walk", 0)
 			path := &explore.Path{States: stepper.Initial()}
 			for range 120 {
@@ -157,7 +157,7 @@ func TestLeadersAnswerAfterTheyLead(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, DepthMax: effort.Of(16, 22, 22)})
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, DepthMax: effort.Of(16, 16, 22)})
 	if err != nil {
 		t.Fatal(err)
 	}

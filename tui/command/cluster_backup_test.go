@@ -73,6 +73,7 @@ func (c *town) restored(file string, arguments ...string) (a, b int) {
 // most nodes are gone, what one of them has is enough for a new cluster, even when that one was
 // killed as well and nobody tells it any more what was committed.
 func TestClusterBackup(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
@@ -117,6 +118,7 @@ func TestClusterBackup(t *testing.T) {
 // TestClusterCompare: if the disk of a node says something else than those of the others, though it is
 // whole, that is found, and mended as the hint says.
 func TestClusterCompare(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--protocol", "zab")
 	c.put("k", "right")
 	c.must("cluster", "compare")
@@ -188,6 +190,7 @@ func falsify(t *testing.T, data string) {
 // TestClusterOfDamagedDisks: a record that no disk has whole any more stops the cluster, which says
 // so; and an operator gets all the others out of it.
 func TestClusterOfDamagedDisks(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("paxos", "zab") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)

@@ -9,6 +9,7 @@ import (
 
 // The protocols that the other tests leave out are served, too, and keep their data over a restart.
 func TestEveryProtocolIsServed(t *testing.T) {
+	t.Parallel()
 	names := []string{"twopc", "quorumstore", "primarybackup", "threepc", "paxoscommit", "zookeeper-paxos", "zookeeper-primarybackup"}
 	for _, name := range names[:effort.Of(1, 1, len(names))] {
 		t.Run(name, func(t *testing.T) {

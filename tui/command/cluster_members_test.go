@@ -17,6 +17,7 @@ import (
 // TestMembersChangeOnce: the answer to a change of the members is lost, and somebody makes another
 // change before the first operator asks again. He learns that his was made, and the later one stays.
 func TestMembersChangeOnce(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zookeeper", "zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)

@@ -21,16 +21,18 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// town is a real cluster, told what to do through the program's verbs.
+// town is a real cluster, told what to do through the program's verbs. Its tests mostly wait,
+// so they run in parallel, except those that measure how long something takes.
 type town struct {
 	t   *testing.T
 	dir string
+	// cache is where the program remembers its last cluster.
+	cache string
 }
 
 func newTown(t *testing.T, arguments ...string) *town {
 	t.Helper()
-	c := &town{t: t, dir: t.TempDir()}
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
+	c := &town{t: t, dir: t.TempDir(), cache: t.TempDir()}
 	t.Cleanup(func() { c.run("cluster", "down", "--dir", c.dir) })
 	c.must(append([]string{"cluster", "up", "--dir", c.dir}, arguments...)...)
 	return c
@@ -40,6 +42,7 @@ func newTown(t *testing.T, arguments ...string) *town {
 func (c *town) run(arguments ...string) (code int, out, said string) {
 	c.t.Helper()
 	command := exec.Command(programName, arguments...)
+	command.Env = append(os.Environ(), "XDG_CACHE_HOME="+c.cache)
 	var stdout, stderr bytes.Buffer
 	command.Stdout, command.Stderr = &stdout, &stderr
 	if err := command.Run(); err != nil {
@@ -88,6 +91,7 @@ func (c *town) leader() nodeStatus {
 // TestClusterLosesNothing goes through what `cluster up` proposes to try: the leader
 // is killed, parted, restarted, and all together; what was written stays.
 func TestClusterLosesNothing(t *testing.T) {
+	t.Parallel()
 	for name, arguments := range map[string][]string{"zookeeper": nil, "tls": {"--tls"}} {
 		t.Run(name, func(t *testing.T) {
 			c := newTown(t, arguments...)
@@ -133,6 +137,7 @@ func TestClusterLosesNothing(t *testing.T) {
 }
 
 func TestClusterUpIsIdempotent(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	if code, _, said := c.run("cluster", "up", "--dir", t.TempDir(), "--tick", "0s"); code != exitUsage || !strings.Contains(said, "use 1ms to 1m") {
 		t.Errorf("no time between two ticks: code %d, %s", code, said)
@@ -176,6 +181,7 @@ func TestClusterUpIsIdempotent(t *testing.T) {
 
 // What makes no sense is told, with a hint, and changes nothing.
 func TestOrdersThatMakeNoSense(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	for _, test := range []struct{ order, want, hint string }{
 		{"cluster partition 1|9", "no node 9", "there are 1 to 1"},
@@ -212,6 +218,7 @@ func TestOrdersThatMakeNoSense(t *testing.T) {
 
 // A hangup, which asks daemons to read their files again, does not end a node.
 func TestANodePassesOverAHangup(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	pid := c.status().Nodes[0].PID
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
@@ -230,6 +237,7 @@ func TestANodePassesOverAHangup(t *testing.T) {
 
 // Without a proxy between the nodes nothing can be cut, and whoever tries is told.
 func TestDirectCluster(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--direct")
 	c.must("kv", "put", "a", "1")
 	for _, order := range [][]string{{"partition", "1"}, {"cut", "1-2"}, {"heal"}} {
@@ -245,6 +253,7 @@ func TestDirectCluster(t *testing.T) {
 
 // The nodes do not outlive their supervisor, however it ends.
 func TestNodesEndWithTheirSupervisor(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	node := c.status().Nodes[0].PID
 	supervisor := parentOf(t, node)
@@ -276,6 +285,7 @@ func parentOf(t *testing.T, pid int) int {
 
 // A node whose disk belongs to somebody else says so and ends.
 func TestServeRefusesTheDiskOfAnother(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	c.must("cluster", "down")
 	config := filepath.Join(c.dir, "n1", "node.yaml")
@@ -295,6 +305,7 @@ func TestServeRefusesTheDiskOfAnother(t *testing.T) {
 // TestServeAlone: the last member of a cluster goes on without the others, and without a place where
 // they would reach it.
 func TestServeAlone(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "2", "--protocol", "zookeeper")
 	c.must("cluster", "members", "1")
 	c.must("cluster", "down")
@@ -345,6 +356,7 @@ func (c *town) withoutNode1(want string) {
 // A node whose data were replaced, by nothing or by an older copy, votes again only when the
 // others have agreed to it, and nothing that was acknowledged is lost.
 func TestServeWithOtherData(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
@@ -379,6 +391,7 @@ func TestServeWithOtherData(t *testing.T) {
 
 // TestClusterMembers: who is no longer a member is not missed, and who becomes one counts.
 func TestClusterMembers(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol, "--nodes", "4")
@@ -440,6 +453,7 @@ func TestServeWarns(t *testing.T) {
 
 // TestBenchKV: the cluster bears a load that is measured, and answers again after it.
 func TestBenchKV(t *testing.T) {
+	t.Parallel()
 	c := newTown(t)
 	for _, arguments := range [][]string{{"--ahead", "4", "--reads", "50"}, {"--rate", "100"}, {"--requests", "50", "--servers", c.status().Nodes[1].Clients}} {
 		out := c.must(append([]string{"bench", "kv", "--json", "--clients", "4", "--keys", "10", "--warmup", "0s", "--duration", "1s"}, arguments...)...)

@@ -86,6 +86,7 @@ func (k *keeper) create(path string, flags tree.Flags) string {
 // TestClusterBackupOfTree: a cluster that is restored while its old one had gone on is the same to
 // clients, who can go on with it; all its copies are equal.
 func TestClusterBackupOfTree(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--protocol", "zookeeper")
 	ann := c.keeper(0)
 	ann.create("/queue", tree.Persistent)
@@ -149,6 +150,7 @@ func TestClusterBackupOfTree(t *testing.T) {
 
 // TestClusterImport: what a server of ZooKeeper held is in a new cluster, by way of a backup.
 func TestClusterImport(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--protocol", "zookeeper", "--nodes", "1")
 	file := filepath.Join(t.TempDir(), "old")
 	code, _, said := c.run("cluster", "import", "../../protocols/zookeeper/datadir/testdata/3.9.5", file)

@@ -15,6 +15,7 @@ import (
 // TestKVWithoutZnodes: keys of a cluster that has no znodes are read and written like others, but
 // for their versions.
 func TestKVWithoutZnodes(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1", "--protocol", "paxos")
 	for _, test := range []struct {
 		arguments string
@@ -68,6 +69,7 @@ func TestNotZooKeeper(t *testing.T) {
 
 // TestCurl: at the port of ZooKeeper's clients HTTP is spoken, too, with their rights.
 func TestCurl(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	server := c.status().Nodes[0].Clients
 	conn, _, err := zk.Connect([]string{server}, 10*time.Second, zk.WithLogger(mute{}))

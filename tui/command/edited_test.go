@@ -15,6 +15,7 @@ import (
 // TestEditedTerms: a node whose quorums were edited takes no part, neither with its own folder nor
 // with an empty one, and says why. Its timeouts may be edited, and its members are ignored.
 func TestEditedTerms(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--protocol", "paxos")
 	c.put("k", "1")
 	c.must("cluster", "stop", "2")

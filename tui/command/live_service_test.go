@@ -14,6 +14,7 @@ import (
 // TestServiceReplays: what ZooKeeper's clients did at a real cluster is told in words, and what
 // they saw is judged, though one of the servers was killed.
 func TestServiceReplays(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--trace")
 	k := c.keeper(0)
 	k.create("/jobs", tree.Persistent)

@@ -16,6 +16,7 @@ import (
 // one that missed what was written since. The two are most of three, and must not go on: the
 // third has the writes.
 func TestOlderDisk(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
@@ -53,6 +54,7 @@ func TestOlderDisk(t *testing.T) {
 // TestCopyOfARunningDisk: a node comes back with the disk as it was while it ran, as a virtual
 // machine does that is set back.
 func TestCopyOfARunningDisk(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("paxos", "zab") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
@@ -85,6 +87,7 @@ func TestCopyOfARunningDisk(t *testing.T) {
 // two go on. When the third comes back, which knows better, it must not be passed over: one
 // history gives way to the other, and what is given up is kept aside.
 func TestOlderDiskIsNoticedLate(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("paxos", "zookeeper") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
@@ -123,6 +126,7 @@ func TestOlderDiskIsNoticedLate(t *testing.T) {
 // TestDamagedMajority: where two of three nodes refuse their damaged disks the third runs on, so that
 // what it knows can be read.
 func TestDamagedMajority(t *testing.T) {
+	t.Parallel()
 	c := newTown(t)
 	c.must("kv", "put", "a", "1")
 	c.must("cluster", "down")

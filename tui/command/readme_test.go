@@ -82,6 +82,7 @@ func transcript(t *testing.T) string {
 // -update it keeps the result. The pictures must have the same words; hashes and curves may
 // drift between updates, for they change with every detail of a protocol.
 func TestReadmePictures(t *testing.T) {
+	t.Parallel()
 	pictures := regexp.MustCompile(`<img src="(\S+)" .* title="quorumlab (.*)">`).FindAllStringSubmatch(readme(t), -1)
 	if len(pictures) != 2 {
 		t.Fatalf("the README has %d pictures, want the stepper and a report", len(pictures))

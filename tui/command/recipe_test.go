@@ -25,6 +25,7 @@ type worker struct {
 func startWorker(t *testing.T, c *town, arguments ...string) *worker {
 	t.Helper()
 	w := &worker{t: t, Cmd: exec.Command(programName, append([]string{"recipe", arguments[0], "--dir", c.dir}, arguments[1:]...)...)}
+	w.Env = append(os.Environ(), "XDG_CACHE_HOME="+c.cache)
 	in, err := w.StdinPipe()
 	out, made, piping := os.Pipe()
 	w.in, w.Stdout, w.Stderr, w.lines = in, made, made, bufio.NewScanner(out)
@@ -70,6 +71,7 @@ func (w *worker) ends(code int) {
 // TestHolderStandsStill: of two processes that want a lock, the one that has it is stopped for longer than
 // its session lasts. The other goes on, and what they write to refuses the first one's token.
 func TestHolderStandsStill(t *testing.T) {
+	t.Parallel()
 	c := newTown(t)
 	account := filepath.Join(t.TempDir(), "account")
 	first := startWorker(t, c, "lock", "--name", "jobs", "--session", "1s", "--", "sh", "-c",
@@ -95,6 +97,7 @@ func TestHolderStandsStill(t *testing.T) {
 
 // TestHangupEndsTheCommand: who has a lock lets go of it when the terminal is closed, and its command ends.
 func TestHangupEndsTheCommand(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	holder := startWorker(t, c, "lock", "--name", "jobs", "--", "sh", "-c", `trap "exit 9" TERM; echo has it; while :; do sleep 0.05; done`)
 	holder.says("has it")
@@ -108,6 +111,7 @@ func TestHangupEndsTheCommand(t *testing.T) {
 // TestElectedAgain: a process whose leadership is taken away ends its command, and begins anew when it is
 // elected again. Another client's lock (that of github.com/go-zookeeper/zk) keeps it out meanwhile.
 func TestElectedAgain(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	w := startWorker(t, c, "elect", "--name", "shop/boss", "--", "sh", "-c", `echo leads with $QUORUMLAB_TOKEN; read x`)
 	before := w.says("leads with")
@@ -140,6 +144,7 @@ func TestElectedAgain(t *testing.T) {
 
 // TestWatchMissesNotTheLatest: values that are written while the command runs are not all seen, but the last is.
 func TestWatchMissesNotTheLatest(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	w := startWorker(t, c, "watch", "setting", "--", "sh", "-c", `read value; echo got $value; test $value != 3 || exit 5; quorumlab kv put setting 2; quorumlab kv put setting 3`)
 	w.says("waiting for one")
@@ -152,6 +157,7 @@ func TestWatchMissesNotTheLatest(t *testing.T) {
 // TestJobGoesOnElsewhere: the process that does a job is killed in the middle of it, and another one does it
 // again. That fails: an alarm, the history and an operator who has it done once more follow.
 func TestJobGoesOnElsewhere(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--nodes", "1")
 	c.must("recipe", "lock", "--name", "backup", "--", "true") // leaves an empty node of the same name
 	schedule := func(command string) *worker {

@@ -97,6 +97,7 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 // TestReplayOfAGrownCluster: what the nodes recorded is executed again and judged, also if one
 // joined and a founder left.
 func TestReplayOfAGrownCluster(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol, "--trace")

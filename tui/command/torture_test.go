@@ -15,6 +15,7 @@ import (
 // TestTorture plays a scenario on real processes, with what can strike there. What comes of
 // it differs from time to time, but it must hold.
 func TestTorture(t *testing.T) {
+	t.Parallel()
 	for _, protocol := range tried("zookeeper", "zab") {
 		t.Run(protocol, func(t *testing.T) { testTorture(t, protocol) })
 	}
@@ -67,6 +68,7 @@ func TestTortureWithoutSwarm(t *testing.T) {
 
 // TestTracedClusterReplays: cluster up --trace, a kill between, and replay.
 func TestTracedClusterReplays(t *testing.T) {
+	t.Parallel()
 	c := newTown(t, "--trace", "--protocol", "paxos")
 	c.put("a", "1")
 	leader := c.leader().ID

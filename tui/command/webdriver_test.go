@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"flag"
 	"fmt"
 	"io"
 	"net/http"
@@ -21,9 +22,13 @@ type browser struct {
 	session string // the URL of the session
 }
 
-// newBrowser starts one; the test is skipped where none is installed.
+// newBrowser starts one; the test is skipped where none is installed. Browsers are slow, so
+// the usual run leaves them to `.ci/run browser`, or to a -run that names them.
 func newBrowser(t *testing.T) *browser {
 	t.Helper()
+	if flag.Lookup("test.run").Value.String() == "" {
+		t.Skip("it takes a while: go test -run InABrowser ./tui/command")
+	}
 	driver, err := exec.LookPath("chromedriver")
 	if err != nil {
 		t.Skip("chromedriver is not installed (Debian: chromium chromium-driver): the pages are not looked at in a browser")
