@@ -122,7 +122,8 @@ func TestCycleIsAnError(t *testing.T) {
 		t.Fatal(err)
 	}
 	cycle := []any{nil}
-	cycle[0] = cycle
+	other := []any{nil}
+	cycle[0], other[0] = cycle, other
 	if _, err := codec.AppendCanonical(nil, cycle); err == nil {
 		t.Error("AppendCanonical took a cycle")
 	}
@@ -130,7 +131,7 @@ func TestCycleIsAnError(t *testing.T) {
 	for name, call := range map[string]func(){
 		"Clone":      func() { codec.Clone(cycle) },
 		"AppendJSON": func() { codec.AppendJSON(nil, cycle) },
-		"Diff":       func() { state.Diff(cycle, cycle) },
+		"Diff":       func() { state.Diff(cycle, other) },
 	} {
 		if got := panicOf(call); got != want {
 			t.Errorf("%s panics with %q, want %q", name, got, want)

@@ -6,6 +6,8 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
+	"unsafe"
 )
 
 // Kind tells what happened to the place that a Change names.
@@ -39,172 +41,92 @@ type Change struct {
 // registered. It panics on what is not plain data.
 func Diff(before, after any) []Change {
 	var d differ
-	d.walk(reflect.ValueOf(&before).Elem(), reflect.ValueOf(&after).Elem())
+	d.walk(reflect.ValueOf(&before).Elem(), reflect.ValueOf(&after).Elem(), 0)
+	for i := range d.changes {
+		d.changes[i].Path = strings.TrimPrefix(d.changes[i].Path, ".")
+	}
 	return d.changes
 }
 
 type differ struct {
 	changes []Change
-	depth   int
-	// path leads to where the walk is. It is formatted only where something differs: most
-	// places are equal.
-	path []place
 	// encoder has the shapes that show leaves.
 	encoder Encoder
-	// uncomparable are types that Go's == cannot compare, though they look like it.
-	uncomparable map[reflect.Type]bool
 }
 
-// place is one step of a path: a struct field, or an element of a list or a map.
-type place struct {
-	of    reflect.Type // the struct; nil: it is none
-	index int          // of the field, or of the element
-	key   reflect.Value
-}
-
-// words tells a path.
-func (d *differ) words() string {
-	var text []byte
-	for _, p := range d.path {
-		switch {
-		case p.of != nil:
-			if len(text) > 0 {
-				text = append(text, '.')
-			}
-			text = append(text, p.of.Field(p.index).Name...)
-		case p.key.IsValid():
-			text = append(append(append(text, '['), d.keyText(p.key)...), ']')
-		default:
-			text = append(strconv.AppendInt(append(text, '['), int64(p.index), 10), ']')
-		}
-	}
-	return string(text)
-}
-
-// walk compares two values of one type.
-func (d *differ) walk(before, after reflect.Value) {
-	switch before.Kind() {
-	case reflect.Slice, reflect.Map, reflect.Interface:
-		d.depth = deeper(d.depth)
-		defer func() { d.depth-- }()
-	}
-	switch before.Kind() {
-	case reflect.Struct:
-		if before.Type() == handleType {
-			return
-		}
-		d.path = append(d.path, place{of: before.Type()})
+// walk compares two values of one type; one that is not there is the zero Value.
+func (d *differ) walk(before, after reflect.Value, depth int) {
+	switch kind := before.Kind(); {
+	case !after.IsValid():
+		d.note(Removed, before, after)
+	case !before.IsValid():
+		d.note(Added, before, after)
+	case before.Type() == handleType:
+	case kind == reflect.Struct:
 		for i := range before.NumField() {
-			d.path[len(d.path)-1].index = i
-			d.walk(before.Field(i), after.Field(i))
+			d.within(before.Field(i), after.Field(i), depth, func() string { return "." + before.Type().Field(i).Name })
 		}
-		d.path = d.path[:len(d.path)-1]
-	case reflect.Slice:
-		if before.Type().Elem() == byteType {
-			if !bytes.Equal(before.Bytes(), after.Bytes()) {
-				d.note(Changed, before, after)
-			}
-			return
-		}
-		d.list(before, after)
-	case reflect.Array:
-		d.list(before, after)
-	case reflect.Map:
-		d.mapping(before, after)
-	case reflect.Interface, reflect.Pointer:
-		d.indirect(before, after)
-	default:
-		if !before.Equal(after) {
+	case kind == reflect.Slice && before.Type().Elem() == bytesType.Elem():
+		if !bytes.Equal(before.Bytes(), after.Bytes()) {
 			d.note(Changed, before, after)
 		}
+	case kind == reflect.Slice, kind == reflect.Array:
+		for i := range max(before.Len(), after.Len()) {
+			d.within(element(before, i), element(after, i), deeper(depth), func() string { return "[" + strconv.Itoa(i) + "]" })
+		}
+	case kind == reflect.Map:
+		keys := append(before.MapKeys(), after.MapKeys()...)
+		slices.SortFunc(keys, compareKeys)
+		for _, key := range slices.CompactFunc(keys, reflect.Value.Equal) {
+			d.within(before.MapIndex(key), after.MapIndex(key), deeper(depth), func() string {
+				return "[" + string(d.shape(key.Type()).appendKeyText(nil, key, false)) + "]"
+			})
+		}
+	case kind == reflect.Interface, kind == reflect.Pointer:
+		d.indirect(before, after, depth)
+	case !before.Equal(after):
+		d.note(Changed, before, after)
 	}
 }
 
-// list compares slices or arrays index by index.
-func (d *differ) list(before, after reflect.Value) {
-	shared := min(before.Len(), after.Len())
-	d.path = append(d.path, place{})
-	for i := range max(before.Len(), after.Len()) {
-		d.path[len(d.path)-1].index = i
-		switch {
-		case i < shared:
-			d.walk(before.Index(i), after.Index(i))
-		case i < before.Len():
-			d.note(Removed, before.Index(i), reflect.Value{})
-		default:
-			d.note(Added, reflect.Value{}, after.Index(i))
+// within compares a part of two values. Its place is put into words only if something
+// differs there: most places are equal.
+func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
+	known := len(d.changes)
+	if d.walk(before, after, depth); len(d.changes) > known {
+		words := place()
+		for i := known; i < len(d.changes); i++ {
+			d.changes[i].Path = words + d.changes[i].Path
 		}
 	}
-	d.path = d.path[:len(d.path)-1]
 }
 
-// mapping compares maps key by key.
-func (d *differ) mapping(before, after reflect.Value) {
-	type ordered struct {
-		key   reflect.Value
-		order []byte
+// element returns one of a list, or the zero Value beyond its end.
+func element(list reflect.Value, i int) reflect.Value {
+	if i < list.Len() {
+		return list.Index(i)
 	}
-	var keys []ordered
-	for _, m := range []reflect.Value{before, after} {
-		for _, key := range m.MapKeys() {
-			keys = append(keys, ordered{key, appendOrder(nil, key)})
-		}
-	}
-	slices.SortFunc(keys, func(a, b ordered) int { return bytes.Compare(a.order, b.order) })
-	keys = slices.CompactFunc(keys, func(a, b ordered) bool { return bytes.Equal(a.order, b.order) })
-	for _, k := range keys {
-		was, is := before.MapIndex(k.key), after.MapIndex(k.key)
-		d.path = append(d.path, place{key: k.key})
-		switch {
-		case !is.IsValid():
-			d.note(Removed, was, is)
-		case !was.IsValid():
-			d.note(Added, was, is)
-		default:
-			d.walk(was, is)
-		}
-		d.path = d.path[:len(d.path)-1]
-	}
+	return reflect.Value{}
 }
 
 // indirect compares what interfaces or pointers hold.
-func (d *differ) indirect(before, after reflect.Value) {
-	switch {
-	case before.IsNil() && after.IsNil():
+func (d *differ) indirect(before, after reflect.Value, depth int) {
+	switch was, is := before.Interface(), after.Interface(); {
+	case *(*box)(unsafe.Pointer(&was)) == *(*box)(unsafe.Pointer(&is)): // clones share what cannot change
 	case after.IsNil():
 		d.note(Removed, before, reflect.Value{})
 	case before.IsNil():
 		d.note(Added, reflect.Value{}, after)
 	case before.Elem().Type() != after.Elem().Type():
 		d.note(Changed, before, after)
-	case d.same(before, after):
 	default:
-		d.walk(before.Elem(), after.Elem())
+		d.walk(before.Elem(), after.Elem(), deeper(depth))
 	}
-}
-
-// same is a quick check that two interfaces hold the same value. If it fails they may still
-// be equal: values with slices cannot be compared this way.
-func (d *differ) same(before, after reflect.Value) (same bool) {
-	t := before.Elem().Type()
-	if before.Kind() != reflect.Interface || !t.Comparable() || d.uncomparable[t] {
-		return false
-	}
-	defer func() {
-		if recover() != nil { // an interface in it holds a slice, or a map
-			if d.uncomparable == nil {
-				d.uncomparable = map[reflect.Type]bool{}
-			}
-			d.uncomparable[t] = true
-			same = false
-		}
-	}()
-	return before.Interface() == after.Interface()
 }
 
 // note adds a change; the value that is not there is the zero Value.
 func (d *differ) note(kind Kind, before, after reflect.Value) {
-	change := Change{Path: d.words(), Kind: kind, Before: d.text(before), After: d.text(after)}
+	change := Change{Kind: kind, Before: d.text(before), After: d.text(after)}
 	if kind == Changed && change.Before == change.After {
 		change.Before, change.After = d.exactText(before), d.exactText(after)
 	}
@@ -236,20 +158,12 @@ func (d *differ) exactText(v reflect.Value) string {
 	return d.text(v)
 }
 
-func (d *differ) keyText(key reflect.Value) string {
-	return string(appendKeyText(nil, d.shape(key.Type()), key, false))
-}
-
 // shape returns the shape of a type, from a codec that takes every type of
 // plain data.
-func (d *differ) shape(t reflect.Type) shape {
+func (d *differ) shape(t reflect.Type) *shape {
 	codec := d.encoder.open()
 	if t.Kind() == reflect.Pointer {
-		return codec.of(t).shape
+		return codec.of(t)
 	}
-	s, err := codec.shape(t, t.String())
-	if err != nil {
-		panic(&fault{err})
-	}
-	return s
+	return codec.shape(t, t.String())
 }

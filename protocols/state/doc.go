@@ -59,6 +59,6 @@
 // Copying and encoding take most of the model checker's time. They walk over memory by
 // the sizes and offsets that reflection gives for each type, and assume of Go's own
 // layout only which words make up an interface and a slice. memory.go holds that
-// assumption, and a test fails if a new Go version breaks it. Decoding and views use only
-// reflection.
+// assumption, and a test fails if a new Go version breaks it. Decoding and views read and
+// write values by reflection.
 package state

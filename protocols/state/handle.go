@@ -1,10 +1,6 @@
 package state
 
-import (
-	"fmt"
-	"reflect"
-	"unsafe"
-)
+import "reflect"
 
 // Handle is a field of plain data that refers to something outside it, such as a running
 // program. It is no part of the state: clones share what it refers to, and it is neither
@@ -19,23 +15,3 @@ func HandleOf(to any) Handle { return Handle{to} }
 func (h Handle) Value() any { return h.to }
 
 var handleType = reflect.TypeFor[Handle]()
-
-// handleShape is a Handle, which is always null.
-type handleShape struct{ scalar }
-
-func (*handleShape) empty(reflect.Value) bool { return true }
-
-func (*handleShape) appendCBOR(dst []byte, _ unsafe.Pointer, _ int) []byte {
-	return append(dst, cborNull)
-}
-
-func (*handleShape) decodeCBOR(d *decoder, _ reflect.Value, _ int) error {
-	if !d.null() {
-		return fmt.Errorf("want null for %s", handleType)
-	}
-	return nil
-}
-
-func (*handleShape) appendJSON(dst []byte, _ reflect.Value, _ int) []byte {
-	return append(dst, "null"...)
-}
