@@ -61,7 +61,7 @@ func TestFixtures(t *testing.T) {
 }
 
 // check writes a module to a fresh folder and returns what breaches the law of
-// the house, a finding a line.
+// the house, a finding a line, or the error.
 func check(t *testing.T, files map[string]string) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -76,7 +76,7 @@ func check(t *testing.T, files map[string]string) string {
 	}
 	findings, err := architecture.Check(dir)
 	if err != nil {
-		t.Fatal(err)
+		return strings.ReplaceAll(err.Error(), dir, "") + "\n"
 	}
 	var text strings.Builder
 	for _, finding := range findings {

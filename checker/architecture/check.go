@@ -36,8 +36,6 @@ const (
 	Documentation Rule = "documentation"
 	// Style: no init, no dot import, no sleep in a test.
 	Style Rule = "style"
-	// Compiles: nothing else can be checked if a package does not compile.
-	Compiles Rule = "compiles"
 )
 
 // String formats the finding as one line: position, rule, problem, remedy.
@@ -51,7 +49,7 @@ func (f Finding) String() string {
 
 // Check checks the module rooted at dir against the rules and returns the violations,
 // sorted by position. It needs the go command for the types of pure packages. An error
-// means that the module could not be read; violations are not errors.
+// means that the module could not be read, or does not compile; violations are not errors.
 func Check(dir string) ([]Finding, error) {
 	root, err := filepath.EvalSymlinks(dir)
 	if err == nil {
@@ -71,7 +69,12 @@ func Check(dir string) ([]Finding, error) {
 	if err := m.checkPurity(); err != nil {
 		return nil, err
 	}
-	m.checkPackages()
+	for folder, documented := range m.documented {
+		if !documented {
+			m.found(folder, 0, Documentation, "no comment documents this package",
+				"write its doc.go: purpose, invariants, what it may not import")
+		}
+	}
 	slices.SortFunc(m.findings, func(a, b Finding) int {
 		return cmp.Or(
 			cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line),

@@ -15,7 +15,7 @@
 //
 // Invariants:
 //   - The import tables fail closed: a package, an import or a module that is not listed
-//     is a breach, and so is a pure package that does not compile, because it cannot be
+//     is a breach. A pure package that does not compile is an error, because it cannot be
 //     checked.
 //   - Findings are sorted by place, hence equal from run to run.
 //   - Packages called testdata, and those whose name begins with a dot or an underscore,

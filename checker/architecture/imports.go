@@ -5,16 +5,6 @@ import (
 	"strings"
 )
 
-// checkImports reports every import of a file that its package's row does not list. It
-// reads the text of the import declarations, so files for other systems count as well.
-func (m *module) checkImports(row Row, f file) {
-	for _, spec := range f.syntax.Imports {
-		if text, instead := checkImport(m, row, imported(spec)); text != "" {
-			m.found(f.name, m.line(spec.Pos()), Imports, text, instead)
-		}
-	}
-}
-
 // checkImport says what is wrong with one import and what to do about it; both
 // are "" if nothing is.
 func checkImport(m *module, row Row, path string) (text, instead string) {

@@ -1,10 +1,12 @@
 package architecture
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/ast"
-	"go/scanner"
+	"go/parser"
+	"go/types"
 	"io/fs"
 	"os"
 	"path"
@@ -56,108 +58,84 @@ func ignoredInRoot(root string) ([]string, error) {
 	return patterns, err
 }
 
-// checkPackages reports packages that are missing from the table or do not state their
-// purpose, and problems in individual files, tests included.
-func (m *module) checkPackages() {
-	for _, p := range m.packages {
-		row, listed := m.rowOf(p.name)
-		if !listed {
-			m.found(p.name, 0, Imports, "the table has no row for this package",
-				"put the code where the table has it, or give the package a row and say why")
+// checkFile reports what is wrong with a file, test or not, and with its folder.
+func (m *module) checkFile(full string) error {
+	text, err := os.ReadFile(full)
+	if err != nil {
+		return err
+	}
+	name := m.relative(full)
+	syntax, err := parser.ParseFile(m.fset, name, text, parser.ParseComments)
+	if err != nil {
+		return err
+	}
+	folder, test := path.Dir(name), strings.HasSuffix(name, "_test.go")
+	row, listed := m.rowOf(folder)
+	if !listed {
+		m.found(folder, 0, Imports, "the table has no row for this package",
+			"put the code where the table has it, or give the package a row and say why")
+	}
+	if !test {
+		m.documented[folder] = m.documented[folder] || syntax.Doc != nil
+	}
+	m.checkLength(name, string(text))
+	for _, spec := range syntax.Imports {
+		if spec.Name != nil && spec.Name.Name == "." {
+			m.found(name, m.line(spec.Pos()), Style, "dot import of "+imported(spec), "name the package where it is used")
 		}
-		documented, tests := false, true
-		for _, f := range p.files {
-			m.checkFile(f)
-			if f.test {
-				continue
-			}
-			tests = false
-			documented = documented || f.syntax != nil && f.syntax.Doc != nil
-			if listed && f.syntax != nil {
-				m.checkImports(row, f)
-			}
+		if wrong, instead := checkImport(m, row, imported(spec)); wrong != "" && listed && !test {
+			m.found(name, m.line(spec.Pos()), Imports, wrong, instead)
 		}
-		if !documented && !tests {
-			m.found(p.name, 0, Documentation, "no comment documents this package",
-				"write its doc.go: purpose, invariants, what it may not import")
+		if imported(spec) == "time" && test {
+			m.checkSleeps(name, syntax, cmp.Or(spec.Name, ast.NewIdent("time")).Name)
 		}
 	}
+	for _, declaration := range syntax.Decls {
+		if function, ok := declaration.(*ast.FuncDecl); ok {
+			m.checkFunction(name, test, function)
+		}
+	}
+	return nil
 }
 
-func (m *module) checkFile(f file) {
-	if f.broken != nil {
-		line, text := 1, f.broken.Error()
-		if list, ok := errors.AsType[scanner.ErrorList](f.broken); ok && len(list) > 0 {
-			line, text = list[0].Pos.Line, list[0].Msg
-		}
-		m.found(f.name, line, Compiles, "the parser gives up: "+text, "mend it")
-	}
-	if f.lines > fileLines {
-		m.found(f.name, fileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", f.lines, fileLines),
+func (m *module) checkLength(name, text string) {
+	if lines := strings.Count(text, "\n"); lines > fileLines {
+		m.found(name, fileLines+1, Size, fmt.Sprintf("%d lines, %d are allowed", lines, fileLines),
 			"split the file by what its parts do")
 	}
-	if f.name == "main.go" && f.code > mainLines {
-		m.found(f.name, mainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", f.code, mainLines),
+	code := 0
+	for line := range strings.Lines(text) {
+		if line = strings.TrimSpace(line); line != "" && !strings.HasPrefix(line, "//") {
+			code++
+		}
+	}
+	if name == "main.go" && code > mainLines {
+		m.found(name, mainLines+1, Layout, fmt.Sprintf("%d lines of code, %d are allowed", code, mainLines),
 			"move the work to tui/command")
-	}
-	if f.syntax == nil {
-		return
-	}
-	for _, spec := range f.syntax.Imports {
-		if spec.Name != nil && spec.Name.Name == "." {
-			m.found(f.name, m.line(spec.Pos()), Style, "dot import of "+imported(spec), "name the package where it is used")
-		}
-	}
-	for _, declaration := range f.syntax.Decls {
-		if function, ok := declaration.(*ast.FuncDecl); ok {
-			m.checkFunction(f, function)
-		}
-	}
-	if f.test {
-		for _, line := range sleeps(m, f.syntax) {
-			m.found(f.name, line, Style, "a test sleeps", "wait for the event itself, or drive a clock of the test's own")
-		}
 	}
 }
 
-func (m *module) checkFunction(f file, function *ast.FuncDecl) {
+func (m *module) checkFunction(name string, test bool, function *ast.FuncDecl) {
 	first, last := m.line(function.Pos()), m.line(function.End())
 	limit := functionLines
-	if f.test {
+	if test {
 		limit = testFunctionLines
 	}
 	if long := last - first + 1; long > limit {
-		m.found(f.name, first, Size, fmt.Sprintf("%s has %d lines, %d are allowed", function.Name.Name, long, limit),
+		m.found(name, first, Size, fmt.Sprintf("%s has %d lines, %d are allowed", function.Name.Name, long, limit),
 			"give each of its steps a function with a name")
 	}
 	if function.Name.Name == "init" && function.Recv == nil {
-		m.found(f.name, first, Style, "func init", "let the caller construct what it needs and pass it on")
+		m.found(name, first, Style, "func init", "let the caller construct what it needs and pass it on")
 	}
 }
 
-// sleeps returns the lines where a file uses time.Sleep. It goes by the
-// import's name and needs no types, so that it can look into tests that are
-// not compiled on this machine.
-func sleeps(m *module, syntax *ast.File) []int {
-	clock := ""
-	for _, spec := range syntax.Imports {
-		if imported(spec) == "time" {
-			clock = "time"
-			if spec.Name != nil {
-				clock = spec.Name.Name
-			}
+// checkSleeps reports the uses of time.Sleep. It goes by the import's name and needs no
+// types, so that it can look into tests that are not compiled on this machine.
+func (m *module) checkSleeps(name string, syntax *ast.File, clock string) {
+	for n := range ast.Preorder(syntax) {
+		if selector, ok := n.(*ast.SelectorExpr); ok && selector.Sel.Name == "Sleep" && types.ExprString(selector.X) == clock {
+			m.found(name, m.line(n.Pos()), Style, "a test sleeps", "wait for the event itself, or drive a clock of the test's own")
 		}
 	}
-	var lines []int
-	ast.Inspect(syntax, func(n ast.Node) bool {
-		selector, ok := n.(*ast.SelectorExpr)
-		if !ok || selector.Sel.Name != "Sleep" {
-			return true
-		}
-		if from, ok := selector.X.(*ast.Ident); ok && from.Name == clock {
-			lines = append(lines, m.line(selector.Pos()))
-		}
-		return true
-	})
-	return lines
 }

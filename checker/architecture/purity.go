@@ -5,8 +5,6 @@ import (
 	"go/ast"
 	"os"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 
 	"golang.org/x/tools/go/packages"
@@ -16,27 +14,26 @@ import (
 // differ between runs or machines.
 func (m *module) checkPurity() error {
 	var patterns []string
-	for _, p := range m.packages {
-		row, _ := m.rowOf(p.name)
-		compiled := func(f file) bool { return !f.test }
-		if row.Pure && slices.ContainsFunc(p.files, compiled) {
-			patterns = append(patterns, "./"+p.name)
+	for folder := range m.documented {
+		if row, _ := m.rowOf(folder); row.Pure {
+			patterns = append(patterns, "./"+folder)
 		}
 	}
 	if len(patterns) == 0 {
 		return nil
 	}
 	loaded, err := packages.Load(&packages.Config{
-		Mode: packages.NeedName | packages.NeedFiles | packages.NeedCompiledGoFiles |
-			packages.NeedImports | packages.NeedTypes | packages.NeedTypesSizes |
-			packages.NeedSyntax | packages.NeedTypesInfo,
-		Dir: m.root,
-		Env: append(os.Environ(), "GOWORK=off"),
+		Mode: packages.LoadSyntax,
+		Dir:  m.root,
+		Env:  append(os.Environ(), "GOWORK=off"),
 	}, patterns...)
 	if err != nil {
 		return fmt.Errorf("load the pure packages: %w", err)
 	}
 	for _, p := range loaded {
+		if len(p.Errors) > 0 {
+			return fmt.Errorf("a pure package does not compile: %s", p.Errors[0].Msg)
+		}
 		m.checkLoaded(p)
 	}
 	return nil
@@ -44,23 +41,7 @@ func (m *module) checkPurity() error {
 
 // checkLoaded reports on one pure package.
 func (m *module) checkLoaded(p *packages.Package) {
-	name, within := strings.CutPrefix(p.PkgPath, m.path+"/")
-	row, listed := m.rowOf(name)
-	if !within || !listed {
-		// The go command returns only the requested packages, and reports each error with
-		// the package it concerns.
-		panic(fmt.Sprintf("architecture: loaded %q without asking for it", p.PkgPath))
-	}
-	placed := slices.ContainsFunc(p.Errors, func(e packages.Error) bool { return hasPlace(e.Pos) })
-	for _, broken := range p.Errors {
-		// The compiler, which the go command runs first, reports the same errors in one
-		// message without a position.
-		if placed && !hasPlace(broken.Pos) {
-			continue
-		}
-		file, line := errorPlace(m, name, broken.Pos)
-		m.found(file, line, Compiles, strings.ReplaceAll(broken.Msg, "\n", " "), "mend it")
-	}
+	row, _ := m.rowOf(strings.TrimPrefix(p.PkgPath, m.path+"/"))
 	for _, ignored := range p.IgnoredFiles {
 		base := filepath.Base(ignored)
 		if !strings.HasSuffix(base, ".go") || strings.HasSuffix(base, "_test.go") ||
@@ -73,25 +54,4 @@ func (m *module) checkLoaded(p *packages.Package) {
 		s := scan{module: m, row: row, fset: p.Fset, info: p.TypesInfo, settled: map[ast.Node]bool{}}
 		ast.Inspect(syntax, s.visit)
 	}
-}
-
-// hasPlace reports whether the go command gave a real position.
-func hasPlace(place string) bool { return place != "" && place != "-" }
-
-// errorPlace parses a position "file:line:column"; if there is none, it uses the package
-// itself.
-func errorPlace(m *module, folder, place string) (string, int) {
-	parts := strings.Split(place, ":")
-	if !hasPlace(place) || len(parts) < 2 {
-		return folder, 0
-	}
-	line, err := strconv.Atoi(parts[1])
-	if err != nil {
-		return folder, 0
-	}
-	name := parts[0]
-	if !filepath.IsAbs(name) {
-		name = filepath.Join(m.root, name)
-	}
-	return m.relative(name), line
 }

@@ -1,61 +1,41 @@
 package architecture
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"go/ast"
-	"go/parser"
 	"go/token"
 	"io/fs"
 	"os"
-	"path"
 	"path/filepath"
-	"slices"
-	"strconv"
 	"strings"
 )
 
-// module is the source of a module, parsed but not type-checked. Unlike a load by the go
-// command, it includes the files for every operating system and processor, and the tests.
+// module is a module that is being checked.
 type module struct {
 	root string // absolute, symbolic links resolved
 	path string // as in go.mod
 	fset *token.FileSet
-	// packages holds the folders with Go files, sorted by name.
-	packages []folder
-	rows     []Row
-	findings []Finding
+	// documented has the folders with Go files other than tests, and whether a comment
+	// documents the package.
+	documented map[string]bool
+	rows       []Row
+	findings   []Finding
 }
 
 func (m *module) found(file string, line int, rule Rule, text, instead string) {
 	m.findings = append(m.findings, Finding{File: file, Line: line, Rule: rule, Text: text, Instead: instead})
 }
 
-// folder is a package together with its tests.
-type folder struct {
-	name  string // relative to the root, "." for the root itself
-	files []file
-}
-
-// file is one Go file.
-type file struct {
-	name  string // relative to the module's root, with slashes
-	test  bool
-	lines int
-	code  int // lines that are neither blank nor only a comment
-	// syntax is the part that parsed; broken says why the rest did not.
-	syntax *ast.File
-	broken error
-}
-
-// readModule reads go.mod and every Go file of the module.
+// readModule reads go.mod and checks every Go file of the module by its syntax. Unlike a
+// load by the go command, that includes the files for every operating system and
+// processor, and the tests.
 func readModule(root string) (*module, error) {
 	text, err := os.ReadFile(filepath.Join(root, "go.mod"))
 	if err != nil {
 		return nil, err
 	}
-	m := &module{root: root, rows: Rows(), fset: token.NewFileSet()}
+	m := &module{root: root, rows: Rows(), fset: token.NewFileSet(), documented: map[string]bool{}}
 	for line := range strings.Lines(string(text)) {
 		if fields := strings.Fields(line); len(fields) == 2 && fields[0] == "module" {
 			m.path = fields[1]
@@ -68,7 +48,7 @@ func readModule(root string) (*module, error) {
 	return m, err
 }
 
-// visit adds one Go file to the module, or skips a folder that the go command would ignore.
+// visit checks one Go file, or skips a folder that the go command would ignore.
 func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	if err != nil {
 		// The tree may change during the walk; skip entries that have vanished.
@@ -87,36 +67,7 @@ func (m *module) visit(name string, entry fs.DirEntry, err error) error {
 	if hidden || !strings.HasSuffix(name, ".go") {
 		return nil
 	}
-	return m.add(name)
-}
-
-// add parses a file into the folder that it belongs to. The walk interleaves the files of a
-// folder with those of its subfolders.
-func (m *module) add(name string) error {
-	text, err := os.ReadFile(name)
-	if err != nil {
-		return err
-	}
-	f := file{
-		name:  m.relative(name),
-		test:  strings.HasSuffix(name, "_test.go"),
-		lines: bytes.Count(text, []byte("\n")),
-	}
-	for line := range strings.Lines(string(text)) {
-		line = strings.TrimSpace(line)
-		if line != "" && !strings.HasPrefix(line, "//") {
-			f.code++
-		}
-	}
-	f.syntax, f.broken = parser.ParseFile(m.fset, name, text, parser.ParseComments)
-	in := path.Dir(f.name)
-	at := slices.IndexFunc(m.packages, func(p folder) bool { return p.name == in })
-	if at < 0 {
-		at = len(m.packages)
-		m.packages = append(m.packages, folder{name: in})
-	}
-	m.packages[at].files = append(m.packages[at].files, f)
-	return nil
+	return m.checkFile(name)
 }
 
 // relative returns the name of a file relative to the root, with slashes.
@@ -135,9 +86,5 @@ func (m *module) line(pos token.Pos) int {
 
 // imported returns the path of an import.
 func imported(spec *ast.ImportSpec) string {
-	name, err := strconv.Unquote(spec.Path.Value)
-	if err != nil {
-		return spec.Path.Value
-	}
-	return name
+	return strings.Trim(spec.Path.Value, "\"`")
 }
