@@ -61,7 +61,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(p
 		sees["refine"] = "off" // what comes of an error tells more than that it is one
 	}
 	return &explore.Entry{
-		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title), Source: scenario.Source,
+		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title),
 		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1"}, protocol.World, sees, course.faults(from), run.Check),
 		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != scenario.Canonical || values["run"] != run.Name {

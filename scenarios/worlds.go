@@ -156,7 +156,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		protocol.Name = name
 	}
 	return &explore.Entry{
-		Name: protocol.Name, Summary: protocol.Summary, Source: "the protocol itself",
+		Name: protocol.Name, Summary: protocol.Summary,
 		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.World, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
 			return newWorld(protocol, values, codec, wrap)

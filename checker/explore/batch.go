@@ -64,7 +64,7 @@ func (b *Batch) reset() {
 	b.words, b.prints, b.second = b.words[:0], b.prints[:0], b.second[:0]
 	b.origins, b.parents, b.sleeps = b.origins[:0], b.parents[:0], b.sleeps[:0]
 	b.labels, b.owners, b.served, b.serves = b.labels[:0], b.owners[:0], b.served[:0], 0
-	b.count, b.grouped = 0, false
+	b.count, b.grouped, b.parent, b.siblings = 0, false, 0, 0
 }
 
 // from says whose successors come now.

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"runtime"
 	"slices"
 	"strings"
@@ -24,7 +25,7 @@ type Checkpointing struct {
 }
 
 // CheckpointVersion is the version of the format that is written and read.
-const CheckpointVersion = 6
+const CheckpointVersion = 7
 
 const checkpointBegins = "quorumlab checkpoint\n"
 
@@ -41,24 +42,16 @@ type checkpointHeader struct {
 }
 
 func (s *search) header() *checkpointHeader {
-	h := &checkpointHeader{Version: CheckpointVersion, Machine: runtime.GOARCH, Subject: s.options.Checkpoint.Subject}
-	add := func(name string, value any) { h.Options = append(h.Options, [2]string{name, fmt.Sprint(value)}) }
-	o := &s.options
-	for _, option := range []struct {
-		name string
-		on   bool
-	}{
-		{"symmetry", o.Symmetry},
-		{"partial-order reduction", o.PartialOrder},
-		{"partial-order reduction without sleep sets", o.Awake},
-		{"partial-order reduction without persistent sets", o.Insistent},
-		{"fingerprints of 128 bits", o.Wide},
-	} {
-		add(option.name, map[bool]string{true: "on", false: "off"}[option.on])
-	}
-	add("the seed", o.Seed)
-	add("the words of a state", s.width)
-	return h
+	o, on := &s.options, map[bool]string{true: "on", false: "off"}
+	return &checkpointHeader{Version: CheckpointVersion, Machine: runtime.GOARCH, Subject: o.Checkpoint.Subject, Options: [][2]string{
+		{"symmetry", on[o.Symmetry]},
+		{"partial-order reduction", on[o.PartialOrder]},
+		{"partial-order reduction without sleep sets", on[o.Awake]},
+		{"partial-order reduction without persistent sets", on[o.Insistent]},
+		{"fingerprints of 128 bits", on[o.Wide]},
+		{"the seed", fmt.Sprint(o.Seed)},
+		{"the words of a state", fmt.Sprint(s.width)},
+	}}
 }
 
 // differs reports how the saved search differs from the requested one.
@@ -143,8 +136,13 @@ func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
 	}
 	for g := range s.groups {
 		group := &s.groups[g]
-		for _, part := range []any{&group.table, &group.young, &group.origins, &group.notes} {
+		for _, part := range []any{&group.table, &group.origins, &group.notes} {
 			a.Value(part)
+		}
+		young := slices.Sorted(maps.Keys(group.young))
+		a.Value(&young)
+		for _, print := range young {
+			group.young[print] = struct{}{}
 		}
 	}
 	for i := range s.lanes {

@@ -114,7 +114,7 @@ func TestContinueRefuses(t *testing.T) {
 		{"other reductions", told, explore.Options{PartialOrder: true}, kept, "searched otherwise: partial-order reduction: off, now on"},
 		{"other seed", told, explore.Options{Seed: 1}, kept, "searched otherwise: the seed: 0, now 1"},
 		{"no checkpoint", told, explore.Options{}, []byte("{}"), "it is no checkpoint"},
-		{"another version", told, explore.Options{}, bytes.Replace(kept, fmt.Appendf(nil, `"version":%d`, explore.CheckpointVersion), []byte(`"version":9`), 1), "it has version 9, this program reads 6"},
+		{"another version", told, explore.Options{}, bytes.Replace(kept, fmt.Appendf(nil, `"version":%d`, explore.CheckpointVersion), []byte(`"version":9`), 1), "it has version 9, this program reads 7"},
 		{"cut short", told, explore.Options{}, kept[:len(kept)-40], "it is damaged"},
 		{"one bit wrong", told, explore.Options{}, flipped(kept), "it is damaged"},
 		{"too long", told, explore.Options{}, append(slices.Clone(kept), 0), "something behind its end"},

@@ -3,7 +3,6 @@ package explore
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
 )
 
@@ -94,14 +93,11 @@ func (d *depthFirst) descend(ctx context.Context) {
 // open returns an empty frame, one deeper.
 func (d *depthFirst) open() *frame {
 	if d.depth == len(d.frames) {
-		batch := newBatch(d.width, &d.options, d.canonical(0))
-		batch.keepLabels = true
-		d.frames = append(d.frames, &frame{batch: batch})
+		d.frames = append(d.frames, &frame{batch: newBatch(d.width, &d.options, d.canonical(0))})
 	}
 	f := d.frames[d.depth]
 	f.next = 0
 	f.batch.reset()
-	f.batch.from(0)
 	d.depth++
 	return f
 }
@@ -129,23 +125,13 @@ func (d *depthFirst) visit(state []uint32) {
 	}
 }
 
-// way returns the run that led here. Under symmetry it is replayed on the unreduced model.
+// way returns the run that led here.
 func (d *depthFirst) way() *Path {
-	turns := []int{}
-	path := &Path{}
-	for i, f := range d.frames[:d.depth] {
-		at := f.next - 1
-		turns = append(turns, at)
-		path.States = append(path.States, slices.Clone(f.batch.state(at)))
-		if i > 0 {
-			path.Steps = append(path.Steps, f.batch.labels[at])
-		}
+	var turns []int
+	for _, f := range d.frames[:d.depth] {
+		turns = append(turns, f.next-1)
 	}
-	if !d.options.Symmetry {
-		return path
-	}
-	r := replayer{Stepper: NewStepper(d.model), symmetric: true}
-	return r.run(turns)
+	return d.again(turns)
 }
 
 // waiting returns how many states were reached but not expanded: successors still to be
@@ -167,18 +153,5 @@ func (d *depthFirst) look(ctx context.Context) {
 	for _, f := range d.frames {
 		bytes += f.batch.bytes()
 	}
-	d.bytesMax = max(d.bytesMax, bytes)
-	switch o := &d.options; {
-	case ctx.Err() != nil:
-		d.bound = Interrupted
-	case o.StatesMax > 0 && d.distinct >= o.StatesMax:
-		d.bound = StatesBound
-	case o.MemoryMax > 0 && bytes > o.MemoryMax:
-		d.bound = MemoryBound
-	}
-	if d.options.Progress != nil {
-		d.options.Progress(Progress{
-			Generated: d.generated, Distinct: d.distinct, Depth: d.depth, Frontier: d.waiting(), Bytes: bytes,
-		})
-	}
+	d.checkBounds(ctx, Progress{Generated: d.generated, Distinct: d.distinct, Depth: d.depth, Frontier: d.waiting(), Bytes: bytes}, false)
 }

@@ -15,9 +15,7 @@ import (
 // Entry is a model by name, with parameters.
 type Entry struct {
 	Name, Summary string
-	// Source is where the model comes from.
-	Source     string
-	Parameters []Parameter
+	Parameters    []Parameter
 	// New builds the model from validated values for all parameters.
 	New func(Values) (Model, error)
 }

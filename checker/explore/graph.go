@@ -19,7 +19,7 @@ type graph struct {
 	width    int
 
 	words   []uint32 // the states, one after the other
-	slots   []uint32 // of open addressing: the number of a state plus one, 0 if it is empty
+	known   table    // their numbers
 	parents []uint32 // the first has itself
 	labels  []Label  // of the steps from the parents
 	starts  []uint32 // of each state: where its steps begin in steps
@@ -40,7 +40,7 @@ func (e edge) end() int { return int(e.to) }
 // comesEventually judges a property that must eventually hold.
 func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Judgement, *Path, Bound) {
 	g := &graph{
-		stepper: NewStepper(m), property: property, width: m.Width(), slots: make([]uint32, 1<<10), final: -1,
+		stepper: NewStepper(m), property: property, width: m.Width(), known: table{wide: true, numbered: true}, final: -1,
 		again: m.Properties()[property].Expectation == Again,
 	}
 	g.fair, _ = m.(Fair)
@@ -132,36 +132,19 @@ func (g *graph) state(number uint32) []uint32 {
 func (g *graph) edges(number uint32) []edge { return g.steps[g.starts[number]:g.starts[number+1]] }
 
 func (g *graph) bytes() uint64 {
-	return uint64(4*(cap(g.words)+cap(g.slots)+cap(g.parents)+cap(g.starts)) + 8*(cap(g.labels)+cap(g.owed)) + 24*cap(g.steps))
+	return g.known.bytes() + uint64(4*(cap(g.words)+cap(g.parents)+cap(g.starts))+8*(cap(g.labels)+cap(g.owed))+24*cap(g.steps))
 }
 
 // number returns the number of a state, a new one if it is new.
 func (g *graph) number(state []uint32, parent uint32, label Label) uint32 {
-	slot := g.slot(state)
-	if *slot != 0 {
-		return *slot - 1
+	slot, fresh := g.known.insert(max(fingerprint(state, 0), 1), secondPrint(state, 0))
+	number := in(g.known.number, slot)
+	if fresh {
+		*number = uint64(g.count())
+		g.words = append(g.words, state...)
+		g.parents, g.labels, g.owed = append(g.parents, parent), append(g.labels, label), append(g.owed, 0)
 	}
-	number := uint32(g.count())
-	*slot = number + 1
-	g.words = append(g.words, state...)
-	g.parents, g.labels, g.owed = append(g.parents, parent), append(g.labels, label), append(g.owed, 0)
-	if 2*g.count() > len(g.slots) {
-		g.slots = make([]uint32, 2*len(g.slots))
-		for known := range uint32(g.count()) {
-			*g.slot(g.state(known)) = known + 1
-		}
-	}
-	return number
-}
-
-// slot returns the slot that holds, or will hold, a state's number.
-func (g *graph) slot(state []uint32) *uint32 {
-	for at := fingerprint(state, 0); ; at++ {
-		slot := &g.slots[at%uint64(len(g.slots))]
-		if *slot == 0 || slices.Equal(g.state(*slot-1), state) {
-			return slot
-		}
-	}
+	return uint32(*number)
 }
 
 // way returns a shortest run that leads to a state.

@@ -22,10 +22,8 @@ func (s *search) nextLevel() bool {
 	for i := range s.lanes {
 		s.lanes[i].empty()
 	}
-	if s.options.PartialOrder {
-		for g := range s.groups {
-			s.groups[g].young.clear()
-		}
+	for g := range s.groups {
+		clear(s.groups[g].young)
 	}
 	if s.frontier == 0 {
 		return false

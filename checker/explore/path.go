@@ -18,51 +18,40 @@ func (s *search) path(h *hit) *Path {
 		at = p
 	}
 	slices.Reverse(turns)
-	r := replayer{Stepper: NewStepper(s.model), symmetric: s.options.Symmetry}
-	return r.run(turns)
+	return s.again(turns)
 }
 
-// replayer makes a run again.
-type replayer struct {
-	*Stepper
-	symmetric bool
-}
-
-// run takes the initial state with turn turns[0], then its successor with turn turns[1],
-// and so on.
-func (r *replayer) run(turns []int) *Path {
-	real := r.Initial()[turns[0]]
-	path := &Path{States: [][]uint32{real}}
-	for _, turn := range turns[1:] {
-		at := turn
-		states, labels := r.Next(real)
-		if r.symmetric || turn&reducedTurn != 0 {
-			kept := r.canon(r.successor(r.canon(real), turn))
-			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(r.canon(state), kept) })
+// again makes a run again: it takes the initial state with turn turns[0], then its
+// successor with turn turns[1], and so on.
+func (s *search) again(turns []int) *Path {
+	r := NewStepper(s.model)
+	canon := func(state []uint32) []uint32 { // its representative in the search
+		if s.options.Symmetry {
+			return r.Canonical(state)
+		}
+		return state
+	}
+	path := &Path{States: r.Initial()[turns[0]:][:1:1]}
+	for i, at := range turns[1:] {
+		states, labels := r.Next(path.States[i])
+		if s.options.Symmetry || at&reducedTurn != 0 {
+			kept := canon(r.successor(canon(path.States[i]), at))
+			at = slices.IndexFunc(states, func(state []uint32) bool { return slices.Equal(canon(state), kept) })
 		}
 		if at < 0 {
 			panic("explore: a step of a run cannot be made again")
 		}
-		real = states[at]
-		path.States, path.Steps = append(path.States, real), append(path.Steps, labels[at])
+		path.States, path.Steps = append(path.States, states[at]), append(path.Steps, labels[at])
 	}
 	return path
 }
 
-// canon returns a state's representative in the search.
-func (r *replayer) canon(state []uint32) []uint32 {
-	if r.symmetric {
-		return r.Canonical(state)
-	}
-	return state
-}
-
 // successor returns the one with this turn.
-func (r *replayer) successor(state []uint32, turn int) []uint32 {
+func (s *Stepper) successor(state []uint32, turn int) []uint32 {
 	if turn&reducedTurn == 0 {
-		next, _ := r.Next(state)
+		next, _ := s.Next(state)
 		return next[turn]
 	}
-	next, _, _ := r.Pending(state, turn&^reducedTurn>>reducedActor)
+	next, _, _ := s.Pending(state, turn&^reducedTurn>>reducedActor)
 	return next[turn&(1<<reducedActor-1)]
 }

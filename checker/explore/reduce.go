@@ -92,7 +92,6 @@ func (r *reducer) best(state []uint32, asleep uint32) int {
 			continue
 		}
 		r.pending.reset()
-		r.pending.from(0)
 		free := r.Pending(state, actor, r.pending)
 		if n := r.pending.count; !free || n == 0 || best >= 0 && n >= least || r.touchable(state, actor) {
 			continue
@@ -148,7 +147,6 @@ func (r *reducer) follow(actor, width int) (touched bool) {
 		copy(state, r.words[rest:])
 		r.words = r.words[:rest]
 		r.meanwhile.reset()
-		r.meanwhile.from(0)
 		if r.Meanwhile(state, actor, r.meanwhile) {
 			return true
 		}
@@ -206,9 +204,9 @@ func (b *Batch) opened(parent uint32) { atomic.StoreUint32(&b.open[parent], 1) }
 // grow notes that a successor is yet to be expanded, provided it is new on this level.
 func (s *search) grow(g *group, batch *Batch, at uint32, fresh bool) {
 	if fresh {
-		g.young.insert(batch.prints[at], 0)
+		g.young[batch.prints[at]] = struct{}{}
 	}
-	if len(batch.open) > 0 && (fresh || g.young.has(batch.prints[at])) {
+	if _, young := g.young[batch.prints[at]]; young && len(batch.open) > 0 {
 		batch.opened(batch.parents[at])
 	}
 }

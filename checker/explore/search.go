@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
-	"slices"
 	"sync/atomic"
 	"time"
 )
@@ -65,7 +64,7 @@ type group struct {
 	audit   *audit
 	notes   origins // if sleep sets are kept, a note of each state
 	// young has, with partial-order reduction, those that come next.
-	young table
+	young map[uint64]struct{}
 	_     Apart
 }
 
@@ -85,7 +84,6 @@ type hit struct {
 	block int // in the level
 	at    int // in the block
 	place place
-	words []uint32
 }
 
 func (h *hit) before(other *hit) bool {
@@ -163,6 +161,9 @@ func newSearch(model Model, options Options) (*search, error) {
 	for g := range s.groups {
 		group := &s.groups[g]
 		group.table.wide, group.table.numbered = options.Wide, s.sleepy
+		if options.PartialOrder {
+			group.young = map[uint64]struct{}{}
+		}
 		if options.Audit {
 			group.audit = newAudit(s.width)
 		}
@@ -226,7 +227,8 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 	for from := 0; from < len(blocks); from += roundBlocks {
 		round := blocks[from:min(from+roundBlocks, len(blocks))]
 		if s.bound == Unbounded {
-			s.checkBounds(ctx)
+			distinct, bytes := s.size()
+			s.checkBounds(ctx, Progress{Generated: s.generated, Distinct: distinct, Depth: s.depth, Frontier: s.frontier, Bytes: bytes}, true)
 			s.checkpoint(blocks[from:])
 		}
 		if s.failed != nil {
@@ -259,25 +261,23 @@ func (s *search) expandRound(from int, round []*block, lanes []lane, reduce bool
 	}
 }
 
-// checkBounds stops the expansion if a bound is met.
-func (s *search) checkBounds(ctx context.Context) {
+// checkBounds reports the progress, and stops the expansion if a bound is met. levelled: all
+// that is left is at least as deep.
+func (s *search) checkBounds(ctx context.Context, p Progress, levelled bool) {
 	o := &s.options
-	distinct, bytes := s.size()
-	s.bytesMax = max(s.bytesMax, bytes)
+	s.bytesMax = max(s.bytesMax, p.Bytes)
 	switch {
 	case ctx.Err() != nil:
 		s.bound = Interrupted
-	case o.DepthMax > 0 && s.depth >= o.DepthMax:
+	case o.DepthMax > 0 && p.Depth >= o.DepthMax && levelled:
 		s.bound = DepthBound
-	case o.StatesMax > 0 && distinct >= o.StatesMax:
+	case o.StatesMax > 0 && p.Distinct >= o.StatesMax:
 		s.bound = StatesBound
-	case o.MemoryMax > 0 && bytes > o.MemoryMax:
+	case o.MemoryMax > 0 && p.Bytes > o.MemoryMax:
 		s.bound = MemoryBound
 	}
 	if o.Progress != nil {
-		o.Progress(Progress{
-			Generated: s.generated, Distinct: distinct, Depth: s.depth, Frontier: s.frontier, Bytes: bytes,
-		})
+		o.Progress(p)
 	}
 }
 
@@ -294,7 +294,7 @@ func (s *search) size() (distinct, bytes uint64) {
 	distinct = s.distinct()
 	for g := range s.groups {
 		group := &s.groups[g]
-		bytes += group.notes.bytes() + group.table.bytes() + group.young.bytes() + group.origins.bytes()
+		bytes += group.notes.bytes() + group.table.bytes() + mapEntry*8*uint64(len(group.young)) + group.origins.bytes()
 		if group.audit != nil {
 			bytes += group.audit.bytes()
 		}
@@ -348,7 +348,7 @@ func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
 			s.options.Visit(state)
 		}
 		if hits := w.expander.Hits(state) & s.wanted; hits != 0 {
-			w.record(hits, hit{found: true, block: at, at: i, place: b.places[i]}, state)
+			w.record(hits, hit{found: true, block: at, at: i, place: b.places[i]})
 		}
 		if s.bound != Unbounded {
 			continue
@@ -382,10 +382,9 @@ func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
 	}
 }
 
-func (w *worker) record(hits uint64, h hit, state []uint32) {
+func (w *worker) record(hits uint64, h hit) {
 	for ; hits != 0; hits &= hits - 1 {
 		if known := &w.found[bits.TrailingZeros64(hits)]; !known.found || h.before(known) {
-			h.words = slices.Clone(state)
 			*known = h
 		}
 	}

@@ -18,7 +18,6 @@ func NewStepper(model Model) *Stepper {
 // Initial returns the initial states.
 func (s *Stepper) Initial() [][]uint32 {
 	s.batch.reset()
-	s.batch.from(0)
 	s.expander.Initial(s.batch)
 	return s.states()
 }
@@ -26,7 +25,6 @@ func (s *Stepper) Initial() [][]uint32 {
 // Next returns the successors of a state, with the labels of the steps.
 func (s *Stepper) Next(state []uint32) ([][]uint32, []Label) {
 	s.batch.reset()
-	s.batch.from(0)
 	s.expander.Expand(state, s.batch)
 	return s.states(), slices.Clone(s.batch.labels)
 }
@@ -48,7 +46,6 @@ func (s *Stepper) Pending(state []uint32, actor int) (states [][]uint32, labels 
 		return nil, nil, false
 	}
 	s.batch.reset()
-	s.batch.from(0)
 	ok = divided.Pending(state, actor, s.batch)
 	return s.states(), slices.Clone(s.batch.labels), ok
 }

@@ -201,30 +201,6 @@ next:
 	return fresh
 }
 
-// has reports whether a fingerprint is in a table that is not wide.
-func (t *table) has(print uint64) bool {
-	if t.used == 0 {
-		return false
-	}
-	for at := t.home(print); at < t.end(); at++ {
-		switch *t.slot(at) {
-		case print:
-			return true
-		case 0:
-			return false
-		}
-	}
-	return false
-}
-
-// clear empties a fingerprint-only table and keeps its capacity.
-func (t *table) clear() {
-	for _, s := range t.slots {
-		clear(s[:])
-	}
-	t.used = 0
-}
-
 // touch prefetches the slots at which probes begin, all at once, so that they are already
 // on their way from memory when needed one by one.
 func (t *table) touch(prints []uint64) uint64 {

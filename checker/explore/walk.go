@@ -54,7 +54,7 @@ var ErrActorless = errors.New("explore: this model does not tell whose a step is
 // remembered.
 func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	started := time.Now()
-	w := walker{model: model, options: o, stepper: NewStepper(model), hits: model.Expander()}
+	w := walker{options: o, stepper: NewStepper(model), hits: model.Expander()}
 	if o.Scheduler != Uniform {
 		acting, ok := model.(Acting)
 		if !ok {
@@ -93,7 +93,6 @@ func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 
 // walker is at work on walks.
 type walker struct {
-	model   Model
 	options WalkOptions
 	stepper *Stepper
 	hits    Expander

@@ -7,13 +7,12 @@ func All() []explore.Entry {
 	return []explore.Entry{
 		{
 			Name: "twophase", Summary: "Two-phase commit as an abstract specification",
-			Source:     "TLA+ examples, transaction_commit/TwoPhase.tla",
 			Parameters: []explore.Parameter{explore.Count("rms", 3, 1, managersMax, "resource managers")},
 			New:        newTwoPhase,
 		},
 		{
 			Name: "twophase-fair", Summary: "Two-phase commit in which everything that stays possible eventually happens",
-			Source: "TLA+ examples, transaction_commit/TwoPhase.tla, with weak fairness", New: newFairTwoPhase,
+			New: newFairTwoPhase,
 			Parameters: []explore.Parameter{
 				explore.Count("rms", 3, 1, managersMax, "resource managers"),
 				{Name: "fairness", Default: "weak", Choices: []string{"weak", "none"}, Help: "of each action of each resource manager"},
@@ -21,13 +20,12 @@ func All() []explore.Entry {
 		},
 		{
 			Name: "tcommit", Summary: "The definition of transaction commit",
-			Source:     "TLA+ examples, transaction_commit/TCommit.tla",
 			Parameters: []explore.Parameter{explore.Count("rms", 3, 1, tcommitMax, "resource managers")},
 			New:        newTCommit,
 		},
 		{
 			Name: "paxos-spec", Summary: "Single-decree Paxos as an abstract specification",
-			Source: "TLA+ examples, Paxos/Paxos.tla", New: newPaxosSpec,
+			New: newPaxosSpec,
 			Parameters: []explore.Parameter{
 				explore.Count("acceptors", 3, 1, specAcceptorsMax, "acceptors"),
 				explore.Count("values", 2, 1, specValuesMax, "values"),
@@ -37,7 +35,7 @@ func All() []explore.Entry {
 		},
 		{
 			Name: "paxoscommit-spec", Summary: "Paxos Commit as an abstract specification",
-			Source: "TLA+ examples, transaction_commit/PaxosCommit.tla", New: newPaxosCommit,
+			New: newPaxosCommit,
 			Parameters: []explore.Parameter{
 				explore.Count("rms", 2, 1, pcManagersMax, "resource managers"),
 				explore.Count("acceptors", 3, 1, pcAcceptorsMax, "acceptors"),
@@ -47,7 +45,7 @@ func All() []explore.Entry {
 		},
 		{
 			Name: "zab-spec", Summary: "Zab as an abstract specification, with an oracle for the election",
-			Source: "Apache ZooKeeper, zookeeper-specifications/protocol-spec/Zab.tla", New: newZabSpec,
+			New: newZabSpec,
 			Parameters: []explore.Parameter{
 				explore.Count("servers", 3, 1, zbServersMax, "servers"),
 				explore.Count("txns", 1, 0, 8, "MaxTransactionNum: length of the longest history"),
@@ -59,18 +57,18 @@ func All() []explore.Entry {
 		},
 		{
 			Name: "cap-strategies", Summary: "Every strategy of answering in the figures of the CAP proof",
-			Source: "Gilbert and Lynch 2002; Browne 2009", New: newCapStrategies,
+			New: newCapStrategies,
 		},
-		register("register-single", "A register of which each server keeps its own copy", "single-copy-register", 1, newSingle),
-		register("register-abd", "A register kept by majorities (Attiya, Bar-Noy, Dolev)", "linearizable-register", 2, newABD),
-		register("register-paxos", "A register decided by single-decree Paxos", "paxos", 3, newPaxos),
+		register("register-single", "A register of which each server keeps its own copy", 1, newSingle),
+		register("register-abd", "A register kept by majorities (Attiya, Bar-Noy, Dolev)", 2, newABD),
+		register("register-paxos", "A register decided by single-decree Paxos", 3, newPaxos),
 	}
 }
 
 // register is the entry of a system of servers and clients.
-func register(name, summary, example string, servers int, create func(explore.Values) (explore.Model, error)) explore.Entry {
+func register(name, summary string, servers int, create func(explore.Values) (explore.Model, error)) explore.Entry {
 	return explore.Entry{
-		Name: name, Summary: summary, Source: "Stateright, examples/" + example + ".rs", New: create,
+		Name: name, Summary: summary, New: create,
 		Parameters: []explore.Parameter{
 			explore.Count("clients", 2, 1, clientsMax, "clients, each of which writes and then reads"),
 			explore.Count("servers", servers, 1, serversMax, "servers"),

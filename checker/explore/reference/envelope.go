@@ -1,5 +1,7 @@
 package reference
 
+import "slices"
+
 // envelope is a message with its sender and receiver, in one word: envelopes
 // are ordered by sender first.
 type envelope uint64
@@ -24,7 +26,7 @@ func (e envelope) to() int { return int(e >> toShift & (1<<actorBits - 1)) }
 func (e envelope) kind() int { return int(e >> payloadBits & (1<<kindBits - 1)) }
 
 // part returns size bits of the payload, from bit shift on.
-func (e envelope) part(shift, size int) uint64 { return uint64(e) >> shift & (1<<size - 1) }
+func (e envelope) part(shift, size int) uint32 { return uint32(e >> shift & (1<<size - 1)) }
 
 // The kinds of message between clients and servers. Protocols go on from
 // protocolKinds.
@@ -42,21 +44,31 @@ const (
 	valueBits   = 5
 )
 
-func (e envelope) request() uint64 { return e.part(0, requestBits) }
+func (e envelope) request() uint32 { return e.part(0, requestBits) }
 
-func (e envelope) value() uint64 { return e.part(requestBits, valueBits) }
+func (e envelope) value() uint32 { return e.part(requestBits, valueBits) }
 
-func payload(request, value uint64) uint64 { return request | value<<requestBits }
+func payload(request, value uint32) uint64 { return uint64(request) | uint64(value)<<requestBits }
 
-// cell is the state of one actor, in words whose meaning is the actor's.
-type cell [1 + serversMax]uint64
-
-// get returns size bits of a word.
-func (c *cell) get(word, shift, size int) uint64 { return c[word] >> shift & (1<<size - 1) }
-
-func (c *cell) set(word, shift, size int, value uint64) {
-	c[word] = c[word]&^((1<<size-1)<<shift) | value<<shift
+// cell is the state of one actor. Only the part of its kind is used.
+type cell struct {
+	awaited uint32 // by a client: the request; 0 once it is done
+	copy    uint32 // of a single server
+	abd     abdServer
+	paxos   paxosServer
 }
+
+// answers are what each server has answered, plus one; 0 if it has not.
+type answers [serversMax]uint32
+
+func (a *answers) count() (n int) {
+	for _, answer := range a {
+		n += int(min(answer, 1))
+	}
+	return n
+}
+
+func (a *answers) highest() uint32 { return slices.Max(a[:]) - 1 }
 
 // The most actors there can be.
 const (

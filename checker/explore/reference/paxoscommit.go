@@ -2,22 +2,23 @@ package reference
 
 import (
 	"fmt"
-	"math/bits"
 	"slices"
-	"strings"
 
 	"quorumlab/checker/explore"
 )
 
 // PaxosCommit is the TLA+ specification PaxosCommit of the transaction_commit examples
-// (Gray and Lamport): one Paxos instance per resource manager, on shared acceptors.
+// (Gray and Lamport): one synod per resource manager, on shared acceptors.
 //
 // A state has a word for each resource manager and acceptor (column acceptor, row resource
-// manager), then one per resource manager, then one for the decision.
+// manager), then one per resource manager, which is that of its synod's leaders too, then
+// one for the decision. The actors (explore.Divided) are those of these words but the last,
+// then the leaders of each synod, then the decider: 2b enables the announcement of the
+// decision, and that goes to the resource managers.
 type PaxosCommit struct {
 	specification
 	managers, acceptors, ballots int
-	quorums                      []uint32
+	synods                       []synod
 	orders                       [][]int // of the resource managers
 }
 
@@ -26,21 +27,8 @@ const (
 	pcAcceptorsMax = 5
 )
 
-// The fields of an acceptor's word for an instance. A vote is 1 + 2 × ballot + value, or 0;
-// a 1b is 1 + the vote it reports, or 0 if it has not been sent.
-const (
-	pcPromised = 0  // 3 bits: mbal
-	pcVote     = 3  // 4 bits
-	pc1b       = 7  // 4 bits a ballot, of which the first is never used
-	pc2b       = 23 // a bit a ballot
-)
-
-// The fields of a resource manager's word.
-const (
-	pcState = 0 // 2 bits
-	pc1a    = 2 // a bit a ballot
-	pc2a    = 8 // 2 bits a ballot: 1 + value, or 0
-)
+// pcState is where the leaders' word has the two bits of the resource manager's state.
+const pcState = px1a + specBallotsMax
 
 // The values, and the bits of the last word.
 const (
@@ -50,28 +38,28 @@ const (
 	pcAbort    = 2
 )
 
+// The kinds of step beside those of a synod.
 const (
-	pcRMPrepare = iota
+	pcRMPrepare = pxKinds + iota
 	pcRMChooseToAbort
 	pcRMRcvCommit
 	pcRMRcvAbort
-	pcPhase1a
-	pcPhase2a
 	pcDecideCommit
 	pcDecideAbort
-	pcPhase1b
-	pcPhase2b
 )
 
-var paxosCommitKinds = []string{
-	pcRMPrepare: "RMPrepare", pcRMChooseToAbort: "RMChooseToAbort", pcRMRcvCommit: "RMRcvCommitMsg",
-	pcRMRcvAbort: "RMRcvAbortMsg", pcPhase1a: "Phase1a", pcPhase2a: "Phase2a",
-	pcDecideCommit: "Decide (commit)", pcDecideAbort: "Decide (abort)", pcPhase1b: "Phase1b", pcPhase2b: "Phase2b",
-}
+var paxosCommitKinds = slices.Concat(synodKinds, []string{
+	"RMPrepare", "RMChooseToAbort", "RMRcvCommitMsg", "RMRcvAbortMsg", "Decide (commit)", "Decide (abort)",
+})
 
 func newPaxosCommit(p explore.Values) (explore.Model, error) {
-	m := &PaxosCommit{managers: p.Number("rms"), acceptors: p.Number("acceptors"), ballots: p.Number("ballots")}
-	m.quorums = quorums(m.acceptors, p["quorums"] == "minimal")
+	s := newSynod(p, []string{pcPrepared: "prepared", pcAborted: "aborted"})
+	m := &PaxosCommit{managers: p.Number("rms"), acceptors: s.acceptors, ballots: s.ballots}
+	s.synods, s.learners, s.commits = m.managers, 1<<m.decider(), true
+	for i := range m.managers {
+		s.number, s.leaders, s.leading = i, m.manager(i), m.decision()+i*(m.ballots-1)-1
+		m.synods = append(m.synods, s)
+	}
 	m.orders = permutations(m.managers)
 	m.specification = specification{m.decision() + 1, paxosCommitKinds}
 	return m, nil
@@ -89,6 +77,8 @@ func (m *PaxosCommit) manager(i int) int { return m.managers*m.acceptors + i }
 
 func (m *PaxosCommit) decision() int { return m.managers*m.acceptors + m.managers }
 
+func (m *PaxosCommit) decider() int { return m.managers * (m.acceptors + m.ballots) }
+
 // Hits implements explore.Expander.
 func (m *PaxosCommit) Hits(state []uint32) uint64 {
 	var of [4]int
@@ -98,76 +88,44 @@ func (m *PaxosCommit) Hits(state []uint32) uint64 {
 	return decisionHits(of)
 }
 
-// set adds the successor in which one word is replaced.
-func (m *PaxosCommit) set(b *explore.Batch, state []uint32, at int, word uint32, label explore.Label) {
-	room := b.Next()
-	copy(room, state)
-	room[at] = word
-	if b.Attributing() {
-		m.owned(b, state, room, label)
-	}
-	b.Done(label)
-}
-
 // Expand implements explore.Expander. A step is generated as often as TLC
 // generates it: once for each choice of ballots and quorums that allows it.
 func (m *PaxosCommit) Expand(state []uint32, b *explore.Batch) {
-	for i := range m.managers {
-		m.expandManager(state, b, i)
+	for i := range m.synods {
+		m.expandManager(state, i, b)
 		for ballot := 1; ballot < m.ballots; ballot++ {
-			m.expandLeader(state, b, i, ballot)
+			m.synods[i].expandLeader(state, ballot, b)
 		}
 	}
 	m.decide(state, b)
 	for acceptor := range m.acceptors {
-		for i := range m.managers {
-			m.accept(state, b, i, acceptor)
+		for i := range m.synods {
+			m.synods[i].expandAcceptor(state, acceptor, b)
 		}
 	}
+}
+
+func (m *PaxosCommit) working(state []uint32, i int) bool {
+	return state[m.manager(i)]>>pcState&3 == working
 }
 
 // expandManager adds the steps of a resource manager.
-func (m *PaxosCommit) expandManager(state []uint32, b *explore.Batch, i int) {
+func (m *PaxosCommit) expandManager(state []uint32, i int, b *explore.Batch) {
 	at, decision := m.manager(i), state[m.decision()]
-	word := state[at]
-	if word>>pcState&3 == working {
-		m.set(b, state, at, word|prepared<<pcState|(1+pcPrepared)<<pc2a, step(pcRMPrepare, i))
-		m.set(b, state, at, word|aborted<<pcState|(1+pcAborted)<<pc2a, step(pcRMChooseToAbort, i))
+	become := func(kind int, now, touched uint32) {
+		b.By(at, touched)
+		replace(b, state, at, state[at]&^(3<<pcState)|now, step(kind, i))
+	}
+	if m.working(state, i) {
+		_, touched := m.synods[i].below(state, 1)
+		become(pcRMPrepare, prepared<<pcState|(1+pcPrepared)<<px2a, touched)
+		become(pcRMChooseToAbort, aborted<<pcState|(1+pcAborted)<<px2a, touched)
 	}
 	if decision&pcCommit != 0 {
-		m.set(b, state, at, word&^(3<<pcState)|committed<<pcState, step(pcRMRcvCommit, i))
+		become(pcRMRcvCommit, committed<<pcState, 0)
 	}
 	if decision&pcAbort != 0 {
-		m.set(b, state, at, word&^(3<<pcState)|aborted<<pcState, step(pcRMRcvAbort, i))
-	}
-}
-
-// expandLeader adds the steps of whoever leads a ballot of an instance: Phase1a and,
-// once for each quorum that has promised, Phase2a.
-func (m *PaxosCommit) expandLeader(state []uint32, b *explore.Batch, i, ballot int) {
-	at := m.manager(i)
-	m.set(b, state, at, state[at]|1<<(pc1a+ballot), step(pcPhase1a, i|ballot<<8))
-	if state[at]>>(pc2a+2*ballot)&3 != 0 {
-		return
-	}
-	for _, quorum := range m.quorums {
-		var highest uint32
-		complete := true
-		for acceptor := range m.acceptors {
-			if quorum>>acceptor&1 != 0 {
-				told := state[m.cell(i, acceptor)] >> (pc1b + 4*ballot) & 15
-				complete = complete && told != 0
-				highest = max(highest, told)
-			}
-		}
-		if !complete {
-			continue
-		}
-		value := uint32(pcAborted)
-		if highest > 1 {
-			value = (highest - 2) & 1
-		}
-		m.set(b, state, at, state[at]|(1+value)<<(pc2a+2*ballot), step(pcPhase2a, i|ballot<<8|int(value)<<16))
+		become(pcRMRcvAbort, aborted<<pcState, 0)
 	}
 }
 
@@ -176,61 +134,96 @@ func (m *PaxosCommit) expandLeader(state []uint32, b *explore.Batch, i, ballot i
 // ballot and quorum that chose aborted.
 func (m *PaxosCommit) decide(state []uint32, b *explore.Batch) {
 	commits, aborts := 1, 0
-	for i := range m.managers {
+	for i := range m.synods {
 		var chosen [2]int
-		for ballot := range m.ballots {
-			value := state[m.manager(i)] >> (pc2a + 2*ballot) & 3
-			if value == 0 {
-				continue
-			}
-			voted := m.voted(state, i, ballot)
-			if bits.OnesCount32(voted) <= m.acceptors/2 {
-				continue
-			}
-			for _, quorum := range m.quorums {
-				if quorum&^voted == 0 {
-					chosen[value-1]++
-				}
+		for s, ballot := &m.synods[i], 0; ballot < m.ballots; ballot++ {
+			if value := s.proposed(state, ballot); value != 0 {
+				chosen[value-1] += within(s.quorums, s.voted(state, ballot))
 			}
 		}
 		commits *= chosen[pcPrepared]
 		aborts += chosen[pcAborted]
 	}
-	at := m.decision()
-	for range commits {
-		m.set(b, state, at, state[at]|pcCommit, step(pcDecideCommit, 0))
-	}
-	for range aborts {
-		m.set(b, state, at, state[at]|pcAbort, step(pcDecideAbort, 0))
-	}
-}
-
-// voted returns the acceptors that have voted in a ballot of an instance.
-func (m *PaxosCommit) voted(state []uint32, i, ballot int) uint32 {
-	var voted uint32
-	for acceptor := range m.acceptors {
-		voted |= state[m.cell(i, acceptor)] >> (pc2b + ballot) & 1 << acceptor
-	}
-	return voted
-}
-
-// accept adds what an acceptor may do in an instance.
-func (m *PaxosCommit) accept(state []uint32, b *explore.Batch, i, acceptor int) {
-	at, leaders := m.cell(i, acceptor), state[m.manager(i)]
-	word := state[at]
-	promised, vote := int(word>>pcPromised&7), word>>pcVote&15
-	for ballot := 1; ballot < m.ballots; ballot++ {
-		if leaders>>(pc1a+ballot)&1 != 0 && promised < ballot {
-			m.set(b, state, at, word&^(7<<pcPromised)|uint32(ballot)<<pcPromised|(1+vote)<<(pc1b+4*ballot),
-				step(pcPhase1b, i|acceptor<<8|ballot<<16))
+	announce := func(kind, times int, decision uint32) {
+		for range times {
+			if b.By(m.decider(), 0); state[m.decision()]&decision == 0 {
+				b.By(m.decider(), (1<<m.managers-1)<<m.manager(0))
+			}
+			replace(b, state, m.decision(), state[m.decision()]|decision, step(kind, 0))
 		}
 	}
-	for ballot := range m.ballots {
-		if value := leaders >> (pc2a + 2*ballot) & 3; value != 0 && promised <= ballot {
-			m.set(b, state, at, word&^(7<<pcPromised|15<<pcVote)|uint32(ballot)<<pcPromised|
-				(uint32(2*ballot)+value)<<pcVote|1<<(pc2b+ballot), step(pcPhase2b, i|acceptor<<8|ballot<<16))
+	announce(pcDecideCommit, commits, pcCommit)
+	announce(pcDecideAbort, aborts, pcAbort)
+}
+
+// Actors implements explore.Divided.
+func (m *PaxosCommit) Actors() int { return m.decider() + 1 }
+
+// leader returns the synod and the ballot of an actor that leads one.
+func (m *PaxosCommit) leader(actor int) (*synod, int) {
+	s := &m.synods[(actor-m.decision())/(m.ballots-1)]
+	return s, actor - s.leading
+}
+
+// Pending implements explore.Divided. An actor that can only resend messages must not be
+// explored on its own.
+func (m *PaxosCommit) Pending(state []uint32, actor int, b *explore.Batch) bool {
+	before := b.Len()
+	switch {
+	case actor < m.manager(0):
+		m.synods[actor%m.managers].expandAcceptor(state, actor/m.managers, b)
+	case actor < m.decision():
+		m.expandManager(state, actor-m.manager(0), b)
+	case actor < m.decider():
+		s, ballot := m.leader(actor)
+		s.expandLeader(state, ballot, b)
+	default:
+		m.decide(state, b)
+	}
+	return b.Changes(before, state)
+}
+
+// Meanwhile implements explore.Divided. Nothing needs to be followed.
+func (m *PaxosCommit) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+	switch {
+	case actor < m.manager(0):
+		s, a := &m.synods[actor%m.managers], actor/m.managers
+		return s.promised(state, a) <= 0 && m.working(state, s.number) || s.acceptorTouched(state, a, 1)
+	case actor < m.decision():
+		return m.decisionComes(state, actor-m.manager(0))
+	case actor < m.decider():
+		s, ballot := m.leader(actor)
+		return s.leaderTouched(state, ballot)
+	}
+	return m.votesCome(state)
+}
+
+// votesCome reports whether a vote may still be cast that lets something be decided,
+// beyond what can be decided already.
+func (m *PaxosCommit) votesCome(state []uint32) bool {
+	for i := range m.synods {
+		for s, ballot := &m.synods[i], 0; ballot < m.ballots; ballot++ {
+			able, _ := s.below(state, ballot+1)
+			voted, valued := s.voted(state, ballot), ballot > 0 || s.proposed(state, 0) != 0 || m.working(state, i)
+			if able&^voted != 0 && s.majority(able|voted) && valued {
+				return true
+			}
 		}
 	}
+	return false
+}
+
+// decisionComes reports whether a decision may still be announced, while one resource
+// manager does nothing. Ballot 0 is the resource manager's own; leaders of later ballots may
+// propose abort, or any value that has a vote.
+func (m *PaxosCommit) decisionComes(state []uint32, idle int) bool {
+	commits, aborts := true, m.ballots > 1
+	for i := range m.synods {
+		at0, undecided := m.synods[i].proposed(state, 0), i != idle && m.working(state, i)
+		commits, aborts = commits && (at0 == 1+pcPrepared || undecided), aborts || at0 == 1+pcAborted || undecided
+	}
+	decision := state[m.decision()]
+	return commits && decision&pcCommit == 0 || aborts && decision&pcAbort == 0
 }
 
 // Canonical implements explore.Symmetric: resource managers and acceptors can
@@ -265,67 +258,34 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-var pcValues = [...]string{pcPrepared: "prepared", pcAborted: "aborted"}
-
-func pcVoteName(vote uint32) string {
-	if vote == 0 {
-		return "none"
-	}
-	return fmt.Sprintf("%s at %d", pcValues[(vote-1)&1], (vote-1)/2)
-}
-
 // Describe implements explore.Model.
-func (m *PaxosCommit) Describe(state []uint32) []string {
-	var lines []string
-	for i := range m.managers {
-		word := state[m.manager(i)]
-		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[word>>pcState&3]))
+func (m *PaxosCommit) Describe(state []uint32) (lines []string) {
+	for i, s := range m.synods {
+		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[state[m.manager(i)]>>pcState&3]))
 		for ballot := range m.ballots {
-			var sent []string
-			if word>>(pc1a+ballot)&1 != 0 {
-				sent = append(sent, "1a")
-			}
-			if value := word >> (pc2a + 2*ballot) & 3; value != 0 {
-				sent = append(sent, fmt.Sprintf("2a(%s)", pcValues[value-1]))
-			}
-			lines = append(lines, fmt.Sprintf("ballot %d for r%d: sent {%s}", ballot, i+1, strings.Join(sent, ", ")))
+			lines = append(lines, fmt.Sprintf("ballot %d for r%d: %s", ballot, i+1, s.tellLeader(state, ballot)))
 		}
-		for acceptor := range m.acceptors {
-			lines = append(lines, m.describeCell(state, i, acceptor))
+		for a := range m.acceptors {
+			lines = append(lines, fmt.Sprintf("a%d for r%d: %s", a+1, i+1, s.tellAcceptor(state, a)))
 		}
 	}
 	decided := [...]string{"none", "commit", "abort", "commit and abort"}[state[m.decision()]]
 	return append(lines, "decision: "+decided)
 }
 
-func (m *PaxosCommit) describeCell(state []uint32, i, acceptor int) string {
-	word := state[m.cell(i, acceptor)]
-	var sent []string
-	for ballot := range m.ballots {
-		if told := word >> (pc1b + 4*ballot) & 15; told != 0 {
-			sent = append(sent, fmt.Sprintf("1b(%d, %s)", ballot, pcVoteName(told-1)))
-		}
-		if word>>(pc2b+ballot)&1 != 0 {
-			sent = append(sent, fmt.Sprintf("2b(%d)", ballot))
-		}
-	}
-	return fmt.Sprintf("a%d for r%d: promised %d, voted %s, sent {%s}",
-		acceptor+1, i+1, word>>pcPromised&7, pcVoteName(word>>pcVote&15), strings.Join(sent, ", "))
-}
-
 // Explain implements explore.Model.
 func (m *PaxosCommit) Explain(label explore.Label) string {
-	first, second, third := label>>8&0xff, label>>16&0xff, label>>24
+	i, ballot, which := parts(label)
 	name := paxosCommitKinds[label.Kind()]
 	switch label.Kind() {
 	case pcDecideCommit, pcDecideAbort:
 		return name
-	case pcPhase1a:
-		return fmt.Sprintf("%s(%d, r%d)", name, second, first+1)
-	case pcPhase2a: // quorums that know different things propose different values
-		return fmt.Sprintf("%s(%d, r%d): %s", name, second, first+1, pcValues[third])
-	case pcPhase1b, pcPhase2b:
-		return fmt.Sprintf("%s(a%d) for r%d, ballot %d", name, second+1, first+1, third)
+	case pxPhase1a:
+		return fmt.Sprintf("%s(%d, r%d)", name, ballot, i+1)
+	case pxPhase2a: // quorums that know different things propose different values
+		return fmt.Sprintf("%s(%d, r%d): %s", name, ballot, i+1, m.synods[i].values[which])
+	case pxPhase1b, pxPhase2b:
+		return fmt.Sprintf("%s(a%d) for r%d, ballot %d", name, which+1, i+1, ballot)
 	}
-	return fmt.Sprintf("%s(r%d)", name, first+1)
+	return fmt.Sprintf("%s(r%d)", name, i+1)
 }

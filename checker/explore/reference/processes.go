@@ -39,7 +39,7 @@ func (m *PaxosSpec) Actor(label explore.Label) int {
 	case pxPhase1a, pxPhase2a:
 		return 0
 	}
-	return 1 + int(label>>8&0xff)
+	return 1 + int(label>>24)
 }
 
 // Processes implements explore.Peopled: the leaders, taken as one, the acceptors and
@@ -51,10 +51,10 @@ func (m *PaxosCommit) Processes() []string {
 // Actor implements explore.Acting.
 func (m *PaxosCommit) Actor(label explore.Label) int {
 	switch label.Kind() {
-	case pcPhase1a, pcPhase2a, pcDecideCommit, pcDecideAbort:
+	case pxPhase1a, pxPhase2a, pcDecideCommit, pcDecideAbort:
 		return 0
-	case pcPhase1b, pcPhase2b:
-		return 1 + int(label>>16&0xff)
+	case pxPhase1b, pxPhase2b:
+		return 1 + int(label>>24)
 	}
 	return 1 + m.acceptors + int(label>>8&0xff)
 }

@@ -2,7 +2,6 @@ package reference
 
 import (
 	"math/bits"
-	"slices"
 
 	"quorumlab/checker/explore"
 )
@@ -21,9 +20,14 @@ func quorums(acceptors int, minimal bool) []uint32 {
 	return found
 }
 
-// holds reports whether a set of acceptors has a quorum in it.
-func holds(quorums []uint32, set uint32) bool {
-	return slices.ContainsFunc(quorums, func(quorum uint32) bool { return quorum&^set == 0 })
+// within counts the quorums that a set of acceptors has in it.
+func within(quorums []uint32, set uint32) (n int) {
+	for _, quorum := range quorums {
+		if quorum&^set == 0 {
+			n++
+		}
+	}
+	return n
 }
 
 var quorumNames = []string{"majorities", "minimal"}

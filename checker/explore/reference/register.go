@@ -8,8 +8,8 @@ import (
 )
 
 // Register is a system of servers that keep a register and of clients that each write a
-// value of their own and then read, as in Stateright's examples. Servers are numbered from
-// 0, and clients after them.
+// value of their own and then read, as in Stateright's examples (single-copy-register.rs,
+// linearizable-register.rs, paxos.rs). Servers are numbered from 0, and clients after them.
 //
 // A state has one word per actor, naming a site (the actor's state and the messages in
 // flight to it), a word naming the clients' history and, on a duplicating network, one
@@ -158,8 +158,8 @@ func (m *Register) Initial(b *explore.Batch) {
 	var h history
 	for client := range m.clients {
 		self := m.servers + client
-		request := uint64(self)
-		e := makeEnvelope(self, self%m.servers, putMessage, payload(request, uint64(client)+1))
+		request := uint32(self)
+		e := makeEnvelope(self, self%m.servers, putMessage, payload(request, uint32(client)+1))
 		boxes[e.to()] = m.network.add(boxes[e.to()], e)
 		h.invoke(client, false)
 	}

@@ -19,167 +19,104 @@ func newABD(p explore.Values) (explore.Model, error) {
 // The messages between servers.
 const (
 	abdQuery     = protocolKinds + iota // request
-	abdAckQuery                         // request, value, sequence
-	abdRecord                           // request, value, sequence
+	abdAckQuery                         // request, stamp
+	abdRecord                           // request, stamp
 	abdAckRecord                        // request
 )
 
 func (abd) kinds() []string { return []string{"Query", "AckQuery", "Record", "AckRecord"} }
 
-// A sequence number is (clock, server), packed into one number with the same ordering. In
-// payloads it follows the value.
-const (
-	clockBits    = 24
-	sequenceBits = clockBits + actorBits
-	sequenceAt   = requestBits + valueBits
-)
+// A stamp is a sequence number, which is (clock, server), and a value, packed into one number
+// that is ordered as the sequence numbers are. In a payload it is in the place of the value.
+const stampBits = 31
 
-// The first word of a server's state; word 1+i is server i's answer to the
-// query, with abdAnswered set.
-const (
-	abdSequence  = 0                          // sequenceBits
-	abdValue     = abdSequence + sequenceBits // valueBits
-	abdPhase     = abdValue + valueBits       // 2: 0 idle, 1 asking, 2 recording
-	abdRequest   = abdPhase + 2               // requestBits
-	abdRequester = abdRequest + requestBits   // actorBits
-	abdOption    = abdRequester + actorBits   // valueBits+1: 1 + the value to write, then that read; 0 if none
-	abdAnswered  = sequenceBits + valueBits   // a bit of the words of answers
-)
+func (e envelope) stamp() uint32 { return e.part(requestBits, stampBits) }
 
-func (abd) start(self int) cell {
-	var c cell
-	c.set(0, abdSequence, sequenceBits, uint64(self))
-	return c
+func stampOf(clock uint32, server int, value uint32) uint32 {
+	return (clock<<actorBits|uint32(server))<<valueBits | value
 }
 
-// newest returns a server's sequence number and value as encoded in answers.
-func (c *cell) newest() uint64 {
-	return c.get(0, abdSequence, sequenceBits) | c.get(0, abdValue, valueBits)<<sequenceBits
+func valueOf(stamp uint32) uint32 { return stamp & (1<<valueBits - 1) }
+
+// abdServer is the state of a server. All but newest is of the operation under way.
+type abdServer struct {
+	newest             uint32 // a stamp
+	request, requester uint32
+	option             uint32 // 1 + the value to write, then that read; 0 if none
+	// While it asks, there are the stamps that it was told; while it records, the set of
+	// those that have acknowledged.
+	told  answers
+	acked uint32
 }
 
-func abdPayload(request, newest uint64) uint64 {
-	return payload(request, newest>>sequenceBits) | newest&(1<<sequenceBits-1)<<sequenceAt
-}
+func (abd) start(self int) cell { return cell{abd: abdServer{newest: stampOf(0, self, 0)}} }
 
 func (a abd) handle(self int, c *cell, e envelope, out *outbox) bool {
-	phase, mine := c.get(0, abdPhase, 2), c.get(0, abdRequest, requestBits) == e.request()
+	s := &c.abd
+	asking, mine := s.told[self] != 0, s.request == e.request()
 	switch e.kind() {
 	case putMessage, getMessage:
-		if phase != 0 {
+		if asking || s.acked != 0 {
 			return false
 		}
-		a.ask(self, c, e, out)
-		return true
+		out.broadcast(a.servers, abdQuery, payload(e.request(), 0))
+		s.request, s.requester, s.told[self] = e.request(), uint32(e.from()), 1+s.newest
+		if e.kind() == putMessage {
+			s.option = 1 + e.value()
+		}
 	case abdQuery:
-		out.send(e.from(), abdAckQuery, abdPayload(e.request(), c.newest()))
+		out.send(e.from(), abdAckQuery, payload(e.request(), s.newest))
 	case abdAckQuery:
-		if phase != 1 || !mine {
+		if !asking || !mine {
 			return false
 		}
-		c[1+e.from()] = 1<<abdAnswered | e.value()<<sequenceBits | e.part(sequenceAt, sequenceBits)
-		if a.answers(c) == a.servers/2+1 {
-			a.record(self, c, out)
+		if s.told[e.from()] = 1 + e.stamp(); s.told.count() == a.servers/2+1 {
+			a.record(self, s, out)
 		}
-		return true
 	case abdRecord:
 		out.send(e.from(), abdAckRecord, payload(e.request(), 0))
-		return c.adopt(e.part(sequenceAt, sequenceBits), e.value())
+		s.newest = max(s.newest, e.stamp())
 	case abdAckRecord:
-		if phase != 2 || !mine || c[1]>>e.from()&1 != 0 {
+		if s.acked == 0 || !mine || s.acked>>e.from()&1 != 0 {
 			return false
 		}
-		c[1] |= 1 << e.from()
-		if bits.OnesCount64(c[1]) == a.servers/2+1 {
-			c.finish(out)
-		}
-		return true
-	}
-	return false
-}
-
-// ask begins an operation.
-func (a abd) ask(self int, c *cell, e envelope, out *outbox) {
-	out.broadcast(a.servers, abdQuery, payload(e.request(), 0))
-	c.set(0, abdPhase, 2, 1)
-	c.set(0, abdRequest, requestBits, e.request())
-	c.set(0, abdRequester, actorBits, uint64(e.from()))
-	if e.kind() == putMessage {
-		c.set(0, abdOption, valueBits+1, 1+e.value())
-	}
-	c[1+self] = 1<<abdAnswered | c.newest()
-}
-
-func (a abd) answers(c *cell) int {
-	n := 0
-	for _, word := range c[1 : 1+a.servers] {
-		n += int(word >> abdAnswered)
-	}
-	return n
-}
-
-// record goes on to the second phase, with the newest of the answers.
-func (a abd) record(self int, c *cell, out *outbox) {
-	var sequence, value uint64
-	for _, word := range c[1 : 1+a.servers] {
-		if word>>abdAnswered == 0 {
-			continue
-		}
-		if s := word & (1<<sequenceBits - 1); s >= sequence {
-			sequence, value = s, word>>sequenceBits&(1<<valueBits-1)
+		if s.acked |= 1 << e.from(); bits.OnesCount32(s.acked) == a.servers/2+1 {
+			s.finish(out)
 		}
 	}
-	if option := c.get(0, abdOption, valueBits+1); option != 0 {
-		sequence = (sequence>>actorBits+1)<<actorBits | uint64(self)
-		value = option - 1
-		c.set(0, abdOption, valueBits+1, 0)
-	} else {
-		c.set(0, abdOption, valueBits+1, 1+value)
-	}
-	request := c.get(0, abdRequest, requestBits)
-	out.broadcast(a.servers, abdRecord, abdPayload(request, sequence|value<<sequenceBits))
-	c.adopt(sequence, value)
-	c.set(0, abdPhase, 2, 2)
-	clear(c[1:])
-	c[1] = 1 << self
-}
-
-// adopt takes over a value that is newer.
-func (c *cell) adopt(sequence, value uint64) bool {
-	if sequence <= c.get(0, abdSequence, sequenceBits) {
-		return false
-	}
-	c.set(0, abdSequence, sequenceBits, sequence)
-	c.set(0, abdValue, valueBits, value)
 	return true
 }
 
-// finish answers the client.
-func (c *cell) finish(out *outbox) {
-	request, option := c.get(0, abdRequest, requestBits), c.get(0, abdOption, valueBits+1)
-	to := int(c.get(0, abdRequester, actorBits))
-	if option != 0 {
-		out.send(to, getOkMessage, payload(request, option-1))
+// record goes on to the second phase, with the newest of the answers.
+func (a abd) record(self int, s *abdServer, out *outbox) {
+	stamp := s.told.highest()
+	if s.option != 0 {
+		stamp, s.option = stampOf(stamp>>valueBits>>actorBits+1, self, s.option-1), 0
 	} else {
-		out.send(to, putOkMessage, payload(request, 0))
+		s.option = 1 + valueOf(stamp)
 	}
-	sequence, value := c.get(0, abdSequence, sequenceBits), c.get(0, abdValue, valueBits)
-	*c = cell{}
-	c.set(0, abdSequence, sequenceBits, sequence)
-	c.set(0, abdValue, valueBits, value)
+	out.broadcast(a.servers, abdRecord, payload(s.request, stamp))
+	s.newest, s.told, s.acked = max(s.newest, stamp), answers{}, 1<<self
 }
 
-func sequenceName(sequence uint64) string {
-	return fmt.Sprintf("(%d,%d)", sequence>>actorBits, sequence&(1<<actorBits-1))
+// finish answers the client.
+func (s *abdServer) finish(out *outbox) {
+	if s.option != 0 {
+		out.send(int(s.requester), getOkMessage, payload(s.request, s.option-1))
+	} else {
+		out.send(int(s.requester), putOkMessage, payload(s.request, 0))
+	}
+	*s = abdServer{newest: s.newest}
 }
 
-func (a abd) tell(c *cell) string {
-	told := sequenceName(c.get(0, abdSequence, sequenceBits)) + " " + valueName(c.get(0, abdValue, valueBits))
-	request := c.get(0, abdRequest, requestBits)
-	switch c.get(0, abdPhase, 2) {
-	case 1:
-		told += fmt.Sprintf(", asks for request %d: %d answers", request, a.answers(c))
-	case 2:
-		told += fmt.Sprintf(", records for request %d: %d acknowledgements", request, bits.OnesCount64(c[1]))
+func (abd) tell(c *cell) string {
+	s := &c.abd
+	told := ballotName(s.newest>>valueBits) + " " + valueName(valueOf(s.newest))
+	switch {
+	case s.told.count() > 0:
+		told += fmt.Sprintf(", asks for request %d: %d answers", s.request, s.told.count())
+	case s.acked != 0:
+		told += fmt.Sprintf(", records for request %d: %d acknowledgements", s.request, bits.OnesCount32(s.acked))
 	}
 	return told
 }
@@ -187,7 +124,7 @@ func (a abd) tell(c *cell) string {
 func (a abd) tellMessage(e envelope) string {
 	name := a.kinds()[e.kind()-protocolKinds]
 	if e.kind() == abdAckQuery || e.kind() == abdRecord {
-		return fmt.Sprintf("%s(%d, %s, %s)", name, e.request(), sequenceName(e.part(sequenceAt, sequenceBits)), valueName(e.value()))
+		return fmt.Sprintf("%s(%d, %s, %s)", name, e.request(), ballotName(e.stamp()>>valueBits), valueName(e.value()))
 	}
 	return fmt.Sprintf("%s(%d)", name, e.request())
 }

@@ -21,25 +21,25 @@ func event(client int, answer uint8, reads bool) uint32 {
 
 // clientStart returns the state of a client that has sent its write: the
 // request that it waits for.
-func (m *Register) clientStart(self int) cell { return cell{uint64(self)} }
+func (m *Register) clientStart(self int) cell { return cell{awaited: uint32(self)} }
 
 // handleClient lets a client handle an envelope: on the answer to its write it reads from
 // the next server; on the answer to its read it stops. Every answer is recorded, even one
 // that the client is not waiting for.
 func (m *Register) handleClient(self int, c *cell, e envelope, out *outbox) (touched bool, recorded uint32) {
 	client := self - m.servers
-	awaited := c[0] != 0 && e.request() == c[0]
+	awaited := c.awaited != 0 && e.request() == c.awaited
 	switch e.kind() {
 	case putOkMessage:
-		if awaited && c[0] == uint64(self) {
-			c[0] = 2 * uint64(self)
-			out.send((self+1)%m.servers, getMessage, payload(c[0], 0))
+		if awaited && c.awaited == uint32(self) {
+			c.awaited = 2 * uint32(self)
+			out.send((self+1)%m.servers, getMessage, payload(c.awaited, 0))
 			return true, event(client, wroteAnswer, true)
 		}
 		return false, event(client, wroteAnswer, false)
 	case getOkMessage:
-		if awaited && c[0] == 2*uint64(self) {
-			c[0] = 0
+		if awaited && c.awaited == 2*uint32(self) {
+			c.awaited = 0
 			touched = true
 		}
 		return touched, event(client, readAnswer+uint8(e.value()), false)
@@ -66,7 +66,7 @@ func (m *Register) actor(number int) string {
 }
 
 // valueName returns the name of a value, as a client writes it.
-func valueName(value uint64) string {
+func valueName(value uint32) string {
 	if value == 0 {
 		return "nothing"
 	}
@@ -98,8 +98,8 @@ func (m *Register) Describe(state []uint32) []string {
 		switch {
 		case actor < m.servers:
 			told = m.protocol.tell(&c)
-		case c[0] != 0:
-			told = fmt.Sprintf("waits for %d", c[0])
+		case c.awaited != 0:
+			told = fmt.Sprintf("waits for %d", c.awaited)
 		}
 		lines = append(lines, m.actor(actor)+": "+told)
 		var under []string
@@ -123,7 +123,7 @@ func (h *history) tell(client int) string {
 		known++
 	}
 	for _, op := range h.operations[client][:known] {
-		name := "write " + valueName(uint64(client)+1)
+		name := "write " + valueName(uint32(client)+1)
 		if op.read {
 			name = "read"
 		}
@@ -131,7 +131,7 @@ func (h *history) tell(client int) string {
 		case op.answer == wroteAnswer:
 			name += " → ok"
 		case op.answer >= readAnswer:
-			name += " → " + valueName(uint64(op.answer-readAnswer))
+			name += " → " + valueName(uint32(op.answer-readAnswer))
 		default:
 			name += " …"
 		}

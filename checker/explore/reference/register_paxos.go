@@ -39,147 +39,91 @@ const (
 	voteBits     = ballotBits + proposalBits
 )
 
-// The first word of a server's state; word 1+i is server i's Prepared, with
-// paxosPromised set.
-const (
-	paxosBallot   = 0                            // ballotBits
-	paxosProposal = paxosBallot + ballotBits     // proposalBits
-	paxosVote     = paxosProposal + proposalBits // voteBits
-	paxosAccepts  = paxosVote + voteBits         // serversMax
-	paxosDecision = paxosAccepts + serversMax    // 1
-	paxosPromised = voteBits                     // a bit of the words of promises
-)
+// paxosServer is the state of a server.
+type paxosServer struct {
+	ballot, proposal, vote uint32
+	promises               answers // with the votes that they report
+	accepts                uint32  // a set of servers
+	decided                bool
+}
 
 func (paxos) start(int) cell { return cell{} }
 
-// proposalOf returns the number of the client that a proposal belongs to.
-func proposalOf(vote uint64) uint64 { return vote & (1<<proposalBits - 1) }
-
 func (p paxos) handle(self int, c *cell, e envelope, out *outbox) bool {
-	if c.get(0, paxosDecision, 1) != 0 {
-		if e.kind() == getMessage {
-			decided := proposalOf(c.get(0, paxosVote, voteBits))
-			out.send(e.from(), getOkMessage, payload(e.request(), decided))
+	s := &c.paxos
+	ballot := e.part(0, ballotBits)
+	vote := ballot<<proposalBits | e.part(ballotBits, proposalBits)
+	switch kind := e.kind(); {
+	case s.decided:
+		if kind == getMessage {
+			out.send(e.from(), getOkMessage, payload(e.request(), valueOf(s.vote)))
 		}
 		return false
-	}
-	ballot, mine := e.part(0, ballotBits), c.get(0, paxosBallot, ballotBits)
-	proposal := e.part(ballotBits, proposalBits)
-	switch e.kind() {
-	case putMessage:
-		return p.propose(self, c, e, out)
-	case paxosPrepare:
-		if mine >= ballot {
-			return false
+	case kind == putMessage && s.proposal == 0: // the first write that a client asks for
+		s.ballot, s.proposal = (s.ballot>>actorBits+1)<<actorBits|uint32(self), e.value()
+		s.accepts, s.promises = 0, answers{}
+		s.promises[self] = 1 + s.vote
+		out.broadcast(p.servers, paxosPrepare, inBallot(s.ballot, 0))
+	case kind == paxosPrepare && ballot > s.ballot:
+		s.ballot = ballot
+		out.send(e.from(), paxosPrepared, inBallot(ballot, s.vote))
+	case kind == paxosPrepared && ballot == s.ballot:
+		if s.promises[e.from()] = 1 + e.part(ballotBits, voteBits); s.promises.count() == p.servers/2+1 {
+			p.lead(self, s, out)
 		}
-		c.set(0, paxosBallot, ballotBits, ballot)
-		out.send(e.from(), paxosPrepared, ballot|c.get(0, paxosVote, voteBits)<<ballotBits)
-		return true
-	case paxosPrepared:
-		if ballot != mine {
-			return false
+	case kind == paxosAccept && ballot >= s.ballot:
+		s.ballot, s.vote = ballot, vote
+		out.send(e.from(), paxosAccepted, inBallot(ballot, 0))
+	case kind == paxosAccepted && ballot == s.ballot:
+		if s.accepts |= 1 << e.from(); bits.OnesCount32(s.accepts) == p.servers/2+1 {
+			p.decide(s, out)
 		}
-		c[1+e.from()] = 1<<paxosPromised | e.part(ballotBits, voteBits)
-		if p.promises(c) == p.servers/2+1 {
-			p.lead(self, c, out)
-		}
-		return true
-	case paxosAccept:
-		if mine > ballot {
-			return false
-		}
-		c.set(0, paxosBallot, ballotBits, ballot)
-		c.set(0, paxosVote, voteBits, ballot<<proposalBits|proposal)
-		out.send(e.from(), paxosAccepted, ballot)
-		return true
-	case paxosAccepted:
-		if ballot != mine {
-			return false
-		}
-		p.count(c, e, out)
-		return true
-	case paxosDecided:
-		c.set(0, paxosBallot, ballotBits, ballot)
-		c.set(0, paxosVote, voteBits, ballot<<proposalBits|proposal)
-		c.set(0, paxosDecision, 1, 1)
-		return true
-	}
-	return false
-}
-
-// propose takes on the first write that a client asks for.
-func (p paxos) propose(self int, c *cell, e envelope, out *outbox) bool {
-	if c.get(0, paxosProposal, proposalBits) != 0 {
+	case kind == paxosDecided:
+		s.ballot, s.vote, s.decided = ballot, vote, true
+	default:
 		return false
 	}
-	round := c.get(0, paxosBallot, ballotBits) >> actorBits
-	ballot := (round+1)<<actorBits | uint64(self)
-	c.set(0, paxosBallot, ballotBits, ballot)
-	c.set(0, paxosProposal, proposalBits, e.value())
-	c.set(0, paxosAccepts, serversMax, 0)
-	clear(c[1:])
-	c[1+self] = 1<<paxosPromised | c.get(0, paxosVote, voteBits)
-	out.broadcast(p.servers, paxosPrepare, ballot)
 	return true
 }
 
-func (p paxos) promises(c *cell) int {
-	n := 0
-	for _, word := range c[1 : 1+p.servers] {
-		n += int(word >> paxosPromised)
-	}
-	return n
-}
+// inBallot returns the payload of a ballot with a vote or a proposal.
+func inBallot(ballot, rest uint32) uint64 { return uint64(ballot) | uint64(rest)<<ballotBits }
 
 // lead goes on to the second phase: with the vote of the highest ballot, or
 // what the server proposed if nobody has voted.
-func (p paxos) lead(self int, c *cell, out *outbox) {
-	var highest uint64
-	for _, word := range c[1 : 1+p.servers] {
-		highest = max(highest, word&(1<<voteBits-1))
+func (p paxos) lead(self int, s *paxosServer, out *outbox) {
+	if highest := s.promises.highest(); highest != 0 {
+		s.proposal = valueOf(highest)
 	}
-	proposal := proposalOf(highest)
-	if highest == 0 {
-		proposal = c.get(0, paxosProposal, proposalBits)
-	}
-	ballot := c.get(0, paxosBallot, ballotBits)
-	c.set(0, paxosProposal, proposalBits, proposal)
-	c.set(0, paxosVote, voteBits, ballot<<proposalBits|proposal)
-	c.set(0, paxosAccepts, serversMax, c.get(0, paxosAccepts, serversMax)|1<<self)
-	out.broadcast(p.servers, paxosAccept, ballot|proposal<<ballotBits)
+	s.vote, s.accepts = s.ballot<<proposalBits|s.proposal, s.accepts|1<<self
+	out.broadcast(p.servers, paxosAccept, inBallot(s.ballot, s.proposal))
 }
 
-// count counts an acceptance; with a majority the value is decided.
-func (p paxos) count(c *cell, e envelope, out *outbox) {
-	accepts := c.get(0, paxosAccepts, serversMax) | 1<<e.from()
-	c.set(0, paxosAccepts, serversMax, accepts)
-	if bits.OnesCount64(accepts) != p.servers/2+1 {
-		return
-	}
-	c.set(0, paxosDecision, 1, 1)
-	proposal := c.get(0, paxosProposal, proposalBits)
-	out.broadcast(p.servers, paxosDecided, c.get(0, paxosBallot, ballotBits)|proposal<<ballotBits)
-	client := uint64(p.servers) + proposal - 1
+// decide announces the value that a majority has accepted.
+func (p paxos) decide(s *paxosServer, out *outbox) {
+	s.decided = true
+	out.broadcast(p.servers, paxosDecided, inBallot(s.ballot, s.proposal))
+	client := uint32(p.servers) + s.proposal - 1
 	out.send(int(client), putOkMessage, payload(client, 0))
 }
 
-func ballotName(ballot uint64) string {
+// ballotName names a ballot, or a sequence number of abd.
+func ballotName(ballot uint32) string {
 	return fmt.Sprintf("(%d,%d)", ballot>>actorBits, ballot&(1<<actorBits-1))
 }
 
-func voteName(vote uint64) string {
+func voteName(vote uint32) string {
 	if vote == 0 {
 		return "nothing"
 	}
-	return fmt.Sprintf("%s at %s", valueName(proposalOf(vote)), ballotName(vote>>proposalBits))
+	return fmt.Sprintf("%s at %s", valueName(valueOf(vote)), ballotName(vote>>proposalBits))
 }
 
-func (p paxos) tell(c *cell) string {
+func (paxos) tell(c *cell) string {
+	s := &c.paxos
 	told := fmt.Sprintf("ballot %s, proposes %s, accepted %s, %d promises, %d accepts",
-		ballotName(c.get(0, paxosBallot, ballotBits)), valueName(c.get(0, paxosProposal, proposalBits)),
-		voteName(c.get(0, paxosVote, voteBits)), p.promises(c),
-		bits.OnesCount64(c.get(0, paxosAccepts, serversMax)))
-	if c.get(0, paxosDecision, 1) != 0 {
+		ballotName(s.ballot), valueName(s.proposal), voteName(s.vote), s.promises.count(), bits.OnesCount32(s.accepts))
+	if s.decided {
 		told += ", decided"
 	}
 	return told

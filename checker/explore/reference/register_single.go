@@ -13,17 +13,17 @@ func (single) start(int) cell { return cell{} }
 func (single) handle(_ int, c *cell, e envelope, out *outbox) bool {
 	switch e.kind() {
 	case putMessage:
-		c[0] = e.value()
+		c.copy = e.value()
 		out.send(e.from(), putOkMessage, payload(e.request(), 0))
 		return true
 	case getMessage:
-		out.send(e.from(), getOkMessage, payload(e.request(), c[0]))
+		out.send(e.from(), getOkMessage, payload(e.request(), c.copy))
 	}
 	return false
 }
 
 func (single) kinds() []string { return nil }
 
-func (single) tell(c *cell) string { return valueName(c[0]) }
+func (single) tell(c *cell) string { return valueName(c.copy) }
 
 func (single) tellMessage(envelope) string { return "" }

@@ -82,12 +82,11 @@ func step(kind int, argument int) explore.Label {
 	return explore.Label(kind) | explore.Label(argument)<<8
 }
 
-func (m *TwoPhase) put(b *explore.Batch, first, second uint32, kind, argument int) {
+// put adds a successor. The actor's step touches others, see explore.Owner.
+func (m *TwoPhase) put(b *explore.Batch, first, second uint32, kind, argument, actor int, touched uint32) {
 	room := b.Next()
 	room[0], room[1] = first, second
-	if b.Attributing() {
-		m.owned(b, kind, argument)
-	}
+	b.By(actor, touched)
 	b.Done(step(kind, argument))
 }
 
@@ -105,13 +104,14 @@ func (m *TwoPhase) expandCoordinator(state []uint32, b *explore.Batch) {
 	if t>>tmState&3 != 0 {
 		return
 	}
-	if all := uint32(1)<<m.managers - 1; t>>tmPrepared&managersSet == all {
-		m.put(b, s, t|1<<tmState|1<<sentCommit, tmCommit, 0)
+	all := uint32(1)<<m.managers - 1
+	if t>>tmPrepared&managersSet == all {
+		m.put(b, s, t|1<<tmState|1<<sentCommit, tmCommit, 0, m.managers, all)
 	}
-	m.put(b, s, t|2<<tmState|1<<sentAbort, tmAbort, 0)
+	m.put(b, s, t|2<<tmState|1<<sentAbort, tmAbort, 0, m.managers, all)
 	for i := range m.managers {
 		if s>>(sentPrepare+i)&1 != 0 {
-			m.put(b, s, t|1<<(tmPrepared+i), tmRcvPrepared, i)
+			m.put(b, s, t|1<<(tmPrepared+i), tmRcvPrepared, i, m.managers, 0)
 		}
 	}
 }
@@ -122,14 +122,14 @@ func (m *TwoPhase) expandManager(state []uint32, i int, b *explore.Batch) {
 	at := rmStates + 2*i
 	others := s &^ (3 << at)
 	if s>>at&3 == working {
-		m.put(b, s|prepared<<at|1<<(sentPrepare+i), t, rmPrepare, i)
-		m.put(b, s|aborted<<at, t, rmChooseToAbort, i)
+		m.put(b, s|prepared<<at|1<<(sentPrepare+i), t, rmPrepare, i, i, 1<<m.managers)
+		m.put(b, s|aborted<<at, t, rmChooseToAbort, i, i, 0)
 	}
 	if t>>sentCommit&1 != 0 {
-		m.put(b, others|committed<<at, t, rmRcvCommit, i)
+		m.put(b, others|committed<<at, t, rmRcvCommit, i, i, 0)
 	}
 	if t>>sentAbort&1 != 0 {
-		m.put(b, others|aborted<<at, t, rmRcvAbort, i)
+		m.put(b, others|aborted<<at, t, rmRcvAbort, i, i, 0)
 	}
 }
 
@@ -192,4 +192,38 @@ func setOf(prefix string, mask uint32) string {
 		}
 	}
 	return "{" + strings.Join(names, ", ") + "}"
+}
+
+// The actors are the resource managers and, last, the transaction manager
+// (explore.Divided). Their steps depend on each other only through messages: Prepared
+// enables the transaction manager, Commit and Abort enable the resource managers.
+
+// Actors implements explore.Divided.
+func (m *TwoPhase) Actors() int { return m.managers + 1 }
+
+// Pending implements explore.Divided. An actor that can only receive a message again must
+// not be explored on its own.
+func (m *TwoPhase) Pending(state []uint32, actor int, b *explore.Batch) bool {
+	before := b.Len()
+	if actor == m.managers {
+		m.expandCoordinator(state, b)
+	} else {
+		m.expandManager(state, actor, b)
+	}
+	return b.Changes(before, state)
+}
+
+// Meanwhile implements explore.Divided. Nothing needs to be followed: a resource
+// manager that has not prepared may do so, whatever others do, and a transaction
+// manager that has not decided may decide.
+func (m *TwoPhase) Meanwhile(state []uint32, actor int, _ *explore.Batch) (touched bool) {
+	if actor < m.managers {
+		return state[1]>>tmState&3 == 0
+	}
+	for i := range m.managers {
+		if state[0]>>(rmStates+2*i)&3 == working {
+			return true
+		}
+	}
+	return false
 }

@@ -9,9 +9,7 @@ func (x *zbExpander) onNEWEPOCH(i, j int, m zbMessage) {
 	follower := &s.servers[i]
 	switch {
 	case m.epoch < follower.accepted:
-		x.followerShutdown(i)
-		x.clean(i, j)
-		x.removeLearner(j, i)
+		x.part(j, i)
 	case follower.phase == zbDiscovery:
 		follower.accepted, follower.phase = m.epoch, zbSynchronization
 		x.reply(i, j, zbMessage{kind: zbACKEPOCH, epoch: follower.current, history: follower.history})
@@ -27,9 +25,7 @@ func (x *zbExpander) onNEWLEADER(i, j int, m zbMessage) {
 	s := x.begin()
 	follower := &s.servers[i]
 	if follower.accepted != m.epoch {
-		x.followerShutdown(i)
-		x.clean(i, j)
-		x.removeLearner(j, i)
+		x.part(j, i)
 		x.step(zbFollowerNEWLEADER, i, j)
 		return
 	}

@@ -38,11 +38,6 @@ func (x *zbExpander) sendAll(i int, to uint8, m zbMessage) {
 	}
 }
 
-// clean empties both channels of a pair.
-func (x *zbExpander) clean(i, j int) {
-	x.next.channels[i][j], x.next.channels[j][i] = 0, 0
-}
-
 // cleanInput empties the channels to a set of servers.
 func (x *zbExpander) cleanInput(to uint8) {
 	for i := range x.n {
@@ -72,13 +67,14 @@ func (x *zbExpander) leaderShutdown(i int) {
 	x.next.servers[i].learners = 0
 }
 
-// removeLearner has a leader count a learner as disconnected.
-func (x *zbExpander) removeLearner(i, j int) {
+// part sends follower j back to the election: leader i counts it as disconnected, and both
+// of their channels are emptied.
+func (x *zbExpander) part(i, j int) {
+	x.followerShutdown(j)
 	s := &x.next.servers[i]
 	s.learners &^= 1 << j
-	s.cepoch[j].connected = false
-	s.acke[j].connected = false
-	s.ackld[j].connected = false
+	s.cepoch[j].connected, s.acke[j].connected, s.ackld[j].connected = false, false, false
+	x.next.channels[i][j], x.next.channels[j][i] = 0, 0
 }
 
 // updateLeader lets the oracle name a server that is looking.
@@ -122,14 +118,17 @@ func (x *zbExpander) timeout(i, j int) {
 		return
 	}
 	x.begin()
-	if x.quorum(leader.learners &^ (1 << j)) {
-		x.removeLearner(i, j)
-		x.followerShutdown(j)
-		x.clean(i, j)
+	x.lose(i, j)
+	x.step(zbTimeout, i, j)
+}
+
+// lose has leader i lose follower j, and give up if it then has no quorum.
+func (x *zbExpander) lose(i, j int) {
+	if x.quorum(x.now.servers[i].learners &^ (1 << j)) {
+		x.part(i, j)
 	} else {
 		x.leaderShutdown(i)
 	}
-	x.step(zbTimeout, i, j)
 }
 
 func (x *zbExpander) restart(i int) {
@@ -144,14 +143,7 @@ func (x *zbExpander) restart(i int) {
 		x.followerShutdown(i)
 		x.cleanInput(1 << i)
 	case now.state == zbFollowing:
-		leader := int(now.leader) - 1
-		if x.quorum(x.now.servers[leader].learners &^ (1 << i)) {
-			x.removeLearner(leader, i)
-			x.followerShutdown(i)
-			x.clean(leader, i)
-		} else {
-			x.leaderShutdown(leader)
-		}
+		x.lose(int(now.leader)-1, i)
 	}
 	s.servers[i].committedIndex, s.servers[i].committed = 0, zxid{}
 	x.step(zbRestart, i, -1)

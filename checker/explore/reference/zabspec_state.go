@@ -146,3 +146,12 @@ func (t *zbTables) channel(c []zbMessage) uint32 {
 	}
 	return explore.NumberBytes(&t.channels, data, 2*len(data), func() []zbMessage { return slices.Clone(c) })
 }
+
+// Keep implements explore.Kept.
+func (m *ZabSpec) Keep(a *explore.Archive) {
+	m.histories.Keep(a)
+	m.channels.Keep(a)
+	m.proposals.Keep(a)
+	m.servers.Keep(a)
+	m.globals.Keep(a)
+}
