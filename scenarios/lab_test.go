@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strings"
@@ -91,10 +92,10 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 
 // TestGoldenHashes holds runs against the hashes that some machine once
 // computed: they must be the same on every machine, with any number of threads,
-// with and without the race detector.
+// with and without the race detector. The usual run checks the first seed of each scenario.
 func TestGoldenHashes(t *testing.T) {
 	const file = "testdata/hashes.golden"
-	lab := newLab(t)
+	lab, all := newLab(t), *update || effort.Long()
 	var got strings.Builder
 	for _, scenario := range library(t, lab) {
 		for seed := uint64(1); seed <= 3; seed++ {
@@ -103,7 +104,7 @@ func TestGoldenHashes(t *testing.T) {
 				t.Fatal(err)
 			}
 			fmt.Fprintf(&got, "%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps)
-			if report.Steps > 70_000 {
+			if report.Steps > 70_000 || !all {
 				break // one run of so many steps shows as much as three
 			}
 		}
@@ -116,6 +117,9 @@ func TestGoldenHashes(t *testing.T) {
 	want, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
+	}
+	if !all {
+		want = regexp.MustCompile(`(?m)^\S+ [23] .*\n`).ReplaceAll(want, nil)
 	}
 	if got.String() != string(want) {
 		t.Errorf("hashes differ from %s (scenario, seed, hash, steps):\n%s\nwant\n%s", file, got.String(), want)

@@ -15,7 +15,7 @@ import (
 
 // TestWorldsShowMutants: each mutant is found, by a run of
 // the recorded length that the simulator makes too, and as deep as that its twin
-// breaks nothing. The usual run looks at one twin in four; .ci/run has them all in its
+// breaks nothing. The usual run looks at one mutant in four; .ci/run has them all in its
 // phase mutants, too.
 func TestWorldsShowMutants(t *testing.T) {
 	for i, m := range catalog.All().Mutants() {
@@ -25,7 +25,7 @@ func TestWorldsShowMutants(t *testing.T) {
 			}
 			continue
 		}
-		if i%effort.Of(16, 4, 1) != 0 { // one worker races with nobody
+		if i%effort.Of(16, 4, 1) != 0 {
 			continue
 		}
 		model := mutantWorld(t, m, m.Name)
@@ -44,9 +44,6 @@ func TestWorldsShowMutants(t *testing.T) {
 		}
 		if err := model.Replay(path); err != nil {
 			t.Errorf("%s: %v", m.Name, err)
-		}
-		if i%effort.Of(16, 4, 1) != 0 {
-			continue
 		}
 		twin := mutantWorld(t, m, "")
 		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, DepthMax: m.World.Steps + 1})
