@@ -132,6 +132,8 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 		fallthrough
 	case protocols.Heuristic, protocols.Damage, protocols.Halted:
 		t.tell(step.Time, Shows, "%s %s", name, t.narrator.Note(&told))
+	case protocols.Resumed:
+		t.tell(step.Time, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, protocols.SlotText(note.Slot))
 	case recipes.Refused:
 		t.tell(step.Time, Shows, "%s refuses token %d", name, note.Term)
 	case recipes.Alerted:

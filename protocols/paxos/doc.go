@@ -35,8 +35,8 @@
 //     disk, even an older copy of its own, it comes back as a new acceptor, without a
 //     vote until a readmission has gone through the log. If its votes are damaged, it
 //     reports within which slots and ballots they were; it counts again once others have
-//     votes there that are at least as late. If most disks are lost, or have damaged
-//     votes that nobody else has, the nodes wait for them, even if all are up.
+//     votes there that are at least as late. If most disks have damaged votes that nobody
+//     else has, the nodes wait for them, even if all are up.
 //
 // # Lost disks
 //
@@ -45,6 +45,10 @@
 // one once these have been readmitted ("Paxos made live", section 5.1; "Reconfiguring a state
 // machine"). An older copy is noticed only when a peer that knows better is up; diverged.go
 // says what happens if that is too late.
+//
+// If a majority of the disks is lost, that promise ends. The nodes wait until all of them are
+// up, go on with the votes that are left, and say that later writes may be lost (resume.go; with
+// resume=off they wait for the disks).
 //
 // # Single-decree Paxos
 //

@@ -208,14 +208,14 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 	if n.Leading.Stage != 0 || n.Leader != 0 && !wanted || !n.member(n.Position, n.Chosen+1) {
 		return
 	}
-	if votes && (!n.Options.Canvass || n.Options.AllPropose) {
+	if votes && !n.Bereft && (!n.Options.Canvass || n.Options.AllPropose) {
 		n.prepare(now, out)
 		return
 	}
 	n.Leading = Leading{
 		Stage: Canvassing, Ballot: ballotOf(max(n.Seen, n.Promised).Number()+1, n.Self),
 		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
-		Patience: n.endurance(),
+		Patience: n.endurance(), Resuming: n.Options.Resume,
 	}
 	n.Leading.Disks[n.Position] = n.Life.Disk
 	n.sendCanvass(out)

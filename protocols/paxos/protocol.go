@@ -33,7 +33,7 @@ func Protocol() protocols.Protocol {
 			"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
-		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted},
+		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed},
 		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 		Milestones: milestones(),
 		// Two proposers, a command each, and a crash of any acceptor.
@@ -86,6 +86,7 @@ func parameters() []protocols.Parameter {
 		{Name: "retain", Default: "200", Varied: []string{"0"}, Help: "slots that the log keeps before a snapshot, for nodes that lag behind"},
 		{Name: "part", Default: "65536", Varied: []string{"100"}, Help: "size in bytes of the parts in which a snapshot is sent"},
 		{Name: "session", Default: "0", Varied: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
+		protocols.ResumeParameter(),
 	}
 }
 
@@ -169,6 +170,7 @@ func optionsOf(config protocols.Config) (Options, error) {
 		Canvass:    value["prevote"] == "on",
 		Backoff:    value["backoff"] == "on",
 		AllPropose: value["proposers"] == "all",
+		Resume:     value["resume"] == "on",
 		Slots:      r.Between("slots", 0, many),
 		Alpha:      r.Between("alpha", 1, many),
 		Batch:      int(r.Between("batch", 1, many)),

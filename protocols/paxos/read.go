@@ -217,7 +217,7 @@ func (m Heartbeat) arrive(n *Node, now time.Duration, from int, out *protocols.E
 
 func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Recovering || m.Ballot != g.Ballot || m.Round > g.Round {
+	if g.Stage < Recovering || m.Ballot != g.Ballot || m.Round > g.Round || n.changed(from, m.Disk, Bound{}, out) {
 		return
 	}
 	g.Heard[from] = 0
@@ -243,13 +243,13 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	}
 	c := n.at(n.Chosen + 1)
 	heard := 0
-	for p, id := range n.Nodes {
+	for p := range n.Nodes {
 		g.Heard[p]++
-		if p == n.Position || g.Heard[p] <= g.Patience && (g.Acked[p] == 0 || c.has(id, g.AckedAs[p])) {
+		if p == n.Position || g.Heard[p] <= g.Patience && (g.Acked[p] == 0 || n.counts(c, p, g.AckedAs[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}
 	}
-	if heard < n.q2(c) {
+	if heard < n.needed(c) {
 		n.depose("no contact to a quorum", out)
 		return
 	}

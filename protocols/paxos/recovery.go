@@ -32,7 +32,7 @@ import (
 // et al., "Protocol-aware recovery for consensus-based storage", FAST 2018). Otherwise nobody can tell: if
 // n2 and n3 chose a value, n3's disk is lost and n2's vote damaged, the slot looks free to n1, or has an
 // older vote for something else (testdata, damaged_vote_that_nobody_else_has). If the others are a quorum
-// without an unsure acceptor, a leader fills the log with no-ops until it is sure.
+// without an unsure acceptor, a leader fills the log with no-ops until it is sure; if not, they wait.
 //
 // A damaged snapshot stood for votes in chosen slots, all before the log's first slot. The node
 // gets an intact one from any other node. Parts of several damaged ones are not combined: nodes
@@ -40,10 +40,7 @@ import (
 // from the earlier and b's from the later one count its amount twice. (In that paper all nodes take
 // theirs at the same slot.) If all are damaged, only a backup is left.
 //
-// If too few members know how they voted, because most disks were lost or damaged, nobody
-// can tell what was chosen, or whether the disks will come back: an unmounted disk looks
-// like a lost one. So the members wait for them. Continuing without them is an operator's
-// decision, and creates a new cluster.
+// If most disks are lost altogether, see resume.go.
 
 // onRecovered begins a life.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {

@@ -23,6 +23,9 @@ func (n *Node) become(role Role, out *protocols.Effects) {
 		n.resetElectionTimer(out)
 	}
 	n.Role, n.Leader, n.Leadership, n.Peers = role, 0, Leadership{}, nil
+	if role != Leader {
+		n.Resuming = nil
+	}
 	if role != Follower {
 		for _, id := range n.Nodes {
 			n.Peers = append(n.Peers, Peer{Server: n.configuration().server(id)})
@@ -37,7 +40,7 @@ func (n *Node) follow(now time.Duration, leader protocols.NodeID, out *protocols
 	if n.Role != Follower {
 		n.become(Follower, out)
 	}
-	n.LoyalUntil = now + n.Options.timeout()
+	n.LoyalUntil, n.Stranded = now+n.Options.timeout(), false
 	n.resetElectionTimer(out)
 	if n.Leader != leader {
 		n.Leader = leader
@@ -56,11 +59,11 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	n.reportLostDisks(out)
 	n.mend(out)
 	switch {
-	case !n.eligible() || n.boundByLease(now):
-	case n.Options.PreVote:
+	case !n.eligible() && (!n.Stranded || n.damaged()) || n.boundByLease(now):
+	case n.Options.PreVote || n.Stranded:
 		n.become(PreCandidate, out)
 		for id := range n.others {
-			out.Send(id, PreVote{Term: n.Meta.Term, Last: n.Log.last()})
+			out.Send(id, PreVote{Term: n.Meta.Term, Last: n.Log.last(), Stranded: n.Stranded && n.Options.Resume})
 		}
 		n.onBallot(now, PreCandidate, n.Self, true, out)
 	default:
@@ -88,6 +91,9 @@ func (n *Node) upToDate(last Position) bool {
 func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, out *protocols.Effects) {
 	led := n.Role == Leader || n.Leader != 0 && now < n.LoyalUntil || n.boundByLease(now)
 	out.Send(from, PreVoteReply{Term: m.Term, Disk: n.Self.Disk, Granted: !led && n.upToDate(m.Last)})
+	if m.Stranded && !led && !n.upToDate(m.Last) {
+		n.Stranded = true // it may have the best log that is left, and stands even without a vote
+	}
 }
 
 // campaign starts an election. The node's own vote goes through the disk like any other.
@@ -110,8 +116,8 @@ func (n *Node) onRequestVote(from protocols.NodeID, m RequestVote, out *protocol
 		n.saveMeta(out)
 		n.resetElectionTimer(out)
 	}
-	if n.Meta.VotedFor == candidate {
-		n.sendWhenDurable(from, Vote{Term: m.Term, Disk: n.Self.Disk, For: candidate}, out)
+	if n.Meta.VotedFor == candidate || n.Meta.Disk != n.Self.Disk {
+		n.sendWhenDurable(from, Vote{Term: m.Term, Disk: n.Self.Disk, For: n.Meta.VotedFor}, out)
 	}
 }
 
@@ -124,6 +130,9 @@ func (n *Node) onBallot(now time.Duration, role Role, voter Server, granted bool
 	p.Server, p.Granted = voter, granted
 	switch {
 	case !n.quorum(n.configuration(), func(p *Peer) bool { return p.Granted }):
+		if role == PreCandidate && n.mayResume() {
+			n.resume(out)
+		}
 	case role == PreCandidate:
 		n.campaign(false, out)
 	default:
@@ -137,7 +146,10 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 	n.become(Leader, out)
 	last := n.Log.last()
 	out.Note(protocols.Note{Kind: Elected, Term: n.Meta.Term, Value: last})
-	n.Leader, n.Leadership.First = n.Self.Node, last.Index+1
+	if n.Resuming != nil {
+		out.Note(protocols.Note{Kind: protocols.Resumed, Term: n.Meta.Term, Slot: last.Index})
+	}
+	n.Leader, n.Leadership.First, n.Stranded = n.Self.Node, last.Index+1, false
 	for i := range n.Peers {
 		n.Peers[i].Next = last.Index + 1
 	}

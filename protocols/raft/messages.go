@@ -14,6 +14,8 @@ import (
 type PreVote struct {
 	Term uint64
 	Last Position
+	// Stranded: the sender has found that most voters have lost their disks (resume.go).
+	Stranded bool
 }
 
 // PreVoteReply answers a PreVote. It promises nothing.
@@ -30,7 +32,8 @@ type RequestVote struct {
 	Transfer bool
 }
 
-// Vote grants a vote. A refusal is not sent.
+// Vote grants a vote. Only a node with a replaced disk also answers those it does not vote for:
+// they must learn that a voter is lost.
 type Vote struct {
 	Term, Disk uint64
 	For        Server

@@ -37,7 +37,7 @@ func Protocol() protocols.Protocol {
 			protocols.Milestones(protocols.Restored, protocols.Configured, protocols.Lost, protocols.Leased, protocols.Lapsed),
 			protocols.Synchronized.With(bySnapshot, byFetching), SteppedDown.With(noQuorum, handedOver),
 		),
-		Rare: []protocols.NoteKind{protocols.Halted},
+		Rare: []protocols.NoteKind{protocols.Halted, protocols.Resumed},
 		// A write and a read in a cluster with a leader, an election at any moment, and a crash
 		// that may cost the disk.
 		World:   protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1"),
@@ -71,17 +71,18 @@ func parameters() []protocols.Parameter {
 		{Name: "snapshot", Default: "10000", Varied: []string{"3"}, Help: "entries between two snapshots"},
 		{Name: "retain", Default: "500", Varied: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
 		{Name: "chunk", Default: "65536", Varied: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
+		protocols.ResumeParameter(),
 	}
 }
 
 // Options are the parameters of a node.
 type Options struct {
-	Tick                               time.Duration // between two heartbeats
-	Election                           uint64        // the shortest election timeout, in ticks
-	Lease                              time.Duration // how long the leader relies on a lease; 0: no leases
-	PreVote, SingleChanges, LocalReads bool
-	Batch, Pipeline, Chunk             int
-	Snapshot, Retain                   uint64
+	Tick                                       time.Duration // between two heartbeats
+	Election                                   uint64        // the shortest election timeout, in ticks
+	Lease                                      time.Duration // how long the leader relies on a lease; 0: no leases
+	PreVote, SingleChanges, LocalReads, Resume bool
+	Batch, Pipeline, Chunk                     int
+	Snapshot, Retain                           uint64
 }
 
 func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
@@ -92,7 +93,7 @@ func readOptions(config protocols.Config) (Options, error) {
 		Tick: config.Tick, Election: r.Between("electionTimeout", 2, 65535),
 		PreVote: value["prevote"] == "on", SingleChanges: value["membership"] == "single", LocalReads: value["reads"] == "local",
 		Batch: int(r.Between("batch", 1, 1<<15)), Pipeline: int(r.Between("pipeline", 1, 1<<15)), Chunk: int(r.Number("chunk", 64)),
-		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0),
+		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0), Resume: value["resume"] == "on",
 	}
 	number, percent := strings.CutSuffix(value["drift"], "%")
 	drift, err := strconv.ParseFloat(number, 64)

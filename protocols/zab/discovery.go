@@ -67,6 +67,7 @@ func (n *Node) admit(position int, m FollowerInfo) {
 	if n.Disks[position] != m.Disk {
 		n.Disks[position], *l = m.Disk, Learner{} // what it promised was promised by another
 	}
+	g.Resuming = false // it may not be the one that promised
 	tick := g.HalfTicks / 2
 	*l = Learner{
 		Stage: Joined, Attempt: m.Attempt, Joined: tick,
@@ -83,10 +84,16 @@ func (n *Node) admit(position int, m FollowerInfo) {
 // the first to accept it.
 func (n *Node) chooseEpoch(out *protocols.Effects) {
 	g := &n.Leading
-	if g.Epoch != 0 || !n.quorum(func(p int) bool { return g.Learners[p].Informed }) {
+	switch {
+	case g.Epoch != 0:
+		return
+	case n.quorum(func(p int) bool { return g.Learners[p].Informed }):
+		g.Epoch = g.EpochSeen + 1
+	case n.mayResume():
+		g.Epoch, g.Resuming = g.EpochSeen+1+protocols.ResumeLeap, true
+	default:
 		return
 	}
-	g.Epoch = g.EpochSeen + 1
 	g.Since = g.HalfTicks / 2
 	n.AcceptedEpoch = g.Epoch
 	n.writeMeta()
@@ -144,9 +151,8 @@ func (n *Node) accept(out *protocols.Effects) {
 		return
 	}
 	f.Stage = Promised
-	votes := n.voter(n.Position) || !n.member(n.Position) && !n.Disks[n.Position].Damaged()
 	out.Send(f.Leader, AckEpoch{
-		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted && votes,
+		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted && !n.Disks[n.Position].Damaged(),
 		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.last(), Had: n.Had, Diverged: n.Diverged,
 	})
 }

@@ -7,10 +7,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// TestMostDisksMissing: with most disks gone nobody goes on, though all members are up. Each
+// TestMostDisksMissing: with most disks gone and resume=off nobody goes on, though all members are up. Each
 // says so once, and whose disks they are. With one of them back all is as it was.
 func TestMostDisksMissing(t *testing.T) {
-	w := settled(t, 3, nil)
+	w := settled(t, 3, map[string]string{"resume": "off"})
 	w.mustCount(t, 2, 1, 1)
 	w.crash(1, 0)
 	w.mustCount(t, 2, 2, 2)

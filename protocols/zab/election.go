@@ -134,6 +134,7 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	n.tellLost(out)
 	n.armNotification(out)
 	n.askToMend(out)
+	n.callRoll(out)
 }
 
 func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {

@@ -63,8 +63,8 @@ type LeaderInfo struct {
 type AckEpoch struct {
 	Attempt uint64
 	Epoch   Epoch
-	// Counted is false if the sender had accepted Epoch before, or has a disk that does not
-	// vote: it may join then, but does not count (ZooKeeper sends the current epoch -1).
+	// Counted is false if the sender had accepted Epoch before, or cannot tell how long its
+	// log was: it may join then, but does not count (ZooKeeper sends the current epoch -1).
 	Counted      bool
 	CurrentEpoch Epoch
 	LastZxid     Zxid

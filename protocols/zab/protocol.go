@@ -25,11 +25,11 @@ func Protocol() protocols.Protocol {
 			// In Stable.Waiting:
 			protocols.Append{}, protocols.SetMeta{}, protocols.CutTail{}, protocols.SaveSnapshot{},
 			Notification{}, FollowerInfo{}, ObserverInfo{}, LeaderInfo{}, AckEpoch{}, Close{},
-			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, UpToDate{},
+			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, RollCall{}, UpToDate{},
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
 		New:        newNode,
-		Rare:       []protocols.NoteKind{protocols.Configured, HandingOver, Mended},
+		Rare:       []protocols.NoteKind{protocols.Configured, HandingOver, Mended, protocols.Resumed},
 		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 		Milestones: milestones(),
 		Invariants: protocols.Shared(
@@ -84,6 +84,7 @@ func parameters() []protocols.Parameter {
 		{Name: "commitLogCount", Default: "500", Varied: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", Varied: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		{Name: "snapChunk", Default: "65536", Varied: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
+		protocols.ResumeParameter(),
 	}
 }
 
@@ -132,6 +133,7 @@ func optionsOf(config protocols.Config) (Options, error) {
 		InitLimit:      ticksOf(r, "initLimit"),
 		FinalizeWait:   config.Tick,
 		LocalReads:     config.Parameters["reads"] == "local",
+		Resume:         config.Parameters["resume"] == "on",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
 		SnapCount:      r.Between("snapCount", 0, most),
 		CommitLogCount: r.Between("commitLogCount", 0, most),

@@ -290,9 +290,12 @@ func (n *Node) establish(out *protocols.Effects) {
 	if !g.Adopted || !n.quorum(func(p int) bool { return g.Learners[p].Synced }) {
 		return
 	}
-	n.Phase = Broadcast
+	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = g.Epoch
 	g.Committed = n.History.last()
+	if g.Resuming {
+		out.Note(protocols.Note{Kind: protocols.Resumed, Term: uint64(g.Epoch), Slot: uint64(g.Committed)})
+	}
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(g.Epoch)})
 	n.deliver(g.Committed, out)
 	for p := range g.Learners {
@@ -319,7 +322,7 @@ func (m UpToDate) atLearner(n *Node, out *protocols.Effects) {
 		n.look("UPTODATE does not fit", out)
 		return
 	}
-	n.Phase = Broadcast
+	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = f.Epoch
 	out.Note(protocols.Note{
 		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.last()), Text: f.How,

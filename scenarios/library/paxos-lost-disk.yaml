@@ -69,9 +69,9 @@ runs:
       - {at: 9s, restart: [n1, n2]}
       - at: 12s
         ask: "n1 and n2 are two of three nodes, and both have lost everything. May they go on?"
-        answer: "No, not even when n3 is back: it may never have heard what the other two chose. And a missing disk may only be unmounted."
+        answer: "Not without n3, which has the only votes that are left. And even n3 may never have heard what the other two chose."
       - {at: 20s, restart: n3}
-      - {at: 28s, say: "All replicas are up, and wait. They report whose disks they need: with either of the two they could go on, and nothing would be lost. Only an operator can decide to go on with n3's data alone: by restoring a backup of n3 into a new cluster."}
+      - {at: 28s, say: "All three have promised a new ballot. They go on with n3's votes, and report that later writes may be lost. With resume=off they would wait for the lost disks instead."}
     until: 30s
   damaged:
     title: n3 can no longer read its votes while n2 lags
@@ -124,8 +124,8 @@ expect:
     linearizable: holds
     agreement: holds
     happens:
-      - {note: lost, count: 5, phrase: "n1 and n2 find their disks empty, and all three report that they wait for the lost ones"}
-      - {note: leading, during: after, count: 0, phrase: nobody leads without them}
+      - {note: resumed, count: 1, phrase: n3 resumes and says what may be lost}
+      - {operation: read, during: after, outcome: ok, phrase: clients are served again}
   damaged:
     linearizable: holds
     agreement: holds

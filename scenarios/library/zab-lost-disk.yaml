@@ -56,9 +56,9 @@ runs:
       - {at: 9s, restart: [n1, n2]}
       - at: 12s
         ask: "n1 and n2 are two of three, and know nothing. n3 still has its disk. May they go on when it is back?"
-        answer: "No. n3 may never have heard of writes that the other two acknowledged. And a missing disk may only be unmounted."
+        answer: "Only with a warning. Once all three are up, no node can hold more than n3. But n3 may never have heard of writes that the other two acknowledged."
       - {at: 20s, restart: n3}
-      - {at: 20s, say: "All three are up, and wait. They report whose disks they need: with either of the two they could go on, and nothing would be lost. Only an operator can decide to go on with n3's data alone: by restoring a backup of n3 into a new cluster."}
+      - {at: 20s, say: "All three are up. Together they form an epoch with n3's history, and report that later writes may be lost. With resume=off they would wait for the lost disks instead."}
     until: 30s
 
 expect:
@@ -70,6 +70,7 @@ expect:
       - {note: configured, during: after, phrase: the others accept its new disk}
   most:
     linearizable: holds
+    durability: holds
     happens:
-      - {note: lost, count: 5, phrase: "n1 and n2 find their disks empty, and all three report that they wait for the lost ones"}
-      - {note: leading, during: after, count: 0, phrase: nobody leads without them}
+      - {note: resumed, count: 1, phrase: n3 resumes and says what may be lost}
+      - {operation: write, during: after, outcome: ok, phrase: clients are served again}
