@@ -80,6 +80,8 @@ type Result struct {
 	Truth  *Truth // nil if it was not wanted
 	// Unplayed lists the run's unplayed parts, with reasons.
 	Unplayed []string
+	// Maintenance counts the operators' jobs on a real cluster, in words; "" in a simulation.
+	Maintenance string
 	// Story is the run's narration, faults and milestones, in order.
 	Story []Line
 	// Reached counts how often each expected event happened, by phrase.

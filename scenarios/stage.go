@@ -34,6 +34,8 @@ type Stage interface {
 type Conclusion struct {
 	// Findings are the verdicts on the protocol's invariants.
 	Findings []verdict.Verdict
+	// Maintenance counts the operators' jobs that were played, in words.
+	Maintenance string
 	// Unplayed lists the run's unplayable parts, with reasons.
 	Unplayed []string
 }

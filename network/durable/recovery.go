@@ -33,6 +33,8 @@ type image struct {
 	// torn: the last segment holds something besides whole frames. rotten: something not
 	// known to be damaged is unreadable. Such a segment is no longer written to.
 	torn, rotten bool
+	// damaged holds the numbers of the segments that lack forced frames.
+	damaged []uint64
 }
 
 // load reads the folder, and begins a new segment unless the last can be written on.
@@ -51,6 +53,13 @@ func (s *Store) load() (protocols.Disk, error) {
 	disk, err := s.decode(found)
 	if err != nil {
 		return disk, err
+	}
+	// A damaged segment stays until its log is cut. Once it is closed and the node has everything
+	// again, it is not worth a warning at every start.
+	for _, first := range found.damaged {
+		if disk.Unreadable() != "" || len(s.segments) == 0 || first >= s.segments[len(s.segments)-1].first {
+			s.damaged(fmt.Sprintf(segmentName, first), "is damaged")
+		}
 	}
 	if disk.SnapshotDamaged {
 		for _, number := range s.snapshots {
@@ -199,7 +208,7 @@ func (s *Store) fold(found *image, number int, frames []frame, stable uint64) er
 	current, end, whole := &s.segments[number], uint64(math.MaxUint64), true
 	defer func() {
 		if !whole {
-			s.damaged(fmt.Sprintf(segmentName, current.first), "is damaged")
+			found.damaged = append(found.damaged, current.first)
 		}
 	}()
 	if number+1 < len(s.segments) {

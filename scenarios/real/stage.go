@@ -8,7 +8,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"syscall"
 	"time"
 
@@ -73,6 +72,7 @@ type stage struct {
 	spared   map[protocols.NodeID]time.Time
 	leader   leader
 	unplayed []string
+	jobs     jobs
 	operator *door.Client        // who asks for other members, nil until then
 	answers  chan sim.ClientStep // that he gets
 }
@@ -222,6 +222,7 @@ func (s *stage) InjectFault(f sim.Fault) error {
 	if ledger.Steps == before && f.Kind != sim.RestartNode { // which calls off what waits
 		return nil // there was nothing to strike
 	}
+	s.jobs.count(f, ledger.World, ledger.Steps > before)
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks:
 		s.recut = true // when all of this instant is known: nothing is to slip through between
@@ -340,6 +341,7 @@ func (s *stage) RunUntil(until time.Duration, stop func() bool) (stopped bool, e
 		}
 		select {
 		case answer := <-s.answers:
+			s.jobs.answered(answer)
 			s.play.Ledger.Relate(&sim.Step{Time: now, Client: answer, Done: true})
 		default:
 		}
@@ -384,7 +386,7 @@ const hearsWithin = 10 * time.Second
 
 // Conclude implements scenarios.Stage.
 func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
-	c := scenarios.Conclusion{Unplayed: s.unplayed}
+	c := scenarios.Conclusion{Unplayed: s.unplayed, Maintenance: s.jobs.String()}
 	if s.cluster == nil {
 		return c, nil
 	}
@@ -393,6 +395,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 		better = append(better, *gone)
 	}
 	seen, err := s.clients.stop()
+	better = append(better, s.compare(ctx)...)
 	s.cluster.Close()
 	if s.links != nil {
 		s.links.Close()
@@ -425,65 +428,6 @@ func (s *stage) relate(run *live.Run, step *sim.Step) {
 	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.Began())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
 	s.play.Ledger.Relate(&told)
 	s.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
-}
-
-// leader is the leader as of the last time the nodes were asked.
-type leader struct {
-	node  protocols.NodeID
-	epoch uint64
-	asked time.Time
-}
-
-// Reconfigure implements scenarios.Stage: it asks at the operators' addresses.
-func (s *stage) Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, _ int, members []protocols.NodeID) {
-	layout := s.cluster.Layout()
-	var admins []string
-	for _, id := range contacts {
-		admins = append(admins, layout.Nodes[id-1].Admin)
-	}
-	if s.operator == nil {
-		patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
-		s.operator = door.NewClient(layout.Doors(), door.ClientOptions{Attempt: patience, Once: true})
-	}
-	go func() {
-		answer := sim.ClientStep{Client: client, Returned: true, Outcome: sim.Info, Reason: "timeout"}
-		if s.operator.Reconfigure(s.ctx, admins, members) == nil {
-			answer.Outcome, answer.Reason = sim.OK, ""
-		}
-		select {
-		case s.answers <- answer:
-		case <-s.ctx.Done():
-		}
-	}()
-}
-
-// Leader implements scenarios.Stage: it asks the nodes. A former leader that is up and
-// knows of no successor still counts as the leader, as in a simulation.
-func (s *stage) Leader() protocols.NodeID {
-	const fresh, patience = 50 * time.Millisecond, 200 * time.Millisecond
-	nodes := s.play.Ledger.World.Nodes
-	if l := &s.leader; time.Since(l.asked) > fresh {
-		ctx, cancel := context.WithTimeout(s.ctx, patience)
-		defer cancel()
-		said := make([]door.Status, len(nodes))
-		var all sync.WaitGroup
-		for i, address := range s.cluster.Layout().Admins() {
-			if nodes[i].Up && !nodes[i].Paused {
-				all.Go(func() { said[i], _ = door.AskStatus(ctx, address) })
-			}
-		}
-		all.Wait()
-		for i := range said {
-			if said[i].Leading && said[i].Epoch >= l.epoch {
-				l.node, l.epoch = said[i].ID, said[i].Epoch
-			}
-		}
-		l.asked = time.Now()
-	}
-	if s.leader.node != 0 && !nodes[s.leader.node-1].Up {
-		return 0
-	}
-	return s.leader.node
 }
 
 // rest waits, and reports false if the context ends first.

@@ -2,13 +2,11 @@ package command
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
-	"sync"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -18,30 +16,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// operate sends a request to admin addresses, and reads the first JSON object of the answer.
-func operate(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker, into any) error {
-	answer, err := door.Operate(ctx, method, admins, path, body)
-	if err != nil {
-		return err
-	}
-	defer answer.Close()
-	return json.NewDecoder(answer).Decode(into)
-}
-
-// operateEach sends the same request to all nodes at once; answers and errors are in node order.
-func operateEach[T any](ctx context.Context, admins []string, path string) ([]T, []error) {
-	answers, errs := make([]T, len(admins)), make([]error, len(admins))
-	var all sync.WaitGroup
-	for i := range admins {
-		all.Go(func() { errs[i] = operate(ctx, http.MethodGet, admins[i:i+1], path, nil, &answers[i]) })
-	}
-	all.Wait()
-	return answers, errs
-}
-
 // newClusterBackup makes `cluster backup`.
 func newClusterBackup(l *lab) *cobra.Command {
 	var local int
+	var force bool
 	cmd := &cobra.Command{
 		Use: "backup FILE", Short: "Write all keys or znodes to a file while the cluster runs", Args: exactlyOne("a file"),
 		Long: "Backup writes the data of the cluster as of one instant, including everything acknowledged before it\n" +
@@ -59,7 +37,11 @@ func newClusterBackup(l *lab) *cobra.Command {
 			"  curl -f http://10.0.0.1:4301/backup > monday.jsonl",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
 	return runningVerb(cmd, func(ctx context.Context, c located, args []string) error {
+		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
+			return usage("name another file, or replace this one with --force", "%s exists", args[0])
+		}
 		admins := c.Admins()
 		asked, path := admins, "/backup?timeout=5s"
 		if cmd.Flags().Changed("local") {
@@ -109,7 +91,7 @@ const copyWithin = 2 * time.Second
 func (l *lab) tellCopies(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()
-	copies, errs := operateEach[door.Backup](ctx, admins, "/backup?local=yes")
+	copies, errs := door.AskEach[door.Backup](ctx, admins, "/backup?local=yes")
 	for i, own := range copies {
 		if errs[i] != nil {
 			l.hint("n%d  does not answer", i+1)
@@ -145,7 +127,7 @@ func newClusterRestore(l *lab) *cobra.Command {
 			return fileError(args[0], err)
 		}
 		var restored door.Restored
-		if err := operate(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
+		if err := door.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
 			return failure(err)
 		}
 		l.hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)

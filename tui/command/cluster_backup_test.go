@@ -104,10 +104,13 @@ func TestClusterBackup(t *testing.T) {
 				c.must("cluster", "crash", node)
 			}
 			c.must("cluster", "restart", "3")
-			if code, _, said := c.run("cluster", "backup", file); code != exitInconclusive || !strings.Contains(said, "n1  does not answer") || !strings.Contains(said, "n3  epoch") {
+			if code, _, said := c.run("cluster", "backup", file); code != exitUsage || !strings.Contains(said, "--force") {
+				t.Errorf("an existing backup: exit code %d, %s", code, said)
+			}
+			if code, _, said := c.run("cluster", "backup", "--force", file); code != exitInconclusive || !strings.Contains(said, "n1  does not answer") || !strings.Contains(said, "n3  epoch") {
 				t.Errorf("without a quorum: code %d, %s", code, said)
 			}
-			c.must("cluster", "backup", "--local", "3", file)
+			c.must("cluster", "backup", "--force", "--local", "3", file)
 			if a, b := c.restored(file, "--protocol", protocol); a != 1000000 || b != 1000000 {
 				t.Errorf("of a node alone are restored %d and %d", a, b)
 			}

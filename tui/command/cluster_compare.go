@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 )
@@ -32,17 +33,19 @@ func newClusterCompare(l *lab) *cobra.Command {
 	return runningVerb(cmd, func(ctx context.Context, c located, _ []string) error {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
+		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n cluster.NodeLayout) bool { return n.Removed })
+		admins := cluster.Layout{Nodes: nodes}.Admins()
 		var marked door.Digest
-		if err := operate(ctx, http.MethodPost, c.Admins(), "/mark?timeout=5s", nil, &marked); err != nil {
+		if err := door.Ask(ctx, http.MethodPost, admins, "/mark?timeout=5s", nil, &marked); err != nil {
 			return &exit{code: exitInconclusive, err: err}
 		}
-		digests, errs := operateEach[door.Digest](ctx, c.Admins(), "/digest?mark="+marked.Mark)
-		return l.judgeCopies(marked.Members, digests, errs)
+		digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+		return l.judgeCopies(nodes, marked.Members, digests, errs)
 	})
 }
 
 // judgeCopies says what each node has answered.
-func (l *lab) judgeCopies(members []protocols.NodeID, digests []door.Digest, errs []error) error {
+func (l *lab) judgeCopies(nodes []cluster.NodeLayout, members []protocols.NodeID, digests []door.Digest, errs []error) error {
 	same := map[string]int{} // how many nodes have a digest
 	for i := range digests {
 		if errs[i] == nil {
@@ -53,17 +56,17 @@ func (l *lab) judgeCopies(members []protocols.NodeID, digests []door.Digest, err
 	for i := range digests {
 		remark := ""
 		switch count := same[digests[i].SHA256]; {
-		case errs[i] != nil && !slices.Contains(members, protocols.NodeID(i+1)):
-			fmt.Fprintf(l.out, "n%d  is no member, and does not answer\n", i+1)
+		case errs[i] != nil && !slices.Contains(members, nodes[i].ID):
+			fmt.Fprintf(l.out, "n%d  is no member, and does not answer\n", nodes[i].ID)
 			continue
 		case errs[i] != nil:
-			fmt.Fprintf(l.out, "n%d  does not answer: %v\n", i+1, errs[i])
+			fmt.Fprintf(l.out, "n%d  does not answer: %v\n", nodes[i].ID, errs[i])
 			missing = true
 			continue
 		case 2*count <= len(digests) && len(same) > 1:
 			remark = "  differs"
 		}
-		fmt.Fprintf(l.out, "n%d  revision %d  sha256 %s%s\n", i+1, digests[i].Revision, digests[i].SHA256, remark)
+		fmt.Fprintf(l.out, "n%d  revision %d  sha256 %s%s\n", nodes[i].ID, digests[i].Revision, digests[i].SHA256, remark)
 	}
 	if len(same) > 1 {
 		return failure(errors.New("the copies differ\n  hint: stop a node that differs from most, move its data away and start it again: it gets everything from the others. Keep that data: if an old copy of a disk was put back, the node that differs may be the only one with the latest writes"))

@@ -83,7 +83,7 @@ func newClusterAdd(l *lab) *cobra.Command {
 		}
 		added := c.Nodes[len(c.Nodes)-1]
 		followers := slices.DeleteFunc(slices.Clone(before.Nodes), func(n nodeStatus) bool {
-			return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID) // removed
+			return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
 		})
 		for _, node := range append(followers, *leader) {
 			if err := door.Reload(ctx, node.Admin); err != nil {
@@ -104,8 +104,10 @@ func newClusterAdd(l *lab) *cobra.Command {
 // newClusterRemove makes `cluster remove`.
 func newClusterRemove(l *lab) *cobra.Command {
 	return l.changingVerb(&cobra.Command{
-		Use:     "remove NODE",
-		Short:   "Take away a node's vote, and then stop it",
+		Use:   "remove NODE",
+		Short: "Take away a node's vote, and then stop it",
+		Long: "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
+			"up`, and keeps its data. `cluster restart` brings it back without a vote.",
 		Example: "  quorumlab cluster remove 3",
 		Args:    exactlyOne("the number of a node"),
 	}, func(ctx context.Context, c located, args []string) error {
@@ -118,15 +120,15 @@ func newClusterRemove(l *lab) *cobra.Command {
 			return err
 		}
 		members, _ := now.voters()
+		if members == nil {
+			return l.leaderless(c)
+		}
 		if slices.Contains(members, id) {
 			if err := reconfigure(ctx, c, slices.DeleteFunc(members, func(m protocols.NodeID) bool { return m == id })); err != nil {
 				return err
 			}
 		}
-		if slices.ContainsFunc(now.Nodes, func(n nodeStatus) bool { return n.ID == id && n.PID == 0 }) {
-			return nil // it does not run
-		}
-		_, err = cluster.Send(ctx, c.dir, cluster.Order{Stop: id})
+		_, err = cluster.Send(ctx, c.dir, cluster.Order{Remove: id})
 		return failure(err)
 	})
 }

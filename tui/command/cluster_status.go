@@ -69,7 +69,9 @@ func (l *lab) status(ctx context.Context, dir string) (clusterStatus, error) {
 	}
 	for _, node := range layout.Nodes {
 		status := nodeStatus{ProcessStatus: processes[node.ID], Clients: node.Clients, Admin: node.Admin}
-		if status.ID = node.ID; status.State == "" {
+		if status.ID = node.ID; node.Removed {
+			status.State = "removed"
+		} else if status.State == "" {
 			status.State = "down"
 		}
 		if status.State == "running" {
@@ -112,6 +114,9 @@ func (s *clusterStatus) print(w io.Writer) {
 		fmt.Fprintln(w)
 	}
 	for _, node := range s.Nodes {
+		if node.Door != nil && node.Door.Alarm != "" {
+			fmt.Fprintf(w, "ALARM at n%d: %s\n", node.ID, node.Door.Alarm)
+		}
 		if node.Door != nil && node.Door.Leading && len(node.Door.Members) < len(s.Nodes) {
 			fmt.Fprintf(w, "members: %s\n", joinNodes(node.Door.Members))
 		}
@@ -138,6 +143,10 @@ func (l *lab) tellCluster(dir string) error {
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}
 	for _, node := range layout.Nodes {
+		if node.Removed {
+			fmt.Fprintf(l.out, "n%d  removed\n", node.ID)
+			continue
+		}
 		fmt.Fprintf(l.out, "n%d  clients %s%s  operators http://%s\n", node.ID, scheme, node.Clients, node.Admin)
 	}
 	l.hint("try:\n" + try + "  quorumlab cluster status\n" +

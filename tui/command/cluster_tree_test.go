@@ -142,7 +142,7 @@ func TestClusterBackupOfTree(t *testing.T) {
 		c.must("cluster", "crash", node)
 	}
 	c.must("cluster", "restart", "3")
-	c.must("cluster", "backup", "--local", "3", file)
+	c.must("cluster", "backup", "--force", "--local", "3", file)
 	if saved, err := os.ReadFile(file); err != nil || !strings.Contains(string(saved), `{"path":"/last",`) {
 		t.Errorf("of a node alone is saved %.2000s, %v", saved, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -163,6 +164,7 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 	for {
 		report, err := cluster.Send(ctx, dir, cluster.Order{})
 		if err == nil {
+			report.Nodes = slices.DeleteFunc(report.Nodes, func(n cluster.ProcessStatus) bool { return n.State == "removed" })
 			var gone []protocols.NodeID
 			var said error
 			for _, node := range report.Nodes {

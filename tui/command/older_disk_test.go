@@ -150,3 +150,34 @@ func TestDamagedMajority(t *testing.T) {
 		t.Errorf("%v:\n%s", err, text)
 	}
 }
+
+// TestMostDisksLost: the cluster goes on with the survivor's data, and its alarm outlasts a restart.
+func TestMostDisksLost(t *testing.T) {
+	c := newTown(t)
+	c.must("kv", "put", "a", "kept")
+	c.must("cluster", "compare") // all nodes have it
+	for _, node := range []string{"1", "2"} {
+		c.must("cluster", "crash", node)
+	}
+	for _, node := range []string{"1", "2"} {
+		if err := os.RemoveAll(filepath.Join(c.dir, "n"+node, "data")); err != nil {
+			t.Fatal(err)
+		}
+		c.must("cluster", "restart", node)
+	}
+	if _, value, said := c.run("kv", "get", "a", "--timeout", "30s"); !strings.Contains(value, "kept") {
+		t.Fatalf("a is %q: %s", value, said)
+	}
+	c.must("cluster", "remove", "1")
+	c.must("cluster", "down")
+	c.must("cluster", "up", "--dir", c.dir)
+	_, status, _ := c.run("cluster", "status")
+	for _, want := range []string{"ALARM at n3", "may be lost", "n1  removed"} {
+		if !strings.Contains(status, want) {
+			t.Errorf("no %q in:\n%s", want, status)
+		}
+	}
+	if code, copies, said := c.run("cluster", "compare"); code != exitHeld || strings.Contains(copies, "n1") {
+		t.Errorf("compare: exit code %d, %s%s", code, copies, said)
+	}
+}

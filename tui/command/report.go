@@ -37,6 +37,9 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	l.printVerdicts(result.Verdicts)
 	l.printAvailability(result)
 	l.printInDoubt(result.InDoubt)
+	if result.Maintenance != "" {
+		paragraph(l.out, "  maintenance: ", "    ", result.Maintenance)
+	}
 	if len(result.Unplayed) > 0 {
 		paragraph(l.out, "  not played: ", "    ", strings.Join(result.Unplayed, "; "))
 	}

@@ -214,7 +214,7 @@ func (s *server) open(ctx context.Context) error {
 		return err
 	}
 	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
-	doors.Fixed = !protocol.Reconfigures
+	doors.Fixed, doors.Alarm = !protocol.Reconfigures, s.alarm
 	if s.machine, err = s.machineOf(protocol, parameters); err != nil { // before anything is there
 		return err
 	}
@@ -400,15 +400,43 @@ func (s *server) tellRole(step tcp.Step) {
 			if s.machine == "journal" {
 				s.setAside(step.Node)
 			}
+		case protocols.Resumed:
+			s.raiseAlarm(note)
 		case protocols.Lost:
 			if note.Value == nil {
 				s.log.Warn("the node has lost its disk, and rejoins with a new one", "reason", note.Text)
 				continue
 			}
-			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had; or go on without what only they knew: "+
-				"GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
+			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. Without those, the cluster resumes once every node is up, "+
+				"unless resume=off or a log is damaged. If it cannot: GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
 		}
 	}
+}
+
+// alarmFile is where a node keeps its alarm, across restarts, until an operator deletes it.
+func (s *server) alarmFile() string { return filepath.Join(s.config.Data, "alarm") }
+
+// raiseAlarm reports that the cluster has resumed without most of its disks.
+func (s *server) raiseAlarm(note protocols.Note) {
+	text := fmt.Sprintf("most voting disks were lost, and the cluster resumed in epoch %s from the best surviving history, which ends at %s: "+
+		"writes acknowledged after that may be lost", protocols.TermText(note.Term), protocols.SlotText(note.Slot))
+	s.log.Warn(text, "hint", "if the lost disks turn up, do not start nodes with them")
+	before, _ := os.ReadFile(s.alarmFile())
+	if err := replace(s.alarmFile(), func(w io.Writer) error {
+		_, err := fmt.Fprintf(w, "%s%s %s\n", before, time.Now().UTC().Format(time.RFC3339), text)
+		return err
+	}); err != nil {
+		s.log.Error("the alarm cannot be kept", "error", err)
+	}
+}
+
+// alarm returns the node's alarm, "" if it has none.
+func (s *server) alarm() string {
+	text, err := os.ReadFile(s.alarmFile())
+	if err != nil {
+		return ""
+	}
+	return fmt.Sprintf("%s  to acknowledge this, delete %s", text, s.alarmFile())
 }
 
 // setAside saves a node's data before it adopts another history: some of it may have been

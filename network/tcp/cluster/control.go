@@ -35,6 +35,8 @@ type Order struct {
 	Add bool `json:"add,omitempty"`
 	// Stop is a node to stop gracefully.
 	Stop protocols.NodeID `json:"stop,omitempty"`
+	// Remove is a node to stop, and to leave out when the cluster is started again.
+	Remove protocols.NodeID `json:"remove,omitempty"`
 	// Down stops all nodes and the supervisor.
 	Down bool `json:"down,omitempty"`
 }
@@ -59,6 +61,8 @@ func (s *Supervisor) carry(order Order) Report {
 		err = s.add()
 	case order.Stop != 0:
 		err = s.stop(order.Stop)
+	case order.Remove != 0:
+		err = s.remove(order.Remove)
 	}
 	report := Report{Nodes: s.Status(), Cuts: s.Cuts()}
 	if err != nil {

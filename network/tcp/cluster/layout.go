@@ -36,6 +36,8 @@ type NodeLayout struct {
 	Clients string           `json:"clients"`
 	Peers   string           `json:"peers"`
 	Admin   string           `json:"admin"`
+	// Removed: the node is not started with the cluster.
+	Removed bool `json:"removed,omitempty"`
 }
 
 const layoutFile = "cluster.json"
@@ -88,10 +90,10 @@ func (l Layout) Admins() []string {
 	return admins
 }
 
-// Ready returns why a node is not serving, nil if all are, except those in but.
+// Ready returns why a node is not serving, nil if all are, except removed ones and those in but.
 func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
 	for _, node := range l.Nodes {
-		if slices.Contains(but, node.ID) {
+		if node.Removed || slices.Contains(but, node.ID) {
 			continue
 		}
 		if err := Ready(ctx, node.Admin); err != nil {
@@ -181,6 +183,7 @@ func (s *Supervisor) arrange() (Layout, error) {
 	case !errors.Is(err, os.ErrNotExist):
 		return layout, err
 	}
+	before := layout.Nodes
 	layout = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol}
 	if s.spaces != nil {
 		layout.Nodes = s.spaces.layout()
@@ -189,7 +192,31 @@ func (s *Supervisor) arrange() (Layout, error) {
 	if layout.Nodes, err = s.place(1, o.Nodes); err != nil {
 		return layout, err
 	}
+	for i := range before {
+		layout.Nodes[i].Removed = before[i].Removed
+	}
 	return layout, layout.write(o.Dir)
+}
+
+// remove stops a node for good, or until it is restarted by name.
+func (s *Supervisor) remove(id protocols.NodeID) error {
+	if !s.has(id) {
+		return s.noNode(id)
+	}
+	s.stop(id) // fails if it does not run
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.setRemoved(id, true)
+}
+
+// setRemoved records whether a node is removed. The caller holds the lock.
+func (s *Supervisor) setRemoved(id protocols.NodeID, removed bool) error {
+	if s.layout.Nodes[id-1].Removed == removed {
+		return nil
+	}
+	s.layout.Nodes = slices.Clone(s.layout.Nodes)
+	s.layout.Nodes[id-1].Removed = removed
+	return s.layout.write(s.options.Dir)
 }
 
 // firstPort is node 1's client port, if it is free: node K's is K-1 higher; a node's peer

@@ -143,6 +143,9 @@ func (s *Supervisor) begin() error {
 		if err := s.configure(node); err != nil {
 			return err
 		}
+		if node.Removed {
+			continue
+		}
 		if err := s.restart(node.ID); err != nil {
 			return err
 		}
@@ -290,7 +293,7 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err != nil {
 		return err
 	}
-	if err := s.copyDisk(id); err != nil {
+	if err := errors.Join(s.setRemoved(id, false), s.copyDisk(id)); err != nil {
 		return errors.Join(err, log.Close())
 	}
 	command := s.command(id)
@@ -425,7 +428,9 @@ func (s *Supervisor) Status() []ProcessStatus {
 	var all []ProcessStatus
 	for _, node := range s.layout.Nodes {
 		status := ProcessStatus{ID: node.ID, State: "not started"}
-		if p := s.nodes[node.ID]; p != nil {
+		if node.Removed {
+			status.State = "removed"
+		} else if p := s.nodes[node.ID]; p != nil {
 			status.State, status.Last = p.state, p.last
 			if p.runs() {
 				status.PID = p.command.Process.Pid

@@ -236,6 +236,8 @@ type Status struct {
 	Keys     int    `json:"keys"`
 	// Connected are the peers to which there is a connection.
 	Connected []protocols.NodeID `json:"connected"`
+	// Alarm is what an operator must know and has not yet acknowledged, "" if nothing.
+	Alarm string `json:"alarm,omitempty"`
 }
 
 // Fault is the body of an error.

@@ -151,6 +151,9 @@ func (d *Door) status(r *request) (any, error) {
 	}
 	role, members := d.view.now()
 	s.Role, s.Leading, s.Epoch, s.Members = role.name, role.leading, role.epoch, members
+	if d.config.Alarm != nil {
+		s.Alarm = d.config.Alarm()
+	}
 	s.Connected = []protocols.NodeID{}
 	for _, peer := range r.node.Stats().Peers {
 		if peer.Connected {

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync"
 	"time"
 
 	"quorumlab/protocols"
@@ -45,6 +46,27 @@ func AskStatus(ctx context.Context, node string) (s Status, err error) {
 	}
 	defer answer.Close()
 	return s, json.NewDecoder(answer).Decode(&s)
+}
+
+// Ask is Operate for an answer in JSON, of which it reads the first object.
+func Ask(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker, into any) error {
+	answer, err := Operate(ctx, method, admins, path, body)
+	if err != nil {
+		return err
+	}
+	defer answer.Close()
+	return json.NewDecoder(answer).Decode(into)
+}
+
+// AskEach sends the same GET request to several nodes at once; answers and errors are in their order.
+func AskEach[T any](ctx context.Context, admins []string, path string) ([]T, []error) {
+	answers, errs := make([]T, len(admins)), make([]error, len(admins))
+	var all sync.WaitGroup
+	for i := range admins {
+		all.Go(func() { errs[i] = Ask(ctx, http.MethodGet, admins[i:i+1], path, nil, &answers[i]) })
+	}
+	all.Wait()
+	return answers, errs
 }
 
 // ask makes one request, under a name if it is not "". An error that is a *Fault is the node's own.

@@ -36,6 +36,8 @@ type Config struct {
 	// Execute has that client service execute a gateway command, for a user with this login
 	// (NAME:PASSWORD, or "").
 	Execute func(ctx context.Context, login string, command machine.Command) (machine.Result, error)
+	// Alarm, if not nil, returns Status.Alarm.
+	Alarm func() string
 	// Reload has the node read its configuration again, if not nil.
 	Reload func(context.Context) error
 	Log    *slog.Logger

@@ -1,0 +1,159 @@
+package real
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/network/tcp/door"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// This file does what an operator does, at the nodes' admin addresses.
+
+// leader is the leader as of the last time the nodes were asked.
+type leader struct {
+	node  protocols.NodeID
+	epoch uint64
+	asked time.Time
+}
+
+// Reconfigure implements scenarios.Stage: it asks at the operators' addresses.
+func (s *stage) Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, _ int, members []protocols.NodeID) {
+	layout := s.cluster.Layout()
+	var admins []string
+	for _, id := range contacts {
+		admins = append(admins, layout.Nodes[id-1].Admin)
+	}
+	if s.operator == nil {
+		patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
+		s.operator = door.NewClient(layout.Doors(), door.ClientOptions{Attempt: patience, Once: true})
+	}
+	go func() {
+		answer := sim.ClientStep{Client: client, Returned: true, Outcome: sim.Info, Reason: "timeout"}
+		if s.operator.Reconfigure(s.ctx, admins, members) == nil {
+			answer.Outcome, answer.Reason = sim.OK, ""
+		}
+		select {
+		case s.answers <- answer:
+		case <-s.ctx.Done():
+		}
+	}()
+}
+
+// Leader implements scenarios.Stage: it asks the nodes. A former leader that is up and
+// knows of no successor still counts as the leader, as in a simulation.
+func (s *stage) Leader() protocols.NodeID {
+	const fresh, patience = 50 * time.Millisecond, 200 * time.Millisecond
+	nodes := s.play.Ledger.World.Nodes
+	if l := &s.leader; time.Since(l.asked) > fresh {
+		ctx, cancel := context.WithTimeout(s.ctx, patience)
+		defer cancel()
+		said := make([]door.Status, len(nodes))
+		var all sync.WaitGroup
+		for i, address := range s.cluster.Layout().Admins() {
+			if nodes[i].Up && !nodes[i].Paused {
+				all.Go(func() { said[i], _ = door.AskStatus(ctx, address) })
+			}
+		}
+		all.Wait()
+		for i := range said {
+			if said[i].Leading && said[i].Epoch >= l.epoch {
+				l.node, l.epoch = said[i].ID, said[i].Epoch
+			}
+		}
+		l.asked = time.Now()
+	}
+	if s.leader.node != 0 && !nodes[s.leader.node-1].Up {
+		return 0
+	}
+	return s.leader.node
+}
+
+// compareWithin is how long the nodes may take to compute their digests.
+const compareWithin = 5 * time.Second
+
+// compare judges whether the nodes that the leader reaches hold the same data at the same place
+// in the log. There is no verdict if no digests can be had: without a leader, or without one log.
+func (s *stage) compare(ctx context.Context) []verdict.Verdict {
+	leader, w := s.Leader(), s.play.Ledger.World
+	if leader == 0 || w.Nodes[leader-1].Paused {
+		return nil
+	}
+	var admins, names []string
+	for _, node := range s.cluster.Layout().Nodes {
+		reached := node.ID == leader || w.Network.Reachable(leader, node.ID) && w.Network.Reachable(node.ID, leader)
+		if cell := &w.Nodes[node.ID-1]; cell.Up && !cell.Paused && reached {
+			admins, names = append(admins, node.Admin), append(names, w.Setup().Name(node.ID))
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, compareWithin)
+	defer cancel()
+	var marked door.Digest
+	if door.Ask(ctx, http.MethodPost, admins, "/mark", nil, &marked) != nil {
+		return nil
+	}
+	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+	return []verdict.Verdict{equalCopies(names, digests, errs)}
+}
+
+// equalCopies compares the digests of the nodes that have answered with the first of them.
+func equalCopies(names []string, digests []door.Digest, errs []error) verdict.Verdict {
+	v, first := verdict.Verdict{Property: "copies-equal", Verdict: verdict.Holds}, slices.Index(errs, nil)
+	for i, digest := range digests {
+		if errs[i] != nil || i == first {
+			continue
+		}
+		if v.Checked++; digest.SHA256 != digests[first].SHA256 {
+			v.Verdict = verdict.Violated
+			v.Witness = fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
+				names[first], digests[first].Revision, names[i], digest.Revision)
+		}
+	}
+	return v
+}
+
+// jobs counts the maintenance that a run has really played.
+type jobs struct {
+	empty, older, changes, rolling int
+	// restarted are the servers that were last restarted, each while all others were up.
+	restarted []protocols.NodeID
+}
+
+// count counts a fault that the ledger w has just taken, if it has struck.
+func (j *jobs) count(f sim.Fault, w *sim.World, struck bool) {
+	servers := w.Nodes[:w.Setup().Servers()]
+	switch {
+	case !struck:
+	case f.Kind == sim.LoseDisk && f.By > 0:
+		j.older++
+	case f.Kind == sim.LoseDisk:
+		j.empty++
+	case f.Kind != sim.RestartNode || w.Now == 0:
+	case slices.ContainsFunc(servers, func(c sim.Cell) bool { return !c.Up }):
+		j.restarted = nil
+	default:
+		j.restarted = append(j.restarted[slices.Index(j.restarted, f.Node)+1:], f.Node)
+		if len(j.restarted) == len(servers) {
+			j.rolling, j.restarted = j.rolling+1, nil
+		}
+	}
+}
+
+// answered counts a change of members, if it was confirmed.
+func (j *jobs) answered(answer sim.ClientStep) {
+	if answer.Outcome == sim.OK {
+		j.changes++
+	}
+}
+
+// String lists the counts.
+func (j *jobs) String() string {
+	return fmt.Sprintf("empty disks %d, older copies of disks %d, changes of members %d, rolling restarts of all nodes %d",
+		j.empty, j.older, j.changes, j.rolling)
+}
