@@ -10,11 +10,15 @@ type Recovered struct{ Disk Disk }
 
 // Received delivers a message. On a datagram link it may be a duplicate, late
 // or out of order; on a stream link messages of one sender arrive in the order
-// sent, without a gap between two Disconnected events.
+// sent, without a gap between two Disconnected events. A node ignores a message of a type
+// that it does not expect.
 type Received struct {
 	From    NodeID
 	Message Message
 }
+
+// Unexpected is a Message that stands for any that only a newer version of a protocol sends.
+type Unexpected struct{}
 
 // TimerFired reports that a timer set with SetTimer has fired. It is then no longer set.
 type TimerFired struct{ Timer Timer }

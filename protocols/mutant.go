@@ -23,6 +23,9 @@ type Mutant struct {
 	// World is how exploration shows it.
 	World World
 	Rule  Rule
+	// Trusting puts the bug into the simulated driver: it boots a node with whatever an edited
+	// configuration says, and takes the peers there for the members.
+	Trusting bool
 
 	// Wrap makes a mutant of a node that has yet to be given Recovered; mutant.Of sets it.
 	Wrap func(Node) Node

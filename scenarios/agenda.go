@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -209,7 +210,7 @@ func (a *agenda) do(action language.Action) error {
 	case language.DisksExchanged:
 		return a.exchange(f)
 	case language.Edit:
-		return a.injectFault(sim.Fault{Kind: sim.EditConfig, Edit: sim.Edit{Tick: f.Tick, Parameters: f.Parameters}}, f.Node)
+		return a.edit(f)
 	case language.Reconfigure:
 		a.reconfigure(f)
 		return nil
@@ -315,6 +316,30 @@ func (a *agenda) exchange(f language.DisksExchanged) error {
 		}
 	}
 	return nil
+}
+
+// edit changes a node's configuration, and cuts the node off from the peers that it omits.
+func (a *agenda) edit(f language.Edit) error {
+	node := a.resolve(f.Node)
+	if node == 0 {
+		return nil
+	}
+	edit := sim.Fault{Kind: sim.EditConfig, Node: node, Edit: sim.Edit{Tick: f.Tick, Parameters: f.Parameters, Newer: f.Newer}}
+	cut := sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprintf("peers of %d", node)}
+	if f.Peers != nil {
+		named := a.resolveAll(f.Peers)
+		for id := protocols.NodeID(1); int(id) <= a.sim.World.Setup().Servers(); id++ {
+			if id == node || slices.Contains(named, id) {
+				edit.Edit.Peers = append(edit.Edit.Peers, id)
+			} else {
+				cut.Pairs = append(cut.Pairs, pairsAmong([]protocols.NodeID{node, id})...)
+			}
+		}
+	}
+	if err := errors.Join(a.mend(cut.Cut), a.stage.InjectFault(edit)); err != nil || cut.Pairs == nil {
+		return err
+	}
+	return a.stage.InjectFault(cut)
 }
 
 // spared reports whether a node's disk can be lost: enough other disks are intact, and

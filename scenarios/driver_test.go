@@ -1,7 +1,6 @@
 package scenarios
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -63,30 +62,6 @@ func TestExchangedDisks(t *testing.T) {
 	}
 }
 
-// TestEditedMembers: a node is always told of the members with which its cluster began, as a real
-// one is (network/tcp/founding.go), and the log has all changes since. If it believed what
-// somebody has written into its file, a cluster that grows that way would have two leaders.
-func TestEditedMembers(t *testing.T) {
-	s := newScene(t, "{name: tiny, title: tiny, protocol: zab, cluster: {nodes: 5, members: [n1, n2, n3], tick: 100ms}, until: 12s, "+
-		"clients: [{at: n1}, {at: n4}], workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c2, write: x, value: b}]}, "+
-		"timeline: [{at: 4s, crash: [n3, n4, n5]}, {at: 4s, partition: [[n1, n2], [rest]]}, {at: 5s, restart: [n3, n4, n5]}]}", Options{})
-	for believes, want := range map[bool]verdict.Judgement{true: verdict.Violated, false: verdict.Holds} {
-		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
-			setup := r.World().Setup()
-			begin := setup.Protocol.New
-			setup.Protocol.New = func(c protocols.Config) (protocols.Node, error) {
-				if believes && r.World().Now > 0 {
-					c.Members = c.Nodes
-				}
-				return begin(c)
-			}
-		})
-		if got := judgedAs(t, result, "prefix", ""); got.Verdict != want {
-			t.Errorf("believes its file %t: %+v", believes, got)
-		}
-	}
-}
-
 // TestEditedTerms: a node does not start with quorums of its own. If it did, it would confirm
 // reads alone, and answer with a value that the others have long replaced.
 func TestEditedTerms(t *testing.T) {
@@ -97,9 +72,7 @@ func TestEditedTerms(t *testing.T) {
 	for _, compares := range []bool{true, false} {
 		refusal := ""
 		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
-			if !compares {
-				r.World().Setup().Protocol.Parameters = nil
-			}
+			r.World().Setup().Trusting = !compares
 			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
 		got := judgedAs(t, result, Linearizable, "")
@@ -109,8 +82,7 @@ func TestEditedTerms(t *testing.T) {
 	}
 }
 
-// TestMessagesOfOtherVersions: nodes of which some run a newer version, whose messages have one
-// field more, do just the same: what comes over the wire is all that they have of each other.
+// TestMessagesOfOtherVersions: an additional field in every message changes nothing in a run.
 func TestMessagesOfOtherVersions(t *testing.T) {
 	lab, err := NewLab(catalog.All())
 	if err != nil {
@@ -130,7 +102,9 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)
 						if at, found := link.Index(f.ID); found && !f.Marker {
-							link.Queue[at].Message = overTheWire(t, lab, link.Queue[at].Message, f.From%2 == 0)
+							if link.Queue[at].Message, err = lab.codec.FromNewer(link.Queue[at].Message); err != nil {
+								t.Fatal(err)
+							}
 							renewed++
 						}
 					}
@@ -141,26 +115,4 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 			}
 		}
 	}
-}
-
-// overTheWire returns what a node reads that is sent a message, with a field more if that comes from a newer version.
-func overTheWire(t *testing.T, lab *Lab, message protocols.Message, newer bool) protocols.Message {
-	b, err := lab.codec.AppendCanonical(nil, message)
-	if err != nil {
-		t.Fatal(err)
-	}
-	// Behind a tag of one to nine bytes there is an array, its length in the first byte if it is short.
-	array := 1
-	if b[0] >= 0xd8 {
-		array += 1 << (b[0] - 0xd8)
-	}
-	if newer && b[array] >= 0x80 && b[array] < 0x97 {
-		b[array]++
-		b = append(slices.Clip(b), 0x18, 0x2a)
-	}
-	read, err := lab.codec.DecodeCompatible(b)
-	if err != nil {
-		t.Fatalf("%T: %v", message, err)
-	}
-	return read
 }

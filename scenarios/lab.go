@@ -175,6 +175,10 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	if err != nil {
 		return nil, err
 	}
+	if wrap != nil {
+		m, _ := l.mutant(options.Mutant)
+		setup.Trusting = m.Trusting
+	}
 	x := &execution{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
 		search: linear.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},

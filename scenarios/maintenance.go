@@ -150,22 +150,26 @@ func (s *swarm) membership() language.Reconfigure {
 	return change
 }
 
-// edit restarts a node with another tick, from half the cluster's to twice that, and with other
-// values for parameters that the run leaves open. If the node refuses to start with those, the
-// operator notices and restores its configuration.
+// edit restarts a node with another configuration: a newer version, fewer peers, a tick from half
+// the cluster's to twice that, other values for parameters that the run leaves open. If the node
+// refuses to start, or lacks peers, the operator notices and restores its configuration. Where
+// applications rely on the servers' timeouts, ticks and parameters stay as they are.
 func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
 	if !s.take(node.Node, at, lasts) {
 		return
 	}
-	tick := s.run.Cluster.Tick
-	edit := language.Edit{Node: node}
-	if s.below(2) == 0 {
+	tick, tunes := s.run.Cluster.Tick, s.protocol.Users == 0
+	edit := language.Edit{Node: node, Newer: s.below(2) == 0}
+	if s.allows(language.FaultPartition) && s.below(3) == 0 {
+		edit.Peers = known(s.shuffled()[:1+s.below(s.nodes)])
+	}
+	if tunes && s.below(2) == 0 {
 		edit.Tick = s.between(tick/2, 2*tick)
 	}
 	edited := map[string]string{}
 	maps.Copy(edited, s.run.Parameters)
 	for _, p := range s.protocol.Parameters {
-		if _, set := edited[p.Name]; !set && len(p.Varied) > 0 && s.below(3) == 0 {
+		if _, set := edited[p.Name]; tunes && !set && len(p.Varied) > 0 && s.below(3) == 0 {
 			if edit.Parameters == nil {
 				edit.Parameters = map[string]string{}
 			}
@@ -176,7 +180,7 @@ func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
 	s.add(at, edit)
 	s.add(at, language.Crash{Node: node, Keep: language.KeepAll})
 	s.add(at+lasts/2, language.Restart{Node: node})
-	if s.protocol.Terms(cmp.Or(edit.Tick, tick), edited) != s.protocol.Terms(tick, s.run.Parameters) {
+	if edit.Peers != nil || s.protocol.Terms(cmp.Or(edit.Tick, tick), edited) != s.protocol.Terms(tick, s.run.Parameters) {
 		s.add(at+lasts, language.Edit{Node: node})
 		s.add(at+lasts, language.Restart{Node: node})
 	}

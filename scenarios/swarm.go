@@ -20,7 +20,8 @@ import (
 // expectations, the properties are kept; one that was expected to be violated may now hold
 // or not.
 func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
-	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), mounts: sim.Stream(seed, "mounts", 0), nodes: len(run.Cluster.Nodes)}
+	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
+	s.mounts, s.edits = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.workload()
 	run = Concrete(run, seed)
 	s.protocol, s.known = l.vocabulary.Protocol(&run)
@@ -62,6 +63,7 @@ type swarm struct {
 	known    bool
 	random   sim.Random
 	mounts   sim.Random // draws which disks are exchanged
+	edits    sim.Random // draws whether configurations are edited
 	nodes    int
 	kinds    []language.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
@@ -119,6 +121,10 @@ func (s *swarm) part(at time.Duration, long bool) {
 	w := s.run.Swarm
 	s.rotten = s.server(s.node())
 	s.kinds = s.subset(w.Faults)
+	// Whoever may restart a node may also edit its configuration, or upgrade it.
+	if s.known && s.run.Program == nil && s.allows(language.FaultCrash) && network.Below(&s.edits, 4) == 0 {
+		s.kinds = append(s.kinds, language.FaultEdit)
+	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
 	var jobs []job
 	calm := time.Duration(1)

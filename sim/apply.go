@@ -121,7 +121,7 @@ func (w *World) restart(c Choice, step *Step) {
 	}
 	step.Done = true
 	w.Network.Restart(c.Node)
-	cell.Up, cell.Node = true, node
+	cell.Up, cell.Node, cell.Newer = true, node, w.edits[c.Node].Newer
 	w.handle(cell, protocols.Recovered{Disk: cell.Disk.Image()}, step)
 }
 
@@ -147,10 +147,30 @@ func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 	}
 }
 
+// unexpectedEvery is how many of a newer version's messages are followed by one of a new kind.
+const unexpectedEvery = 8
+
+// send puts a message on its link. From a newer version to an older one it goes through the
+// codec with an additional field, and now and then a message of a new kind follows.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	if why := e.Misdirected(from, len(w.Nodes)); why != "" {
 		panic(why)
 	}
+	if !w.cell(from).Newer || w.cell(e.To).Newer {
+		w.transmit(from, e, step)
+		return
+	}
+	var err error
+	if e.Message, err = w.setup.Codec.FromNewer(e.Message); err != nil {
+		panic(protocols.Breach("an older version cannot read a message with one more field: " + err.Error()))
+	}
+	if w.transmit(from, e, step)%unexpectedEvery == 1 {
+		w.transmit(from, protocols.Send{To: e.To, Message: protocols.Unexpected{}}, step)
+	}
+}
+
+// transmit returns the packet's ID, 0 if it is lost at once.
+func (w *World) transmit(from protocols.NodeID, e protocols.Send, step *Step) uint64 {
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)
 	switch {
 	case sent.Packet != 0:
@@ -161,6 +181,7 @@ func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	default:
 		step.Lost++
 	}
+	return sent.Packet
 }
 
 func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {

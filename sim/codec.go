@@ -16,6 +16,7 @@ func Types() []any {
 		protocols.Requested{},
 		protocols.Persisted{},
 		protocols.Disconnected{},
+		protocols.Unexpected{},
 		protocols.Reconfigure{},
 		[]protocols.NodeID(nil), // members, in a note
 		protocols.Send{},

@@ -43,17 +43,15 @@
 //
 // # What operators do
 //
-// Faults replace, roll back and exchange disks, and edit a node's tick and parameters
-// (EditConfig). Three more mistakes have no fault of their own, because the real driver (package
-// network/tcp) does not let them reach a node:
+// Faults replace, roll back and exchange disks, and edit a node's configuration (EditConfig).
+// The world then does what the real driver does (package network/tcp):
 //
-//   - an edited list of members is ignored: a node is always given the members with which its
-//     cluster began (TestEditedMembers in package scenarios, TestFound in network/tcp);
-//   - a peer that is missing from a node's list, or has a wrong address, is refused in the
-//     handshake: to both nodes that is a cut link;
-//   - another version of the program is refused in the handshake, too, or else its additional
-//     fields and messages are dropped before a node sees them (TestMessagesOfOtherVersions in
-//     package scenarios; TestRollingUpgrade in tui/command runs two real builds side by side).
+//   - a node whose fixed settings differ from its cluster's does not boot, and says why;
+//   - an edited list of peers does not change who votes: a node is always given the members
+//     with which its cluster began. It cannot talk to a peer that is missing from the list,
+//     so package scenarios cuts that link;
+//   - a newer version's additional fields are dropped by the codec. Its additional messages
+//     reach the node, as they do in reality if the codec knows their type for another purpose.
 //
 // The package is pure: no clock, no randomness but that of its streams, no input
 // or output, no goroutine. It may import protocols, protocols/state and network;

@@ -50,6 +50,11 @@ type Edit struct {
 	// Tick is 0 if it is unchanged.
 	Tick       time.Duration     `json:"tick,omitzero"`
 	Parameters map[string]string `json:"parameters,omitempty"`
+	// Peers are the nodes that its file names, itself included; nil if that is unchanged. They
+	// do not change who votes, except with Setup.Trusting.
+	Peers []protocols.NodeID `json:"peers,omitempty"`
+	// Newer runs a newer version of the program: see World.send.
+	Newer bool `json:"newer,omitzero"`
 }
 
 // FaultKind names a Fault in traces.

@@ -27,6 +27,8 @@ type Setup struct {
 	Machine func() protocols.StateMachine
 	// Wrap, if not nil, wraps every node that is made (a mutant).
 	Wrap func(protocols.Node) protocols.Node
+	// Trusting gives nodes whatever their edited configurations say (protocols.Mutant.Trusting).
+	Trusting bool
 	// Links overrides the protocol's kind of link, if not "".
 	Links protocols.LinkKind
 	// Clients holds all clients; client i+1 is Clients[i].
@@ -55,6 +57,7 @@ type State struct {
 type Cell struct {
 	ID         protocols.NodeID
 	Up, Paused bool
+	Newer      bool           // it was booted with Edit.Newer
 	Node       protocols.Node // nil when down
 	Disk       Disk
 	DiskOf     protocols.NodeID // the node that the disk belongs to
@@ -123,7 +126,11 @@ func (w *World) newNode(id protocols.NodeID) (protocols.Node, error) {
 		maps.Copy(config.Parameters, w.setup.Parameters)
 		maps.Copy(config.Parameters, edit.Parameters)
 		p := &w.setup.Protocol
-		if own, began := p.Terms(config.Tick, config.Parameters), p.Terms(w.setup.Tick, w.setup.Parameters); own != began {
+		own, began := p.Terms(config.Tick, config.Parameters), p.Terms(w.setup.Tick, w.setup.Parameters)
+		switch {
+		case w.setup.Trusting && edit.Peers != nil:
+			config.Members = slices.Clone(edit.Peers)
+		case !w.setup.Trusting && own != began:
 			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
 		}
 	}

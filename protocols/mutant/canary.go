@@ -21,7 +21,37 @@ var genericMutants = []protocols.Mutant{{
 	// A clock that has lagged twice by this much reads one of the instants at which the mutant errs.
 	World: protocols.World{Protocol: "zab", Breaks: "linearizable", Steps: 12, Set: protocols.Settings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
 	Rule:  crossAnswers,
+}, {
+	Name: "members-from-file", Property: "prefix",
+	Error:    "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
+	Source:   "Apache ZooKeeper before 3.5, whose members were changed by editing each server's file",
+	Scenario: "edited-configurations", Seeds: 100, Seed: 4,
+	World:    protocols.World{Protocol: "zab", None: "exploration does not edit configurations"},
+	Trusting: true,
+	Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		m.Inner.Step(now, event, out)
+	},
+}, {
+	Name: "unexpected-message-deafens", Property: "termination",
+	Error:    "after a message that only a newer version sends, a node reads nothing more from that peer",
+	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
+	Scenario: "edited-configurations", Seeds: 100, Seed: 1,
+	World: protocols.World{Protocol: "zab", None: "exploration runs only one version"},
+	Rule:  deafen,
 }}
+
+// deafen drops all messages from a peer that has sent an unexpected one.
+func deafen(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, ok := event.(protocols.Received); ok {
+		if _, unexpected := e.Message.(protocols.Unexpected); unexpected {
+			m.Numbers[0] |= 1 << e.From
+		}
+		if m.Numbers[0]&(1<<e.From) != 0 {
+			return
+		}
+	}
+	m.Inner.Step(now, event, out)
+}
 
 // crossAnswers has a node, in one run of a hundred, give each client the result that was
 // meant for the one before. The instant of client 1's first request decides: in a

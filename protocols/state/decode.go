@@ -36,6 +36,25 @@ func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, e
 	return v, cmp.Or(d.failed, err)
 }
 
+// FromNewer returns what this version reads if a newer one sends v, a struct, with one more
+// field at its end.
+func (c *Codec) FromNewer(v any) (any, error) {
+	b, err := c.AppendCanonical(nil, v)
+	if err != nil {
+		return nil, err
+	}
+	// A tag of one to nine bytes precedes the array of fields, whose first byte has its length.
+	array := 1
+	if b[0] >= 0xd8 {
+		array += 1 << (b[0] - 0xd8)
+	}
+	if reflect.TypeOf(v).Kind() == reflect.Struct && b[array] >= 0x80 && b[array] < 0x97 {
+		b[array]++
+		b = append(b, 0x18, 42)
+	}
+	return c.DecodeCompatible(b)
+}
+
 // UnknownTypeError says that well-formed bytes hold a type that the codec does not know.
 type UnknownTypeError struct {
 	// Tag stands for the type, see tagOf.

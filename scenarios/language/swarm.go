@@ -8,7 +8,7 @@ import (
 
 // Swarm is what a sweep may add to the timeline: a random subset per seed.
 type Swarm struct {
-	// Kinds of fault that may occur; each seed uses a random subset of them.
+	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit.
 	Faults []FaultKind `yaml:"faults"`
 	// When the faults begin; for half of the seeds, at the very start. Default 1s.
 	From time.Duration `yaml:"from" as:"instant"`

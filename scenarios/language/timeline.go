@@ -147,6 +147,10 @@ type Edit struct {
 	Tick time.Duration `yaml:"tick,omitempty" above0:"a length"`
 	// Parameters that differ from the cluster's from now on. Default: none.
 	Parameters map[string]string `yaml:"parameters,omitempty"`
+	// The nodes that its file names from now on. Its links to all others are cut at once, as after a reload; who votes does not change. Default: all.
+	Peers []Target `yaml:"peers,omitempty" as:"several"`
+	// Whether it runs a newer version of the program, whose messages have one more field and one more kind. Default false.
+	Newer bool `yaml:"newer,omitempty"`
 }
 
 // Deliver, Fire and Fsync make a pending event happen now. If no such event is pending,

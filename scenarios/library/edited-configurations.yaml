@@ -6,7 +6,8 @@ about: |
   the sizes of quorums, what a coordinator presumes, which node owns a key. If two nodes
   disagreed about one of those, both could be right by their own rules and still contradict
   each other. So these settings are fixed when the cluster begins, and a node whose
-  configuration disagrees refuses to start. In a sweep the seed chooses the edits.
+  configuration disagrees refuses to start. In a sweep the seed chooses the edits, which
+  include lists of peers and upgrades to a newer version.
 source: Xu et al., Do Not Blame Users for Misconfigurations (SOSP 2013); Ma et al., Finding Heterogeneous-Unsafe Configuration Parameters in Cloud Systems (EuroSys 2021)
 
 protocol: paxos

@@ -57,18 +57,24 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 	case sim.ExchangeDisks:
 		return fmt.Sprintf("%s and %s: their disks are exchanged", name, n.Node(f.Peer))
 	case sim.EditConfig:
-		return name + ": " + edited(f.Edit)
+		return name + ": " + n.edited(f.Edit)
 	}
 	return fmt.Sprintf("%s: %s", name, f.Kind)
 }
 
-func edited(edit sim.Edit) string {
+func (n *Narrator) edited(edit sim.Edit) string {
 	var settings []string
 	for _, name := range slices.Sorted(maps.Keys(edit.Parameters)) {
 		settings = append(settings, name+"="+edit.Parameters[name])
 	}
 	if edit.Tick != 0 {
 		settings = append(settings, "tick="+edit.Tick.String())
+	}
+	if edit.Peers != nil {
+		settings = append(settings, "peers="+n.Value(edit.Peers))
+	}
+	if edit.Newer {
+		settings = append(settings, "version=newer")
 	}
 	if settings == nil {
 		return "the original configuration is restored"

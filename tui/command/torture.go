@@ -54,9 +54,12 @@ func newTorture(l *lab) *cobra.Command {
 			"happened against the scenario's `expect`, in the words of `run`. Faults that real\n" +
 			"processes cannot have are left out, and reported. With the protocol\n" +
 			"zookeeper, clients and applications have sessions of ZooKeeper's own.\n\n" +
-			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks. A scenario\n" +
+			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks or edits\n" +
+			"configurations. A scenario\n" +
 			"without scripted faults is always played like that. If none is named it plays `" + tortureScenario + "`; with --mutant\n" +
 			"it plays `" + mutantScenario + "`, or another one that shows the mutant on real processes.\n\n" +
+			"At the end the nodes that the leader reaches must have equal copies (copies-equal), as `cluster\n" +
+			"compare` checks. Each run's summary counts the maintenance jobs that were really played.\n\n" +
 			"Each run has a folder below DIR, with everything that each node did (for `quorumlab\n" +
 			"replay`) and what clients saw (for `quorumlab linearize`).\n\n" + exitCodes,
 		Example: "  quorumlab torture --dir /tmp/t --duration 1m\n" +
@@ -181,10 +184,11 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
 			run = l.Swarm(run, f.seed)
 			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
-			// that happens, and which of two nodes would refuse the other's disk.
+			// that happens, and which of two nodes would refuse the other's disk. Nor does the
+			// supervisor edit configurations.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
 				_, exchanged := e.Action.(language.DisksExchanged)
-				return exchanged
+				return exchanged || e.Action.Kind() == language.FaultEdit
 			})
 		}
 		runs = append(runs, run)
