@@ -19,8 +19,7 @@ type Collected struct {
 	rows    []Row
 	models  []Model
 	seeds   []uint64
-	samples [][][]sample // by row, phase and seed
-	history bool         // it is recorded: there are no seeds
+	history bool // it is recorded: there are no seeds
 }
 
 // Collect runs all rows with all seeds, on all cores. If the context ends early, the first
@@ -28,77 +27,56 @@ type Collected struct {
 // are done, by one goroutine at a time. Equal rows and seeds give equal results, whatever
 // the number of cores.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Collected, error) {
-	c := &Collected{rows: rows, models: Models(), seeds: seeds}
-	if transact(rows) {
-		c.models = append(c.models, isolationModels()...)
+	c := &Collected{rows: slices.Clone(rows), models: ladderOf(transact(rows))}
+	type job struct {
+		row   *Row
+		phase int
 	}
-	type job struct{ row, phase, seed int }
-	var jobs []job
-	for r := range rows {
-		c.samples = append(c.samples, make([][]sample, len(rows[r].Phases)))
+	var jobs []job // of one seed
+	for r := range c.rows {
+		c.rows[r].samples = make([][]sample, len(rows[r].Phases))
 		for p := range rows[r].Phases {
-			c.samples[r][p] = make([]sample, len(seeds))
+			jobs = append(jobs, job{&c.rows[r], p})
 		}
 	}
-	left := make([]int, len(seeds)) // runs to do of each seed
-	for s := range seeds {          // seed by seed, so that who interrupts it has all rows
-		for r := range rows {
-			for p := range rows[r].Phases {
-				jobs = append(jobs, job{r, p, s})
-				left[s]++
-			}
-		}
-	}
+	all := make([]*sample, len(seeds)*len(jobs)) // seed by seed, so that an interrupted report has all rows
 	var lock sync.Mutex
 	done := 0
-	err := scenarios.Each(ctx, runtime.GOMAXPROCS(0), uint64(len(jobs)), func(ctx context.Context, i uint64) error {
-		j := jobs[i]
-		s, err := c.one(ctx, lab, &rows[j.row], rows[j.row].Phases[j.phase], seeds[j.seed])
+	err := scenarios.Each(ctx, runtime.GOMAXPROCS(0), uint64(len(all)), func(ctx context.Context, i uint64) error {
+		j, seed := jobs[int(i)%len(jobs)], seeds[int(i)/len(jobs)]
+		phase := j.row.Phases[j.phase]
+		result, err := lab.Execute(ctx, j.row.Scenario, j.row.run(phase), scenarios.Options{Seed: seed, Hashless: true, Truth: true, Cost: j.row.costs(phase)})
 		if err != nil {
-			return err
+			return fmt.Errorf("%s, %s, seed %d: %w", j.row.ID, phase, seed, err)
 		}
-		if j.seed > 0 { // the plots show one run
+		s := measured(ctx, result, seed, c.models)
+		if seed != seeds[0] { // the plots show one run
 			s.ops, s.levels = nil, nil
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
 		}
 		lock.Lock()
 		defer lock.Unlock()
-		c.samples[j.row][j.phase][j.seed] = s
-		left[j.seed]--
-		done++
-		if progress != nil {
-			progress(done, len(jobs))
+		if all[i], done = &s, done+1; progress != nil {
+			progress(done, len(all))
 		}
 		return nil
 	})
-	c.truncate(left)
-	return c, err
-}
-
-// truncate keeps the seeds before the first that still has a run to do.
-func (c *Collected) truncate(left []int) {
-	whole := slices.IndexFunc(left, func(n int) bool { return n > 0 })
-	if whole < 0 {
-		return
-	}
-	c.seeds = c.seeds[:whole]
-	for r := range c.samples {
-		for p := range c.samples[r] {
-			c.samples[r][p] = c.samples[r][p][:whole]
+	for _, seed := range seeds {
+		if slices.Contains(all[:len(jobs)], nil) {
+			break
 		}
+		for i, j := range jobs {
+			j.row.samples[j.phase] = append(j.row.samples[j.phase], *all[i])
+		}
+		c.seeds, all = append(c.seeds, seed), all[len(jobs):]
 	}
+	return c, err
 }
 
 // Seeds returns the seeds with which everything was run.
 func (c *Collected) Seeds() []uint64 { return c.seeds }
-
-func (c *Collected) one(ctx context.Context, lab *scenarios.Lab, row *Row, phase string, seed uint64) (sample, error) {
-	options := scenarios.Options{Seed: seed, Hashless: true, Truth: true, Cost: row.costs(phase)}
-	result, err := lab.Execute(ctx, row.Scenario, row.run(phase), options)
-	if err != nil {
-		return sample{}, fmt.Errorf("%s, %s, seed %d: %w", row.ID, phase, seed, err)
-	}
-	return measured(ctx, result, seed, c.models), ctx.Err()
-}
 
 // costs reports whether a row's costs are counted in a phase.
 func (r *Row) costs(phase string) bool { return phase == costAt || len(r.Phases) == 1 }
@@ -119,15 +97,13 @@ type Recording struct {
 // Recorded measures histories, one row each. Anything only an observer could know stays
 // unknown, as do all timings if a history has no times.
 func Recorded(ctx context.Context, recordings []Recording) (*Collected, error) {
-	c := &Collected{models: Models(), history: true}
-	if slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil }) {
-		c.models = append(c.models, isolationModels()...)
-	}
+	transact := slices.ContainsFunc(recordings, func(r Recording) bool { return r.Transactions != nil })
+	c := &Collected{models: ladderOf(transact), history: true}
 	for _, recording := range recordings {
 		c.rows = append(c.rows, Row{
 			Contender: Contender{ID: recording.Name, Title: recording.Name}, Phases: []string{"recorded"},
+			samples: [][]sample{{recordedSample(ctx, &recording, c.models)}},
 		})
-		c.samples = append(c.samples, [][]sample{{recordedSample(ctx, &recording, c.models)}})
 	}
 	return c, ctx.Err()
 }

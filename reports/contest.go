@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"bytes"
 	"cmp"
 	_ "embed"
 	"fmt"
@@ -98,7 +99,7 @@ const (
 
 // crossReads has each putter look for the items of the putters two nodes away: whichever
 // two nodes a cut isolates, at least one has such a partner on the other side.
-func crossReads(nodes int) []item {
+func crossReads() []item {
 	var list []item
 	for n := range nodes {
 		for _, away := range []int{2, nodes - 2} {
@@ -112,7 +113,7 @@ func crossReads(nodes int) []item {
 }
 
 // lastReads has every putter read every register at the end.
-func lastReads(nodes int) []item {
+func lastReads() []item {
 	var list []item
 	for i, key := range []string{"x1", "x2", "x3", "x4", "x5"} {
 		for n := 1; n <= nodes; n++ {
@@ -122,7 +123,7 @@ func lastReads(nodes int) []item {
 	return list
 }
 
-func items(nodes int) []item {
+func items() []item {
 	var list []item
 	for i := range itemsOfEach {
 		for n := 1; n <= nodes; n++ {
@@ -133,17 +134,6 @@ func items(nodes int) []item {
 		}
 	}
 	return list
-}
-
-// scenarioText writes the contender's scenario.
-func (c Contender) scenarioText() (string, error) {
-	t, err := template.New("contest").Parse(contestTemplate)
-	if err != nil {
-		return "", err
-	}
-	var text strings.Builder
-	err = t.Execute(&text, setting{c, clientsOf(nodes), items(nodes), crossReads(nodes), lastReads(nodes), steadyDelays[:]})
-	return text.String(), err
 }
 
 // nodes is the number of nodes in the contest, clientsEach the number of clients per node
@@ -171,7 +161,7 @@ type client struct {
 
 // clientsOf lists the clients. Those that read and write pause about as long as their
 // timeout, so that an unanswered client delays few of its own operations.
-func clientsOf(nodes int) []client {
+func clientsOf() []client {
 	var list []client
 	for _, kind := range []struct {
 		letter, timeout string
@@ -201,6 +191,8 @@ type Row struct {
 	// Scenario is nil for a recorded history.
 	Scenario *language.Scenario
 	Phases   []string // the names of its runs
+
+	samples [][]sample // by phase and seed, once they are collected
 }
 
 func (r *Row) run(phase string) *language.Run {
@@ -215,12 +207,10 @@ func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
 		if len(names) > 0 && !slices.Contains(names, c.ID) && !slices.Contains(names, c.Protocol) {
 			continue
 		}
-		text, err := c.scenarioText()
-		if err != nil {
-			return nil, fmt.Errorf("reports: the contest: %w", err)
-		}
-		scenario, err := lab.Parse("contest-"+c.ID+".yaml", strings.NewReader(text))
-		if err != nil {
+		var text bytes.Buffer
+		err := template.Must(template.New("contest").Parse(contestTemplate)).Execute(&text, setting{c, clientsOf(), items(), crossReads(), lastReads(), steadyDelays[:]})
+		scenario, invalid := lab.Parse("contest-"+c.ID+".yaml", &text)
+		if err = cmp.Or(err, invalid); err != nil {
 			return nil, fmt.Errorf("reports: the contest: %w", err)
 		}
 		row := Row{Contender: c, Scenario: scenario}

@@ -26,7 +26,7 @@ func figureOf(values []float64, unit string, of int) *Figure {
 	if !ok {
 		return nil
 	}
-	return &Figure{Spread: spread, Unit: unit, Missing: of - spread.N}
+	return &Figure{Spread: spread, Unit: unit, Missing: max(0, of-spread.N)}
 }
 
 // over summarizes a number, or nil, from each of some runs, out of a total that could give
@@ -38,7 +38,7 @@ func over(samples []sample, unit string, of int, number func(*sample) *float64) 
 			values = append(values, *value)
 		}
 	}
-	return figureOf(values, unit, max(of, len(values)))
+	return figureOf(values, unit, of)
 }
 
 // Available is the share answered over all runs, and its spread.
@@ -57,7 +57,7 @@ func availableOf(shares []measure.Share) Available {
 			ratios = append(ratios, 100*ratio)
 		}
 	}
-	a.Percent = figureOf(ratios, "%", len(ratios))
+	a.Percent = figureOf(ratios, "%", 0)
 	return a
 }
 
@@ -79,10 +79,11 @@ func timingOf(runs [][]int64) Timing {
 			medians = append(medians, *median)
 		}
 	}
-	all := merged(runs...)
+	all := slices.Concat(runs...)
+	slices.Sort(all)
 	return Timing{
 		N: len(all), P50: percentile(all, 500), P99: percentile(all, 990), P999: percentile(all, 999),
-		Median: figureOf(medians, "ms", len(medians)),
+		Median: figureOf(medians, "ms", 0),
 	}
 }
 
@@ -95,13 +96,6 @@ func percentile(sorted []int64, thousandths int) *float64 {
 		return nil
 	}
 	return new(millis(ns))
-}
-
-// merged merges sorted lists into one.
-func merged(lists ...[]int64) []int64 {
-	all := slices.Concat(lists...)
-	slices.Sort(all)
-	return all
 }
 
 // none is shown where there is no figure.
@@ -120,15 +114,20 @@ func digits(v float64) string {
 	return fmt.Sprintf("%.0f", v)
 }
 
+// quartiles shows the spread of a figure, if it has any.
+func (f *Figure) quartiles() string {
+	if f == nil || f.Low == f.High {
+		return ""
+	}
+	return fmt.Sprintf(" [%s–%s]", digits(f.Low), digits(f.High))
+}
+
 // short shows a figure with its quartiles only; the unit is in the column header.
 func (f *Figure) short() string {
 	if f == nil {
 		return none
 	}
-	text := digits(f.Median)
-	if f.Low != f.High {
-		text += fmt.Sprintf(" [%s–%s]", digits(f.Low), digits(f.High))
-	}
+	text := digits(f.Median) + f.quartiles()
 	if f.Missing > 0 {
 		text += fmt.Sprintf(" (never in %d of %d)", f.Missing, f.Missing+f.N)
 	}
@@ -137,23 +136,10 @@ func (f *Figure) short() string {
 
 // words shows a share with the quartiles of its runs, and the total count.
 func (a Available) words() string {
-	if _, ok := a.Ratio(); !ok {
+	if a.Of == 0 {
 		return none
 	}
-	return fmt.Sprintf("%s of %d", a.short(), a.Of)
-}
-
-// short shows it without the number.
-func (a Available) short() string {
-	ratio, ok := a.Ratio()
-	if !ok {
-		return none
-	}
-	text := percentWords(ratio)
-	if a.Percent != nil && a.Percent.Low != a.Percent.High {
-		text += fmt.Sprintf(" [%s–%s]", digits(a.Percent.Low), digits(a.Percent.High))
-	}
-	return text
+	return fmt.Sprintf("%s%s of %d", percentOf(a), a.Percent.quartiles(), a.Of)
 }
 
 func millisWords(ms *float64) string {
@@ -168,11 +154,7 @@ func (t Timing) words() string {
 	if t.N == 0 {
 		return none
 	}
-	text := fmt.Sprintf("%s / %s / %s", millisWords(t.P50), millisWords(t.P99), millisWords(t.P999))
-	if m := t.Median; m != nil && m.Low != m.High {
-		text += fmt.Sprintf(" [%s–%s]", digits(m.Low), digits(m.High))
-	}
-	return fmt.Sprintf("%s, n=%d", text, t.N)
+	return fmt.Sprintf("%s / %s / %s%s, n=%d", millisWords(t.P50), millisWords(t.P99), millisWords(t.P999), t.Median.quartiles(), t.N)
 }
 
 // short shows the verdict of all runs, where there is little room.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"quorumlab/checker"
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
@@ -11,16 +12,17 @@ import (
 
 // Model is a consistency model: a step of the ladder of verdicts.
 type Model struct {
-	Name string
+	Name    string `json:"name"`
+	Meaning string `json:"meaning"`
 	// Sticky: every answering node can provide it under any cut, as long as clients stay
 	// with their nodes (Bailis et al., "Highly Available Transactions", VLDB 2013).
 	// Stronger models cannot; seeing one while all sides of a cut answer everything is a
 	// bug in the lab.
-	Sticky bool
+	Sticky bool `json:"sticky_available"`
 	// Isolation: it applies to transactions on lists, and to nothing else.
-	Isolation bool
+	Isolation bool `json:"-"`
 	// Implies names the weaker models that follow from it.
-	Implies []string
+	Implies []string `json:"-"`
 }
 
 // linearizable is the name of the strongest model.
@@ -43,17 +45,20 @@ func Models() []Model {
 	return models
 }
 
-// isolationModels returns the isolation levels as models, the strongest first.
-// Non-transactional operations do not test them.
-func isolationModels() []Model {
-	sticky := []string{"read-uncommitted", "read-committed"}
-	var models []Model
+// ladderOf returns the ladder with the meaning of each model and, if clients do transactions,
+// the isolation levels after it.
+func ladderOf(transactions bool) []Model {
+	models, after := Models(), len(Models())
 	var weaker []string
 	for _, level := range linear.Levels() {
-		models = append([]Model{{
-			Name: level.Name, Sticky: slices.Contains(sticky, level.Name), Isolation: true, Implies: slices.Clone(weaker),
-		}}, models...)
+		if transactions {
+			sticky := level.Name == "read-uncommitted" || level.Name == "read-committed"
+			models = slices.Insert(models, after, Model{Name: level.Name, Sticky: sticky, Isolation: true, Implies: weaker})
+		}
 		weaker = append(weaker, level.Name)
+	}
+	for i := range models {
+		models[i].Meaning = find(scenarios.Properties(), func(d *checker.Description) bool { return d.Name == models[i].Name }).Sentence
 	}
 	return models
 }
@@ -178,22 +183,17 @@ func (h *judged) level(name string) judgement {
 // all judges by all models, the weakest first: violating one violates all that imply it.
 func (h *judged) all(ctx context.Context, models []Model) []judgement {
 	found := make([]judgement, len(models))
-	for i := len(models) - 1; i >= 0; i-- {
-		m := &models[i]
-		at := slices.IndexFunc(models, func(weaker Model) bool {
-			return slices.Contains(m.Implies, weaker.Name) && found[modelAt(models, weaker.Name)].Verdict == verdict.Violated
-		})
-		if at >= 0 && m.Name != linearizable {
-			found[i] = found[at]
-		} else {
-			found[i] = h.by(ctx, m)
+	for i, m := range slices.Backward(models) {
+		for k := i + 1; k < len(models) && m.Name != linearizable && found[i].Verdict == ""; k++ {
+			if found[k].Verdict == verdict.Violated && slices.Contains(m.Implies, models[k].Name) {
+				found[i] = found[k]
+			}
+		}
+		if found[i].Verdict == "" {
+			found[i] = h.by(ctx, &m)
 		}
 	}
 	return found
-}
-
-func modelAt(models []Model, name string) int {
-	return slices.IndexFunc(models, func(m Model) bool { return m.Name == name })
 }
 
 // readTwice leaves out the keys read at most once after a given instant: nobody can

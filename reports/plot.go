@@ -1,7 +1,8 @@
 package reports
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 
@@ -24,14 +25,14 @@ const (
 	smallWidth, smallHeight = 270, 165
 	largeWidth, largeHeight = 640, 330
 	smallColumns            = 3
+	lineHeight              = 16 // in a panel with a line for each row
 )
 
 // svgText matches the labels of a plot, which are translated after it is drawn.
 var svgText = regexp.MustCompile(`>[^<]*</text>`)
 
 // Plots draws the plots of what was collected.
-func (c *Collected) Plots(r *Report) ([]Plot, error) {
-	var plots []Plot
+func (c *Collected) Plots(r *Report) (plots []Plot) {
 	for _, p := range []struct {
 		file, title, note string
 		panels            []charts.Panel
@@ -49,7 +50,7 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 		{
 			"tradeoff.svg", "Latency against consistency",
 			"Each row by the median latency of its writes before any fault, and the strongest model of single operations without a violation in any run, in the order of the ladder of verdicts. Further left is faster, further up stronger.",
-			c.tradeoff(r),
+			r.tradeoff(),
 		},
 		{
 			"staleness.svg", "How old answers are",
@@ -59,7 +60,7 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 		{
 			"visibility.svg", "When a write becomes visible",
 			"Probability that a read which starts this long after a write's acknowledgement sees it or something newer (t-visibility), phase " + c.shown() + ", all seeds.",
-			c.visibility(r),
+			r.visibility(c.shown()),
 		},
 		{
 			"convergence.svg", "How far copies diverge",
@@ -68,8 +69,8 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 		},
 		{
 			"cost.svg", "Messages per operation",
-			"Messages between nodes per answered operation, without faults (median of the seeds), including batching but not upkeep.",
-			costBars(r),
+			"Messages between nodes per answered operation, without faults (median of the seeds), including batching but not upkeep. ● read, ✕ write or transfer.",
+			r.messages(),
 		},
 	} {
 		if len(p.panels) == 0 {
@@ -79,19 +80,15 @@ func (c *Collected) Plots(r *Report) ([]Plot, error) {
 		if len(p.panels) > 1 {
 			width, height = smallWidth, smallHeight
 		}
-		if p.panels[0].Names != nil {
-			height = p.panels[0].Spread(width)
+		if names := p.panels[0].Names; names != nil {
+			height = float64(lineHeight * (len(names) + 3))
 		}
-		svg, err := charts.Draw(p.panels, smallColumns, width, height)
-		if err != nil {
-			return nil, fmt.Errorf("%s: %w", p.file, err)
-		}
-		svg = svgText.ReplaceAllFunc(svg, func(text []byte) []byte {
+		svg := svgText.ReplaceAllFunc(charts.Draw(p.panels, smallColumns, width, height), func(text []byte) []byte {
 			return []byte(">" + scenarios.Phrases(r.Lang).Say(string(text[1:len(text)-len("</text>")])) + "</text>")
 		})
 		plots = append(plots, Plot{Title: p.title, Note: p.note, File: p.file, SVG: svg})
 	}
-	return plots, nil
+	return plots
 }
 
 // shown is the phase that is plotted: the partition, or the first.
@@ -104,8 +101,7 @@ func (c *Collected) shown() string {
 
 // of returns the samples of a row in the phase that is shown.
 func (c *Collected) of(row int) []sample {
-	at := max(0, slices.Index(c.rows[row].Phases, c.shown()))
-	return c.samples[row][at]
+	return c.rows[row].samples[max(0, slices.Index(c.rows[row].Phases, c.shown()))]
 }
 
 // bands returns the faults of the first run of a row, in seconds.
@@ -140,12 +136,8 @@ func (c *Collected) timelines() []charts.Panel {
 	for i := range c.rows {
 		panel := charts.Panel{Title: c.rows[i].Title, X: "s", Y: "answered, %", Low: -4, High: 104, Bands: c.bands(i)}
 		sums := map[string][]measure.Share{}
-		var sides []string
 		for s := range c.of(i) {
 			for _, t := range c.of(i)[s].timeline {
-				if sums[t.Side] == nil {
-					sides = append(sides, t.Side)
-				}
 				for len(sums[t.Side]) < len(t.Shares) {
 					sums[t.Side] = append(sums[t.Side], measure.Share{})
 				}
@@ -154,8 +146,7 @@ func (c *Collected) timelines() []charts.Panel {
 				}
 			}
 		}
-		slices.Sort(sides)
-		for _, side := range sides {
+		for _, side := range slices.Sorted(maps.Keys(sums)) {
 			series := charts.Series{Name: side, Style: styleOfSide(side)}
 			for second, share := range sums[side] {
 				if ratio, ok := share.Ratio(); ok {
@@ -175,55 +166,54 @@ func (c *Collected) scatters() []charts.Panel {
 	for i := range c.rows {
 		first := &c.of(i)[0]
 		panel := charts.Panel{Title: c.rows[i].Title, X: "s", Y: "ms", LogY: true, Bands: c.bands(i)}
-		series := []charts.Series{
-			{Name: "ok", Style: styleStands, Dots: true}, {Name: "fail", Style: styleOther, Dots: true}, {Name: "unknown", Style: styleThird, Dots: true},
-		}
+		panel.Series = []charts.Series{{Style: styleStands, Dots: true}, {Style: styleOther, Dots: true}, {Style: styleThird, Dots: true}}
 		for k := range first.ops {
 			op := &first.ops[k]
 			if !op.Begun || op.Return == linear.Never {
 				continue
 			}
 			at := charts.Point{X: float64(op.Intended) / 1e9, Y: max(millis(op.Return-op.Intended), 0.05)}
-			of := &series[slices.Index([]linear.Outcome{linear.OK, linear.Fail, linear.Info}, op.Outcome)]
+			of := &panel.Series[slices.Index([]linear.Outcome{linear.OK, linear.Fail, linear.Info}, op.Outcome)]
 			of.Points = append(of.Points, at)
 		}
-		panel.Series = series
 		panels = append(panels, panel)
 	}
 	return panels
 }
 
-// tradeoff draws latency against consistency, one point per row. The models are those of
-// single operations, in the order of the ladder of verdicts: isolation levels say nothing
-// about writes.
-func (c *Collected) tradeoff(r *Report) []charts.Panel {
-	panel := charts.Panel{X: "median latency of writes, ms", LogX: true, Names: []string{"none of these"}}
-	for _, model := range slices.Backward(c.models) {
-		if !model.Isolation {
-			panel.Names = append(panel.Names, model.Name)
-		}
-	}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		t, known := row.Normal[linear.Write]
-		if !known || t.P50 == nil {
-			continue
-		}
-		level := 0
-		for at, v := range row.Verdicts[:len(panel.Names)-1] {
-			if v.Verdict == verdict.Holds {
-				level = len(panel.Names) - 1 - at
-				break
-			}
-		}
-		panel.Series = append(panel.Series, charts.Series{
-			Style: i, Dots: true, Points: []charts.Point{{X: *t.P50, Y: float64(level), Label: row.ID}},
-		})
-	}
-	if len(panel.Series) == 0 {
+// tradeoff draws latency against consistency: a line for each row, in the order of the ladder of
+// verdicts, so that no label can cover another.
+func (r *Report) tradeoff() []charts.Panel {
+	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return row.Normal[linear.Write].P50 == nil })
+	if len(rows) == 0 {
 		return nil
 	}
+	slices.SortStableFunc(rows, func(a, b RowReport) int {
+		first, _ := a.strongest()
+		second, _ := b.strongest()
+		return cmp.Or(second-first, cmp.Compare(*b.Normal[linear.Write].P50, *a.Normal[linear.Write].P50))
+	})
+	panel := charts.Panel{X: "median latency of writes, ms"}
+	for i := range rows {
+		level, model := rows[i].strongest()
+		if level >= len(Models()) { // isolation levels say nothing about writes
+			model = "none of these"
+		}
+		panel.Names = append(panel.Names, model+" · "+rows[i].ID)
+		panel.Series = append(panel.Series, charts.Series{Dots: true, Points: []charts.Point{{X: *rows[i].Normal[linear.Write].P50, Y: float64(i)}}})
+	}
 	return []charts.Panel{panel}
+}
+
+// strongest returns the index and the name of the first model that holds for a row. Isolation
+// levels come last.
+func (r *RowReport) strongest() (int, string) {
+	for i, v := range r.Verdicts {
+		if v.Verdict == verdict.Holds {
+			return i, v.Model
+		}
+	}
+	return len(r.Verdicts), "none of these"
 }
 
 // staleness draws the age distribution of the values read.
@@ -258,16 +248,10 @@ func (c *Collected) staleness() []charts.Panel {
 }
 
 // visibility draws t-visibility.
-func (c *Collected) visibility(r *Report) []charts.Panel {
+func (r *Report) visibility(phase string) []charts.Panel {
 	panel := charts.Panel{X: "ms from the acknowledgement to the read", Y: "share that sees it", LogX: true, Low: 0, High: 1.02, Legend: true}
 	for i := range r.Rows {
-		p := r.Rows[i].named(c.shown())
-		if p == nil && len(r.Rows[i].Phases) > 0 {
-			p = &r.Rows[i].Phases[0]
-		}
-		if p == nil {
-			continue
-		}
+		p := cmp.Or(r.Rows[i].named(phase), &r.Rows[i].Phases[0])
 		series := charts.Series{Name: r.Rows[i].ID, Style: i}
 		for _, v := range p.Stale.Visible {
 			series.Points = append(series.Points, charts.Point{X: max(v.FromMillis, 1), Y: float64(v.Seen) / float64(v.Reads)})
@@ -297,26 +281,17 @@ func (c *Collected) divergence() []charts.Panel {
 	return panels
 }
 
-// costBars draws the messages an operation costs.
-func costBars(r *Report) []charts.Panel {
-	panel := charts.Panel{
-		Y: "messages", Bars: true, Legend: true,
-		Series: []charts.Series{{Name: "read", Style: styleStands}, {Name: "write, transfer", Style: styleOther}},
-	}
-	for i := range r.Rows {
-		panel.Ticks = append(panel.Ticks, r.Rows[i].ID)
-		for _, cost := range r.Rows[i].Cost {
-			if cost.Messages == nil {
-				continue
-			}
-			kind := 0
-			if cost.Kind != "read" {
-				kind = 1
-			}
-			panel.Series[kind].Points = append(panel.Series[kind].Points, charts.Point{X: float64(i), Y: cost.Messages.Median})
+// messages draws the messages that an operation costs, a line for each row.
+func (r *Report) messages() []charts.Panel {
+	panel := charts.Panel{X: "messages"}
+	for _, row := range slices.Backward(r.Rows) {
+		for _, c := range row.Cost {
+			at := charts.Point{X: c.Messages.Median, Y: float64(len(panel.Names))}
+			panel.Series = append(panel.Series, charts.Series{Style: slices.Index(costKinds, c.Kind), Dots: true, Points: []charts.Point{at}})
 		}
+		panel.Names = append(panel.Names, row.ID)
 	}
-	if len(panel.Series[0].Points)+len(panel.Series[1].Points) == 0 {
+	if panel.Series == nil {
 		return nil
 	}
 	return []charts.Panel{panel}

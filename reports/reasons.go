@@ -56,6 +56,9 @@ func (r *RowReport) named(name string) *PhaseReport {
 
 // side returns what was answered on a side, or nil.
 func (p *PhaseReport) side(name string) *SideReport {
+	if p == nil {
+		return nil
+	}
 	return find(p.Sides, func(s *SideReport) bool { return s.Side == name })
 }
 
@@ -78,29 +81,21 @@ func (s *SideReport) ratio(kind linear.Kind) (float64, bool) {
 }
 
 // available reports whether a side answers enough, of each kind that is offered.
-func (s *SideReport) available() bool {
+func (s *SideReport) available() bool { return s.lacking() == nil }
+
+// lacking returns the first offered kind of which a side answers too little, or nil.
+func (s *SideReport) lacking() *KindReport {
 	if s == nil {
-		return true // nobody was there to ask
+		return nil // nobody was there to ask
 	}
-	for _, k := range s.Kinds {
-		if ratio, ok := k.Available.Ratio(); ok && k.Offered && ratio < availableFrom {
-			return false
-		}
-	}
-	return true
+	return find(s.Kinds, func(k *KindReport) bool {
+		ratio, ok := s.ratio(k.Kind)
+		return ok && ratio < availableFrom
+	})
 }
 
 // full reports whether it answered every request, and at least one.
 func (s *SideReport) full() bool { return s != nil && s.All.All() }
-
-// verdict returns the verdict on a model in one phase.
-func (r *Report) verdict(p *PhaseReport, model string) verdict.Judgement {
-	at := slices.IndexFunc(r.Models, func(m ModelName) bool { return m.Name == model })
-	if at < 0 {
-		return verdict.Unknown
-	}
-	return p.Verdicts[at]
-}
 
 // explain derives a row's label and commentary from the figures.
 func (r *Report) explain(row *RowReport) {
@@ -116,7 +111,7 @@ func (r *Report) label(row *RowReport) Label {
 		l.P, l.Why = "A", fmt.Sprintf("during the partition, all sides that were asked answer (at least %.0f %% of each kind)", 100*availableFrom)
 	} else if cut != nil {
 		l.Why = "during the partition, one side leaves more than a fifth of some kind unanswered, and "
-		switch r.verdict(cut, linearizable) {
+		switch cut.Verdicts[0] {
 		case verdict.Violated:
 			l.P, l.Why = "–", l.Why+"yet the history is not linearizable"
 		case verdict.Unknown:
@@ -264,9 +259,7 @@ func (r *Report) impossible(row *RowReport) []string {
 func fullyWritable(cut *PhaseReport) bool {
 	for _, name := range []string{SideMinority, SideMajority} {
 		side := cut.side(name)
-		if !side.full() || !slices.ContainsFunc(side.Kinds, func(k KindReport) bool {
-			return k.Kind == linear.Write && k.Available.Answered > 0
-		}) {
+		if writes := side.of(linear.Write); !side.full() || writes == nil || writes.Available.Answered == 0 {
 			return false
 		}
 	}

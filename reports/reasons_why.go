@@ -16,7 +16,7 @@ const deadEnd = 0.1
 func (r *Report) reasons(row *RowReport) []string {
 	why := []string{row.notOffered()}
 	if cut := row.cut(); cut != nil {
-		c := parted{cut, cut.side(SideMinority), cut.side(SideMajority), r.verdict(cut, linearizable) != verdict.Violated}
+		c := parted{cut, cut.side(SideMinority), cut.side(SideMajority), cut.Verdicts[0] != verdict.Violated}
 		why = append(why, c.majorityStops(), c.failoverGap(), c.majoritySlow(row.Normal), c.minorityReads(), c.minorityServes())
 	}
 	if row.Struck != "" { // the phases are those of the contest, not runs of the same names
@@ -141,9 +141,6 @@ func medianOf(f *Figure) float64 {
 func (r *RowReport) crashWaits() string {
 	for _, phase := range []string{PhaseCrash, PhaseOwner} {
 		p := r.named(phase)
-		if p == nil {
-			continue
-		}
 		ratio, ok := p.side(SideOthers).ratio(linear.Write)
 		switch {
 		case !ok:
@@ -158,22 +155,11 @@ func (r *RowReport) crashWaits() string {
 
 // slowIsDead: a slow network is worse than slow.
 func (r *RowReport) slowIsDead() string {
-	p := r.named(PhaseSlow)
-	if p == nil {
+	k := r.named(PhaseSlow).side(SideAll).lacking()
+	if k == nil {
 		return ""
 	}
-	side := p.side(SideAll)
-	if side == nil {
-		return ""
-	}
-	for _, k := range side.Kinds {
-		ratio, ok := k.Available.Ratio()
-		if !ok || !k.Offered || ratio >= availableFrom {
-			continue
-		}
-		return fmt.Sprintf("While the network is slow only %s of %ss are answered within the deadline: an operation takes several rounds, those that need the same locks wait for each other or are refused, and a slow node may be mistaken for a dead one.", percentWords(ratio), k.Kind)
-	}
-	return ""
+	return fmt.Sprintf("While the network is slow only %s of %ss are answered within the deadline: an operation takes several rounds, those that need the same locks wait for each other or are refused, and a slow node may be mistaken for a dead one.", percentOf(k.Available), k.Kind)
 }
 
 // doubtEnds compares the longest doubt after a crash with that of the row in which

@@ -20,7 +20,7 @@ type Report struct {
 	Recorded bool        `json:"recorded"`
 	Steps    uint64      `json:"steps"`
 	Runs     int         `json:"runs"`
-	Models   []ModelName `json:"models"`
+	Models   []Model     `json:"models"`
 	Rows     []RowReport `json:"rows"`
 	// Bugs are impossible findings: they are bugs in the lab.
 	Bugs []string `json:"bugs"`
@@ -31,13 +31,6 @@ type Seeds struct {
 	First uint64 `json:"first"`
 	Last  uint64 `json:"last"`
 	N     int    `json:"n"`
-}
-
-// ModelName is a model of the ladder.
-type ModelName struct {
-	Name    string `json:"name"`
-	Meaning string `json:"meaning"`
-	Sticky  bool   `json:"sticky_available"`
 }
 
 // RowReport holds the findings for a row.
@@ -97,7 +90,7 @@ type PhaseReport struct {
 	InDoubt  *InDoubtReport       `json:"in_doubt"`
 	Decided  int                  `json:"transactions_decided"`
 	Mixed    int                  `json:"transactions_mixed"`
-	Verdicts []verdict.Judgement  `json:"verdicts"` // of the models, in their order
+	Verdicts []verdict.Judgement  `json:"verdicts"` // of the models, in their order: linearizable first
 }
 
 // SideReport is what was answered on one side while the fault lasted.
@@ -200,17 +193,16 @@ type PhaseCount struct {
 
 // Witness is the smallest evidence that was found.
 type Witness struct {
-	Phase      string         `json:"phase"`
-	Seed       uint64         `json:"seed"`
-	Words      string         `json:"words"`
-	Operations []int          `json:"operations"` // IDs in the run's history
-	Key        string         `json:"key,omitempty"`
-	Step       uint64         `json:"step,omitempty"`
-	Trace      string         `json:"trace,omitempty"`   // file, beside the report
-	Replay     string         `json:"replay,omitempty"`  // the page that opens at Step
-	Page       string         `json:"page,omitempty"`    // porcupine's
-	Command    string         `json:"command,omitempty"` // that opens there
-	history    linear.History // of the operations
+	Phase      string `json:"phase"`
+	Seed       uint64 `json:"seed"`
+	Words      string `json:"words"`
+	Operations []int  `json:"operations"` // IDs in the run's history
+	Key        string `json:"key,omitempty"`
+	Step       uint64 `json:"step,omitempty"`
+	Trace      string `json:"trace,omitempty"`   // file, beside the report
+	Replay     string `json:"replay,omitempty"`  // the page that opens at Step
+	Page       string `json:"page,omitempty"`    // porcupine's
+	Command    string `json:"command,omitempty"` // that opens there
 }
 
 // SteadyReport is the latency of a kind of operation without faults.

@@ -23,7 +23,7 @@ func sketch(minority, majority [2]int, verdicts ...verdict.Judgement) (*Report, 
 		}
 		return s
 	}
-	r := &Report{Models: []ModelName{{Name: linearizable}, {Name: "read-your-writes", Sticky: true}}}
+	r := &Report{Models: []Model{{Name: linearizable}, {Name: "read-your-writes", Sticky: true}}}
 	row := RowReport{
 		Contender: Contender{ID: "sketch", Title: "Sketch"},
 		Phases: []PhaseReport{{
@@ -167,10 +167,7 @@ func TestRecordedHistories(t *testing.T) {
 		if timed := p.Stale.AgeP50 != nil; timed != (clock == linear.Nanoseconds) {
 			t.Errorf("clock %v: an age is known: %v", clock, timed)
 		}
-		plots, err := c.Plots(r)
-		if err != nil {
-			t.Fatal(err)
-		}
+		plots := c.Plots(r)
 		var page strings.Builder
 		if err := r.HTML(&page, plots); err != nil || !strings.Contains(page.String(), "is not linearizable") {
 			t.Errorf("the page: %v", err)

@@ -39,8 +39,8 @@ type sample struct {
 	cap       measure.Share
 	rates     [3]*float64 // answers a second before, during and after the fault
 	errors    []measure.ErrorCount
-	latencies []latencies
-	refused   []linear.Kind // operations that the protocol does not have
+	latencies map[class][]int64 // of those that succeeded
+	refused   []linear.Kind     // operations that the protocol does not have
 	// In milliseconds; nil if it never happened.
 	failover, recovery, convergence *float64
 
@@ -60,12 +60,10 @@ type sample struct {
 	faults []scenarios.FaultSpan
 }
 
-// latencies are those of one kind of operation on one side, scheduled to start in one part
-// of the run.
-type latencies struct {
+// class is one kind of operation on one side, scheduled to start in one part of the run.
+type class struct {
 	part, side string
 	kind       linear.Kind
-	sorted     []int64
 }
 
 // The parts of a run.
@@ -90,14 +88,11 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 		if v.Property == linearizable && v.Verdict == verdict.Holds {
 			h.linearizable = &judgement{Result: linear.Result{Verdict: verdict.Holds, Statements: int(v.Checked)}}
 		}
-	}
-	s.verdicts = h.all(ctx, models)
-	for _, v := range result.Verdicts {
 		if v.Invariant && v.Verdict == verdict.Violated && !v.AsExpected {
 			s.failing = append(s.failing, v.Property)
 		}
 	}
-	s.ops = ops
+	s.verdicts, s.ops = h.all(ctx, models), ops
 	return s
 }
 
@@ -229,26 +224,16 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 }
 
 func (s *sample) takeLatencies(ops []measure.Operation) {
+	s.latencies = map[class][]int64{}
 	for i := range ops {
-		op, part := &ops[i], ""
-		if !op.Begun || op.Outcome != linear.OK {
-			continue
+		op, of := &ops[i], class{partBefore, ops[i].Side, ops[i].Kind}
+		if !s.before.Contains(op.Intended) {
+			of.part = partDuring
 		}
-		switch {
-		case s.before.Contains(op.Intended):
-			part = partBefore
-		case slices.ContainsFunc(s.lasting, func(w measure.Window) bool { return w.Contains(op.Intended) }):
-			part = partDuring
-		default:
-			continue
+		counts := of.part == partBefore || slices.ContainsFunc(s.lasting, func(w measure.Window) bool { return w.Contains(op.Intended) })
+		if op.Begun && op.Outcome == linear.OK && counts {
+			s.latencies[of] = append(s.latencies[of], op.Return-op.Intended)
 		}
-		of := entry(&s.latencies, func(l *latencies) bool {
-			return l.part == part && l.side == op.Side && l.kind == op.Kind
-		}, latencies{part: part, side: op.Side, kind: op.Kind})
-		of.sorted = append(of.sorted, op.Return-op.Intended)
-	}
-	for i := range s.latencies {
-		slices.Sort(s.latencies[i].sorted)
 	}
 }
 

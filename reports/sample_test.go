@@ -26,8 +26,7 @@ func TestLatenciesCountFromTheIntendedStart(t *testing.T) {
 		read(150, 150, 157, linear.OK),
 	})
 	for part, want := range map[string][]int64{partBefore: {20, 30, 100}, partDuring: {7}} {
-		at := slices.IndexFunc(s.latencies, func(l latencies) bool { return l.part == part })
-		if at < 0 || !slices.Equal(s.latencies[at].sorted, want) {
+		if !slices.Equal(latenciesOf([]sample{s}, part, "", linear.Read)[0], want) {
 			t.Errorf("%s: %+v, want %v", part, s.latencies, want)
 		}
 	}

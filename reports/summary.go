@@ -7,31 +7,21 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/linear"
 	"quorumlab/checker/measure"
-	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
 
 // Summary summarizes the collected data; witnesses are not yet traced.
 func (c *Collected) Summary(command, code string) *Report {
-	r := &Report{Schema: Version, Command: command, Code: code, Recorded: c.history, Bugs: []string{}}
+	r := &Report{Schema: Version, Command: command, Code: code, Recorded: c.history, Models: c.models, Bugs: []string{}}
 	if len(c.seeds) > 0 {
 		r.Seeds = Seeds{c.seeds[0], c.seeds[len(c.seeds)-1], len(c.seeds)}
 	}
-	for _, m := range c.models {
-		at := slices.IndexFunc(scenarios.Properties(), func(d checker.Description) bool { return d.Name == m.Name })
-		r.Models = append(r.Models, ModelName{m.Name, scenarios.Properties()[at].Sentence, m.Sticky})
-	}
 	for i := range c.rows {
-		row := c.row(i)
-		r.Rows = append(r.Rows, row)
-		for p := range c.samples[i] {
-			for s := range c.samples[i][p] {
-				r.Steps += c.samples[i][p][s].steps
-				r.Runs++
-			}
+		r.Rows = append(r.Rows, c.rows[i].report(c.models))
+		for _, s := range slices.Concat(c.rows[i].samples...) {
+			r.Steps, r.Runs = r.Steps+s.steps, r.Runs+1
 		}
 	}
 	for i := range r.Rows {
@@ -40,42 +30,39 @@ func (c *Collected) Summary(command, code string) *Report {
 	return r
 }
 
-func (c *Collected) row(i int) RowReport {
-	row := RowReport{Contender: c.rows[i].Contender, Failing: []string{}, Cost: []CostReport{}, Steady: []SteadyReport{}, Why: []string{}}
-	if scenario := c.rows[i].Scenario; scenario != nil {
-		row.Scenario = scenario.Name
+// report sums up all samples of a row.
+func (r *Row) report(models []Model) RowReport {
+	row := RowReport{Contender: r.Contender, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[linear.Kind]Timing{}}
+	if r.Scenario != nil {
+		row.Scenario = r.Scenario.Name
 	}
-	for p, name := range c.rows[i].Phases {
-		if !strings.HasPrefix(name, phaseSteady) || len(c.rows[i].Phases) == 1 {
-			row.Phases = append(row.Phases, c.phase(i, p))
+	for p, name := range r.Phases {
+		if !strings.HasPrefix(name, phaseSteady) || len(r.Phases) == 1 {
+			row.Phases = append(row.Phases, r.phase(p, models))
 		}
-		for _, s := range c.samples[i][p] {
+		for _, s := range r.samples[p] {
 			for _, failing := range s.failing {
-				if !slices.Contains(row.Failing, failing) {
-					row.Failing = append(row.Failing, failing)
-				}
+				entry(&row.Failing, func(name *string) bool { return *name == failing }, failing)
 			}
 		}
-	}
-	row.Verdicts = c.verdicts(i)
-	row.Normal = map[linear.Kind]Timing{}
-	for kind := range c.offered(i) {
-		var took [][]int64
-		for s := range c.samples[i][0] {
-			took = append(took, latenciesOf(&c.samples[i][0][s], partBefore, "", kind))
+		if r.costs(name) {
+			row.addCosts(r.samples[p])
 		}
-		row.Normal[kind] = timingOf(took)
 	}
-	row.Steady = c.steady(i)
-	c.costs(i, &row)
+	for m := range models {
+		row.Verdicts = append(row.Verdicts, verdictOn(m, models[m].Name, r.Phases, r.samples))
+	}
+	for kind := range r.offered() {
+		row.Normal[kind] = timingOf(latenciesOf(r.samples[0], partBefore, "", kind))
+	}
 	return row
 }
 
-func (c *Collected) phase(row, phase int) PhaseReport {
-	samples := c.samples[row][phase]
-	p := PhaseReport{Name: c.rows[row].Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
-	if c.rows[row].Scenario != nil {
-		p.Title = cmp.Or(c.rows[row].run(p.Name).Title, p.Name)
+func (r *Row) phase(phase int, models []Model) PhaseReport {
+	samples := r.samples[phase]
+	p := PhaseReport{Name: r.Phases[phase], Runs: len(samples), Errors: []measure.ErrorCount{}}
+	if r.Scenario != nil {
+		p.Title = cmp.Or(r.run(p.Name).Title, p.Name)
 		p.Faults = faultsWords(samples[0].faults)
 	}
 	var caps []measure.Share
@@ -88,7 +75,10 @@ func (c *Collected) phase(row, phase int) PhaseReport {
 			p.Broken++
 		}
 		caps = append(caps, s.cap)
-		p.Errors = addErrors(p.Errors, s.errors)
+		for _, e := range s.errors {
+			sum := entry(&p.Errors, func(sum *measure.ErrorCount) bool { return sum.Error == e.Error }, measure.ErrorCount{Error: e.Error})
+			sum.Fail, sum.Info = sum.Fail+e.Fail, sum.Info+e.Info
+		}
 		p.Decided, p.Mixed = p.Decided+s.decided, p.Mixed+s.mixed
 	}
 	measure.SortErrors(p.Errors)
@@ -98,105 +88,63 @@ func (c *Collected) phase(row, phase int) PhaseReport {
 	for part := range p.Goodput {
 		p.Goodput[part] = over(samples, "ok/s", 0, func(s *sample) *float64 { return s.rates[part] })
 	}
-	p.Sides = sidesReport(samples, c.offered(row))
+	p.Sides = sidesReport(samples, r.offered())
 	p.Stale, p.Copies, p.Lost, p.InDoubt = staleReport(samples), copiesReport(samples), lostReport(samples), inDoubtReport(samples)
-	for m := range c.models {
-		p.Verdicts = append(p.Verdicts, verdictOf(samples, m))
+	for m := range models {
+		p.Verdicts = append(p.Verdicts, verdictOn(m, "", r.Phases[phase:], r.samples[phase:phase+1]).Verdict)
 	}
 	return p
 }
 
-func addErrors(sum, more []measure.ErrorCount) []measure.ErrorCount {
-	for _, e := range more {
-		of := entry(&sum, func(s *measure.ErrorCount) bool { return s.Error == e.Error }, measure.ErrorCount{Error: e.Error})
-		of.Fail, of.Info = of.Fail+e.Fail, of.Info+e.Info
-	}
-	return sum
-}
-
-// verdictOf returns the worst verdict of some runs.
-func verdictOf(samples []sample, model int) verdict.Judgement {
-	worst, judged := verdict.Holds, false
-	for i := range samples {
-		switch j := samples[i].verdicts[model]; {
-		case j.Verdict == verdict.Violated:
-			return verdict.Violated
-		case j.vacuous:
-			continue
-		case j.Verdict == verdict.Unknown:
-			worst = verdict.Unknown
-		}
-		judged = true
-	}
-	if !judged {
-		return verdict.Unknown
-	}
-	return worst
-}
-
 // sidesReport sums up by side and kind.
 func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
-	type place struct {
-		side string
-		kind linear.Kind
-	}
-	var places []place
+	kinds := map[string][]linear.Kind{} // by side
 	for i := range samples {
 		for _, s := range samples[i].shares {
-			if at := (place{s.Side, s.Kind}); !slices.Contains(places, at) {
-				places = append(places, at)
-			}
+			kinds[s.Side] = append(kinds[s.Side], s.Kind)
 		}
 	}
-	slices.SortFunc(places, func(a, b place) int {
-		return cmp.Or(cmp.Compare(sideRank(a.side), sideRank(b.side)), cmp.Compare(a.side, b.side), cmp.Compare(a.kind, b.kind))
-	})
 	sides := []SideReport{}
-	for _, at := range places {
-		if len(sides) == 0 || sides[len(sides)-1].Side != at.side {
-			sides = append(sides, SideReport{Side: at.side, All: availableOf(sharesOf(samples, func(s measure.SideShare) bool {
-				return s.Side == at.side && offered[s.Kind]
-			}))})
+	for name, asked := range kinds {
+		available := func(counts func(linear.Kind) bool) Available {
+			shares := make([]measure.Share, len(samples))
+			for i := range samples {
+				for _, s := range samples[i].shares {
+					if s.Side == name && counts(s.Kind) {
+						shares[i].Add(s.Share)
+					}
+				}
+			}
+			return availableOf(shares)
 		}
-		side := &sides[len(sides)-1]
-		shares := sharesOf(samples, func(s measure.SideShare) bool { return s.Side == at.side && s.Kind == at.kind })
-		var took [][]int64
-		for i := range samples {
-			took = append(took, latenciesOf(&samples[i], partDuring, at.side, at.kind))
+		side := SideReport{Side: name, All: available(func(k linear.Kind) bool { return offered[k] })}
+		for _, kind := range slices.Compact(slices.Sorted(slices.Values(asked))) {
+			side.Kinds = append(side.Kinds, KindReport{
+				Kind: kind, Available: available(func(k linear.Kind) bool { return k == kind }),
+				Latency: timingOf(latenciesOf(samples, partDuring, name, kind)), Offered: offered[kind],
+			})
 		}
-		side.Kinds = append(side.Kinds, KindReport{
-			Kind: at.kind, Available: availableOf(shares), Latency: timingOf(took), Offered: offered[at.kind],
-		})
+		sides = append(sides, side)
 	}
+	order := []string{SideMinority, SideMajority, SideStruck, SideOthers}
+	slices.SortFunc(sides, func(a, b SideReport) int {
+		return cmp.Or(slices.Index(order, a.Side)-slices.Index(order, b.Side), cmp.Compare(a.Side, b.Side))
+	})
 	return sides
 }
 
-func sideRank(side string) int {
-	return slices.Index([]string{SideMinority, SideMajority, SideStruck, SideOthers}, side)
-}
-
-// sharesOf returns the shares that counts picks, one per run.
-func sharesOf(samples []sample, counts func(measure.SideShare) bool) []measure.Share {
-	shares := make([]measure.Share, len(samples))
+// latenciesOf returns the sorted latencies of a part, side and kind, for each run; the side "" matches any.
+func latenciesOf(samples []sample, part, side string, kind linear.Kind) [][]int64 {
+	runs := make([][]int64, len(samples))
 	for i := range samples {
-		for _, s := range samples[i].shares {
-			if counts(s) {
-				shares[i].Add(s.Share)
+		for of, took := range samples[i].latencies {
+			if of.part == part && (side == "" || of.side == side) && of.kind == kind {
+				runs[i] = append(runs[i], took...)
 			}
 		}
+		slices.Sort(runs[i])
 	}
-	return shares
-}
-
-// latenciesOf returns the latencies of a part, side and kind; "" matches any.
-func latenciesOf(s *sample, part, side string, kind linear.Kind) []int64 {
-	var lists [][]int64
-	for _, l := range s.latencies {
-		if l.part == part && (side == "" || l.side == side) && (kind == "" || l.kind == kind) {
-			lists = append(lists, l.sorted)
-		}
-	}
-	return merged(lists...)
+	return runs
 }
 
 // visibleFrom holds the bounds, in milliseconds, of the spans of t-visibility.
@@ -277,39 +225,31 @@ func inDoubtReport(samples []sample) *InDoubtReport {
 			return new(of(s.inDoubt))
 		})
 	}
-	open := 0
 	r := &InDoubtReport{
-		Branches: figure("branches", func(d *scenarios.InDoubt) float64 {
-			open += d.Open
-			return float64(d.Branches)
-		}),
 		Longest:     figure("ms", func(d *scenarios.InDoubt) float64 { return 1000 * d.LongestSeconds }),
 		LockSeconds: figure("lock-seconds", func(d *scenarios.InDoubt) float64 { return d.LockSeconds }),
 		Bystanders:  figure("requests", func(d *scenarios.InDoubt) float64 { return float64(d.Bystanders) }),
 	}
-	if r.Branches == nil {
+	if r.Longest == nil {
 		return nil
 	}
-	r.Open = open
+	r.Branches = figure("branches", func(d *scenarios.InDoubt) float64 {
+		r.Open += d.Open
+		return float64(d.Branches)
+	})
 	return r
 }
 
 // offered returns the kinds of operation that the protocol supports: those it did not
 // refuse as unsupported, or answered at least once, in any phase.
-func (c *Collected) offered(row int) map[linear.Kind]bool {
+func (r *Row) offered() map[linear.Kind]bool {
 	kinds := map[linear.Kind]bool{}
-	for p := range c.samples[row] {
-		for i := range c.samples[row][p] {
-			run := &c.samples[row][p][i]
-			has := func(kind linear.Kind, answered bool) {
-				kinds[kind] = kinds[kind] || answered || !slices.Contains(run.refused, kind)
-			}
-			for _, l := range run.latencies {
-				has(l.kind, len(l.sorted) > 0)
-			}
-			for _, s := range run.shares {
-				has(s.Kind, s.Answered > 0)
-			}
+	for _, run := range slices.Concat(r.samples...) {
+		for of := range run.latencies {
+			kinds[of.kind] = true
+		}
+		for _, s := range run.shares {
+			kinds[s.Kind] = kinds[s.Kind] || s.Answered > 0 || !slices.Contains(run.refused, s.Kind)
 		}
 	}
 	return kinds

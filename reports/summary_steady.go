@@ -10,25 +10,23 @@ import (
 )
 
 // steady sums up the latencies without faults, by kind and delay.
-func (c *Collected) steady(row int) []SteadyReport {
+func (r *Row) steady() []SteadyReport {
 	reports := []SteadyReport{}
 	for _, kind := range []linear.Kind{linear.Read, linear.Write, linear.Transfer} {
-		r := SteadyReport{Kind: kind}
-		points := make([][]measure.Point, len(c.seeds))
-		for p, name := range c.rows[row].Phases {
-			delay, steady := delayOf(name)
-			if !steady {
+		steady := SteadyReport{Kind: kind}
+		points := make([][]measure.Point, len(r.samples[0]))
+		for p, name := range r.Phases {
+			delay, is := delayOf(name)
+			if !is {
 				continue
 			}
-			var took [][]int64
-			for s := range c.samples[row][p] {
-				sorted := latenciesOf(&c.samples[row][p][s], partBefore, "", kind)
-				took = append(took, sorted)
+			took := latenciesOf(r.samples[p], partBefore, "", kind)
+			for s, sorted := range took {
 				if median := percentile(sorted, 500); median != nil {
 					points[s] = append(points[s], measure.Point{X: float64(delay), Y: *median})
 				}
 			}
-			r.Delays = append(r.Delays, DelayReport{Millis: delay, Latency: timingOf(took)})
+			steady.Delays = append(steady.Delays, DelayReport{Millis: delay, Latency: timingOf(took)})
 		}
 		var slopes []float64
 		for _, of := range points {
@@ -36,140 +34,103 @@ func (c *Collected) steady(row int) []SteadyReport {
 				slopes = append(slopes, slope)
 			}
 		}
-		r.Slope = figureOf(slopes, "ms/ms", len(slopes))
-		if r.Slope != nil { // of one delay only there is nothing to compare
-			reports = append(reports, r)
+		steady.Slope = figureOf(slopes, "ms/ms", len(slopes))
+		if steady.Slope != nil { // of one delay only there is nothing to compare
+			reports = append(reports, steady)
 		}
 	}
 	return reports
 }
 
-// costs sums up what operations cost, in the phase where that was counted.
-func (c *Collected) costs(row int, report *RowReport) {
-	at := slices.IndexFunc(c.rows[row].Phases, c.rows[row].costs)
-	if at < 0 {
-		return
-	}
-	samples := c.samples[row][at]
-	report.Upkeep = over(samples, "messages/s", 0, func(s *sample) *float64 {
-		if s.cost == nil || s.end == 0 {
-			return nil
-		}
+// costKinds are the kinds of operation whose costs are reported.
+var costKinds = []string{cost.Read, cost.Write}
+
+// addCosts sums up what operations cost in the runs where that was counted.
+func (r *RowReport) addCosts(samples []sample) {
+	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.cost == nil || s.end == 0 })
+	r.Upkeep = over(samples, "messages/s", 0, func(s *sample) *float64 {
 		return new(float64(s.cost.Upkeep.Sent()) / (float64(s.end) / 1e9))
 	})
-	for _, kind := range []string{cost.Read, cost.Write} {
-		r := CostReport{Kind: kind}
-		each := func(unit string, of func(*cost.Operations) float64) *Figure {
-			return over(samples, unit, 0, func(s *sample) *float64 {
-				if s.cost == nil {
-					return nil
-				}
-				o := s.cost.Of(kind)
-				if o.Answered == 0 {
-					return nil
-				}
-				return new(of(&o) / float64(o.Answered))
+	for _, kind := range costKinds {
+		var messages, bytes, forces, delays []float64 // per operation, of each run
+		var answered int64
+		for i := range samples {
+			o := samples[i].cost.Of(kind)
+			answered += o.Answered
+			messages = appendMean(messages, o.Sent(), o.Answered)
+			bytes = appendMean(bytes, total(o.Messages, func(m cost.Messages) int64 { return m.Bytes }), o.Answered)
+			forces = appendMean(forces, total(o.Forces, func(f cost.Forces) int64 { return f.Count }), o.Answered)
+			delays = appendMean(delays, total(o.Delays, func(d cost.Delays) int64 { return int64(d.Delays) * d.Operations }),
+				total(o.Delays, func(d cost.Delays) int64 { return d.Operations }))
+		}
+		if answered > 0 {
+			r.Cost = append(r.Cost, CostReport{
+				kind, answered, figureOf(messages, "messages", 0), figureOf(bytes, "bytes", 0), figureOf(forces, "forced writes", 0), figureOf(delays, "message delays", 0),
 			})
 		}
-		r.Messages = each("messages", func(o *cost.Operations) float64 {
-			r.Answered += o.Answered
-			return float64(o.Sent())
-		})
-		r.Bytes = each("bytes", func(o *cost.Operations) (sum float64) {
-			for _, m := range o.Messages {
-				sum += float64(m.Bytes)
-			}
-			return sum
-		})
-		r.Forces = each("forced writes", func(o *cost.Operations) (sum float64) {
-			for _, f := range o.Forces {
-				sum += float64(f.Count)
-			}
-			return sum
-		})
-		r.Delays = over(samples, "message delays", 0, func(s *sample) *float64 {
-			if s.cost == nil {
-				return nil
-			}
-			return meanDelays(s.cost.Of(kind).Delays)
-		})
-		if r.Messages != nil {
-			report.Cost = append(report.Cost, r)
-		}
 	}
 }
 
-func meanDelays(delays []cost.Delays) *float64 {
-	sum, n := int64(0), int64(0)
-	for _, d := range delays {
-		sum, n = sum+int64(d.Delays)*d.Operations, n+d.Operations
+func total[T any](all []T, of func(T) int64) (sum int64) {
+	for _, one := range all {
+		sum += of(one)
 	}
+	return sum
+}
+
+// appendMean appends sum/n, unless n is 0.
+func appendMean(means []float64, sum, n int64) []float64 {
 	if n == 0 {
-		return nil
+		return means
 	}
-	return new(float64(sum) / float64(n))
+	return append(means, float64(sum)/float64(n))
 }
 
-// verdicts summarizes the verdicts of all phases, and finds the smallest witness in the
-// first phase that violates each; ties go to the first seed.
-func (c *Collected) verdicts(row int) []VerdictReport {
-	var reports []VerdictReport
-	for m, model := range c.models {
-		v, untested := VerdictReport{Model: model.Name, Verdict: verdict.Holds, Where: []PhaseCount{}}, ""
-		for p, name := range c.rows[row].Phases {
-			for i := range c.samples[row][p] {
-				s := &c.samples[row][p][i]
-				j := s.verdicts[m]
-				if j.vacuous {
-					untested = j.Explanation
-					continue
+// verdictOn summarizes the verdicts on the m'th model in some phases, and finds the smallest
+// witness in the first phase that violates it; ties go to the first seed.
+func verdictOn(m int, model string, phases []string, samples [][]sample) VerdictReport {
+	v, untested := VerdictReport{Model: model, Verdict: verdict.Holds, Where: []PhaseCount{}}, ""
+	for p := range samples {
+		for _, s := range samples[p] {
+			j := s.verdicts[m]
+			if j.vacuous {
+				untested = j.Explanation
+				continue
+			}
+			phase := phases[p]
+			if _, steady := delayOf(phase); steady {
+				phase = withoutFault
+			}
+			count := entry(&v.Where, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})
+			v.Runs, v.Tested, count.Runs = v.Runs+1, v.Tested+j.Statements, count.Runs+1
+			switch j.Verdict {
+			case verdict.Violated:
+				v.Violated, count.Shown = v.Violated+1, count.Shown+1
+				if v.Witness == nil || v.Witness.Phase == phases[p] && len(j.Witness) < len(v.Witness.Operations) {
+					v.Witness = witnessOf(phases[p], s.seed, j)
 				}
-				v.Runs++
-				v.Tested += j.Statements
-				v.count(name, j.Verdict == verdict.Violated)
-				switch j.Verdict {
-				case verdict.Violated:
-					v.Violated++
-					if v.Witness == nil || v.Witness.Phase == name && len(j.Witness) < len(v.Witness.history) {
-						v.Witness = witnessOf(name, s.seed, j)
-					}
-				case verdict.Unknown:
-					v.Unknown++
-					v.Why = j.Explanation
-				}
+			case verdict.Unknown:
+				v.Unknown, v.Why = v.Unknown+1, j.Explanation
 			}
 		}
-		v.Where = slices.DeleteFunc(v.Where, func(c PhaseCount) bool { return c.Shown == 0 })
-		switch {
-		case v.Violated > 0:
-			v.Verdict, v.Why = verdict.Violated, ""
-		case v.Runs == 0:
-			v.Verdict, v.Why = verdict.Unknown, untested
-		case v.Unknown > 0:
-			v.Verdict = verdict.Unknown
-		}
-		reports = append(reports, v)
 	}
-	return reports
+	v.Where = slices.DeleteFunc(v.Where, func(c PhaseCount) bool { return c.Shown == 0 })
+	switch {
+	case v.Violated > 0:
+		v.Verdict, v.Why = verdict.Violated, ""
+	case v.Runs == 0:
+		v.Verdict, v.Why = verdict.Unknown, untested
+	case v.Unknown > 0:
+		v.Verdict = verdict.Unknown
+	}
+	return v
 }
 
 // withoutFault is the collective name of the fault-free phases.
 const withoutFault = "no-fault"
 
-// count adds a run of a phase.
-func (v *VerdictReport) count(phase string, violated bool) {
-	if _, steady := delayOf(phase); steady {
-		phase = withoutFault
-	}
-	of := entry(&v.Where, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})
-	of.Runs++
-	if violated {
-		of.Shown++
-	}
-}
-
 func witnessOf(phase string, seed uint64, j judgement) *Witness {
-	w := &Witness{Phase: phase, Seed: seed, Words: j.Explanation, Key: j.Key, history: j.Witness}
+	w := &Witness{Phase: phase, Seed: seed, Words: j.Explanation, Key: j.Key}
 	for i := range j.Witness {
 		w.Operations = append(w.Operations, j.Witness[i].ID)
 	}

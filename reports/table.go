@@ -3,11 +3,12 @@ package reports
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
 	"quorumlab/checker/linear"
-	"quorumlab/checker/verdict"
+	"quorumlab/checker/measure"
 )
 
 // Table is a table of a report, as Markdown and HTML show it.
@@ -36,11 +37,7 @@ func (r *Report) headline() Table {
 		v := &row.Verdicts[0]
 		cells := []string{row.Title, v.short()}
 		cut := row.foremost()
-		var others *SideReport
-		if p := row.named(PhaseOwner); p != nil {
-			others = p.side(SideOthers)
-		}
-		cells = append(cells, kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)), kindsShort(others))
+		cells = append(cells, kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)), kindsShort(row.named(PhaseOwner).side(SideOthers)))
 		cells = append(cells, row.normal(linear.Read), row.normal(linear.Write), cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck))
 		locks := none
 		if p := row.named(PhaseCrash); p != nil && p.InDoubt != nil {
@@ -82,13 +79,7 @@ func (r *Report) headlineRecorded() Table {
 	}
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		strongest := "none"
-		for _, v := range row.Verdicts {
-			if v.Verdict == verdict.Holds {
-				strongest = v.Model
-				break
-			}
-		}
+		_, strongest := row.strongest()
 		p := &row.Phases[0]
 		t.Rows = append(t.Rows, []string{
 			row.Title, row.Verdicts[0].short(), strongest, answeredByKind(p), row.normal(linear.Read), row.normal(linear.Write),
@@ -100,22 +91,17 @@ func (r *Report) headlineRecorded() Table {
 
 // answeredByKind shows what was answered on all sides together.
 func answeredByKind(p *PhaseReport) string {
-	var kinds []linear.Kind
-	sums := map[linear.Kind]Available{}
+	shares := map[linear.Kind]measure.Share{}
 	for _, side := range p.Sides {
 		for _, k := range side.Kinds {
-			sum, seen := sums[k.Kind]
-			if !seen {
-				kinds = append(kinds, k.Kind)
-			}
+			sum := shares[k.Kind]
 			sum.Add(k.Available.Share)
-			sums[k.Kind] = sum
+			shares[k.Kind] = sum
 		}
 	}
-	slices.Sort(kinds)
 	var list []string
-	for _, kind := range kinds {
-		list = append(list, fmt.Sprintf("%ss %s", kind, sums[kind].words()))
+	for _, kind := range slices.Sorted(maps.Keys(shares)) {
+		list = append(list, fmt.Sprintf("%ss %s", kind, Available{Share: shares[kind]}.words()))
 	}
 	return strings.Join(list, "\n")
 }
@@ -125,22 +111,15 @@ func kindsShort(s *SideReport) string {
 	if s == nil {
 		return none
 	}
-	text := ""
+	var lines []string
 	for _, kind := range []linear.Kind{linear.Read, linear.Write, linear.Transfer, linear.Txn, linear.CAS, linear.Append} {
-		k := s.of(kind)
-		if k == nil {
-			continue
-		}
-		if text != "" {
-			text += "\n"
-		}
-		if k.Offered {
-			text += string(kind) + "s " + percentOf(k.Available)
-		} else {
-			text += string(kind) + "s not offered"
+		if k := s.of(kind); k != nil && k.Offered {
+			lines = append(lines, string(kind)+"s "+percentOf(k.Available))
+		} else if k != nil {
+			lines = append(lines, string(kind)+"s not offered")
 		}
 	}
-	return text
+	return strings.Join(lines, "\n")
 }
 
 // normal shows the latency of a kind before any fault, in the first phase.

@@ -37,10 +37,7 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 			return fmt.Errorf("%s: %w", c.rows[i].ID, err)
 		}
 	}
-	plots, err := c.Plots(r)
-	if err != nil {
-		return err
-	}
+	plots := c.Plots(r)
 	files := map[string]func(io.Writer) error{
 		"report.md":   func(w io.Writer) error { return r.Markdown(w, plots) },
 		"report.html": func(w io.Writer) error { return r.HTML(w, plots) },
@@ -53,10 +50,7 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 		},
 	}
 	for _, plot := range plots {
-		files[plot.File] = func(w io.Writer) error {
-			_, err := w.Write(plot.SVG)
-			return err
-		}
+		files[plot.File] = content(string(plot.SVG))
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		if err := create(name, files[name]); err != nil {
@@ -66,12 +60,17 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 	return nil
 }
 
+// content returns the function that writes a text.
+func content(text string) func(io.Writer) error {
+	return func(w io.Writer) error {
+		_, err := io.WriteString(w, text)
+		return err
+	}
+}
+
 func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, report *RowReport, lang string, create Create) (err error) {
 	report.File = path.Join(row.ID, "scenario.yaml")
-	if err := create(report.File, func(w io.Writer) error {
-		_, err := io.WriteString(w, row.Scenario.Text)
-		return err
-	}); err != nil {
+	if err := create(report.File, content(row.Scenario.Text)); err != nil {
 		return err
 	}
 	shown, first := row.Phases[0], c.seeds[0]
@@ -109,17 +108,17 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 			}
 		}
 	}
-	return c.writeHistory(ctx, lab, row, shown, first, create)
+	result, err := lab.Execute(ctx, row.Scenario, row.run(shown), scenarios.Options{Seed: first, Hashless: true})
+	if err != nil {
+		return err
+	}
+	return result.WriteHistory(create, path.Join(row.ID, "history.jsonl"), path.Join(row.ID, "transactions.jsonl"))
 }
 
 // locate finds the step by which the last operation of the witness was over.
 func (w *Witness) locate(result *scenarios.Result) {
-	inWitness := map[int]bool{}
-	for _, id := range w.Operations {
-		inWitness[id] = true
-	}
 	for i := range result.History {
-		if inWitness[result.History[i].ID] {
+		if slices.Contains(w.Operations, result.History[i].ID) {
 			w.Step = max(w.Step, result.Moments[i].Return)
 		}
 	}
@@ -140,14 +139,6 @@ func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create
 		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Line(), out) })
 	}
 	return t, err
-}
-
-func (c *Collected) writeHistory(ctx context.Context, lab *scenarios.Lab, row *Row, phase string, seed uint64, create Create) error {
-	result, err := lab.Execute(ctx, row.Scenario, row.run(phase), scenarios.Options{Seed: seed, Hashless: true})
-	if err != nil {
-		return err
-	}
-	return result.WriteHistory(create, path.Join(row.ID, "history.jsonl"), path.Join(row.ID, "transactions.jsonl"))
 }
 
 // pages writes porcupine's page for each non-linearizable key of a run, and returns the

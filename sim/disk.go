@@ -152,9 +152,6 @@ func (d *Disk) RotSnapshot() bool {
 	return rots
 }
 
-// Lose makes the disk an empty one: the old one broke, and was replaced.
-func (d *Disk) Lose() { d.Replace(protocols.Disk{}) }
-
 // Replace replaces the disk with a copy of earlier contents. The copy gets a new serial, as
 // it would in reality from the node's peers, which know of a later incarnation
 // (network/tcp/founding.go). A copy indistinguishable from the disk is outside the model:

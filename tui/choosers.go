@@ -18,7 +18,7 @@ func newNodeChooser(m *Model, title string, intervention func(protocols.NodeID) 
 		id := protocols.NodeID(i + 1)
 		done, why := intervention(id)
 		c.choices = append(c.choices, choice{
-			text: m.nodeText(id), why: why, then: func(m *Model) tea.Cmd { return m.do(done, "") },
+			text: m.nodeText(id), why: why, then: func() tea.Cmd { return m.do(done, "") },
 		})
 		if why == "" && (c.at < 0 || id == m.nodeHere()) {
 			c.at = i
@@ -61,7 +61,7 @@ func newPartitionChooser(m *Model) *chooser {
 	around := max(m.nodeHere(), 1)
 	groups := make([]int, len(m.t.World().Nodes))
 	c := &chooser{keys: "  o other node"}
-	fillIn := func(m *Model, c *chooser) {
+	fillIn := func() {
 		c.title = "partition: groups, or a shape around " + m.t.World().Setup().Name(around)
 		c.choices = c.choices[:0]
 		for i := range groups {
@@ -69,28 +69,27 @@ func newPartitionChooser(m *Model) *chooser {
 			c.choices = append(c.choices, choice{text: fmt.Sprintf("%s is in group %c", m.nodeText(id), 'A'+groups[i])})
 		}
 		intervention, why := m.t.Split(groups)
-		c.choices = append(c.choices, choice{text: "separate these groups", why: why, then: func(m *Model) tea.Cmd { return m.do(intervention, "") }})
-		for _, p := range m.t.Presets(around, m.t.Leader()) {
-			why := p.Why
-			c.choices = append(c.choices, choice{text: p.Name, why: why, then: func(m *Model) tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
+		c.choices = append(c.choices, choice{text: "separate these groups", why: why, then: func() tea.Cmd { return m.do(intervention, "") }})
+		for _, p := range m.t.Presets(around) {
+			c.choices = append(c.choices, choice{text: p.Name, why: p.Why, then: func() tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
 		}
 	}
-	c.other = func(m *Model, c *chooser, key string) (tea.Cmd, bool) {
+	c.other = func(key string) (tea.Cmd, bool) {
 		switch {
 		case key == "o":
 			around = around%protocols.NodeID(len(groups)) + 1
-		case c.at < len(groups) && (key == "enter" || key == "space"):
-			groups[c.at] = (groups[c.at] + 1) % min(len(groups), 3)
-		case len(key) == 1 && key[0] >= '1' && int(key[0]-'1') < len(groups):
+		case len(key) == 1 && key[0] >= '1' && int(key[0]-'1') < min(len(groups), 9):
 			c.at = int(key[0] - '1')
+			fallthrough
+		case c.at < len(groups) && (key == "enter" || key == "space"):
 			groups[c.at] = (groups[c.at] + 1) % min(len(groups), 3)
 		default:
 			return nil, false
 		}
-		fillIn(m, c)
+		fillIn()
 		return nil, true
 	}
-	fillIn(m, c)
+	fillIn()
 	return c
 }
 
@@ -101,7 +100,7 @@ func newBranchChooser(m *Model) *chooser {
 		if l == nil {
 			c.choices = append(c.choices, choice{
 				text: m.t.Scenario.Runs[i].Name + "  a run, not executed yet",
-				then: func(m *Model) tea.Cmd { return m.showRun(i) },
+				then: func() tea.Cmd { return m.showRun(i) },
 			})
 		}
 	}
@@ -109,15 +108,14 @@ func newBranchChooser(m *Model) *chooser {
 		if l == m.t.Line() {
 			c.at = len(c.choices)
 		}
-		c.choices = append(c.choices, choice{text: branchText(l), then: func(m *Model) tea.Cmd { return m.showBranch(l) }})
+		c.choices = append(c.choices, choice{text: branchText(l), then: func() tea.Cmd { return m.showBranch(l) }})
 	}
-	c.other = func(m *Model, c *chooser, key string) (tea.Cmd, bool) {
+	c.other = func(key string) (tea.Cmd, bool) {
 		if key != "r" {
 			return nil, false
 		}
-		m.overlay = nil
 		name := m.t.Line().Name
-		return m.ask("rename "+name+": ", name, func(m *Model, text string) tea.Cmd {
+		return m.ask("rename "+name+": ", name, func(text string) tea.Cmd {
 			if err := m.t.Rename(text); err != nil {
 				m.message = err.Error()
 			}

@@ -1,6 +1,8 @@
 package tui
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -11,7 +13,6 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios/timeline"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -28,8 +29,8 @@ func commands() []spoken {
 		{"go", "STEP", "go to a step", (*Model).sayGo},
 		{"time", "DURATION", "go to an instant, such as 5s", (*Model).sayTime},
 		{"run", "NAME", "go to a run of the scenario", (*Model).sayRun},
-		{"pause", "NODE", "pause a node: what reaches it waits", sayFault(func(t *timeline.Timeline, n protocols.NodeID) (trace.Intervention, string) { return t.Pause(n, true) })},
-		{"resume", "NODE", "resume a node", sayFault(func(t *timeline.Timeline, n protocols.NodeID) (trace.Intervention, string) { return t.Pause(n, false) })},
+		{"pause", "NODE", "pause a node: what reaches it waits", sayPause(true)},
+		{"resume", "NODE", "resume a node", sayPause(false)},
 		{"cut", "NODES | NODES", "separate groups of nodes", (*Model).sayCut},
 		{"break", "NODE NODE", "break the stream between two nodes", (*Model).sayBreak},
 		{"diff", "step | MARK | BRANCH", "compare with the previous step, a mark or a branch", (*Model).sayDiff},
@@ -67,6 +68,15 @@ func (m *Model) command(text string) tea.Cmd {
 	return nil
 }
 
+// pick returns the index of a name among those of a kind; case does not matter.
+func pick(kind, name string, names []string) (int, error) {
+	at := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
+	if at < 0 {
+		return 0, fmt.Errorf("no %s %q; %s", kind, name, hint.For(name, names))
+	}
+	return at, nil
+}
+
 func (m *Model) sayGo(args []string) (tea.Cmd, error) {
 	step, err := strconv.Atoi(args[0])
 	if err != nil {
@@ -87,110 +97,71 @@ func (m *Model) sayTime(args []string) (tea.Cmd, error) {
 
 func (m *Model) sayRun(args []string) (tea.Cmd, error) {
 	var names []string
-	for i, run := range m.t.Scenario.Runs {
-		if run.Name == args[0] {
-			return m.showRun(i), nil
-		}
+	for _, run := range m.t.Scenario.Runs {
 		names = append(names, run.Name)
 	}
-	return nil, fmt.Errorf("no run %q; %s", args[0], hint.For(args[0], names))
+	run, err := pick("run", args[0], names)
+	if err != nil {
+		return nil, err
+	}
+	return m.showRun(run), nil
 }
 
-func (m *Model) branchNamed(name string) (*timeline.Line, error) {
-	if l := m.t.Named(name); l != nil {
-		return l, nil
-	}
-	var names []string
-	for _, l := range m.t.Branches() {
-		names = append(names, l.Name)
-	}
-	return nil, fmt.Errorf("no branch %q; %s", name, hint.For(name, names))
-}
-
-// nodeNamed finds a node by its name.
-func (m *Model) nodeNamed(name string) (protocols.NodeID, error) {
-	names := m.t.Nodes()
-	at := slices.IndexFunc(names, func(n string) bool { return strings.EqualFold(n, name) })
-	if at < 0 {
-		return 0, fmt.Errorf("no node %q; %s", name, hint.For(name, names))
-	}
-	return protocols.NodeID(at + 1), nil
-}
-
-// sayFault returns the command that does something with a node.
-func sayFault(intervention func(t *timeline.Timeline, node protocols.NodeID) (trace.Intervention, string)) func(*Model, []string) (tea.Cmd, error) {
+func sayPause(on bool) func(*Model, []string) (tea.Cmd, error) {
 	return func(m *Model, args []string) (tea.Cmd, error) {
-		node, err := m.nodeNamed(args[0])
+		at, err := pick("node", args[0], m.t.Nodes())
 		if err != nil {
 			return nil, err
 		}
-		return m.do(intervention(m.t, node)), nil
+		return m.do(m.t.Pause(protocols.NodeID(at+1), on)), nil
 	}
 }
 
 func (m *Model) sayCut(args []string) (tea.Cmd, error) {
-	groups := make([]int, len(m.t.World().Nodes))
-	group := 1
-	for _, word := range args {
-		if word == "|" {
-			group++
-			continue
+	groups := make([]int, len(m.t.Nodes()))
+	for i, group := range strings.Split(strings.Join(args, " "), "|") {
+		for name := range strings.FieldsSeq(group) {
+			at, err := pick("node", name, m.t.Nodes())
+			if err != nil {
+				return nil, err
+			}
+			groups[at] = i + 1
 		}
-		node, err := m.nodeNamed(word)
-		if err != nil {
-			return nil, err
-		}
-		groups[node-1] = group
 	}
 	return m.do(m.t.Split(groups)), nil
 }
 
 func (m *Model) sayBreak(args []string) (tea.Cmd, error) {
 	if len(args) != 2 {
-		return nil, fmt.Errorf("break takes two nodes")
+		return nil, errors.New("break takes two nodes")
 	}
-	a, err := m.nodeNamed(args[0])
-	if err != nil {
+	a, errA := pick("node", args[0], m.t.Nodes())
+	b, errB := pick("node", args[1], m.t.Nodes())
+	if err := cmp.Or(errA, errB); err != nil {
 		return nil, err
 	}
-	b, err := m.nodeNamed(args[1])
-	if err != nil {
-		return nil, err
-	}
-	intervention := trace.Intervention{Choose: &sim.Choice{Kind: sim.Break, Node: min(a, b), Peer: max(a, b)}}
-	return m.execute(m.t.At(), intervention), nil
+	return m.do(trace.Intervention{Choose: &sim.Choice{Kind: sim.Break, Node: protocols.NodeID(min(a, b) + 1), Peer: protocols.NodeID(max(a, b) + 1)}}, ""), nil
 }
 
 func (m *Model) sayDiff(args []string) (tea.Cmd, error) {
-	name := strings.Join(args, " ")
+	at, err := pick("mark or branch", strings.Join(args, " "), append([]string{"step"}, m.bases()[1:]...))
+	m.base = m.bases()[at]
 	m.attend(panelDifference)
-	if name == "step" {
-		m.base = diffBase{}
-		return nil, nil
-	}
-	if _, ok := m.t.Marked(name); ok {
-		m.base = diffBase{mark: name}
-		return nil, nil
-	}
-	l, err := m.branchNamed(name)
-	if err == nil {
-		m.base = diffBase{line: l}
-	}
 	return nil, err
 }
 
 func (m *Model) sayTheme(args []string) (tea.Cmd, error) {
-	if args[0] != "light" && args[0] != "dark" {
-		return nil, fmt.Errorf("a theme is light or dark")
+	at, err := pick("theme", args[0], []string{"light", "dark"})
+	if err == nil {
+		m.theme = newTheme(at == 1)
 	}
-	m.theme = newTheme(args[0] == "dark")
-	return nil, nil
+	return nil, err
 }
 
 func (m *Model) sayHelp([]string) (tea.Cmd, error) {
 	var text strings.Builder
 	for _, c := range commands() {
-		fmt.Fprintf(&text, ":%-30s %s\n", c.name+" "+c.args, c.help)
+		fmt.Fprintf(&text, ":%-30s %s\n", c.name+" "+c.args, m.say(c.help))
 	}
 	m.overlay = &reader{title: "commands (names may be abbreviated)", text: text.String()}
 	return nil, nil

@@ -30,12 +30,12 @@ func newContents(m *Model) *chooser {
 			}
 			c.choices = append(c.choices, choice{
 				text: fmt.Sprintf("%s %2d min  %s%s", done, lesson.Minutes, here, lesson.Title), head: chapter.Title,
-				then: func(m *Model) tea.Cmd { return m.openLesson(lesson.Scenario) },
+				then: func() tea.Cmd { return m.openLesson(lesson.Scenario) },
 			})
 		}
 	}
 	c.at = max(c.at, 0)
-	c.other = func(m *Model, _ *chooser, key string) (cmd tea.Cmd, done bool) {
+	c.other = func(key string) (cmd tea.Cmd, done bool) {
 		switch key {
 		case "/":
 			m.overlay = newLibrary(m)
@@ -58,7 +58,7 @@ func newLibrary(m *Model) *chooser {
 	}
 	for _, e := range entries {
 		c.choices = append(c.choices, choice{
-			text: fmt.Sprintf("%-30s %s", e.Name, e.Title), then: func(m *Model) tea.Cmd {
+			text: fmt.Sprintf("%-30s %s", e.Name, e.Title), then: func() tea.Cmd {
 				scenario, err := m.options.Subject.Lab.Shipped(e.Name)
 				if err == nil {
 					scenario, err = scenarios.Translate(scenario, m.options.Lang)
@@ -71,7 +71,7 @@ func newLibrary(m *Model) *chooser {
 			},
 		})
 	}
-	c.other = func(m *Model, _ *chooser, key string) (tea.Cmd, bool) {
+	c.other = func(key string) (tea.Cmd, bool) {
 		if key == "esc" {
 			m.overlay = newContents(m)
 		}
@@ -106,9 +106,13 @@ func (m *Model) remember() {
 	}
 }
 
-// next goes on to what matters next: at the end of a run that is the next run and, after
-// the last run, the next lesson.
+// next reveals the answer to a question, or goes on to what matters next: at the end of a run
+// that is the next run and, after the last run, the next lesson.
 func (m *Model) next() tea.Cmd {
+	if m.asks() {
+		m.predictions[m.question()] = ""
+		return nil
+	}
 	if at := m.t.Step(); at < m.t.Last() {
 		m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last()))
 		return nil
@@ -148,11 +152,7 @@ func (m *Model) opening(width int) []string {
 	if run.Title != "" {
 		title += fmt.Sprintf(" – %d/%d: %s", m.run()+1, len(s.Runs), run.Title)
 	}
-	lines := folded(title, width)
-	for i := range lines {
-		lines[i] = m.theme.title.Render(lines[i])
-	}
-	lines = append(append(lines, ""), m.whoIsWho(width)...)
+	lines := slices.Concat(painted(m.theme.strong, folded(title, width)), []string{""}, m.whoIsWho(width))
 	for paragraph := range strings.SplitSeq(s.About, "\n\n") {
 		lines = append(append(lines, ""), folded(strings.Join(strings.Fields(paragraph), " "), width)...)
 	}
@@ -248,13 +248,12 @@ func newTerms(m *Model) *chooser {
 				c.choices = append(c.choices, choice{
 					text: m.theme.key.Render(strings.Join(term.Names, ", ")) + ": " + term.Meaning,
 					head: map[bool]string{true: "on the screen", false: "other terms"}[here],
-					then: func(*Model) tea.Cmd { return nil },
 				})
 			}
 		}
 		if here {
 			for _, s := range timeline.Legend() {
-				c.choices = append(c.choices, choice{text: string(s.Glyph) + " " + s.Meaning, head: "signs", then: func(*Model) tea.Cmd { return nil }})
+				c.choices = append(c.choices, choice{text: string(s.Glyph) + " " + s.Meaning, head: "signs"})
 			}
 		}
 	}

@@ -67,7 +67,7 @@ func TestCourse(t *testing.T) {
 	s.Init()
 	s.shows("start here: " + first.Title)
 	s.press("enter")
-	s.shows("═ 2 who is who")
+	s.shows("═ [2] who is who")
 	for range 30 { // through both runs
 		if s.t.Scenario.Name == second.Name {
 			break
@@ -101,7 +101,7 @@ func translated(t *testing.T, english string) {
 
 // TestChinese checks the keys, and shows a lesson's first page, its violation and its end.
 func TestChinese(t *testing.T) {
-	for _, b := range keyMap {
+	for _, b := range bindings() {
 		translated(t, b.help)
 		if b.foot != "" {
 			translated(t, b.foot)

@@ -54,8 +54,8 @@ func (m *Model) diagramLines(b box) []string {
 	head += center(m.say("client"), l.lane)
 	lines := []string{m.theme.strong.Render(head)}
 	steps := m.stepsShown(b.height - 1)
-	if len(steps) == 0 {
-		return append(lines, m.say(m.emptyDiagram()))
+	if len(steps) == 0 { // a run without steps shows its end
+		return append(lines, m.say(noMatch))
 	}
 	past := m.t.Line().Past(m.t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
@@ -72,13 +72,6 @@ func initials(name string, width int) string {
 		return name
 	}
 	return cut(strings.TrimSpace(stem), width-len(number)) + number
-}
-
-func (m *Model) emptyDiagram() string {
-	if m.filter != "" {
-		return "no step matches; esc shows all steps"
-	}
-	return "nothing happens in this run"
 }
 
 // stepsShown returns the steps on the screen, in ascending order: those around the current
@@ -131,7 +124,7 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	case step > m.t.Step():
 		return m.theme.faint.Render(text + label)
 	case past:
-		return m.theme.past.Render(text + label)
+		return m.theme.strong.Render(text + label)
 	case row.Mark == timeline.Faults || row.Mark == timeline.Stops:
 		return m.theme.fault.Render(text + label)
 	}
@@ -166,7 +159,7 @@ func (m *Model) laneCells(l *lanes, row *timeline.Row, band *timeline.Band) []ru
 	if row.Mark == timeline.Faults && row.Node == 0 {
 		return cells
 	}
-	cells[l.at(to)] = glyphOf(row.Mark)
+	cells[l.at(to)] = row.Mark.Glyph()
 	return cells
 }
 

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"bytes"
+	"context"
 	"os"
 	"strings"
 
@@ -10,22 +11,15 @@ import (
 	"quorumlab/reports/site"
 )
 
-// fileName proposes a name for a file.
-func (m *Model) fileName(extension string) string {
-	l := m.t.Line()
-	name := m.t.Scenario.Name + "-" + l.Run.Name
-	if l.Parent != nil {
-		name += "-" + l.Name
-	}
-	return strings.ReplaceAll(name, " ", "-") + extension
-}
-
 // newExportChooser offers the forms in which a line can be written: a trace, and those of `export`.
 func newExportChooser(m *Model) *chooser {
-	c := &chooser{title: "export this branch as"}
+	c, name := &chooser{title: "export this branch as"}, m.t.Scenario.Name+"-"+m.t.Line().Run.Name
+	if m.t.Line().Parent != nil {
+		name += "-" + m.t.Line().Name
+	}
 	for _, format := range append([]site.Format{{Title: "trace, which replay and step accept", Extension: ".trace.jsonl"}}, site.Formats()...) {
-		c.choices = append(c.choices, choice{text: format.Title, then: func(m *Model) tea.Cmd {
-			return m.ask("file: ", m.fileName(format.Extension), func(m *Model, file string) tea.Cmd { return m.export(format, file) })
+		c.choices = append(c.choices, choice{text: format.Title, then: func() tea.Cmd {
+			return m.ask("file: ", strings.ReplaceAll(name, " ", "-")+format.Extension, func(file string) tea.Cmd { return m.export(format, file) })
 		}})
 	}
 	return c
@@ -37,11 +31,9 @@ func (m *Model) export(format site.Format, file string) tea.Cmd {
 		m.message = map[bool]string{true: "a file needs a name", false: "the run is still being judged"}[file == ""]
 		return nil
 	}
-	ctx, generation := m.begin("writing " + file)
 	t, cut := m.t.Apart(), site.Cut{At: m.t.Step(), Lang: m.options.Lang}
-	return func() tea.Msg {
+	return background(m, "writing "+file, func(ctx context.Context) (_ string, err error) {
 		var out bytes.Buffer
-		var err error
 		if format.Name == "" {
 			err = t.Save(ctx, t.Line(), &out)
 		} else {
@@ -50,6 +42,11 @@ func (m *Model) export(format site.Format, file string) tea.Cmd {
 		if err == nil { // a failure leaves no file
 			err = os.WriteFile(file, out.Bytes(), 0o666)
 		}
-		return savedMsg{generation, file, err}
-	}
+		return file, err
+	}, func(file string, err error) tea.Cmd {
+		if m.message = "written: " + file; err != nil {
+			m.message = "not written: " + err.Error()
+		}
+		return nil
+	})
 }

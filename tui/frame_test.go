@@ -31,6 +31,7 @@ func showLong(t rapid.TB, width, height int) *screen {
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{Subject: &timeline.Subject{Lab: made, Scenario: scenario, Seed: 1}})}
+	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
 	s.do(s.open())
 	return s

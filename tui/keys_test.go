@@ -42,6 +42,7 @@ func TestKeysWalk(t *testing.T) {
 		{"n", 6},  // what is told at 0.9 s
 		{"n", 13}, // the cut
 		{"n", 17}, // the question
+		{"n", 17}, // its answer
 		{"n", 23}, // the violation
 		{"N", 17},
 	} {
@@ -55,7 +56,7 @@ func TestKeysWalk(t *testing.T) {
 // TestDigitChoosesAPanel, and is no count.
 func TestDigitChoosesAPanel(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("l")
-	for i, name := range []string{"1 inbox", "2 diagram", "3 inspector", "4 difference", "5 history", "6 verdicts", "7 nodes"} {
+	for i, name := range []string{"[1] inbox", "[2] diagram", "[3] inspector", "[4] difference", "[5] history", "[6] verdicts", "[7] nodes"} {
 		s.press(string(rune('1' + i)))
 		s.shows("═ " + name)
 	}
@@ -64,14 +65,14 @@ func TestDigitChoosesAPanel(t *testing.T) {
 		t.Errorf("a step gave panel %d the focus", s.focus)
 	}
 	s.press("tab", "tab")
-	s.shows("═ 1 inbox")
+	s.shows("═ [1] inbox")
 	s.press("+")
-	if len(s.layout.visible()) != 1 {
-		t.Errorf("zoomed, there are panels %v", s.layout.visible())
+	if len(s.layout.wide) != 1 {
+		t.Errorf("zoomed, there are panels %v", s.layout.wide)
 	}
 	s.press("+")
-	if len(s.layout.visible()) != 2 {
-		t.Errorf("not zoomed any more, there are panels %v", s.layout.visible())
+	if len(s.layout.wide) != 2 {
+		t.Errorf("not zoomed any more, there are panels %v", s.layout.wide)
 	}
 }
 
@@ -85,6 +86,7 @@ func TestLesson(t *testing.T) {
 	s.shows("linearizable: violated, as this run is meant to show")
 	s.press("esc", "X")
 	s.shows("✓ nothing is violated any more; before, linearizable was")
+	s.shows("You prevented what was planned for 5.000s: partition: N1 | N2")
 	s.press("G")
 	if v := s.t.Violations(); len(v) > 0 {
 		t.Errorf("found %+v", v)
@@ -95,7 +97,7 @@ func TestLesson(t *testing.T) {
 	s.press("v")
 	s.shows("no violation in that direction")
 	s.press("ctrl+r")
-	s.shows("⑂ branch 1")
+	s.shows("↳ branch 1")
 	s.press("b")
 	s.shows("from figure-3-answer after step 12")
 	s.press("k", "enter")
@@ -209,9 +211,9 @@ func TestKeysLook(t *testing.T) {
 	s.to(5).press("m", "a", "G", "'", "a")
 	s.at(5)
 	s.to(s.t.Step() + 12).press("d")
-	s.shows("4 difference with mark a")
+	s.shows("[4] difference with mark a")
 	s.press("/", "node:n2 type:receive", "enter")
-	s.shows("2 diagram /node:n2 type:receive: ")
+	s.shows("[2] diagram /node:n2 type:receive: ")
 	found := len(s.found)
 	if found == 0 || found == s.t.Line().Len() {
 		t.Errorf("found %d steps", found)
@@ -230,9 +232,9 @@ func TestKeysLook(t *testing.T) {
 		t.Errorf("the filter is %q still", s.filter)
 	}
 	s.press("o")
-	s.shows("1 inbox of N1")
+	s.shows("[1] inbox of N1")
 	s.press("2", "enter")
-	s.shows("═ 3 inspector")
+	s.shows("═ [3] inspector")
 	s.press("?", "partition")
 	s.shows("heal all partitions")
 	s.press("esc", "]", "]", "[")
@@ -245,7 +247,7 @@ func TestKeysLook(t *testing.T) {
 func TestPlay(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).to(15).press("space")
 	for range 50 {
-		s.send(tickMsg{s.plays})
+		s.tick(s.plays)
 	}
 	if s.playing || s.t.Step() != 17 {
 		t.Errorf("it stopped at step %d", s.t.Step())
@@ -255,7 +257,7 @@ func TestPlay(t *testing.T) {
 	s.shows("You said: it waits. In fact: Either answer")
 	s.press("space")
 	for range 50 {
-		s.send(tickMsg{s.plays})
+		s.tick(s.plays)
 	}
 	if s.at(23); s.playing {
 		t.Error("it plays on behind the violation")
@@ -329,16 +331,16 @@ func TestLateWorkIsThrownAway(t *testing.T) {
 	s.text()
 }
 
-// TestEveryKeyIsUsedOnce: no two entries of the keyMap have one key.
+// TestEveryKeyIsUsedOnce: no two bindings have one key.
 func TestEveryKeyIsUsedOnce(t *testing.T) {
 	seen := map[string]string{}
-	for _, b := range keyMap {
-		for _, key := range b.keys {
+	for _, b := range bindings() {
+		for _, key := range strings.Fields(b.keys) {
 			if other, twice := seen[key]; twice {
 				t.Errorf("%q does %q and %q", key, other, b.help)
 			}
 			seen[key] = b.help
-			if actOf(key) != b.act {
+			if bindingOf(key).help != b.help {
 				t.Errorf("%q does something else", key)
 			}
 		}
@@ -346,4 +348,12 @@ func TestEveryKeyIsUsedOnce(t *testing.T) {
 			t.Errorf("the table has no %q", b.help)
 		}
 	}
+}
+
+// TestNextLessonStartsAfresh: nothing that the user chose in one lesson refers to the next.
+func TestNextLessonStartsAfresh(t *testing.T) {
+	s := show(t, "zab-partition", 0, 80, 24).press("l", "m", "a", "d", "o", "o", "o")
+	s.do(s.openLesson(show(t, "cap-partition", 0, 80, 24).t.Scenario))
+	s.press("l", "1").shows("[1] inbox ═")
+	s.press("4").shows("[4] difference with the step before")
 }

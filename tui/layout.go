@@ -31,10 +31,9 @@ type box struct {
 	width, height int // of the lines, the title not counted
 }
 
-// layout is how a screen is divided: the nodes, and below them columns of boxes.
+// layout is how a screen is divided: boxes over the whole width, and below them two columns.
 type layout struct {
-	nodes   []box // none or one
-	columns [][]box
+	wide, left, right []box
 	// body is the height of all boxes, narration the narration's height.
 	body, narration int
 	scrubber        bool
@@ -53,33 +52,20 @@ func divide(width, height, facts int, focus, shown panel, zoomed bool) layout {
 	}
 	l.body = max(l.body, 2)
 	if zoomed || width < twoWidth || height < twoHeight {
-		l.columns = [][]box{{{focus, width, l.body - 1}}}
+		l.wide = []box{{focus, width, l.body - 1}}
 		return l
 	}
-	l.nodes = []box{{panelNodes, width, min(facts, l.body-7)}}
-	rest := l.body - l.nodes[0].height - 1
+	l.wide = []box{{panelNodes, width, min(facts, l.body-7)}}
+	rest := l.body - l.wide[0].height - 1
 	if width < fiveWidth || height < fiveHeight {
-		l.columns = [][]box{{{shown, width, rest - 1}}}
+		l.wide = append(l.wide, box{shown, width, rest - 1})
 		return l
 	}
 	if shown == panelDiagram || shown == panelHistory || shown == panelInbox {
 		shown = panelVerdicts
 	}
 	left, upper := width*3/5, rest*3/5
-	l.columns = [][]box{
-		{{panelDiagram, left, upper - 1}, {panelHistory, left, rest - upper - 1}},
-		{{panelInbox, width - left - 1, rest/2 - 1}, {shown, width - left - 1, rest - rest/2 - 1}},
-	}
+	l.left = []box{{panelDiagram, left, upper - 1}, {panelHistory, left, rest - upper - 1}}
+	l.right = []box{{panelInbox, width - left - 1, rest/2 - 1}, {shown, width - left - 1, rest - rest/2 - 1}}
 	return l
-}
-
-// visible returns the panels on the screen.
-func (l *layout) visible() []panel {
-	var all []panel
-	for _, column := range append([][]box{l.nodes}, l.columns...) {
-		for _, b := range column {
-			all = append(all, b.panel)
-		}
-	}
-	return all
 }

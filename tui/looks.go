@@ -1,168 +1,95 @@
 package tui
 
 import (
-	"slices"
+	"context"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/protocols"
 )
 
-// looks handles the keys that change the view.
-func (m *Model) looks(a act) tea.Cmd {
-	switch a {
-	case actEnter:
-		m.attend(panelInspector)
-	case actNextPanel:
-		m.attend(m.focus%panelNodes + 1)
-	case actZoom:
-		m.zoomed = !m.zoomed
-		m.divide()
-	case actNode:
-		m.node = (m.node + 1) % (len(m.t.World().Nodes) + 1)
-		m.selected = 0
-		m.attend(panelInbox)
-	case actDiff:
-		m.nextBase()
-		m.attend(panelDifference)
-	case actBranches:
-		m.overlay = newBranchChooser(m)
-	case actRuns:
-		return m.showRun((slices.Index(m.t.Runs(), m.t.Origin().Line) + 1) % len(m.t.Runs()))
-	case actPredict:
-		return m.predict()
-	case actTell:
-		m.overlay = &reader{title: "narration", text: m.told()}
-	case actState:
-		m.overlay = &reader{title: "the whole state", text: m.wholeState()}
-	case actMark:
-		m.overlay = &letter{title: "mark this place with a letter", then: func(m *Model, name string) tea.Cmd {
-			m.t.Mark(name)
-			m.message = "marked: " + name
-			return nil
-		}}
-	case actJump:
-		m.overlay = &letter{title: "jump to a mark", then: (*Model).jump}
-	case actFilter:
-		return m.ask("/", m.filter, func(m *Model, text string) tea.Cmd { return m.setFilter(text) })
-	case actCommand:
-		return m.ask(":", "", (*Model).command)
-	case actExport:
-		m.overlay = newExportChooser(m)
-	case actCancel:
-		return m.cancel()
-	case actHelp:
-		m.overlay = newHelp(m)
-	case actTerms:
-		m.overlay = newTerms(m)
-	case actLeave:
-		return m.leave()
-	case actQuit:
-		return m.quit()
-	}
+// This file has the keys that change what is shown, but not the run.
+
+func (m *Model) choosePanel(digit string) tea.Cmd {
+	m.attend(panel(digit[0] - '0'))
 	return nil
+}
+
+// nextInbox shows the inbox of the next node or, after the last, of all.
+func (m *Model) nextInbox() {
+	m.node, m.selected = (m.node+1)%protocols.NodeID(len(m.t.Nodes())+1), 0
+	m.attend(panelInbox)
 }
 
 // cancel ends what is in progress or, if nothing is, the filter.
 func (m *Model) cancel() tea.Cmd {
-	m.playing = false
-	if m.work.what != "" {
-		m.stop()
-		m.message = "stopped"
-		return nil
+	if m.work == "" {
+		return m.setFilter("")
 	}
-	m.message = ""
-	return m.setFilter("")
+	m.stop()
+	m.message = "stopped"
+	return nil
+}
+
+func (m *Model) mark(name string) tea.Cmd {
+	m.t.Marks[name], m.message = m.t.At(), "marked: "+name
+	return nil
 }
 
 func (m *Model) jump(name string) tea.Cmd {
-	if !m.t.Jump(name) {
-		m.message = "there is no mark " + name
-		return nil
+	p, marked := m.t.Marks[name]
+	if marked {
+		m.t.GoTo(p)
+	}
+	return m.moved(marked, "there is no mark "+name)
+}
+
+// moved follows an attempt to go to what may be another line.
+func (m *Model) moved(did bool, otherwise string) tea.Cmd {
+	if !did {
+		m.message = otherwise
 	}
 	return m.search()
 }
 
-// showRun goes to a run of the scenario.
-func (m *Model) showRun(run int) tea.Cmd {
-	if l := m.t.Runs()[run]; l != nil {
-		m.t.Adopt(l)
-		return m.search()
-	}
-	t := m.t
-	ctx, generation := m.begin("executing " + t.Scenario.Runs[run].Name)
-	return func() tea.Msg {
-		line, err := t.DraftRun(ctx, run)
-		return draftedMsg{generation, line, err}
-	}
-}
-
 // setFilter shows only steps that a query finds; "" shows all.
 func (m *Model) setFilter(text string) tea.Cmd {
-	m.filter = strings.TrimSpace(text)
-	if m.filter != "" {
+	if m.filter = text; text != "" {
 		m.attend(panelDiagram)
 	}
 	return m.search()
 }
 
-// search looks for the steps of the filter, if there is one.
+// search looks for the steps of the filter, if there is one, and goes to the next of them.
 func (m *Model) search() tea.Cmd {
 	m.found = nil // it was of another line
-	switch {
-	case m.filter == "" || m.t == nil:
+	if m.filter == "" {
 		return nil
 	}
-	search := m.t.Search(m.filter)
-	ctx, generation := m.begin("searching " + m.filter)
-	return func() tea.Msg {
-		steps, err := search.Run(ctx)
-		return foundMsg{generation, steps, err}
-	}
-}
-
-// takeFound records a search's results, and goes to the next match.
-func (m *Model) takeFound(steps []int) {
-	m.found = steps
-	if len(m.found) == 0 {
-		m.message = "no step matches; esc shows all steps"
-	} else if step := m.t.Step(); !slices.Contains(m.found, step) {
-		m.t.Go(nextOf(m.found, step, m.found[len(m.found)-1]))
-	}
-}
-
-// predict asks for a prediction, if a question is shown here.
-func (m *Model) predict() tea.Cmd {
-	cue, ok := m.t.Line().CueAt(m.t.Step())
-	if !ok || cue.Answer == "" {
-		m.message = "there is no question here"
-		return nil
-	}
-	line := m.t.Line()
-	return m.ask("what do you think? ", "", func(m *Model, text string) tea.Cmd {
-		m.quiz.Predict(line, cue, text)
+	t, filter := m.t.Apart(), m.filter
+	search := func(ctx context.Context) ([]int, error) { return t.Search(ctx, filter) }
+	return background(m, "searching "+filter, search, func(found []int, _ error) tea.Cmd {
+		if m.found = found; found == nil {
+			m.message = noMatch
+		} else {
+			m.t.Go(nextOf(found, m.t.Step()-1, found[len(found)-1]))
+		}
 		return nil
 	})
 }
 
-// reason returns the violation at the current step, nil if none.
-func (m *Model) reason() *timeline.Property {
+const noMatch = "no step matches; esc shows all steps"
+
+// reasons describes what the current step violates.
+func (m *Model) reasons() (lines []string) {
 	for _, v := range m.t.Violations() {
 		if v.First == m.t.Step() {
-			return &v
+			lines = append(lines, m.say(v.Line()))
 		}
 	}
-	return nil
+	return lines
 }
 
 // told is the full text to be read at the current step.
-func (m *Model) told() string {
-	text := ""
-	for _, v := range m.t.Violations() {
-		if v.First == m.t.Step() {
-			text += m.say(v.Line()) + "\n\n"
-		}
-	}
-	return text + m.toldHere()
-}
+func (m *Model) told() string { return strings.Join(append(m.reasons(), m.toldHere()), "\n\n") }

@@ -2,14 +2,13 @@ package tui
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
 
+	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 )
@@ -21,7 +20,8 @@ type Model struct {
 	theme   theme
 	say     func(string) string // translates the program's own words
 	t       *timeline.Timeline  // nil while a lesson is being chosen, or executed
-	quiz    timeline.Quiz
+	// predictions are what the user answered, by question; "" if the answer was only revealed.
+	predictions map[string]string
 
 	width, height int
 	layout        layout
@@ -33,18 +33,19 @@ type Model struct {
 	items    []timeline.Item // the inbox at the current step
 	itemsAt  timeline.Position
 	selected int
-	node     int // whose inbox is shown; 0: of all nodes
+	node     protocols.NodeID // whose inbox is shown; 0: of all nodes
 
 	playing bool
 	speed   int // place in speeds
 	plays   int // counts the times that playing was begun, to know a stale tick
-	// work is what is in progress, if anything.
-	work work
+	// work is what goes on in the background, "" if nothing does; stopWork ends it.
+	work     string
+	stopWork context.CancelFunc
 	// found are the steps that the filter lets through, if there is one.
 	filter  string
 	found   []int
-	hashing bool // a hash is on its way
-	base    diffBase
+	hashing bool   // a hash is on its way
+	base    string // what the world is compared with: a mark, a branch or, if "", the step before
 	diff    diffCache
 	overlay overlay
 	message string
@@ -53,24 +54,15 @@ type Model struct {
 	factsAt timeline.Position
 }
 
-// work is what goes on in the background.
-type work struct {
-	what       string // "" if nothing does
-	generation int    // of the latest; what an earlier one brings comes too late
-	cancel     context.CancelFunc
-}
-
 // speeds are the playback speeds, in steps per second.
 var speeds = []int{1, 2, 5, 10, 20, 50, 100, 500}
 
 // NewModel returns the screen at its start.
 func NewModel(ctx context.Context, options Options) *Model {
-	m := &Model{
+	return &Model{
 		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
-		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, quiz: timeline.Quiz{},
+		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, stopWork: func() {},
 	}
-	m.divide()
-	return m
 }
 
 // Init implements tea.Model.
@@ -82,76 +74,73 @@ func (m *Model) Init() tea.Cmd {
 	return tea.Batch(tea.RequestBackgroundColor, m.open())
 }
 
-// The messages of the commands. Each but the last has the generation of its work.
-type (
-	openedMsg struct {
-		generation int
-		t          *timeline.Timeline
-		err        error
-	}
-	draftedMsg struct {
-		generation int
-		line       *timeline.Line
-		err        error
-	}
-	foundMsg struct {
-		generation int
-		steps      []int
-		err        error
-	}
-	savedMsg struct {
-		generation int
-		file       string
-		err        error
-	}
-	judgedMsg struct {
-		line      *timeline.Line
-		judgement *timeline.Judgement
-		err       error
-	}
-	verifiedMsg struct{ err error }
-	tickMsg     struct{ plays int }
-	hashMsg     struct{ at timeline.Position }
-)
+// followUp is the message of every command: Update calls it, so it may change the model.
+type followUp func() tea.Cmd
 
-// begin starts work in the background, replacing any other.
-func (m *Model) begin(what string) (ctx context.Context, generation int) {
+// after is the command that waits.
+func after(d time.Duration, then followUp) tea.Cmd {
+	return tea.Tick(d, func(time.Time) tea.Msg { return then })
+}
+
+// background is the command that does slow work, in place of any other. The result of work that
+// was stopped is discarded.
+func background[T any](m *Model, what string, work func(context.Context) (T, error), then func(T, error) tea.Cmd) tea.Cmd {
 	m.stop()
-	ctx, m.work.cancel = context.WithCancel(m.ctx)
-	m.work.what = what
-	return ctx, m.work.generation
+	ctx, cancel := context.WithCancel(m.ctx)
+	m.work, m.stopWork = what, cancel
+	return func() tea.Msg {
+		result, err := work(ctx)
+		return followUp(func() tea.Cmd {
+			if ctx.Err() != nil {
+				return nil
+			}
+			m.stop()
+			return then(result, err)
+		})
+	}
 }
 
-// stop ends the background work and discards its result.
+// stop ends the work in the background.
 func (m *Model) stop() {
-	if m.work.cancel != nil {
-		m.work.cancel()
-	}
-	m.work = work{generation: m.work.generation + 1}
-}
-
-// current reports whether some work's result is still wanted, and ends that work.
-func (m *Model) current(generation int) bool {
-	if generation != m.work.generation {
-		return false
-	}
-	m.work.what = ""
-	return true
+	m.stopWork()
+	m.work = ""
 }
 
 // open opens the subject.
 func (m *Model) open() tea.Cmd {
-	ctx, generation := m.begin("executing " + m.options.Subject.Scenario.Name)
 	subject, run := m.options.Subject, m.options.Run
-	return func() tea.Msg {
-		t, err := timeline.New(ctx, subject, run)
-		return openedMsg{generation, t, err}
+	open := func(ctx context.Context) (*timeline.Timeline, error) { return timeline.New(ctx, subject, run) }
+	return background(m, "executing "+subject.Scenario.Name, open, m.opened)
+}
+
+func (m *Model) opened(t *timeline.Timeline, err error) tea.Cmd {
+	if err != nil {
+		m.ended = "error: " + err.Error()
+		return tea.Quit
 	}
+	m.t, m.predictions, m.node, m.base, m.filter = t, map[string]string{}, 0, "", ""
+	m.attend(panelDiagram)
+	if step, err := strconv.Atoi(m.options.At); err == nil {
+		t.Go(step)
+	}
+	verify := m.options.Verify
+	if m.options.Verify = nil; verify == nil { // it holds the whole file
+		return m.judge(t.Line())
+	}
+	return tea.Batch(m.judge(t.Line()), func() tea.Msg {
+		message := "the trace is reproduced, to the same hash"
+		if err := verify(m.ctx); err != nil {
+			message = "NOT reproduced: " + err.Error()
+		}
+		return followUp(func() tea.Cmd { m.message = message; return nil })
+	})
 }
 
 // Update implements tea.Model.
 func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	cmd := m.update(msg)
+	m.finish()
+	m.divide()
 	return m, tea.Batch(cmd, m.hashLater())
 }
 
@@ -165,7 +154,12 @@ func (m *Model) hashLater() tea.Cmd {
 	}
 	m.hashing = true
 	at := m.t.At()
-	return tea.Tick(standsStill, func(time.Time) tea.Msg { return hashMsg{at} })
+	return after(standsStill, func() tea.Cmd {
+		if m.hashing = false; m.t != nil && m.t.At() == at {
+			m.t.Hash()
+		}
+		return nil
+	})
 }
 
 const standsStill = 60 * time.Millisecond
@@ -174,137 +168,55 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		m.width, m.height = max(msg.Width, 1), max(msg.Height, 1)
-		m.divide()
 	case tea.BackgroundColorMsg:
 		m.theme = newTheme(msg.IsDark())
 	case tea.KeyPressMsg:
 		return m.press(msg)
 	case tea.MouseWheelMsg:
 		if m.t != nil && m.overlay == nil {
-			m.Move(map[bool]int{true: -1, false: 1}[msg.Button == tea.MouseWheelUp])
+			m.move(map[bool]int{true: -1, false: 1}[msg.Button == tea.MouseWheelUp])
 		}
 	case tea.PasteMsg:
 		if o, ok := m.overlay.(*prompt); ok {
 			o.typed(msg)
 		}
-	default:
-		return m.arrived(msg)
+	case followUp:
+		return msg()
 	}
 	return nil
 }
 
-// arrived records the result of background work.
-func (m *Model) arrived(msg tea.Msg) tea.Cmd {
-	switch msg := msg.(type) {
-	case openedMsg:
-		return m.opened(msg)
-	case draftedMsg:
-		return m.drafted(msg)
-	case judgedMsg:
-		if msg.err == nil && msg.line.Result() == nil {
-			msg.line.Judged(msg.judgement)
-			m.standAtViolation(msg.line)
-			if consequence := msg.line.Consequence(); consequence != "" && m.t != nil && m.t.Line() == msg.line {
-				m.message = consequence + " (n next, z undo)"
-			}
-		}
-	case verifiedMsg:
-		m.message = "the trace is reproduced, to the same hash"
-		if msg.err != nil {
-			m.message = "NOT reproduced: " + msg.err.Error()
-		}
-	case foundMsg:
-		if m.current(msg.generation) && msg.err == nil {
-			m.takeFound(msg.steps)
-		}
-	case savedMsg:
-		if m.current(msg.generation) {
-			m.message = "written: " + msg.file
-			if msg.err != nil {
-				m.message = "not written: " + msg.err.Error()
-			}
-		}
-	case tickMsg:
-		return m.tick(msg)
-	case hashMsg:
-		if m.hashing = false; m.t != nil && msg.at == m.t.At() {
-			m.t.Hash()
-		}
-	}
-	return nil
-}
-
-func (m *Model) opened(msg openedMsg) tea.Cmd {
-	if !m.current(msg.generation) {
-		return nil
-	}
-	if msg.err != nil {
-		m.ended = "error: " + msg.err.Error()
-		return tea.Quit
-	}
-	m.t = msg.t
-	m.attend(panelDiagram)
-	if step, err := strconv.Atoi(m.options.At); err == nil {
-		m.t.Go(step)
-	}
-	if m.t.Line().Result() != nil {
-		m.standAtViolation(m.t.Line())
-	}
-	cmds := []tea.Cmd{m.judge(m.t.Line())}
-	if verify := m.options.Verify; verify != nil {
-		m.options.Verify = nil // it holds the whole file
-		ctx := m.ctx
-		cmds = append(cmds, func() tea.Msg { return verifiedMsg{verify(ctx)} })
-	}
-	return tea.Batch(cmds...)
-}
-
-// judge judges a line in the background: its verdicts come a little later.
+// judge judges a line beside any other work: its verdicts come a little later.
 func (m *Model) judge(l *timeline.Line) tea.Cmd {
 	if l.Result() != nil {
-		return nil
+		return m.judged(l)
 	}
-	ctx, judging := m.ctx, l.Judging()
+	judging := l.Judging()
 	return func() tea.Msg {
-		judgement, err := judging(ctx)
-		return judgedMsg{l, judgement, err}
+		record, err := judging(m.ctx)
+		if err != nil {
+			return nil
+		}
+		return followUp(func() tea.Cmd { record(); return m.judged(l) })
 	}
 }
 
-// standAtViolation goes to the first violation, if the user asked for that.
-func (m *Model) standAtViolation(l *timeline.Line) {
-	if m.options.At != AtViolation || m.t == nil || m.t.Line() != l {
-		return
-	}
-	m.options.At = ""
-	if v, ok := timeline.NextViolation(m.t.Violations(), 0, true); ok {
-		m.t.Go(v.First)
-	} else {
-		m.message = "nothing is violated in this run"
-	}
-}
-
-func (m *Model) drafted(msg draftedMsg) tea.Cmd {
-	if !m.current(msg.generation) {
-		return nil
-	}
+// judged tells what a branch changed, and goes to the first violation if the user asked for that.
+func (m *Model) judged(l *timeline.Line) tea.Cmd {
 	switch {
-	case errors.Is(msg.err, timeline.ErrImpossible):
-		m.message = "nothing happens: " + msg.err.Error()
-		return nil
-	case msg.err != nil:
-		m.message = msg.err.Error()
-		return nil
+	case m.t == nil || m.t.Line() != l:
+	case m.options.At == AtViolation:
+		m.options.At = ""
+		m.t.Go(0)
+		return m.violation("v")
+	case l.Consequence() != "":
+		m.message = l.Consequence() + " (n next, z undo)"
 	}
-	m.t.Adopt(msg.line)
-	if l := msg.line; l.Parent != nil {
-		m.message = fmt.Sprintf("%s leaves %s after step %d (n next, z undo)", l.Name, l.Parent.Name, l.Fork)
-	}
-	return tea.Batch(m.judge(msg.line), m.search())
+	return nil
 }
 
-// Move moves by a number of steps, counting only those that pass the filter, if any.
-func (m *Model) Move(by int) {
+// move moves by a number of steps, counting only those that pass the filter, if any.
+func (m *Model) move(by int) {
 	m.message = ""
 	if m.filter == "" {
 		m.t.Go(m.t.Step() + by)
@@ -361,7 +273,6 @@ func (m *Model) attend(p panel) {
 	if p != panelNodes {
 		m.shown = p
 	}
-	m.divide()
 }
 
 // inbox returns the items of the displayed inbox, cached while the position stays the same.
@@ -373,11 +284,5 @@ func (m *Model) inbox() []timeline.Item {
 	if m.node == 0 {
 		return m.items
 	}
-	var all []timeline.Item
-	for _, i := range m.items {
-		if int(i.Node) == m.node || i.Kind == timeline.Planned {
-			all = append(all, i)
-		}
-	}
-	return all
+	return slices.DeleteFunc(slices.Clone(m.items), func(i timeline.Item) bool { return i.Node != m.node && i.Kind != timeline.Planned })
 }

@@ -74,7 +74,7 @@ func (m *Model) columns(facts []timeline.Fact, share bool) []column {
 		c := column{}
 		if names := m.t.Nodes(); len(names) == len(facts[0].Values) {
 			if c.name = names[i]; !m.t.World().Nodes[i].Up {
-				c.sign = " " + string(glyphOf(timeline.Stops))
+				c.sign = " " + string(timeline.Stops.Glyph())
 			}
 		}
 		for _, f := range facts {

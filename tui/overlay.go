@@ -2,6 +2,7 @@ package tui
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -24,7 +25,7 @@ type overlay interface {
 // is the heading above it and those that follow.
 type choice struct {
 	text, why, head string
-	then            func(m *Model) tea.Cmd
+	then            func() tea.Cmd
 }
 
 // chooser is a list of which one entry is chosen.
@@ -36,26 +37,22 @@ type chooser struct {
 	typing bool
 	filter string
 	// other takes keys that a list does not know; nil if none do anything.
-	other func(m *Model, c *chooser, key string) (cmd tea.Cmd, done bool)
+	other func(key string) (cmd tea.Cmd, done bool)
 	keys  string // what they do, for the footer
 }
 
 // left returns the entries that contain the filter's words.
 func (c *chooser) left() []choice {
-	var left []choice
-	for _, one := range c.choices {
-		text := strings.ToLower(one.text)
-		if !slices.ContainsFunc(strings.Fields(strings.ToLower(c.filter)), func(word string) bool { return !strings.Contains(text, word) }) {
-			left = append(left, one)
-		}
-	}
-	return left
+	words := strings.Fields(strings.ToLower(c.filter))
+	return slices.DeleteFunc(slices.Clone(c.choices), func(one choice) bool {
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(one.text), word) })
+	})
 }
 
 func (c *chooser) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 	key, letters := msg.String(), []rune(c.filter)
 	if c.other != nil {
-		if cmd, done := c.other(m, c, key); done {
+		if cmd, done := c.other(key); done {
 			return cmd
 		}
 	}
@@ -90,11 +87,14 @@ func (c *chooser) choose(m *Model, one choice) tea.Cmd {
 		return nil
 	}
 	m.overlay = nil
-	return one.then(m)
+	if one.then == nil {
+		return nil
+	}
+	return one.then()
 }
 
 func (c *chooser) lines(m *Model, width, height int) []string {
-	title := m.theme.title.Render(m.say(c.title))
+	title := m.theme.strong.Render(m.say(c.title))
 	if c.typing {
 		title += m.say("  type to filter: ") + c.filter + "▏"
 	}
@@ -180,7 +180,7 @@ func (r *reader) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 func (r *reader) lines(m *Model, width, height int) []string {
 	all := folded(r.text, width)
 	r.top = max(0, min(r.top, len(all)-height+1))
-	return append([]string{m.theme.title.Render(m.say(r.title))}, all[r.top:]...)
+	return append([]string{m.theme.strong.Render(m.say(r.title))}, all[r.top:]...)
 }
 
 func (r *reader) hint() string { return "j k scroll  any other key: back" }
@@ -200,10 +200,10 @@ func (l *letter) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 }
 
 func (l *letter) lines(m *Model, _, _ int) []string {
-	lines := []string{m.theme.title.Render(m.say(l.title))}
-	for _, mark := range m.t.Marks() {
-		p, _ := m.t.Marked(mark)
-		lines = append(lines, fmt.Sprintf("  %s  step %d of %s", mark, p.Step, p.Line.Name))
+	lines := []string{m.theme.strong.Render(m.say(l.title))}
+	for _, mark := range slices.Sorted(maps.Keys(m.t.Marks)) {
+		p := m.t.Marks[mark]
+		lines = append(lines, m.say(fmt.Sprintf("  %s  step %d of %s", mark, p.Step, p.Line.Name)))
 	}
 	return lines
 }
@@ -213,11 +213,11 @@ func (l *letter) hint() string { return "a letter  esc close" }
 // prompt is a line to type. It takes the footer; the screen stays as it is.
 type prompt struct {
 	input textinput.Model
-	then  func(m *Model, text string) tea.Cmd
+	then  func(text string) tea.Cmd
 }
 
 // ask has a line typed.
-func (m *Model) ask(lead, text string, then func(*Model, string) tea.Cmd) tea.Cmd {
+func (m *Model) ask(lead, text string, then func(string) tea.Cmd) tea.Cmd {
 	input := textinput.New()
 	input.Prompt = m.say(lead)
 	input.SetValue(text)
@@ -234,7 +234,7 @@ func (p *prompt) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
 		return nil
 	case "enter":
 		m.overlay = nil
-		return p.then(m, strings.TrimSpace(p.input.Value()))
+		return p.then(strings.TrimSpace(p.input.Value()))
 	}
 	p.typed(msg)
 	return nil
@@ -250,11 +250,13 @@ func (p *prompt) hint() string { return "" }
 // newHelp is the list of all keys. Choosing one presses it.
 func newHelp(m *Model) *chooser {
 	c := &chooser{title: "keys", typing: true}
-	for _, b := range keyMap {
-		c.choices = append(c.choices, choice{
-			text: m.theme.key.Render(fit(b.show, 7)) + " " + m.say(b.help), head: b.area,
-			then: func(m *Model) tea.Cmd { return m.acting(b.act, b.keys[0]) },
-		})
+	for i, area := range [][]binding{moveKeys(), interveneKeys(), viewKeys()} {
+		for _, b := range area {
+			c.choices = append(c.choices, choice{
+				text: m.theme.key.Render(fit(b.shown(), 7)) + " " + m.say(b.help), head: []string{"move", "intervene", "view"}[i],
+				then: func() tea.Cmd { return m.act(strings.Fields(b.keys)[0]) },
+			})
+		}
 	}
 	return c
 }

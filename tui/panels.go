@@ -3,14 +3,15 @@ package tui
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"quorumlab/protocols"
+	"charm.land/lipgloss/v2"
+
 	"quorumlab/protocols/state"
 	"quorumlab/scenarios/timeline"
-	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
 
@@ -31,7 +32,8 @@ func (m *Model) inboxLines(b box) []string {
 	var lines []string
 	for i := first; i < len(items) && len(lines) < rows; i++ {
 		_, why := items[i].Intervention(timeline.Deliver)
-		text := m.itemText(&items[i], b.width-2)
+		when := strings.TrimRight(" "+m.say(items[i].In(m.t.Line().Time(m.t.Step()))), " ")
+		text := fit(items[i].Kind.Glyph()+" "+m.itemText(&items[i]), b.width-2-Columns(when)) + when
 		lines = append(lines, m.line(text, i == m.selected && m.focus == panelInbox, why != "" && items[i].Kind != timeline.Planned, b.width))
 	}
 	if foot == 0 {
@@ -41,23 +43,15 @@ func (m *Model) inboxLines(b box) []string {
 	item := &items[m.selected]
 	about := cmp.Or(item.Detail, item.Name)
 	if _, why := item.Intervention(timeline.Deliver); why != "" {
-		about = "× " + why
+		about = "× " + m.say(why)
 	}
 	return append(lines, fill(folded(m.say(string(item.Kind))+": "+m.say(about), b.width), b.width, foot)...)
 }
 
-// itemText shows an item: its glyph, source and destination, its name, and when it is due.
-func (m *Model) itemText(i *timeline.Item, width int) string {
+// itemText names an item, after its source and destination.
+func (m *Model) itemText(i *timeline.Item) string {
 	name := m.t.World().Setup().Name
-	text := i.Kind.Glyph() + " "
-	switch {
-	case i.From != 0:
-		text += name(i.From) + "→" + name(i.Node) + " "
-	case i.Node != 0:
-		text += name(i.Node) + " "
-	}
-	when := strings.TrimRight(" "+i.In(m.t.Line().Time(m.t.Step())), " ")
-	return fit(text+m.say(i.Name), width-Columns(when)) + when
+	return strings.TrimPrefix(strings.TrimPrefix(name(i.From)+"→"+name(i.Node), "→")+" "+m.say(i.Name), " ")
 }
 
 // inspectorLines shows the step that led here, or the selected item of the inbox,
@@ -68,73 +62,51 @@ func (m *Model) inspectorLines(b box) []string {
 	}
 	made := m.t.Made()
 	if made == nil {
-		return folded("This is the start: nothing has happened yet. l takes a step.", b.width)
+		return folded(m.say("This is the start: nothing has happened yet. l takes a step."), b.width)
 	}
-	l, step := m.t.Line(), m.t.Step()
-	row := m.t.Row(step)
-	name := m.t.World().Setup().Name
-	lines := folded(fmt.Sprintf("step %d at %s: %s", step, timeline.Seconds(l.Time(step)), row.Name), b.width)
-	switch {
-	case row.From != 0 && row.Node != 0:
-		lines = append(lines, fmt.Sprintf("from %s to %s", name(row.From), name(row.Node)))
-	case row.From != 0:
-		lines = append(lines, "from "+name(row.From)+" to a client")
-	case row.Node != 0:
-		lines = append(lines, "at "+name(row.Node))
+	l, row, whole := m.t.Line(), m.t.Row(m.t.Step()), narrate.Of(m.t.World().Setup())
+	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, timeline.Seconds(l.Time(row.Step)), m.say(row.Name))}
+	if row.From != 0 && row.Node != 0 {
+		texts = append(texts, fmt.Sprintf("from %s to %s", whole.Node(row.From), whole.Node(row.Node)))
 	}
 	if row.Cause > 0 {
 		sent := l.Time(row.Cause)
-		lines = append(lines, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, timeline.Seconds(sent), (l.Time(step)-sent).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, timeline.Seconds(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
 	}
 	if made.Node != 0 {
-		lines = append(lines, fmt.Sprintf("its clock: %s (%+v off)", timeline.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.Node(made.Node), timeline.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
 	}
-	whole := narrate.Of(m.t.World().Setup())
 	whole.Most = 0
 	for _, text := range append([]string{whole.Event(made)}, whole.Effects(made.Effects)...) {
-		lines = append(append(lines, ""), folded(m.say(text), b.width)...)
+		texts = append(texts, "", text)
+	}
+	return m.paragraphs(texts, b.width)
+}
+
+// paragraphs translates and wraps texts.
+func (m *Model) paragraphs(texts []string, width int) (lines []string) {
+	for _, text := range texts {
+		lines = append(lines, folded(m.say(text), width)...)
 	}
 	return lines
 }
 
 // itemLines shows an item of the inbox, and what can be done with it.
 func (m *Model) itemLines(b box, i *timeline.Item) []string {
-	name := m.t.World().Setup().Name
-	lines := folded(fmt.Sprintf("%s: %s", i.Kind, i.Name), b.width)
-	if i.From != 0 {
-		lines = append(lines, fmt.Sprintf("from %s to %s", name(i.From), name(i.Node)))
+	when := "does not happen in the next steps"
+	if i.Next > 0 {
+		when = fmt.Sprintf("happens at step %d, at %s", i.Next, timeline.Seconds(i.At))
 	}
-	switch {
-	case i.Next > 0:
-		lines = append(lines, fmt.Sprintf("happens at step %d, at %s", i.Next, timeline.Seconds(i.At)))
-	default:
-		lines = append(lines, "does not happen in the next steps")
-	}
-	keys := map[timeline.Verb]string{timeline.Deliver: "enter", timeline.Drop: "x", timeline.Duplicate: "D", timeline.Delay: "w"}
-	for _, verb := range timeline.Verbs() {
-		_, why := i.Intervention(verb)
-		text := fmt.Sprintf("  %-5s %s", keys[verb], verb)
-		if why != "" {
-			text = fmt.Sprintf(" ×%-5s %s: %s", keys[verb], verb, why)
-		}
-		for n, line := range folded(text, b.width) {
-			if n > 0 {
-				line = "        " + line
-			}
-			if why != "" {
-				line = m.theme.faint.Render(line)
-			}
-			lines = append(lines, line)
+	lines := m.paragraphs([]string{m.say(string(i.Kind)) + ": " + m.itemText(i), when}, b.width)
+	for k, verb := range timeline.Verbs() {
+		if _, why := i.Intervention(verb); why != "" {
+			lines = append(lines, painted(m.theme.faint, hanging(fmt.Sprintf(" ×%-5s %s: %s", verbKeys[k], m.say(string(verb)), m.say(why)), b.width, 8))...)
+		} else {
+			lines = append(lines, fmt.Sprintf("  %-5s %s", verbKeys[k], m.say(string(verb))))
 		}
 	}
-	if i.Detail != "" {
-		lines = append(append(lines, ""), folded(i.Detail, b.width)...)
-	}
-	return lines
+	return append(lines, m.paragraphs([]string{"", i.Detail}, b.width)...)
 }
-
-// changesMost bounds how many lines of differences are shown.
-const changesMost = 400
 
 // verdictLines lists all properties, with reasons.
 func (m *Model) verdictLines(b box) []string {
@@ -145,17 +117,9 @@ func (m *Model) verdictLines(b box) []string {
 	var lines []string
 	order := []timeline.State{timeline.Violated, timeline.Open, timeline.Holds}
 	slices.SortStableFunc(all, func(a, b timeline.Property) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
+	styles := []lipgloss.Style{m.theme.violated, m.theme.faint, m.theme.holds}
 	for _, p := range all {
-		style := m.theme.open
-		switch p.State {
-		case timeline.Holds:
-			style = m.theme.holds
-		case timeline.Violated:
-			style = m.theme.violated
-		}
-		for _, line := range folded(m.say(p.Line()), b.width) {
-			lines = append(lines, style.Render(line))
-		}
+		lines = append(lines, painted(styles[slices.Index(order, p.State)], folded(m.say(p.Line()), b.width))...)
 	}
 	return lines
 }
@@ -172,160 +136,97 @@ func (m *Model) historyLines(b box) []string {
 	if len(ops) == 0 {
 		return []string{m.say("no client has sent a request yet")}
 	}
-	first := ops[0].Invoke
-	for _, o := range ops {
-		first = min(first, o.Invoke)
-	}
 	name := max(12, b.width*2/5)
-	width := max(4, b.width-name-1)
+	width, first := max(4, b.width-name-1), slices.MinFunc(ops, func(a, b timeline.Operation) int { return a.Invoke - b.Invoke }).Invoke
 	place := func(at int) int { return (at - first) * (width - 1) / max(1, step-first) }
 	var lines []string
 	for _, o := range ops {
-		end, point := step, -1
-		if o.Return > 0 {
-			end = o.Return
+		bar, text := operationBar(&o, place(o.Invoke), place(cmp.Or(o.Return, step))), o.Client+" "+m.say(o.Text)
+		if at := place(o.Point); o.Point >= o.Invoke && at < len(bar) {
+			bar[at] = '●'
 		}
-		if o.Point > 0 {
-			point = place(o.Point)
+		if o.Outcome != "" {
+			text += " → " + m.say(o.Outcome)
 		}
-		lines = append(lines, m.operationLine(&o, name, [3]int{place(o.Invoke), point, place(end)}, width))
+		if o.Offends != "" {
+			lines = append(lines, m.theme.violated.Render(fit(glyphViolated+" "+text, name)+" "+string(bar)))
+		} else {
+			lines = append(lines, fit("  "+text, name)+" "+m.theme.changed.Render(string(bar)))
+		}
 	}
 	return lines
 }
 
-// operationLine draws a bar: where it begins, where it may have taken effect (a
-// dot; nowhere if that is -1), and where it ends.
-func (m *Model) operationLine(o *timeline.Operation, name int, places [3]int, width int) string {
-	from, point, to := places[0], places[1], places[2]
-	end, fillWith := '┤', "─"
+// operationBar draws an operation from one column to another.
+func operationBar(o *timeline.Operation, from, to int) []rune {
+	line, end := "─", '┤'
 	switch {
 	case o.Outcome == "":
-		end, fillWith = '…', "┄"
+		line, end = "┄", '…'
 	case o.Failed:
 		end = '✗'
 	case o.Unknown:
-		end, fillWith = '?', "┄"
+		line, end = "┄", '?'
 	}
-	bar := []rune(strings.Repeat(" ", width))
-	for i := from; i <= to && i < width; i++ {
-		bar[i] = []rune(fillWith)[0]
-	}
-	bar[from] = '├'
-	bar[min(to, width-1)] = end
-	if point >= from && point < width {
-		bar[point] = '●'
-	}
-	text := o.Client + " " + o.Text
-	if o.Outcome != "" {
-		text += " → " + o.Outcome
-	}
-	if text = m.say(text); o.Offends != "" {
-		return m.theme.violated.Render(fit(glyphViolated+" "+text, name)) + " " + m.theme.violated.Render(string(bar))
-	}
-	return fit("  "+text, name) + " " + m.theme.client.Render(string(bar))
-}
-
-// diffBase is what the world is compared with: a mark, a line at the same time, or
-// the step before.
-type diffBase struct {
-	mark string
-	line *timeline.Line
+	bar := []rune(strings.Repeat(" ", from) + "├" + strings.Repeat(line, to-from))
+	bar[to] = end
+	return bar
 }
 
 // diffCache keeps the last comparison.
 type diffCache struct {
-	at    timeline.Position
-	base  timeline.Position
-	lines []string
-	width int
+	at, base timeline.Position
+	changes  []state.Change
 }
 
-// nextBase switches to the next available base for comparison.
-func (m *Model) nextBase() {
-	all := []diffBase{{}}
-	for _, mark := range m.t.Marks() {
-		all = append(all, diffBase{mark: mark})
-	}
+// bases lists what the world can be compared with; see Model.base.
+func (m *Model) bases() []string {
+	all := append([]string{""}, slices.Sorted(maps.Keys(m.t.Marks))...)
 	for _, l := range m.t.Branches() {
 		if l != m.t.Line() {
-			all = append(all, diffBase{line: l})
+			all = append(all, l.Name)
 		}
 	}
-	at := 0
-	for i, base := range all {
-		if base == m.base {
-			at = i + 1
-		}
-	}
-	m.base = all[at%len(all)]
+	return all
 }
 
-func (m *Model) baseText() string {
-	switch {
-	case m.base.mark != "":
-		return "mark " + m.base.mark
-	case m.base.line != nil:
-		return m.base.line.Name
-	}
-	return "the step before"
+func (m *Model) nextBase() {
+	all := m.bases()
+	m.base = all[(slices.Index(all, m.base)+1)%len(all)]
+	m.attend(panelDifference)
 }
 
-// basePosition is where the world of the comparison is.
-func (m *Model) basePosition() timeline.Position {
+// compared returns where the world of the comparison is, and what it is called. A branch is
+// compared at the same time.
+func (m *Model) compared() (timeline.Position, string) {
 	here := m.t.At()
-	if m.base.mark != "" {
-		p, _ := m.t.Marked(m.base.mark)
-		return p
+	if p, marked := m.t.Marks[m.base]; marked {
+		return p, "mark " + m.base
 	}
-	if l := m.base.line; l != nil {
-		return timeline.Position{Line: l, Step: l.StepAt(here.Line.Time(here.Step) + 1)}
+	if l := m.t.Named(m.base); l != nil {
+		return timeline.Position{Line: l, Step: l.StepAt(here.Line.Time(here.Step) + 1)}, l.Name
 	}
-	return timeline.Position{Line: here.Line, Step: here.Step - 1}
+	return timeline.Position{Line: here.Line, Step: here.Step - 1}, "the step before"
 }
 
-func (m *Model) differenceLines(b box) []string {
-	base := m.basePosition()
+// differenceLines shows what differs, with signs and words as well as colours.
+func (m *Model) differenceLines(b box) (lines []string) {
+	base, _ := m.compared()
 	if base.Step < 0 {
-		return folded("This is the start: there is no step before.", b.width)
+		return folded(m.say("This is the start: there is no step before."), b.width)
 	}
-	if m.diff.at == m.t.At() && m.diff.base == base && m.diff.width == b.width {
-		return m.diff.lines
+	if m.diff.at != m.t.At() || m.diff.base != base {
+		m.diff = diffCache{m.t.At(), base, m.t.Difference(base)}
 	}
-	var before *sim.World
-	var only []protocols.NodeID
-	if m.base == (diffBase{}) {
-		before, only = m.t.Before(), m.t.Touched()
-	} else {
-		before = m.t.WorldAt(base)
-	}
-	lines := m.changeLines(timeline.Difference(before, m.t.World(), only), b.width)
-	m.diff = diffCache{m.t.At(), base, lines, b.width}
-	return lines
-}
-
-// changeLines shows what differs, with signs and words as well as colours.
-func (m *Model) changeLines(changes []state.Change, width int) []string {
-	var lines []string
-	for _, c := range changes {
-		text, style := timeline.Change(c), m.theme.changed
-		switch c.Kind {
-		case state.Added:
-			style = m.theme.added
-		case state.Removed:
-			style = m.theme.removed
+	styles := map[state.Kind]lipgloss.Style{state.Added: m.theme.holds, state.Removed: m.theme.fault, state.Changed: m.theme.changed}
+	for _, c := range m.diff.changes {
+		if len(lines) > m.scroll[b.panel]+b.height { // the rest is out of sight
+			break
 		}
-		for i, line := range folded(text, max(4, width-2)) {
-			if i > 0 {
-				line = "  " + line
-			}
-			lines = append(lines, style.Render(line))
-		}
-		if len(lines) > changesMost {
-			return append(lines, "…")
-		}
+		lines = append(lines, painted(styles[c.Kind], hanging(timeline.Change(c), b.width, 2))...)
 	}
-	if len(lines) == 0 {
-		lines = []string{m.say("no differences")}
+	if lines == nil {
+		return []string{m.say("no differences")}
 	}
 	return lines
 }

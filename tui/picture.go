@@ -6,6 +6,8 @@ import (
 	"html"
 	"regexp"
 	"strings"
+
+	"quorumlab/scenarios/timeline"
 )
 
 // The size of a character cell in a picture, in pixels.
@@ -19,14 +21,14 @@ var trueColour = regexp.MustCompile(`38;2;(\d+);(\d+);(\d+)`)
 // Picture returns the screen that the options open, 80 by 24 characters, as SVG.
 func Picture(ctx context.Context, options Options) (string, error) {
 	m := NewModel(ctx, options)
-	opened := m.open()().(openedMsg)
-	if opened.err == nil {
-		opened.err = opened.t.Line().Judge(ctx)
+	t, err := timeline.New(ctx, options.Subject, options.Run)
+	if err == nil {
+		err = t.Line().Judge(ctx)
 	}
-	if opened.err != nil {
-		return "", opened.err
+	if err != nil {
+		return "", err
 	}
-	m.Update(opened)
+	m.opened(t, nil)
 	var svg strings.Builder
 	fmt.Fprintf(&svg, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="15">`+
 		`<rect width="100%%" height="100%%" rx="8" fill="#14161a"/>`+"\n", (m.width+2)*cellWidth, (m.height+1)*cellHeight)

@@ -1,6 +1,11 @@
 package tui
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -11,36 +16,26 @@ import (
 
 // press handles a key.
 func (m *Model) press(msg tea.KeyPressMsg) tea.Cmd {
-	key := msg.String()
-	if key == "ctrl+c" {
-		return m.quit()
-	}
 	m.message = "" // what was said has been read
-	if m.overlay != nil {
+	switch key := msg.String(); {
+	case key == "ctrl+c" || key == "q" && m.t == nil && m.overlay == nil:
+		return m.quit()
+	case m.overlay != nil:
 		return m.overlay.press(m, msg)
+	case m.t != nil:
+		return m.act(key)
 	}
-	if m.t == nil {
-		if actOf(key) == actLeave {
-			return m.quit()
-		}
-		return nil
-	}
-	return m.acting(actOf(key), key)
+	return nil
 }
 
-// acting carries out a key.
-func (m *Model) acting(a act, key string) tea.Cmd {
-	if a == actPanel {
-		m.attend(panel(key[0] - '0'))
+// act carries out a key. Playing goes on only if the key sets its speed or chooses a panel.
+func (m *Model) act(key string) tea.Cmd {
+	b := bindingOf(key)
+	if b == nil {
 		return nil
 	}
-	if cmd, done := m.walk(a); done {
-		return cmd
-	}
-	if cmd, done := m.acts(a); done {
-		return cmd
-	}
-	return m.looks(a)
+	m.playing = m.playing && (key == "space" || strings.ContainsAny(key, "[]1234567"))
+	return b.do(m, key)
 }
 
 func (m *Model) quit() tea.Cmd {
@@ -48,53 +43,11 @@ func (m *Model) quit() tea.Cmd {
 	return tea.Quit
 }
 
-// walk handles the keys that move.
-func (m *Model) walk(a act) (cmd tea.Cmd, done bool) {
-	half := max(1, m.layout.body/2)
-	switch a {
-	case actNext:
-		cmd = m.next()
-	case actLast:
-		m.t.Go(lastOf(m.t.Line().Moments(), m.t.Step()))
-	case actForward:
-		m.Move(1)
-	case actBack:
-		m.Move(-1)
-	case actPageDown:
-		m.Move(half)
-	case actPageUp:
-		m.Move(-half)
-	case actDown:
-		m.down(1)
-	case actUp:
-		m.down(-1)
-	case actStart:
-		m.t.Go(0)
-	case actEnd:
-		m.t.Go(m.t.Last())
-	case actNextViolation, actLastViolation:
-		m.violation(a == actNextViolation)
-	case actPlay:
-		return m.play(), true
-	case actFaster:
-		m.speed = min(m.speed+1, len(speeds)-1)
-	case actSlower:
-		m.speed = max(m.speed-1, 0)
-	default:
-		return nil, false
-	}
-	if a != actFaster && a != actSlower {
-		m.playing = false
-	}
-	m.finish()
-	return cmd, true
-}
-
 // down moves within the panel that has the focus.
 func (m *Model) down(by int) {
 	switch m.focus {
 	case panelDiagram:
-		m.Move(by)
+		m.move(by)
 	case panelInbox:
 		m.selected = max(0, min(m.selected+by, len(m.inbox())-1))
 	default:
@@ -102,110 +55,101 @@ func (m *Model) down(by int) {
 	}
 }
 
-func (m *Model) violation(forward bool) {
-	violations := m.t.Violations()
-	v, ok := timeline.NextViolation(violations, m.t.Step(), forward)
+// violation goes to the next violation (v) or the previous one.
+func (m *Model) violation(key string) tea.Cmd {
+	var steps []int
+	for _, v := range m.t.Violations() {
+		steps = append(steps, v.First)
+	}
+	to := lastOf(steps, m.t.Step())
+	if key == "v" {
+		to = nextOf(steps, m.t.Step(), 0)
+	}
 	switch {
 	case m.t.Line().Result() == nil:
 		m.message = "the run is still being judged"
-	case ok:
-		m.t.Go(v.First)
-	case len(violations) == 0:
+	case to > 0:
+		m.t.Go(to)
+	case steps == nil:
 		m.message = "nothing is violated in this run"
 	default:
 		m.message = "no violation in that direction; v goes forward, V back"
 	}
+	return nil
 }
 
 // play begins to play, or stops.
 func (m *Model) play() tea.Cmd {
 	m.playing = !m.playing
 	m.plays++
-	if !m.playing {
-		return nil
-	}
-	if m.t.Step() == m.t.Last() {
+	if m.playing && m.t.Step() == m.t.Last() {
 		m.t.Go(0)
 	}
 	return m.tickLater()
 }
 
 func (m *Model) tickLater() tea.Cmd {
+	if !m.playing {
+		return nil
+	}
 	plays := m.plays
-	return tea.Tick(time.Second/time.Duration(speeds[m.speed]), func(time.Time) tea.Msg { return tickMsg{plays} })
+	return after(time.Second/time.Duration(speeds[m.speed]), func() tea.Cmd { return m.tick(plays) })
 }
 
 // tick plays a step. It stops at the end, at a violation, and at a question that
 // is not answered yet.
-func (m *Model) tick(msg tickMsg) tea.Cmd {
-	if !m.playing || msg.plays != m.plays {
+func (m *Model) tick(plays int) tea.Cmd {
+	if !m.playing || plays != m.plays {
 		return nil
 	}
-	m.Move(1)
-	if m.playing = m.t.Step() < m.t.Last() && m.reason() == nil && !m.asks(); m.playing {
-		return m.tickLater()
+	m.move(1)
+	m.playing = m.t.Step() < m.t.Last() && m.reasons() == nil && !m.asks()
+	return m.tickLater()
+}
+
+// question identifies the question on display, "" if there is none. Runs may ask the same.
+func (m *Model) question() string {
+	if cue, _ := m.t.Line().CueAt(m.t.Step()); cue.Answer != "" {
+		return m.t.Line().Run.Name + cue.Text
 	}
-	return nil
+	return ""
 }
 
 // asks reports whether an unanswered question first appears here.
 func (m *Model) asks() bool {
-	cue, told := m.t.Line().CueAt(m.t.Step())
-	_, answered := m.quiz.Predicted(m.t.Line(), cue)
-	return told && cue.Step == m.t.Step() && cue.Answer != "" && !answered
+	cue, _ := m.t.Line().CueAt(m.t.Step())
+	_, answered := m.predictions[m.question()]
+	return cue.Step == m.t.Step() && cue.Answer != "" && !answered
 }
 
-// acts handles the keys that create a branch or undo one.
-func (m *Model) acts(a act) (cmd tea.Cmd, done bool) {
-	verbs := map[act]timeline.Verb{
-		actEnter: timeline.Deliver, actDrop: timeline.Drop, actDuplicate: timeline.Duplicate, actDelay: timeline.Delay,
+// predict asks for a prediction, if a question is shown here.
+func (m *Model) predict() {
+	if m.question() == "" {
+		m.message = "there is no question here"
+		return
 	}
-	verb, isVerb := verbs[a]
-	m.playing = m.playing && a == actNone
-	switch {
-	case isVerb && m.focus == panelInbox:
-		return m.withItem(verb), true
-	case a == actDrop || a == actDuplicate || a == actDelay:
-		m.message = "choose an item in the inbox first (1)"
-		return nil, true
-	case a == actCrash:
-		m.overlay = newNodeChooser(m, "crash", m.t.Crash)
-	case a == actRestart:
-		m.overlay = newNodeChooser(m, "restart", m.t.Restart)
-	case a == actPartition:
-		m.overlay = newPartitionChooser(m)
-	case a == actHeal:
-		intervention, why := m.t.Heal()
-		return m.do(intervention, why), true
-	case a == actPrevent:
-		return m.prevent(), true
-	case a == actUndo || a == actRedo:
-		return m.undo(a == actUndo), true
-	default:
-		return nil, false
-	}
-	return nil, true
-}
-
-func (m *Model) undo(back bool) tea.Cmd {
-	move := m.t.Redo
-	if back {
-		move = m.t.Undo
-	}
-	if !move() {
-		m.message = "there is nothing to undo or redo"
-	}
-	return m.search()
-}
-
-// withItem does something with the item that is selected.
-func (m *Model) withItem(verb timeline.Verb) tea.Cmd {
-	items := m.inbox()
-	if m.selected >= len(items) {
-		m.message = "no events are pending"
+	m.ask("what do you think? ", "", func(text string) tea.Cmd {
+		m.predictions[m.question()] = text
 		return nil
+	})
+}
+
+// verbKeys are the keys of timeline.Verbs.
+var verbKeys = []string{"enter", "x", "D", "w"}
+
+// withItem does something with the selected item of the inbox.
+func (m *Model) withItem(key string) tea.Cmd {
+	switch {
+	case m.focus != panelInbox && key == "enter":
+		m.attend(panelInspector)
+	case m.focus != panelInbox:
+		m.message = "choose an item in the inbox first (1)"
+	case len(m.inbox()) <= m.selected:
+		m.message = "no events are pending"
+	default:
+		return m.do(m.inbox()[m.selected].Intervention(timeline.Verbs()[slices.Index(verbKeys, key)]))
 	}
-	return m.do(items[m.selected].Intervention(verb))
+	return nil
 }
 
 // prevent cancels the last planned fault before the current step.
@@ -228,11 +172,30 @@ func (m *Model) do(intervention trace.Intervention, why string) tea.Cmd {
 
 // execute makes a branch in the background.
 func (m *Model) execute(p timeline.Position, intervention trace.Intervention) tea.Cmd {
-	m.playing = false
-	draft := m.t.Draft(p, intervention)
-	ctx, generation := m.begin("executing the branch")
-	return func() tea.Msg {
-		line, err := draft.Execute(ctx)
-		return draftedMsg{generation, line, err}
+	return background(m, "executing the branch", m.t.Draft(p, intervention).Execute, m.adopt)
+}
+
+// showRun goes to a run of the scenario.
+func (m *Model) showRun(run int) tea.Cmd {
+	t := m.t
+	if l := t.Runs()[run]; l != nil {
+		t.Adopt(l)
+		return m.search()
 	}
+	draft := func(ctx context.Context) (*timeline.Line, error) { return t.DraftRun(ctx, run) }
+	return background(m, "executing "+t.Scenario.Runs[run].Name, draft, m.adopt)
+}
+
+// adopt goes to a line that was executed.
+func (m *Model) adopt(l *timeline.Line, err error) tea.Cmd {
+	if err != nil {
+		if m.message = err.Error(); errors.Is(err, timeline.ErrImpossible) {
+			m.message = "nothing happens: " + m.message
+		}
+		return nil
+	}
+	if m.t.Adopt(l); l.Parent != nil {
+		m.message = fmt.Sprintf("%s leaves %s after step %d (n next, z undo)", l.Name, l.Parent.Name, l.Fork)
+	}
+	return tea.Batch(m.judge(l), m.search())
 }

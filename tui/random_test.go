@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"slices"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
@@ -11,12 +12,7 @@ import (
 // size, and nothing panics.
 func TestAnyKeys(t *testing.T) {
 	t.Chdir(t.TempDir()) // some keys save a branch
-	var keys []string
-	for _, b := range keyMap {
-		if b.act != actQuit && b.act != actLeave && b.act != actExport {
-			keys = append(keys, b.keys[0])
-		}
-	}
+	keys := slices.DeleteFunc(Keys(), func(key string) bool { return key == "ctrl+c" || key == "q" || key == "e" })
 	keys = append(keys, "enter", "enter", "esc", "j", "k", "y", "2", "5", ":cut n1 | n2", ":go 77", ":pause n2", "node:n1", "backspace")
 	rapid.Check(t, func(t *rapid.T) {
 		scenario := rapid.SampledFrom([]string{"cap-partition", "quorum-rw", "2pc-coordinator-crash", "paxos-reads"}).Draw(t, "scenario")

@@ -52,6 +52,7 @@ func showScenario(t rapid.TB, scenario *language.Scenario, run, width, height in
 	s := &screen{t, NewModel(context.Background(), Options{
 		Subject: &timeline.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: scenarios.English,
 	})}
+	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
 	s.do(s.open())
 	return s
@@ -71,7 +72,7 @@ func (s *screen) do(cmd tea.Cmd) {
 		return
 	}
 	switch msg := cmd().(type) {
-	case nil, tea.QuitMsg, hashMsg:
+	case nil, tea.QuitMsg:
 	case tea.BatchMsg:
 		for _, c := range msg {
 			s.do(c)
@@ -87,6 +88,7 @@ var escapes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 var codes = map[string]rune{
 	"enter": tea.KeyEnter, "tab": tea.KeyTab, "esc": tea.KeyEscape, "right": tea.KeyRight, "left": tea.KeyLeft,
 	"up": tea.KeyUp, "down": tea.KeyDown, "backspace": tea.KeyBackspace,
+	"home": tea.KeyHome, "end": tea.KeyEnd, "pgup": tea.KeyPgUp, "pgdown": tea.KeyPgDown,
 }
 
 // press presses keys: words are named ones, all else is typed letter by letter.

@@ -32,13 +32,10 @@ func cut(text string, width int) string {
 
 // fill makes a block with exactly the given numbers of lines and columns.
 func fill(lines []string, width, height int) []string {
-	block := make([]string, 0, height)
-	for i := range height {
-		line := ""
-		if i < len(lines) {
-			line = lines[i]
-		}
-		block = append(block, fit(line, width))
+	block := make([]string, height)
+	copy(block, lines)
+	for i := range block {
+		block[i] = fit(block[i], width)
 	}
 	return block
 }
@@ -59,15 +56,19 @@ func folded(text string, width int) []string {
 	return strings.Split(lipgloss.Wrap(text, width, ""), "\n")
 }
 
-// beside joins blocks of lines, all of one height, with a separator.
-func beside(separator string, blocks ...[]string) []string {
-	joined := make([]string, len(blocks[0]))
-	for i := range joined {
-		parts := make([]string, len(blocks))
-		for k, block := range blocks {
-			parts[k] = block[i]
-		}
-		joined[i] = strings.Join(parts, separator)
+// hanging is folded, with all lines but the first indented.
+func hanging(text string, width, indent int) []string {
+	lines := folded(text, max(4, width-indent))
+	for i := 1; i < len(lines); i++ {
+		lines[i] = strings.Repeat(" ", indent) + lines[i]
 	}
-	return joined
+	return lines
+}
+
+// painted gives each line a style.
+func painted(style lipgloss.Style, lines []string) []string {
+	for i := range lines {
+		lines[i] = style.Render(lines[i])
+	}
+	return lines
 }

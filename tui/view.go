@@ -42,35 +42,31 @@ func (m *Model) Screen() []string {
 func (m *Model) blank() []string {
 	if m.overlay != nil {
 		lines := fill(m.overlay.lines(m, m.width, m.height-1), m.width, m.height-1)
-		return append(lines, fit(m.theme.faint.Render(m.say(m.overlay.hint())), m.width))
+		return append(lines, fit(m.footer(), m.width))
 	}
-	return fill([]string{m.say(m.work.what) + " …"}, m.width, m.height)
+	return fill([]string{m.say(m.work) + " …"}, m.width, m.height)
 }
 
 // status is the first line: what is shown, and the current position.
 func (m *Model) status() string {
 	l, step := m.t.Line(), m.t.Step()
-	name := m.theme.title.Render(m.t.Scenario.Name)
+	name := m.theme.strong.Render(m.t.Scenario.Name)
 	if len(m.t.Scenario.Runs) > 1 {
 		name += "/" + l.Run.Name
 	}
 	if l.Parent != nil {
-		name += " ⑂ " + m.theme.strong.Render(m.say(l.Name))
+		name += " ↳ " + m.theme.strong.Render(m.say(l.Name))
 	}
 	hash := "········" // in a moment: see hashLater
 	if sum, known := m.t.Hashed(); known {
 		hash = fmt.Sprintf("%08x", uint32(sum>>32))
 	}
-	return m.statusLine(name, fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), timeline.Seconds(l.Time(step)), hash))
-}
-
-// statusLine adds the current activity to the first line.
-func (m *Model) statusLine(name, right string) string {
+	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), timeline.Seconds(l.Time(step)), hash)
 	switch {
 	case m.playing:
 		right = fmt.Sprintf(" ▶ %d/s", speeds[m.speed]) + right
-	case m.work.what != "":
-		right = " … " + m.say(m.work.what) + right
+	case m.work != "":
+		right = " … " + m.say(m.work) + right
 	}
 	return fit(name, m.width-Columns(right)) + right
 }
@@ -89,7 +85,7 @@ func (m *Model) scrubber() string {
 	for _, l := range m.t.Landmarks() {
 		cells[place(l.Step)] = l.Glyph
 	}
-	return m.theme.frame.Render(string(cells[:at])) + m.theme.selected.Render("┃") + m.theme.frame.Render(string(cells[at+1:]))
+	return m.theme.faint.Render(string(cells[:at])) + m.theme.selected.Render("┃") + m.theme.faint.Render(string(cells[at+1:]))
 }
 
 // body draws the panels, or what lies over them.
@@ -103,40 +99,36 @@ func (m *Model) body() []string {
 		}
 		return lines
 	}
-	blocks := make([][]string, len(m.layout.columns))
-	for i, column := range m.layout.columns {
-		blocks[i] = draw(column)
+	lines, right := draw(m.layout.wide), draw(m.layout.right)
+	for i, left := range draw(m.layout.left) {
+		lines = append(lines, left+m.theme.faint.Render("│")+right[i])
 	}
-	return append(draw(m.layout.nodes), beside(m.theme.frame.Render("│"), blocks...)...)
+	return lines
 }
 
-// heading is the upper border of a panel: its number, its name, and what it is about.
+// heading is the upper border of a panel: its key, its name, and what it is about.
 func (m *Model) heading(b box) string {
-	title, name := panelNames[b.panel], ""
+	title := panelNames[b.panel]
 	switch {
 	case b.panel == panelDiagram && m.opens():
 		title = "who is who"
 	case b.panel == panelDiagram && m.t.Step() == m.t.Last() && m.filter == "":
 		title = "the end"
 	case b.panel == panelInbox && m.node > 0:
-		name += "of " + m.t.Nodes()[m.node-1] + " "
+		title += " of " + m.t.World().Setup().Name(m.node)
 	case b.panel == panelDiagram && m.filter != "":
-		name += fmt.Sprintf("/%s: %d steps ", m.filter, len(m.found))
+		title = m.say(title) + fmt.Sprintf(" /%s: %d steps", m.filter, len(m.found))
 	case b.panel == panelDifference:
-		name += "with " + m.baseText() + " "
+		_, base := m.compared()
+		title += " with " + base
 	}
-	name = fmt.Sprintf(" %d %s %s", b.panel, m.say(title), m.say(name))
-	lead := "─"
-	style := m.theme.frame
-	if b.panel == m.focus {
-		lead, style = "═", m.theme.focus
-	}
+	name := fmt.Sprintf(" [%d] %s", b.panel, m.say(title))
 	name = strings.TrimRight(fit(name, min(b.width-2, Columns(name))), " ") + " "
 	rest := max(0, b.width-1-Columns(name))
 	if b.panel == m.focus {
-		return style.Render(lead) + m.theme.strong.Render(name) + style.Render(strings.Repeat(lead, rest))
+		return m.theme.holds.Render("═") + m.theme.strong.Render(name) + m.theme.holds.Render(strings.Repeat("═", rest))
 	}
-	return style.Render(lead + name + strings.Repeat(lead, rest))
+	return m.theme.faint.Render("─" + name + strings.Repeat("─", rest))
 }
 
 // panel fills a box.
@@ -173,49 +165,35 @@ func (m *Model) scrolled(b box, lines []string) []string {
 }
 
 // narration is the text shown at the current step: first a violation and its reason, then
-// the scenario's words or, if it has none, what happened.
+// the scenario's words or, if it has none, what happened. If it is too long, t shows the rest.
 func (m *Model) narration() []string {
-	if v := m.reason(); v != nil {
-		return m.narrationLines(m.theme.violated, m.say(v.Line()))
+	style, text := m.theme.strong, m.toldHere()
+	if reasons := m.reasons(); reasons != nil {
+		style, text = m.theme.violated, reasons[0]
 	}
-	return m.narrationLines(m.theme.strong, m.toldHere())
+	lines := folded(text, m.width)
+	if n := m.layout.narration; len(lines) > n {
+		const more = " … (t)"
+		lines[n-1] = strings.TrimRight(cut(lines[n-1], m.width-Columns(more)), " ") + more
+	}
+	return painted(style, lines)
 }
 
 // toldHere is the text for the current step: the scenario's words or, if it has none or the user
 // intervened, what happened. A question's answer appears once the user predicts or moves on.
 func (m *Model) toldHere() string {
-	l, step := m.t.Line(), m.t.Step()
-	cue, ok := l.CueAt(step)
-	switch {
-	case !ok && step > 0:
-		return m.say(m.t.Row(step).Text)
+	switch cue, ok := m.t.Line().CueAt(m.t.Step()); {
 	case !ok:
-		return ""
+		return m.say(m.t.Happened())
 	case cue.Answer == "":
 		return "» " + cue.Text
-	}
-	prediction, predicted := m.quiz.Predicted(l, cue)
-	switch {
-	case prediction != "":
-		prediction = m.say("You said: ") + prediction + ". "
-	case !predicted && step == cue.Step:
+	case m.asks():
 		return "? " + cue.Text + m.say(" (a: predict, n: reveal)")
+	case m.predictions[m.question()] != "":
+		return "» " + m.say("You said: ") + m.predictions[m.question()] + ". " + m.say("In fact: ") + cue.Answer
+	default:
+		return "» " + m.say("In fact: ") + cue.Answer
 	}
-	return "» " + prediction + m.say("In fact: ") + cue.Answer
-}
-
-// narrationLines wraps a text into the lines available for it; t shows the rest.
-func (m *Model) narrationLines(style interface{ Render(...string) string }, text string) []string {
-	lines := folded(text, m.width)
-	if n := m.layout.narration; len(lines) > n {
-		more := " … (t)"
-		lines = lines[:n]
-		lines[n-1] = strings.TrimRight(cut(lines[n-1], m.width-Columns(more)), " ") + more
-	}
-	for i := range lines {
-		lines[i] = style.Render(lines[i])
-	}
-	return lines
 }
 
 const beingJudged = "the run is being judged …"
@@ -225,7 +203,7 @@ const beingJudged = "the run is being judged …"
 func (m *Model) verdictLine() string {
 	all := m.t.Properties()
 	if all == nil {
-		return fit(m.theme.open.Render(m.say(glyphOpen+" "+beingJudged)), m.width)
+		return m.theme.faint.Render(glyphOpen + " " + m.say(beingJudged))
 	}
 	holds, open := 0, 0
 	var violated []string
@@ -250,46 +228,41 @@ func (m *Model) verdictLine() string {
 		text += "  " + m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  "))
 	}
 	if open > 0 {
-		text += "  " + m.theme.open.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open)))
+		text += "  " + m.theme.faint.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open)))
 	}
-	return fit(text+linear, m.width)
-}
-
-// hintOf shows a key and what it does, in a word.
-func (m *Model) hintOf(a act) string {
-	b := bindingOf(a)
-	return m.theme.key.Render(strings.Fields(b.show)[0]) + " " + m.say(b.foot)
+	return text + linear
 }
 
 // footer is the last line: the latest message, or the keys that matter here.
 func (m *Model) footer() string {
-	switch o := m.overlay.(type) {
-	case *prompt:
-		o.input.SetWidth(max(1, m.width-Columns(o.input.Prompt)-1))
-		return fit(o.input.View(), m.width)
-	case nil:
-	default:
-		if m.message == "" {
-			return fit(m.theme.faint.Render(m.say(o.hint())), m.width)
-		}
+	switch typed, typing := m.overlay.(*prompt); {
+	case typing:
+		typed.input.SetWidth(max(1, m.width-Columns(typed.input.Prompt)-1))
+		return typed.input.View()
+	case m.message != "":
+		return m.theme.strong.Render(m.say(m.message))
+	case m.overlay != nil:
+		return m.theme.faint.Render(m.say(m.overlay.hint()))
 	}
-	if m.message != "" {
-		return fit(m.theme.strong.Render(m.say(m.message)), m.width)
-	}
-	text, last := "", m.hintOf(actHelp)+"  "+m.hintOf(actLeave)
-	hints := footers[m.focus == panelInbox]
+	keys := "n N l i X P c v b tab"
 	switch {
+	case m.focus == panelInbox:
+		keys = "enter x w l c P z tab"
 	case m.asks():
-		hints = append([]act{actPredict}, hints...)
+		keys = "a " + keys
 	case m.focus == panelNodes:
-		hints = append([]act{actState}, hints...)
+		keys = "s " + keys
 	}
-	for _, a := range hints {
-		one := m.hintOf(a) + "  "
-		if Columns(text+one+last) > m.width {
+	if _, _, fault := m.t.Line().Prevent(m.t.Step()); fault == 0 {
+		keys = strings.Replace(keys, "X", "", 1)
+	}
+	hint := func(key string) string { return m.theme.key.Render(key) + " " + m.say(bindingOf(key).foot) }
+	text, last := "", hint("?")+"  "+hint("q")
+	for key := range strings.FieldsSeq(keys) {
+		if Columns(text+hint(key)+"  "+last) > m.width {
 			break
 		}
-		text += one
+		text += hint(key) + "  "
 	}
-	return fit(text+last, m.width)
+	return text + last
 }

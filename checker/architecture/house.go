@@ -100,7 +100,7 @@ sim pure: protocols protocols/state network
 # What happens in a run in words, for all who tell of one: it shows any plain data.
 sim/narrate pure reflection: protocols protocols/hint protocols/machine sim
 # It plays the protocols' stories in their tests.
-sim/story tests: protocols protocols/hint protocols/state protocols/machine network sim sim/narrate golang.org/x/tools/txtar testing
+sim/story tests: protocols protocols/hint protocols/state protocols/machine network sim sim/narrate github.com/rogpeppe/go-internal/diff testing
 sim/trace pure: protocols protocols/state network sim github.com/cespare/xxhash/v2
 
 # The judges, and the form in which judgements are passed on.

@@ -286,7 +286,7 @@ func (w *ward) lose(p int) {
 		return // others are sure of their votes, but their disks do not say so yet
 	}
 	w.crash(p)
-	w.disks[p].Lose()
+	w.disks[p].Replace(protocols.Disk{})
 	w.losses++
 }
 

@@ -2,9 +2,9 @@ package charts
 
 import (
 	"bytes"
-	"fmt"
 	"image/color"
 	"math"
+	"slices"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
@@ -14,11 +14,8 @@ import (
 	"gonum.org/v1/plot/vg/vgsvg"
 )
 
-// Point is one point of a series. Label, if not "", is written beside it.
-type Point struct {
-	X, Y  float64
-	Label string
-}
+// Point is one point of a series.
+type Point = plotter.XY
 
 // Series is a line through points, or the points alone.
 type Series struct {
@@ -33,6 +30,15 @@ type Series struct {
 // Band is a shaded span of the horizontal axis.
 type Band struct{ From, To float64 }
 
+// Plot implements plot.Plotter: it shades the whole height, within the range of the axis.
+func (b Band) Plot(c draw.Canvas, p *plot.Plot) {
+	if from, to := max(b.From, p.X.Min), min(b.To, p.X.Max); to > from {
+		x, _ := p.Transforms(&c)
+		c.SetColor(bandColor)
+		c.Fill(vg.Rectangle{Min: vg.Point{X: x(from), Y: c.Min.Y}, Max: vg.Point{X: x(to), Y: c.Max.Y}}.Path())
+	}
+}
+
 // Panel is one plot.
 type Panel struct {
 	Title, X, Y string
@@ -41,15 +47,10 @@ type Panel struct {
 	LogX, LogY  bool
 	// Low and High bound the vertical axis, if High is above Low.
 	Low, High float64
-	// Names, if not nil, label 0, 1, … on the vertical axis; Ticks do so on the horizontal
-	// axis.
-	Names, Ticks []string
-	// Legend shows the names of the series: above for bars, otherwise below.
+	// Names, if not nil, label 0, 1, … on the vertical axis.
+	Names []string
+	// Legend shows the names of the series.
 	Legend bool
-	// Bars draws each series as bars beside each other, at 0, 1, …
-	Bars bool
-
-	lowX, highX float64 // of the horizontal axis, if Spread has set them
 }
 
 var palette = []color.Color{
@@ -64,17 +65,7 @@ var palette = []color.Color{
 	color.RGBA{0x94, 0x67, 0xBD, 255},
 }
 
-var glyphs = []draw.GlyphDrawer{
-	draw.CircleGlyph{},
-	draw.CrossGlyph{},
-	draw.TriangleGlyph{},
-	draw.SquareGlyph{},
-	draw.PlusGlyph{},
-	draw.RingGlyph{},
-	draw.PyramidGlyph{},
-	draw.BoxGlyph{},
-	draw.CircleGlyph{},
-}
+var glyphs = []draw.GlyphDrawer{draw.CircleGlyph{}, draw.CrossGlyph{}, draw.TriangleGlyph{}}
 
 var dashes = [][]vg.Length{
 	nil, {6, 3}, {2, 2}, {8, 2, 2, 2}, {10, 4}, {1, 3}, {5, 1}, {3, 3, 1, 3}, {12, 2},
@@ -83,103 +74,46 @@ var dashes = [][]vg.Length{
 // bandColor shades time spans: light enough for a line of any colour on it.
 var bandColor = color.NRGBA{0x80, 0x80, 0x80, 0x30}
 
-// finite leaves out what a panel cannot show.
-func (p *Panel) finite(points []Point) plotter.XYs {
-	var kept plotter.XYs
-	for _, at := range points {
-		if p.shows(at) {
-			kept = append(kept, plotter.XY{X: at.X, Y: at.Y})
-		}
-	}
-	return kept
-}
-
-func (p *Panel) shows(at Point) bool {
-	bad := func(v float64, log bool) bool { return math.IsNaN(v) || math.IsInf(v, 0) || log && v <= 0 }
-	return !bad(at.X, p.LogX) && !bad(at.Y, p.LogY)
-}
-
-// build makes the gonum plot. Bands lie under the data and span the axes, which depend on
-// the data, so the plot is drawn twice.
-func (p *Panel) build() (*plot.Plot, error) {
-	sized, drawn, err := p.drawn(nil)
-	if err != nil || drawn == 0 || len(p.Bands) == 0 {
-		return sized, err
-	}
-	made, _, err := p.drawn(sized)
-	return made, err
-}
-
-// drawn draws the panel, with bands if its size is known, and returns how many points it
-// shows.
-func (p *Panel) drawn(sized *plot.Plot) (*plot.Plot, int, error) {
+// build makes the gonum plot.
+func (p *Panel) build() *plot.Plot {
 	made := plot.New()
 	made.Title.Text, made.X.Label.Text, made.Y.Label.Text = p.Title, p.X, p.Y
-	for _, style := range []struct {
-		font *font.Font
-		size vg.Length
-	}{
-		{&made.Title.TextStyle.Font, 10},
-		{&made.X.Label.TextStyle.Font, 9},
-		{&made.Y.Label.TextStyle.Font, 9},
-		{&made.X.Tick.Label.Font, 8},
-		{&made.Y.Tick.Label.Font, 8},
-		{&made.Legend.TextStyle.Font, 8},
-	} {
-		style.font.Size, style.font.Variant = style.size, "Sans"
+	sans := func(size vg.Length) font.Font { return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size} }
+	made.Title.TextStyle.Font, made.X.Label.TextStyle.Font, made.Y.Label.TextStyle.Font = sans(10), sans(9), sans(9)
+	made.X.Tick.Label.Font, made.Y.Tick.Label.Font, made.Legend.TextStyle.Font = sans(8), sans(8), sans(8)
+	made.Legend.ThumbnailWidth = 24
+	for _, band := range p.Bands {
+		made.Add(band)
 	}
-	made.BackgroundColor = color.White
-	made.Legend.Top, made.Legend.ThumbnailWidth = p.Bars, 24
-	if sized != nil {
-		made.X.Min, made.X.Max, made.Y.Min, made.Y.Max = sized.X.Min, sized.X.Max, sized.Y.Min, sized.Y.Max
-		for _, band := range p.Bands {
-			if err := p.shade(made, band); err != nil {
-				return nil, 0, err
-			}
-		}
-	}
-	drawn := 0
 	for i := range p.Series {
-		n, err := p.add(made, i)
-		if err != nil {
-			return nil, 0, err
-		}
-		drawn += n
+		p.add(made, &p.Series[i])
 	}
-	if drawn == 0 {
+	if made.X.Min > made.X.Max { // no point has widened the range
 		made.HideAxes()
 		made.Title.Text += "\nnothing to show"
-		return made, 0, nil
+	} else {
+		p.scales(made)
 	}
-	if p.High > p.Low {
-		made.Y.Min, made.Y.Max = p.Low, p.High
-	}
-	if p.Bars {
-		made.Y.Max *= 1.25 // room for the legend
-	}
-	p.scales(made)
-	return made, drawn, nil
+	return made
 }
 
 // scales sets what depends on the range of the points.
 func (p *Panel) scales(made *plot.Plot) {
+	if p.High > p.Low {
+		made.Y.Min, made.Y.Max = p.Low, p.High
+	}
 	if p.LogX {
-		if made.X.Min, made.X.Max = decades(made.X.Min, made.X.Max); p.highX > 0 {
-			made.X.Min, made.X.Max = p.lowX, p.highX
-		}
-		made.X.Scale, made.X.Tick.Marker = plot.LogScale{}, logTicks{}
+		made.X.Min, made.X.Max = decades(made.X.Min, made.X.Max)
+		made.X.Scale, made.X.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	}
 	if p.LogY {
 		made.Y.Min, made.Y.Max = decades(made.Y.Min, made.Y.Max)
 		made.Y.Scale, made.Y.Tick.Marker = plot.LogScale{}, plot.LogTicks{Prec: -1}
 	}
 	if p.Names != nil {
-		made.Y.Min, made.Y.Max, made.Y.Tick.Marker = -0.5, float64(len(p.Names))-0.5, named(p.Names)
-		made.Y.Tick.Length, made.Y.Tick.LineStyle.Width = 10, 0
-	}
-	if p.Ticks != nil {
-		made.X.Min, made.X.Max, made.X.Tick.Marker = -0.6, float64(len(p.Ticks))-0.4, named(p.Ticks)
-		made.X.Tick.Label.Rotation, made.X.Tick.Label.XAlign, made.X.Tick.Label.YAlign = math.Pi/6, draw.XRight, draw.YCenter
+		made.NominalY(p.Names...)
+		made.Y.Min, made.Y.Max = -0.5, float64(len(p.Names))-0.5
+		made.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: bandColor, Width: 0.5}})
 	}
 }
 
@@ -192,148 +126,44 @@ func decades(low, high float64) (float64, float64) {
 	return math.Pow(10, from), math.Pow(10, to)
 }
 
-func named(names []string) plot.ConstantTicks {
-	var ticks plot.ConstantTicks
-	for i, name := range names {
-		ticks = append(ticks, plot.Tick{Value: float64(i), Label: name})
-	}
-	return ticks
-}
-
-// shade draws a band over the whole height, within the range of the axes.
-func (p *Panel) shade(made *plot.Plot, band Band) error {
-	from, to := max(band.From, made.X.Min), min(band.To, made.X.Max)
-	if !(to > from) {
-		return nil
-	}
-	shape, err := plotter.NewPolygon(plotter.XYs{
-		{X: from, Y: made.Y.Min}, {X: to, Y: made.Y.Min}, {X: to, Y: made.Y.Max}, {X: from, Y: made.Y.Max},
-	})
-	if err != nil {
-		return err
-	}
-	shape.Color, shape.LineStyle.Width = bandColor, 0
-	made.Add(shape)
-	return nil
-}
-
-// add adds a series, and returns how many points of it are shown.
-func (p *Panel) add(made *plot.Plot, i int) (int, error) {
-	s := &p.Series[i]
-	points := p.finite(s.Points)
+// add adds the points of a series that the panel can show.
+func (p *Panel) add(made *plot.Plot, s *Series) {
+	bad := func(v float64, log bool) bool { return math.IsNaN(v) || math.IsInf(v, 0) || log && v <= 0 }
+	points := slices.DeleteFunc(slices.Clone(s.Points), func(at Point) bool { return bad(at.X, p.LogX) || bad(at.Y, p.LogY) })
 	if len(points) == 0 {
-		return 0, nil
+		return
 	}
 	style := s.Style % len(palette)
-	if p.Bars {
-		return len(points), p.bars(made, i, points)
-	}
-	if s.Dots {
-		dots, err := plotter.NewScatter(points)
-		if err != nil {
-			return 0, err
-		}
-		dots.GlyphStyle = draw.GlyphStyle{Color: palette[style], Shape: glyphs[style], Radius: 2.2}
-		made.Add(dots)
-		if p.Legend && s.Name != "" {
-			made.Legend.Add(s.Name, dots)
-		}
-		return len(points), p.label(made, s)
-	}
-	line, err := plotter.NewLine(points)
-	if err != nil {
-		return 0, err
-	}
-	line.LineStyle = draw.LineStyle{Color: palette[style], Width: 1.4, Dashes: dashes[style]}
+	line := &plotter.Line{XYs: points, LineStyle: draw.LineStyle{Color: palette[style], Width: 1.4, Dashes: dashes[style]}}
 	if s.Step {
 		line.StepStyle = plotter.PostStep
 	}
-	made.Add(line)
-	if p.Legend && s.Name != "" {
-		made.Legend.Add(s.Name, line)
+	var drawn plot.Plotter = line
+	if s.Dots {
+		drawn = &plotter.Scatter{XYs: points, GlyphStyle: draw.GlyphStyle{Color: palette[style], Shape: glyphs[style%len(glyphs)], Radius: 2.2}}
 	}
-	return len(points), nil
+	if made.Add(drawn); p.Legend {
+		made.Legend.Add(s.Name, drawn.(plot.Thumbnailer))
+	}
 }
 
-// label writes the labels of a series beside its points.
-func (p *Panel) label(made *plot.Plot, s *Series) error {
-	var labels plotter.XYLabels
-	for _, at := range s.Points {
-		if at.Label != "" && p.shows(at) {
-			labels.XYs, labels.Labels = append(labels.XYs, plotter.XY{X: at.X, Y: at.Y}), append(labels.Labels, at.Label)
-		}
-	}
-	if len(labels.Labels) == 0 {
-		return nil
-	}
-	text, err := plotter.NewLabels(labels)
-	if err != nil {
-		return err
-	}
-	for i := range text.TextStyle {
-		text.TextStyle[i].Font.Size, text.TextStyle[i].Font.Variant = 8, "Sans"
-		text.TextStyle[i].Color = palette[s.Style%len(palette)]
-	}
-	text.Offset = vg.Point{X: 4, Y: -3}
-	made.Add(text)
-	return nil
-}
-
-// barWidth is that of one bar.
-const barWidth = vg.Length(11)
-
-func (p *Panel) bars(made *plot.Plot, i int, points plotter.XYs) error {
-	values := make(plotter.Values, len(p.Ticks))
-	for _, at := range points {
-		if place := int(at.X); place >= 0 && place < len(values) {
-			values[place] = at.Y
-		}
-	}
-	bars, err := plotter.NewBarChart(values, barWidth)
-	if err != nil {
-		return err
-	}
-	s := &p.Series[i]
-	bars.Color, bars.LineStyle.Width = palette[s.Style%len(palette)], 0.5
-	bars.Offset = barWidth * vg.Length(2*i-len(p.Series)+1) / 2
-	made.Add(bars)
-	if p.Legend {
-		made.Legend.Add(s.Name, bars)
-	}
-	return nil
-}
-
-// Draw draws panels in the given number of columns; each panel's width and height are in points.
-func Draw(panels []Panel, columns int, width, height float64) ([]byte, error) {
-	if len(panels) == 0 {
-		return nil, fmt.Errorf("charts: there is no panel to draw")
-	}
+// Draw draws one or more panels in the given number of columns; each panel's width and height are in points.
+func Draw(panels []Panel, columns int, width, height float64) []byte {
 	columns = min(columns, len(panels))
-	rows := (len(panels) + columns - 1) / columns
-	grid := make([][]*plot.Plot, rows)
-	for i := range grid {
-		grid[i] = make([]*plot.Plot, columns)
-	}
+	var grid [][]*plot.Plot
 	for i := range panels {
-		made, err := panels[i].build()
-		if err != nil {
-			return nil, fmt.Errorf("charts: %s: %w", panels[i].Title, err)
+		if i%columns == 0 {
+			grid = append(grid, make([]*plot.Plot, columns))
 		}
-		grid[i/columns][i%columns] = made
+		grid[i/columns][i%columns] = panels[i].build()
 	}
-	canvas := vgsvg.New(vg.Length(width)*vg.Length(columns), vg.Length(height)*vg.Length(rows))
-	tiles := draw.Tiles{Rows: rows, Cols: columns, PadX: 8, PadY: 8, PadTop: 6, PadBottom: 6, PadLeft: 6, PadRight: 8}
+	canvas := vgsvg.New(vg.Length(width)*vg.Length(columns), vg.Length(height)*vg.Length(len(grid)))
+	tiles := draw.Tiles{Rows: len(grid), Cols: columns, PadX: 8, PadY: 8, PadTop: 6, PadBottom: 6, PadLeft: 6, PadRight: 8}
 	places := plot.Align(grid, tiles, draw.New(canvas))
-	for i := range grid {
-		for j := range grid[i] {
-			if grid[i][j] != nil {
-				grid[i][j].Draw(places[i][j])
-			}
-		}
+	for i := range panels {
+		grid[i/columns][i%columns].Draw(places[i/columns][i%columns])
 	}
 	var svg bytes.Buffer
-	if _, err := canvas.WriteTo(&svg); err != nil {
-		return nil, fmt.Errorf("charts: %w", err)
-	}
-	return bytes.ReplaceAll(svg.Bytes(), []byte("Liberation Sans"), []byte("Liberation Sans,Arial,Helvetica,sans-serif")), nil
+	canvas.WriteTo(&svg) // writing to memory cannot fail
+	return bytes.ReplaceAll(svg.Bytes(), []byte("Liberation Sans"), []byte("Liberation Sans,Arial,Helvetica,sans-serif"))
 }

@@ -41,9 +41,10 @@ recording?.patches.forEach((patch) => views.push(patched(views.at(-1), patch)));
 const first = recording?.first ?? 0, last = () => recording ? first + views.length - 1 : view.Last, step = () => +view.Link.step;
 const go = (number) => recording ? show(parse(JSON.stringify(views[Math.max(first, Math.min(number, last())) - first]))) : send({ do: "go", number });
 
-// next goes to the next moment that matters; at the end, to the next run or lesson.
+// next reveals the answer to a question, or goes to the next moment that matters; at the end, to the next run or lesson.
 const next = () => {
-  if (step() < last() || recording) go(view.Moments.find((m) => m > step()) ?? last());
+  if (by("reveal")) by("reveal").click();
+  else if (step() < last() || recording) go(view.Moments.find((m) => m > step()) ?? last());
   else if (view.Next.name) location.hash = lesson(view.Next.name);
   else nextRun();
 };
@@ -185,15 +186,15 @@ const copy = async () => {
 // told shows what there is to read: the introduction, a violation, narration or a question, the ending.
 const told = (now) => {
   const line = (kind, ...children) => make("p", { class: kind }, ...children), key = (k, text) => button(text, () => press(k), { "data-does": k });
-  const lines = view.Reasons.slice(0, 2).map((r) => line("violated", r)), cue = view.Cue;
+  const lines = view.Reasons.slice(0, 2).map((r) => line("violated", r)), cue = view.Cue, question = view.Link.run + cue.Text;
   if (now === 0) lines.push(line("about", view.About), line("", make("b", {}, view.Run)));
   if (lines.length && now > 0 && !recording && view.Signs.some((s) => s.Glyph === "!" && s.Step <= now)) lines.push(key("X", say("Prevent the last fault")));
   if (view.Message) lines.push(line("message", view.Message + " ", key("z", say("Undo"))));
-  if (cue.Answer && cue.Step === now && !(cue.Text in predictions)) {
-    lines.push(line("say", cue.Text), make("form", { onsubmit: (e) => { e.preventDefault(); predictions[cue.Text] = by("prediction").value; told(now); } },
+  if (cue.Answer && cue.Step === now && !(question in predictions)) {
+    lines.push(line("say", cue.Text), make("form", { onsubmit: (e) => { e.preventDefault(); predictions[question] = by("prediction").value; told(now); } },
       make("input", { type: "text", id: "prediction", placeholder: say("what do you think? "), autocomplete: "off" }), make("button", { id: "reveal" }, say("Show the answer"))));
   } else if (cue.Answer) {
-    lines.push(line("soft", cue.Text), line("say", (predictions[cue.Text] ? `${say("You said: ")}${predictions[cue.Text]}. ` : "") + say("In fact: ") + cue.Answer));
+    lines.push(line("soft", cue.Text), line("say", (predictions[question] ? `${say("You said: ")}${predictions[question]}. ` : "") + say("In fact: ") + cue.Answer));
   } else if (cue.Text) lines.push(line("say", cue.Text));
   if (view.GivenUp) lines.push(line("", make("b", {}, view.GivenUp)));
   if (now === view.Last && !recording) {
@@ -237,7 +238,7 @@ const picture = () => {
   });
   view.Nodes.forEach((node, i) => parts.push(make(":g", { class: "node " + (node.State || ""), transform: `translate(${at[i]})`,
     ...acts(say(node.State === "down" ? "Restart" : "Crash") + " " + node.Name, { do: node.State === "down" ? "restart" : "crash", node: i + 1 }) },
-  make(":title", {}, `${node.Name} ${node.State || ""}`), ...(many ? [make(":circle", { r: 8 })] : [
+  make(":title", {}, `${node.Name} ${say(node.State)}`), ...(many ? [make(":circle", { r: 8 })] : [
     make(":rect", { x: -42, y: -19, width: 84, height: 38, rx: 19 }), make(":text", { y: node.State ? -6 : 0 }, node.Name),
     make(":text", { y: 9, class: "state" }, say(node.State))]))));
   by("picture").replaceChildren(make(":svg", { viewBox: `0 0 ${wide} ${high}` }, ...parts));
@@ -327,7 +328,7 @@ const label = () => {
   for (const e of document.querySelectorAll("#stepper :is(h2, summary, button, button *, p)")) if (!e.children.length) e.textContent = say(e.textContent);
   for (const e of document.querySelectorAll("[aria-label]")) e.ariaLabel = say(e.ariaLabel);
   list("keys", keys.map(([, key, does]) => [make("kbd", {}, key), " " + say(does)]));
-  list("legend", [...words.Legend.map((s) => [s.Glyph, s.Text]), ["✉", "a message in flight"], ["✕", "a link is cut"], ["~", "changed by this step"], ["?", "on the scrubber: a question"], ["⑂", "on the scrubber: where this branch starts"], ["✓", "a property holds"], ["✗", "a property is violated"], ["·", "a property is not decided yet"]]
+  list("legend", [...words.Legend.map((s) => [s.Glyph, s.Text]), ["✉", "a message in flight"], ["✕", "a link is cut"], ["~", "changed by this step"], ["?", "on the scrubber: a question"], ["↳", "on the scrubber: where this branch starts"], ["✓", "a property holds"], ["✗", "a property is violated"], ["·", "a property is not decided yet"]]
     .map(([glyph, text]) => [make("span", { class: "glyph" }, glyph), say(text)]));
 };
 

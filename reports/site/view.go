@@ -139,9 +139,8 @@ func (s *Session) view() *View {
 		}
 	}
 	v.Cue, _ = line.CueAt(step)
-	if step > 0 {
-		v.Happened = s.say(t.Row(step).Text)
-		changes := timeline.Difference(t.Before(), t.World(), t.Touched())
+	if v.Happened = s.say(t.Happened()); step > 0 {
+		changes := t.Difference(timeline.Position{Line: line, Step: step - 1})
 		for _, c := range changes[:min(len(changes), changesMost)] {
 			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", timeline.Change(c)))
 		}
@@ -181,7 +180,7 @@ func (s *Session) showNodes(v *View) {
 		case s.t.Leader() == cell.ID:
 			node.State = "leader"
 		}
-		if s.before != nil && s.t.Simulated() && !slices.Contains(s.t.Touched(), cell.ID) {
+		if s.before != nil && s.t.Simulated() && !s.t.Touched(cell.ID) {
 			node.Fields = s.before.Nodes[i].Fields
 		} else if s.whole {
 			node.Fields = s.t.State(cell.ID)

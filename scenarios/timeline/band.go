@@ -1,6 +1,7 @@
 package timeline
 
 import (
+	"slices"
 	"sort"
 
 	"quorumlab/network"
@@ -15,6 +16,8 @@ type Band struct {
 	Cut []network.Pair
 	// Down and Paused are nodes.
 	Down, Paused []protocols.NodeID
+
+	named map[string][]network.Pair // Cut, by the name of each cut
 }
 
 // Broken reports whether anything is.
@@ -26,9 +29,9 @@ func (r *recording) band(w *sim.World, step *sim.Step) {
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {
 		return
 	}
-	b := Band{Step: int(step.Number)}
-	for i := range w.Network.Partitions {
-		b.Cut = append(b.Cut, w.Network.Partitions[i].Pairs...)
+	b := Band{Step: int(step.Number), named: map[string][]network.Pair{}}
+	for _, cut := range w.Network.Partitions {
+		b.Cut, b.named[cut.Name] = append(b.Cut, cut.Pairs...), slices.Clone(cut.Pairs)
 	}
 	for i := range w.Nodes {
 		switch cell := &w.Nodes[i]; {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -72,7 +73,7 @@ func (c *Checked) execute(d *Draft) (*Line, error) {
 		return nil, err
 	}
 	l.ends = []int{0}
-	l.steps, l.reigns, l.bands, l.unseen = steps{}, nil, nil, nil
+	l.steps, l.reigns, l.bands, l.unseen = nil, nil, nil, nil
 	l.snapshots = newSnapshots(w.Clone())
 	if c.nodes == nil {
 		l.again = c.again(l.path)
@@ -200,11 +201,10 @@ func (c *Checked) save(l *Line, w io.Writer) error {
 // origin describes the model's parameters.
 func (c *Checked) origin() string {
 	var all []string
-	for name, value := range c.trace.Parameters {
+	for _, name := range slices.Sorted(maps.Keys(c.trace.Parameters)) {
 		if name != "scenario" { // its text
-			all = append(all, name+"="+value)
+			all = append(all, name+"="+c.trace.Parameters[name])
 		}
 	}
-	slices.Sort(all)
 	return cmp.Or(strings.Join(all, " "), "no parameters")
 }

@@ -68,8 +68,8 @@ func TestChecked(t *testing.T) {
 func testChecked(t *testing.T, prompt string) {
 	model, made := checked(t, prompt)
 	line := made.Line()
-	v, ok := timeline.NextViolation(line.Violations(), 0, true)
-	if !ok || v.First != line.Len() {
+	v := line.Violations()[0]
+	if v.First != line.Len() {
 		t.Fatalf("of %d steps %+v is violated at %d", line.Len(), v.Verdict, v.First)
 	}
 	checkCalls(t, line, prompt)

@@ -2,19 +2,20 @@ package timeline
 
 import (
 	"bytes"
-	"slices"
 	"strings"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/state"
-	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
 
-// Difference returns what differs between two worlds of a timeline: changed leaves only,
-// with nodes listed by name. If not nil, only lists the nodes that may differ. Entirely
-// unchanged parts are skipped quickly.
-func Difference(before, after *sim.World, only []protocols.NodeID) []state.Change {
+// Difference returns how the current world differs from that at another position: changed leaves
+// only, with nodes listed by name. Entirely unchanged parts are skipped quickly.
+func (t *Timeline) Difference(from Position) []state.Change {
+	before, after, oneStep := t.Before(), t.World(), from == Position{t.at.Line, t.at.Step - 1}
+	if !oneStep {
+		before = from.Line.worldAt(from.Step)
+	}
 	var all []state.Change
 	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {
 		if was, model := was.(*Processes); model {
@@ -27,7 +28,7 @@ func Difference(before, after *sim.World, only []protocols.NodeID) []state.Chang
 	}
 	var one, other state.Encoder
 	part := func(name string, before, after any) {
-		if only == nil && bytes.Equal(one.Append(nil, before), other.Append(nil, after)) {
+		if !oneStep && bytes.Equal(one.Append(nil, before), other.Append(nil, after)) {
 			return
 		}
 		for _, c := range state.Diff(before, after) {
@@ -39,14 +40,16 @@ func Difference(before, after *sim.World, only []protocols.NodeID) []state.Chang
 		}
 	}
 	// Two runs of a scenario may differ in their number of nodes or clients.
-	for i := range min(len(before.Nodes), len(after.Nodes)) {
-		if only != nil && !slices.Contains(only, after.Nodes[i].ID) {
-			continue
+	for i := range max(len(before.Nodes), len(after.Nodes)) {
+		switch {
+		case i >= len(after.Nodes):
+			all = append(all, state.Change{Path: before.Setup().Names[i], Kind: state.Removed})
+		case i >= len(before.Nodes):
+			all = append(all, state.Change{Path: after.Setup().Names[i], Kind: state.Added})
+		case !oneStep || t.Touched(after.Nodes[i].ID):
+			part(after.Setup().Names[i], before.Nodes[i], after.Nodes[i])
 		}
-		part(after.Setup().Name(after.Nodes[i].ID), before.Nodes[i], after.Nodes[i])
 	}
-	all = append(all, beyond(before, len(after.Nodes), state.Removed)...)
-	all = append(all, beyond(after, len(before.Nodes), state.Added)...)
 	part("Network", before.Network, after.Network)
 	for i := range min(len(before.Clients), len(after.Clients)) {
 		part("Client "+after.Clients[i].Name, before.Clients[i], after.Clients[i])
@@ -55,23 +58,10 @@ func Difference(before, after *sim.World, only []protocols.NodeID) []state.Chang
 	return all
 }
 
-// beyond lists a world's nodes from an index on, which the other world lacks.
-func beyond(w *sim.World, from int, kind state.Kind) []state.Change {
-	var all []state.Change
-	for i := from; i < len(w.Nodes); i++ {
-		all = append(all, state.Change{Path: w.Setup().Name(w.Nodes[i].ID), Kind: kind})
-	}
-	return all
-}
-
-// Touched returns the nodes that the step which led here may have changed.
-func (t *Timeline) Touched() []protocols.NodeID {
+// Touched reports whether the step which led here may have changed a node.
+func (t *Timeline) Touched(node protocols.NodeID) bool {
 	made := t.Made()
-	touched := []protocols.NodeID{made.Node, made.Stopped, made.Choice.Node}
-	if made.Fault != nil {
-		touched = append(touched, made.Fault.Node)
-	}
-	return touched
+	return node == made.Node || node == made.Stopped || node == made.Choice.Node || made.Fault != nil && node == made.Fault.Node
 }
 
 // Change puts a difference into words, after its sign: "~ n1.Term: 1 → 2".

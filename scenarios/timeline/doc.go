@@ -16,8 +16,8 @@
 //
 // # How it stays fast, in bounded memory
 //
-// A step is stored as the choice or fault that it was (entry, 64 bytes, in chunks that a
-// line shares with the one it left), and worlds are kept only at intervals (snapshots).
+// A step is stored as the choice or fault that it was (entry, 64 bytes), and worlds
+// are kept only at intervals (snapshots).
 // The world after any step is a copy of the last snapshot before it, in which the steps
 // since are repeated (sim.World.Redo): no node can tell the difference. A line keeps at
 // most SnapshotsMax worlds, SpacingMin steps apart; if it has more steps, the spacing

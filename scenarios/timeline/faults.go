@@ -86,37 +86,29 @@ type Preset struct {
 	Why   string
 }
 
-// Presets returns the partitions of usual shapes around a node; leader is the node
-// that leads, 0 if none does.
-func (t *Timeline) Presets(node, leader protocols.NodeID) []Preset {
-	n := len(t.World().Nodes)
-	next := protocols.NodeID(int(node)%n + 1)
-	name := t.nodeName
-	few := func(least int) string {
+// Presets returns the partitions of usual shapes around a node.
+func (t *Timeline) Presets(node protocols.NodeID) (all []Preset) {
+	n, leader, name := len(t.Nodes()), t.Leader(), t.nodeName
+	add := func(title string, least int, pairs func(int, protocols.NodeID) []network.Pair) {
 		if n < least {
-			return fmt.Sprintf("it takes %d nodes", least)
+			all = append(all, Preset{Name: title, Why: fmt.Sprintf("it takes %d nodes", least)})
+		} else {
+			all = append(all, Preset{Name: title, Pairs: pairs(n, node)})
 		}
-		return ""
 	}
-	make := func(title string, why string, pairs func() []network.Pair) Preset {
-		if why != "" {
-			return Preset{Name: title, Why: why}
-		}
-		return Preset{Name: title, Pairs: pairs()}
-	}
-	noLeader := ""
+	next := protocols.NodeID(int(node)%n + 1)
+	add("majority with "+name(node), 3, network.Majority)
+	add("minority with "+name(node), 2, network.Minority)
 	if leader == 0 {
-		noLeader = "nobody leads"
+		all = append(all, Preset{Name: "isolate the leader", Why: "nobody leads"})
+	} else {
+		all = append(all, Preset{Name: "isolate the leader " + name(leader), Pairs: network.Isolate(n, leader)})
 	}
-	return []Preset{
-		make("majority with "+name(node), few(3), func() []network.Pair { return network.Majority(n, node) }),
-		make("minority with "+name(node), few(2), func() []network.Pair { return network.Minority(n, node) }),
-		make("isolate the leader "+name(leader), noLeader, func() []network.Pair { return network.Isolate(n, leader) }),
-		make("isolate "+name(node), few(2), func() []network.Pair { return network.Isolate(n, node) }),
-		make(fmt.Sprintf("one way %s to %s", name(node), name(next)), few(2), func() []network.Pair { return network.OneWay(node, next) }),
-		make("ring", few(4), func() []network.Pair { return network.Ring(n) }),
-		make("bridge over "+name(node), few(3), func() []network.Pair { return network.Bridge(n, node) }),
-	}
+	add("isolate "+name(node), 2, network.Isolate)
+	add(fmt.Sprintf("one way %s to %s", name(node), name(next)), 2, func(int, protocols.NodeID) []network.Pair { return network.OneWay(node, next) })
+	add("ring", 4, func(n int, _ protocols.NodeID) []network.Pair { return network.Ring(n) })
+	add("bridge over "+name(node), 3, network.Bridge)
+	return all
 }
 
 // Leader returns the node that leads at the current step, 0 if none does: the last to note

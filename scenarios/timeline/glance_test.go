@@ -11,7 +11,7 @@ import (
 // TestGlance: where the partition makes an answer stale one sees why, and what the last step changed.
 func TestGlance(t *testing.T) {
 	made := open(t, "cap-partition", 1)
-	v, _ := timeline.NextViolation(made.Violations(), 0, true)
+	v := made.Violations()[0]
 	fact := func(name string) timeline.Fact {
 		facts := made.Glance()
 		at := slices.IndexFunc(facts, func(f timeline.Fact) bool { return f.Name == name })

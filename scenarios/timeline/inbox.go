@@ -3,7 +3,6 @@ package timeline
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -65,17 +64,35 @@ type Item struct {
 	Next int
 	At   time.Duration
 
-	choice        sim.Choice // that makes it happen
-	interventions map[Verb]trace.Intervention
-	why           map[Verb]string
+	choice sim.Choice // that makes it happen
+	entry  int        // of the scenario's timeline, from 1, if it is planned
+	why    refusals
 }
+
+// refusals say why verbs can do nothing with an item.
+type refusals map[Verb]string
+
+// losses are the choices that keep others from happening.
+var losses = map[sim.Kind]sim.Kind{sim.Deliver: sim.Drop, sim.Sync: sim.FailSync, sim.Arrive: sim.Lose}
 
 // Intervention returns what a verb does with the item or, if it can do nothing, why.
 func (i *Item) Intervention(v Verb) (intervention trace.Intervention, why string) {
-	if why, no := i.why[v]; no {
-		return trace.Intervention{}, why
+	c := i.choice
+	switch {
+	case i.why[v] != "":
+		return intervention, i.why[v]
+	case v == Duplicate && i.From == 0:
+		return intervention, "it happens once"
+	case i.Kind == Planned:
+		return trace.Intervention{Cancel: i.entry}, ""
+	case v == Delay:
+		return trace.Intervention{Delay: &trace.Delay{Choice: c, By: DelayBy}}, ""
+	case v == Drop:
+		c.Kind = losses[c.Kind]
+	case v == Duplicate:
+		c.Kind = sim.Duplicate
 	}
-	return i.interventions[v], ""
+	return trace.Intervention{Choose: &c}, ""
 }
 
 // In says in a few characters how long after now the item happens; "" if that is not known.
@@ -106,7 +123,11 @@ func (t *Timeline) Inbox() []Item {
 		return t.Checked.next(l, t.at.Step)
 	}
 	b := inbox{w: w, tell: narrate.Of(w.Setup())}
-	b.packets()
+	for i := range w.Network.Links {
+		for at := range w.Network.Links[i].Queue {
+			b.packet(&w.Network.Links[i], at)
+		}
+	}
 	b.nodes()
 	b.clients()
 	waits := make(map[sim.Choice]*Item, len(b.items))
@@ -152,113 +173,69 @@ type inbox struct {
 	items []Item
 }
 
-// add adds an item; unless specified otherwise, each verb does what interventions says.
-func (b *inbox) add(i Item, interventions map[Verb]trace.Intervention, why map[Verb]string) {
-	delay := trace.Intervention{Delay: &trace.Delay{Choice: i.choice, By: DelayBy}}
-	if _, said := why[Delay]; !said {
-		interventions[Delay] = delay
+// add adds an item. Nothing reaches a node while it is paused.
+func (b *inbox) add(i Item) {
+	if i.Node != 0 && i.Kind != Start && i.Kind != Answer && b.w.Nodes[i.Node-1].Paused {
+		i.why[Deliver] = b.tell.Node(i.Node) + " is paused"
 	}
-	i.interventions, i.why = interventions, why
 	b.items = append(b.items, i)
 }
 
-func choose(c sim.Choice) trace.Intervention { return trace.Intervention{Choose: &c} }
-
-// of returns a choice with its kind changed.
-func of(c sim.Choice, kind sim.Kind) sim.Choice {
-	c.Kind = kind
-	return c
-}
-
-// packets adds what is under way between nodes.
-func (b *inbox) packets() {
-	for i := range b.w.Network.Links {
-		link := &b.w.Network.Links[i]
-		if link.From == link.To {
-			continue
-		}
-		for at := range link.Queue {
-			b.packet(link, at)
-		}
-	}
-}
-
+// packet adds what is under way between two nodes.
 func (b *inbox) packet(link *network.Link, at int) {
 	p := &link.Queue[at]
-	c := sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
-	item := Item{Kind: Message, Node: link.To, From: link.From, choice: c}
-	if p.Break {
-		item.Kind, item.Name = News, "broken stream"
-	} else {
-		item.Name, item.Detail = b.tell.Gist(p.Message), b.tell.Value(p.Message)
+	item := Item{Kind: News, Name: "broken stream", Node: link.To, From: link.From, why: refusals{}}
+	item.choice = sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
+	if !p.Break {
+		item.Kind, item.Name, item.Detail = Message, b.tell.Gist(p.Message), b.tell.Value(p.Message)
 	}
-	why := map[Verb]string{}
-	stream := link.Kind == protocols.Stream
-	reachable := b.w.Network.Reachable(link.From, link.To)
-	switch receiver := &b.w.Nodes[link.To-1]; {
-	case receiver.Up && receiver.Paused:
-		why[Deliver] = b.name(link.To) + " is paused"
-	case stream && at > 0:
-		why[Deliver] = "a stream keeps its order: other messages come first"
-	case stream && !reachable && link.Breaks == 0:
-		why[Deliver] = "the link is cut: the stream holds the message until the link is healed or the stream breaks"
+	if link.Kind == protocols.Stream {
+		item.why[Drop], item.why[Duplicate] = "a stream loses nothing: cut the link (P)", "a stream delivers nothing twice"
+		if at > 0 {
+			item.why[Deliver] = "a stream keeps its order: other messages come first"
+		} else if !b.w.Network.Reachable(link.From, link.To) && link.Breaks == 0 {
+			item.why[Deliver] = "the link is cut: the stream holds the message until the link is healed or the stream breaks"
+		}
 	}
-	if stream {
-		why[Drop] = "a stream loses nothing: cut the link (P)"
-		why[Duplicate] = "a stream delivers nothing twice"
-	}
-	b.add(item, map[Verb]trace.Intervention{
-		Deliver: choose(c), Drop: choose(of(c, sim.Drop)), Duplicate: choose(of(c, sim.Duplicate)),
-	}, why)
+	b.add(item)
 }
-
-func (b *inbox) name(id protocols.NodeID) string { return b.w.Setup().Name(id) }
 
 // nodes adds timers and forces.
 func (b *inbox) nodes() {
 	for i := range b.w.Nodes {
 		cell := &b.w.Nodes[i]
-		why := map[Verb]string{Duplicate: "it happens once"}
-		if cell.Paused {
-			why[Deliver] = b.name(cell.ID) + " is paused"
-		}
-		for k := range cell.Timers {
-			armed := &cell.Timers[k]
-			c := sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}
-			no := maps.Clone(why)
-			no[Drop] = "a timer cannot be lost: delay it (w), or pause the node"
-			detail := fmt.Sprintf("runs out %v to %v after it was set", armed.Min, armed.Max)
-			b.add(Item{Kind: Timer, Node: cell.ID, Name: armed.Timer.Name, Detail: detail, choice: c},
-				map[Verb]trace.Intervention{Deliver: choose(c)}, no)
+		for _, armed := range cell.Timers {
+			b.add(Item{
+				Kind: Timer, Node: cell.ID, Name: armed.Timer.Name, Detail: fmt.Sprintf("runs out %v to %v after it was set", armed.Min, armed.Max),
+				choice: sim.Choice{Kind: sim.Fire, Node: cell.ID, ID: armed.ID}, why: refusals{Drop: "a timer cannot be lost: delay it (w), or pause the node"},
+			})
 		}
 		if !cell.Up || cell.Disk.Syncing == 0 {
 			continue
 		}
+		item := Item{Kind: Disk, Node: cell.ID, Name: "fsync", choice: sim.Choice{Kind: sim.Sync, Node: cell.ID}, why: refusals{}}
+		item.Detail = fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unforced())
 		if cell.Disk.Full || cell.Disk.Failing {
-			why[Deliver] = "the disk is full or failing, so this fsync will fail"
+			item.why[Deliver] = "the disk is full or failing, so this fsync will fail"
 		}
-		c := sim.Choice{Kind: sim.Sync, Node: cell.ID}
-		b.add(Item{Kind: Disk, Node: cell.ID, Name: "fsync", Detail: fmt.Sprintf("%d writes are not on the disk yet; x: it fails, and stops the node", cell.Disk.Unforced()), choice: c},
-			map[Verb]trace.Intervention{Deliver: choose(c), Drop: choose(sim.Choice{Kind: sim.FailSync, Node: cell.ID})}, why)
+		b.add(item)
 	}
 }
 
 // clients adds what clients do, and what is under way between them and nodes.
 func (b *inbox) clients() {
-	once := "a client asks once"
 	for i := range b.w.Clients {
-		c := &b.w.Clients[i]
-		switch {
+		switch c := &b.w.Clients[i]; {
 		case c.Open:
-			choice := sim.Choice{Kind: sim.Expire, Client: c.ID, ID: c.Call}
-			b.add(Item{Kind: Waits, Name: c.Name + " waits", Detail: "enter: the client times out", choice: choice},
-				map[Verb]trace.Intervention{Deliver: choose(choice)},
-				map[Verb]string{Drop: "a timeout cannot be lost: delay it (w)", Duplicate: once})
+			b.add(Item{
+				Kind: Waits, Name: c.Name + " waits", Detail: "enter: the client times out",
+				choice: sim.Choice{Kind: sim.Expire, Client: c.ID, ID: c.Call}, why: refusals{Drop: "a timeout cannot be lost: delay it (w)"},
+			})
 		case c.Next < len(c.Script):
-			choice := sim.Choice{Kind: sim.Invoke, Client: c.ID}
-			b.add(Item{Kind: Start, Node: c.Contacts[0], Name: c.Name + " " + b.tell.Value(c.Script[c.Next].Command), Detail: "what the client asks next", choice: choice},
-				map[Verb]trace.Intervention{Deliver: choose(choice)},
-				map[Verb]string{Drop: "the scenario decides what clients ask: delay it (w)", Duplicate: once})
+			b.add(Item{
+				Kind: Start, Node: c.Contacts[0], Name: c.Name + " " + b.tell.Value(c.Script[c.Next].Command), Detail: "what the client asks next",
+				choice: sim.Choice{Kind: sim.Invoke, Client: c.ID}, why: refusals{Drop: "the scenario decides what clients ask: delay it (w)"},
+			})
 		}
 	}
 	for i := range b.w.Calls {
@@ -267,25 +244,17 @@ func (b *inbox) clients() {
 }
 
 func (b *inbox) call(call *sim.Call) {
-	c := sim.Choice{Kind: sim.Arrive, ID: call.ID}
-	name := b.w.Clients[call.Client-1].Name
-	item := Item{Kind: Request, Node: call.Node, Name: name + " " + b.tell.Value(call.Command), choice: c}
-	why := map[Verb]string{Duplicate: "a client asks once"}
-	switch cell := &b.w.Nodes[call.Node-1]; {
+	name := b.tell.Who(call.Client)
+	item := Item{Kind: Request, Node: call.Node, Name: name + " " + b.tell.Value(call.Command), choice: sim.Choice{Kind: sim.Arrive, ID: call.ID}, why: refusals{}}
+	switch {
 	case call.Answered:
 		item.Kind, item.Name = Answer, "to "+name
-		item.Detail = call.Refusal
-		if call.Refusal == "" {
-			item.Detail = b.tell.Answer(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result})
-		}
+		item.Detail = cmp.Or(call.Refusal, b.tell.Answer(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result}))
 	case call.Waiting:
-		text := b.name(call.Node) + " has it, and has not answered yet"
-		item.Detail = text
-		why[Deliver], why[Drop], why[Delay] = text, text, text
-	case cell.Up && cell.Paused:
-		why[Deliver] = b.name(call.Node) + " is paused"
+		item.Detail = b.tell.Node(call.Node) + " has it, and has not answered yet"
+		item.why = refusals{Deliver: item.Detail, Drop: item.Detail, Delay: item.Detail}
 	}
-	b.add(item, map[Verb]trace.Intervention{Deliver: choose(c), Drop: choose(of(c, sim.Lose))}, why)
+	b.add(item)
 }
 
 // plan returns what the scenario's timeline will do, except for prevented entries.
@@ -297,12 +266,8 @@ func (t *Timeline) plan() []Item {
 			continue
 		}
 		items = append(items, Item{
-			Kind: Planned, Name: entry.Notation(l.Run), At: entry.At, Next: l.StepAt(entry.At) + 1,
-			interventions: map[Verb]trace.Intervention{Drop: {Cancel: i + 1}},
-			why: map[Verb]string{
-				Deliver: "it happens when it is due: x prevents it; P, c and H act at once",
-				Delay:   "it happens when it is due: x prevents it", Duplicate: "it happens once",
-			},
+			Kind: Planned, Name: entry.Notation(l.Run), At: entry.At, Next: l.StepAt(entry.At) + 1, entry: i + 1,
+			why: refusals{Deliver: "it happens when it is due: x prevents it; P, c and H act at once", Delay: "it happens when it is due: x prevents it"},
 		})
 	}
 	return items
@@ -316,27 +281,16 @@ func (l *Line) cancelled(entry int) bool {
 // to a step, and the step at which that fault strikes, 0 if there is none.
 func (l *Line) Prevent(from int) (p Position, intervention trace.Intervention, fault int) {
 	for _, band := range slices.Backward(l.bands) {
-		if band.Step <= from {
-			if p, intervention, ok := l.preventAt(band.Step); ok {
-				return p, intervention, band.Step
+		for i, entry := range l.Run.Timeline {
+			if band.Step > from || entry.At != l.Time(band.Step) || narrates(entry.Action) || mends(entry.Action) || l.cancelled(i+1) {
+				continue
+			}
+			if before := l.StepAt(entry.At); before < band.Step {
+				return Position{l, before}, trace.Intervention{Cancel: i + 1}, band.Step
 			}
 		}
 	}
 	return p, intervention, 0
-}
-
-// preventAt is Prevent for the fault at a step; ok is false if no entry of the timeline begins
-// there, or it only ends a fault.
-func (l *Line) preventAt(step int) (p Position, intervention trace.Intervention, ok bool) {
-	for i, entry := range l.Run.Timeline {
-		if narrates(entry.Action) || mends(entry.Action) || l.cancelled(i+1) || entry.At != l.Time(step) {
-			continue
-		}
-		if before := l.StepAt(entry.At); before < step {
-			return Position{l, before}, trace.Intervention{Cancel: i + 1}, true
-		}
-	}
-	return Position{}, trace.Intervention{}, false
 }
 
 // narrates reports whether an entry of a timeline only says something.

@@ -104,17 +104,3 @@ func (l *Line) Violations() []Property {
 	slices.SortStableFunc(all, func(a, b Property) int { return cmp.Compare(a.First, b.First) })
 	return all
 }
-
-// NextViolation returns the first violation after a step, or the last before it if
-// not forward; ok is false if there is none.
-func NextViolation(violations []Property, step int, forward bool) (p Property, ok bool) {
-	for _, v := range violations {
-		switch {
-		case forward && v.First > step:
-			return v, true
-		case !forward && v.First < step:
-			p, ok = v, true
-		}
-	}
-	return p, ok
-}

@@ -2,7 +2,7 @@ package timeline
 
 import (
 	"context"
-	"hash/fnv"
+	"slices"
 	"time"
 
 	"quorumlab/checker/explore"
@@ -46,13 +46,13 @@ type Line struct {
 	frontier, seen int
 	running        *scenarios.Running // until it is judged
 	result         *scenarios.Result  // nil until it is judged
-	points         map[int]int64      // see Judgement
+	points         map[int]int64      // linearization points of the clients' operations, by number
 	// used orders lines by when they were last viewed.
 	used int
 }
 
 // Len returns the number of steps.
-func (l *Line) Len() int { return l.steps.n }
+func (l *Line) Len() int { return len(l.steps) }
 
 // Time returns the virtual time after a step, from 0.
 func (l *Line) Time(step int) time.Duration {
@@ -76,36 +76,25 @@ func (l *Line) Judge(ctx context.Context) error {
 	if l.result != nil {
 		return nil
 	}
-	judgement, err := l.Judging()(ctx)
+	record, err := l.Judging()(ctx)
 	if err == nil {
-		l.Judged(judgement)
+		record()
 	}
 	return err
 }
 
-// Judgement is what a line showed.
-type Judgement struct {
-	result *scenarios.Result
-	// points are the linearization points of the clients' operations, by number.
-	points map[int]int64
-}
-
-// Judging returns a function that judges a line which is not judged yet, for
-// another goroutine; Judged records what it returns.
-func (l *Line) Judging() func(context.Context) (*Judgement, error) {
+// Judging returns a function that judges a line which is not judged yet, for another goroutine.
+// The line's own goroutine then calls record.
+func (l *Line) Judging() func(context.Context) (record func(), err error) {
 	running, initial := l.running, scenarios.Initial(l.Run)
-	return func(ctx context.Context) (*Judgement, error) {
+	return func(ctx context.Context) (func(), error) {
+		var points map[int]int64
 		result, err := running.Judge(ctx)
-		if err != nil {
-			return nil, err
-		}
-		j := &Judgement{result: result}
-		if len(result.History) <= pointsMax {
+		if err == nil && len(result.History) <= pointsMax {
 			single, _ := result.History.Apart()
-			history := append(initial, single...)
-			j.points, err = linear.Points(ctx, history, linear.KV(), linear.Options{Steps: pointsSteps})
+			points, err = linear.Points(ctx, append(initial, single...), linear.KV(), linear.Options{Steps: pointsSteps})
 		}
-		return j, err
+		return func() { l.result, l.points, l.running = result, points, nil }, err
 	}
 }
 
@@ -114,9 +103,6 @@ const (
 	pointsMax   = 5000
 	pointsSteps = 200_000
 )
-
-// Judged records what Judging's function returned.
-func (l *Line) Judged(j *Judgement) { l.result, l.points, l.running = j.result, j.points, nil }
 
 // Result returns what the run showed; nil until it is judged.
 func (l *Line) Result() *scenarios.Result { return l.result }
@@ -147,17 +133,14 @@ func (r *recording) Observe(w *sim.World, step *sim.Step) {
 	if step.Choice.Kind == sim.Arrive && step.Node == 0 {
 		e.asked = step.Client.Node
 	}
-	for _, effect := range step.Effects {
-		if _, is := effect.(protocols.Reply); is {
-			e.replies = true
-		}
-	}
-	r.line.steps.add(e)
+	e.replies = slices.ContainsFunc(step.Effects, func(effect protocols.Effect) bool {
+		_, is := effect.(protocols.Reply)
+		return is
+	})
+	r.line.steps = append(r.line.steps, e)
 	r.reign(step)
 	r.band(w, step)
-	if r.line.snapshots.due(n) {
-		r.line.snapshots.add(n, w.Clone())
-	}
+	r.line.snapshots.offer(n, w)
 }
 
 // reign records that another node leads, or none does any longer.
@@ -178,24 +161,20 @@ func (r *recording) reign(step *sim.Step) {
 
 // worldAt returns a private copy of the world after the given number of steps.
 func (l *Line) worldAt(step int) *sim.World {
-	from := l.snapshots.before(step)
-	w := from.state.Clone()
-	var made sim.Step
-	for n := from.step + 1; n <= step; n++ {
-		if n-from.step > l.snapshots.spacing && l.snapshots.wants(n-1) {
-			l.snapshots.insert(n-1, w.Clone()) // they were forgotten
-		}
-		l.redo(w, n, &made)
-	}
-	return w
+	w, from := l.snapshots.before(step)
+	return l.advanced(w, from, step)
 }
 
-// redoAll advances a world from one step to another.
-func (l *Line) redoAll(w *sim.World, from, to int) {
+// advanced returns a copy of the world after one step, advanced to another. On the way it
+// restores the snapshots that were forgotten.
+func (l *Line) advanced(w *sim.World, from, to int) *sim.World {
+	w = w.Clone()
 	var made sim.Step
 	for n := from + 1; n <= to; n++ {
 		l.redo(w, n, &made)
+		l.snapshots.offer(n, w)
 	}
+	return w
 }
 
 // redo advances a world by its next step.
@@ -212,12 +191,4 @@ func (l *Line) redo(w *sim.World, step int, made *sim.Step) {
 	e := l.steps.at(step)
 	made.Number = uint64(step)
 	w.Redo(e.at, e.choice, e.fault, made)
-}
-
-// hashOf returns the hash of the canonical bytes of everything in a world.
-func hashOf(w *sim.World) (sum uint64, size int) {
-	hash := fnv.New64a()
-	state := w.Setup().Codec.Canonical(w.State)
-	hash.Write(state)
-	return hash.Sum64(), len(state)
 }

@@ -13,11 +13,9 @@ import (
 
 // Cue is a line of narration: it is told from Step on.
 type Cue struct {
-	// Entry is its number in the run's timeline, from 1.
-	Entry int
-	Step  int
-	At    time.Duration
-	Text  string
+	Step int
+	At   time.Duration
+	Text string
 	// Answer is not "" if the text asks something.
 	Answer string
 }
@@ -30,8 +28,8 @@ var inStepper = strings.NewReplacer("Try in `step`: ", "Try: ", "在 `step` 里�
 // narration that fall on the same step are joined into one cue.
 func (l *Line) Cues() []Cue {
 	var cues []Cue
-	for i, entry := range l.Run.Timeline {
-		cue := Cue{Entry: i + 1, At: entry.At}
+	for _, entry := range l.Run.Timeline {
+		cue := Cue{At: entry.At}
 		switch a := entry.Action.(type) {
 		case language.Say:
 			cue.Text = inStepper.Replace(a.Text)
@@ -64,14 +62,32 @@ func (l *Line) forked(step int) bool {
 }
 
 // CueAt returns the cue that is on display after a step. ok is false before the first cue and
-// after an intervention.
+// after an intervention. A question and its answer are gone with the next moment that matters.
 func (l *Line) CueAt(step int) (cue Cue, ok bool) {
 	for _, c := range l.Cues() {
 		if c.Step <= step && !l.forked(step) {
 			cue, ok = c, true
 		}
 	}
+	if cue.Answer != "" && slices.ContainsFunc(l.Moments(), func(m int) bool { return cue.Step < m && m <= step }) {
+		return Cue{}, false
+	}
 	return cue, ok
+}
+
+// Happened describes the step that led here or, where the user prevented a planned fault, that fault.
+func (t *Timeline) Happened() string {
+	l := t.at.Line
+	for _, d := range slices.Backward(l.Interventions) {
+		if d.Cancel != 0 && int(d.After) == t.at.Step {
+			entry := &l.Run.Timeline[d.Cancel-1]
+			return fmt.Sprintf("You prevented what was planned for %s: %s", Seconds(entry.At), entry.Notation(l.Run))
+		}
+	}
+	if t.at.Step == 0 {
+		return ""
+	}
+	return t.Row(t.at.Step).Text
 }
 
 // answersMost is the largest workload in which each answer to a client counts as a moment.
@@ -163,21 +179,4 @@ func (l *Line) Consequence() string {
 		return fmt.Sprintf("%s nothing is violated any more; before, %s was", verdict.GlyphHolds, was[0].Property)
 	}
 	return ""
-}
-
-// Quiz holds the user's predictions, by question.
-type Quiz map[question]string
-
-type question struct {
-	run   string
-	entry int
-}
-
-// Predict keeps a prediction.
-func (q Quiz) Predict(l *Line, cue Cue, text string) { q[question{l.Run.Name, cue.Entry}] = text }
-
-// Predicted returns what was predicted; ok is false if nothing was yet.
-func (q Quiz) Predicted(l *Line, cue Cue) (text string, ok bool) {
-	text, ok = q[question{l.Run.Name, cue.Entry}]
-	return text, ok
 }

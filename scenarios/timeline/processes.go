@@ -9,7 +9,6 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/state"
 	"quorumlab/sim"
-	"quorumlab/sim/trace"
 )
 
 // This file handles runs of models that have processes instead of nodes.
@@ -76,16 +75,15 @@ func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 func stepChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
 // next returns the steps that are possible after a step of a line.
-func (c *Checked) next(l *Line, at int) []Item {
-	var b inbox
+func (c *Checked) next(l *Line, at int) (items []Item) {
 	states, labels := explore.NewStepper(c.model).Next(l.path.States[at])
 	no := "a model has only its own steps"
 	for i, label := range labels {
-		item := Item{Kind: OfModel, Name: c.model.Explain(label), choice: stepChoice(i)}
+		item := Item{Kind: OfModel, Name: c.model.Explain(label), choice: stepChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
 		if at < l.Len() && label == l.path.Steps[at] && slices.Equal(states[i], l.path.States[at+1]) {
 			item.Next = at + 1
 		}
-		b.add(item, map[Verb]trace.Intervention{Deliver: choose(item.choice)}, map[Verb]string{Drop: no, Duplicate: no, Delay: no})
+		items = append(items, item)
 	}
-	return b.items
+	return items
 }

@@ -70,8 +70,8 @@ func TestModels(t *testing.T) {
 			if len(read.Steps) == 0 || line.Len() != len(read.Steps) {
 				t.Fatalf("%d steps of %d", line.Len(), len(read.Steps))
 			}
-			v, ok := timeline.NextViolation(line.Violations(), 0, true)
-			if ok != c.violated || ok && (v.Property != c.property || v.First != line.Len()) {
+			v := line.Violations()
+			if ok := len(v) > 0; ok != c.violated || ok && (v[0].Property != c.property || v[0].First != line.Len()) {
 				t.Errorf("violated %v: %+v", ok, v)
 			}
 			for step := range line.Len() {

@@ -67,7 +67,7 @@ func TestForeignNodesStepBackAndBranch(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made.Add(branch)
+	made.Adopt(branch)
 	judge(t, branch)
 	history := branch.Result().History
 	for i := len(history) - 1; i >= 0; i -= 7 {

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"context"
+	"iter"
 	"slices"
 	"strings"
 	"unicode"
@@ -17,42 +18,40 @@ const (
 	rowsBlock = 64
 )
 
-// rowCache remembers the rows of one line.
-type rowCache struct {
-	line *Line
-	rows map[int]Row
-}
-
 // Rows returns the current line's steps from first to last, as far as they exist.
-func (t *Timeline) Rows(first, last int) []Row {
-	l := t.at.Line
-	if t.rows.line != l || len(t.rows.rows) > rowsMax {
-		t.rows = rowCache{line: l, rows: map[int]Row{}}
-	}
-	first, last = max(first, 1), min(last, l.Len())
-	rows := make([]Row, 0, max(0, last-first+1))
-	for step := first; step <= last; step++ {
-		row, known := t.rows.rows[step]
-		if !known {
-			t.makeRows(max(1, step-step%rowsBlock), min(step-step%rowsBlock+rowsBlock-1, l.Len()))
-			row = t.rows.rows[step]
-		}
-		rows = append(rows, row)
+func (t *Timeline) Rows(first, last int) (rows []Row) {
+	for step := max(first, 1); step <= min(last, t.Last()); step++ {
+		rows = append(rows, t.Row(step))
 	}
 	return rows
 }
 
 // Row returns a step of the current line.
-func (t *Timeline) Row(step int) Row { return t.Rows(step, step)[0] }
+func (t *Timeline) Row(step int) Row {
+	if _, known := t.rows[Position{t.at.Line, step}]; !known {
+		if t.rows == nil || len(t.rows) > rowsMax {
+			t.rows = map[Position]Row{}
+		}
+		first := step - (step-1)%rowsBlock
+		for row := range t.at.Line.replay(t.view.worldAt(t.at.Line, first-1), first, first+rowsBlock-1) {
+			t.rows[Position{t.at.Line, row.Step}] = row
+		}
+	}
+	return t.rows[Position{t.at.Line, step}]
+}
 
-// makeRows replays the steps from first to last, and caches their rows.
-func (t *Timeline) makeRows(first, last int) {
-	l := t.at.Line
-	w := t.view.worldAt(l, first-1)
-	for step := first; step <= last; step++ {
-		var made sim.Step
-		l.redo(w, step, &made)
-		t.rows.rows[step] = l.row(w, &made, step)
+// All yields the rows of the whole line.
+func (l *Line) All() iter.Seq[Row] { return l.replay(l.worldAt(0), 1, l.Len()) }
+
+// replay advances the world before a step up to another step, and yields their rows.
+func (l *Line) replay(w *sim.World, first, last int) iter.Seq[Row] {
+	return func(yield func(Row) bool) {
+		for step := first; step <= min(last, l.Len()); step++ {
+			var made sim.Step
+			if l.redo(w, step, &made); !yield(l.row(w, &made, step)) {
+				return
+			}
+		}
 	}
 }
 
@@ -84,10 +83,10 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 	return past
 }
 
-// Matches reports whether a step has all the lower-case search words: node:NAME, type:NAME
+// matches reports whether a step has all the lower-case search words: node:NAME, type:NAME
 // (of a message, a timer, a kind of step), key:NAME, and other words that occur in the
 // step's sentence. name names nodes.
-func (r *Row) Matches(name func(protocols.NodeID) string, words []string) bool {
+func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
 	text := strings.ToLower(r.Text)
 	return !slices.ContainsFunc(words, func(word string) bool {
 		if node, is := strings.CutPrefix(word, "node:"); is {
@@ -103,23 +102,10 @@ func (r *Row) Matches(name func(protocols.NodeID) string, words []string) bool {
 	})
 }
 
-// Search looks for steps of a line. It may be used from a goroutine other than the
-// Timeline's.
-type Search struct {
-	line  *Line // a copy, of which nothing changes
-	words []string
-}
-
-// Search returns a search of the current line for steps that have all words
-// of a text. Case does not matter.
-func (t *Timeline) Search(text string) *Search {
-	return &Search{words: strings.Fields(strings.ToLower(text)), line: t.at.Line.apart()}
-}
-
 // apart returns a copy of the line that another goroutine may read.
 func (l *Line) apart() *Line {
 	apart := *l
-	apart.snapshots = snapshots{kept: slices.Clone(l.snapshots.kept), spacing: l.Len() + 1}
+	apart.snapshots = l.snapshots.upTo(l.Len())
 	return &apart
 }
 
@@ -132,19 +118,16 @@ func (t *Timeline) Apart() *Timeline {
 	return &Timeline{Subject: t.Subject, at: Position{l, t.at.Step}}
 }
 
-// Run returns the steps found, in ascending order. The error is the context's.
-func (s *Search) Run(ctx context.Context) ([]int, error) {
-	var found []int
-	w := s.line.worldAt(0)
-	for step := 1; step <= s.line.Len(); step++ {
-		if step%chunkSize == 0 && ctx.Err() != nil {
-			return nil, ctx.Err()
+// Search returns the steps of the current line that have all words of a text (see matches), in
+// ascending order. Case does not matter. The error is the context's.
+func (t *Timeline) Search(ctx context.Context, text string) (found []int, err error) {
+	words, name := strings.Fields(strings.ToLower(text)), t.World().Setup().Name
+	for row := range t.at.Line.All() {
+		if ctx.Err() != nil {
+			break
 		}
-		var made sim.Step
-		s.line.redo(w, step, &made)
-		r := s.line.row(w, &made, step)
-		if r.Matches(w.Setup().Name, s.words) {
-			found = append(found, step)
+		if row.matches(name, words) {
+			found = append(found, row.Step)
 		}
 	}
 	return found, ctx.Err()

@@ -13,79 +13,50 @@ const (
 	SpacingMin   = 256
 )
 
-// snapshot is the world after the given number of steps.
-type snapshot struct {
-	step  int
-	state *sim.World
-}
-
-// snapshots are one run's snapshots, in ascending order.
+// snapshots are worlds of one run: kept[i] is the world after i*spacing steps, or nil if it was
+// forgotten. The first is never forgotten.
 type snapshots struct {
-	kept    []snapshot
+	kept    []*sim.World
 	spacing int
 }
 
 // newSnapshots returns just the initial snapshot.
-func newSnapshots(start *sim.World) snapshots {
-	return snapshots{kept: []snapshot{{0, start}}, spacing: SpacingMin}
-}
+func newSnapshots(start *sim.World) snapshots { return snapshots{[]*sim.World{start}, SpacingMin} }
 
-// due reports whether a snapshot is wanted after a step.
-func (s *snapshots) due(step int) bool {
-	return step >= s.kept[len(s.kept)-1].step+s.spacing
-}
-
-// add keeps the state after a step later than all others, and thins out any excess.
-func (s *snapshots) add(step int, state *sim.World) {
-	s.kept = append(s.kept, snapshot{step, state})
-	if len(s.kept) <= SnapshotsMax {
-		return
+// offer keeps a copy of the world after a step, if one is due there and missing. If there are
+// too many then, every other one is dropped.
+func (s *snapshots) offer(step int, w *sim.World) {
+	switch i := step / s.spacing; {
+	case step%s.spacing != 0:
+	case i == len(s.kept):
+		s.kept = append(s.kept, w.Clone())
+	case s.kept[i] == nil:
+		s.kept[i] = w.Clone()
 	}
-	s.spacing *= 2
-	thinned := s.kept[:1]
-	for _, k := range s.kept[1:] {
-		if k.step >= thinned[len(thinned)-1].step+s.spacing {
-			thinned = append(thinned, k)
+	if len(s.kept) > SnapshotsMax {
+		var thinned []*sim.World
+		for pair := range slices.Chunk(s.kept, 2) {
+			thinned = append(thinned, pair[0])
 		}
-	}
-	clear(s.kept[len(thinned):])
-	s.kept = thinned
-}
-
-// wants reports whether the state after a step is worth keeping during a replay that is too
-// long because snapshots were dropped.
-func (s *snapshots) wants(step int) bool {
-	return step%s.spacing == 0 && len(s.kept) < SnapshotsMax
-}
-
-// insert keeps the state after a step somewhere between the others.
-func (s *snapshots) insert(step int, state *sim.World) {
-	at, found := slices.BinarySearchFunc(s.kept, step, func(k snapshot, step int) int { return k.step - step })
-	if !found {
-		s.kept = slices.Insert(s.kept, at, snapshot{step, state})
+		s.kept, s.spacing = thinned, 2*s.spacing
 	}
 }
 
-// before returns the last snapshot not after a step.
-func (s *snapshots) before(step int) snapshot {
-	at, found := slices.BinarySearchFunc(s.kept, step, func(k snapshot, step int) int { return k.step - step })
-	if !found {
-		at--
+// before returns the last snapshot not after a step, and its own step.
+func (s *snapshots) before(step int) (*sim.World, int) {
+	i := min(step/s.spacing, len(s.kept)-1)
+	for s.kept[i] == nil {
+		i--
 	}
-	return s.kept[at]
+	return s.kept[i], i * s.spacing
 }
 
 // upTo returns the snapshots for a line that branches off at a step.
 func (s *snapshots) upTo(step int) snapshots {
-	n := len(s.kept)
-	for n > 1 && s.kept[n-1].step > step {
-		n--
-	}
-	return snapshots{kept: slices.Clone(s.kept[:n]), spacing: s.spacing}
+	return snapshots{slices.Clone(s.kept[:min(step/s.spacing+1, len(s.kept))]), s.spacing}
 }
 
-// forget drops all but the first.
-func (s *snapshots) forget() {
-	clear(s.kept[1:])
-	s.kept = s.kept[:1]
+// count returns how many worlds are kept.
+func (s *snapshots) count() int {
+	return len(slices.DeleteFunc(slices.Clone(s.kept), func(w *sim.World) bool { return w == nil }))
 }

@@ -62,20 +62,11 @@ type Draft struct {
 func (s *Subject) draft(root int, p Position, interventions []trace.Intervention) *Draft {
 	d := &Draft{subject: s, line: &Line{Parent: p.Line, Interventions: interventions, root: root}, skip: p.Step}
 	if p.Line != nil {
-		d.line.steps, d.line.snapshots = p.Line.steps.upTo(p.Step), p.Line.snapshots.upTo(p.Step)
-		d.line.reigns = upTo(p.Line.reigns, func(r reign) bool { return r.step <= p.Step })
-		d.line.bands = upTo(p.Line.bands, func(b Band) bool { return b.Step <= p.Step })
+		d.line.steps, d.line.snapshots = slices.Clip(p.Line.steps[:p.Step]), p.Line.snapshots.upTo(p.Step)
+		d.line.reigns = slices.DeleteFunc(slices.Clone(p.Line.reigns), func(r reign) bool { return r.step > p.Step })
+		d.line.bands = slices.DeleteFunc(slices.Clone(p.Line.bands), func(b Band) bool { return b.Step > p.Step })
 	}
 	return d
-}
-
-// upTo returns a copy of the prefix that satisfies a predicate.
-func upTo[T any](all []T, is func(T) bool) []T {
-	n := 0
-	for n < len(all) && is(all[n]) {
-		n++
-	}
-	return slices.Clone(all[:n])
 }
 
 // Execute executes the line. It may be called from a goroutine other than the Timeline's.
@@ -113,9 +104,6 @@ func (s *Subject) options(interventions []trace.Intervention) scenarios.Options 
 
 // settle records what became of the interventions: the last one must have been done.
 func (l *Line) settle(done []scenarios.Done) error {
-	if len(l.Interventions) == 0 {
-		return nil
-	}
 	switch {
 	case l.Parent == nil: // a trace may tell of what came to nothing
 		return nil
@@ -141,13 +129,7 @@ func effectOf(d *trace.Intervention) int {
 // interventionsUpTo returns a line's interventions that precede the position after a step;
 // one made at that very step counts only if it took no step.
 func (l *Line) interventionsUpTo(step int) []trace.Intervention {
-	var before []trace.Intervention
-	for _, d := range l.Interventions {
-		if int(d.After) < step || int(d.After) == step && effectOf(&d) == 0 {
-			before = append(before, d)
-		}
-	}
-	return before
+	return slices.DeleteFunc(slices.Clone(l.Interventions), func(d trace.Intervention) bool { return int(d.After)+effectOf(&d) > step })
 }
 
 // Save writes a line as a trace that `replay` accepts. It may be called from a goroutine

@@ -2,6 +2,8 @@ package timeline
 
 import (
 	"context"
+	"fmt"
+	"hash/fnv"
 	"slices"
 
 	"quorumlab/sim"
@@ -11,20 +13,22 @@ import (
 // Timeline is the tree of all lines of a subject, and the current position in it.
 type Timeline struct {
 	*Subject
+	// Marks are the positions that the user has named.
+	Marks map[string]Position
+
 	lines []*Line
 	at    Position
 	// back and forth are the positions for undo and redo.
 	back, forth []Position
-	marks       map[string]Position
 	roots       []*Line // by the run's place; nil if it was not executed yet
 	visits      int
 	view        view
-	rows        rowCache
+	rows        map[Position]Row
 }
 
 // New returns a timeline positioned at the start of a run of a subject.
 func New(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
-	t := &Timeline{Subject: subject, roots: make([]*Line, len(subject.Scenario.Runs))}
+	t := &Timeline{Subject: subject, Marks: map[string]Position{}, roots: make([]*Line, len(subject.Scenario.Runs))}
 	root, err := t.DraftRun(ctx, run)
 	if err != nil {
 		return nil, err
@@ -33,30 +37,21 @@ func New(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
 	return t, nil
 }
 
-// visited takes note of a visit.
-func (t *Timeline) visited() {
-	l := t.at.Line
-	l.seen = max(l.seen, t.at.Step)
-	t.visits++
-	l.used = t.visits
-	t.forget()
-}
-
 // forget keeps the total memory of all lines within its bound.
 func (t *Timeline) forget() {
 	for {
 		kept := 0
 		var oldest *Line
 		for _, l := range t.lines {
-			kept += len(l.snapshots.kept)
-			if l != t.at.Line && len(l.snapshots.kept) > 1 && (oldest == nil || l.used < oldest.used) {
+			kept += l.snapshots.count()
+			if l != t.at.Line && l.snapshots.count() > 1 && (oldest == nil || l.used < oldest.used) {
 				oldest = l
 			}
 		}
 		if kept <= SnapshotsAll || oldest == nil {
 			return
 		}
-		oldest.snapshots.forget()
+		clear(oldest.snapshots.kept[1:])
 	}
 }
 
@@ -87,39 +82,43 @@ func (t *Timeline) Draft(p Position, intervention trace.Intervention) *Draft {
 // moves to it.
 func (t *Timeline) Adopt(l *Line) {
 	if t.at.Line != nil {
-		t.Leave()
+		t.back, t.forth = append(t.back, t.at), nil
 	}
 	if !slices.Contains(t.lines, l) {
-		t.place(l)
-		t.Add(l)
+		t.add(l)
 	}
-	t.GoTo(Position{l, l.arrival()})
+	t.GoTo(Position{l, l.frontier})
 }
 
-// arrival is the step just after the intervention that created a line.
-func (l *Line) arrival() int {
-	if l.Parent == nil {
-		return 0
-	}
-	return min(l.frontier, l.Len())
-}
-
-// place decides which branch a new line belongs to. If the user acts again without having looked at
+// add decides which branch a new line belongs to. If the user acts again without having looked at
 // what would have happened otherwise, the branch continues; else a new one begins.
-func (t *Timeline) place(l *Line) {
+func (t *Timeline) add(l *Line) {
 	switch p := l.Parent; {
 	case p == nil:
 		t.roots[l.root] = l
 	case p.Parent != nil && !p.continued && l.Fork == p.frontier && p.seen <= p.frontier:
 		p.continued, l.Name = true, p.Name
 	}
+	for n := 1; l.Name == ""; n++ {
+		if name := fmt.Sprintf("branch %d", n); t.Named(name) == nil {
+			l.Name = name
+		}
+	}
+	t.lines = append(t.lines, l)
 }
 
 // Runs returns the lines of the scenario's runs by index; nil for a run not yet executed.
 func (t *Timeline) Runs() []*Line { return t.roots }
 
-// Hash returns the hash of the whole world at the current step.
-func (t *Timeline) Hash() uint64 { return t.view.hash(t.at) }
+// Hash returns the hash of the canonical bytes of the whole world at the current step.
+func (t *Timeline) Hash() uint64 {
+	if v := &t.view; v.hashed != t.at {
+		hash, state := fnv.New64a(), t.World().Setup().Codec.Canonical(t.World().State)
+		hash.Write(state)
+		v.hashed, v.sum, v.size = t.at, hash.Sum64(), len(state)
+	}
+	return t.view.sum
+}
 
 // Hashed returns Hash if it is known or quick to compute: hashing a large world takes a few
 // milliseconds.

@@ -87,8 +87,8 @@ func state(t testing.TB, made *timeline.Timeline, property string) timeline.Prop
 // which is kept from happening, and to the end, where all is well.
 func TestLesson(t *testing.T) {
 	made := open(t, "cap-partition", 1)
-	v, ok := timeline.NextViolation(made.Violations(), 0, true)
-	if !ok || v.Property != scenarios.Linearizable {
+	v := made.Violations()[0]
+	if v.Property != scenarios.Linearizable {
 		t.Fatalf("found %+v", v)
 	}
 	made.Go(v.First - 1)
@@ -315,7 +315,7 @@ func TestPast(t *testing.T) {
 func TestSearch(t *testing.T) {
 	made := open(t, "cap-partition", 1)
 	find := func(text string) []int {
-		found, err := made.Search(text).Run(context.Background())
+		found, err := made.Search(context.Background(), text)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -330,7 +330,7 @@ func TestSearch(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if _, err := made.Search("").Run(ctx); err == nil {
+	if _, err := made.Search(ctx, ""); err == nil {
 		t.Error("who searches is not stopped")
 	}
 }
@@ -338,14 +338,13 @@ func TestSearch(t *testing.T) {
 func TestDifference(t *testing.T) {
 	made := open(t, "cap-partition", 1)
 	made.Go(30)
-	if same := timeline.Difference(made.World(), made.WorldAt(made.At()), nil); len(same) != 0 {
+	if same := made.Difference(made.At()); len(same) != 0 {
 		t.Errorf("equal worlds differ: %v", same)
 	}
-	made.Mark("here")
+	here := made.At()
 	crash, _ := made.Crash(2)
 	act(t, made, crash)
-	here, _ := made.Marked("here")
-	changes := timeline.Difference(made.WorldAt(here), made.World(), nil)
+	changes := made.Difference(here)
 	if len(changes) == 0 || changes[0].Path != "N2.Up" {
 		t.Errorf("found %v", changes)
 	}
@@ -358,7 +357,7 @@ func TestPresets(t *testing.T) {
 		t.Error("nobody leads at the end")
 	}
 	possible := 0
-	for _, p := range made.Presets(1, made.Leader()) {
+	for _, p := range made.Presets(1) {
 		if p.Why != "" {
 			continue
 		}
@@ -371,7 +370,7 @@ func TestPresets(t *testing.T) {
 	if possible < 5 {
 		t.Errorf("only %d are possible", possible)
 	}
-	for _, p := range open(t, "cap-partition", 0).Presets(1, 0) {
+	for _, p := range open(t, "cap-partition", 0).Presets(1) {
 		if none := p.Name == "ring" || strings.HasPrefix(p.Name, "bridge") || strings.HasPrefix(p.Name, "isolate the"); none && p.Why == "" {
 			t.Errorf("of two nodes %s is possible", p.Name)
 		}
@@ -381,27 +380,38 @@ func TestPresets(t *testing.T) {
 	}
 }
 
-func TestQuiz(t *testing.T) {
-	made := open(t, "cap-partition", 1)
-	quiz := timeline.Quiz{}
-	asked := 0
-	for _, cue := range made.Line().Cues() {
-		if cue.Answer == "" {
-			continue
-		}
-		asked++
-		if _, ok := quiz.Predicted(made.Line(), cue); ok {
-			t.Error("predicted before it was asked")
-		}
-		if at, ok := made.Line().CueAt(cue.Step); !ok || at.Step != cue.Step {
-			t.Errorf("at step %d is told %+v", cue.Step, at)
-		}
-		quiz.Predict(made.Line(), cue, "it waits")
-		if text, ok := quiz.Predicted(made.Line(), cue); !ok || text != "it waits" {
-			t.Errorf("predicted was %q", text)
+// TestAnswersDoNotLinger: a question is on display until the next moment that matters, and no longer.
+func TestAnswersDoNotLinger(t *testing.T) {
+	line := open(t, "one-application", 0).Line()
+	question := line.Cues()[1]
+	crash := line.Moments()[slices.Index(line.Moments(), question.Step)+1]
+	if cue, _ := line.CueAt(crash - 1); cue != question || cue.Answer == "" {
+		t.Errorf("before the crash the cue is %+v", cue)
+	}
+	if cue, ok := line.CueAt(crash); ok {
+		t.Errorf("at the crash the cue is %+v", cue)
+	}
+}
+
+// TestHealsNameTheirCut, since cuts may overlap.
+func TestHealsNameTheirCut(t *testing.T) {
+	const text = `{name: two, protocol: zab, until: 5s, timeline: [
+		{at: 1s, partition: {isolate: n1}, for: 2s}, {at: 2s, partition: {isolate: n2}, for: 2s}]}`
+	made := open(t, "cap-partition", 0)
+	scenario, err := made.Lab.Parse("two.yaml", strings.NewReader(strings.ReplaceAll(text, "\t", " ")))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if made, err = timeline.New(t.Context(), &timeline.Subject{Lab: made.Lab, Scenario: scenario, Seed: 1}, 0); err != nil {
+		t.Fatal(err)
+	}
+	var heals []string
+	for row := range made.Line().All() {
+		if strings.HasPrefix(row.Text, "healed") {
+			heals = append(heals, row.Text)
 		}
 	}
-	if asked == 0 {
-		t.Error("nothing is asked")
+	if !slices.Equal(heals, []string{"healed: n1↔n2 n1↔n3", "healed: n1↔n2 n2↔n3"}) {
+		t.Errorf("found %q", heals)
 	}
 }

@@ -8,12 +8,12 @@ type view struct {
 	before, after *sim.World
 	// near is a world a few steps before those last viewed: a user who steps back usually
 	// keeps stepping back.
-	near     snapshot
-	nearLine *Line
-	step     sim.Step // that led from before to after
-	hashed   Position
-	sum      uint64
-	size     int // of what was hashed, in bytes
+	near   *sim.World
+	nearAt Position
+	step   sim.Step // that led from before to after
+	hashed Position
+	sum    uint64
+	size   int // of what was hashed, in bytes
 }
 
 // strides is the most steps by which the two worlds are advanced one step at a time rather
@@ -47,25 +47,13 @@ const nearby = 128
 
 // worldAt is like the line's worldAt, but faster near recent positions.
 func (v *view) worldAt(l *Line, step int) *sim.World {
-	if v.nearLine != l || step < v.near.step || step > v.near.step+2*nearby {
-		at := max(step-nearby, l.snapshots.before(step).step)
-		v.near, v.nearLine = snapshot{at, l.worldAt(at)}, l
+	if v.nearAt.Line != l || step < v.nearAt.Step || step > v.nearAt.Step+2*nearby {
+		_, kept := l.snapshots.before(step)
+		v.nearAt = Position{l, max(step-nearby, kept)}
+		v.near = l.worldAt(v.nearAt.Step)
 	}
-	w := v.near.state.Clone()
-	l.redoAll(w, v.near.step, step)
-	return w
-}
-
-func (v *view) hash(p Position) uint64 {
-	if v.hashed != p {
-		v.sum, v.size = hashOf(v.now(p).after)
-		v.hashed = p
-	}
-	return v.sum
+	return l.advanced(v.near, v.nearAt.Step, step)
 }
 
 // heavy is the size in bytes from which a world is slow to hash.
 const heavy = 64 << 10
-
-// WorldAt returns the world at any position, for comparison. It is a copy.
-func (t *Timeline) WorldAt(p Position) *sim.World { return p.Line.worldAt(p.Step) }

@@ -29,7 +29,9 @@ func (t *Timeline) Violations() []Property { return t.at.Line.Violations() }
 // Go moves to a step of the line, or to the nearest one that exists.
 func (t *Timeline) Go(step int) {
 	t.at.Step = max(0, min(step, t.at.Line.Len()))
-	t.visited()
+	t.visits++
+	t.at.Line.seen, t.at.Line.used = max(t.at.Line.seen, t.at.Step), t.visits
+	t.forget()
 }
 
 // GoTo moves to any place.
@@ -46,16 +48,6 @@ func (t *Timeline) Origin() Position {
 		p = Position{b.Parent, min(p.Step, b.Fork)}
 	}
 	return p
-}
-
-// Add adds a line. One without a name is called branch 1, 2 …
-func (t *Timeline) Add(l *Line) {
-	for n := 1; l.Name == ""; n++ {
-		if name := fmt.Sprintf("branch %d", n); t.Named(name) == nil {
-			l.Name = name
-		}
-	}
-	t.lines = append(t.lines, l)
 }
 
 // Branches returns the lines shown to the user: those that were not continued, and the
@@ -83,9 +75,6 @@ func (t *Timeline) Rename(name string) error {
 	return nil
 }
 
-// Leave remembers the current position, for Undo, before an action.
-func (t *Timeline) Leave() { t.back, t.forth = append(t.back, t.at), nil }
-
 // Undo returns to the position before the last action. It reports false if there was none.
 // The undone action remains as a branch.
 func (t *Timeline) Undo() bool { return t.swap(&t.back, &t.forth) }
@@ -103,32 +92,6 @@ func (t *Timeline) swap(from, to *[]Position) bool {
 	*from = (*from)[:n-1]
 	return true
 }
-
-// Mark remembers the current position under a name.
-func (t *Timeline) Mark(name string) {
-	if t.marks == nil {
-		t.marks = map[string]Position{}
-	}
-	t.marks[name] = t.at
-}
-
-// Marked returns where a mark is.
-func (t *Timeline) Marked(name string) (Position, bool) {
-	p, ok := t.marks[name]
-	return p, ok
-}
-
-// Jump goes to a mark. It reports false if no mark has that name.
-func (t *Timeline) Jump(name string) bool {
-	p, ok := t.marks[name]
-	if ok {
-		t.GoTo(p)
-	}
-	return ok
-}
-
-// Marks returns the names of all marks, sorted.
-func (t *Timeline) Marks() []string { return slices.Sorted(maps.Keys(t.marks)) }
 
 // Landmark is a sign on the scrubber.
 type Landmark struct {
@@ -151,13 +114,13 @@ func (t *Timeline) Landmarks() (all []Landmark) {
 			all = append(all, Landmark{c.Step, '?', "question"})
 		}
 	}
-	for _, name := range t.Marks() {
-		if p := t.marks[name]; p.Line == l {
+	for _, name := range slices.Sorted(maps.Keys(t.Marks)) {
+		if p := t.Marks[name]; p.Line == l {
 			all = append(all, Landmark{p.Step, []rune(name)[0], "mark"})
 		}
 	}
 	if l.Parent != nil {
-		all = append(all, Landmark{l.Fork, '⑂', "fork"})
+		all = append(all, Landmark{l.Fork, '↳', "fork"})
 	}
 	for _, v := range l.Violations() {
 		all = append(all, Landmark{v.First, '✗', "violation"})

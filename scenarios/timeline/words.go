@@ -140,6 +140,9 @@ var marks = map[sim.Kind]Mark{
 // row describes the step that a world has just taken.
 func (l *Line) row(w *sim.World, s *sim.Step, number int) Row {
 	n := narrate.Of(w.Setup())
+	if f := s.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" { // readers do not know a cut by its name
+		s.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: l.BandAt(number - 1).named[f.Cut]}
+	}
 	row := Row{Step: number, Entry: l.outline(number), Name: n.Brief(s), Text: n.Step(s)}
 	if s.Client.Client != 0 {
 		row.Client = n.Who(s.Client.Client)

@@ -1,9 +1,9 @@
 package story
 
 import (
+	"cmp"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"quorumlab/protocols"
@@ -14,12 +14,7 @@ import (
 
 // clientNamed returns the named client, 0 if there is none.
 func (p *player) clientNamed(name string) protocols.ClientID {
-	for _, c := range p.sim.World.Clients {
-		if c.Name == name {
-			return c.ID
-		}
-	}
-	return 0
+	return protocols.ClientID(1 + slices.IndexFunc(p.setup.Clients, func(c sim.Client) bool { return c.Name == name }))
 }
 
 // clientDoes: asks NODE [then NODE]…: COMMAND, or gives up.
@@ -60,16 +55,11 @@ func (p *player) each(words []string) {
 		fail("%s to %s are no clients in their order", words[0], words[2])
 	}
 	p.muted = true
-	defer func() { p.muted = false }()
 	told := map[string]int{}
 	for id := first; id <= last; id++ {
 		p.clientDoes(id, words[3:])
 		p.settle(nil)
-		answer, answered := p.answers[id]
-		if !answered {
-			answer = "no answer"
-		}
-		told[answer]++
+		told[cmp.Or(p.answers[id], "no answer")]++
 	}
 	p.muted = false
 	for _, answer := range slices.Sorted(maps.Keys(told)) {
@@ -83,9 +73,7 @@ func (p *player) commandOf(words []string) protocols.Command {
 		return protocols.Reconfigure{Members: slices.Sorted(slices.Values(p.nodes(words[1:])))}
 	}
 	if words[0] == "transfer" && len(words) == 4 {
-		amount, err := strconv.ParseInt(words[3], 10, 64)
-		must(err)
-		return machine.Transfer(words[1], words[2], amount)
+		return machine.Transfer(words[1], words[2], int64(number(words[3])))
 	}
 	var transaction machine.Transaction
 	for part := range strings.SplitSeq(strings.Join(words, " "), ";") {
@@ -100,7 +88,7 @@ func (p *player) commandOf(words []string) protocols.Command {
 // simple reads one command of a machine.KV.
 func simple(words []string) machine.Command {
 	forms := map[string]string{
-		"get": "KEY", "read": "KEY", "put": "KEY VALUE", "write": "KEY VALUE", "cas": "KEY OLD NEW",
+		"get": "KEY", "put": "KEY VALUE", "cas": "KEY OLD NEW",
 		"create": "KEY VALUE", "delete": "KEY", "add": "KEY AMOUNT",
 	}
 	if len(words) == 0 {
@@ -116,9 +104,9 @@ func simple(words []string) machine.Command {
 	}
 	c := machine.Command{Key: words[1], Value: words[len(words)-1]}
 	switch words[0] {
-	case "get", "read":
+	case "get":
 		c.Op, c.Value = machine.Get, ""
-	case "put", "write":
+	case "put":
 		c.Op = machine.Put
 	case "cas":
 		c.Op, c.Expect = machine.CAS, words[2]

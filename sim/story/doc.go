@@ -2,7 +2,7 @@
 // what happens, and a golden text shows the result.
 //
 // A story is a txtar file in the protocol's testdata. Its comment explains in prose what
-// happens, why it matters and where it is known from. Its files are:
+// happens, why it matters and where it is known from. Its files are, in this order:
 //
 //	-- setup --    what there is, a "key: value" a line; may be left out
 //	-- script --   what happens, a command a line
@@ -14,7 +14,7 @@
 // # Setup
 //
 //	nodes: 3                 or their names; n1 n2 n3 unless told otherwise
-//	members: n1 n2           who votes at the start; all, unless told otherwise
+//	members: n1 n2           who votes at the start (after nodes); all, unless told otherwise
 //	clients: alice bob       c1 c2 c3, unless told otherwise
 //	seed: 1
 //	reads: local             any other key is a parameter of the protocol
@@ -37,7 +37,7 @@
 //	copy disk n1 / restore disk n1    the same, but the node will boot with the last copy
 //	jump clock n1 by -5s
 //
-//	c1 asks n1: put x 1      get, put (write), cas x OLD NEW, create, delete, add
+//	c1 asks n1: put x 1      get, put, cas x OLD NEW, create, delete, add
 //	c1 asks n1 then n2: …    whom it asks next if n1 refuses or c1 gives up on it
 //	c1 asks n1: put x 1; put y 2      one transaction
 //	c1 asks n1: transfer a b 10

@@ -82,14 +82,12 @@ func (p *player) expectMessages(words []string) {
 		}
 	}
 	pairs := p.links(strings.Fields(links))
-	n := 0
-	for _, m := range p.sent {
-		if sent && m.kind == kind && slices.ContainsFunc(pairs, func(q network.Pair) bool { return q.From == m.from && q.To == m.to }) {
-			n++
-		}
+	n, among := 0, p.sent
+	if !sent {
+		among = p.flying(pairs)
 	}
-	for _, q := range p.flying(pairs) {
-		if !sent && q.kind == kind {
+	for _, m := range among {
+		if m.kind == kind && slices.ContainsFunc(pairs, func(q network.Pair) bool { return q.From == m.from && q.To == m.to }) {
 			n++
 		}
 	}
@@ -111,7 +109,7 @@ func number(word string) int {
 // knownKind fails for a type that the protocol does not have.
 func (p *player) knownKind(kind string) {
 	known := []string{breakKind}
-	for _, v := range p.suite.Protocol.Types {
+	for _, v := range p.setup.Protocol.Types {
 		known = append(known, narrate.TypeName(v))
 	}
 	if !slices.Contains(known, kind) {
@@ -187,7 +185,7 @@ func (p *player) expectValue(id protocols.NodeID, key, want string) {
 }
 
 func (p *player) expectAgree(ids []protocols.NodeID) {
-	codec := p.sim.World.Setup().Codec
+	codec := p.setup.Codec
 	first := codec.Canonical(p.machineOf(ids[0]).Snapshot())
 	for _, id := range ids[1:] {
 		if !bytes.Equal(first, codec.Canonical(p.machineOf(id).Snapshot())) {

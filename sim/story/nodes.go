@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -10,12 +11,13 @@ import (
 	"quorumlab/sim"
 )
 
-func (p *player) boot(words []string) {
-	for _, id := range p.nodes(words) {
-		if p.cell(id).Up {
-			fail("%s runs already", p.name(id))
+// strike returns the command that lets a fault strike NODES, which must be in a condition.
+func (p *player) strike(kind sim.FaultKind, from string) func([]string) {
+	return func(words []string) {
+		for _, id := range p.nodes(words) {
+			p.require(id, from)
+			p.injectFault(sim.Fault{Kind: kind, Node: id})
 		}
-		p.injectFault(sim.Fault{Kind: sim.RestartNode, Node: id})
 	}
 }
 
@@ -45,27 +47,17 @@ func (p *player) crash(words []string) {
 	}
 }
 
-func (p *player) pause(words []string)  { p.pausing(words, sim.PauseNode) }
-func (p *player) resume(words []string) { p.pausing(words, sim.ResumeNode) }
-
-func (p *player) pausing(words []string, kind sim.FaultKind) {
-	for _, id := range p.nodes(words) {
-		if cell := p.cell(id); !cell.Up || cell.Paused == (kind == sim.PauseNode) {
-			fail("%s is %s", p.name(id), condition(cell))
-		}
-		p.injectFault(sim.Fault{Kind: kind, Node: id})
+// require fails unless a node is down, paused or up, as wanted.
+func (p *player) require(id protocols.NodeID, want string) {
+	is := "up"
+	if !p.cell(id).Up {
+		is = "down"
+	} else if p.cell(id).Paused {
+		is = "paused"
 	}
-}
-
-// condition says how a node is.
-func condition(cell *sim.Cell) string {
-	switch {
-	case !cell.Up:
-		return "down"
-	case cell.Paused:
-		return "paused"
+	if is != want {
+		fail("%s is %s", p.name(id), is)
 	}
-	return "up"
 }
 
 // sync: NODES, or all nodes with a force in progress.
@@ -75,10 +67,7 @@ func (p *player) sync(words []string) {
 		if p.cell(id).Disk.Syncing == 0 && words[0] == "all" {
 			continue
 		}
-		if !p.choose(sim.Choice{Kind: sim.Sync, Node: id}) {
-			if cell := p.cell(id); !cell.Up || cell.Paused {
-				fail("%s is %s", p.name(id), condition(cell))
-			}
+		if p.require(id, "up"); !p.choose(sim.Choice{Kind: sim.Sync, Node: id}) {
 			fail("nothing is being forced at %s", p.name(id))
 		}
 		done++
@@ -93,9 +82,8 @@ func (p *player) fire(words []string) {
 	what, id := p.at(words)
 	armed, err := p.timer(what, id)
 	must(err)
-	if !p.choose(sim.Choice{Kind: sim.Fire, Node: id, ID: armed.ID}) {
-		fail("%s is %s", p.name(id), condition(p.cell(id)))
-	}
+	p.require(id, "up")
+	p.choose(sim.Choice{Kind: sim.Fire, Node: id, ID: armed.ID})
 }
 
 // at splits words that end in "at NODE".
@@ -121,10 +109,8 @@ func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
 	switch {
 	case len(found) > 1:
 		return armed, fmt.Errorf("which of the timers %s?", strings.Join(found, ", "))
-	case len(set) == 0:
-		return armed, fmt.Errorf("no timer is set at %s", p.name(id))
 	case len(found) == 0:
-		return armed, fmt.Errorf("no such timer is set at %s: set are %s", p.name(id), strings.Join(set, ", "))
+		return armed, fmt.Errorf("no such timer is set at %s: set are %s", p.name(id), cmp.Or(strings.Join(set, ", "), "none"))
 	}
 	return armed, nil
 }
@@ -155,25 +141,23 @@ func (p *player) rot(words []string) {
 }
 
 func (p *player) copyDisk(words []string) {
-	id := p.ofDisk("copy", words)
+	id := p.ofDisk(words)
 	p.copies[id] = p.cell(id).Disk.Copy()
 }
 
-func (p *player) loseDisk(words []string)    { p.replaceDisk("lose", words, nil) }
-func (p *player) restoreDisk(words []string) { p.replaceDisk("restore", words, p.copies) }
-
-func (p *player) replaceDisk(command string, words []string, copies map[protocols.NodeID]protocols.Disk) {
-	id := p.ofDisk(command, words)
-	if p.cell(id).Up {
-		fail("%s is up: crash it first", p.name(id))
+// replaceDisk returns the command that gives a node its disk among the copies, or else an empty one.
+func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]string) {
+	return func(words []string) {
+		id := p.ofDisk(words)
+		p.require(id, "down")
+		p.injectFault(sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: copies[id]})
 	}
-	p.injectFault(sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: copies[id]})
 }
 
 // ofDisk returns the node whose disk a command is about.
-func (p *player) ofDisk(command string, words []string) protocols.NodeID {
+func (p *player) ofDisk(words []string) protocols.NodeID {
 	if len(words) != 2 || words[0] != "disk" {
-		fail("write \"%s disk NODE\"", command)
+		fail(`write "disk NODE" after the command`)
 	}
 	return p.node(words[1])
 }

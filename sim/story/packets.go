@@ -47,33 +47,21 @@ func (p *player) pick(words []string) (picked []packet, all bool) {
 	if len(words) > 0 && !isLinks(words) {
 		kind, words = words[0], words[1:]
 	}
-	there := p.flying(p.links(words))
-	for _, q := range there {
-		if kind == "" || q.kind == kind {
+	var there []string
+	for _, q := range p.flying(p.links(words)) {
+		if there = append(there, q.kind+" "+p.way(q)); kind == "" || q.kind == kind {
 			picked = append(picked, q)
 		}
 	}
 	switch {
 	case len(picked) == 0:
-		fail("no such packet is in flight: there %s", list(p, there))
+		fail("no such packet is in flight: there is %s", cmp.Or(strings.Join(there, ", "), "nothing"))
 	case which == "next":
 		picked = picked[:1]
 	case which == "last":
 		picked = picked[len(picked)-1:]
 	}
 	return picked, which == "all"
-}
-
-// list names packets.
-func list(p *player, packets []packet) string {
-	if len(packets) == 0 {
-		return "is nothing"
-	}
-	var names []string
-	for _, q := range packets {
-		names = append(names, q.kind+" "+p.way(q))
-	}
-	return "are " + strings.Join(names, ", ")
 }
 
 func (p *player) way(q packet) string { return p.name(q.from) + "→" + p.name(q.to) }
@@ -131,22 +119,17 @@ func (p *player) move(kind sim.Kind, q packet) (done bool) {
 	return p.choose(sim.Choice{Kind: kind, Node: q.from, Peer: q.to, ID: q.id})
 }
 
-// handle does to packets what the words say.
-func (p *player) handle(kind sim.Kind, words []string) {
-	picked, all := p.pick(words)
-	moved := 0
-	for _, q := range picked {
-		if all && p.sim.Held(q.from, q.to) {
-			continue
+// handle returns the command that makes a choice about the packets that its words name.
+func (p *player) handle(kind sim.Kind) func([]string) {
+	return func(words []string) {
+		picked, all := p.pick(words)
+		moved := false
+		for _, q := range picked {
+			moved = !(all && p.sim.Held(q.from, q.to)) && p.move(kind, q) || moved
 		}
-		if p.move(kind, q) {
-			moved++
-		} else if !all {
-			fail("%s", p.stuck(kind, q))
+		if !moved {
+			fail("%s", p.stuck(kind, picked[0]))
 		}
-	}
-	if moved == 0 {
-		fail("nothing of that can move: %s", p.stuck(kind, picked[0]))
 	}
 }
 
@@ -170,10 +153,6 @@ func (p *player) stuck(kind sim.Kind, q packet) string {
 	}
 	return "it cannot be"
 }
-
-func (p *player) deliver(words []string)   { p.handle(sim.Deliver, words) }
-func (p *player) drop(words []string)      { p.handle(sim.Drop, words) }
-func (p *player) duplicate(words []string) { p.handle(sim.Duplicate, words) }
 
 func (p *player) hold(words []string)    { p.sim.Hold(p.links(words)) }
 func (p *player) release(words []string) { p.sim.Release(p.links(words)) }

@@ -12,9 +12,10 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// player plays one tale.
+// player plays one story.
 type player struct {
-	suite    Suite
+	setup    sim.Setup
+	seed     uint64
 	sim      *sim.Simulator
 	text     strings.Builder
 	narrator *narrate.Narrator
@@ -27,7 +28,7 @@ type player struct {
 	// notes and sent are what nodes noted and sent since the start or the last
 	// "from here on"; answers is what each client was last told.
 	notes   []noted
-	sent    []message
+	sent    []packet
 	answers map[protocols.ClientID]string
 	// copies are the latest copies made of disks.
 	copies map[protocols.NodeID]protocols.Disk
@@ -43,17 +44,11 @@ type noted struct {
 	note protocols.Note
 }
 
-// message is one that was sent.
-type message struct {
-	from, to protocols.NodeID
-	kind     string
-}
-
-// problem is an error in a line of a script. Code that finds one throws it, and perform
+// problem is an error in a line of a script. Code that finds one throws it, and play
 // catches it, so the code that plays a line needs no error handling.
 type problem struct {
 	error
-	unmet bool // an expectation does not hold: the tale goes on
+	unmet bool // an expectation does not hold: the story goes on
 }
 
 func fail(format string, args ...any)  { panic(problem{fmt.Errorf(format, args...), false}) }
@@ -65,25 +60,21 @@ func must(err error) {
 	}
 }
 
-type command func(p *player, words []string)
-
 // commands lists the verbs of a script, except client actions.
-func commands() map[string]command {
-	return map[string]command{
-		"boot": (*player).boot, "restart": (*player).boot, "crash": (*player).crash,
-		"pause": (*player).pause, "resume": (*player).resume,
-		"sync": (*player).sync, "fire": (*player).fire,
-		"rot": (*player).rot, "lose": (*player).loseDisk, "copy": (*player).copyDisk, "restore": (*player).restoreDisk,
-		"jump": (*player).jump, "deliver": (*player).deliver, "drop": (*player).drop, "duplicate": (*player).duplicate,
-		"hold": (*player).hold, "release": (*player).release,
-		"cut": (*player).cut, "split": (*player).split, "heal": (*player).heal, "break": (*player).breakStream,
-		"settle": (*player).settle, "run": (*player).run,
-		"from": (*player).fromHere, "expect": (*player).expect, "each": (*player).each,
+func (p *player) commands() map[string]func(words []string) {
+	return map[string]func([]string){
+		"boot": p.strike(sim.RestartNode, "down"), "restart": p.strike(sim.RestartNode, "down"), "crash": p.crash,
+		"pause": p.strike(sim.PauseNode, "up"), "resume": p.strike(sim.ResumeNode, "paused"),
+		"sync": p.sync, "fire": p.fire, "jump": p.jump,
+		"rot": p.rot, "lose": p.replaceDisk(nil), "copy": p.copyDisk, "restore": p.replaceDisk(p.copies),
+		"deliver": p.handle(sim.Deliver), "drop": p.handle(sim.Drop), "duplicate": p.handle(sim.Duplicate),
+		"hold": p.hold, "release": p.release, "cut": p.cut, "split": p.split, "heal": p.heal, "break": p.breakStream,
+		"settle": p.settle, "run": p.run, "from": p.fromHere, "expect": p.expect, "each": p.each,
 	}
 }
 
-// perform plays one line of a script, and returns what is wrong with it, nil if nothing.
-func (p *player) perform(text string) (wrong *problem) {
+// catch calls a function, and returns the problem that it throws, nil if none.
+func catch(do func()) (wrong *problem) {
 	defer func() {
 		switch thrown := recover().(type) {
 		case nil:
@@ -93,14 +84,19 @@ func (p *player) perform(text string) (wrong *problem) {
 			panic(thrown)
 		}
 	}()
-	if strings.HasPrefix(text, "#") {
-		if p.text.Len() > 0 {
-			p.text.WriteByte('\n')
-		}
-		fmt.Fprintln(&p.text, text)
-		return nil
+	do()
+	return nil
+}
+
+// perform plays one line of a script.
+func (p *player) perform(text string) {
+	comment := strings.HasPrefix(text, "#")
+	if comment && p.text.Len() > 0 {
+		p.say("")
 	}
-	fmt.Fprintln(&p.text, text)
+	if p.say("%s", text); comment {
+		return
+	}
 	words := strings.Fields(strings.NewReplacer("<->", "↔", "->", "→").Replace(text))
 	p.brief, p.asked = false, ""
 	if first := words[0]; (first == "closely" || first == "quietly") && len(words) > 1 {
@@ -109,15 +105,11 @@ func (p *player) perform(text string) (wrong *problem) {
 	}
 	if id := p.clientNamed(words[0]); id != 0 {
 		p.clientDoes(id, words[1:])
-		return nil
+	} else if do := p.commands()[words[0]]; do != nil {
+		do(words[1:])
+	} else {
+		fail("no command %q: %s", words[0], hint.For(words[0], slices.Sorted(maps.Keys(p.commands()))))
 	}
-	known := commands()
-	do := known[words[0]]
-	if do == nil {
-		fail("no command %q: %s", words[0], hint.For(words[0], slices.Sorted(maps.Keys(known))))
-	}
-	do(p, words[1:])
-	return nil
 }
 
 func (p *player) say(format string, args ...any) {
@@ -126,19 +118,13 @@ func (p *player) say(format string, args ...any) {
 	}
 }
 
-// name returns a node's name.
-func (p *player) name(id protocols.NodeID) string {
-	if name := p.sim.World.Setup().Name(id); name != "" {
-		return name
-	}
-	return "nobody"
-}
+func (p *player) name(id protocols.NodeID) string { return p.narrator.Node(id) }
 
 func (p *player) cell(id protocols.NodeID) *sim.Cell { return &p.sim.World.Nodes[id-1] }
 
 // node returns the node of a name.
 func (p *player) node(name string) protocols.NodeID {
-	known := p.sim.World.Setup().Names
+	known := p.setup.Names
 	at := slices.Index(known, name)
 	if at < 0 {
 		fail("no node %q: %s", name, hint.For(name, known))
@@ -152,7 +138,7 @@ func (p *player) nodes(names []string) (ids []protocols.NodeID) {
 		fail("name the nodes")
 	}
 	if len(names) == 1 && names[0] == "all" {
-		names = p.sim.World.Setup().Names
+		names = p.setup.Names
 	}
 	for _, name := range names {
 		ids = append(ids, p.node(name))

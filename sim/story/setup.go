@@ -17,44 +17,71 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// settings is what a setup says.
-type settings struct {
-	nodes, clients, members []string
-	seed                    uint64
-	parameters              map[string]string
+// newPlayer returns a player with the setup of a story that says nothing about it.
+func newPlayer(protocol protocols.Protocol) *player {
+	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
+	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, Machine: machine.For(protocol, nil)}
+	for _, parameter := range protocol.Parameters {
+		p.setup.Parameters[parameter.Name] = parameter.Default
+	}
+	p.narrator = narrate.Of(&p.setup)
+	p.set("nodes: 3")
+	p.set("clients: 3")
+	return p
 }
 
-// begin makes the world of a tale, in which nothing runs yet.
-func (s Suite) begin(t *tale) (*player, error) {
-	set, err := s.settingsOf(t)
-	if err != nil {
-		return nil, err
+// set takes one line of a setup.
+func (p *player) set(line string) {
+	key, value, found := strings.Cut(line, ":")
+	_, parameter := p.setup.Parameters[key]
+	switch words := strings.Fields(value); {
+	case !found:
+		fail(`write "key: value"`)
+	case key == "nodes":
+		p.setup.Names = names(words, "n")
+	case key == "members":
+		p.setup.Members = slices.Sorted(slices.Values(p.nodes(words)))
+	case key == "seed":
+		p.seed = uint64(number(strings.TrimSpace(value)))
+	case key == "clients":
+		p.setup.Clients = nil
+		for i, name := range names(words, "c") {
+			p.setup.Clients = append(p.setup.Clients, sim.Client{
+				ID: protocols.ClientID(i + 1), Name: name, Place: 1, Contacts: []protocols.NodeID{1}, Timeout: 10 * time.Second,
+			})
+		}
+	case parameter:
+		p.setup.Parameters[key] = strings.TrimSpace(value)
+	default:
+		keys := append(slices.Sorted(maps.Keys(p.setup.Parameters)), "nodes", "members", "clients", "seed")
+		fail("no setting or parameter %q: %s", key, hint.For(key, keys))
 	}
-	codec, err := state.NewCodec(slices.Concat(s.Protocol.Types, machine.Types(), sim.Types())...)
-	if err != nil {
-		return nil, err
+}
+
+// names reads a number, or names.
+func names(words []string, letter string) []string {
+	if n, err := strconv.Atoi(strings.Join(words, " ")); err == nil {
+		words = nil
+		for i := range n {
+			words = append(words, fmt.Sprint(letter, i+1))
+		}
 	}
-	setup := &sim.Setup{
-		Protocol: s.Protocol, Tick: 100 * time.Millisecond, Parameters: set.parameters, Names: set.nodes,
-		Machine: machine.For(s.Protocol, nil), Codec: codec,
+	if len(words) == 0 || len(slices.Compact(slices.Sorted(slices.Values(words)))) != len(words) {
+		fail("write a number from 1, or different names")
 	}
-	for _, name := range set.members {
-		setup.Members = append(setup.Members, protocols.NodeID(slices.Index(set.nodes, name)+1))
-	}
-	slices.Sort(setup.Members)
-	for i, name := range set.clients {
-		setup.Clients = append(setup.Clients, sim.Client{
-			ID: protocols.ClientID(i + 1), Name: name, Place: 1, Contacts: []protocols.NodeID{1}, Timeout: 10 * time.Second,
-		})
-	}
-	world, err := sim.NewWorld(setup)
-	if err != nil {
-		return nil, fmt.Errorf("%s: setup: %w", t.file, err)
-	}
-	p := &player{suite: s, narrator: narrate.Of(setup), answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
+	return words
+}
+
+// begin makes the world of the setup, in which nothing runs yet.
+func (p *player) begin() {
+	var err error
+	p.setup.Codec, err = state.NewCodec(slices.Concat(p.setup.Protocol.Types, machine.Types(), sim.Types())...)
+	must(err)
+	world, err := sim.NewWorld(&p.setup)
+	must(err)
 	delay, fsync := network.UniformDelay(time.Millisecond, 5*time.Millisecond), network.UniformDelay(time.Millisecond, 4*time.Millisecond)
 	p.sim = sim.NewSimulator(world, sim.Config{
-		Seed:        set.seed,
+		Seed:        p.seed,
 		Conditions:  func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{Delay: delay} },
 		DiskLatency: func(protocols.NodeID) network.Distribution { return fsync },
 		// A client sits beside whom it asks.
@@ -62,71 +89,4 @@ func (s Suite) begin(t *tale) (*player, error) {
 		StreamTimeout: 15 * time.Second, DialTimeout: 10 * time.Millisecond, AuditEvery: 1,
 	})
 	p.sim.Watch(p)
-	return p, nil
-}
-
-func (s Suite) settingsOf(t *tale) (*settings, error) {
-	set := &settings{
-		nodes: []string{"n1", "n2", "n3"}, clients: []string{"c1", "c2", "c3"}, seed: 1, parameters: map[string]string{},
-	}
-	for _, p := range s.Protocol.Parameters {
-		set.parameters[p.Name] = p.Default
-	}
-	for _, l := range t.setup {
-		key, value, found := strings.Cut(l.text, ":")
-		if !found {
-			return nil, fmt.Errorf("%s:%d: %q: write \"key: value\"", t.file, l.number, l.text)
-		}
-		if err := set.take(strings.TrimSpace(key), strings.TrimSpace(value)); err != nil {
-			return nil, fmt.Errorf("%s:%d: %w", t.file, l.number, err)
-		}
-	}
-	for _, name := range set.members {
-		if !slices.Contains(set.nodes, name) {
-			return nil, fmt.Errorf("%s: members: no node %q: %s", t.file, name, hint.For(name, set.nodes))
-		}
-	}
-	return set, nil
-}
-
-// take takes one line of a setup.
-func (set *settings) take(key, value string) (err error) {
-	switch key {
-	case "nodes":
-		set.nodes, err = names(value, "n")
-	case "clients":
-		set.clients, err = names(value, "c")
-	case "members":
-		set.members = strings.Fields(value)
-	case "seed":
-		set.seed, err = strconv.ParseUint(value, 10, 64)
-	default:
-		if _, known := set.parameters[key]; !known {
-			keys := append(slices.Sorted(maps.Keys(set.parameters)), "nodes", "members", "clients", "seed")
-			return fmt.Errorf("no setting or parameter %q: %s", key, hint.For(key, keys))
-		}
-		set.parameters[key] = value
-	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", key, err)
-	}
-	return nil
-}
-
-// names reads a number, or names.
-func names(value, letter string) ([]string, error) {
-	list := strings.Fields(value)
-	if len(list) == 1 {
-		if n, err := strconv.Atoi(list[0]); err == nil {
-			list = nil
-			for i := range n {
-				list = append(list, fmt.Sprintf("%s%d", letter, i+1))
-			}
-		}
-	}
-	sorted := slices.Sorted(slices.Values(list))
-	if len(list) == 0 || len(slices.Compact(sorted)) != len(list) {
-		return nil, fmt.Errorf("%q is neither a number from 1 nor different names", value)
-	}
-	return list, nil
 }

@@ -1,34 +1,23 @@
 package story
 
 import (
+	"bytes"
 	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
-	"golang.org/x/tools/txtar"
+	"github.com/rogpeppe/go-internal/diff"
 
 	"quorumlab/protocols"
 )
 
 var update = flag.Bool("update", false, "rewrite the stories")
 
-// Suite is what the stories of one protocol have in common.
-type Suite struct {
-	Protocol protocols.Protocol
-}
-
 // Run plays all stories of a folder.
 func Run(t *testing.T, protocol protocols.Protocol, folder string) {
-	t.Helper()
-	Suite{Protocol: protocol}.Run(t, folder)
-}
-
-// Run plays all stories of a folder.
-func (s Suite) Run(t *testing.T, folder string) {
 	t.Helper()
 	files, err := filepath.Glob(filepath.Join(folder, "*.txtar"))
 	if err != nil || len(files) == 0 {
@@ -40,7 +29,7 @@ func (s Suite) Run(t *testing.T, folder string) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			told, problems := s.check(file, content, *update)
+			told, problems := check(protocol, file, content, *update)
 			for _, problem := range problems {
 				t.Error(problem)
 			}
@@ -55,134 +44,57 @@ func (s Suite) Run(t *testing.T, folder string) {
 
 // check plays a story twice. It returns the file as it should be, and what is
 // wrong; with renew the golden text may differ.
-func (s Suite) check(file string, content []byte, renew bool) (told []byte, problems []error) {
-	tale, err := read(file, content)
-	if err != nil {
-		return nil, []error{err}
-	}
-	text, end, problems := s.play(tale)
-	again, endAgain, _ := s.play(tale)
-	if len(problems) > 0 {
+func check(protocol protocols.Protocol, file string, content []byte, renew bool) (told []byte, problems []error) {
+	text, end, problems := play(protocol, file, content)
+	if problems != nil {
 		return nil, problems
 	}
-	if text != again || end != endAgain {
-		return nil, []error{fmt.Errorf("%s: played again the story differs:\n%s", file, difference(text, again))}
+	if again, endAgain, _ := play(protocol, file, content); text != again || end != endAgain {
+		return nil, []error{fmt.Errorf("%s: played again the story differs:\n%s", file, diff.Diff("first", []byte(text), "second", []byte(again)))}
 	}
-	tale.archive.Files[tale.story].Data = []byte(text)
-	if !renew && text != tale.golden {
-		return nil, []error{fmt.Errorf(
-			"%s: the story is now another (-update rewrites it, if that is meant):\n%s", file, difference(tale.golden, text))}
+	script, _, _ := strings.Cut(string(content), storyMarker+"\n")
+	if told = []byte(script + storyMarker + "\n" + text); !renew && !bytes.Equal(told, content) {
+		return nil, []error{fmt.Errorf("the story has changed (-update rewrites it, if that is meant):\n%s", diff.Diff(file, content, "now", told))}
 	}
-	return txtar.Format(tale.archive), nil
+	return told, nil
 }
 
-// tale is a story file, read.
-type tale struct {
-	file    string
-	archive *txtar.Archive
-	story   int // its place among the archive's files
-	golden  string
-	setup   []line
-	script  []line
-}
+// The lines that begin the parts of a story file.
+const setupMarker, scriptMarker, storyMarker = "-- setup --", "-- script --", "-- story --"
 
-// line is one line of a file: its number there, from 1, and its text.
-type line struct {
-	number int
-	text   string
-}
-
-// read takes a story file apart.
-func read(file string, content []byte) (*tale, error) {
-	t := &tale{file: file, archive: txtar.Parse(content), story: -1}
-	if len(strings.TrimSpace(string(t.archive.Comment))) == 0 {
-		return nil, fmt.Errorf("%s: a story begins with what happens and why it matters, in prose", file)
-	}
-	number := 1 + strings.Count(string(t.archive.Comment), "\n")
-	for i, f := range t.archive.Files {
-		text := string(f.Data)
-		number++ // its marker
-		lines := linesOf(number, text)
-		number += strings.Count(text, "\n")
-		switch f.Name {
-		case "setup":
-			t.setup = lines
-		case "script":
-			t.script = lines
-		case "story":
-			t.story, t.golden = i, text
-		default:
-			return nil, fmt.Errorf("%s: a story has the files setup, script and story, not %q", file, f.Name)
-		}
-	}
-	if len(t.script) == 0 {
-		return nil, fmt.Errorf("%s: there is no script", file)
-	}
-	if t.story < 0 {
-		t.story = len(t.archive.Files)
-		t.archive.Files = append(t.archive.Files, txtar.File{Name: "story"})
-	}
-	return t, nil
-}
-
-// linesOf returns the lines that are not empty; the first has a given number.
-func linesOf(number int, text string) (lines []line) {
-	for words := range strings.SplitSeq(text, "\n") {
-		if words = strings.TrimSpace(words); words != "" {
-			lines = append(lines, line{number, words})
-		}
-		number++
-	}
-	return lines
-}
-
-// difference shows where two texts diverge.
-func difference(want, got string) string {
-	a, b := strings.Split(want, "\n"), strings.Split(got, "\n")
-	at := 0
-	for at < len(a) && at < len(b) && a[at] == b[at] {
-		at++
-	}
-	around := func(sign string, lines []string) (text string) {
-		for _, l := range lines[min(at, len(lines)):min(at+6, len(lines))] {
-			text += "\t" + sign + " " + l + "\n"
-		}
-		return text
-	}
-	before := ""
-	for _, l := range a[max(0, at-3):at] {
-		before += "\t  " + l + "\n"
-	}
-	return fmt.Sprintf("line %d\n%s%s%s", at+1, before, around("-", a), around("+", b))
-}
-
-// tail returns the last lines of a text.
-func tail(text string, most int) string {
-	lines := strings.Split(strings.TrimSpace(text), "\n")
-	return "\t" + strings.Join(lines[max(0, len(lines)-most):], "\n\t")
-}
-
-// play plays a tale and returns what it led to, the bytes of the final world, and any
+// play plays a story file and returns what it led to, the bytes of the final world, and any
 // problems.
-func (s Suite) play(t *tale) (text, end string, problems []error) {
-	p, err := s.begin(t)
-	if err != nil {
-		return "", "", []error{err}
+func play(protocol protocols.Protocol, file string, content []byte) (text, end string, problems []error) {
+	if prose := bytes.TrimSpace(content); bytes.HasPrefix(prose, []byte("-- ")) {
+		return "", "", []error{fmt.Errorf("%s: a story begins with what happens and why it matters, in prose", file)}
 	}
-	for _, l := range t.script {
-		wrong := p.perform(l.text)
+	p, read := newPlayer(protocol), func(string) {} // prose is passed over
+	for i, line := range strings.Split(string(content), "\n") {
+		if line = strings.TrimSpace(line); line == storyMarker {
+			break
+		}
+		wrong := catch(func() {
+			switch {
+			case line == setupMarker:
+				read = p.set
+			case line == scriptMarker:
+				p.begin()
+				read = p.perform
+			case line != "":
+				read(line)
+			}
+		})
 		if wrong == nil {
 			continue
 		}
-		err := fmt.Errorf("%s:%d: %q: %w", t.file, l.number, l.text, wrong)
-		if len(problems) == 0 {
-			err = fmt.Errorf("%w\nwhat was told last:\n%s", err, tail(p.text.String(), 12))
-		}
-		problems = append(problems, err)
+		told := strings.SplitAfter(p.text.String(), "\n")
+		problems = append(problems, fmt.Errorf("%s:%d: %q: %w\n%s", file, i+1, line, wrong, strings.Join(told[max(0, len(told)-13):], "")))
 		if !wrong.unmet {
-			break
+			return "", "", problems
 		}
 	}
-	codec := p.sim.World.Setup().Codec
-	return p.text.String(), string(codec.Canonical(p.sim.World.State)), slices.Clip(problems)
+	if p.text.Len() == 0 {
+		return "", "", []error{fmt.Errorf("%s: there is no script", file)}
+	}
+	return p.text.String(), string(p.setup.Codec.Canonical(p.sim.World.State)), problems
 }

@@ -78,8 +78,8 @@ func (s *scribe) tell(m protocols.Message, out *protocols.Effects) {
 	}
 }
 
-func scribes(links protocols.LinkKind) Suite {
-	return Suite{Protocol: protocols.Protocol{
+func scribes(links protocols.LinkKind) protocols.Protocol {
+	return protocols.Protocol{
 		Name: "scribes", Links: links,
 		Parameters: []protocols.Parameter{{Name: "pace", Default: "slow"}},
 		Types:      append(machine.Types(), (*scribe)(nil), record{}, copyOf{}, beat{}),
@@ -91,13 +91,13 @@ func scribes(links protocols.LinkKind) Suite {
 				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *machine.NewKV(), Beats: map[string]uint64{},
 			}, nil
 		},
-	}}
+	}
 }
 
 // tell plays a script and returns its golden text; it must have no problems.
-func tell(t *testing.T, s Suite, setup, script string) string {
+func tell(t *testing.T, s protocols.Protocol, setup, script string) string {
 	t.Helper()
-	told, problems := s.check("test", []byte("Prose.\n-- setup --\n"+setup+"-- script --\n"+script), true)
+	told, problems := check(s, "test", []byte("Prose.\n-- setup --\n"+setup+"-- script --\n"+script), true)
 	for _, problem := range problems {
 		t.Error(problem)
 	}
@@ -139,7 +139,7 @@ crash n1
   n1 crashes
 `
 	if got != want {
-		t.Errorf("%s", difference(want, got))
+		t.Errorf("got:\n%s", got)
 	}
 }
 
@@ -263,9 +263,9 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 		{"", "boot n1\ncrash n2", `test:5: "crash n2": n2 is down already`},
 		{"", "boot n4", "no node \"n4\""},
 		{"", "boott n1", `no command "boott": did you mean "boot"?`},
-		{"node: 3\n", "boot n1", `test:3: no setting or parameter "node": did you mean "nodes"?`},
-		{"pace: wrong\n", "boot n1", "setup: scribes: pace is wrong"},
-		{"members: n9\n", "boot n1", "members: no node \"n9\""},
+		{"node: 3\n", "boot n1", `test:3: "node: 3": no setting or parameter "node": did you mean "nodes"?`},
+		{"pace: wrong\n", "boot n1", "scribes: pace is wrong"},
+		{"members: n9\n", "boot n1", "no node \"n9\""},
 		{"nodes 3\n", "boot n1", `write "key: value"`},
 		{"", "boot n1\nexpect n1.Self is n2", "it is n1"},
 		{"", "boot n1\nexpect n1.Sefl is n2", `has no field "Sefl": did you mean "Self"?`},
@@ -291,7 +291,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 		{"", "", "there is no script"},
 	} {
 		content := "Prose.\n-- setup --\n" + c.setup + "-- script --\n" + c.script + "\n"
-		_, problems := scribes(protocols.Stream).check("test", []byte(content), true)
+		_, problems := check(scribes(protocols.Stream), "test", []byte(content), true)
 		if len(problems) != 1 || !strings.Contains(problems[0].Error(), c.want) {
 			t.Errorf("%s%s: says %v, want %q", c.setup, c.script, problems, c.want)
 		}
@@ -301,19 +301,19 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 func TestAGoldenTextMustBeEqual(t *testing.T) {
 	s := scribes(protocols.Stream)
 	script := "Prose.\n-- script --\nboot n1\n-- story --\n"
-	told, problems := s.check("test", []byte(script), true)
+	told, problems := check(s, "test", []byte(script), true)
 	if len(problems) > 0 {
 		t.Fatal(problems)
 	}
-	if _, problems = s.check("test", told, false); len(problems) > 0 {
+	if _, problems = check(s, "test", told, false); len(problems) > 0 {
 		t.Errorf("what was written is not accepted: %v", problems)
 	}
 	spoilt := strings.Replace(string(told), "now scribe", "now scribbler", 1)
-	if _, problems = s.check("test", []byte(spoilt), false); len(problems) != 1 ||
-		!strings.Contains(problems[0].Error(), "line 3") {
+	if _, problems = check(s, "test", []byte(spoilt), false); len(problems) != 1 ||
+		!strings.Contains(problems[0].Error(), "-    is now scribbler") {
 		t.Errorf("another text is accepted: %v", problems)
 	}
-	if _, problems = s.check("test", []byte("-- script --\nboot n1\n"), true); len(problems) != 1 {
+	if _, problems = check(s, "test", []byte("-- script --\nboot n1\n"), true); len(problems) != 1 {
 		t.Errorf("a story without prose is accepted")
 	}
 }
@@ -321,14 +321,14 @@ func TestAGoldenTextMustBeEqual(t *testing.T) {
 func TestAStoryIsPlayedTwice(t *testing.T) {
 	made := 0
 	s := scribes(protocols.Stream)
-	newNode := s.Protocol.New
-	s.Protocol.New = func(c protocols.Config) (protocols.Node, error) {
+	newNode := s.New
+	s.New = func(c protocols.Config) (protocols.Node, error) {
 		n, err := newNode(c)
 		n.(*scribe).Mark = uint64(made / 4) // a world makes three nodes to try, and one boots
 		made++
 		return n, err
 	}
-	_, problems := s.check("test", []byte("Prose.\n-- script --\nboot n1\n"), true)
+	_, problems := check(s, "test", []byte("Prose.\n-- script --\nboot n1\n"), true)
 	if len(problems) != 1 || !strings.Contains(problems[0].Error(), "played again the story differs") {
 		t.Errorf("a protocol that is not deterministic passes: %v", problems)
 	}

@@ -45,7 +45,7 @@ func (p *player) remember(step *sim.Step) {
 		case protocols.Note:
 			p.notes = append(p.notes, noted{step.Node, e})
 		case protocols.Send:
-			p.sent = append(p.sent, message{step.Node, e.To, narrate.TypeName(e.Message)})
+			p.sent = append(p.sent, packet{from: step.Node, to: e.To, kind: narrate.TypeName(e.Message)})
 		}
 	}
 }

@@ -369,12 +369,10 @@ func (s *stepJSON) add(t *timeline.Timeline) {
 	line := t.Line()
 	run := runJSON{Run: line.Run.Name, Verdicts: line.Result().Verdicts}
 	name := t.World().Setup().Name
-	for first := 1; first <= line.Len(); first += 512 {
-		for _, row := range t.Rows(first, first+511) {
-			run.Steps = append(run.Steps, eventJSON{
-				row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text,
-			})
-		}
+	for row := range line.All() {
+		run.Steps = append(run.Steps, eventJSON{
+			row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text,
+		})
 	}
 	s.Runs = append(s.Runs, run)
 }

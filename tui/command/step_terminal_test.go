@@ -93,7 +93,7 @@ func (t *terminal) until(otherwise string, holds func() bool) {
 // what it does.
 func TestStepOnATerminal(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run figure-3-answer")
-	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ 2 who is who", "✓ 9 hold")
+	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] who is who", "✓ 9 hold")
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
@@ -118,37 +118,37 @@ func TestStepOnATerminal(t *testing.T) {
 		{"v", "linearizable: violated, as this run is meant to show — read of V by B at N2"},
 		{"V", "no violation in that direction"},
 		{"t", "linearizable: violated, as this run is meant to show"},
-		{"esc", "═ 2 diagram"},
+		{"esc", "═ [2] diagram"},
 		{"X", "nothing is violated any more"},
 		{"z", "figure-3-answer     "},
-		{"ctrl+r", "⑂ branch 1"},
+		{"ctrl+r", "↳ branch 1"},
 		{"b", "▸ 4 branch 1"},
 		{"esc z", "figure-3-answer     "},
 		{"m", "mark this place"},
 		{"a G", " 66/66 "},
 		{"' a", " 23/66 "},
-		{"d", "4 difference with mark a"},
-		{"1", "═ 1 inbox"},
-		{"2", "═ 2 diagram"},
-		{"3", "═ 3 inspector"},
-		{"4", "═ 4 difference"},
-		{"5", "═ 5 history"},
-		{"6", "═ 6 verdicts"},
-		{"7", "═ 7 nodes"},
-		{"tab", "═ 1 inbox"},
-		{"o", "1 inbox of N1"},
+		{"d", "[4] difference with mark a"},
+		{"1", "═ [1] inbox"},
+		{"2", "═ [2] diagram"},
+		{"3", "═ [3] inspector"},
+		{"4", "═ [4] difference"},
+		{"5", "═ [5] history"},
+		{"6", "═ [6] verdicts"},
+		{"7", "═ [7] nodes"},
+		{"tab", "═ [1] inbox"},
+		{"o", "[1] inbox of N1"},
 		{"o o w", "not possible: it happens when it is due"},
 		{"2 + h", " 22/66 "},
 		{"s", "N1 Role: primary"},
 		{"esc i", "on the screen"},
-		{"esc [", "═ 2 diagram"},
+		{"esc [", "═ [2] diagram"},
 		{"+ c", "crash which node?"},
 		{"esc r", "restart which node?"},
 		{"esc P", "partition: groups, or a shape around"},
 		{"esc g H", "not possible: nothing is cut"},
 		{"/", "\n/"},
 		{"esc :", "\n:"},
-		{"esc ]", "═ 2 "},
+		{"esc ]", "═ [2] "},
 		{"R", "figure-3-block"},
 		{"e", "trace, which replay and step accept"},
 		{"esc e 2", "file: cap-partition-figure-3-block.html"},
@@ -156,9 +156,9 @@ func TestStepOnATerminal(t *testing.T) {
 		{"?", "type to filter"},
 		{"esc D", "choose an item in the inbox first"},
 		{"1 x", "not possible: the scenario decides what clients ask"},
-		{"enter", "⑂ branch 2"},
+		{"enter", "↳ branch 2"},
 		{"space", "▶ 5/s"},
-		{"space 2", "═ 2 diagram"},
+		{"space 2", "═ [2] diagram"},
 	} {
 		keys := strings.Fields(step.keys)
 		for _, key := range keys {
@@ -186,11 +186,11 @@ func TestStepOnATerminal(t *testing.T) {
 // it is large.
 func TestStepResizes(t *testing.T) {
 	term := onTmux(t, 200, 60, nil, "quorumlab step cap-partition --at violation")
-	term.shows("─ 1 inbox", "═ 2 diagram", "─ 5 history", "─ 6 verdicts", "─ 7 nodes", " 23/66 ")
+	term.shows("─ [1] inbox", "═ [2] diagram", "─ [5] history", "─ [6] verdicts", "─ [7] nodes", " 23/66 ")
 	term.tmux("resize-window", "-x", "60", "-y", "20")
-	term.shows("═ 2 diagram ════════════════════════════════════════════════\n", " 23/66 ")
+	term.shows("═ [2] diagram ══════════════════════════════════════════════\n", " 23/66 ")
 	term.tmux("resize-window", "-x", "200", "-y", "60")
-	term.shows("─ 1 inbox", "═ 2 diagram", "─ 5 history", "─ 6 verdicts", "─ 7 nodes")
+	term.shows("─ [1] inbox", "═ [2] diagram", "─ [5] history", "─ [6] verdicts", "─ [7] nodes")
 	term.keys("ctrl+c")
 	term.shows("ended")
 }
@@ -226,7 +226,7 @@ func TestFirstLesson(t *testing.T) {
 	term.shows("contents", "start here: ")
 	keys := 0
 	for _, step := range []struct{ hint, key, then string }{
-		{"enter choose", "enter", "═ 2 who is who"},
+		{"enter choose", "enter", "═ [2] who is who"},
 		{"n next", "n", "n1 runs the whole application"},
 		{"n next", "n", "For how long do the"},
 		{"a predict", "a", "what do you think?"},
@@ -264,14 +264,14 @@ func TestStepComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	term := onTmux(t, 80, 24, nil, "quorumlab step '"+file+"'")
-	term.shows("═ 2 who is who")
+	term.shows("═ [2] who is who")
 	term.keys("G", "X")
-	term.shows("⑂ branch 1")
+	term.shows("↳ branch 1")
 	status := regexp.MustCompile(` \d+/\d+ +[0-9.]+s  #[0-9a-f]{8}`)
 	term.until("no hash", func() bool { return status.MatchString(term.tmux("capture-pane", "-p")) })
 	before := status.FindString(term.tmux("capture-pane", "-p"))
 	term.keys("q")
 	term.shows("ended")
 	again := regexp.MustCompile(`quorumlab step .*`).FindString(term.tmux("capture-pane", "-p", "-J"))
-	onTmux(t, 80, 24, nil, again).shows("═ 2 ", before)
+	onTmux(t, 80, 24, nil, again).shows("═ [2] ", before)
 }
