@@ -199,7 +199,7 @@ func (r *Report) tradeoff() []charts.Panel {
 		if level >= len(Models()) { // isolation levels say nothing about writes
 			model = "none of these"
 		}
-		panel.Names = append(panel.Names, model+" · "+rows[i].ID)
+		panel.Names = append(panel.Names, rows[i].ID+" – "+model)
 		panel.Series = append(panel.Series, charts.Series{Dots: true, Points: []charts.Point{{X: *rows[i].Normal[linear.Write].P50, Y: float64(i)}}})
 	}
 	return []charts.Panel{panel}

@@ -36,7 +36,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	}
 	for _, d := range append(checker.All(l.Catalog...), Properties()...) {
 		if _, told := meanings[d.Name]; !told {
-			meanings[d.Name] = d.Sentence
+			meanings[d.Name] = Phrases(lang).Say(d.Sentence)
 		}
 	}
 	var terms []Term
@@ -49,6 +49,9 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 // In reports whether a text uses the term: one of its names appears as a word. The text is in lower case.
 func (t *Term) In(text string) bool {
 	letter := func(b byte) bool { return b >= 'a' && b <= 'z' || b == '-' }
+	if own, _, chinese := strings.Cut(t.Meaning, "："); chinese && strings.Contains(text, own) { // a Chinese meaning begins with the Chinese term
+		return true
+	}
 	return slices.ContainsFunc(t.Names, func(name string) bool {
 		name = strings.ToLower(name)
 		for from := 0; ; {

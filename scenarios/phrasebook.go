@@ -46,8 +46,8 @@ var chinese = sync.OnceValue(func() *Phrasebook {
 		panic(err) // the file is embedded, and a test reads it
 	}
 	// A gap for one word ends at punctuation, and at text that is already translated.
-	gaps := strings.NewReplacer(`\{\}`, `("[^"]*"|[^\s,;:()\p{Han}\x{3000}-\x{303f}\x{ff00}-\x{ffef}]+)`, `\{\*\}`, `(.+?)`)
-	gap, edge := regexp.MustCompile(`\{\*?\}`), regexp.MustCompile(`^\w|\w$`)
+	gaps := strings.NewReplacer(`\{\}`, `("[^"]*"|[^\s,;:()\p{Han}\x{3000}-\x{303f}\x{ff00}-\x{ffef}]+)`, `\{#\}`, `([0-9]+)`, `\{\*\}`, `(.+?)`)
+	gap, edge := regexp.MustCompile(`\{[*#]?\}`), regexp.MustCompile(`^\w|\w$`)
 	book := &Phrasebook{Exact: entries}
 	for english, other := range entries {
 		if !strings.Contains(english, " ") {

@@ -223,7 +223,7 @@ func (m *Model) verdictLine() string {
 			open++
 		}
 	}
-	text := m.theme.holds.Render(m.say(fmt.Sprintf("%s %d hold", glyphHolds, holds)))
+	text := m.theme.holds.Render(m.say(fmt.Sprintf("%s %d properties hold", glyphHolds, holds)))
 	if len(violated) > 0 {
 		text += "  " + m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  "))
 	}

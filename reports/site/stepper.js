@@ -60,9 +60,9 @@ const chooseNode = (verb, title) => dialog(make("h2", {}, say(title)), ...view.N
 
 // terms explains the terms that are on the page; typing finds all others.
 const terms = () => {
-  const page = " " + ["title", "told", "facts", "verdicts"].map((id) => by(id).innerText).join(" ").toLowerCase().replace(/[^\w-]+/g, " ") + " ";
+  const text = ["title", "told", "facts", "verdicts"].map((id) => by(id).innerText).join(" "), page = " " + text.toLowerCase().replace(/[^\w-]+/g, " ") + " ";
   const find = (typed) => list("terms", words.Terms
-    .filter((t) => t.names.some((name) => typed ? name.toLowerCase().includes(typed) : page.includes(` ${name.toLowerCase()} `)))
+    .filter((t) => (typed || text).includes(t.meaning.split("：")[0]) || t.names.some((name) => typed ? name.toLowerCase().includes(typed) : page.includes(` ${name.toLowerCase()} `)))
     .map((t) => [make("b", {}, t.names.join(", ")), ": " + t.meaning]));
   dialog(make("input", { type: "text", placeholder: say("Find a term"), oninput: (e) => find(e.target.value.toLowerCase()) }), make("ul", { id: "terms" }));
   find("");

@@ -39,6 +39,7 @@ timeline:
     ask: "n1 was in epoch 2, and its log is empty. n2 and n3 were in epoch 1, and n3 has \"new\". All come back. Who should lead?"
     answer: "n3. n1 knows that the end of its log is lost, and stands for election with the epoch of what is left."
   - {at: 9s, restart: all}
+  - {at: 16s, say: "Why: n1 knew that its log was lost, so it did not stand for election with its epoch. n3 won, and every node has \"new\" again."}
 until: 20s
 deadline: 1s
 swarm: {faults: [crash, disk, partition], from: 2s, until: 12s}

@@ -50,6 +50,9 @@ func (t *Timeline) Glance() []Fact {
 		facts = append(facts, f)
 	}
 	fields := w.Setup().Protocol.Glance
+	if len(w.Nodes) == 1 && len(keysOf(w)) > 0 { // a single node has nobody to agree with: only its data matters
+		fields = nil
+	}
 	named := func(fields []string) {
 		for _, field := range fields {
 			name, path, _ := strings.Cut(field, "=")

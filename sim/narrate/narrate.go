@@ -165,9 +165,12 @@ func (n *Narrator) Change(s *sim.Step) string {
 		return "a message is corrupted: " + way
 	case sim.Break:
 		return "the connection breaks: " + node + "↔" + n.Node(c.Peer)
-	case sim.Lose:
-		return "a client's request or its answer is lost"
-	case sim.Arrive:
+	case sim.Lose, sim.Arrive:
+		if s.Lost > 0 {
+			return "a client's request or its answer is lost"
+		} else if len(s.Calls) > 0 {
+			return "a request reaches a node that is down"
+		}
 		return "a request or an answer arrives too late"
 	}
 	return c.Kind.String()

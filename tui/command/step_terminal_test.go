@@ -93,7 +93,7 @@ func (t *terminal) until(otherwise string, holds func() bool) {
 // what it does.
 func TestStepOnATerminal(t *testing.T) {
 	term := onTmux(t, 80, 24, nil, "quorumlab step cap-partition --run figure-3-answer")
-	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] who is who", "✓ 9 hold")
+	term.shows("cap-partition/figure-3-answer", " 0/66 ", "═ [2] who is who", "✓ 9 properties hold")
 	pressed := map[string]bool{}
 	for _, step := range []struct{ keys, want string }{
 		{"n", " 6/66 "},
