@@ -146,8 +146,8 @@ func (m *Model) finish() {
 }
 
 // opening is the first page of a run: what it is about, and who is who.
-func (m *Model) opening(width int) []string {
-	s, run := m.t.Scenario, m.t.Line().Run
+func (m *Model) opening(b box) []string {
+	s, run, width := m.t.Scenario, m.t.Line().Run, b.width
 	title := s.Title
 	if run.Title != "" {
 		title += fmt.Sprintf(" – %d/%d: %s", m.run()+1, len(s.Runs), run.Title)
@@ -155,6 +155,9 @@ func (m *Model) opening(width int) []string {
 	lines := slices.Concat(painted(m.theme.strong, folded(title, width)), []string{""}, m.whoIsWho(width))
 	for paragraph := range strings.SplitSeq(s.About, "\n\n") {
 		lines = append(append(lines, ""), folded(strings.Join(strings.Fields(paragraph), " "), width)...)
+	}
+	if len(lines) > b.height {
+		return slices.DeleteFunc(lines, func(line string) bool { return line == "" })
 	}
 	return lines
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	tea "charm.land/bubbletea/v2"
@@ -27,6 +28,9 @@ func TestDecisiveMoments(t *testing.T) {
 		for _, lesson := range chapter.Lessons {
 			t.Run(lesson.Name, func(t *testing.T) {
 				s := showScenario(t, lesson.Scenario, 0, 80, 24)
+				if about := strings.Fields(lesson.Scenario.About); len(about) > 0 {
+					s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
+				}
 				for run := 1; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
 					s.press("R")
 				}

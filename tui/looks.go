@@ -92,4 +92,9 @@ func (m *Model) reasons() (lines []string) {
 }
 
 // told is the full text to be read at the current step.
-func (m *Model) told() string { return strings.Join(append(m.reasons(), m.toldHere()), "\n\n") }
+func (m *Model) told() string {
+	if m.t.Step() == 0 {
+		return m.t.Scenario.About + "\n" + m.toldHere()
+	}
+	return strings.Join(append(m.reasons(), m.toldHere()), "\n\n")
+}

@@ -252,6 +252,9 @@ func (m *Model) divide() {
 		facts = len(m.glance()) + 1
 	}
 	m.layout = divide(m.width, m.height, facts, m.focus, m.shown, m.zoomed || m.opens())
+	if l := &m.layout; m.opens() && m.toldHere() == "" { // the first page can use the room
+		l.wide[0].height, l.body, l.narration = l.wide[0].height+l.narration, l.body+l.narration, 0
+	}
 }
 
 // opens reports whether the first page is shown: it is until the user moves on or views another panel.

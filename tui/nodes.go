@@ -12,7 +12,7 @@ import (
 // column shows one node, or several with the same values.
 type column struct {
 	name   string
-	sign   string // that the node is down
+	sign   string // that the node is down or paused
 	more   int
 	values []string // of each fact, with a sign before it that says whether it changed
 }
@@ -75,6 +75,8 @@ func (m *Model) columns(facts []timeline.Fact, share bool) []column {
 		if names := m.t.Nodes(); len(names) == len(facts[0].Values) {
 			if c.name = names[i]; !m.t.World().Nodes[i].Up {
 				c.sign = " " + string(timeline.Stops.Glyph())
+			} else if m.t.World().Nodes[i].Paused {
+				c.sign = " " + string(timeline.Pauses.Glyph())
 			}
 		}
 		for _, f := range facts {

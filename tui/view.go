@@ -139,7 +139,7 @@ func (m *Model) panel(b box) []string {
 	case panelDiagram:
 		switch {
 		case m.opens():
-			return m.opening(b.width)
+			return m.opening(b)
 		case m.t.Step() == m.t.Last() && m.filter == "":
 			return m.closing(b.width)
 		}
@@ -229,6 +229,9 @@ func (m *Model) verdictLine() string {
 	}
 	if open > 0 {
 		text += "  " + m.theme.faint.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open)))
+	}
+	if Columns(text+linear) > m.width {
+		return text
 	}
 	return text + linear
 }

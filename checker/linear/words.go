@@ -342,7 +342,7 @@ func (s *scene) overwritten() string {
 		w := &s.witness[i]
 		v, writes := w.writes()
 		if writes && v != s.seen && w.Outcome == OK && w.Return < s.offender.Invoke && s.olderThan(s.seen, w) {
-			if w.ID < 0 { // see Initial
+			if w.ID < 0 { // the writes that Initial makes
 				return fmt.Sprintf("the initial value was %v", v)
 			}
 			return fmt.Sprintf("%s by %s had returned %s", action(w), who(w), s.clock.at(w.Return))

@@ -246,7 +246,7 @@ const picture = () => {
 
 const facts = () => {
   const names = view.Facts[0]?.Values.length === view.Nodes.length ? view.Nodes : []; // a model has one state for all
-  by("facts").replaceChildren(make("tr", {}, make("td"), ...names.map((n) => make("th", { scope: "col" }, n.Name + (n.State === "down" ? " ✖" : "")))),
+  by("facts").replaceChildren(make("tr", {}, make("td"), ...names.map((n) => make("th", { scope: "col" }, n.Name + ({ down: " ✖", paused: " ‖" }[n.State] ?? "")))),
     ...view.Facts.map((f) => make("tr", {}, make("th", { scope: "row" }, f.Name), ...f.Values.map((value, i) => make("td", { class: f.Changed[i] && "changed" }, value)))));
 };
 
