@@ -30,8 +30,8 @@
 //	*.damaged       what nothing could be made of, for whoever wants to look into it
 //
 // A frame is one write: a record, metadata, a pointer to a snapshot, or new bounds of the
-// log. Nothing is ever overwritten in place. A segment that grows too large is followed
-// by the next, and is removed when all its records have been cut off the log.
+// log. Frames are never overwritten; after the last one come zeros. A segment that grows too
+// large is followed by the next, and is removed when all its records have been cut off the log.
 //
 // The folder names the version of its format, and a program that does not know that version
 // refuses it. Within one version of the format, records may have more or fewer fields than

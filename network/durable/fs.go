@@ -44,11 +44,22 @@ type OS struct{}
 
 // Create implements FS.
 func (OS) Create(name string) (File, error) {
-	return os.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
+	return open(name, os.O_RDWR|os.O_CREATE|os.O_TRUNC)
 }
 
 // Open implements FS.
-func (OS) Open(name string) (File, error) { return os.OpenFile(name, os.O_RDWR, 0) }
+func (OS) Open(name string) (File, error) { return open(name, os.O_RDWR) }
+
+// osFile is a File of the machine.
+type osFile struct{ *os.File }
+
+func open(name string, flags int) (File, error) {
+	f, err := os.OpenFile(name, flags, 0o600)
+	if err != nil {
+		return nil, err
+	}
+	return osFile{f}, nil
+}
 
 // Rename implements FS.
 func (OS) Rename(old, name string) error { return os.Rename(old, name) }

@@ -1,6 +1,7 @@
 package durable
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/binary"
 	"errors"
@@ -133,7 +134,7 @@ func (s *Store) damaged(name, what string) {
 }
 
 // frames returns all frames in a segment, whatever lies between them, and whether it is
-// torn: it holds anything else, or is empty.
+// torn: it holds anything else before the zeros at its end, or is empty.
 func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	file, err := s.fs.Open(s.path(fmt.Sprintf(segmentName, segment)))
 	if err != nil {
@@ -144,16 +145,16 @@ func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return nil, false, err
 	}
-	s.size = len(b)
-	for at := 0; at < len(b); {
-		f, size := parse(b[at:], segment)
+	s.size, s.length = 0, len(b)
+	for written := len(bytes.TrimRight(b, "\x00")); s.size < written; {
+		f, size := parse(b[s.size:], segment)
 		if size == 0 {
 			torn = true
-			at++
+			s.size++
 			continue
 		}
 		all = append(all, f)
-		at += size
+		s.size += size
 	}
 	return all, torn || len(all) == 0, nil
 }
@@ -230,7 +231,10 @@ func (s *Store) fold(found *image, number int, frames []frame, stable uint64) er
 			found.rotten = true
 			return nil
 		}
-		if whole = whole && !missing && !f.damaged; missing {
+		if missing && f.sequence == current.first {
+			s.damaged(fmt.Sprintf(segmentName, s.segments[number-1].first), "is damaged at its end, or the next one is missing")
+		}
+		if whole = whole && (!missing || f.sequence == current.first) && !f.damaged; missing {
 			found.skip(f)
 		}
 		if f.kind == begins && !f.damaged {

@@ -55,12 +55,13 @@ type Store struct {
 	// What follows belongs to the goroutine that writes, and to Recover before it.
 
 	// segments and snapshots are the existing files, in order. The last segment is open: it
-	// has size bytes, and buffer is appended to it next.
+	// has size bytes of frames and then zeros up to length, and buffer goes into it next.
 	segments  []segment
 	snapshots []uint64
 	segment   File
 	witness   File
 	size      int
+	length    int
 	buffer    []byte
 	// sequence is the number of the last frame, stable that of the last that is forced.
 	sequence, stable uint64

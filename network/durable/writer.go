@@ -20,6 +20,10 @@ const (
 	segmentBytes = 4 << 20
 	// bufferBytes is how much is gathered before it is given to the file system.
 	bufferBytes = 512 << 10
+	// aheadBytes is the most zeros that are written ahead of the frames. To force a write that
+	// makes a file longer, the file system must force its own records, too: that nearly doubles
+	// the time, and waits for whoever else writes, such as a snapshot.
+	aheadBytes = 256 << 10
 )
 
 // segment is a file of frames, named by the sequence number of the first.
@@ -165,8 +169,13 @@ func (s *Store) put(k kind, payload []byte) error {
 
 // flush gives what was gathered to the file system.
 func (s *Store) flush() error {
-	n, err := s.segment.WriteAt(s.buffer, int64(s.size))
-	s.size, s.bytes, s.buffer = s.size+n, s.bytes+n, s.buffer[:0]
+	at, frames := s.size, len(s.buffer)
+	if s.size += frames; s.size > s.length {
+		s.buffer = append(s.buffer, make([]byte, min(at, aheadBytes))...)
+		s.length = at + len(s.buffer)
+	}
+	_, err := s.segment.WriteAt(s.buffer, int64(at))
+	s.bytes, s.buffer = s.bytes+frames, s.buffer[:0]
 	return err
 }
 
@@ -186,7 +195,7 @@ func (s *Store) begin(damaged ...uint64) error {
 	if err := s.fs.SyncFolder(s.dir); err != nil {
 		return err
 	}
-	s.segments, s.size = append(s.segments, next), 0
+	s.segments, s.size, s.length = append(s.segments, next), 0, 0
 	err = s.put(begins, identify(s.options.Identity))
 	switch {
 	case s.metaLost:
