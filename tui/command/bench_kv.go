@@ -1,22 +1,23 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"net"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
 
-	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/load"
-	"quorumlab/protocols/machine"
+	"quorumlab/network/tcp/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // benchKVFlags are the flags of `bench kv`.
@@ -82,8 +83,9 @@ func newBenchKV(l *lab) *cobra.Command {
 			"client has its own session. Without --rate it is a closed loop: each client asks, waits and asks\n" +
 			"again, which finds the maximum throughput. With --rate it is an open loop: requests are due at that\n" +
 			"rate whether or not earlier ones have been answered, and latency counts from the time a request was\n" +
-			"due. So if the cluster stalls for a second, the percentiles show it. A write is answered once it is\n" +
-			"on the disks of a majority. The keys are written below /bench, and stay there.",
+			"due. So if the cluster stalls for a second, the percentiles show it. A request whose connection\n" +
+			"breaks is repeated at the next server, so the longest latency shows a fail-over. A write is answered\n" +
+			"once it is on the disks of a majority. The keys are written below /bench, and stay there.",
 		Example: "  quorumlab cluster up --dir /tmp/q\n  quorumlab bench kv --clients 64\n  quorumlab bench kv --rate 1000 --json\n" +
 			"  quorumlab bench kv --servers 10.0.0.1:2181,10.0.0.2:2181",
 		Args: noArguments,
@@ -143,42 +145,31 @@ func (l *lab) benchKV(ctx context.Context, flags *benchKVFlags) error {
 	return ctx.Err()
 }
 
-// openWithin is how long a session may take to open.
-const openWithin = 20 * time.Second
-
 // measureKV puts the load on.
 func measureKV(ctx context.Context, servers []string, processes []int, flags *benchKVFlags) (*kvRun, error) {
-	sessions, errs := make([]*znodes, flags.clients), make([]error, flags.clients)
+	if err := notZooKeeper(ctx, servers); err != nil {
+		return nil, err
+	}
+	calling, end := context.WithCancel(ctx)
+	defer end()
+	callers, errs := make([]*zookeeper.Caller, flags.clients), make([]error, flags.clients)
 	var all sync.WaitGroup
-	for i := range sessions {
-		all.Go(func() { sessions[i], errs[i] = openZnodes(ctx, servers, openWithin, flags.bytes+4096, net.DialTimeout) })
+	for i := range callers {
+		callers[i] = zookeeper.NewCaller(calling, servers, i)
+		all.Go(func() {
+			_, errs[i] = callers[i].Do(tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
+		})
 	}
 	all.Wait()
-	end := func() {
-		var all sync.WaitGroup
-		for _, z := range sessions {
-			if z != nil {
-				all.Go(z.close)
-			}
-		}
-		all.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return nil, unanswered(servers, err)
 	}
-	defer end()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	if _, err := sessions[0].Do(ctx, machine.Command{Op: machine.CAS, Key: benchBelow, Absent: true}); err != nil {
-		return nil, failure(err)
-	}
-	// What is still under way when the time is up ends with its session.
 	defer time.AfterFunc(flags.warmup+flags.duration, end).Stop()
-	b := &keyBench{value: []byte(strings.Repeat("x", flags.bytes)), made: make([]atomic.Bool, flags.keys)}
+	b := &keyBench{value: strings.Repeat("x", flags.bytes), made: make([]atomic.Bool, flags.keys)}
 	result := load.Run(ctx, load.Options{
 		Clients: flags.clients * flags.ahead, Rate: flags.rate, Warmup: flags.warmup, Duration: flags.duration, Requests: flags.requests, Processes: processes,
 		Do: func(_ context.Context, client int, n uint64) error {
-			return b.ask(sessions[client%flags.clients], int(n%uint64(flags.keys)), n*61%100 < uint64(flags.reads))
+			return b.ask(callers[client%flags.clients], int(n%uint64(flags.keys)), n*61%100 < uint64(flags.reads))
 		},
 	})
 	if result.Done == 0 {
@@ -191,32 +182,32 @@ func measureKV(ctx context.Context, servers []string, processes []int, flags *be
 }
 
 // benchBelow is the parent key of all the keys.
-const benchBelow = "bench"
+const benchBelow = "/bench"
 
 // keyBench is what clients ask.
 type keyBench struct {
-	value []byte
+	value string
 	made  []atomic.Bool // the keys that are there
 }
 
 // ask reads or writes a key. The first write creates it.
-func (b *keyBench) ask(z *znodes, number int, reads bool) error {
-	key := fmt.Sprintf("/%s/%d", benchBelow, number)
-	if reads && b.made[number].Load() {
-		_, _, err := z.Get(key)
-		return err
-	}
+func (b *keyBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
+	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.made[number].Load() {
-		_, err := z.Create(key, b.value, 0, zk.WorldACL(zk.PermAll))
-		if err == nil || errors.Is(err, zk.ErrNodeExists) {
-			b.made[number].Store(true)
-		}
-		if !errors.Is(err, zk.ErrNodeExists) {
-			return err
-		}
+		o.Op, o.ACL = tree.Create, tree.Open()
+	} else if reads {
+		o.Op = tree.GetData
 	}
-	_, err := z.Set(key, b.value, -1)
-	return err
+	result, err := caller.Do(o)
+	switch {
+	case err != nil:
+		return err
+	case result.Code != tree.OK && result.Code != tree.NodeExists:
+		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
+	case o.Op == tree.Create:
+		b.made[number].Store(true)
+	}
+	return nil
 }
 
 func newKVRun(r *load.Result, flags *benchKVFlags) *kvRun {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -40,7 +41,7 @@ func (mute) Printf(string, ...any) {}
 func connectZnodes(ctx context.Context, servers []string, silence time.Duration, bytes int, dial zk.Dialer, hear func(zk.Event)) (*znodes, error) {
 	conn, _, err := zk.Connect(servers, silence, zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
 		conn, err := dial(network, address, timeout)
-		return &greeted{conn, silence / 2}, err
+		return &greeted{conn, bufio.NewReader(conn), silence / 2}, err
 	}), zk.WithLogger(mute{}), zk.WithLogInfo(false), zk.WithMaxBufferSize(16*bytes), zk.WithMaxConnBufferSize(bytes),
 		zk.WithEventCallback(hear))
 	if err != nil {
@@ -53,8 +54,12 @@ func connectZnodes(ctx context.Context, servers []string, silence time.Duration,
 // wait for a paused or cut-off server until the session is over.
 type greeted struct {
 	net.Conn
+	reader *bufio.Reader
 	within time.Duration
 }
+
+// Read implements net.Conn. The library reads each answer's length and its body separately.
+func (g *greeted) Read(into []byte) (int, error) { return g.reader.Read(into) }
 
 // SetReadDeadline implements net.Conn. The first one is for the greeting.
 func (g *greeted) SetReadDeadline(t time.Time) error {

@@ -24,4 +24,8 @@
 // much waits for it, it is closed. If too much waits for all clients together, those with
 // the most are disconnected. A connection has only one request under way that may have a
 // large answer, such as a list of children.
+//
+// # The other end
+//
+// An Application runs a node of the lab as a client of such ports, and a Caller puts load on them.
 package zookeeper
