@@ -43,6 +43,9 @@ type Config struct {
 	// nil stands for the machine's clock since it was booted. Where it begins
 	// does not matter: a protocol keeps no reading from one life to the next.
 	Clock func() time.Duration
+	// Wall, if not nil, makes the command that tells the node how far the wall clock, counted
+	// from 1970, is ahead of Clock. The node gets it at the start and whenever that changes.
+	Wall func(ahead time.Duration) protocols.Command
 	// Observe is called by the loop after every step, in order, before any effect is
 	// carried out, and may keep the event and the effects but not the slice.
 	Observe []func(Step)

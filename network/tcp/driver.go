@@ -54,6 +54,7 @@ type Driver struct {
 	// arrived, at an instant not before at.
 	now     time.Duration
 	at      time.Time
+	ahead   time.Duration // see Config.Wall
 	timers  timers
 	effects protocols.Effects
 	waiting map[call][]*Asking
@@ -193,6 +194,7 @@ func (d *Driver) run(content protocols.Disk) {
 	}
 	d.readClock()
 	d.step(protocols.Recovered{Disk: content})
+	d.tellWall()
 	d.wakeWriters()
 	d.loop()
 	d.end()
@@ -314,6 +316,19 @@ func (d *Driver) pause(handled int) {
 		d.fire()
 	}
 	d.readClock()
+	d.tellWall()
+}
+
+// wallSlack is how far the wall clock may move against the node's before the node is told. The
+// two are not read at the same instant.
+const wallSlack = 5 * time.Millisecond
+
+// tellWall tells the node of the wall clock, if it wants to know and somebody has set that clock.
+func (d *Driver) tellWall() {
+	if ahead := time.Duration(d.at.UnixNano()) - d.now; d.config.Wall != nil && (ahead-d.ahead).Abs() > wallSlack {
+		d.ahead = ahead
+		d.step(protocols.Requested{Command: d.config.Wall(ahead)})
+	}
 }
 
 // readClock tells the steps to come what time it is.

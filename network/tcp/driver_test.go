@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -276,5 +277,30 @@ func TestRequestsAreBounded(t *testing.T) {
 	release()
 	if a := <-done; a.Err != nil {
 		t.Errorf("%+v", a)
+	}
+}
+
+// The node is told of the wall clock before anything else happens, and again when it is set.
+func TestWallClockIsTold(t *testing.T) {
+	var set atomic.Int64
+	told := make(chan time.Duration, 1000)
+	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) {
+		c.Clock = func() time.Duration { return time.Duration(time.Now().UnixNano() - set.Load() - int64(time.Hour)) }
+		c.Wall = func(ahead time.Duration) protocols.Command {
+			told <- ahead.Round(time.Minute)
+			return order{}
+		}
+	})
+	if got := <-told; got != time.Hour {
+		t.Errorf("at the start it is %v ahead", got)
+	}
+	set.Store(int64(time.Hour))
+	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) {})
+	var last time.Duration
+	for len(told) > 0 {
+		last = <-told
+	}
+	if last != 2*time.Hour {
+		t.Errorf("after it was set it is %v ahead", last)
 	}
 }

@@ -53,7 +53,7 @@ const (
 )
 
 // ProtocolVersion is the version of what nodes send one another.
-const ProtocolVersion = 4
+const ProtocolVersion = 5
 
 type hello struct {
 	VersionLow, VersionHigh uint16

@@ -23,7 +23,6 @@ func (s *Server) receive(now time.Duration, from protocols.NodeID, message proto
 	case Bye:
 		s.drop(from)
 	case Call:
-		s.setWall(now, m.Time)
 		if c, connected := s.Connections[from]; connected {
 			c.Heard = now
 			s.call(now, from, &c, message, out)

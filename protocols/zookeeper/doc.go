@@ -4,8 +4,9 @@
 // A Server (server.go) is a node wrapped around another one, the Replicator. Clients
 // connect to it as peers on streams: a Hello opens a connection, each Call gets an
 // Answer, in order, and an Event reports a watched change. The servers replicate clients'
-// writes as they were requested, in batches (tree.Batch); each replica executes them on
-// its own tree, including errors, and the server that was asked returns the outcome.
+// writes as they were requested, in batches (tree.Batch) that the leader stamps with the
+// time; each replica executes them on its own tree, including errors, and the server that
+// was asked returns the outcome.
 // Reads are answered from the server's own tree. So no server keeps anything that others
 // need: a client whose server crashes continues at another one, with the same session.
 //
@@ -47,8 +48,7 @@
 //     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
 //     configuration answers with no token instead, and kazoo then asks again forever.
 //   - Certificates are read from PEM files only, not from the key stores of Java.
-//   - The times in a Stat are from the clock of the server that was asked, not the leader's,
-//     and never go back.
+//   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
 //     disconnected.
 //   - Classes in Java cannot be plugged in, such as authentication providers, and the

@@ -35,9 +35,7 @@ type Welcome struct {
 // Call is a request. Answers come in the order of calls.
 type Call struct {
 	// Xid is the client's number for it.
-	Xid int32
-	// Time is the wall-clock time when it reached the server, in milliseconds since 1970.
-	Time      int64
+	Xid       int32
 	Operation tree.Operation
 	// Watch asks the server to notify the client of the next change to what was read.
 	Watch bool

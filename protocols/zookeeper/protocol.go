@@ -31,7 +31,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 	}
 	p.Types = append(slices.Clone(replicator.Types), tree.Types()...)
-	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Alive{}, ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
+	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Alive{}, Submit{}, WallClock(0), ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
 	p.Machine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range sorted(initial) {

@@ -16,7 +16,7 @@ const timerTick = "sessions"
 func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Recovered:
-		s.Confirmed, s.WallAt = now, now
+		s.Confirmed = now
 		if s.Options.ReadOnly {
 			s.LostAt = now
 		}
@@ -53,6 +53,8 @@ func (s *Server) consult(now time.Duration, e protocols.Received, out *protocols
 	switch m := e.Message.(type) {
 	case Alive:
 		s.hear(now, m.Sessions)
+	case Submit:
+		s.ask(now, m.Entries, out)
 	case ChangeMembers:
 		s.change(now, e.From, &m, out)
 	case Unchanged:
@@ -62,11 +64,14 @@ func (s *Server) consult(now time.Duration, e protocols.Received, out *protocols
 	}
 }
 
-// request handles an operator's request to change the voters or the leader. Users cannot be
-// made members: the replicator does not see them as nodes. Clients do not come this way;
-// any other anonymous request checks whether the service answers.
+// request takes the driver's WallClock, or an operator's request to change the voters or the
+// leader. Users cannot be made members: the replicator does not see them as nodes. Clients do
+// not come this way; any other anonymous request checks whether the service answers.
 func (s *Server) request(now time.Duration, e protocols.Requested, out *protocols.Effects) {
-	switch e.Command.(type) {
+	switch c := e.Command.(type) {
+	case WallClock:
+		s.Wall = c
+		return
 	case protocols.Reconfigure, protocols.TransferLeadership, tree.Load, tree.Mark:
 	default:
 		if e.Client != 0 {
@@ -165,10 +170,18 @@ func (s *Server) handOn(now time.Duration, out *protocols.Effects) {
 		s.Handed++
 	}
 	s.HandedAt = now
-	s.ask(now, slices.Clone(s.Queue[:s.Handed]), out)
+	if entries := slices.Clone(s.Queue[:s.Handed]); s.LedBy == s.Self {
+		s.ask(now, entries, out)
+	} else {
+		out.Send(s.LedBy, Submit{Entries: entries})
+	}
 }
 
-// ask asks for a batch to be replicated.
+// Submit asks the leader to stamp entries with the time, and to replicate them. So one clock
+// decides, and a follower whose clock is wrong cannot make nodes expire early.
+type Submit struct{ Entries []tree.Entry }
+
+// ask stamps a batch, and has it replicated.
 func (s *Server) ask(now time.Duration, entries []tree.Entry, out *protocols.Effects) {
 	s.replicate(now, protocols.Requested{Request: s.number(), Command: tree.Batch{
 		Time: s.wall(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota,
@@ -182,19 +195,15 @@ func (s *Server) number() uint64 {
 	return uint64(s.Self)<<48 | s.Asked
 }
 
-// wall returns the time of the wall clock, as far as this server knows it.
-func (s *Server) wall(now time.Duration) int64 { return s.Wall + (now - s.WallAt).Milliseconds() }
+// WallClock is the command by which a driver says how far the wall clock, counted from 1970, is
+// ahead of the node's own clock. It has no reply. In the lab the two are the same.
+type WallClock time.Duration
 
-// setWall takes note of what the wall clock said.
-func (s *Server) setWall(now time.Duration, milliseconds int64) {
-	if milliseconds > s.wall(now) {
-		s.Wall, s.WallAt = milliseconds, now
-	}
-}
+// wall returns the wall-clock time, in milliseconds since 1970.
+func (s *Server) wall(now time.Duration) int64 { return (now + time.Duration(s.Wall)).Milliseconds() }
 
 // pass passes on an operation's outcome: first to the watchers, then to the caller.
 func (s *Server) pass(now time.Duration, o *tree.Outcome, out *protocols.Effects) {
-	s.setWall(now, s.tree().Time)
 	s.fire(o, out)
 	if id, here := s.Greeting[o.Secret]; here && o.Secret != "" {
 		s.welcome(id, o, out)

@@ -312,3 +312,24 @@ func TestConnectionAfterAnElection(t *testing.T) {
 		t.Errorf("the client gets %+v", b.got[5])
 	}
 }
+
+// TestLeaderStampsTheTime: a follower's clock counts for nothing. A leader's clock that is a
+// little behind holds the time, and one that has been set right turns it back.
+func TestLeaderStampsTheTime(t *testing.T) {
+	leader, follower := newBench(t), newBench(t)
+	leader.server.Servers = []protocols.NodeID{1, 2}
+	follower.server.Self, follower.server.Servers = 2, leader.server.Servers
+	follower.step(protocols.Requested{Command: WallClock(99 * time.Hour)})
+	follower.step(protocols.Received{From: 7, Message: Hello{Timeout: 2000, Secret: "s"}})
+	submit := follower.next(1)
+	for _, c := range []struct{ clock, want time.Duration }{
+		{5 * time.Hour, 5 * time.Hour}, {5*time.Hour - time.Second, 5 * time.Hour}, {time.Hour, time.Hour},
+	} {
+		leader.step(protocols.Requested{Command: WallClock(c.clock)})
+		leader.step(protocols.Received{From: 2, Message: submit})
+		leader.commit()
+		if got := leader.log.Replica.Time; got != c.want.Milliseconds() {
+			t.Errorf("the leader's clock shows %v, and the tree's %d ms", c.clock, got)
+		}
+	}
+}

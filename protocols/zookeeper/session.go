@@ -93,7 +93,7 @@ func (s *Session) Call(now time.Duration, operation tree.Operation, watch bool, 
 		return 0, false
 	}
 	s.Calls++
-	s.send(now, Call{Xid: s.Calls, Time: now.Milliseconds(), Operation: operation, Watch: watch}, out)
+	s.send(now, Call{Xid: s.Calls, Operation: operation, Watch: watch}, out)
 	return s.Calls, true
 }
 

@@ -28,10 +28,7 @@ type Server struct {
 	Probe             uint64
 	// Restored is the Replica's, as of the last step.
 	Restored uint64
-	// Wall is the latest wall-clock time that this server heard of, in milliseconds since
-	// 1970; WallAt is when that was by its own clock.
-	Wall   int64
-	WallAt time.Duration
+	Wall     WallClock
 
 	Connections map[protocols.NodeID]Connection
 	// Attached maps sessions to their connections; Greeting does so for secrets that await

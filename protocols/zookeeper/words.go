@@ -55,6 +55,15 @@ func (c Call) Words() string {
 	return text
 }
 
+// Words says what a follower hands on.
+func (s Submit) Words() string {
+	parts := make([]string, len(s.Entries))
+	for i := range s.Entries {
+		parts[i] = operationInWords(&s.Entries[i].Operation)
+	}
+	return "replicate: " + strings.Join(parts, "; ")
+}
+
 // verbs say what operations do with a path.
 var verbs = map[tree.Op]string{
 	tree.Create: "create", tree.CreateStat: "create", tree.CreateContainer: "create", tree.CreateTTL: "create",
@@ -63,6 +72,7 @@ var verbs = map[tree.Op]string{
 	tree.GetChildren: "list", tree.GetChildrenStat: "list", tree.CountChildren: "count what is below",
 	tree.GetEphemerals: "list the session's ephemeral nodes below", tree.Multi: "all or nothing:", tree.MultiRead: "at once:",
 	tree.Reconfigure: "change the members", tree.Authenticate: "log in", tree.WhoAmI: "who am I", tree.CloseSession: "close the session",
+	tree.Enter: "open a session", tree.Attach: "move a session",
 }
 
 // flagWords say what is special about a node that is created.

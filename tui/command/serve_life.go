@@ -15,6 +15,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
 	"quorumlab/sim/trace"
 )
 
@@ -43,6 +44,9 @@ func (s *server) live(ctx context.Context) error {
 	driver := tcp.Config{
 		Cluster: c.Cluster, Format: format, Self: c.ID, Peers: c.Peers, Links: protocol.Links,
 		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log, Limits: c.DriverLimits(),
+	}
+	if cluster.Znodes(protocol.Name) {
+		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	s.options.suffer(&driver, &disk)
 	store := durable.New(c.Data, disk)

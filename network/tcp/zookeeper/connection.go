@@ -258,7 +258,6 @@ func (c *connection) read() error {
 				c.named(call.Operation.Identities)
 				c.mu.Unlock()
 			}
-			call.Time = now.UnixMilli()
 			calls, under, bytes = append(calls, call), append(under, a), bytes+len(packet)
 		}
 		if err := c.deliver(calls, under, bytes); err != nil {

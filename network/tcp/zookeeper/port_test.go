@@ -283,9 +283,6 @@ func TestDialogue(t *testing.T) {
 	if id := <-s.node.gone; id != 65535 {
 		t.Errorf("client %d is gone", id)
 	}
-	if now := time.Now().UnixMilli(); s.node.calls[0].Time < now-60_000 || s.node.calls[0].Time > now {
-		t.Errorf("the time of a call is %d", s.node.calls[0].Time)
-	}
 }
 
 // A session that is over is told, and the connection closed.

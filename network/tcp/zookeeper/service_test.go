@@ -1,6 +1,8 @@
 package zookeeper_test
 
 import (
+	"fmt"
+	"sync"
 	"testing"
 	"time"
 
@@ -43,7 +45,10 @@ func newService(t *testing.T, config zookeeper.Config) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return start(t, config, tcp.Config{Cluster: "test", Self: 1, Links: protocol.Links, Node: node, Codec: codec, Disk: &promptDisk{}})
+	return start(t, config, tcp.Config{
+		Cluster: "test", Self: 1, Links: protocol.Links, Node: node, Codec: codec, Disk: &promptDisk{},
+		Wall: func(ahead time.Duration) protocols.Command { return service.WallClock(ahead) },
+	})
 }
 
 // awaitService waits until the service has begun.
@@ -100,4 +105,22 @@ func TestService(t *testing.T) {
 		t.Error("the session does not end")
 	}
 	other.ends()
+}
+
+// A Caller passes over a server that is down, and each of its goroutines gets its own answer.
+// The times in these are the wall clock's.
+func TestCaller(t *testing.T) {
+	s := newService(t, zookeeper.Config{})
+	caller := zookeeper.NewCaller(t.Context(), []string{"127.0.0.1:1", s.address}, 0)
+	var all sync.WaitGroup
+	for i := range 20 {
+		all.Go(func() {
+			path := fmt.Sprint("/", i)
+			got, err := caller.Do(tree.Operation{Op: tree.CreateStat, Path: path, ACL: tree.Open()})
+			if err != nil || got.Path != path || time.Since(time.UnixMilli(got.Stat.Ctime)).Abs() > time.Minute {
+				t.Errorf("%s: %+v, %v", path, got, err)
+			}
+		})
+	}
+	all.Wait()
 }

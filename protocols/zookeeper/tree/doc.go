@@ -2,7 +2,7 @@
 // like ZooKeeper's, the sessions of its clients, and what each of them may do.
 //
 // A Tree is a state machine. What is replicated is the client's own request, in a Batch
-// with the wall-clock time, and every replica executes it in the same way, including
+// with the leader's time, and every replica executes it in the same way, including
 // errors. So there is no overlay of changes in progress, no transaction that must
 // tolerate being applied twice, and no snapshot of a tree that changes meanwhile.
 //

@@ -293,7 +293,7 @@ func TestNonsense(t *testing.T) {
 			if string(kept) != string(codec.Canonical(before)) {
 				t.Fatalf("%+v changed a snapshot", batch)
 			}
-			if tree.Time < time || tree.Zxid != zxid+int64(len(done)) {
+			if tree.Time < time && time-tree.Time <= skewMost || tree.Zxid != zxid+int64(len(done)) {
 				t.Fatalf("%d operations lead from %d at %d to %d at %d", len(done), zxid, time, tree.Zxid, tree.Time)
 			}
 			invariants(t, tree)

@@ -217,7 +217,7 @@ const (
 
 // Batch is the command that is replicated: what clients of one server asked, in order.
 type Batch struct {
-	// Time is the wall clock's, in milliseconds since 1970. The tree's own never goes back.
+	// Time is that of the leader's wall clock, in milliseconds since 1970.
 	Time    int64
 	Entries []Entry
 	// EnforceQuotas says that the hard limits of quotas hold. Servers may be configured

@@ -14,7 +14,7 @@ type Tree struct {
 	// Zxid is that of the last operation; each has one, even if it failed. Zxids count up,
 	// except for a jump when a tree is loaded (see zxidsOfCluster).
 	Zxid int64
-	// Time is the latest of all Batches, in milliseconds since 1970.
+	// Time is that of the Batches (see skewMost), in milliseconds since 1970.
 	Time int64
 	// Nodes are packed by their keys: see node.
 	Nodes pages.Map
@@ -65,9 +65,16 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	return nil
 }
 
+// skewMost is how far, in milliseconds, a Batch may be behind the tree's time without turning it
+// back. Leaders' clocks differ a little; more than this means that one was wrong, and time
+// must not stand still until the others have caught up with it.
+const skewMost = 60_000
+
 // Execute executes a Batch, and appends its outcomes to those done so far.
 func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
-	t.Time = max(t.Time, min(batch.Time, math.MaxInt64/2)) // so that differences do not overflow
+	if stamp := min(max(batch.Time, 0), math.MaxInt64/2); stamp > t.Time || t.Time-stamp > skewMost { // bounded: differences must not overflow
+		t.Time = stamp
+	}
 	done = slices.Grow(done, len(batch.Entries))
 	for _, entry := range batch.Entries {
 		if outcome, now := t.execute(entry, batch.EnforceQuotas); now {
