@@ -69,7 +69,7 @@ func (OS) Remove(name string) error { return os.Remove(name) }
 
 // freeBytes of a file are freed at once: ext4 takes 70 ms for 128 MB, and no fsync ends meanwhile.
 const (
-	freeBytes = 4 << 20
+	freeBytes = 1 << 20
 	freePause = 5 * time.Millisecond
 )
 
