@@ -79,6 +79,13 @@ type debtor interface {
 	owes() (waits bool, missing string, since time.Duration)
 }
 
+// AtEnd reports whether an invariant waits for something, or says how long it may take: a
+// run without time or without an end may never put it to the test.
+func AtEnd(i protocols.Invariant) bool {
+	set, err := NewSet(i)
+	return err == nil && (i.Timed || set.Waits(0))
+}
+
 // Waits reports whether the invariant at an index is a debtor.
 func (s *Set) Waits(at int) bool {
 	_, its := s.rules[at].(debtor)

@@ -37,6 +37,7 @@ type agenda struct {
 	// interventions are the manual ones still pending; interventionsDone holds the outcomes of the others.
 	interventions     []trace.Intervention
 	interventionsDone []Done
+	booted            bool // explored steps have booted the nodes (ending.go)
 }
 
 // item is one thing to do.
@@ -105,7 +106,7 @@ func (a *agenda) carryOut(ctx context.Context, until time.Duration) error {
 	if err := a.lendHand(); err != nil {
 		return err
 	}
-	for i := range a.sim.World.Nodes {
+	for i := 0; i < len(a.sim.World.Nodes) && !a.booted; i++ {
 		if err := a.stage.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
 			return err
 		}

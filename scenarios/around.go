@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -12,6 +13,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
+	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/language"
@@ -26,10 +28,10 @@ func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant stri
 	if err != nil {
 		return nil, err
 	}
-	return l.around(scenario, run, wrap)
+	return l.around(scenario, run, mutant, wrap)
 }
 
-func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
+func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant string, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
 	if run.Program != nil {
 		return nil, errProgram
 	}
@@ -62,7 +64,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(p
 	}
 	return &explore.Entry{
 		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title),
-		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1"}, protocol.World, sees, course.faults(from), run.Check),
+		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(endings(run))}, protocol.World, sees, course.faults(from), run.Check),
 		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")
@@ -79,8 +81,17 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, wrap func(p
 				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap,
 				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.Machine, Seen: watched(run),
 			}
-			if config.Clients, config.Limits.Before, err = course.play(from, values.Number("clients"), values.Number("operations")); err != nil {
+			asked, numbers := course.clients(from, values.Number("clients"), values.Number("operations"))
+			config.Clients = asked
+			if config.Limits.Before, err = course.play(from, numbers); err != nil {
 				return nil, err
+			}
+			if ended := l.ended(run); ended != nil && values.Number("endings") > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
+				ending, options := course.ending(from, numbers), Options{Seed: 1, Mutant: mutant, Hashless: true}
+				ending.Parameters = set
+				config.Ending = world.Ending{Properties: ended, Most: values.Number("endings"), Play: func(ctx context.Context, lead world.Lead) ([]verdict.Verdict, error) {
+					return l.playOn(ctx, ending, options, lead, ended)
+				}}
 			}
 			return boundWorld(&config, values)
 		},
@@ -110,12 +121,16 @@ func bounds() []explore.Parameter {
 	return append(aroundParameters("0s"), boundParameters(protocols.Protocol{Name: "zab", Reconfigures: true})...)
 }
 
+// endingsMax bounds the parameter endings.
+const endingsMax = 1_000_000
+
 // aroundParameters say which part of a scenario is explored.
 func aroundParameters(from string) []explore.Parameter {
 	return []explore.Parameter{
 		{Name: "from", Free: true, Default: from, Help: "the time up to which the scenario is played as written; later events may happen at any time"},
 		explore.Count("clients", 2, 0, worldClientsMax, "how many of the clients with later operations to include, the first ones"),
 		explore.Count("operations", 1, 0, worldOperationsMax, "how many operations of each to include"),
+		explore.Count("endings", 0, 0, endingsMax, "from how many quiet states, the nearest ones, the rest of the scenario is simulated, to judge what needs time or the end of a run"),
 	}
 }
 
@@ -162,14 +177,12 @@ func (c *course) start() time.Duration {
 // electionTicks is how long a cluster must be left alone to elect a leader.
 const electionTicks = 5
 
-// play returns the clients with their requests, and what happens up to an instant. Between
-// two instants everything in flight arrives and, if they are far enough apart, a leader is
-// elected. The clients' own requests after that instant are bounded.
-func (c *course) play(from time.Duration, clients, operations int) ([]world.Client, []world.Act, error) {
-	asked, numbers := c.clients(from, clients, operations)
+// play returns what happens up to an instant, given the numbers of the clients. Between two
+// instants everything in flight arrives and, if they are far enough apart, a leader is elected.
+func (c *course) play(from time.Duration, numbers map[protocols.ClientID]int) ([]world.Act, error) {
 	c.jumped = 0
 	if from == 0 {
-		return asked, nil, nil
+		return nil, nil
 	}
 	var acts []world.Act
 	last := time.Duration(0)
@@ -194,7 +207,7 @@ func (c *course) play(from time.Duration, clients, operations int) ([]world.Clie
 		case entry:
 			happens, err := c.acts(entries[0].Action, from-entries[0].At)
 			if err != nil {
-				return nil, nil, fmt.Errorf("from=%v: at %v %w", from, entries[0].At, err)
+				return nil, fmt.Errorf("from=%v: at %v %w", from, entries[0].At, err)
 			}
 			if len(happens) > 0 {
 				until(entries[0].At)
@@ -203,7 +216,7 @@ func (c *course) play(from time.Duration, clients, operations int) ([]world.Clie
 			entries = entries[1:]
 		default:
 			until(from)
-			return asked, acts, nil
+			return acts, nil
 		}
 	}
 }
@@ -211,7 +224,7 @@ func (c *course) play(from time.Duration, clients, operations int) ([]world.Clie
 // clients returns the clients with their requests, and their numbers by id: everything
 // scripted up to an instant, then the given numbers of clients and operations after it.
 func (c *course) clients(from time.Duration, clients, operations int) ([]world.Client, map[protocols.ClientID]int) {
-	later := c.later(from, operations)
+	later := c.later(from)
 	var asked []world.Client
 	numbers := map[protocols.ClientID]int{}
 	for _, client := range c.run.Clients {
@@ -238,16 +251,14 @@ func (c *course) clients(from time.Duration, clients, operations int) ([]world.C
 	return asked, numbers
 }
 
-// later returns the clients' requests after an instant: the scripted ones, and enough
-// random ones to reach the given number of operations per client.
-func (c *course) later(from time.Duration, operations int) []language.Operation {
+// later returns the clients' requests after an instant: the scripted ones, and the
+// random ones drawn from then on.
+func (c *course) later(from time.Duration) []language.Operation {
 	run := *c.run
 	run.Script = slices.DeleteFunc(slices.Clone(run.Script), func(o language.Operation) bool { return o.At <= from })
 	run.Random = slices.Clone(run.Random)
 	for i := range run.Random {
-		g := &run.Random[i]
-		g.From = max(g.From, from)
-		g.Until = min(g.Until, g.From+time.Duration(2*operations+2)*g.Gap)
+		run.Random[i].From = max(run.Random[i].From, from)
 	}
 	return Concrete(run, 1).Script
 }

@@ -79,6 +79,9 @@ func TestAround(t *testing.T) {
 		}
 		for i, judged := range lab.JudgeExplored(run, r.Findings)[:len(r.Findings)] {
 			f := &r.Findings[i]
+			if f.Property.AtEnd && judged.AsExpected {
+				continue // TestEndings
+			}
 			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
 				t.Errorf("%s %s: %+v", test.scenario, test.run, judged)
 			}
@@ -125,7 +128,7 @@ workload:
     - {at: 6s, client: left, transaction: [{append: x, element: left}, {read: x}]}
     - {at: 9s, client: right, transaction: [{append: x, element: right}, {read: x}]}
 timeline: [{at: 5s, partition: {isolate: n1}}]
-expect: {all: {read-uncommitted: violated, convergence: holds}}
+expect: {all: {read-uncommitted: violated, sequential: holds}}
 `
 	lab := newTestLab(t)
 	scenario, err := lab.Parse("test.yaml", strings.NewReader(document))
@@ -133,7 +136,7 @@ expect: {all: {read-uncommitted: violated, convergence: holds}}
 		t.Fatal(err)
 	}
 	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
-	want := map[string]verdict.Judgement{"read-uncommitted": verdict.Violated, "convergence": verdict.Unknown}
+	want := map[string]verdict.Judgement{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
 	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
 		if v.Property == Linearizable {
 			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")

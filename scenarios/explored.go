@@ -14,7 +14,6 @@ import (
 	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/language"
 )
 
@@ -86,13 +85,14 @@ func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []ver
 	for i := range findings {
 		verdicts = append(verdicts, judgeFinding(run, &findings[i]))
 	}
-	for _, property := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
-		expected := run.Expect.Properties[property]
+	expects := expectedExplored(run)
+	for _, property := range slices.Sorted(maps.Keys(expects)) {
+		expected := expects[property]
 		found := func(v verdict.Verdict) bool { return v.Property == property }
 		if expected != language.Any && !slices.ContainsFunc(verdicts, found) {
 			verdicts = append(verdicts, verdict.Verdict{
 				Run: run.Name, Property: property, Verdict: verdict.Unknown, Expected: string(expected),
-				Witness: cmp.Or(l.Unexplored(property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
+				Witness: cmp.Or(l.unjudged(run, property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
 			})
 		}
 	}
@@ -100,11 +100,26 @@ func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []ver
 	return append(verdicts, idle(run, asked, verdicts)...)
 }
 
+// expectedExplored returns what a run expects of the properties that it names and of its
+// figures. A good figure is left open if the scenario has faults: it is promised for these, and
+// exploration moves them to any node. No acknowledged write may be lost, whatever fails.
+func expectedExplored(run *language.Run) map[string]language.Verdict {
+	expects := map[string]language.Verdict{}
+	maps.Copy(expects, run.Expect.Properties)
+	faulty := slices.ContainsFunc(run.Timeline, func(e language.Entry) bool { return e.Action.Kind() != "" })
+	for _, f := range boundFigures(run) {
+		if expects[f.name] = language.Verdict(f.expected); faulty && f.name != Lost && expects[f.name] == language.Holds {
+			expects[f.name] = language.Any
+		}
+	}
+	return expects
+}
+
 // judgeFinding judges the finding for a property. An expected violation that is not found
 // may lie beyond the bounds, so it is unknown, as is anything never reached.
 func judgeFinding(run *language.Run, f *explore.Finding) verdict.Verdict {
 	v := verdict.Verdict{Run: run.Name, Property: f.Property.Name, Verdict: f.Verdict, Checked: 1}
-	expected, asked := run.Expect.Properties[f.Property.Name]
+	expected, asked := expectedExplored(run)[f.Property.Name]
 	switch {
 	case f.Verdict == verdict.Reached:
 		v.Verdict = verdict.Holds
@@ -140,23 +155,15 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 	return faults
 }
 
-// Unexplored says why exploration does not judge a property, "" if it does.
-func (l *Lab) Unexplored(property string) string {
-	promised := [][]protocols.Invariant{}
-	for _, p := range l.Catalog {
-		promised = append(promised, p.Invariants)
+// unjudged says why exploration around a run has no finding for a property, "" if it cannot tell.
+func (l *Lab) unjudged(run *language.Run, property string) string {
+	if slices.ContainsFunc(l.ended(run), func(p explore.Property) bool { return p.Name == property }) {
+		return "it needs time or the end of a run, and no run is played on with endings=0, eventually or changes"
 	}
-	for _, r := range recipes.All() {
-		promised = append(promised, r.Invariants)
-	}
-	for _, some := range promised {
-		if at := protocols.Named(some, property); at >= 0 {
-			why, _ := checker.Missing(some[at], world.Lacks())
-			return why
-		}
-	}
-	if slices.Contains([]string{Termination, Convergence, Eventual}, property) {
-		return "it is judged when a run ends, and explored runs have no such end"
+	protocol, _ := l.vocabulary.Protocol(run)
+	if at := protocols.Named(protocol.Invariants, property); at >= 0 {
+		why, _ := checker.Missing(protocol.Invariants[at], world.Lacks())
+		return why
 	}
 	return ""
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"quorumlab/checker/linear"
@@ -181,25 +182,34 @@ func (j *judgement) waits(e language.WaitExpectation) verdict.Verdict {
 	if len(all) == 0 {
 		return verdict.Verdict{Verdict: verdict.Unknown, Expected: wants(e.Bound, 0), Witness: "none of the " + waited + " was " + found}
 	}
-	if e.Of != 0 {
-		waited = percent(e.Of) + " of the " + waited
-	}
 	slices.Sort(all)
 	counted := (int64(len(all))*cmp.Or(e.Of, language.Whole) + language.Whole - 1) / language.Whole
 	longest := all[max(counted, 1)-1]
-	return measured(e.Bound, "ns", int64(longest), 0, fmt.Sprintf("the longest wait of %s was %v", waited, rounded(longest)))
+	if e.Of != 0 {
+		waited = percent(e.Of) + " of the " + waited
+	}
+	fact := fmt.Sprintf("the longest wait of %s was %v", waited, rounded(longest))
+	if e.Since != "" {
+		fact = fmt.Sprintf("from %s to %s it took %s of the nodes up to %v", e.Since, e.Until, percent(cmp.Or(e.Of, language.Whole)), rounded(longest))
+	}
+	return measured(e.Bound, "ns", int64(longest), 0, fact)
 }
 
-// Answered says how many operations of a side were answered; "" is every kind.
+// Answered says how many operations of a side were answered; "" is every kind. A side is
+// named after the node that answers, or after the clients that ask.
 func (r *Result) Answered(side string, kind language.OperationKind, share measure.Share) string {
-	words := fmt.Sprintf("%d of %d", share.Answered, share.Of)
-	if share.Of >= 10 { // of fewer a percentage says nothing
-		words = share.String()
+	count := fmt.Sprintf("%d of %d", share.Answered, share.Of)
+	words, what := side+" got answers to "+count, " requests"
+	if slices.Contains(NodeNames(&r.Run), side) {
+		words, what = side+" answered "+count, ""
 	}
 	if kind != "" {
-		words += " " + kind.Plural()
+		what = " " + kind.Plural()
 	}
-	return side + " answered " + words + r.meanwhile(side)
+	if share.Of >= 10 { // of fewer a percentage says nothing
+		what += strings.TrimPrefix(share.String(), count)
+	}
+	return words + what + r.meanwhile(side)
 }
 
 // FaultsLasted reports whether any fault lasted. Otherwise availability is measured from the

@@ -216,15 +216,15 @@ func TestFiguresInWords(t *testing.T) {
 		expected      string
 		want          string
 	}{
-		{cut, 0, 1, "0%", "✗ A answered 0 of 1 during the partition: given up, as this run is meant to show"},
-		{cut, 1, 1, "0%", "! A answered 1 of 1 during the partition, but expected was 0%"},
-		{cut, 3, 4, "0%", "✗ A answered 3 of 4 during the partition: partly given up, but expected was 0%"},
-		{cut, 3, 4, "< 100%", "✗ A answered 3 of 4 during the partition: partly given up, as this run is meant to show"},
-		{down, 4, 4, "100%", "✓ A answered 4 of 4 while n2 was down, as expected"},
-		{down, 19, 20, "'>= 95%'", "✓ A answered 19 of 20 (95%) while n2 was down, as expected"},
-		{down, 18, 20, "'>= 95%'", "✗ A answered 18 of 20 (90%) while n2 was down: partly given up, but expected was >= 95%"},
-		{nil, 2, 2, "100%", "✓ A answered 2 of 2, as expected"},
-		{append(cut, down...), 0, 2, "100%", "✗ A answered 0 of 2 while faults lasted: given up, but expected was 100%"},
+		{cut, 0, 1, "0%", "✗ A got answers to 0 of 1 requests during the partition: given up, as this run is meant to show"},
+		{cut, 1, 1, "0%", "! A got answers to 1 of 1 requests during the partition, but expected was 0%"},
+		{cut, 3, 4, "0%", "✗ A got answers to 3 of 4 requests during the partition: partly given up, but expected was 0%"},
+		{cut, 3, 4, "< 100%", "✗ A got answers to 3 of 4 requests during the partition: partly given up, as this run is meant to show"},
+		{down, 4, 4, "100%", "✓ A got answers to 4 of 4 requests while n2 was down, as expected"},
+		{down, 19, 20, "'>= 95%'", "✓ A got answers to 19 of 20 requests (95%) while n2 was down, as expected"},
+		{down, 18, 20, "'>= 95%'", "✗ A got answers to 18 of 20 requests (90%) while n2 was down: partly given up, but expected was >= 95%"},
+		{nil, 2, 2, "100%", "✓ A got answers to 2 of 2 requests, as expected"},
+		{append(cut, down...), 0, 2, "100%", "✗ A got answers to 0 of 2 requests while faults lasted: given up, but expected was 100%"},
 		{cut, 0, 0, "100%", "? availability: unknown, but it should hold — no operation at A shows how it was served during the partition"},
 	} {
 		expected := strings.Trim(c.expected, "'")

@@ -34,16 +34,27 @@ func (r *Result) Sides() []Side {
 // DoubtLong is how many seconds locks must be in doubt to count as time given up.
 const DoubtLong = 1
 
-// GivenUp says what a run's protocol gave up: consistency, if its history is
-// not linearizable, or not isolated; availability, where a side was not answered;
-// time, if locks stay in doubt. Where none of that was given up, it names the other promises that
-// were broken. If sides is not 0, only that many sides are named, the worst ones.
+// forgone names what is given up when a property is violated, in the words of a textbook.
+var forgone = map[string]string{
+	"lock": "mutual exclusion", "fencing": "protection from an earlier owner", LockAvailable: "the use of the lock, which is never free again",
+	"job": "running each job exactly once", "versions-all": "seeing every version", "versions-monotone": "never going back to an older version",
+	"versions-fresh": "a bound on staleness", "versions-latest": "reaching the latest version", "conservation": "balances that always add up",
+	"booked-once": "booking each transfer once", "settled": "atomicity in the end", "ac1": "one decision for all", Termination: "progress",
+}
+
+// GivenUp says what a run's protocol gave up: consistency, if its history is not linearizable,
+// or not isolated; what applications rely on; durability; availability, where a side was answered
+// less often than the scenario calls good enough; time, if locks stay in doubt. Where none of that was given
+// up, it names long waits and the other promises that were broken. If sides is not 0, only that
+// many sides are named, the worst ones.
 func (r *Result) GivenUp(sides int) []string {
 	var given []string
 	for _, v := range r.Verdicts {
 		switch {
 		case v.Property == Strictest() && v.Verdict == verdict.Violated:
 			given = append(given, "isolation (not "+v.Property+")")
+		case forgone[v.Property] != "" && v.Verdict == verdict.Violated:
+			given = append(given, forgone[v.Property]+" ("+v.Property+")")
 		case v.Property == Workload && v.Verdict == verdict.Violated:
 			given = append(given, "what the workload requires")
 		case v.Property != Linearizable || v.Verdict == verdict.Holds, v.Verdict != verdict.Violated && v.Vacuous():
@@ -53,8 +64,14 @@ func (r *Result) GivenUp(sides int) []string {
 			given = append(given, "perhaps consistency (not known to be linearizable)")
 		}
 	}
+	for i, name := range phrases(&r.Run)[:len(r.Run.Expect.Happens)] {
+		if n := r.Reached[name]; r.Run.Expect.Happens[i].Lost && n > 0 {
+			given = append(given, fmt.Sprintf("durability (acknowledged writes that are lost: %d)", n))
+			break
+		}
+	}
 	var unavailable []string
-	short := slices.DeleteFunc(r.Sides(), func(s Side) bool { return s.All.Answered == s.All.Of })
+	short := slices.DeleteFunc(r.Sides(), func(s Side) bool { return s.All.Answered == s.All.Of || r.enough(s.Name) })
 	if sides > 0 && len(short) > sides {
 		slices.SortStableFunc(short, func(a, b Side) int { return a.All.Answered*b.All.Of - b.All.Answered*a.All.Of })
 		short = short[:sides]
@@ -76,9 +93,23 @@ func (r *Result) GivenUp(sides int) []string {
 		if v.Verdict == verdict.Violated && v.Subject == "" {
 			broken = append(broken, v.Property)
 		}
+		if fact, _, _ := strings.Cut(v.Fact, " (within "); v.Verdict == verdict.Violated && v.Property == WaitsAs {
+			given = append(given, "time: "+fact)
+		}
 	}
 	if len(broken) > 0 {
-		return []string{"guarantees (" + strings.Join(broken, ", ") + ")"}
+		given = append(given, "guarantees ("+strings.Join(broken, ", ")+")")
 	}
-	return []string{"nothing"}
+	if given == nil {
+		return []string{"nothing"}
+	}
+	return given
+}
+
+// enough reports whether the scenario says how much of a side's requests must be answered,
+// and that many were.
+func (r *Result) enough(side string) bool {
+	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool {
+		return v.Property == AvailableAs && v.Subject == sideInWords(side, "") && v.Verdict == verdict.Holds
+	})
 }

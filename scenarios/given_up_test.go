@@ -50,9 +50,21 @@ func TestGivenUp(t *testing.T) {
 		}, []string{"isolation (not strict-serializable)"}},
 		{"locks in doubt", scenarios.Result{InDoubt: &scenarios.InDoubt{Branches: 2, LongestSeconds: 2.6}}, []string{"time: locks stay in doubt for up to 2.6 s"}},
 		{"a violation of something else", scenarios.Result{
-			Verdicts: []verdict.Verdict{{Property: scenarios.Termination, Verdict: verdict.Violated}},
-		}, []string{"guarantees (termination)"}},
+			Verdicts: []verdict.Verdict{{Property: "prefix", Verdict: verdict.Violated}},
+		}, []string{"guarantees (prefix)"}},
+		{"unanswered users do not hide a stuck lock", scenarios.Result{
+			Verdicts:     []verdict.Verdict{{Property: scenarios.LockAvailable, Verdict: verdict.Violated}},
+			Availability: []scenarios.Availability{figure("users", language.Read, 0, 3)},
+		}, []string{"the use of the lock, which is never free again (lock-available)", "availability: users got answers to 0 of 3 requests"}},
+		{"as many answers as the scenario demands", scenarios.Result{
+			Verdicts:     []verdict.Verdict{{Property: scenarios.AvailableAs, Subject: "side N1", Verdict: verdict.Holds}},
+			Availability: []scenarios.Availability{figure("N1", language.Read, 96, 100)},
+		}, []string{"nothing"}},
+		{"a long wait", scenarios.Result{
+			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Verdict: verdict.Violated, Fact: "it took 5m (within 5m ± 1s)"}},
+		}, []string{"time: it took 5m"}},
 	} {
+		c.result.Run.Cluster.Nodes = []language.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}
 		if got := c.result.GivenUp(0); !slices.Equal(got, c.want) {
 			t.Errorf("%s: given up %q, want %q", c.name, got, c.want)
 		}

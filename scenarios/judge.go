@@ -17,17 +17,18 @@ import (
 
 // The properties that are judged beside a protocol's invariants.
 const (
-	Linearizable = "linearizable" // of what the clients saw
-	Sequential   = "sequential"   // likewise, without regard to real time
-	Causal       = "causal"       // likewise, but for what does not depend on each other
-	Eventual     = "eventual"     // in the end all clients read the same
-	Convergence  = "convergence"  // at the end all nodes that run agree
-	Termination  = "termination"  // after the faults requests are answered again
-	NoFailure    = "no-failure"   // no node panics or is not deterministic
-	AvailableAs  = "availability" // the figures that `expect` bounds
-	WaitsAs      = "waits"
-	InDoubtAs    = "in-doubt"
-	Happens      = "happens"
+	Linearizable  = "linearizable"   // of what the clients saw
+	Sequential    = "sequential"     // likewise, without regard to real time
+	Causal        = "causal"         // likewise, but for what does not depend on each other
+	Eventual      = "eventual"       // in the end all clients read the same
+	Convergence   = "convergence"    // at the end all nodes that run agree
+	Termination   = "termination"    // after the faults requests are answered again
+	LockAvailable = "lock-available" // after the faults somebody holds the lock again
+	NoFailure     = "no-failure"     // no node panics or is not deterministic
+	AvailableAs   = "availability"   // the figures that `expect` bounds
+	WaitsAs       = "waits"
+	InDoubtAs     = "in-doubt"
+	Happens       = "happens"
 )
 
 // LinearSteps bounds the search for an order, to some seconds; beyond it the verdict is
@@ -44,9 +45,11 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 	j.seen = Seen{
 		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.Quiet(), Settle: Settle(x.run),
 	}
-	j.isolation(ctx, transactions, linear.ListAppend())
-	for _, model := range historyModels(x.run) {
-		j.history(ctx, model)
+	if !x.explored {
+		j.isolation(ctx, transactions, linear.ListAppend())
+		for _, model := range historyModels(x.run) {
+			j.history(ctx, model)
+		}
 	}
 	if j.asked(Eventual) {
 		j.history(ctx, Eventual)
@@ -61,6 +64,9 @@ func (x *execution) judge(ctx context.Context, result *Result) {
 	}
 	if j.asked(Convergence) {
 		j.whole(Convergence, x.converged)
+	}
+	if j.asked(LockAvailable) {
+		j.whole(LockAvailable, x.lockAvailable)
 	}
 	j.unjudged()
 	result.Availability = result.availability()

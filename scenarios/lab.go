@@ -142,11 +142,13 @@ type execution struct {
 	clients    *recorder
 	tally      *tally
 	doubts     *doubts
+	usage      *usage
 	invariants *checker.Set
 	trace      *trace.Recorder     // nil: no hash is wanted
 	cost       *cost.Meter         // nil: it is not wanted
 	truth      *omniscientObserver // nil: likewise
 	refinement *refine.Watch       // nil: likewise, or there is no specification
+	explored   bool                // it is an ending: exploration has judged what clients see
 	search     linear.Options      // for an order of what clients saw
 }
 
@@ -198,11 +200,15 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 		return nil, err
 	}
 	x.tally = newTally(run, &x.phases, setup)
-	x.doubts = newDoubts()
+	x.doubts, x.usage = newDoubts(), newUsage()
 	x.members.begin(run)
 	heard := &notes{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
 	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
 		x.sim.Watch(o)
+	}
+	if len(run.Applications) > 0 {
+		heard.listeners = append(heard.listeners, x.usage)
+		x.sim.Watch(x.usage)
 	}
 	if options.Cost {
 		x.cost = cost.New(l.codec)

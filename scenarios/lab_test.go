@@ -103,6 +103,9 @@ func TestGoldenHashes(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
+			if report.Inconclusive() {
+				t.Errorf("%s, seed %d: a verdict is unknown, so `run` exits with 3", scenario.Name, seed)
+			}
 			fmt.Fprintf(&got, "%s %d %s %d\n", scenario.Name, seed, report.Hash, report.Steps)
 			if report.Steps > 70_000 || !all {
 				break // one run of so many steps shows as much as three

@@ -40,6 +40,11 @@ func Properties() []checker.Description {
 			Source:   "without a bound and a majority it is impossible: Fischer, Lynch, Paterson: Impossibility of distributed consensus with one faulty process, JACM 1985",
 		},
 		{
+			Name:     LockAvailable,
+			Sentence: "Once the last fault is over, some application holds the lock again: it is not stuck with an owner that has crashed.",
+			Source:   "Redis: Distributed Locks with Redis, liveness property A (deadlock free)",
+		},
+		{
 			Name:     Workload,
 			Sentence: "The clients of a foreign program see what its workload requires: ids are unique, no message or increment is lost, offsets are consistent.",
 			Source:   "Kingsbury: Maelstrom, doc/workloads.md",

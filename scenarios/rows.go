@@ -48,15 +48,10 @@ func demanded(run *language.Run) map[string]string {
 			all[property] = string(want)
 		}
 	}
-	for _, e := range run.Expect.Availability {
-		all[AvailableAs+" of "+sideInWords(e.Side, e.Kind)] = wants(e.Bound, language.Whole)
+	for _, f := range boundFigures(run) {
+		all[f.name] = f.expected
 	}
-	for _, e := range run.Expect.Waits {
-		all[WaitsAs+" of "+waitInWords(e)] = wants(e.Bound, 0)
-	}
-	for figure, bound := range run.Expect.InDoubt.All() {
-		all[InDoubtAs+", "+figure] = wants(bound, 0)
-	}
+	delete(all, Lost) // it is among the phrases
 	for _, phrase := range phrases(run)[:len(run.Expect.Happens)] {
 		all[phrase] = string(verdict.Holds)
 	}

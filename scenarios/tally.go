@@ -125,7 +125,12 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	name := w.Setup().Name(step.Node)
 	told := protocols.Note{Kind: note.Kind, Text: note.Text}
 	switch note.Kind {
-	case protocols.Synchronized, protocols.Acquired:
+	case protocols.Synchronized:
+		if w.Setup().Protocol.Users > 0 {
+			break // the story is about the applications, not about the service that they use
+		}
+		fallthrough
+	case protocols.Acquired:
 		t.tellOnce(step.Time, "%s %s", name, t.narrator.Note(&told))
 	case protocols.Leading:
 		told.Term = note.Term
@@ -155,7 +160,7 @@ func (x *execution) story() []Line {
 			lines = append(lines, Line{At: entry.At, Kind: Asks, Text: a.Question, Answer: a.Answer})
 		}
 	}
-	lines = append(lines, x.tally.story...)
+	lines = slices.Concat(lines, x.tally.story, x.usage.figures(x.sim.World.Now))
 	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
 	return lines
 }

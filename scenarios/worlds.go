@@ -144,7 +144,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		if err != nil {
 			return nil, err
 		}
-		entry, err := l.around(scenario, &scenario.Runs[0], wrap)
+		entry, err := l.around(scenario, &scenario.Runs[0], map[bool]string{true: m.Name}[wrap != nil], wrap)
 		if err == nil {
 			entry.Name = protocol.Name
 		}

@@ -110,7 +110,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 			t.Fatal(err)
 		}
 		search := func(o explore.Options, from io.Reader) (depth int) {
-			model, _, err := entry.Make(nil)
+			model, _, err := entry.Make(map[string]string{"endings": "0"}) // which would put it to the test in any case
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -222,13 +222,17 @@ func (s *Simulator) rescue(err *error) {
 }
 
 // postpone defers what a paused or slow node cannot handle yet, and drops the break of a
-// healed stream and the timeout of a finished call.
+// healed stream, the timeout of a finished call, and the start of an operation that Choose
+// has begun.
 func (s *Simulator) postpone(next *due) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
 		return s.link(c.Node, c.Peer).stalled != next.number || !s.World.Network.Stalled(c.Node, c.Peer)
 	case Expire:
 		return s.outlasted(c)
+	case Invoke:
+		client := s.World.client(c.Client)
+		return client.Next < len(client.Script) && client.Script[client.Next].At > next.at
 	}
 	id := s.handler(next.choice)
 	if id == 0 {

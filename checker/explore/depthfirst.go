@@ -41,8 +41,9 @@ func RunDepthFirst(ctx context.Context, model Model, options Options) (*Result, 
 	result.Distinct, result.Bytes, result.Frontier = d.distinct, s.bytesMax, d.waiting()
 	result.judgeLast(ctx, model, &options)
 	result.CollisionBound = collisionBound(d.distinct, options.Wide, s.width)
+	err = result.judgeEndings(ctx, model, &options)
 	result.Elapsed = time.Since(started)
-	return result, nil
+	return result, err
 }
 
 // depthFirst is a search that has gone some way down.

@@ -91,9 +91,13 @@ type Path struct {
 
 // Result is what a search found.
 type Result struct {
-	Generated uint64 // initial states and duplicates included
-	Distinct  uint64
-	Depth     int // levels that have states
+	// Endings counts the runs that were played on to their end (Ending). EndingsLeft: a bound
+	// left others out.
+	Endings     int
+	EndingsLeft bool
+	Generated   uint64 // initial states and duplicates included
+	Distinct    uint64
+	Depth       int // levels that have states
 	// Bound is what ended the search early; it is Unbounded if every
 	// reachable state was explored.
 	Bound    Bound

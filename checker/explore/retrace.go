@@ -121,8 +121,8 @@ func Retrace(m Model, t *Trace) (*Path, error) {
 	return path, nil
 }
 
-// Breaks reports whether a run violates the property with this index: its last state hits a
-// forbidden property, or a liveness property is never reached and nothing else can happen.
+// Breaks reports whether a run violates the property with this index: its last state or its
+// ending hits a forbidden property, or a liveness property is never reached and nothing else can happen.
 // For a reachability property, it reports whether the last state reaches it.
 func Breaks(m Model, path *Path, property int) bool {
 	expander := m.Expander()
@@ -137,7 +137,7 @@ func Breaks(m Model, path *Path, property int) bool {
 			asked = path.States[path.Loop-1:]
 		}
 	default:
-		return hits(last)
+		return hits(last) || Ended(m, path, m.Properties()[property].Name) != ""
 	}
 	if slices.ContainsFunc(asked, hits) {
 		return false

@@ -116,8 +116,9 @@ func (s *search) run(ctx context.Context) (*Result, error) {
 	}
 	result := s.result()
 	result.judgeLast(ctx, s.model, &s.options)
+	err := result.judgeEndings(ctx, s.model, &s.options)
 	result.Elapsed = time.Since(s.started)
-	return result, nil
+	return result, err
 }
 
 func newSearch(model Model, options Options) (*search, error) {

@@ -35,6 +35,8 @@ func (c Clock) instant(t int64) string { return strings.TrimPrefix(c.at(t), "at 
 func (c Clock) span(op *Operation) string {
 	invoked, returned := c.instant(op.Invoke), c.instant(op.Return)
 	switch {
+	case op.ID < 0: // the writes that Initial makes
+		return "(before the run)"
 	case op.Return == Never:
 		return fmt.Sprintf("(invoked %s, never returned)", invoked)
 	case op.Outcome == Info:

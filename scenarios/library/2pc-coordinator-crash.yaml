@@ -68,6 +68,7 @@ runs:
     lessons:
       XA: "XA, today Seata's XA mode: without the transaction manager, databases stay in doubt and keep their locks."
       2PC: "Nobody decides differently, but a participant that has voted YES cannot decide at all while the coordinator is down."
+    check: {clients: 3}
 
   decided:
     title: Head crashes with its decision on disk, before it has told anybody

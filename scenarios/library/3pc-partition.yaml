@@ -79,6 +79,7 @@ runs:
     lessons:
       3PC: "With quorums nobody is wrong, but the smaller side waits, as in 2PC."
     parameters: {termination: quorum}
+    check: {from: 4999ms, clients: 1}
   e3pc:
     title: quorums, and a majority may adopt a later attempt
     parameters: {termination: e3pc}

@@ -92,8 +92,10 @@ expect:
     happens: [{note: acquired, count: ">= 2", phrase: both get the lock}]
   row:
     lock: holds
+    lock-available: violated
     happens: [{note: acquired, count: "<= 4", phrase: the lock is never free again}]
   lease:
+    lock-available: holds
     lock: holds
     fencing: holds
     happens: [{note: acquired, count: ">= 6", phrase: the lock keeps changing hands}]

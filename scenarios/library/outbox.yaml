@@ -82,6 +82,7 @@ runs:
     lessons:
       messages: "A broker (RocketMQ, Kafka) keeps a message until its consumer has acknowledged it, so neither side has to wait for the other."
     parameters: {transfers: outbox, guards: on}
+    check: {from: 0s}
     timeline:
       - {at: 3s, crash: loyalty}
       - {at: 4s, say: "The loyalty service is down. The customer pays all the same, and the queue stores the message."}

@@ -34,6 +34,7 @@ runs:
     lessons:
       Paxos: "Proposers that start again at once depose each other: this is safe, but nothing is ever chosen."
     parameters: {proposers: all, prevote: off, backoff: off, electionTimeout: 60}
+    liveness: {within: 10s}
     timeline:
       - {at: 1s, say: "There is no leader. Two clients ask two nodes at nearly the same time."}
       - {at: 1500ms, say: "Watch the ballots: each refusal makes the next one higher."}

@@ -32,12 +32,27 @@ runs:
         answer: "They are not run, and nobody is told. When the machine is back, it starts with the next one."
       - {at: 10700ms, restart: ann}
       - {at: 12s, say: "Somebody who needs those five has to notice, and run them by hand."}
+  fifty-jobs:
+    title: fifty jobs on one machine, which is down for two minutes
+    lessons:
+      crontab: "All jobs of a crontab depend on one machine: fifty jobs a minute and two minutes of downtime make a hundred missed runs."
+    parameters: {schedule: alone, shards: 50, every: 240, takes: 1}
+    applications: {job: ann}
+    cluster: {tick: 250ms}
+    until: 290s
+    timeline:
+      - {at: 0s, say: "Ann's crontab has fifty jobs, and each is due once a minute."}
+      - {at: 110s, crash: ann}
+      - at: 110s
+        ask: "Her machine is down for two minutes. How many runs are missed?"
+        answer: "A hundred: all fifty jobs, twice. Nothing records which ones."
+      - {at: 230s, restart: ann}
   two-crontabs:
     title: the same crontab on two machines
     lessons:
       crontab: "The same crontab on two machines runs everything twice."
     parameters: {schedule: alone}
-    check: {every: 1, ticks: 1, idle: 4}
+    check: {every: 1, ticks: 1, idle: 4, endings: 0}
     until: 8s
     timeline:
       - {at: 0s, say: "So that no job is missed, Bob gets the same crontab."}
@@ -49,6 +64,7 @@ runs:
     title: a row in the database decides who runs the job
     lessons:
       distributed scheduler: "The machines share a row in a database: when one crashes, another runs its jobs, and none is missed."
+    check: {crashes: 1} # if both are down before the job has a row, nobody knows what was due
     timeline:
       - {at: 0s, say: "Now the machine that changes the job's row first runs the job, and the other one waits."}
       - {at: 5s, crash: ann}
@@ -64,7 +80,7 @@ runs:
     lessons:
       distributed scheduler: "A paused worker finishes a job that another one has already run. A scheduler that never misses a job sometimes repeats one."
     parameters: {takes: 6}
-    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6}
+    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
     until: 40s
     timeline:
       - {at: 0s, say: "Both take turns, as before. Then one machine after the other pauses for a while."}
@@ -90,7 +106,7 @@ runs:
       distributed scheduler: "With idempotent jobs this does no harm: each takes effect once."
     parameters: {once: on}
     until: 50s # after a swarm the workers may be 13 runs behind, and gain only a few in ten seconds
-    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6}
+    check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
     timeline:
       - {at: 0s, say: "This time the job writes its result under its scheduled time: a second run changes nothing."}
       - {at: 3400ms, pause: ann, for: 2500ms}
@@ -107,7 +123,7 @@ runs:
     lessons:
       Quartz: "Quartz, today often XXL-JOB: schedulers compare clocks, and if one is ahead a job runs twice."
     parameters: {judged: clocks}
-    check: {every: 1, patience: 1, ticks: 2, fires: "look,done", hints: all, idle: 5} # time passes while one works, as if the other's clock were ahead
+    check: {every: 1, patience: 1, ticks: 2, fires: "look,done", hints: all, idle: 5, endings: 0} # time passes while one works, as if the other's clock were ahead
     timeline:
       - {at: 0s, say: "The machine that runs a job writes the time into the row. The others compare it with their own clocks."}
       - {at: 6200ms, clock: bob, jump: 5s}
@@ -127,6 +143,11 @@ expect:
     happens:
       - {note: due, count: 31, phrase: a run is due every second}
       - {note: performed, count: 26, phrase: all take effect except the five that were due while the machine was down}
+  fifty-jobs:
+    job: violated
+    happens:
+      - {note: due, count: 200, phrase: fifty runs are due every minute}
+      - {note: performed, count: 100, phrase: only those take effect that were due while the machine was up}
   two-crontabs: {job: violated}
   scheduler: {job: holds}
   pause: {job: violated}

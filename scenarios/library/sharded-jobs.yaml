@@ -23,7 +23,7 @@ timeline:
     answer: "It is processed twice: by that worker, because nobody can tell it to stop, and by the one that takes over after two seconds."
   - {at: 26s, say: "What ZooKeeper stores is always consistent. It has no control over what the workers do elsewhere."}
 until: 40s
-check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "look,done,stale", hints: all, idle: 6} # one shard, due once
+check: {every: 1, shards: 1, ticks: 1, cuts: 0, fires: "look,done,stale", hints: all, idle: 6, endings: 0} # one shard, due once; no worker would keep up with one every tick
 
 runs:
   repeated:

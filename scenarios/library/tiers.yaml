@@ -36,8 +36,8 @@ runs:
     applications: {balancer: [lb1], web: [web1]}
     clients:
       - {name: user, at: lb1, timeout: 100ms, count: 4, side: users}
-      - {name: tester, at: web1, timeout: 100ms, count: 4, side: behind the balancer}
-      - {name: admin, at: db1, timeout: 100ms, count: 4, side: at the database}
+      - {name: tester, at: web1, timeout: 100ms, count: 4, side: testers}
+      - {name: admin, at: db1, timeout: 100ms, count: 4, side: admins}
   redundant:
     title: two or more nodes of each
     lessons:
@@ -74,7 +74,7 @@ runs:
 expect:
   all: {linearizable: holds}
   chain:
-    availability: {users: "12.5% ± 3%", behind the balancer: "25% ± 3.5%", at the database: "50% ± 4%"} # the products
+    availability: {users: "12.5% ± 3%", testers: "25% ± 3.5%", admins: "50% ± 4%"} # the products
     happens: [{operation: any, side: users, outcome: ok, phrase: users are served now and then}]
   ninety-nine:
     availability: {users: "97% ± 0.5%"} # 0.99 x 0.99 x 0.99

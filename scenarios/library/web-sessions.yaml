@@ -55,6 +55,21 @@ runs:
         ask: "web1 crashes, and its users are sent to web2. Who has to log in again?"
         answer: "Ann and Lea. What was in web1's memory is gone, and nobody else had it."
       - {at: 8500ms, say: "The other six have noticed nothing."}
+  thousand:
+    title: the same with a thousand sessions
+    lessons:
+      sticky sessions: "With four servers, one crash costs a quarter of all sessions."
+    parameters: {sessions: sticky}
+    check: {from: 999ms}
+    workload:
+      script: []
+      random: {from: 1s, until: 6s, rate: 25/s, keys: 10000, mix: {write: 1}}
+    timeline:
+      - {at: 1s, say: "About a thousand users log in within five seconds, evenly spread over the four servers."}
+      - {at: 7s, crash: web1}
+      - at: 7s
+        ask: "web1 crashes. How many sessions are lost?"
+        answer: "About 250: all that were in its memory, and no others."
   rehashed:
     title: in the memory of one web server, and a balancer that redistributes the users
     lessons:
@@ -125,6 +140,11 @@ expect:
     happens:
       - {lost: 2, phrase: the two sessions of the crashed server are lost}
       - {operation: read, value: in, count: 6, phrase: all others are still there}
+  thousand:
+    linearizable: any # nobody reads
+    happens:
+      - {operation: write, outcome: ok, count: "1000 ± 130", phrase: about a thousand users log in}
+      - {lost: "250 ± 70", phrase: a quarter of the sessions are lost}
   rehashed:
     linearizable: violated
     happens:

@@ -102,5 +102,11 @@ func (n *Narrator) links(f *sim.Fault) string {
 			words = append(words, n.Node(p.From)+"↔"+n.Node(p.To))
 		}
 	}
+	if len(words) > linksTold {
+		words = append(words[:linksTold/2], fmt.Sprintf("… (%d links)", len(words)))
+	}
 	return strings.Join(words, " ")
 }
+
+// linksTold is the most links that are all named: one node among forty is cut off by 39.
+const linksTold = 16

@@ -58,7 +58,9 @@ func newCheck(l *lab) *cobra.Command {
 			"Given a scenario, check plays it as written up to the first fault (--set from=TIME).\n" +
 			"From there on, each of its faults may come at any time and at any node, and the first\n" +
 			"operations of its clients meet every order of events. The bounds are printed, and --set\n" +
-			"changes them, or the scenario. The result is judged against what the scenario expects.\n\n" +
+			"changes them, or the scenario. The result is judged against what the scenario expects.\n" +
+			"Convergence, lost writes, waits, availability and whatever else needs time are judged\n" +
+			"on endings: from each quiet state, the rest of the scenario is simulated and judged as a run.\n\n" +
 			"With --mutant all it looks for every mutant, or for those of the named protocols, each\n" +
 			"in its own world, and also explores that world without the mutant.\n\n" + exitCodes,
 		Example: "  quorumlab check twophase --set rms=7\n" +

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
 )
 
 // checkReport is the JSON form of `check --json`.
@@ -47,6 +48,9 @@ type checkReport struct {
 	Verdicts       []checkVerdict   `json:"verdicts"`
 	Coverage       []explore.Taken  `json:"coverage"`
 	Branches       []explore.Branch `json:"branches,omitempty"` // of a protocol
+	// Endings counts the runs that were played on to their end, to judge the properties in Ended.
+	Endings int      `json:"endings,omitempty"`
+	Ended   []string `json:"ended,omitempty"`
 	// Unplayed are faults of the scenario that are not explored.
 	Unplayed []string `json:"unplayed,omitempty"`
 	// NeverTaken names the kinds of step and the branches that were never taken,
@@ -106,6 +110,9 @@ func (c *checking) report(r *explore.Result) *checkReport {
 	judged := c.judge(r)
 	for i, f := range r.Findings {
 		v := c.verdict(f)
+		if f.Property.AtEnd {
+			report.Endings, report.Ended = r.Endings, append(report.Ended, v.Property)
+		}
 		if f.Verdict == verdict.Holds && judged[i].Verdict == verdict.Unknown {
 			v.Verdict = string(verdict.Unknown) // for a violation is expected, which may lie beyond the bounds
 		}
@@ -158,8 +165,8 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	if report.Unplayed != nil {
 		paragraph(l.out, "  not explored: ", "      ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
 	}
-	if c.run != nil && c.run.Expect.Figures() {
-		fmt.Fprintln(l.out, "  not judged: expected availability, waits and `happens`; see `quorumlab run`")
+	if c.run != nil && slices.ContainsFunc(c.run.Expect.Happens, func(c language.Condition) bool { return !c.Lost }) {
+		fmt.Fprintln(l.out, "  not judged: the counts in `happens`, which tell the scenario's own story; see `quorumlab run`")
 	}
 	if c.flags.scheduler != "" {
 		c.printWalks(l, r)
@@ -211,6 +218,11 @@ func (c *checking) printSearch(l *lab, r *explore.Result, report *checkReport) {
 		grouped(uint64(report.PerSecond)), plural(report.Workers, "worker"), float64(r.Bytes)/1e6, report.BytesPerState)
 	fmt.Fprintf(l.out, "  %s first; reductions: %s; fingerprint collisions: %s (seed %d)\n",
 		report.Search, c.reductions(), c.collisions(r.CollisionBound), report.Seed)
+	if r.Endings > 0 {
+		left := map[bool]string{true: " (the nearest ones: a bound leaves out others)"}[r.EndingsLeft]
+		paragraph(l.out, "  ", "      ", fmt.Sprintf("states have no time, so from %s%s the rest of the scenario was simulated with one seed, without the faults that were explored instead, to judge: %s",
+			plural(r.Endings, "quiet state"), left, strings.Join(report.Ended, "; ")))
+	}
 	if report.PORNothing != "" {
 		paragraph(l.out, "  --por skips nothing in this model: ", "      ", report.PORNothing)
 	}
@@ -261,11 +273,13 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	told, glyph := verdict.Judgement(v.Verdict).Words(), verdict.Judgement(v.Verdict).Glyph()
 	if f.Path != nil {
 		told += " in " + plural(v.Length, "step")
-		if w, ok := c.model.(*world.Model); ok && f.Verdict == verdict.Violated {
+		if w, ok := c.model.(*world.Model); ok && f.Verdict == verdict.Violated && v.Length > 0 {
 			told += " (" + w.Tally(f.Path) + ")"
 		}
 	}
-	if v.Verdict == string(verdict.Unknown) {
+	if v.Verdict == string(verdict.Unknown) && f.Property.AtEnd {
+		told += fmt.Sprintf(" (not in the %s played on)", plural(r.Endings, "run"))
+	} else if v.Verdict == string(verdict.Unknown) {
 		told += fmt.Sprintf(" (not in the %s reached)", plural(cmp.Or(r.Distinct, r.Generated), "state"))
 	}
 	switch judged := c.judge(r)[number]; {
@@ -273,6 +287,8 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 		told += ", as expected"
 	case judged.Expected == string(verdict.Violated):
 		told += ", but a violation is expected: it may lie beyond these bounds"
+	case judged.Expected == string(language.Any) && f.Verdict == verdict.Violated:
+		told += "; the scenario leaves it open"
 	}
 	paragraph(l.out, "  "+l.paint.glyph(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)
 	if f.Verdict == verdict.Untested && v.Reason != "" {

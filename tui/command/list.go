@@ -198,8 +198,7 @@ func (l *lab) stages(name string) (all []listedStage) {
 		}
 	}
 	if _, err := checker.Missing(invariant, checker.Lacks{}); err != nil { // it is no protocol's
-		why := l.Unexplored(name)
-		return []listedStage{{"run", true, ""}, {"check", why == "", why}, {"torture", true, ""}}
+		return []listedStage{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
 	}
 	for _, stage := range []struct {
 		verb  string
@@ -213,6 +212,8 @@ func (l *lab) stages(name string) (all []listedStage) {
 		why, _ := checker.Missing(invariant, stage.lacks)
 		promise := func(p protocols.Protocol) bool { return p.Promises(name) }
 		switch {
+		case stage.verb == "check" && checker.AtEnd(invariant):
+			why = "" // it is judged on endings
 		case !slices.ContainsFunc(l.promising(), promise):
 			why = "no protocol has it yet"
 		case !slices.ContainsFunc(l.promising(), func(p protocols.Protocol) bool { return promise(p) && stage.runs(p.Name) }):

@@ -2,6 +2,7 @@ package command
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"quorumlab/checker/verdict"
@@ -34,7 +35,7 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	}
 	fmt.Fprintln(l.out)
 	l.printStory(story)
-	l.printVerdicts(result.Verdicts)
+	l.printVerdicts(l.ofApplications(result))
 	l.printAvailability(result)
 	l.printInDoubt(result.InDoubt)
 	if result.Maintenance != "" {
@@ -60,6 +61,29 @@ func (p paint) glyph(glyph, text string) string {
 		return p.violated(text)
 	}
 	return p.unknown(text)
+}
+
+// ofApplications returns the verdicts to print. If a run has applications it is about them: the
+// unremarkable verdicts on the service that they use are only counted, on a line of their own.
+func (l *lab) ofApplications(result *scenarios.Result) []verdict.Verdict {
+	service, err := l.Catalog.Lookup(result.Run.Protocol)
+	if err != nil || len(result.Run.Applications) == 0 {
+		return result.Verdicts
+	}
+	count := map[verdict.Judgement]int{}
+	rest := slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool {
+		_, named := result.Run.Expect.Properties[v.Property]
+		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Verdict == verdict.Untested && v.AsExpected
+		if plain {
+			count[v.Verdict]++
+		}
+		return plain
+	})
+	if len(count) > 0 {
+		line := fmt.Sprintf("the service itself (%s): properties that hold: %d; not put to the test: %d", service.Name, count[verdict.Holds], count[verdict.Untested])
+		paragraph(l.out, "  ", "      ", l.phrases.Say(line))
+	}
+	return rest
 }
 
 // printVerdicts prints one line per verdict. Invariants that hold as expected share one,

@@ -103,7 +103,7 @@ func firstLesson(b *browser, page string) {
 		{"#prediction", ""},
 		{"#reveal", "You said: six. In fact: "},
 		{next, "n1 crashes"},
-		{next, "✗ clients answered 0 of 122"},
+		{next, "✗ clients got answers to 0 of 122"},
 		{`[data-does="X"]`, "nothing is violated any more"},
 		{next, "Given up: nothing"},
 		{`[data-does="n"]`, "three servers run it"},

@@ -68,7 +68,7 @@ func (m *Model) Bounds() []string {
 	bounds = append(bounds, m.beginning()...)
 	bounds = append(bounds, l.prompt()...)
 	for _, i := range m.config.Protocol.Invariants {
-		if why, _ := checker.Missing(i, Lacks()); why != "" && !m.config.AtLast {
+		if why, _ := checker.Missing(i, Lacks()); why != "" && !m.config.AtLast && !m.ended(i.Name) {
 			bounds = append(bounds, i.Name+" is not judged: "+why)
 		}
 	}

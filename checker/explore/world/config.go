@@ -30,6 +30,8 @@ type Config struct {
 	Limits  Limits
 	// Seen holds the checks on client histories; nil means none.
 	Seen *Seen
+	// Ending holds the checks on whole runs; its zero value means none.
+	Ending Ending
 	// AtLast checks liveness (liveness.go) on infinite runs. Turns: timer durations then
 	// count, and the nodes' clocks tick in turn.
 	AtLast, Turns bool

@@ -237,12 +237,15 @@ func (m *Model) monitorOf(set *checker.Set, o *monitor) uint32 {
 func (m *Model) Untested(property string) bool {
 	asked := m.asked()
 	bit := asked[slices.IndexFunc(asked, func(q question) bool { return q.Name == property })].bit
-	return bit >= hitsJudged && m.tested.Load()&bit == 0
+	return bit == 0 || bit >= hitsJudged && m.tested.Load()&bit == 0
 }
 
 // Waits says why a property that is required only once all is well was not tested; it
 // returns "" for other properties.
 func (m *Model) Waits(property string) string {
+	if m.ended(property) {
+		return "none of the runs that were played on to their end could have violated it"
+	}
 	if at := protocols.Named(m.judged, property); at < 0 || !m.first.Waits(at) {
 		return ""
 	}
@@ -285,6 +288,9 @@ func (s *situation) acknowledge(client int, request uint8) {
 // be judged; "" if nothing shows it. Steps are numbered as in the run; anything done before
 // exploration began counts as step 0, with a note on where it happened.
 func (m *Model) Reason(path *explore.Path, property string) string {
+	if !m.stateHits(path, property) {
+		return "from there the run is played on in virtual time: " + explore.Ended(m, path, property)
+	}
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits
 	if at := protocols.Named(m.config.Protocol.Invariants, property); at >= 0 {
@@ -307,6 +313,13 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 		}
 	}
 	return why
+}
+
+// stateHits reports whether the last state of a run shows a property, which otherwise only
+// its ending can.
+func (m *Model) stateHits(path *explore.Path, property string) bool {
+	at := explore.PropertyNamed(m, property)
+	return m.Endings() == 0 || m.Expander().Hits(path.States[len(path.Steps)])>>at&1 != 0
 }
 
 // rests reports whether nothing more happens by itself: all nodes are up and can reach each

@@ -201,7 +201,7 @@ type question struct {
 func (m *Model) asked() (all []question) {
 	ask := func(bit uint64, name, sentence string, expectation explore.Expectation, asked bool) {
 		if asked {
-			all = append(all, question{explore.Property{Name: name, Sentence: sentence, Expectation: expectation}, bit})
+			all = append(all, question{explore.Property{Name: name, Sentence: sentence, Expectation: expectation, AtEnd: m.ended(name)}, bit})
 		}
 	}
 	if m.config.Seen != nil {
@@ -218,6 +218,9 @@ func (m *Model) asked() (all []question) {
 		ask(bit, d.Name, d.Sentence, explore.Never, bit != 0 && m.config.Protocol.Promises(d.Name) &&
 			(m.clientCount() > 0 || !slices.Contains(ofRequests, d.Name)) &&
 			(bit != hitsConserved || m.conserving) && (d.Name != reasoned || !m.disturbed))
+	}
+	for _, p := range m.config.Ending.Properties { // no state hits those that are not invariants, too
+		ask(0, p.Name, p.Sentence, explore.Never, protocols.Named(m.judged, p.Name) < 0)
 	}
 	ask(hitsRefines, "refines-zab-spec", "Every step of a node is a step of the specification, or changes nothing of what that speaks of.", explore.Never, m.config.Shadow != nil)
 	ask(hitsPanic, "no-failure", "No node meets what it takes for impossible.", explore.Never, true)

@@ -37,16 +37,17 @@ func (m *Model) play(path *explore.Path, show func(*sim.World, *sim.Step)) error
 func (m *Model) Boot() (*sim.World, error) { return m.boot(func(*sim.World, *sim.Step) {}) }
 
 func (m *Model) boot(show func(*sim.World, *sim.Step)) (*sim.World, error) {
-	w, err := m.bootAll(show)
+	w, err := sim.NewWorld(m.setup)
 	if err != nil {
 		return nil, err
 	}
-	if m.prologue == nil {
-		m.settle(w, explore.NewStepper(m).Initial()[0], func(c sim.Choice, _ *sim.Fault) {
-			var step sim.Step
-			w.Apply(c, &step)
-			show(w, &step)
-		})
+	do := func(c sim.Choice, _ *sim.Fault) {
+		var step sim.Step
+		w.Apply(c, &step)
+		show(w, &step)
+	}
+	if m.bootAll(w, do); m.prologue == nil {
+		m.settle(w, explore.NewStepper(m).Initial()[0], do)
 		return w, nil
 	}
 	if err := m.follow(w, m.prologue, m.makeStarting, func(_ int, w *sim.World, step *sim.Step) { show(w, step) }); err != nil {
@@ -213,24 +214,6 @@ func (m *Model) setUp() {
 	}
 	m.narrator = narrate.Of(m.setup)
 	m.narrator.Most = 0 // different steps must read differently
-}
-
-// bootAll makes the world in which all nodes have booted at once: a node that boots
-// finds the others running.
-func (m *Model) bootAll(show func(*sim.World, *sim.Step)) (*sim.World, error) {
-	w, err := sim.NewWorld(m.setup)
-	if err != nil {
-		return nil, err
-	}
-	for i := range m.nodes {
-		for j := range m.nodes {
-			w.Network.Up[j] = j != i
-		}
-		var step sim.Step
-		w.Apply(sim.Choice{Kind: sim.Restart, Node: protocols.NodeID(i + 1)}, &step)
-		show(w, &step)
-	}
-	return w, nil
 }
 
 // Act returns a step's first action in the simulator's world: a choice or, if it cuts or

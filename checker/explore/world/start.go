@@ -215,7 +215,7 @@ func nextTimer(labels []explore.Label, after int) int {
 
 // rest completes all pending work, disks before links.
 func (m *Model) rest(stepper *explore.Stepper) error {
-	return m.carryOut(stepper, func(l explore.Label) bool { return kinds[l.Kind()].ordinary && l.Kind() != kindInvoke })
+	return m.carryOut(stepper, underway)
 }
 
 // calm completes the disks' outstanding work if, from here on, completion is part of the
@@ -256,8 +256,14 @@ func (m *Model) beginning() []string {
 		return []string{"every order of booting"}
 	}
 	var acts []string
+	ticks := 0 // in a row
 	for _, a := range before {
-		if a.Kind != Settle {
+		if ticks++; a.Kind != Tick {
+			ticks = 0
+		}
+		if ticks > 1 {
+			acts[len(acts)-1] = counted(ticks, "tick") + " pass"
+		} else if a.Kind != Settle {
 			acts = append(acts, m.tellAct(a))
 		}
 	}

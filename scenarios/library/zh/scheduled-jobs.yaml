@@ -57,3 +57,10 @@ run clocks: "时钟被拨快"
   "不是。按那只走快的时钟看，对方已经做得太久了，于是任务又被做了一遍。"
 "Quartz requires clocks that agree to within a second. It is better not to compare clocks at all.":
   "Quartz 要求各机器的时钟相差不超过一秒。更好的办法是根本不比较时钟。"
+run fifty-jobs: "一台机器上的五十个任务，机器宕机两分钟"
+"Ann's crontab has fifty jobs, and each is due once a minute.":
+  "Ann 的 crontab 有五十个任务，每个每分钟执行一次。"
+"Her machine is down for two minutes. How many runs are missed?":
+  "她的机器宕机两分钟。会漏掉多少次执行？"
+"A hundred: all fifty jobs, twice. Nothing records which ones.":
+  "一百次：五十个任务各两次。没有任何记录说明漏掉了哪些。"

@@ -46,3 +46,10 @@ run synchronous: "存在集中式缓存里，副本知道后才应答"
   "什么也得不到。会话一个没丢，但缓存恢复之前谁也得不到服务：没有它，四台完好的 Web 服务器毫无用处。"
 "The cache is back, and has forgotten nothing.":
   "缓存恢复了，什么也没有忘记。"
+run thousand: "同样的做法，一千个会话"
+"About a thousand users log in within five seconds, evenly spread over the four servers.":
+  "大约一千个用户在五秒内登录，均匀分布在四台服务器上。"
+"web1 crashes. How many sessions are lost?":
+  "web1 崩溃。会丢掉多少个会话？"
+"About 250: all that were in its memory, and no others.":
+  "大约 250 个：它内存里的全部丢失，其他的都在。"
