@@ -124,7 +124,7 @@ checker/measure pure: checker/linear
 checker/effort tests: testing
 # It maps the real Zab to the published specification: its messages and its disk to that
 # one's.
-checker/refine pure: protocols protocols/hint protocols/state network sim sim/trace checker checker/verdict protocols/zab
+checker/refine pure: protocols protocols/hint protocols/state network sim sim/narrate sim/trace checker checker/verdict protocols/zab
 # It makes the nodes of a real cluster again, whatever they are, and has them judged. Their
 # records are files.
 checker/live: protocols protocols/hint protocols/state protocols/catalog protocols/machine protocols/zookeeper network sim sim/trace

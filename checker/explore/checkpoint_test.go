@@ -30,10 +30,8 @@ func TestContinue(t *testing.T) {
 			if o.PartialOrder && !divided || o.Symmetry && !symmetric || i >= effort.Of(1, 5, 5) || i > 0 && i != 1+at%4 && !effort.Long() {
 				continue
 			}
-			whole := run(t, m, o)
-			kept := keptSearches(t, told, o)
-			for i := range 3 {
-				at := kept[i*(len(kept)-1)/2]
+			whole, kept := keptSearches(t, told, o)
+			for i, at := range kept {
 				o.Workers, o.Checkpoint = 1+i%2, &explore.Checkpointing{Subject: told, Due: never}
 				r, err := explore.Continue(context.Background(), makeModel(t, told), o, bytes.NewReader(at))
 				if err != nil {
@@ -50,22 +48,24 @@ func TestContinue(t *testing.T) {
 
 func never() bool { return false }
 
-// keptSearches explores a model and keeps it as often as can be.
-func keptSearches(t *testing.T, told string, o explore.Options) [][]byte {
+// keptSearches explores a model, and then again to keep it at its beginning, in its middle
+// and at its end.
+func keptSearches(t *testing.T, told string, o explore.Options) (whole *explore.Result, kept [][]byte) {
 	t.Helper()
-	var kept [][]byte
-	asked := 0
-	o.Checkpoint = &explore.Checkpointing{
-		Subject: told, Due: func() bool { asked++; return asked%9 == 1 },
-		Write: func(write func(io.Writer) error) error {
-			var b bytes.Buffer
-			err := write(&b)
-			kept = append(kept, b.Bytes())
-			return err
-		},
+	last, asked := -1, -1
+	o.Checkpoint = &explore.Checkpointing{Subject: told, Due: func() bool { last++; return false }}
+	whole = run(t, makeModel(t, told), o)
+	o.Checkpoint.Due = func() bool { asked++; return asked == 0 || asked == last/2 || asked == last }
+	o.Checkpoint.Write = func(write func(io.Writer) error) error {
+		var b bytes.Buffer
+		err := write(&b)
+		kept = append(kept, b.Bytes())
+		return err
 	}
-	run(t, makeModel(t, told), o)
-	return kept
+	if run(t, makeModel(t, told), o); len(kept) != 3 {
+		t.Fatalf("%s was kept %d times", told, len(kept))
+	}
+	return whole, kept
 }
 
 // TestContinueStopped: a search that ended with a violation can go on, to find the others.
@@ -102,7 +102,7 @@ func lengths(r *explore.Result) string {
 // TestContinueRefuses: what is not the search that was kept is refused, and told.
 func TestContinueRefuses(t *testing.T) {
 	const told = "register-abd"
-	all := keptSearches(t, told, explore.Options{})
+	_, all := keptSearches(t, told, explore.Options{})
 	kept := all[len(all)/2]
 	for _, test := range []struct {
 		name, subject string

@@ -159,22 +159,18 @@ func weight(cycle []link) int {
 
 // witness returns the operations that the contradiction rests on.
 func (w *contradiction) witness(c *causality) History {
-	rests, told := map[int]bool{}, map[link]bool{}
+	rests, told := []int{}, map[link]bool{}
 	pending := slices.Concat(w.cycle, w.stale)
 	for len(pending) > 0 {
 		l := pending[0]
 		pending = pending[1:]
-		rests[l.from], rests[l.to] = true, true
+		rests = append(rests, l.from, l.to)
 		if l.round > 0 && !told[l] {
-			told[l], rests[l.by] = true, true
+			told[l], rests = true, append(rests, l.by)
 			pending = append(pending, w.grounds(l)...)
 		}
 	}
-	var ops History
-	for _, i := range slices.Sorted(maps.Keys(rests)) {
-		ops = append(ops, c.ops[i])
-	}
-	return ops
+	return c.at(rests)
 }
 
 // grounds returns the chain by which the read behind an inferred link had seen the link's

@@ -76,10 +76,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	if model.judge != nil {
 		return model.judge(ctx, history, model, options)
 	}
-	if err := history.Validate(); err != nil {
-		return Result{}, err
-	}
-	if err := model.fits(history); err != nil {
+	if err := cmp.Or(history.Validate(), model.fits(history)); err != nil {
 		return Result{}, err
 	}
 	result := Result{Verdict: verdict.Holds}

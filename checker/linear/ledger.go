@@ -32,27 +32,24 @@ func toPorcupine(s specification, op, original *Operation, client int) porcupine
 	return porcupine.Operation{ClientId: client, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
 
-// numbered converts a specification whose states are numbers to porcupine's form; tell
-// names a state. Equal and Hash are set because otherwise porcupine compares states with
-// ==, which panics as soon as a state holds a slice or map, on porcupine's own goroutine,
-// where nothing can recover.
-func numbered(step func(state int, input any) (bool, int), tell func(state int) string) porcupine.Model {
+// modelOf converts a specification to porcupine's form. number gives equal states the same
+// small number, and tell names a state.
+func modelOf[S comparable, I any](first S, step func(S, I) (bool, S), number func(S) int, tell func(S) string) porcupine.Model {
 	return porcupine.Model{
-		Init: func() any { return 0 },
+		Init: func() any { return first },
 		Step: func(state, input, _ any) (bool, any) {
-			ok, next := step(state.(int), input)
-			return ok, next
+			if ok, next := step(state.(S), input.(I)); ok {
+				return true, next
+			}
+			return false, state
 		},
-		Equal:             func(a, b any) bool { return a.(int) == b.(int) },
-		Hash:              func(state any) uint64 { return spread(state.(int)) },
+		Equal: func(a, b any) bool { return a.(S) == b.(S) },
+		// The multiplier is 2^64 divided by the golden ratio, as in Knuth's multiplicative hashing.
+		Hash:              func(state any) uint64 { return uint64(number(state.(S))) * 0x9e3779b97f4a7c15 },
 		DescribeOperation: func(_, output any) string { return labelOf(output.(*Operation)) },
-		DescribeState:     func(state any) string { return tell(state.(int)) },
+		DescribeState:     func(state any) string { return tell(state.(S)) },
 	}
 }
-
-// spread spreads small numbers by an odd multiplier (2^64 divided by the golden
-// ratio, as in Knuth's multiplicative hashing).
-func spread(state int) uint64 { return uint64(state) * 0x9e3779b97f4a7c15 }
 
 // specify returns the specification of the object that operations are on.
 func specify(ops History) specification {
@@ -136,7 +133,7 @@ func balance(v Value) (int64, bool) {
 func (l *ledger) searched() porcupine.Model { return l.replayed() }
 
 func (l *ledger) replayed() porcupine.Model {
-	return numbered(func(state int, input any) (bool, int) { return l.apply(state, input.(ledgerInput)) }, func(state int) string {
+	return modelOf(0, l.apply, func(state int) int { return state }, func(state int) string {
 		var words []string
 		for i, id := range l.states.vectors[state] {
 			words = append(words, fmt.Sprintf("%s: %v", nameOfKey(l.keys[i]), l.cell.values[id]))

@@ -67,56 +67,38 @@ func prepareObject(ops History) History {
 
 // objectState is the state of a queue or a lock.
 type objectState struct {
-	elements []string
+	elements int // by their number in object.queues
 	taken    int // how many unknown dequeues have happened
 	held     bool
 	holder   uint64
 	token    int64 // the last one given out, the least number if none was
 }
 
-func (s objectState) String() string {
-	switch {
-	case s.held:
-		return fmt.Sprintf("held by client %d", s.holder)
-	case len(s.elements) == 0:
-		return "empty or free"
-	}
-	return fmt.Sprintf("%q", s.elements)
-}
-
-// object is the specification of a queue or lock. It numbers its states.
+// object is the specification of a queue or lock.
 type object struct {
-	states []objectState
-	index  map[string]int
+	cell   *cell // the elements
+	queues numbering[valueID]
 	// ranks numbers the unknown dequeues by invocation. They are interchangeable, so any
 	// order with them can be changed to put the earliest first.
 	ranks map[int]int
 	// leaves holds, for each element enqueued once and dequeued at most once, when its
 	// dequeue was invoked and returned; Never if it surely stays.
-	leaves map[string][2]int64
-}
-
-type objectInput struct {
-	op          *Operation
-	known       bool
-	rank        int
-	token       int64
-	givesTokens bool
+	leaves map[valueID][2]int64
 }
 
 func newObject(ops History) *object {
-	o := &object{index: map[string]int{}, ranks: map[int]int{}, leaves: map[string][2]int64{}}
-	o.number(objectState{token: math.MinInt64})
-	enqueues, dequeues := map[string]int{}, map[string]int{}
+	o := &object{cell: newCell(), ranks: map[int]int{}, leaves: map[valueID][2]int64{}}
+	o.queues.number(nil)
+	enqueues, dequeues := map[valueID]int{}, map[valueID]int{}
 	for _, op := range byInvocation(slices.Clone(ops)) {
 		switch {
 		case op.Kind == Enqueue:
-			enqueues[op.In.Text]++
+			enqueues[o.cell.id(op.In)]++
 		case op.Kind == Dequeue && op.Outcome == Info:
 			o.ranks[op.ID] = len(o.ranks)
 		case op.Kind == Dequeue && op.Out.Present:
-			dequeues[op.Out.Text]++
-			o.leaves[op.Out.Text] = [2]int64{op.Invoke, op.Return}
+			dequeues[o.cell.id(op.Out)]++
+			o.leaves[o.cell.id(op.Out)] = [2]int64{op.Invoke, op.Return}
 		}
 	}
 	for _, element := range slices.Sorted(maps.Keys(enqueues)) {
@@ -130,64 +112,49 @@ func newObject(ops History) *object {
 	return o
 }
 
-// number returns the number of a state.
-func (o *object) number(s objectState) int {
-	name := fmt.Sprintf("%q %d %v %d %d", s.elements, s.taken, s.held, s.holder, s.token)
-	n, known := o.index[name]
-	if !known {
-		n = len(o.states)
-		o.states = append(o.states, s)
-		o.index[name] = n
-	}
-	return n
-}
-
 // apply is the specification. An unknown operation does nothing where it cannot happen.
-func (o *object) apply(state int, in objectInput) (bool, int) {
-	s := o.states[state]
-	op := in.op
+func (o *object) apply(s objectState, op *Operation) (bool, objectState) {
+	queue, known := o.queues.vectors[s.elements], op.Outcome == OK
 	switch op.Kind {
 	case Enqueue:
-		if o.tooLate(s, op) {
-			return false, state
+		element := o.cell.id(op.In)
+		if o.tooLate(queue, element) {
+			return false, s
 		}
-		s.elements = append(slices.Clone(s.elements), op.In.Text)
+		s.elements = o.queues.number(append(slices.Clip(queue), element))
 	case Dequeue:
-		if !in.known {
-			if s.taken != in.rank {
-				return false, state
-			}
-			s.taken++
-		} else if op.Out.Present != (len(s.elements) > 0) || op.Out.Present && s.elements[0] != op.Out.Text {
-			return false, state
+		oldest := absentID
+		if len(queue) > 0 {
+			oldest, queue = queue[0], queue[1:]
 		}
-		if len(s.elements) > 0 {
-			s.elements = s.elements[1:]
+		if known && oldest != o.cell.id(op.Out) || !known && s.taken != o.ranks[op.ID] {
+			return false, s
+		}
+		if s.elements = o.queues.number(queue); !known {
+			s.taken++
 		}
 	case Acquire:
-		if s.held || in.givesTokens && in.token <= s.token {
-			return !in.known, state
+		fenced := known && op.Out.Present
+		if s.held || fenced && tokenOf(op.Out) <= s.token {
+			return !known, s
 		}
-		s.held, s.holder = true, op.Session
-		if in.givesTokens {
-			s.token = in.token
+		if s.held, s.holder = true, op.Session; fenced {
+			s.token = tokenOf(op.Out)
 		}
 	case Release:
 		if !s.held || s.holder != op.Session {
-			return !in.known, state
+			return !known, s
 		}
 		s.held, s.holder = false, 0
-	default:
-		panic("linear: operation of kind " + string(op.Kind))
 	}
-	return true, o.number(s)
+	return true, s
 }
 
 // tooLate reports whether an element enqueued now would, by its dequeue's times, leave
 // before one already in the queue: no order can continue that way.
-func (o *object) tooLate(s objectState, op *Operation) bool {
-	own, known := o.leaves[op.In.Text]
-	return known && slices.ContainsFunc(s.elements, func(earlier string) bool {
+func (o *object) tooLate(queue []valueID, element valueID) bool {
+	own, known := o.leaves[element]
+	return known && slices.ContainsFunc(queue, func(earlier valueID) bool {
 		other, known := o.leaves[earlier]
 		return known && own[1] < other[0]
 	})
@@ -196,24 +163,26 @@ func (o *object) tooLate(s objectState, op *Operation) bool {
 func (o *object) searched() porcupine.Model { return o.replayed() }
 
 func (o *object) replayed() porcupine.Model {
-	return numbered(func(state int, input any) (bool, int) { return o.apply(state, input.(objectInput)) },
-		func(state int) string { return o.states[state].String() })
+	return modelOf(objectState{token: math.MinInt64}, o.apply, func(s objectState) int { return s.elements }, func(s objectState) string {
+		if s.held {
+			return fmt.Sprintf("held by client %d", s.holder)
+		}
+		var elements []string
+		for _, id := range o.queues.vectors[s.elements] {
+			elements = append(elements, o.cell.values[id].Text)
+		}
+		if elements == nil {
+			return "empty or free"
+		}
+		return fmt.Sprintf("%q", elements)
+	})
 }
 
-func (o *object) input(op *Operation) any {
-	in := objectInput{op: op, known: op.Outcome == OK, rank: o.ranks[op.ID]}
-	if op.Kind == Acquire && in.known && op.Out.Present {
-		in.token, in.givesTokens = tokenOf(op.Out), true
-	}
-	return in
-}
+func (o *object) input(op *Operation) any { return op }
 
 // tokenOf is the number of a fencing token, which validate has looked at.
 func tokenOf(v Value) int64 {
-	n, err := strconv.ParseInt(v.Text, 10, 64)
-	if err != nil {
-		panic("linear: the token " + strconv.Quote(v.Text))
-	}
+	n, _ := strconv.ParseInt(v.Text, 10, 64)
 	return n
 }
 

@@ -1,5 +1,7 @@
 package linear
 
+import "slices"
+
 // keyed is a value of a key.
 type keyed struct {
 	key   string
@@ -68,4 +70,13 @@ func (o *origins) observed(op *Operation) (ids []int, all bool) {
 		}
 	}
 	return ids, len(ids) == len(values)
+}
+
+// at returns the operations at some places, each once, by invocation.
+func (o *origins) at(places []int) (ops History) {
+	slices.Sort(places)
+	for _, i := range slices.Compact(places) {
+		ops = append(ops, o.ops[i])
+	}
+	return ops
 }

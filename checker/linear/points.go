@@ -1,8 +1,9 @@
 package linear
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"math"
 
 	"github.com/anishathalye/porcupine"
 )
@@ -13,10 +14,7 @@ import (
 // For a key that is not linearizable, only the operations in the longest order of a prefix
 // have a point. A key that cannot be decided within the bound has none.
 func Points(ctx context.Context, history History, model Model, options Options) (map[int]int64, error) {
-	if err := history.Validate(); err != nil {
-		return nil, err
-	}
-	if err := model.fits(history); err != nil {
+	if err := cmp.Or(history.Validate(), model.fits(history)); err != nil {
 		return nil, err
 	}
 	points := map[int]int64{}
@@ -32,14 +30,9 @@ func Points(ctx context.Context, history History, model Model, options Options) 
 			if len(partials) == 0 {
 				continue
 			}
-			at := int64(0)
-			for n, i := range partials[0] {
-				if i < 0 || i >= len(prepared) {
-					panic(fmt.Sprintf("linear: the order names operation %d of %d", i, len(prepared)))
-				}
-				if at = max(at, prepared[i].Invoke); n == 0 {
-					at = prepared[i].Invoke
-				}
+			at := int64(math.MinInt64)
+			for _, i := range partials[0] {
+				at = max(at, prepared[i].Invoke)
 				points[prepared[i].ID] = at
 			}
 		}

@@ -85,38 +85,28 @@ func (c *cell) likened(state valueID) valueID {
 }
 
 func (c *cell) searched() porcupine.Model {
-	return porcupine.Model{
-		Init: func() any { return spot{left: c.sure} },
-		Step: func(state, input, _ any) (bool, any) {
-			if next, ok := c.place(state.(spot), input.(cellInput)); ok {
-				return true, next
-			}
-			return false, state
-		},
-		Equal: func(a, b any) bool { return a.(spot) == b.(spot) },
-		Hash:  func(state any) uint64 { return spread(int(state.(spot).value)) },
-	}
+	return modelOf(spot{left: c.sure}, c.place, func(at spot) int { return int(at.value) }, nil)
 }
 
 // place adds one more operation to the order, unless it cannot go there or there is a
 // better order.
-func (c *cell) place(at spot, in cellInput) (next spot, ok bool) {
+func (c *cell) place(at spot, in cellInput) (ok bool, next spot) {
 	ok, value := c.apply(valueID(at.value), in)
 	if !ok || in.kind == Write && at.unused && at.left > 0 {
-		return at, false
+		return false, at
 	}
 	next = spot{value: int32(c.likened(value)), left: at.left, placed: at.placed}
 	switch {
 	case !in.twin.open:
 		next.left--
-		return next, true
+		return true, next
 	case at.left == 0: // nothing matters any more
-		return next, true
+		return true, next
 	case next.value == at.value, c.placed.vectors[at.placed][in.twin.sort] != in.twin.rank:
-		return at, false
+		return false, at
 	}
 	placed := slices.Clone(c.placed.vectors[at.placed])
 	placed[in.twin.sort]++
 	next.placed, next.unused = int32(c.placed.number(placed)), true
-	return next, true
+	return true, next
 }

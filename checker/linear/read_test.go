@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
 )
 
@@ -239,7 +240,7 @@ func (e *endless) Read(p []byte) (int, error) {
 
 // TestEndlessLine: a line without end is given up after a bounded part of it.
 func TestEndlessLine(t *testing.T) {
-	for _, start := range []string{header, "{:process ", "{:process \"", ";", "INFO "} {
+	for _, start := range []string{"INFO ", ";", header, "{:process ", "{:process \""}[:effort.Of(1, 2, 5)] {
 		var source endless
 		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &source), Reading{})
 		var fault *ReadError

@@ -153,10 +153,7 @@ func (c *cell) apply(state valueID, in cellInput) (bool, valueID) {
 func (c *cell) replayed() porcupine.Model {
 	c.compared = nil // join tells all states apart from now on
 	clear(c.joined)
-	return numbered(func(state int, input any) (bool, int) {
-		ok, next := c.apply(valueID(state), input.(cellInput))
-		return ok, int(next)
-	}, func(state int) string { return c.values[state].String() })
+	return modelOf(absentID, c.apply, func(v valueID) int { return int(v) }, func(v valueID) string { return c.values[v].String() })
 }
 
 // input answers "unknown" for anything whose outcome is not known.

@@ -104,12 +104,7 @@ func (s *sessions) witness(cycle []statement) History {
 	for _, st := range cycle {
 		places = append(places, st.why...)
 	}
-	slices.Sort(places)
-	var witness History
-	for _, i := range slices.Compact(places) {
-		witness = append(witness, s.ops[i])
-	}
-	return witness
+	return s.at(places)
 }
 
 // explain says why a cycle cannot be.

@@ -448,17 +448,12 @@ func (g *serialization) single(part []int, before dependencyKind) *FoundAnomaly 
 	if before&rw != 0 {
 		return nil // would have been found already
 	}
-	p := g.puzzle(part, before)
-	o := newOrder(p.links)
+	o := newOrder(g.puzzle(part, before).links)
 	o.close()
-	local := make(map[int]int, len(part))
-	for n, i := range part {
-		local[i] = n
-	}
 	var closing []dependency
 	for n, i := range part {
 		for _, d := range g.out[i] {
-			if to, inside := local[d.to]; inside && d.kind == rw && o.before(to, n) {
+			if to, inside := slices.BinarySearch(part, d.to); inside && d.kind == rw && o.before(to, n) {
 				closing = append(closing, d)
 			}
 		}

@@ -1,9 +1,7 @@
 package live
 
 import (
-	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 
@@ -80,35 +78,4 @@ func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Nod
 		node = s.Wrap(node)
 	}
 	return node, nil
-}
-
-// Lives reads the lives of a real node, one after the other.
-type Lives struct {
-	reader *trace.Reader
-	known  catalog.Catalog
-	codec  *state.Codec
-}
-
-// NewLives returns a reader of what a Recording has written.
-func NewLives(file io.Reader, known catalog.Catalog, codec *state.Codec) *Lives {
-	return &Lives{reader: trace.NewReader(file), known: known, codec: codec}
-}
-
-// Next starts the next life, with a fresh node; its player must be played to the end. After
-// the last life the error is io.EOF.
-func (l *Lives) Next() (trace.Header, *trace.Player, error) {
-	header, err := l.reader.Next()
-	if err != nil {
-		return header, nil, err
-	}
-	life := header.Live()
-	if life == nil {
-		return header, nil, l.reader.Damaged(errors.New("it is not that of a real node, as those before are"))
-	}
-	node, err := NewNode(l.known, life, header.Mutant)
-	if err != nil {
-		return header, nil, l.reader.Damaged(err)
-	}
-	player, err := trace.NewPlayer(l.reader, header, l.codec, node)
-	return header, player, err
 }

@@ -54,7 +54,7 @@ type Run struct {
 type node struct {
 	name   string // of the file
 	id     protocols.NodeID
-	lives  *Lives
+	reader *trace.Reader
 	life   int           // from 1
 	player *trace.Player // of the life under way, or to come; nil after the last
 	mutant string
@@ -99,7 +99,7 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	r := &Run{known: known, codec: codec, sent: map[message]int{}, asked: map[protocols.ClientID]protocols.Requested{}}
 	r.lacks = Lacks()
 	for _, source := range sources {
-		n := &node{name: source.Name, lives: NewLives(source, known, codec), former: map[uint64]sim.Disk{}}
+		n := &node{name: source.Name, reader: trace.NewReader(source), former: map[uint64]sim.Disk{}}
 		err := r.begin(n)
 		if err == nil {
 			err = r.grow(n.player.Live)
@@ -159,7 +159,18 @@ func (r *Run) begin(n *node) error {
 		})
 	}
 	n.player = nil
-	header, player, err := n.lives.Next()
+	header, err := n.reader.Next()
+	if err != nil {
+		return err
+	}
+	if header.Live() == nil {
+		return n.reader.Damaged(errors.New("it is not that of a real node, as those before are"))
+	}
+	fresh, err := NewNode(r.known, header.Live(), header.Mutant)
+	if err != nil {
+		return n.reader.Damaged(err)
+	}
+	player, err := trace.NewPlayer(n.reader, header, r.codec, fresh)
 	if err != nil {
 		return err
 	}

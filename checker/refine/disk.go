@@ -64,7 +64,7 @@ func (x *step) persisted(mark uint64) {
 func (x *step) persist(e *protocols.Persist) {
 	for _, write := range e.Writes {
 		x.write(write)
-		if x.deviation != nil {
+		if x.deviation != "" {
 			return
 		}
 	}

@@ -13,8 +13,8 @@
 // read and write its variables, take the first message of a channel and append to others.
 // So the mapping is done per server. A [Server] has the variables; it sees the node's
 // input (events) and output (messages, writes, notes), never its memory: a mutant cannot
-// deceive it. Whatever it sees must be a list of actions, each enabled; otherwise there
-// is a [Deviation]. Channels need no mapping of their own: links are FIFO, and a message
+// deceive it. Whatever it sees must be a list of actions, each enabled; otherwise it
+// deviates. Channels need no mapping of their own: links are FIFO, and a message
 // of the specification is in flight from when its action is taken until the receiver's
 // is, in whatever form.
 //
@@ -89,6 +89,6 @@
 //     a new Server after each restart.
 //
 // This package is pure: no clock, no randomness, no input or output, no goroutine,
-// no walk over a map. Of this module it may import checker, what that may, and
-// protocols/zab, whose messages and records it reads.
+// no walk over a map. Of this module it may import checker, what that may,
+// sim/narrate and protocols/zab, whose messages and records it reads.
 package refine

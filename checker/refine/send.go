@@ -13,7 +13,6 @@ func (x *step) sent(e *protocols.Send) {
 		return
 	}
 	switch m := e.Message.(type) {
-	case zab.Notification, zab.Ping, zab.Pong:
 	case zab.Ack:
 		x.ack(e.To, m)
 	case zab.Propose:
@@ -26,36 +25,28 @@ func (x *step) sent(e *protocols.Send) {
 		x.propose(e.To, at, m.Transaction, true)
 	case zab.InformAndActivate:
 		x.propose(e.To, at, m.Transaction, true)
-	default:
-		x.sentSetup(e.To, at, e.Message)
-	}
-}
-
-// sentSetup checks the messages up to COMMITLD against the actions.
-func (x *step) sentSetup(to protocols.NodeID, at int, message protocols.Message) {
-	switch m := message.(type) {
 	case zab.FollowerInfo:
-		x.connect(to, m)
+		x.connect(e.To, m)
 	case zab.ObserverInfo:
-		x.connect(to, zab.FollowerInfo(m))
+		x.connect(e.To, zab.FollowerInfo(m))
 	case zab.LeaderInfo:
-		x.invite(to, at, m)
+		x.invite(e.To, at, m)
 	case zab.AckEpoch:
-		x.ackEpoch(to, m)
+		x.ackEpoch(e.To, m)
 	case zab.Diff:
-		x.synchronize(to, at, "DIFF", m.Zxid)
+		x.synchronize(e.To, at, "DIFF", m.Zxid)
 	case zab.Trunc:
-		x.synchronize(to, at, "TRUNC", m.Zxid)
+		x.synchronize(e.To, at, "TRUNC", m.Zxid)
 	case zab.Snap:
-		x.synchronize(to, at, "SNAP", m.Zxid)
+		x.synchronize(e.To, at, "SNAP", m.Zxid)
 	case zab.NewLeader:
-		x.newLeader(to, at, m)
+		x.newLeader(e.To, at, m)
 	case zab.AckNewLeader:
-		x.ackNewLeader(to, m)
+		x.ackNewLeader(e.To, m)
 	case zab.UpToDate:
-		x.welcome(to, at, m)
+		x.welcome(e.To, at, m)
 	case zab.Close:
-		if x.State != Following || to != x.Session.Leader || m.Attempt != x.Session.Attempt {
+		if x.State != Following || e.To != x.Session.Leader || m.Attempt != x.Session.Attempt {
 			x.closed(at, m.Attempt)
 		}
 	}

@@ -8,24 +8,6 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// Deviation is a step that the specification does not allow.
-type Deviation struct {
-	// Did says what the node did, Action which action that would have to be, and Why the
-	// reason it is not enabled.
-	Did    string
-	Action Action
-	Why    string
-	// Before describes the server when it was to take the action, after the step's event
-	// has been handled.
-	Before string
-}
-
-// String describes the deviation in a sentence or two.
-func (d *Deviation) String() string {
-	return fmt.Sprintf("%s: that would be %s, which is not enabled: %s. The server then: %s",
-		d.Did, d.Action, d.Why, d.Before)
-}
-
 // Taken is a specification action that a step performed: by Server, with Peer, or alone if
 // Peer is 0. Zxid is the transaction it concerns, along with all earlier ones not yet
 // covered, or 0.
@@ -56,7 +38,7 @@ type step struct {
 	*Server
 	View
 	event     protocols.Event
-	deviation *Deviation
+	deviation string
 	// due is what the follower must have delivered by the end of the step, unless it
 	// leaves; dueBy is the action requiring it.
 	due   zab.Zxid
@@ -65,27 +47,23 @@ type step struct {
 	left bool
 }
 
-// Follow advances the server by a step of its node, as Judge does. It describes how the
-// step deviates from the specification, "" if it does not.
-func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (wrong string) {
-	if deviation := s.Judge(event, effects, View{}); deviation != nil {
-		return deviation.String()
-	}
-	return ""
+// Follow is Judge without a View.
+func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation string) {
+	return s.Judge(event, effects, View{})
 }
 
-// Judge advances the server by a step of its node. It returns nil, or how the step deviates
+// Judge advances the server by a step of its node. It returns "", or how the step deviates
 // from the specification; after that the server's state is unknown.
-func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view View) *Deviation {
+func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view View) (deviation string) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
-			return nil
+			return ""
 		}
 	}
 	x := &step{Server: s, View: view, event: event}
 	x.intake()
 	for i := range effects {
-		if x.deviation != nil {
+		if x.deviation != "" {
 			break
 		}
 		switch e := effects[i].(type) {
@@ -101,12 +79,12 @@ func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view Vi
 	return x.deviation
 }
 
-// deviate records the first deviation.
+// deviate records the first deviation: what the node did, which action that would have to
+// be, why that is not enabled, and the server as it was to take it.
 func (x *step) deviate(action Action, did, why string, values ...any) {
-	if x.deviation == nil {
-		x.deviation = &Deviation{
-			Did: did, Action: action, Why: fmt.Sprintf(why, values...), Before: x.Describe(x.View),
-		}
+	if x.deviation == "" {
+		x.deviation = fmt.Sprintf("%s: that would be %s, which is not enabled: %s. The server then: %s",
+			did, action, fmt.Sprintf(why, values...), x.describe())
 	}
 }
 
@@ -137,22 +115,18 @@ func (x *step) received(from protocols.NodeID, message protocols.Message) {
 	}
 	switch m := message.(type) {
 	case zab.Notification, zab.Ping, zab.Pong:
-		return
 	case zab.FollowerInfo:
 		x.onInfo(at, m)
-		return
 	case zab.ObserverInfo:
 		x.onInfo(at, zab.FollowerInfo(m))
-		return
 	case zab.Close:
 		x.closed(at, m.Attempt)
-		return
-	}
-	switch {
-	case x.State == Leading:
-		x.leaderReceived(at, message)
-	case x.State == Following && x.Session.Leader == from:
-		x.followerReceived(message)
+	default:
+		if x.State == Leading {
+			x.leaderReceived(at, message)
+		} else if x.State == Following && x.Session.Leader == from {
+			x.followerReceived(message)
+		}
 	}
 }
 
@@ -196,7 +170,7 @@ func (x *step) leave() {
 // finish checks for anything the step left undone that the specification does in the same
 // step.
 func (x *step) finish() {
-	if x.deviation != nil || x.left || x.due <= x.Committed {
+	if x.deviation != "" || x.left || x.due <= x.Committed {
 		return
 	}
 	x.deviate(x.dueBy, fmt.Sprintf("it goes on with transactions delivered up to %v", x.Committed),

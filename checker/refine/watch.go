@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/sim"
+	"quorumlab/sim/narrate"
 )
 
 // Property is what a run of the real protocol is judged by.
@@ -63,12 +64,12 @@ func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
 		w.servers[s.Node-1] = server
 	}
 	deviation := server.Judge(s.Event, s.Effects, w.view)
-	if deviation == nil {
+	if deviation == "" {
 		return
 	}
 	w.finding.Verdict, w.finding.Step = verdict.Violated, s.Number
-	w.finding.Witness = fmt.Sprintf("at step %d, on %s, node %s parts from the specification: %s",
-		s.Number, w.view.TellEvent(s.Event), w.view.name(s.Node), deviation)
+	w.finding.Witness = fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
+		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation)
 }
 
 func (w *Watch) took(t Taken) {

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"quorumlab/protocols"
 	"quorumlab/protocols/zab"
 )
 
@@ -13,32 +12,32 @@ var stageNames = [...]string{
 	Receiving: "NEWLEADER comes in", Recording: "NEWLEADER came", Adopted: "ACKLD sent", Broadcasting: "COMMITLD came",
 }
 
-// Describe tells the server in words.
-func (s *Server) Describe(v View) string {
+// describe tells the server in words.
+func (x *step) describe() string {
 	var told []string
 	add := func(format string, values ...any) { told = append(told, fmt.Sprintf(format, values...)) }
-	add("%v", s.State)
-	add("acceptedEpoch %d, currentEpoch %d (on disk)", s.Stable.Accepted, s.Stable.Current)
-	onDisk, sure := s.stable()
-	add("history up to %v%s", s.last(), tellStable(onDisk, sure))
-	add("lastCommitted %v", s.Committed)
-	switch s.State {
+	add("%v", x.State)
+	add("acceptedEpoch %d, currentEpoch %d (on disk)", x.Stable.Accepted, x.Stable.Current)
+	onDisk, sure := x.stable()
+	add("history up to %v%s", x.last(), tellStable(onDisk, sure))
+	add("lastCommitted %v", x.Committed)
+	switch x.State {
 	case Following:
-		add("connected to %s, %s", v.name(s.Session.Leader), stageNames[s.Session.Stage])
+		add("connected to %s, %s", x.name(x.Session.Leader), stageNames[x.Session.Stage])
 	case Leading:
-		add("epoch %d, committed %v in it", s.Reign.Epoch, s.Reign.Committed)
-		add("cepochRecv %s, ackeRecv %s, ackldRecv %s", s.members(v, func(p *Peer) bool { return p.Informed }),
-			s.members(v, func(p *Peer) bool { return p.Promised }), s.members(v, func(p *Peer) bool { return p.Synced }))
+		add("epoch %d, committed %v in it", x.Reign.Epoch, x.Reign.Committed)
+		add("cepochRecv %s, ackeRecv %s, ackldRecv %s", x.members(func(p *Peer) bool { return p.Informed }),
+			x.members(func(p *Peer) bool { return p.Promised }), x.members(func(p *Peer) bool { return p.Synced }))
 	}
 	return strings.Join(told, "; ")
 }
 
 // members lists the servers in a set that a leader keeps.
-func (s *Server) members(v View, in func(p *Peer) bool) string {
+func (x *step) members(in func(p *Peer) bool) string {
 	var told []string
-	for at := range s.Reign.Peers {
-		if in(&s.Reign.Peers[at]) {
-			told = append(told, v.name(s.Nodes[at]))
+	for at := range x.Reign.Peers {
+		if in(&x.Reign.Peers[at]) {
+			told = append(told, x.name(x.Nodes[at]))
 		}
 	}
 	return "{" + strings.Join(told, ", ") + "}"
@@ -86,24 +85,4 @@ func (x *step) tellAcks(z zab.Zxid) string {
 		return "nobody has"
 	}
 	return "only " + strings.Join(told, " and ")
-}
-
-// TellEvent names an event.
-func (v View) TellEvent(event protocols.Event) string {
-	switch e := event.(type) {
-	case protocols.Received:
-		name := fmt.Sprintf("%T", e.Message)
-		return fmt.Sprintf("%s of %s", name[strings.LastIndexByte(name, '.')+1:], v.name(e.From))
-	case protocols.Persisted:
-		return "the end of a write to its disk"
-	case protocols.TimerFired:
-		return "the timer " + e.Timer.Name
-	case protocols.Requested:
-		return fmt.Sprintf("request %d of client %d", e.Request, e.Client)
-	case protocols.Disconnected:
-		return "the break of its stream with " + v.name(e.Peer)
-	case protocols.Recovered:
-		return "its boot"
-	}
-	return "nothing"
 }

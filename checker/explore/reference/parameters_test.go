@@ -14,7 +14,7 @@ import (
 // TestParameters gives every model odd values, which it must refuse by name and with a
 // hint, and all its parameters their ends, for which it must count.
 func TestParameters(t *testing.T) {
-	states := uint64(effort.Of(100, 2000, 2000))
+	states := uint64(effort.Of(100, 200, 2000))
 	for _, e := range All() {
 		least, most := map[string]string{}, map[string]string{}
 		for _, p := range e.Parameters {

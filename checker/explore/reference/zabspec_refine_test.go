@@ -35,8 +35,8 @@ func (k *takes) Observe(w *sim.World, step *sim.Step) {
 		k.servers[at] = refine.New(step.Node, len(w.Nodes), nil)
 	}
 	took := func(t refine.Taken) { k.queues[t.Server-1] = append(k.queues[t.Server-1], t) }
-	if d := k.servers[at].Judge(step.Event, step.Effects, refine.View{Took: took}); d != nil {
-		k.parted = d.String()
+	if d := k.servers[at].Judge(step.Event, step.Effects, refine.View{Took: took}); d != "" {
+		k.parted = d
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 	gosync "sync"
-	"time"
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
@@ -296,7 +295,7 @@ func (m *Model) replaceDisk(c *content, how int) {
 // returns the notes with the step's notes added.
 func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []protocols.Note) []protocols.Note {
 	var effects protocols.Effects
-	failure := handle(c.Node, m.clock(c), event, &effects)
+	failure := panics(func() { c.Node.Step(m.clock(c), event, &effects) })
 	for _, effect := range effects {
 		if e, sends := effect.(protocols.Send); sends && failure == "" {
 			failure = e.Misdirected(c.ID, len(m.config.Names))
@@ -337,17 +336,6 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 	}
 	m.shadow(c, event, effects, o)
 	return notes
-}
-
-// handle calls Step and returns what it panicked with, "" if it did not.
-func handle(node protocols.Node, now time.Duration, event protocols.Event, out *protocols.Effects) (failure string) {
-	defer func() {
-		if r := recover(); r != nil {
-			failure = fmt.Sprint(r)
-		}
-	}()
-	node.Step(now, event, out)
-	return ""
 }
 
 func compareTimers(a, b protocols.Timer) int {

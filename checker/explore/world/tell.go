@@ -1,7 +1,9 @@
 package world
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -109,16 +111,7 @@ func (m *Model) Tally(path *explore.Path) string {
 		}
 		counts[tally]++
 	}
-	var told []string
-	for what := range counts {
-		told = append(told, what)
-	}
-	slices.SortFunc(told, func(a, b string) int {
-		if counts[a] != counts[b] {
-			return counts[b] - counts[a]
-		}
-		return strings.Compare(a, b)
-	})
+	told := slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(counts[b]-counts[a], cmp.Compare(a, b)) })
 	for i, what := range told {
 		told[i] = counted(counts[what], what)
 	}

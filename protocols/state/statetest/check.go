@@ -31,15 +31,13 @@ func Check(t *testing.T, zeros ...any) {
 	}
 	for _, root := range types {
 		s := suite{codec: codec, root: root, types: types}
-		t.Run(root.String(), func(t *testing.T) {
-			t.Run("clone", rapid.MakeCheck(s.clone))
-			t.Run("canonical", rapid.MakeCheck(s.canonical))
-			t.Run("decode", rapid.MakeCheck(s.decode))
-			t.Run("pieces", rapid.MakeCheck(s.pieces))
-			t.Run("decode-garbage", rapid.MakeCheck(s.decodeGarbage))
-			t.Run("diff", rapid.MakeCheck(s.diff))
-			t.Run("json", rapid.MakeCheck(s.json))
-		})
+		t.Run(root.String(), rapid.MakeCheck(func(t *rapid.T) {
+			// Drawing takes longest, so all properties get one value. The last ones make nil in it empty.
+			v := s.draw(t)
+			for _, property := range []func(*rapid.T, any){s.clone, s.json, s.diff, s.decodeGarbage, s.pieces, s.decode, s.canonical} {
+				property(t, v)
+			}
+		}))
 	}
 }
 
@@ -53,8 +51,7 @@ type suite struct {
 func (s suite) draw(t *rapid.T) any { return drawOf(t, s.root, s.types) }
 
 // clone: a clone is deeply equal, nil for nil, and shares nothing.
-func (s suite) clone(t *rapid.T) {
-	v := s.draw(t)
+func (s suite) clone(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	clone := s.codec.Clone(v)
 	if !reflect.DeepEqual(v, clone) {
@@ -90,8 +87,7 @@ func overwrite(p place) {
 }
 
 // canonical: bytes are equal, and differences empty, exactly when values are equal.
-func (s suite) canonical(t *rapid.T) {
-	a := s.draw(t)
+func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {
 	case 0:
@@ -148,8 +144,7 @@ func changeOne(t *rapid.T, v *any) (place, bool) {
 }
 
 // decode: decoding gives an equal value with the same bytes.
-func (s suite) decode(t *rapid.T) {
-	v := s.draw(t)
+func (s suite) decode(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	decoded, err := s.codec.Decode(canonical)
 	if err != nil {
@@ -164,8 +159,8 @@ func (s suite) decode(t *rapid.T) {
 }
 
 // decodeGarbage: bytes changed, cut or extended are refused or canonical.
-func (s suite) decodeGarbage(t *rapid.T) {
-	b := s.codec.Canonical(s.draw(t))
+func (s suite) decodeGarbage(t *rapid.T, v any) {
+	b := s.codec.Canonical(v)
 	at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
 	switch rapid.IntRange(0, 2).Draw(t, "damage") {
 	case 0:
@@ -190,8 +185,7 @@ func (s suite) decodeGarbage(t *rapid.T) {
 }
 
 // diff: the difference of one changed leaf is that leaf.
-func (s suite) diff(t *rapid.T) {
-	before := s.draw(t)
+func (s suite) diff(t *rapid.T, before any) {
 	after := s.codec.Clone(before)
 	changed, ok := changeOne(t, &after)
 	if !ok {
@@ -210,8 +204,7 @@ func (s suite) diff(t *rapid.T) {
 }
 
 // json: the view parses, is appended, and does not depend on map order.
-func (s suite) json(t *rapid.T) {
-	v := s.draw(t)
+func (s suite) json(t *rapid.T, v any) {
 	view := s.codec.AppendJSON([]byte("before"), v)
 	text, ok := bytes.CutPrefix(view, []byte("before"))
 	if !ok {
@@ -232,8 +225,7 @@ func (s suite) json(t *rapid.T) {
 
 // pieces: with pieces of any size, the canonical bytes are the same, and decoding succeeds
 // or fails the same way.
-func (s suite) pieces(t *rapid.T) {
-	v := s.draw(t)
+func (s suite) pieces(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	size := rapid.IntRange(1, 40).Draw(t, "size")
 	var got []byte
