@@ -15,6 +15,7 @@ import (
 // usage is an observer that measures how applications share a lock or a job.
 type usage struct {
 	holders map[protocols.NodeID]bool
+	taken   bool // there has been one
 	// changed is when the holders last changed, held the last instant at which there was one,
 	// and overlap the time for which there were several.
 	changed, held, overlap time.Duration
@@ -54,7 +55,8 @@ func (u *usage) hold(now time.Duration, node protocols.NodeID, holds bool) {
 	if len(u.holders) > 1 {
 		u.overlap += now - u.changed
 	}
-	if u.changed, u.holders[node] = now, true; !holds {
+	u.changed, u.taken = now, u.taken || holds
+	if u.holders[node] = true; !holds {
 		delete(u.holders, node)
 	}
 }
@@ -83,8 +85,8 @@ func (x *execution) lockAvailable() (verdict.Judgement, string) {
 	w, since := x.sim.World, x.phases.settled()
 	_, over, _ := x.phases.faults()
 	switch x.usage.hold(w.Now, 0, false); {
-	case !w.Setup().Protocol.Promises("lock"):
-		return verdict.Unknown, "no application takes a lock"
+	case !x.usage.taken:
+		return verdict.Unknown, "no application ever took a lock"
 	case x.usage.held > since:
 		return verdict.Holds, ""
 	case over == sim.Forever || w.Now < since+stuckTicks*x.run.Cluster.Tick:

@@ -197,12 +197,17 @@ func boundFigures(run *language.Run) (all []boundFigure) {
 		within(figureName(InDoubtAs, figure), bound, map[bool]string{false: "ns"}[figure == "bystanders"])
 	}
 	for _, c := range run.Expect.Happens {
-		if sentence := "No acknowledged write, such as a user's session, is gone at the end."; c.Lost && !(c.Count.Met(0) && c.Count.Met(1)) {
+		if Explorable(c) {
+			const sentence = "No acknowledged write, such as a user's session, is gone at the end."
 			add(Lost, c.Count, 0, sentence, sentence)
 		}
 	}
 	return all
 }
+
+// Explorable reports whether exploration judges a condition: one that says whether writes are
+// lost. The others count what happens in the scenario's own story.
+func Explorable(c language.Condition) bool { return c.Lost && !(c.Count.Met(0) && c.Count.Met(1)) }
 
 // figureName returns the name of a property together with the figure that it bounds, if any.
 func figureName(property, subject string) string {

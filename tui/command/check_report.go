@@ -165,7 +165,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	if report.Unplayed != nil {
 		paragraph(l.out, "  not explored: ", "      ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
 	}
-	if c.run != nil && slices.ContainsFunc(c.run.Expect.Happens, func(c language.Condition) bool { return !c.Lost }) {
+	if c.run != nil && slices.ContainsFunc(c.run.Expect.Happens, func(c language.Condition) bool { return !scenarios.Explorable(c) }) {
 		fmt.Fprintln(l.out, "  not judged: the counts in `happens`, which tell the scenario's own story; see `quorumlab run`")
 	}
 	if c.flags.scheduler != "" {
@@ -220,7 +220,7 @@ func (c *checking) printSearch(l *lab, r *explore.Result, report *checkReport) {
 		report.Search, c.reductions(), c.collisions(r.CollisionBound), report.Seed)
 	if r.Endings > 0 {
 		left := map[bool]string{true: " (the nearest ones: a bound leaves out others)"}[r.EndingsLeft]
-		paragraph(l.out, "  ", "      ", fmt.Sprintf("states have no time, so from %s%s the rest of the scenario was simulated with one seed, without the faults that were explored instead, to judge: %s",
+		paragraph(l.out, "  ", "      ", fmt.Sprintf("states have no time, so from %s%s the rest of the scenario was simulated (one seed; the explored crashes and cuts replace its own) to judge: %s",
 			plural(r.Endings, "quiet state"), left, strings.Join(report.Ended, "; ")))
 	}
 	if report.PORNothing != "" {
