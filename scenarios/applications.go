@@ -84,9 +84,10 @@ const stuckTicks = 50
 func (x *execution) lockAvailable() (verdict.Judgement, string) {
 	w, since := x.sim.World, x.phases.settled()
 	_, over, _ := x.phases.faults()
+	_, heard := x.stage.(simulated) // another stage may play applications that make no notes
 	switch x.usage.hold(w.Now, 0, false); {
-	case !x.usage.taken:
-		return verdict.Unknown, "no application ever took a lock"
+	case !w.Setup().Protocol.Promises("lock"), !x.usage.taken && !heard:
+		return verdict.Unknown, "no application was seen to want a lock"
 	case x.usage.held > since:
 		return verdict.Holds, ""
 	case over == sim.Forever || w.Now < since+stuckTicks*x.run.Cluster.Tick:
