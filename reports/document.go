@@ -17,7 +17,7 @@ type section struct {
 	Items       []string
 	Code        string
 	Links       []link
-	// Class is violation, bug, or detail; detail marks long tables omitted in print.
+	// Class is violation, bug, ladder or detail; detail marks long tables omitted in print.
 	Class string
 }
 
@@ -48,7 +48,7 @@ func (r *Report) sections(plots []Plot) []section {
 	for i, p := range plots {
 		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Note})
 	}
-	ladder := tableSection(2, r.ladder(), "")
+	ladder := tableSection(2, r.ladder(), "ladder")
 	for _, m := range r.Models {
 		ladder.Items = append(ladder.Items, m.Name+": "+m.Meaning)
 	}
@@ -81,6 +81,10 @@ func (r *Report) violations() (all []section) {
 		for _, v := range r.Rows[i].Verdicts {
 			w := v.Witness
 			if w == nil {
+				continue
+			}
+			if last := len(all) - 1; last >= 0 && w.Command != "" && all[last].Code == w.Command && all[last].Text == w.Words+"." { // one witness of several models
+				all[last].Title += ", nor " + v.Model
 				continue
 			}
 			s := section{Level: 3, Title: "✗ " + r.Rows[i].Title + " is not " + v.Model, Text: w.Words + ".", Code: w.Command, Class: "violation"}

@@ -36,24 +36,27 @@ type junitMessage struct {
 // and one for bugs in the lab. Unknown verdicts count as skipped.
 func (r *Report) JUnit(w io.Writer) error {
 	all := junitSuite{XMLName: xml.Name{Local: "testsuites"}, Name: "quorumlab report"}
-	for i := range r.Rows {
-		row := &r.Rows[i]
-		suite := junitSuite{Name: row.ID}
-		for v := range row.Verdicts {
-			suite.add(verdictCase(row, &row.Verdicts[v]))
+	for _, row := range r.Rows {
+		var cases []junitCase
+		for _, v := range row.Verdicts {
+			c := junitCase{Class: row.ID, Name: v.Model}
+			if v.Verdict == verdict.Violated {
+				c.Failure = &junitMessage{v.words(), v.Witness.Words + "\n" + v.Witness.Command}
+			} else if v.Verdict == verdict.Unknown {
+				c.Skipped = &junitMessage{v.words(), v.Why}
+			}
+			cases = append(cases, c)
 		}
 		for _, name := range row.Failing {
-			suite.add(junitCase{Class: row.ID, Name: "invariant " + name, Failure: &junitMessage{Message: "violated"}})
+			cases = append(cases, junitCase{Class: row.ID, Name: "invariant " + name, Failure: &junitMessage{Message: "violated"}})
 		}
-		all.addAll(suite)
+		all.add(row.ID, cases...)
 	}
-	lab := junitSuite{Name: "the lab itself"}
-	c := junitCase{Class: "lab", Name: "nothing that cannot be"}
+	lab := junitCase{Class: "lab", Name: "no impossible result"}
 	if len(r.Bugs) > 0 {
-		c.Failure = &junitMessage{Message: fmt.Sprintf("%d bugs", len(r.Bugs)), Text: strings.Join(r.Bugs, ", ")}
+		lab.Failure = &junitMessage{fmt.Sprintf("%d bugs", len(r.Bugs)), strings.Join(r.Bugs, ", ")}
 	}
-	lab.add(c)
-	all.addAll(lab)
+	all.add("the lab itself", lab)
 	data, err := xml.MarshalIndent(all, "", "  ")
 	if err == nil {
 		_, err = fmt.Fprintf(w, "%s%s\n", xml.Header, data)
@@ -61,29 +64,16 @@ func (r *Report) JUnit(w io.Writer) error {
 	return err
 }
 
-func verdictCase(row *RowReport, v *VerdictReport) junitCase {
-	c := junitCase{Class: row.ID, Name: v.Model}
-	switch v.Verdict {
-	case verdict.Violated:
-		c.Failure = &junitMessage{Message: v.words(), Text: v.Witness.Words + "\n" + v.Witness.Command}
-	case verdict.Unknown:
-		c.Skipped = &junitMessage{Message: v.words(), Text: v.Why}
+// add adds a suite of cases.
+func (s *junitSuite) add(name string, cases ...junitCase) {
+	suite := junitSuite{Name: name, Tests: len(cases), Cases: cases}
+	for _, c := range cases {
+		if c.Failure != nil {
+			suite.Failures++
+		} else if c.Skipped != nil {
+			suite.Skipped++
+		}
 	}
-	return c
-}
-
-func (s *junitSuite) add(c junitCase) {
-	s.Tests++
-	if c.Failure != nil {
-		s.Failures++
-	}
-	if c.Skipped != nil {
-		s.Skipped++
-	}
-	s.Cases = append(s.Cases, c)
-}
-
-func (s *junitSuite) addAll(suite junitSuite) {
 	s.Tests, s.Failures, s.Skipped = s.Tests+suite.Tests, s.Failures+suite.Failures, s.Skipped+suite.Skipped
 	s.Suites = append(s.Suites, suite)
 }

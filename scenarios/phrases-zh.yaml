@@ -787,6 +787,7 @@
 "The evidence is {} operations.": "证据是 {} 个操作。"
 "Phase {}, seed {}.": "«{}»阶段，种子 {}。"
 " is not {}:": "不满足«{}»："
+", nor {}": "，也不满足«{}»"
 " is not {}": "不满足«{}»"
 "Bug in the lab:": "实验室的缺陷："
 "The ladder of verdicts": "判定的阶梯"

@@ -147,58 +147,33 @@ func (m *Model) laneCells(l *lanes, row *timeline.Row, band *timeline.Band) []ru
 			cells[(l.at(id)+l.at(id-1))/2] = '╳'
 		}
 	}
-	from, to, arrow := ends(row)
-	switch {
-	case arrow && from == 0: // clients stand beside their nodes: no link is between them
-		cells[l.at(to)+1] = '◀'
-	case arrow && to == 0:
-		cells[l.at(from)+1] = '▶'
-	case arrow && l.at(from) != l.at(to):
-		draw(cells, l.at(from), l.at(to))
+	switch from, to := l.at(row.From), l.at(row.Node); {
+	case row.Mark == timeline.Requests: // clients stand beside their nodes: no link is between them
+		cells[to+1] = '◀'
+	case row.From != 0 && row.Node == 0:
+		cells[from+1] = '▶'
+	case row.From != 0 && from != to:
+		draw(cells, from, to)
 	}
-	if row.Mark == timeline.Faults && row.Node == 0 {
-		return cells
+	if row.Mark != timeline.Faults || row.Node != 0 {
+		cells[l.at(row.Node)] = row.Mark.Glyph()
 	}
-	cells[l.at(to)] = row.Mark.Glyph()
 	return cells
-}
-
-// ends returns the lanes between which a step draws an arrow, if it draws one: 0 is the
-// clients' lane.
-func ends(row *timeline.Row) (from, to protocols.NodeID, arrow bool) {
-	switch row.Mark {
-	case timeline.Requests:
-		return 0, row.Node, true
-	case timeline.Answers:
-		return row.From, 0, row.From != 0
-	case timeline.Receives, timeline.Loses, timeline.Duplicates, timeline.Corrupts, timeline.Breaks:
-		return row.From, row.Node, row.From != 0
-	}
-	return 0, row.Node, false
 }
 
 // draw draws an arrow between two columns.
 func draw(cells []rune, from, to int) {
-	step := 1
-	if to < from {
-		step = -1
-	}
-	for x := from; x != to; x += step {
-		switch cells[x] {
-		case '│', '┊', '‖':
-			cells[x] = '┼'
-		case '╳':
-		default:
+	for x := min(from, to) + 1; x < max(from, to); x++ {
+		if cells[x] == ' ' {
 			cells[x] = '─'
+		} else if cells[x] != '╳' {
+			cells[x] = '┼'
 		}
 	}
-	if step > 0 {
-		cells[from] = '├'
+	if from < to {
+		cells[to-1], cells[from] = '▶', '├'
 	} else {
-		cells[from] = '┤'
-	}
-	if before := to - step; before != from {
-		cells[before] = map[int]rune{1: '▶', -1: '◀'}[step]
+		cells[to+1], cells[from] = '◀', '┤'
 	}
 }
 

@@ -54,27 +54,20 @@ func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Sub
 
 // execute makes a line: the whole run, or another line's run up to and including an
 // intervention.
-func (c *Checked) execute(d *Draft) (*Line, error) {
-	l := d.line
-	l.Run = &d.subject.Scenario.Runs[0]
-	l.path = c.path
-	if p := l.Parent; p != nil {
-		// One model step may be several world steps; only the first is a choice.
-		upTo, _ := slices.BinarySearch(p.ends, d.skip)
-		from := Line{steps: p.steps, unseen: p.unseen, snapshots: l.snapshots} // those of p may change meanwhile
-		var err error
-		if l.path, err = c.onward(from.worldAt(p.ends[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
-			return nil, err
-		}
-		l.Fork = d.skip
-	}
+func (c *Checked) execute(l *Line) (*Line, error) {
 	w, err := c.boot()
 	if err != nil {
 		return nil, err
 	}
-	l.ends = []int{0}
-	l.steps, l.reigns, l.bands, l.unseen = nil, nil, nil, nil
-	l.snapshots = newSnapshots(w.Clone())
+	l.Run, l.path, l.ends, l.snapshots = &l.subject.Scenario.Runs[0], c.path, []int{0}, newSnapshots(w.Clone())
+	if p := l.Parent; p != nil {
+		// One model step may be several world steps; only the first is a choice.
+		upTo, _ := slices.BinarySearch(p.ends, l.Fork)
+		from := Line{steps: p.steps, unseen: p.unseen, again: p.again, snapshots: newSnapshots(w)} // those of p may change meanwhile
+		if l.path, err = c.onward(from.worldAt(p.ends[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
+			return nil, err
+		}
+	}
 	if c.nodes == nil {
 		l.again = c.again(l.path)
 	}

@@ -3,7 +3,6 @@ package timeline
 import (
 	"fmt"
 	"slices"
-	"sort"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -111,20 +110,10 @@ func (t *Timeline) Presets(node protocols.NodeID) (all []Preset) {
 	return all
 }
 
-// Leader returns the node that leads at the current step, 0 if none does: the last to note
-// so in the highest term, unless it has stopped since. Scenarios use the same rule.
+// Leader returns the node that leads at the current step, 0 if none does.
 func (t *Timeline) Leader() protocols.NodeID {
-	reigns := t.at.Line.reigns
-	n := sort.Search(len(reigns), func(i int) bool { return reigns[i].step > t.at.Step })
-	if n == 0 {
+	if t.at.Step == 0 {
 		return 0
 	}
-	return reigns[n-1].node
-}
-
-// reign records the leader from a step on; node 0 means none.
-type reign struct {
-	step int
-	node protocols.NodeID
-	term uint64
+	return t.at.Line.steps.at(t.at.Step).leader
 }

@@ -1,8 +1,9 @@
 package timeline
 
 import (
+	"cmp"
 	"context"
-	"slices"
+	"sort"
 	"time"
 
 	"quorumlab/checker/explore"
@@ -29,6 +30,8 @@ type Line struct {
 	// Run is the run, its random operations drawn.
 	Run *language.Run
 
+	subject *Subject
+
 	path  *explore.Path // of the run of a check; else nil
 	calls []world.Call  // of its clients
 	ends  []int         // of that path: how many steps of the line its first ones are
@@ -38,7 +41,6 @@ type Line struct {
 	steps     steps
 	unseen    []sim.Unseen
 	snapshots snapshots
-	reigns    []reign
 	bands     []Band
 	until     time.Duration // when the run ended
 	// frontier is the step of the user's last action; seen is the last step that the user
@@ -110,53 +112,42 @@ func (l *Line) Result() *scenarios.Result { return l.result }
 // recording is the observer that writes a line down.
 type recording struct {
 	line *Line
-	skip int // the given number of steps are written down already
+	// leader is the last node to note that it leads in the highest term, unless it has stopped
+	// since. Scenarios use the same rule.
+	leader protocols.NodeID
+	term   uint64
 }
 
 // Observe implements sim.Observer.
 func (r *recording) Observe(w *sim.World, step *sim.Step) {
-	n := int(step.Number)
-	if n <= r.skip {
-		return
-	}
 	e := entry{
-		choice: step.Choice, at: step.Time, node: step.Node,
-		packets: uint32(w.Network.LastID), calls: uint32(w.Called), handled: step.Node != 0, stopped: step.Stopped != 0,
+		choice: step.Choice, at: step.Time, node: cmp.Or(step.Stopped, step.Node),
+		packets: uint32(w.Network.LastID), calls: uint32(w.Called), handled: step.Node != 0,
 	}
 	if step.Fault != nil {
 		fault := *step.Fault
 		e.fault, e.choice = &fault, sim.Choice{}
 	}
-	if step.Stopped != 0 {
-		e.node = step.Stopped
-	}
 	if step.Choice.Kind == sim.Arrive && step.Node == 0 {
 		e.asked = step.Client.Node
 	}
-	e.replies = slices.ContainsFunc(step.Effects, func(effect protocols.Effect) bool {
-		_, is := effect.(protocols.Reply)
-		return is
-	})
-	r.line.steps = append(r.line.steps, e)
-	r.reign(step)
-	r.band(w, step)
-	r.line.snapshots.offer(n, w)
-}
-
-// reign records that another node leads, or none does any longer.
-func (r *recording) reign(step *sim.Step) {
-	var last reign
-	if n := len(r.line.reigns); n > 0 {
-		last = r.line.reigns[n-1]
-	}
-	if step.Stopped != 0 && step.Stopped == last.node {
-		r.line.reigns = append(r.line.reigns, reign{int(step.Number), 0, last.term})
+	if step.Stopped == r.leader {
+		r.leader = 0
 	}
 	for _, effect := range step.Effects {
-		if note, is := effect.(protocols.Note); is && note.Kind == protocols.Leading && note.Term >= last.term {
-			r.line.reigns = append(r.line.reigns, reign{int(step.Number), step.Node, note.Term})
+		switch effect := effect.(type) {
+		case protocols.Reply:
+			e.replies = true
+		case protocols.Note:
+			if effect.Kind == protocols.Leading && effect.Term >= r.term {
+				r.leader, r.term = step.Node, effect.Term
+			}
 		}
 	}
+	e.leader = r.leader
+	r.line.steps = append(r.line.steps, e)
+	r.band(w, step)
+	r.line.snapshots.offer(int(step.Number), w)
 }
 
 // worldAt returns a private copy of the world after the given number of steps.
@@ -191,4 +182,42 @@ func (l *Line) redo(w *sim.World, step int, made *sim.Step) {
 	e := l.steps.at(step)
 	made.Number = uint64(step)
 	w.Redo(e.at, e.choice, e.fault, made)
+}
+
+// entry is one step, stored compactly.
+type entry struct {
+	choice sim.Choice
+	at     time.Duration
+	fault  *sim.Fault // in the place of choice, if not nil
+	// packets and calls are the running totals after the step.
+	packets, calls uint32
+	node           protocols.NodeID // that handled an event, or stopped; 0 if none
+	asked          protocols.NodeID // whose answer it is, if it is one
+	leader         protocols.NodeID // after the step; 0 if none
+	// What the node did: handle an event, answer a client.
+	handled, replies bool
+}
+
+// steps are the entries of a line.
+type steps []entry
+
+// at returns the entry of a step, from 1.
+func (s steps) at(step int) *entry { return &s[step-1] }
+
+// first returns the first step that satisfies a predicate which, once true, stays true; one more
+// than the last if none does.
+func (s steps) first(is func(*entry) bool) int {
+	return 1 + sort.Search(len(s), func(i int) bool { return is(&s[i]) })
+}
+
+// sentBy returns the step that sent a packet, calledBy the one that made a call.
+func (s steps) sentBy(packet uint64) int {
+	if packet == 0 { // real nodes do not number them
+		return 0
+	}
+	return s.first(func(e *entry) bool { return uint64(e.packets) >= packet })
+}
+
+func (s steps) calledBy(call uint64) int {
+	return s.first(func(e *entry) bool { return uint64(e.calls) >= call })
 }

@@ -53,8 +53,7 @@ func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
 }
 
 // execute re-executes what the nodes did, and judges it.
-func (v *Lived) execute(ctx context.Context, d *Draft) (*Line, error) {
-	l := d.line
+func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 	if l.Parent != nil {
 		return nil, errLived
 	}
@@ -62,11 +61,11 @@ func (v *Lived) execute(ctx context.Context, d *Draft) (*Line, error) {
 	for i, file := range v.files {
 		sources[i] = live.Source{Name: file.Name, Reader: bytes.NewReader(file.Data)}
 	}
-	l.Run, l.again = &d.subject.Scenario.Runs[0], v.again
+	l.Run, l.again = &l.subject.Scenario.Runs[0], v.again
 	watch := recording{line: l}
 	var w *sim.World
 	var broken error
-	report, err := live.Judge(ctx, d.subject.Lab.Catalog, sources, func(run *live.Run, step *sim.Step) {
+	report, err := live.Judge(ctx, l.subject.Lab.Catalog, sources, func(run *live.Run, step *sim.Step) {
 		if w == nil {
 			if w, broken = sim.NewWorld(run.Setup()); broken != nil {
 				return

@@ -105,7 +105,7 @@ func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
 // apart returns a copy of the line that another goroutine may read.
 func (l *Line) apart() *Line {
 	apart := *l
-	apart.snapshots = l.snapshots.upTo(l.Len())
+	apart.snapshots.kept = slices.Clone(l.snapshots.kept)
 	return &apart
 }
 

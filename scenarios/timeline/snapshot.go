@@ -51,11 +51,6 @@ func (s *snapshots) before(step int) (*sim.World, int) {
 	return s.kept[i], i * s.spacing
 }
 
-// upTo returns the snapshots for a line that branches off at a step.
-func (s *snapshots) upTo(step int) snapshots {
-	return snapshots{slices.Clone(s.kept[:min(step/s.spacing+1, len(s.kept))]), s.spacing}
-}
-
 // count returns how many worlds are kept.
 func (s *snapshots) count() int {
 	return len(slices.DeleteFunc(slices.Clone(s.kept), func(w *sim.World) bool { return w == nil }))

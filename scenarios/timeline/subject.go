@@ -50,34 +50,15 @@ var ErrImpossible = errors.New("it is not possible (any more)")
 // nodesMost is the most nodes a run may have: its memory use is quadratic in that number.
 const nodesMost = 500
 
-// Draft is a line that is yet to be executed.
-type Draft struct {
-	subject *Subject
-	line    *Line
-	skip    int
-}
-
-// draft prepares a line of a run with interventions; if p has a line, p is where the last
-// intervention branches off it.
-func (s *Subject) draft(root int, p Position, interventions []trace.Intervention) *Draft {
-	d := &Draft{subject: s, line: &Line{Parent: p.Line, Interventions: interventions, root: root}, skip: p.Step}
-	if p.Line != nil {
-		d.line.steps, d.line.snapshots = slices.Clip(p.Line.steps[:p.Step]), p.Line.snapshots.upTo(p.Step)
-		d.line.reigns = slices.DeleteFunc(slices.Clone(p.Line.reigns), func(r reign) bool { return r.step > p.Step })
-		d.line.bands = slices.DeleteFunc(slices.Clone(p.Line.bands), func(b Band) bool { return b.Step > p.Step })
-	}
-	return d
-}
-
-// Execute executes the line. It may be called from a goroutine other than the Timeline's.
-// The error is ErrImpossible, a usage error, or the context's.
-func (d *Draft) Execute(ctx context.Context) (*Line, error) {
-	s, l := d.subject, d.line
+// Execute executes a drafted line from its start. It may be called from a goroutine other than
+// the Timeline's. The error is ErrImpossible, a usage error, or the context's.
+func (l *Line) Execute(ctx context.Context) (*Line, error) {
+	s := l.subject
 	switch {
 	case s.Checked != nil:
-		return s.Checked.execute(d)
+		return s.Checked.execute(l)
 	case s.Lived != nil:
-		return s.Lived.execute(ctx, d)
+		return s.Lived.execute(ctx, l)
 	}
 	if n := len(s.Scenario.Runs[l.root].Cluster.Nodes); n > nodesMost {
 		return nil, fmt.Errorf("%d nodes are too many to walk through, %d at most; `run` and `sweep` take them, and --set makes them fewer, such as applications.subscriber=100", n, nodesMost)
@@ -86,11 +67,8 @@ func (d *Draft) Execute(ctx context.Context) (*Line, error) {
 	if err != nil {
 		return nil, err
 	}
-	l.Run, l.running = running.Run(), running
-	if l.Parent == nil {
-		l.snapshots = newSnapshots(running.World().Clone())
-	}
-	running.Watch(&recording{line: l, skip: d.skip})
+	l.Run, l.running, l.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
+	running.Watch(&recording{line: l})
 	if err := running.CarryOut(ctx); err != nil {
 		return nil, err
 	}

@@ -62,19 +62,15 @@ func (t *Timeline) DraftRun(ctx context.Context, run int) (*Line, error) {
 	if t.roots[run] != nil {
 		return t.roots[run], nil
 	}
-	interventions := slices.Clone(t.Interventions[t.Scenario.Runs[run].Name])
-	l, err := t.draft(run, Position{}, interventions).Execute(ctx)
-	if err == nil {
-		l.Name = l.Run.Name
-	}
-	return l, err
+	name := t.Scenario.Runs[run].Name
+	return (&Line{subject: t.Subject, root: run, Name: name, Interventions: slices.Clone(t.Interventions[name])}).Execute(ctx)
 }
 
 // Draft prepares a line that branches off at p with an intervention, after which the run
 // continues. It changes nothing: Execute makes the line, Adopt adds it.
-func (t *Timeline) Draft(p Position, intervention trace.Intervention) *Draft {
+func (t *Timeline) Draft(p Position, intervention trace.Intervention) *Line {
 	intervention.After = uint64(p.Step)
-	return t.draft(p.Line.root, p, append(p.Line.interventionsUpTo(p.Step), intervention))
+	return &Line{subject: t.Subject, root: p.Line.root, Parent: p.Line, Fork: p.Step, Interventions: append(p.Line.interventionsUpTo(p.Step), intervention)}
 }
 
 // Adopt adds a drafted line and moves to it: to the start of a run, or just after the

@@ -1,6 +1,7 @@
 package narrate
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -38,14 +39,6 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 			return name + ": the disk has room again"
 		}
 		return name + ": the disk is full"
-	case sim.FailForce:
-		return name + ": the next fsync fails"
-	case sim.RotRecord:
-		return name + ": a record is damaged"
-	case sim.RotMeta:
-		return name + ": the metadata is damaged"
-	case sim.RotSnapshot:
-		return name + ": the snapshot is damaged"
 	case sim.LoseDisk:
 		switch {
 		case f.By > 0:
@@ -59,7 +52,12 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 	case sim.EditConfig:
 		return name + ": " + n.edited(f.Edit)
 	}
-	return fmt.Sprintf("%s: %s", name, f.Kind)
+	return name + ": " + cmp.Or(damages[f.Kind], string(f.Kind))
+}
+
+var damages = map[sim.FaultKind]string{
+	sim.FailForce: "the next fsync fails", sim.RotRecord: "a record is damaged",
+	sim.RotMeta: "the metadata is damaged", sim.RotSnapshot: "the snapshot is damaged",
 }
 
 func (n *Narrator) edited(edit sim.Edit) string {

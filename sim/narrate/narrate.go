@@ -52,18 +52,6 @@ func (n *Narrator) Step(s *sim.Step) string {
 	return text
 }
 
-// Event describes what happened in a step, in one sentence.
-func (n *Narrator) Event(s *sim.Step) string {
-	return joined(n.event(s))
-}
-
-func joined(lead, what string) string {
-	if lead != "" && what != "" {
-		lead += ": "
-	}
-	return lead + what
-}
-
 // Brief labels a step in a diagram, where the lanes already show which nodes take part.
 func (n *Narrator) Brief(s *sim.Step) string {
 	switch e := s.Event.(type) {
@@ -79,47 +67,46 @@ func (n *Narrator) Brief(s *sim.Step) string {
 	return n.Event(s)
 }
 
-func (n *Narrator) event(s *sim.Step) (lead, what string) {
+// Event describes what happened in a step, in one sentence.
+func (n *Narrator) Event(s *sim.Step) string {
 	at := n.Node(s.Node)
 	switch e := s.Event.(type) {
 	case protocols.Recovered:
 		if e.Disk.Blank() {
-			return at + " starts with an empty disk", ""
+			return at + " starts with an empty disk"
 		}
-		return at + " starts from its disk", n.disk(&e.Disk)
+		return at + " starts from its disk: " + n.disk(&e.Disk)
 	case protocols.Received:
-		return at + " receives from " + n.Node(e.From), n.Value(e.Message)
+		return at + " receives from " + n.Node(e.From) + ": " + n.Value(e.Message)
 	case protocols.Requested:
-		return at + " receives from " + n.Who(e.Client), n.Value(e.Command)
+		return at + " receives from " + n.Who(e.Client) + ": " + n.Value(e.Command)
 	case protocols.TimerFired:
-		return at + "'s timer fires", protocols.TimerText(e.Timer)
+		return at + "'s timer fires: " + protocols.TimerText(e.Timer)
 	case protocols.Persisted:
-		return at + " has on its disk", fmt.Sprintf("write %d", e.Mark)
+		return fmt.Sprintf("%s has on its disk: write %d", at, e.Mark)
 	case protocols.Disconnected:
-		return at, "disconnected from " + n.Node(e.Peer)
+		return at + ": disconnected from " + n.Node(e.Peer)
 	}
 	switch {
 	case s.Words != "":
-		return "", s.Words
+		return s.Words
 	case s.Client.Client == 0:
-		return "", n.Change(s)
+		return n.Change(s)
 	}
-	return n.client(&s.Client)
+	return n.Client(&s.Client)
 }
 
 // Client describes what a client did or learned.
-func (n *Narrator) Client(c *sim.ClientStep) string { return joined(n.client(c)) }
-
-func (n *Narrator) client(c *sim.ClientStep) (lead, what string) {
+func (n *Narrator) Client(c *sim.ClientStep) string {
 	switch {
 	case c.Invoked:
-		return n.Who(c.Client) + " asks " + n.Node(c.Node), n.Value(c.Command)
+		return n.Who(c.Client) + " asks " + n.Node(c.Node) + ": " + n.Value(c.Command)
 	case c.Returned && c.Outcome == sim.OK:
-		return n.Who(c.Client) + " receives from " + n.Node(c.Node), n.Answer(c)
+		return strings.TrimSuffix(n.Who(c.Client)+" receives from "+n.Node(c.Node)+": "+n.Answer(c), ": ")
 	case c.Returned:
-		return n.Who(c.Client) + "'s request ends", n.Answer(c)
+		return n.Who(c.Client) + "'s request ends: " + n.Answer(c)
 	}
-	return n.Who(c.Client) + " now asks " + n.Node(c.Node), ""
+	return n.Who(c.Client) + " now asks " + n.Node(c.Node)
 }
 
 func (n *Narrator) disk(d *protocols.Disk) string {
