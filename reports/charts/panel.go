@@ -113,6 +113,10 @@ func (p *Panel) scales(made *plot.Plot) {
 	if p.Names != nil {
 		made.NominalY(p.Names...)
 		made.Y.Min, made.Y.Max = -0.5, float64(len(p.Names))-0.5
+		made.Y.Padding = 24 // a reader's font may be wider than ours
+		if !p.LogX {
+			made.X.Min = 0
+		}
 		made.Add(&plotter.Grid{Horizontal: draw.LineStyle{Color: bandColor, Width: 0.5}})
 	}
 }

@@ -100,6 +100,7 @@ const press = (key) => {
   const found = keys.find(([all]) => all.includes(key));
   if (found && key !== " ") play(false);
   if (found) found[3](key);
+  if ("nNvVX".includes(key) && by("told").getBoundingClientRect().top < by("bar").getBoundingClientRect().bottom) scrollTo(0, 0); // there is something to read
   return found;
 };
 document.addEventListener("keydown", (e) => {
@@ -238,9 +239,9 @@ const picture = () => {
   });
   view.Nodes.forEach((node, i) => parts.push(make(":g", { class: "node " + (node.State || ""), transform: `translate(${at[i]})`,
     ...acts(say(node.State === "down" ? "Restart" : "Crash") + " " + node.Name, { do: node.State === "down" ? "restart" : "crash", node: i + 1 }) },
-  make(":title", {}, `${node.Name} ${say(node.State)}`), ...(many ? [make(":circle", { r: 8 })] : [
+  make(":title", {}, `${node.Name} ${node.Label}`), ...(many ? [make(":circle", { r: 8 })] : [
     make(":rect", { x: -42, y: -19, width: 84, height: 38, rx: 19 }), make(":text", { y: node.State ? -6 : 0 }, node.Name),
-    make(":text", { y: 9, class: "state" }, say(node.State))]))));
+    make(":text", { y: 9, class: "state" }, node.Label)]))));
   by("picture").replaceChildren(make(":svg", { viewBox: `0 0 ${wide} ${high}` }, ...parts));
 };
 
@@ -316,6 +317,7 @@ const inbox = () => {
 // follow opens what the address says.
 const follow = () => {
   play(false);
+  scrollTo(0, 0);
   const link = addressed();
   if (recording) go(+(link.step ?? recording.at));
   else if ((link.lang ?? "") !== lang) location.reload();

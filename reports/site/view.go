@@ -62,7 +62,8 @@ type Sign struct {
 // Node is a node in the picture. Fields is its whole state, if that was asked for.
 type Node struct {
 	Name   string
-	State  string // down, paused, leads or ""
+	State  string // down, paused, leader or ""
+	Label  string // State in the reader's language
 	Fields []string
 }
 
@@ -129,6 +130,9 @@ func (s *Session) view() *View {
 	if _, cheap := t.Hashed(); cheap || s.course != nil { // a recording does without the hashes of large worlds
 		v.Hash = fmt.Sprintf("#%08x", uint32(t.Hash()>>32))
 	}
+	for i, o := range v.Operations {
+		v.Operations[i].Text, v.Operations[i].Outcome = s.say(o.Text), s.say(o.Outcome)
+	}
 	for _, run := range t.Scenario.Runs {
 		v.Lines = append(v.Lines, run.Name)
 	}
@@ -180,6 +184,7 @@ func (s *Session) showNodes(v *View) {
 		case s.t.Leader() == cell.ID:
 			node.State = "leader"
 		}
+		node.Label = s.say(node.State)
 		if s.before != nil && s.t.Simulated() && !s.t.Touched(cell.ID) {
 			node.Fields = s.before.Nodes[i].Fields
 		} else if s.whole {
@@ -218,7 +223,7 @@ func (s *Session) signs() (all []Sign) {
 }
 
 func (s *Session) item(i *timeline.Item, now time.Duration) Item {
-	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Name), Detail: s.say(i.Detail), When: i.In(now)}
+	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Name), Detail: s.say(i.Detail), When: s.say(i.In(now))}
 	for _, verb := range timeline.Verbs() {
 		if _, why := i.Intervention(verb); why == "" {
 			item.Verbs = append(item.Verbs, verb)

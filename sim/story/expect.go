@@ -31,7 +31,7 @@ func (p *player) expect(words []string) {
 	case rest[0] == "timer":
 		what, id := p.at(rest[1:])
 		if _, err := p.timer(what, id); (err == nil) == no {
-			unmet("it is not so: %v", err)
+			unmet("that is not the case: %v", err)
 		}
 	case slices.Contains(rest, "sent") || strings.Contains(strings.Join(rest, " "), "in flight"):
 		p.expectMessages(words)
@@ -101,7 +101,7 @@ func (p *player) expectMessages(words []string) {
 func number(word string) int {
 	n, err := strconv.Atoi(word)
 	if err != nil {
-		fail("%q is no number", word)
+		fail("%q is not a number", word)
 	}
 	return n
 }
@@ -177,7 +177,7 @@ func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	get := machine.Command{Op: machine.Get, Key: key}
 	result, is := p.machineOf(id).Query(get)
 	if !is {
-		fail("the state machine is no machine.KV")
+		fail("the state machine is not a machine.KV")
 	}
 	if holds := p.narrator.Answer(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result}); holds != want {
 		unmet("%s holds %s = %s", p.name(id), key, holds)
@@ -211,7 +211,7 @@ func (p *player) expectField(words []string) {
 	must(err)
 	if words[1] == "has" {
 		if k := v.Kind(); k != reflect.Slice && k != reflect.Map {
-			fail("%s is no list", words[0])
+			fail("%s is not a list", words[0])
 		}
 		if number(words[2]) != v.Len() {
 			unmet("it has %d", v.Len())

@@ -110,7 +110,7 @@ func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
 	case len(found) > 1:
 		return armed, fmt.Errorf("which of the timers %s?", strings.Join(found, ", "))
 	case len(found) == 0:
-		return armed, fmt.Errorf("no such timer is set at %s: set are %s", p.name(id), cmp.Or(strings.Join(set, ", "), "none"))
+		return armed, fmt.Errorf("no such timer is set at %s; it has: %s", p.name(id), cmp.Or(strings.Join(set, ", "), "none"))
 	}
 	return armed, nil
 }

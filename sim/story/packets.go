@@ -97,7 +97,7 @@ func (p *player) links(words []string) (pairs []network.Pair) {
 		if !oneWay {
 			var both bool
 			if a, b, both = strings.Cut(word, "↔"); !both {
-				fail("%q is no link: write n1→n2, n1↔n2, from n1, to n2 or around n1", word)
+				fail("%q is not a link: write n1→n2, n1↔n2, from n1, to n2 or around n1", word)
 			}
 		}
 		one, other := p.node(a), p.node(b)
@@ -151,7 +151,7 @@ func (p *player) stuck(kind sim.Kind, q packet) string {
 	case !p.sim.World.Network.Reachable(q.from, q.to):
 		return p.way(q) + " is cut"
 	}
-	return "it cannot be"
+	return "that is not possible"
 }
 
 func (p *player) hold(words []string)    { p.sim.Hold(p.links(words)) }

@@ -276,7 +276,7 @@ func TestWhatIsWrongIsSaid(t *testing.T) {
 		{"", "boot n1\nexpect no baet sent", `no type "baet": did you mean "beat"?`},
 		{"", "boot n1\nexpect c1 got ok", "it has no answer"},
 		{"", "boot n1\nexpect the best", "is nothing to expect"},
-		{"", "boot n1\nfire bell at n1", "no such timer is set at n1: set are beat"},
+		{"", "boot n1\nfire bell at n1", "no such timer is set at n1; it has: beat"},
 		{"", "boot n1 n2\nfire beat at n1\ndrop n1→n2", "a stream neither loses nor doubles"},
 		{"", "boot n1\ndeliver beat n1→n2", "no such packet is in flight: there is nothing"},
 		{"", "boot n1 n2\nc1 asks n1: put x 1\nfire beat at n1\nsync n1\ndeliver copyOf n1→n2", "on the stream n1→n2 beat comes before it"},

@@ -25,7 +25,7 @@ func (p *player) settle(words []string) {
 			return
 		}
 	}
-	fail("it does not come to rest: messages lead to messages for ever")
+	fail("the cluster does not settle: messages keep causing messages")
 }
 
 // settleOne moves the oldest movable packet, or else completes a force.
@@ -82,7 +82,7 @@ func (p *player) run(words []string) {
 func duration(words []string) time.Duration {
 	d, err := time.ParseDuration(strings.Join(words, " "))
 	if err != nil || d <= 0 {
-		fail("%q is no duration", strings.Join(words, " "))
+		fail("%q is not a duration", strings.Join(words, " "))
 	}
 	return d
 }

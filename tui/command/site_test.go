@@ -131,6 +131,7 @@ func firstLesson(b *browser, page string) {
 	b.open("about:blank")
 	simulating(b, page+"#scenario=cap-partition&run=figure-3-answer&seed=1&step=23&lang=zh")
 	b.shows("#told", "线性一致：被违反")
+	b.shows("#picture", "领导者")
 	b.shows("#buttons", "下一处")
 	b.keep("site-chinese")
 	b.open("about:blank")
