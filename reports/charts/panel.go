@@ -81,7 +81,7 @@ func (p *Panel) build() *plot.Plot {
 	sans := func(size vg.Length) font.Font { return font.Font{Typeface: "Liberation", Variant: "Sans", Size: size} }
 	made.Title.TextStyle.Font, made.X.Label.TextStyle.Font, made.Y.Label.TextStyle.Font = sans(10), sans(9), sans(9)
 	made.X.Tick.Label.Font, made.Y.Tick.Label.Font, made.Legend.TextStyle.Font = sans(8), sans(8), sans(8)
-	made.Legend.ThumbnailWidth = 24
+	made.Legend.ThumbnailWidth, made.Legend.Left, made.Legend.XOffs, made.Legend.Padding = 24, true, 8, 2
 	for _, band := range p.Bands {
 		made.Add(band)
 	}
