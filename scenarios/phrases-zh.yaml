@@ -349,7 +349,7 @@
 "at the database": "在数据库处"
 "in-doubt (longest)": "存疑（最长时间）"
 "in-doubt (bystanders)": "存疑（受阻的其他请求）"
-"in-doubt (lock-seconds)": "存疑（锁·秒）"
+"in-doubt (lock-time)": "存疑（锁·秒）"
 "waits ({*})": "等待时间（{}）"
 "happens ({*})": "应当发生（{}）"
 "behind the balancer": "在负载均衡器之后"

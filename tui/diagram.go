@@ -54,8 +54,8 @@ func (m *Model) diagramLines(b box) []string {
 	head += center(m.say("client"), l.lane)
 	lines := []string{m.theme.strong.Render(head)}
 	steps := m.stepsShown(b.height - 1)
-	if len(steps) == 0 { // a run without steps shows its end
-		return append(lines, m.say(noMatch))
+	if len(steps) == 0 {
+		return lines
 	}
 	past := m.t.Line().Past(m.t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {

@@ -71,15 +71,13 @@ func (m *Model) search() tea.Cmd {
 	search := func(ctx context.Context) ([]int, error) { return t.Search(ctx, filter) }
 	return background(m, "searching "+filter, search, func(found []int, _ error) tea.Cmd {
 		if m.found = found; found == nil {
-			m.message = noMatch
+			m.message = "no step matches; esc shows all steps"
 		} else {
 			m.t.Go(nextOf(found, m.t.Step()-1, found[len(found)-1]))
 		}
 		return nil
 	})
 }
-
-const noMatch = "no step matches; esc shows all steps"
 
 // reasons describes what the current step violates.
 func (m *Model) reasons() (lines []string) {

@@ -262,6 +262,9 @@ func (m *Model) opens() bool {
 	return m.t != nil && m.t.Step() == 0 && m.focus == panelDiagram && m.filter == ""
 }
 
+// closes reports whether the last page is shown. Runs of models and real nodes have none.
+func (m *Model) closes() bool { return m.t.Step() == m.t.Last() && m.filter == "" && m.t.Simulated() }
+
 // glance returns the facts about the nodes, cached like the inbox.
 func (m *Model) glance() []timeline.Fact {
 	if m.factsAt != m.t.At() {

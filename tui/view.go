@@ -112,7 +112,7 @@ func (m *Model) heading(b box) string {
 	switch {
 	case b.panel == panelDiagram && m.opens():
 		title = "who is who"
-	case b.panel == panelDiagram && m.t.Step() == m.t.Last() && m.filter == "":
+	case b.panel == panelDiagram && m.closes():
 		title = "the end"
 	case b.panel == panelInbox && m.node > 0:
 		title += " of " + m.t.World().Setup().Name(m.node)
@@ -140,7 +140,7 @@ func (m *Model) panel(b box) []string {
 		switch {
 		case m.opens():
 			return m.opening(b)
-		case m.t.Step() == m.t.Last() && m.filter == "":
+		case m.closes():
 			return m.closing(b.width)
 		}
 		return m.diagramLines(b)
