@@ -20,15 +20,16 @@ type binding struct {
 // action is what a key does.
 type action func(m *Model, key string) tea.Cmd
 
-// at is the action of going to a step, by that of moving by a number of steps.
+// The action at goes to a step; by moves by a number of steps.
 func at(step func(*Model) int) action { return simply(func(m *Model) { m.t.Go(step(m)) }) }
 func by(steps int) action             { return simply(func(m *Model) { m.move(steps) }) }
 
-// simply is an action that is over at once, and does one that may start a command.
+// simply makes an action of a function that starts no command.
 func simply(do func(*Model)) action {
 	return func(m *Model, _ string) tea.Cmd { do(m); return nil }
 }
 
+// does makes an action of a function that may start one.
 func does(do func(*Model) tea.Cmd) action { return func(m *Model, _ string) tea.Cmd { return do(m) } }
 
 // opens is the action of showing an overlay.

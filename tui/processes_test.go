@@ -58,6 +58,7 @@ func TestModelWithoutNodes(t *testing.T) {
 	s.press("v")
 	s.shows("✗ linearizable: violated")
 	s.shows("4/4")
+	s.shows("[2] diagram") // and not the last page of a lesson
 	for key, want := range map[string]string{
 		"3": "server 0 → client 3", "4": "~ client 3: \"waits for 6\" → done", "6": "linearizable",
 	} {

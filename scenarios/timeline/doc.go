@@ -4,7 +4,7 @@
 //
 // A Line is one run, step by step, from start to end: a run of the scenario as planned
 // and drawn by the seed, or one in which somebody intervened. A Timeline is the tree of
-// all lines: each Draft leaves a line at some step and starts another, which then
+// all lines: a branch (Timeline.Draft) leaves a line at some step, and then
 // continues with the same seed and the rest of the plan. No line is ever lost. An
 // Intervention (sim/trace) records what was done; the interventions of a line, with
 // scenario and seed, are enough to execute it again, so every line can be saved as a
@@ -24,7 +24,7 @@
 // doubles as often as necessary. All lines together keep at most SnapshotsAll; beyond
 // that, the lines not viewed for longest lose theirs, and get new ones when they are
 // viewed again. So the memory needed is that of SnapshotsAll worlds and 64 bytes per step
-// of each line: a line of 112,538 steps of Zab, viewed to the end, takes 50 MiB.
+// of each line: a line of 112,538 steps of Zab, viewed to the end, takes 42 MiB.
 //
 // # What holds
 //
