@@ -48,11 +48,24 @@
 //     disconnected, as ZooKeeper does after a wrong password. A ZooKeeper without a JAAS
 //     configuration answers with no token instead, and kazoo then asks again forever.
 //   - Certificates are read from PEM files only, not from the key stores of Java.
+//   - Servers use TLS between each other only if quorumlab's own configuration file says so:
+//     a certificate must name its node, and those made for sslQuorum do not.
+//   - Servers are numbered from 1, because 0 stands for no node.
+//   - A quorum is a majority of the voters. Groups, weights and oracles are not supported: Zab
+//     is verified here for majorities only.
+//   - There are no local sessions: with localSessionsEnabled, too, every session is replicated
+//     and can move to another server. It gives a client all that a local one does.
+//   - A read-only server takes every session without ephemeral nodes, because it could have been
+//     a local one. ZooKeeper's takes only local sessions, and none if they are not enabled.
+//   - Empty containers and expired nodes are looked for at ticks (100 ms), so they may remain for
+//     two ticks even if znode.container.checkIntervalMs is less.
+//   - A connection has 10 s to send its first packet, whatever nio.sessionlessCnxnTimeout says:
+//     that setting belongs to one of ZooKeeper's two socket layers.
 //   - The times in a Stat do not go back when a new leader's clock is up to a minute behind.
 //   - If all watches at a server take more than 512 MiB, the clients that have the most are
 //     disconnected.
-//   - Classes in Java cannot be plugged in, such as authentication providers, and the
-//     digest scheme cannot be switched off.
+//   - Classes in Java cannot be plugged in, such as authentication providers (also
+//     ZooKeeper's own for the scheme ensemble), and the digest scheme cannot be switched off.
 //   - Nodes with a time to live can always be created. ZooKeeper requires
 //     extendedTypesEnabled.
 //   - An ACL with null for a scheme is invalid, and so is null for the path of a Sync. In

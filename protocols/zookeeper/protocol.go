@@ -72,7 +72,7 @@ func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{Name: "minSessionTimeout", Default: "10", Help: "minimum session timeout in ticks, whatever the client asks for"},
 		{Name: "maxSessionTimeout", Default: "400", Help: "maximum session timeout in ticks"},
-		{Name: "containerInterval", Default: "600", Help: "ticks between two checks for empty containers and expired nodes; the second check deletes them"},
+		{Name: "containerInterval", Default: "600", Help: "ticks within which empty containers and expired nodes are deleted"},
 		{Name: "enforceQuota", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the hard limits of quotas are enforced"},
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
 		{Name: "servers", Help: "the addresses of the servers that clients find in the node /zookeeper/config: server.N=host:port:port[;host:port], with commas between them; \"\": nowhere"},

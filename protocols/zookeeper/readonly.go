@@ -13,6 +13,9 @@ import (
 // configuration is better than none (ZOOKEEPER-704). Only this server knows of such a
 // connection. A client with an earlier session keeps it; the others get one with a negative
 // number, which a server with a leader replaces with a real one.
+//
+// A session that owns ephemeral nodes is turned away. The other servers may let it expire, and a
+// client that stayed connected here would never learn that it has lost its locks.
 
 // readOnlyAfter is how long a server goes without a leader before it serves read-only
 // clients. An election takes less, so it moves no client twice.
@@ -29,7 +32,7 @@ func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hell
 	if known, open := s.tree().Sessions[session]; session <= 0 {
 		s.Asked++
 		session, password = -int64(s.Asked), hello.Secret
-	} else if !open { // elsewhere it may be known
+	} else if !open || len(s.ephemerals(session)) > 0 { // another server may take it
 		out.Send(id, Bye{Secret: hello.Secret})
 		return
 	} else if known.Password != password {

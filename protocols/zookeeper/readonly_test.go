@@ -15,6 +15,8 @@ func TestReadOnly(t *testing.T) {
 	b.server.Options.ReadOnly = true
 	before := b.connect(5, "a")
 	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Data: "1"}, false)
+	holder := b.connect(8, "h")
+	b.call(8, tree.Operation{Op: tree.Create, Path: "/lock", Flags: tree.Ephemeral}, false)
 	b.commit()
 	b.server.Replicator = &led{log: b.log}
 	hello := func(client protocols.NodeID, h Hello) protocols.Message {
@@ -43,6 +45,9 @@ func TestReadOnly(t *testing.T) {
 	}
 	if wrong := hello(7, Hello{Secret: "f", ReadOnly: true, Session: before.Session, Password: "x"}).(Welcome); wrong.Session != 0 {
 		t.Errorf("a wrong password opens %+v", wrong)
+	}
+	if _, over := hello(8, Hello{Secret: "i", ReadOnly: true, Session: holder.Session, Password: holder.Password}).(Bye); !over {
+		t.Error("the holder of a lock stays connected while its session may expire")
 	}
 	for _, client := range []protocols.NodeID{5, 6} {
 		b.call(client, tree.Operation{Op: tree.GetData, Path: "/x"}, true)

@@ -333,3 +333,31 @@ func TestLeaderStampsTheTime(t *testing.T) {
 		}
 	}
 }
+
+// TestEmptyContainerGoesWithinOneInterval: whenever its last child is deleted, a container stays
+// for a while, but no longer than in ZooKeeper.
+func TestEmptyContainerGoesWithinOneInterval(t *testing.T) {
+	const interval = 6 // ticks
+	for phase := range interval {
+		b := newBench(t)
+		b.server.Options.ContainerInterval = interval * b.server.Options.Tick
+		b.connect(7, "a")
+		thereAfter := func(ticks int) bool {
+			for range ticks {
+				b.now += b.server.Options.Tick
+				b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+				b.commit()
+			}
+			_, there := b.server.tree().Stat("/c")
+			return there
+		}
+		thereAfter(phase)
+		b.call(7, tree.Operation{Op: tree.CreateContainer, Path: "/c", Flags: tree.Container}, false)
+		b.call(7, tree.Operation{Op: tree.Create, Path: "/c/x"}, false)
+		b.call(7, tree.Operation{Op: tree.Delete, Path: "/c/x", Version: -1}, false)
+		b.commit()
+		if early, late := !thereAfter(interval/2), thereAfter(interval/2); early || late {
+			t.Errorf("emptied at tick %d: deleted too early %v, too late %v", phase, early, late)
+		}
+	}
+}

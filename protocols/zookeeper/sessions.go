@@ -101,13 +101,14 @@ func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 }
 
 // due returns the containers and expired nodes to delete: those that were also due the last
-// time. A container in use thus survives being empty for a moment.
+// time. A container in use thus survives being empty for a moment. It looks twice in each
+// interval, so that a node is gone within one interval, as in ZooKeeper.
 func (s *Server) due(now time.Duration) []string {
 	if now < s.DueAt {
 		return nil
 	}
 	before := s.Due
-	s.Due, s.DueAt = s.tree().Due(s.wall(now)), now+s.Options.ContainerInterval
+	s.Due, s.DueAt = s.tree().Due(s.wall(now)), now+s.Options.ContainerInterval/2
 	slices.Sort(s.Due)
 	return slices.DeleteFunc(slices.Clone(s.Due), func(path string) bool {
 		_, found := slices.BinarySearch(before, path)

@@ -61,7 +61,7 @@ type Options struct {
 	Tick time.Duration
 	// TimeoutMin and TimeoutMax bound what clients ask for, in milliseconds.
 	TimeoutMin, TimeoutMax int32
-	// ContainerInterval is how often to look for containers to delete.
+	// ContainerInterval is how long an empty container or an expired node may remain.
 	ContainerInterval time.Duration
 	// EnforceQuota enforces the hard limits of quotas.
 	EnforceQuota bool

@@ -74,8 +74,7 @@ func (s *Server) Status() Status {
 func (s *Server) SessionList() []SessionStatus {
 	list := make([]SessionStatus, 0, len(s.tree().Sessions))
 	for _, id := range sorted(s.tree().Sessions) {
-		own := s.tree().Read(id, tree.Operation{Op: tree.GetEphemerals, Path: "/"})
-		list = append(list, SessionStatus{ID: id, Timeout: s.tree().Sessions[id].Timeout, Ephemerals: own.Children})
+		list = append(list, SessionStatus{ID: id, Timeout: s.tree().Sessions[id].Timeout, Ephemerals: s.ephemerals(id)})
 	}
 	return list
 }
@@ -89,4 +88,9 @@ func (s *Server) WatchList() []WatchStatus {
 		}
 	}
 	return list
+}
+
+// ephemerals returns the paths of a session's ephemeral nodes.
+func (s *Server) ephemerals(session int64) []string {
+	return s.tree().Read(session, tree.Operation{Op: tree.GetEphemerals, Path: "/"}).Children
 }

@@ -45,7 +45,14 @@ type ZooKeeper struct {
 }
 
 // isZooKeepers matches a ZooKeeper configuration: ours has no such line.
-var isZooKeepers = regexp.MustCompile(`(?m)^[ \t]*dataDir[ \t]*[=:]`)
+var isZooKeepers = regexp.MustCompile(`(?m)^[ \t]*dataDir[ \t=:]`)
+
+// A ZooKeeper configuration is a Java properties file. A property is a key and a value, with =, :
+// or blanks between them. Java writes a backslash before punctuation, as in host\:2888\:3888.
+var (
+	property = regexp.MustCompile(`^([^=:\s]*)\s*[=:]?\s*(.*)`)
+	escaped  = regexp.MustCompile(`\\([[:punct:] ])`)
+)
 
 // zooFile is a ZooKeeper configuration that is being read.
 type zooFile struct {
@@ -92,9 +99,9 @@ func (f *zooFile) read(source []byte, line int) {
 		if text = strings.TrimSpace(text); text == "" || text[0] == '#' || text[0] == '!' {
 			continue
 		}
-		split := max(0, strings.IndexAny(text, "=:"))
-		key := strings.TrimPrefix(strings.TrimSpace(text[:split]), "zookeeper.")
-		f.values[key], f.lines[key] = strings.TrimSpace(text[min(split+1, len(text)):]), cmp.Or(line, at)
+		parts := property.FindStringSubmatch(text)
+		key := strings.TrimPrefix(parts[1], "zookeeper.")
+		f.values[key], f.lines[key] = escaped.ReplaceAllString(parts[2], "$1"), cmp.Or(line, at)
 	}
 }
 
@@ -140,14 +147,21 @@ func (f *zooFile) servers() error {
 		}
 		f.used[key] = true
 		id, err := strconv.ParseUint(text, 10, 16)
-		if err != nil || id == 0 {
+		if err != nil {
 			return f.wrong(key, "server.1=host:2888:3888", "%q is no number of a server", text)
 		}
 		servers[protocols.NodeID(id)] = value
 	}
 	if len(servers) < 2 {
 		c.ID = 1
+		for id, value := range servers { // its line may have the client port, as in ZooKeeper's Docker image
+			_, _, err := f.server(fmt.Sprintf("server.%d", id), value, true)
+			return err
+		}
 		return nil
+	}
+	if _, zero := servers[0]; zero {
+		return f.wrong("server.0", "give this server another number, here and in its myid", "servers are numbered from 1")
 	}
 	text, err := os.ReadFile(filepath.Join(dir, "myid"))
 	if err != nil {

@@ -70,9 +70,16 @@ func TestZooKeepersConfiguration(t *testing.T) {
 }
 
 func TestZooKeeperAlone(t *testing.T) {
-	c, _, err := zoo(t, "dataDir=DIR\nclientPort=2181\nclientPortAddress=127.0.0.1\n", "")
-	if err != nil || c.ID != 1 || c.Peers != nil || c.Listen.Clients != "127.0.0.1:2181" || !reflect.DeepEqual(c.ZooKeeper.Words, []string{"srvr"}) {
-		t.Errorf("%+v, %v", c, err)
+	for _, config := range []string{
+		"dataDir=DIR\nclientPort=2181\nclientPortAddress=127.0.0.1\n",
+		"dataDir DIR\nclientPort : 2181\nclientPortAddress\t127.0.0.1\r\n",
+		"dataDir=DIR\nserver.1=localhost:2888:3888;127.0.0.1:2181\n",
+		`dataDir=DIR` + "\n" + `server.0=localhost\:2888\:3888;127.0.0.1\:2181`, // as Java writes it
+	} {
+		c, _, err := zoo(t, config, "")
+		if err != nil || c.ID != 1 || c.Peers != nil || c.Listen.Clients != "127.0.0.1:2181" || !reflect.DeepEqual(c.ZooKeeper.Words, []string{"srvr"}) {
+			t.Errorf("%s\nis %+v, %v", config, c, err)
+		}
 	}
 }
 
@@ -80,6 +87,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 	for _, c := range []struct{ config, myid, want string }{
 		{zooCfg, "", "zoo.cfg:5:1: the number of this server is missing"},
 		{zooCfg, "7", `has "7", and there is no such server.N`},
+		{zooCfg + "server.0=zoo0:2888:3888", "1", "zoo.cfg:15:1: servers are numbered from 1"},
 		{"dataDir=DIR\n", "", "zoo.cfg:1:1: clientPort is missing"},
 		{"dataDir=DIR\nclientPort=99999\n", "", `":99999" is no address`},
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},
