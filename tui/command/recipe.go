@@ -54,7 +54,7 @@ func newRecipeLock(l *lab, flags *recipeFlags) *cobra.Command {
 		Use: "lock --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command while no other process holds the same lock",
 		Long: "Lock waits for a lock, runs a command, and releases the lock. The exit code is the command's, or 1 if the lock was lost.\n" +
 			recipeEnds + "The lock is the same as Apache Curator's InterProcessMutex at the path /NAME: the two exclude each other.\n" +
-				"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
+			"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
 		Example: "  quorumlab recipe lock --name jobs -- make deploy",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.hold(cmd, flags, "lock", args, func() error {
