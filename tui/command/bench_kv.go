@@ -103,7 +103,7 @@ func newBenchKV(l *lab) *cobra.Command {
 	countFlag(cmd, &flags.ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
 	f.Float64Var(&flags.rate, "rate", 0, "open loop: requests due per second")
 	countFlag(cmd, &flags.keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
-	countFlag(cmd, &flags.bytes, "bytes", 100, 0, valueMost, "size of a value in `bytes`")
+	countFlag(cmd, &flags.bytes, "bytes", 100, 0, valueMost-4096, "size of a value in `bytes`")
 	countFlag(cmd, &flags.reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
 	f.Uint64Var(&flags.requests, "requests", 0, "end after so many requests; 0: when the time is up")
 	f.DurationVar(&flags.warmup, "warmup", 3*time.Second, "how long to run before measuring")
@@ -202,7 +202,10 @@ func (b *keyBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
 	switch {
 	case err != nil:
 		return err
-	case result.Code != tree.OK && result.Code != tree.NodeExists:
+	case result.Code == tree.NodeExists:
+		b.made[number].Store(true)
+		return b.ask(caller, number, reads)
+	case result.Code != tree.OK:
 		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
 	case o.Op == tree.Create:
 		b.made[number].Store(true)

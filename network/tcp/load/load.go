@@ -1,7 +1,9 @@
 package load
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -118,6 +120,12 @@ func rest(ctx context.Context, d time.Duration) bool {
 	}
 }
 
+// overdue is the age from which a request counts as failed if the time is up before it is answered.
+// Otherwise a standstill that lasts until the end would not show.
+const overdue = time.Second
+
+var errOverdue = errors.New("no answer when the time was up")
+
 // work is what one client does.
 func (r *run) work(ctx context.Context, client int, result *clientResult) {
 	for {
@@ -132,15 +140,17 @@ func (r *run) work(ctx context.Context, client int, result *clientResult) {
 		err := r.Do(ctx, client, n)
 		now := time.Now()
 		switch {
+		case !now.Before(r.end) && now.Sub(due) > overdue:
+			result.failed++
+			result.err, result.last = cmp.Or(result.err, errOverdue), r.end
+			return
 		case now.After(r.end) || ctx.Err() != nil: // nobody waits for it any more
 			return
 		case now.Before(r.measured):
 			continue
 		case err != nil:
 			result.failed++
-			if result.err == nil {
-				result.err = err
-			}
+			result.err = cmp.Or(result.err, err)
 		default:
 			result.latencies = append(result.latencies, now.Sub(due))
 		}

@@ -104,3 +104,17 @@ func TestPercentiles(t *testing.T) {
 		}
 	}
 }
+
+func TestAStandstillUntilTheEndIsSeen(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := load.Run(t.Context(), load.Options{Clients: 1, Duration: 5 * time.Second, Do: func(ctx context.Context, _ int, n uint64) error {
+			if <-time.After(10 * time.Millisecond); n == 100 {
+				<-ctx.Done()
+			}
+			return ctx.Err()
+		}})
+		if r.Done != 100 || r.Failed != 1 || r.Elapsed != 5*time.Second {
+			t.Errorf("%d done and %d failed in %v", r.Done, r.Failed, r.Elapsed)
+		}
+	})
+}

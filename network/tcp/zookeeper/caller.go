@@ -31,8 +31,10 @@ type Caller struct {
 }
 
 const (
-	// callWithin is how long a server has to answer, and the timeout of a Caller's session.
+	// callWithin is how long a server has to answer. callerIdle is the session timeout that is asked
+	// for: after a longer silence, a call takes a new session and more time.
 	callWithin = 5 * time.Second
+	callerIdle = 40 * time.Second
 	// callFor is how long a call is tried, callPause the time between two tries.
 	callFor   = 20 * time.Second
 	callPause = 10 * time.Millisecond
@@ -101,7 +103,7 @@ func (c *Caller) connect() error {
 	}
 	context.AfterFunc(c.ctx, func() { conn.Close() })
 	conn.SetDeadline(time.Now().Add(callWithin))
-	conn.Write(jute.AppendHello(nil, zookeeper.Hello{Timeout: int32(callWithin.Milliseconds())})) // an error shows below
+	conn.Write(jute.AppendHello(nil, zookeeper.Hello{Timeout: int32(callerIdle.Milliseconds())})) // an error shows below
 	reader := bufio.NewReader(conn)
 	if _, err := jute.ReadPacket(reader, jute.PacketMost); err != nil { // the Welcome
 		conn.Close()
