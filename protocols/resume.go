@@ -15,8 +15,13 @@ package protocols
 //     the survivors never saw, and messages, zxids and fencing tokens from those may still exist.
 //
 // The unanimous quorum intersects every other, so the rule costs nothing while only a minority
-// is lost. Beyond that it is a best effort: writes that only the lost disks had are gone, which
-// is why the leader notes Resumed. Lost disks that come back later are older copies.
+// is lost, provided that it really has all nodes. Beyond that it is a best effort: writes that
+// only the lost disks had are gone, which is why the leader notes Resumed.
+// Lost disks that come back later are older copies.
+//
+// In the lab every node knows all nodes, and a lost disk stays lost. A real node knows only the
+// peers that an operator named, and cannot tell a lost disk from one that is not mounted. So
+// real clusters resume only on purpose: their default is resume=off.
 //
 // Kafka's unclean recovery with the strategy "balanced" (KIP-966) makes the same choice: it
 // waits for all replicas that may have the data, and takes the longest log.
@@ -24,11 +29,11 @@ package protocols
 // ResumeLeap is how many terms are skipped when a cluster resumes.
 const ResumeLeap = 1000
 
-// ResumeParameter lets an operator choose to wait for lost disks instead.
+// ResumeParameter chooses between resuming and waiting for the lost disks.
 func ResumeParameter() Parameter {
 	return Parameter{
 		Name: "resume", Default: "on", Choices: []string{"on", "off"},
-		Help: "if most voting disks are lost: on goes on from the best surviving history once all nodes are up, which may lose acknowledged writes; off waits for the disks",
+		Help: "if most voting disks are lost: on goes on from the best surviving history once all nodes are up, which may lose acknowledged writes; off, the default of real clusters, waits for the disks",
 	}
 }
 

@@ -26,6 +26,7 @@ func Protocol() protocols.Protocol {
 			Canvass{}, CanvassReply{}, Prepare{}, Promise{}, PromisePart{}, Continue{}, Reject{},
 			Accept{}, Accepted{}, Commit{}, Submit{}, Heartbeat{}, HeartbeatReply{}, ReadIndex{}, ReadIndexReply{},
 			Ask{}, Learn{}, Fetch{}, Part{}, Succeed{}),
+		Served:   protocols.Settings("resume=off"),
 		New:      newNode,
 		Learners: true, Reconfigures: true, Suffices: suffices,
 		Invariants: protocols.Shared(

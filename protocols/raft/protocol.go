@@ -43,7 +43,7 @@ func Protocol() protocols.Protocol {
 		World:   protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1"),
 		Mutants: mutant.Of[zoo](),
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
-		Served: protocols.Settings("electionTimeout=10"),
+		Served: protocols.Settings("electionTimeout=10 resume=off"),
 		Contenders: []protocols.Contender{{
 			ID: "raft", Title: "Raft", About: "Reads are confirmed by a round of heartbeats (read index).",
 		}},

@@ -49,7 +49,7 @@ func Protocol() protocols.Protocol {
 		// A leader drops a follower that does not have its proposals on disk within syncLimit.
 		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
 		// leader that is killed is missed at once, whatever the limit.
-		Served: protocols.Settings("syncLimit=20"),
+		Served: protocols.Settings("syncLimit=20 resume=off"),
 	}
 }
 

@@ -151,7 +151,8 @@ func TestDamagedMajority(t *testing.T) {
 	}
 }
 
-// TestMostDisksLost: the cluster goes on with the survivor's data, and its alarm outlasts a restart.
+// TestMostDisksLost: the cluster waits until an operator has it go on with the survivor's data. Its
+// alarm outlasts a restart.
 func TestMostDisksLost(t *testing.T) {
 	c := newTown(t)
 	c.must("kv", "put", "a", "kept")
@@ -165,6 +166,11 @@ func TestMostDisksLost(t *testing.T) {
 		}
 		c.must("cluster", "restart", node)
 	}
+	if code, value, _ := c.run("kv", "get", "a", "--timeout", "2s"); code == exitHeld {
+		t.Fatalf("nobody allowed it to resume, and a is %q", value)
+	}
+	c.must("cluster", "down")
+	c.must("cluster", "up", "--dir", c.dir, "--set", "resume=on")
 	if _, value, said := c.run("kv", "get", "a", "--timeout", "30s"); !strings.Contains(value, "kept") {
 		t.Fatalf("a is %q: %s", value, said)
 	}

@@ -407,8 +407,8 @@ func (s *server) tellRole(step tcp.Step) {
 				s.log.Warn("the node has lost its disk, and rejoins with a new one", "reason", note.Text)
 				continue
 			}
-			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. Without those, the cluster resumes once every node is up, "+
-				"unless resume=off or a log is damaged. If it cannot: GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
+			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, and every member is among the peers "+
+				"and up, set the parameter resume to on at each node: the cluster goes on with what is left. Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
 		}
 	}
 }
@@ -419,8 +419,8 @@ func (s *server) alarmFile() string { return filepath.Join(s.config.Data, "alarm
 // raiseAlarm reports that the cluster has resumed without most of its disks.
 func (s *server) raiseAlarm(note protocols.Note) {
 	text := fmt.Sprintf("most voting disks were lost, and the cluster resumed in epoch %s from the best surviving history, which ends at %s: "+
-		"writes acknowledged after that may be lost", protocols.TermText(note.Term), protocols.SlotText(note.Slot))
-	s.log.Warn(text, "hint", "if the lost disks turn up, do not start nodes with them")
+		"writes acknowledged after that may be lost. If the lost disks turn up, do not start nodes with them", protocols.TermText(note.Term), protocols.SlotText(note.Slot))
+	s.log.Warn(text)
 	before, _ := os.ReadFile(s.alarmFile())
 	if err := replace(s.alarmFile(), func(w io.Writer) error {
 		_, err := fmt.Fprintf(w, "%s%s %s\n", before, time.Now().UTC().Format(time.RFC3339), text)
