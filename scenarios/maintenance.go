@@ -130,8 +130,8 @@ func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 	}
 }
 
-// membership draws a membership change: one member is replaced, joins or leaves. It never
-// asks for fewer than three, unless there are fewer to begin with: losses in the smallest
+// membership draws a membership change: one member joins or leaves, or up to two are replaced. It
+// never asks for fewer than three, unless there are fewer to begin with: losses in the smallest
 // cluster are by design.
 func (s *swarm) membership() language.Reconfigure {
 	members := s.nodes
@@ -146,6 +146,10 @@ func (s *swarm) membership() language.Reconfigure {
 	}
 	if kind != 1 {
 		change.Add = []language.Target{{Role: language.Spare}}
+	}
+	if kind > 1 && s.sometimes(2) { // the old and the new members have majorities with nothing in common
+		change.Remove = append(change.Remove, language.Target{Role: language.AnyNode})
+		change.Add = append(change.Add, change.Add[0])
 	}
 	return change
 }

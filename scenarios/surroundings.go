@@ -145,6 +145,9 @@ func (s *swarm) surroundings() {
 		delay = network.LogNormalDelay(least, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
+	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(language.FaultLinks) && s.sometimes(2) {
+		s.run.Links.Default.Duplicate = 300_000
+	}
 	if s.below(2) == 0 && s.run.Program == nil { // its clients make their final requests only once
 		s.run.Links.ClientLoss = network.Probability(s.below(30_000))
 	}

@@ -21,7 +21,7 @@ import (
 // or not.
 func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
-	s.mounts, s.edits = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
+	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.workload()
 	run = Concrete(run, seed)
 	s.protocol, s.known = l.vocabulary.Protocol(&run)
@@ -63,7 +63,7 @@ type swarm struct {
 	known    bool
 	random   sim.Random
 	mounts   sim.Random // draws which disks are exchanged
-	edits    sim.Random // draws whether configurations are edited
+	extras   sim.Random // see sometimes
 	nodes    int
 	kinds    []language.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
@@ -122,7 +122,7 @@ func (s *swarm) part(at time.Duration, long bool) {
 	s.rotten = s.server(s.node())
 	s.kinds = s.subset(w.Faults)
 	// Whoever may restart a node may also edit its configuration, or upgrade it.
-	if s.known && s.run.Program == nil && s.allows(language.FaultCrash) && network.Below(&s.edits, 4) == 0 {
+	if s.known && s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
 		s.kinds = append(s.kinds, language.FaultEdit)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
@@ -231,6 +231,7 @@ func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
 		longest := s.until - at - lasts
 		s.add(at, language.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
 	case language.FaultMembership:
+		s.mute(at, lasts)
 		s.add(at, s.membership())
 	case language.FaultEdit:
 		s.edit(node, at, lasts)
@@ -270,6 +271,9 @@ func (s *swarm) crash(at, lasts time.Duration) {
 		}
 		s.add(at, crash)
 		s.add(at+lasts, language.Restart{Node: node})
+	}
+	if len(down) == 1 && s.nodes > 1 {
+		s.haunt(down[0], at, lasts)
 	}
 	if len(down) > 1 && slices.Contains(s.kinds, language.FaultDisk) && network.Below(&s.mounts, 2) == 0 {
 		s.exchange(down[0], down[1], at, lasts)

@@ -213,6 +213,9 @@ func (m NewLeader) atLearner(n *Node, out *protocols.Effects) {
 		n.look("NEWLEADER does not fit", out)
 		return
 	}
+	if _, found := n.History.find(n.Pending.Configuration.Version); n.Pending.Quorum > 0 && !found {
+		panic("zab: the pending configuration is not in the synchronized log")
+	}
 	f.Stage = Recording
 	f.Await = n.Stable.LogWrite
 	n.followerAdopt(out)

@@ -1,0 +1,51 @@
+package scenarios
+
+import (
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/language"
+)
+
+// Some errors need two faults at the same node within one round trip, which independent draws
+// almost never produce. So a swarm sometimes aims a second fault at the first. These draws have
+// a stream of their own, and leave the rest of a seed's timeline as it is.
+
+// sometimes reports true once in so many times.
+func (s *swarm) sometimes(times uint64) bool { return network.Below(&s.extras, times) == 0 }
+
+// mute cuts some or all of the leader's outgoing links as it is asked to change the members. Then only
+// the old members have the change, or only the new ones, or the leader must undo it later.
+func (s *swarm) mute(at, lasts time.Duration) {
+	if !s.allows(language.FaultPartition) || !s.sometimes(2) {
+		return
+	}
+	cut, all := language.Cut{Form: language.FormCut}, s.sometimes(3)
+	for id := range protocols.NodeID(s.nodes) {
+		if all || s.sometimes(2) {
+			cut.Pairs = append(cut.Pairs, language.TargetPair{From: language.Target{Role: language.Leader}, To: language.Target{Node: id + 1}})
+		}
+	}
+	if cut.Pairs != nil {
+		s.add(at, language.Partition{Cut: cut, For: lasts})
+	}
+}
+
+// haunt delays the messages to a node that is about to crash for longer than it stays down: its
+// next life gets the answers to what this one has asked.
+func (s *swarm) haunt(node protocols.NodeID, at, lasts time.Duration) {
+	delay := lasts + min(lasts+100*time.Millisecond, s.run.Swarm.Last.Max)
+	from := at - (delay - lasts)
+	if !s.allows(language.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.sometimes(4) {
+		return
+	}
+	slow := network.UniformDelay(delay, delay)
+	change := language.LinksChange{Change: language.ConditionsChange{Delay: &slow}, For: min(delay, 2*s.run.Swarm.Last.Max)}
+	for id := range protocols.NodeID(s.nodes) {
+		if id+1 != node {
+			change.Pairs = append(change.Pairs, language.TargetPair{From: language.Target{Node: id + 1}, To: language.Target{Node: node}})
+		}
+	}
+	s.add(from, change)
+}
