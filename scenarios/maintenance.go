@@ -156,8 +156,9 @@ func (s *swarm) membership() language.Reconfigure {
 
 // edit restarts a node with another configuration: a newer version, fewer peers, a tick from half
 // the cluster's to twice that, other values for parameters that the run leaves open. If the node
-// refuses to start, or lacks peers, the operator notices and restores its configuration. Where
-// applications rely on the servers' timeouts, ticks and parameters stay as they are.
+// refuses to start, or lacks peers, the operator notices and restores its configuration. Ticks change
+// only if the scenario asks for edits, because its time limits depend on them; parameters do not
+// change if applications rely on them.
 func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
 	if !s.take(node.Node, at, lasts) {
 		return
@@ -167,7 +168,7 @@ func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
 	if s.allows(language.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = known(s.shuffled()[:1+s.below(s.nodes)])
 	}
-	if tunes && s.below(2) == 0 {
+	if s.below(2) == 0 && s.allows(language.FaultEdit) {
 		edit.Tick = s.between(tick/2, 2*tick)
 	}
 	edited := map[string]string{}
