@@ -28,7 +28,7 @@ var mutants = []protocols.Mutant{
 		Name: "2pc-yes-before-prepared", Property: "in-doubt-locks",
 		Error:    "a participant votes YES before the prepared record is on its disk",
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
-		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 1,
+		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 4,
 		World: protocols.World{Breaks: "force-order", Steps: 2},
 		Rule:  hastyWith(func(resource.Prepared) bool { return true }),
 	},

@@ -79,11 +79,14 @@ func (s *stage) Leader() protocols.NodeID {
 const compareWithin = 5 * time.Second
 
 // compare judges whether the nodes that the leader reaches hold the same data at the same place
-// in the log. There is no verdict if no digests can be had: without a leader, or without one log.
+// in the log. There is no verdict for a protocol without one log.
 func (s *stage) compare(ctx context.Context) []verdict.Verdict {
 	leader, w := s.Leader(), s.play.Ledger.World
-	if leader == 0 || w.Nodes[leader-1].Paused {
+	if !s.play.Service.Reconfigures {
 		return nil
+	}
+	if leader == 0 || w.Nodes[leader-1].Paused {
+		return uncompared("there is no leader at the end")
 	}
 	var admins, names []string
 	for _, node := range s.cluster.Layout().Nodes {
@@ -95,16 +98,23 @@ func (s *stage) compare(ctx context.Context) []verdict.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
 	var marked door.Digest
-	if door.Ask(ctx, http.MethodPost, admins, "/mark", nil, &marked) != nil {
-		return nil
+	if err := door.Ask(ctx, http.MethodPost, admins, "/mark?timeout=1s", nil, &marked); err != nil {
+		return uncompared(err.Error())
 	}
 	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
 	return []verdict.Verdict{equalCopies(names, digests, errs)}
 }
 
+// copiesEqual is the property that compare judges.
+const copiesEqual = "copies-equal"
+
+func uncompared(why string) []verdict.Verdict {
+	return []verdict.Verdict{{Property: copiesEqual, Verdict: verdict.Untested, Witness: why}}
+}
+
 // equalCopies compares the digests of the nodes that have answered with the first of them.
 func equalCopies(names []string, digests []door.Digest, errs []error) verdict.Verdict {
-	v, first := verdict.Verdict{Property: "copies-equal", Verdict: verdict.Holds}, slices.Index(errs, nil)
+	v, first := verdict.Verdict{Property: copiesEqual, Verdict: verdict.Holds}, slices.Index(errs, nil)
 	for i, digest := range digests {
 		if errs[i] != nil || i == first {
 			continue

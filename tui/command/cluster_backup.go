@@ -131,6 +131,9 @@ func newClusterRestore(l *lab) *cobra.Command {
 			return failure(err)
 		}
 		l.hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
+		if cluster.Znodes(c.Protocol) {
+			l.hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
+		}
 		return nil
 	})
 }

@@ -18,15 +18,23 @@ import (
 // newClusterMembers makes `cluster members`.
 func newClusterMembers(l *lab) *cobra.Command {
 	return l.changingVerb(&cobra.Command{
-		Use:   "members NODES",
-		Short: "Change which nodes vote",
+		Use:   "members [NODES]",
+		Short: "Show or change which nodes vote",
 		Long: "Members gives votes to the named nodes, and to no others. A node that is left out keeps running but\n" +
 			"does not count: its machine can be removed. At any moment only one set of nodes decides. To ask a\n" +
 			"node that `cluster up` did not start, PUT /members at its admin address, with {\"members\": [1, 2,\n" +
-			"3]}.",
+			"3]}. Without NODES it lists the members.",
 		Example: "  quorumlab cluster members 1,2",
-		Args:    exactlyOne("the nodes that should vote, such as 1,2,3"),
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return nil
+			}
+			return exactlyOne("the nodes that should vote, such as 1,2,3")(cmd, args)
+		},
 	}, func(ctx context.Context, c located, args []string) error {
+		if len(args) == 0 {
+			return nil // the status has them
+		}
 		members, err := nodeNumbers(args[0])
 		if err != nil {
 			return err

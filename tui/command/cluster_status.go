@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -113,12 +114,12 @@ func (s *clusterStatus) print(w io.Writer) {
 		}
 		fmt.Fprintln(w)
 	}
+	if members, _ := s.voters(); members != nil {
+		fmt.Fprintf(w, "members: %s\n", joinNodes(members))
+	}
 	for _, node := range s.Nodes {
 		if node.Door != nil && node.Door.Alarm != "" {
 			fmt.Fprintf(w, "ALARM at n%d: %s\n", node.ID, node.Door.Alarm)
-		}
-		if node.Door != nil && node.Door.Leading && len(node.Door.Members) < len(s.Nodes) {
-			fmt.Fprintf(w, "members: %s\n", joinNodes(node.Door.Members))
 		}
 	}
 	if len(s.Cuts) > 0 {
@@ -136,6 +137,10 @@ func (l *lab) tellCluster(dir string) error {
 	if err != nil {
 		return err
 	}
+	if first := layout.Nodes[0].Clients; !cluster.Usual(first) {
+		l.hint("the usual ports were taken: node 1 serves at %s, and the others follow", first)
+	}
+	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n cluster.NodeLayout) bool { return n.Removed })
 	fmt.Fprintf(l.out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
 	try, scheme := "  quorumlab kv put a 1\n  quorumlab kv get a\n", ""
 	if !cluster.Znodes(layout.Protocol) {
@@ -143,10 +148,6 @@ func (l *lab) tellCluster(dir string) error {
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}
 	for _, node := range layout.Nodes {
-		if node.Removed {
-			fmt.Fprintf(l.out, "n%d  removed\n", node.ID)
-			continue
-		}
 		fmt.Fprintf(l.out, "n%d  clients %s%s  operators http://%s\n", node.ID, scheme, node.Clients, node.Admin)
 	}
 	l.hint("try:\n" + try + "  quorumlab cluster status\n" +
