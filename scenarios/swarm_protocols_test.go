@@ -60,9 +60,10 @@ func strikes(protocol protocols.Protocol) []string {
 		"bridge", "groups", "cut one way", "cut both ways", "flap", "crash before fsync", "crash after fsync", "crash torn",
 		"crash torn by a power loss", "pause", "slow", "clock back", "clock forward", "drift back", "drift forward",
 		"disk slow", "disk full", "disk fsync fails", "disk rot", "disk lost", "disk older", "disks exchanged", "bandwidth", "corrupt",
+		"edit", "edited peers", "newer version",
 	}
 	if protocol.Reconfigures {
-		kinds = append(kinds, "membership", "ring") // of three nodes each reaches the others: no ring
+		kinds = append(kinds, "membership", "muted leader", "ring") // of three nodes each reaches the others: no ring
 	}
 	return kinds
 }

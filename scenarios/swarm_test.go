@@ -292,10 +292,20 @@ func shape(action language.Action) string {
 			return "flap"
 		case a.Form == language.FormGroups:
 			return fmt.Sprint("groups ", len(a.Groups[0]))
+		case a.Form == language.FormCut && a.Pairs[0].From.Role == language.Leader:
+			return "muted leader"
 		case a.Form == language.FormCut:
 			return []string{"cut one way", "cut both ways"}[len(a.Pairs)-1]
 		}
 		return string(a.Form)
+	case language.Edit:
+		switch {
+		case a.Peers != nil:
+			return "edited peers"
+		case a.Newer:
+			return "newer version"
+		}
+		return "edit"
 	case language.Crash:
 		switch {
 		case a.OnFsync > 0 && !a.AfterFsync:
