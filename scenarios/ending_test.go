@@ -37,6 +37,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
+		{"primarybackup-failover", "sync", Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0, ""}, // not applied is not lost
 		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 1, "had not taken effect"},
 		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0, "still used version"},
 		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0, ""},

@@ -186,6 +186,9 @@ func (x *execution) lost() (n int64, idle string) {
 		if gone && x.awayWithAll() {
 			return n, "a node is down, and no other node has its data"
 		}
+		if gone && x.stalled() {
+			return n, "no leader can take over, and the nodes that are up may have the write in their logs"
+		}
 		if gone {
 			n++
 		}
@@ -198,6 +201,12 @@ func (x *execution) lost() (n int64, idle string) {
 		idle = ""
 	}
 	return n, idle
+}
+
+// stalled reports whether the leader is gone, and the others are too few to go on: then they
+// do not apply what they have logged.
+func (x *execution) stalled() bool {
+	return x.leaders.term > 0 && x.leaders.Leader() == 0 && len(x.core(x.phases.settled())) == 0
 }
 
 // awayWithAll reports whether the sole keeper of some keys is down.

@@ -374,6 +374,7 @@
 "the run does not end quietly: {} changed something as late as {}": "运行没有平静地结束：{} 直到 {} 还在改动数据"
 "at the end {} holds {} of key {}, but {} holds {}": "结束时 {1} 上键 {3} 的值是 {2}，而 {4} 上是 {5}"
 "at the end {} holds {*}, but {} holds": "结束时 {} 持有 {}，而 {} 持有"
+"no leader can take over, and the nodes that are up may have the write in their logs": "没有领导者能够接任，而仍在运行的节点的日志里可能有这次写入"
 "a node is down, and no other node has its data": "有节点宕机，而别的节点没有它的数据"
 "no such operation began": "没有发起过这样的操作"
 "the run had no such phase": "本次运行没有这样的阶段"
