@@ -80,7 +80,7 @@ func TestDigitChoosesAPanel(t *testing.T) {
 // from happening, and there is none any more.
 func TestLesson(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).press("v")
-	s.shows(`returned "V0", but write "V1" by A`)
+	s.shows(`returned "V0", but write V=V1 by A`)
 	s.shows("violated: ✗ linearizable")
 	s.press("t")
 	s.shows("linearizable: violated, as this run is meant to show")

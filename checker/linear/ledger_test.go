@@ -73,7 +73,7 @@ func TestTransfersLook(t *testing.T) {
 		t.Errorf("%s", result.Explanation)
 	}
 	result := mustCheck(t, crossed("10"), KV())
-	if result.Verdict != verdict.Violated || !strings.Contains(result.Explanation, "transfer of 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
+	if result.Verdict != verdict.Violated || !strings.Contains(result.Explanation, "transfer 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
 		!strings.Contains(result.Explanation, "client 2: transfer 3 from b to e, looking at a → ok; 10") {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}

@@ -31,7 +31,7 @@ func TestFiles(t *testing.T) {
 			"stale-read.jsonl", Register(),
 			Report{Format: "JSON", Open: 1},
 			5, verdict.Violated,
-			`read of V by client 2 at N2 (invoked 12ms, returned 14ms) returned "V0", but write "V1" by client 1 at N1 had returned at 8ms`,
+			`read of V by client 2 at N2 (invoked 12ms, returned 14ms) returned "V0", but write V=V1 by client 1 at N1 had returned at 8ms`,
 		},
 		{"blocked-read.jsonl", CASRegister(), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
 		{
@@ -46,13 +46,13 @@ func TestFiles(t *testing.T) {
 			"vector.edn", KV(),
 			Report{Format: "EDN"},
 			4, verdict.Violated,
-			`read of x by client 2 (invoked 70ns, returned 80ns) returned "1", but cas "1" to "2" by client 1 had returned at 40ns`,
+			`read of x by client 2 (invoked 70ns, returned 80ns) returned "1", but cas x from 1 to 2 by client 1 had returned at 40ns`,
 		},
 		{
 			"events.json", KV(),
 			Report{Format: "JSON", Faults: []Fault{{25, 60, "pause", `{"n1" "paused"}`}}},
 			3, verdict.Violated,
-			`read of 3 by client 1 (invoked 50ns, returned 60ns) returned null, but write "a/b" by client 0 had returned at 40ns`,
+			`read of 3 by client 1 (invoked 50ns, returned 60ns) returned null, but write 3=a/b by client 0 had returned at 40ns`,
 		},
 		{
 			"history.txt", CASRegister(),
@@ -73,14 +73,14 @@ func TestFiles(t *testing.T) {
 			"register-bad.log", CASRegister(),
 			Report{Format: "text", Clock: Lines},
 			3, verdict.Violated,
-			`read of the register by client 2 (invoked in line 5, returned in line 6) returned "3", but cas "3" to "2" by client 0 had returned in line 4`,
+			`read of the register by client 2 (invoked in line 5, returned in line 6) returned "3", but cas from 3 to 2 by client 0 had returned in line 4`,
 		},
 		{"appends.txt", KV(), Report{Format: "EDN", Clock: Lines, Open: 1}, 7, verdict.Holds, ""},
 		{
 			"appends-bad.txt", KV(),
 			Report{Format: "EDN", Clock: Lines},
 			3, verdict.Violated,
-			`returned "x 0 1 y", but append "x 0 0 y" by client 0 had returned in line 2`,
+			`returned "x 0 1 y", but append "x 0 0 y" to 1 by client 0 had returned in line 2`,
 		},
 	} {
 		t.Run(c.file, func(t *testing.T) {

@@ -89,21 +89,6 @@ func clientOf(op *Operation) string {
 	return cmp.Or(op.Client, fmt.Sprintf("client %d", op.Session))
 }
 
-// action names what an operation does, without its key and answer.
-func action(op *Operation) string {
-	switch {
-	case op.answers() || op.Kind == Release:
-		return string(op.Kind)
-	case op.Kind == CAS:
-		return fmt.Sprintf("cas %v to %v", op.Expected, op.In)
-	case op.Kind == Write && !op.In.Present:
-		return "removal"
-	case op.Kind == Transfer:
-		return fmt.Sprintf("transfer of %d", op.Amount)
-	}
-	return fmt.Sprintf("%s %v", op.Kind, op.In)
-}
-
 // wayOf names the keys between which a transfer moves its amount, and the key it looks at.
 func wayOf(op *Operation) string {
 	way := fmt.Sprintf(" from %s to %s", nameOfKey(op.Key), nameOfKey(op.To))
@@ -196,12 +181,9 @@ func (o *Operation) Answer() string {
 
 // subject says who did what, when, and with what result.
 func subject(op *Operation, clock Clock) string {
-	what := fmt.Sprintf("%s of %s", action(op), objectOf(op))
-	if op.Kind == CAS {
-		what = fmt.Sprintf("%s on %s", action(op), nameOfKey(op.Key))
-	}
-	if op.Kind == Transfer {
-		what = action(op) + wayOf(op)
+	what := op.Asks()
+	if op.answers() || op.Kind == Release {
+		what = fmt.Sprintf("%s of %s", op.Kind, objectOf(op))
 	}
 	answer := "returned " + op.Out.String()
 	switch {
@@ -291,7 +273,7 @@ func (s *scene) unwritten() string {
 		op := &s.ops[i]
 		if op.Outcome == Fail && op.Kind != Read && op.In == s.seen {
 			return fmt.Sprintf("the only %s by %s %s had failed%s",
-				action(op), who(op), s.clock.span(op), because(op))
+				op.Asks(), who(op), s.clock.span(op), because(op))
 		}
 	}
 	return "nobody wrote that"
@@ -321,7 +303,7 @@ func (s *scene) tooEarly() string {
 	if first == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s by %s was invoked only %s", action(first), who(first), s.clock.at(first.Invoke))
+	return fmt.Sprintf("%s by %s was invoked only %s", first.Asks(), who(first), s.clock.at(first.Invoke))
 }
 
 // olderThan reports whether every write from which the offender could have seen v (or v
@@ -347,7 +329,7 @@ func (s *scene) overwritten() string {
 			if w.ID < 0 { // the writes that Initial makes
 				return fmt.Sprintf("the initial value was %v", v)
 			}
-			return fmt.Sprintf("%s by %s had returned %s", action(w), who(w), s.clock.at(w.Return))
+			return fmt.Sprintf("%s by %s had returned %s", w.Asks(), who(w), s.clock.at(w.Return))
 		}
 	}
 	return ""
@@ -368,7 +350,7 @@ func (s *scene) newerSeen() string {
 		}
 		if newer {
 			return fmt.Sprintf("the newer %v had been seen by %s of %s, which returned %s",
-				v, action(r), who(r), s.clock.at(r.Return))
+				v, r.Kind, who(r), s.clock.at(r.Return))
 		}
 	}
 	return ""
@@ -389,7 +371,7 @@ func (s *scene) wentBack() string {
 			v, observes := b.observes()
 			if observes && b.Outcome == OK && v != s.seen && a.Return < b.Invoke && b.Return < s.offender.Invoke {
 				return fmt.Sprintf("after %s by %s had seen %v (returned %s), %s by %s had seen %v (returned %s)",
-					action(a), who(a), s.seen, s.clock.instant(a.Return), action(b), who(b), v, s.clock.instant(b.Return))
+					a.Asks(), who(a), s.seen, s.clock.instant(a.Return), b.Asks(), who(b), v, s.clock.instant(b.Return))
 			}
 		}
 	}
@@ -412,7 +394,7 @@ func lostAppend(witness History, offender *Operation, clock Clock) string {
 			replaced = replaced || writes && (w.Outcome != OK || w.Return >= a.Invoke)
 		}
 		if !replaced {
-			return fmt.Sprintf("%s by %s had returned %s", action(a), who(a), clock.at(a.Return))
+			return fmt.Sprintf("%s by %s had returned %s", a.Asks(), who(a), clock.at(a.Return))
 		}
 	}
 	return ""

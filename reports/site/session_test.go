@@ -56,7 +56,7 @@ func TestLesson(t *testing.T) {
 		t.Fatalf("at the start one sees %+v", v)
 	}
 	v = say(t, s, site.Command{Do: "go", Number: v.Signs[len(v.Signs)-1].Step})
-	if len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], `returned "V0", but write "V1"`) || len(v.Cut) != 2 {
+	if len(v.Reasons) != 1 || !strings.Contains(v.Reasons[0], `returned "V0", but write V=V1`) || len(v.Cut) != 2 {
 		t.Fatalf("at the violation one sees %+v", v)
 	}
 	violation := v.Link.Step
