@@ -589,6 +589,7 @@
 "In fact: ": "实际上："
 " (a: predict, n: reveal)": "（a：预测，n：揭晓）"
 "what do you think? ": "你认为呢？"
+"✓ 1 property holds": "✓ 1 项性质成立"
 "✓ {} properties hold": "✓ {} 项性质成立"
 "· {} open": "· {} 项待定"
 "violated: ": "被违反："

@@ -223,7 +223,11 @@ func (m *Model) verdictLine() string {
 			open++
 		}
 	}
-	text := m.theme.holds.Render(m.say(fmt.Sprintf("%s %d properties hold", glyphHolds, holds)))
+	text := fmt.Sprintf("%s %d properties hold", glyphHolds, holds)
+	if holds == 1 {
+		text = glyphHolds + " 1 property holds"
+	}
+	text = m.theme.holds.Render(m.say(text))
 	if len(violated) > 0 {
 		text += "  " + m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  "))
 	}
