@@ -58,7 +58,7 @@ func endings(run *language.Run) int {
 // ending returns the run as it goes on when exploration is over. All that was explored has
 // happened at time 0, so a crash or cut that still lasts has begun earlier than in the
 // scenario, and the run is longer by as much. It is repaired when the scenario repairs its last
-// one, and never if it repairs none. Faults that are not explored are played as written.
+// one, and never if it repairs none, or leaves that node down. Faults that are not explored are played as written.
 // The explored clients come first, by their numbers.
 func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) *language.Run {
 	run, ids := *c.run, maps.Clone(numbers)
@@ -80,11 +80,16 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 	}
 	run.Timeline, run.Cluster.Clocks = nil, nil
 	var repaired time.Duration
+	down := map[language.Target]bool{} // for good
 	for _, entry := range c.entries {
 		written := false // exploration lacks the fault, or its length
 		switch a := entry.Action.(type) {
-		case language.Heal, language.Restart:
+		case language.Crash:
+			down[a.Node] = true
+		case language.Heal:
 			repaired = entry.At
+		case language.Restart:
+			repaired, down[a.Node] = entry.At, false
 		case language.Partition:
 			_, explored := c.isolated(a)
 			written = !explored
@@ -98,7 +103,9 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 	if repaired > from {
 		run.Timeline, run.Until = append(run.Timeline, language.Entry{At: repaired, Action: language.Heal{All: true}}), run.Until+from
 		for _, node := range run.Cluster.Nodes {
-			run.Timeline = append(run.Timeline, language.Entry{At: repaired, Action: language.Restart{Node: language.Target{Node: node.ID}}})
+			if target := (language.Target{Node: node.ID}); !down[target] {
+				run.Timeline = append(run.Timeline, language.Entry{At: repaired, Action: language.Restart{Node: target}})
+			}
 		}
 	}
 	run.Expect.Happens = nil // they tell the scenario's own story

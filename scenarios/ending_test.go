@@ -8,6 +8,8 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/language"
 )
 
 // TestEndings: what needs time or the end of a run is judged by exploration too, and a
@@ -87,6 +89,26 @@ expect: {all: {linearizable: any, convergence: holds}}
 		reason := model.(*world.Model).Reason(f.Path, test.property)
 		if len(f.Path.Steps) != test.steps || !strings.Contains(reason, test.reason) || !explore.Breaks(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
+		}
+	}
+}
+
+// TestWhatExplorationLeavesToRun: a pause may outlast a lease, which no state shows; and an
+// ending does not bring back a node that the scenario leaves down.
+func TestWhatExplorationLeavesToRun(t *testing.T) {
+	scenario, err := newTestLab(t).Parse("pause.yaml", strings.NewReader(`
+{name: pause, protocol: primarybackup, applications: {lock: [ann]}, cluster: {nodes: [db]}, until: 9s,
+ timeline: [{at: 1s, pause: ann, for: 5s}, {at: 2s, crash: [db, ann]}, {at: 3s, restart: ann}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := &scenario.Runs[0]
+	if left := Unplayed(run, "0s"); len(left) != 1 || !strings.Contains(left[0], "pause") {
+		t.Errorf("not explored: %q", left)
+	}
+	for _, entry := range newCourse(run, protocols.Protocol{}).ending(0, map[protocols.ClientID]int{}).Timeline {
+		if restart, ok := entry.Action.(language.Restart); ok && restart.Node.Node == 1 {
+			t.Error("the database is restarted")
 		}
 	}
 }

@@ -143,6 +143,10 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 			what = "a clock jumps"
 		case language.DiskRot:
 			what = "a disk is damaged"
+		case language.Pause: // to the others it is a delay, but applications go by their clocks
+			if len(run.Applications) > 0 {
+				what = "the time that passes during a pause"
+			}
 		case language.Partition:
 			if _, alone := c.isolated(a); !alone {
 				what = "a cut that isolates no single node"

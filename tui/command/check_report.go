@@ -162,9 +162,6 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	if report.Bounds != nil {
 		paragraph(l.out, "  bounds: ", "      ", strings.Join(report.Bounds, "; "))
 	}
-	if report.Unplayed != nil {
-		paragraph(l.out, "  not explored: ", "      ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
-	}
 	if c.run != nil && slices.ContainsFunc(c.run.Expect.Happens, func(c language.Condition) bool { return !scenarios.Explorable(c) }) {
 		fmt.Fprintln(l.out, "  not judged: the counts in `happens`, which tell the scenario's own story; see `quorumlab run`")
 	}
@@ -182,6 +179,9 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	}
 	if c.flags.coverage {
 		report.printCoverage(l)
+	}
+	if report.Unplayed != nil { // last, since it may be why the exit code is not 0
+		paragraph(l.out, "inconclusive, since this was not explored: ", "    ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
 	}
 }
 
