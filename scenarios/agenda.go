@@ -32,6 +32,8 @@ type agenda struct {
 	// lasting faults.
 	started int
 	flaps   []*flap
+	awaited []awaited
+	news    bool // an awaited partition has become due
 	changes []change
 	lasting map[struck][]lasting
 	// interventions are the manual ones still pending; interventionsDone holds the outcomes of the others.
@@ -59,6 +61,9 @@ func newAgenda(run *language.Run, x *execution, seed uint64) *agenda {
 	}
 	if reconfigures(run) {
 		a.operator = &operator{agenda: a, tally: x.tally, client: protocols.ClientID(len(run.Clients) + 1)}
+	}
+	if slices.ContainsFunc(run.Timeline, Awaits) {
+		x.sim.Watch(a)
 	}
 	for i, entry := range run.Timeline {
 		switch action := entry.Action.(type) {
@@ -149,13 +154,14 @@ func (a *agenda) carryOut(ctx context.Context, until time.Duration) error {
 }
 
 // interruption returns what stops the simulator before the next item is due: a
-// leader that something waits for, an intervention, or the end of the context.
+// leader or message that something waits for, an intervention, or the end of the context.
 func (a *agenda) interruption(ctx context.Context) func() bool {
 	waiting := slices.ContainsFunc(a.items, a.blocked)
 	steps := 0
+	a.news = false
 	return func() bool {
 		steps++
-		return waiting && a.stage.Leader() != 0 || a.operator != nil && a.operator.news || a.byHand() ||
+		return waiting && a.stage.Leader() != 0 || a.operator != nil && a.operator.news || a.news || a.byHand() ||
 			steps%contextEvery == 0 && ctx.Err() != nil
 	}
 }

@@ -347,3 +347,25 @@ func TestChangedLinksComeBack(t *testing.T) {
 		}
 	}
 }
+
+// TestCutAfterAMessage: the cut is the very next step after its message, ends when it would have
+// ended without waiting, and does not come at all if the message does not come in time.
+func TestCutAfterAMessage(t *testing.T) {
+	const text = "timeline: [{at: 0s, partition: {isolate: n1}, after: LeaderInfo, for: 2s}, " +
+		"{at: 0s, partition: {isolate: n2}, after: AckEpoch, for: 1ms}]}"
+	s := newScene(t, head("zab", 3)+text, Options{Seed: 1})
+	var last protocols.Event
+	var faults []string
+	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+		if received, _ := last.(protocols.Received); step.Fault != nil && step.Fault.Kind == sim.CutLinks {
+			faults = append(faults, fmt.Sprintf("cut after %T", received.Message))
+		} else if step.Fault != nil && step.Fault.Kind == sim.HealLinks {
+			faults = append(faults, fmt.Sprint("healed at ", step.Time))
+		}
+		last = step.Event
+	}))
+	s.play()
+	if want := []string{"cut after zab.LeaderInfo", "healed at 2s"}; !slices.Equal(faults, want) {
+		t.Errorf("%q, want %q", faults, want)
+	}
+}

@@ -49,3 +49,20 @@ func (s *swarm) haunt(node protocols.NodeID, at, lasts time.Duration) {
 	}
 	s.add(from, change)
 }
+
+// interrupt cuts a node off right after a message of a drawn type, during a fault or the recovery
+// from it. A cut at a drawn instant hardly ever falls between two phases of an election.
+func (s *swarm) interrupt(at, lasts time.Duration) {
+	names := language.MessageNames(s.protocol)
+	if !s.aims || !s.allows(language.FaultPartition) || s.run.Program != nil || len(names) == 0 || s.nodes < 2 {
+		return
+	}
+	below := func(n int) int { return int(network.Below(&s.cuts, uint64(n))) }
+	if below(2) == 0 {
+		at += lasts
+	}
+	if at+lasts < s.until {
+		alone := language.Cut{Form: language.FormGroups, Groups: [][]language.Target{{{Node: protocols.NodeID(1 + below(s.nodes))}}, {{Role: language.Rest}}}}
+		s.add(at, language.Partition{Cut: alone, For: lasts, After: names[below(len(names))]})
+	}
+}

@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -20,6 +21,10 @@ type flap struct {
 }
 
 func (a *agenda) partition(p language.Partition) error {
+	if p.After != "" {
+		a.awaited = append(a.awaited, awaited{p, a.sim.World.Now})
+		return nil
+	}
 	pairs := p.Cuts(len(a.run.Cluster.Nodes), a.resolve)
 	if len(pairs) == 0 {
 		return nil
@@ -32,6 +37,32 @@ func (a *agenda) partition(p language.Partition) error {
 	}
 	a.later(p.For, func() error { return a.mend(cut) })
 	return a.stage.InjectFault(sim.Fault{Kind: sim.CutLinks, Pairs: pairs, Cut: cut})
+}
+
+// awaited is a partition that waits for a message, since an instant.
+type awaited struct {
+	language.Partition
+	since time.Duration
+}
+
+// Observe implements sim.Observer: it makes the partitions due that wait for a step's message.
+func (a *agenda) Observe(w *sim.World, step *sim.Step) {
+	received, ok := step.Event.(protocols.Received)
+	if len(a.awaited) == 0 || !ok {
+		return
+	}
+	name := reflect.TypeOf(received.Message).Name()
+	a.awaited = slices.DeleteFunc(a.awaited, func(p awaited) bool {
+		waited := w.Now - p.since
+		if over := p.For > 0 && waited >= p.For; over || p.After != name {
+			return over
+		}
+		a.add(item{at: w.Now, do: func() error {
+			return a.partition(language.Partition{Cut: p.Cut, For: max(p.For-waited, 0)})
+		}})
+		a.news = true
+		return true
+	})
 }
 
 // flap cuts now, heals after a while, and so on until an instant.
@@ -150,4 +181,10 @@ func pairsAmong(nodes []protocols.NodeID) []network.Pair {
 		}
 	}
 	return pairs
+}
+
+// Awaits reports whether an entry waits for a message. Only the simulator can play that.
+func Awaits(entry language.Entry) bool {
+	p, ok := entry.Action.(language.Partition)
+	return ok && p.After != ""
 }

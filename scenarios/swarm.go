@@ -22,6 +22,8 @@ import (
 func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
+	s.cuts = sim.Stream(seed, "cuts", 0)
+	s.aims = network.Below(&s.cuts, 4) == 0
 	s.workload()
 	run = Concrete(run, seed)
 	s.protocol, s.known = l.vocabulary.Protocol(&run)
@@ -64,6 +66,8 @@ type swarm struct {
 	random   sim.Random
 	mounts   sim.Random // draws which disks are exchanged
 	extras   sim.Random // see sometimes
+	cuts     sim.Random // see interrupt
+	aims     bool
 	nodes    int
 	kinds    []language.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
@@ -146,6 +150,7 @@ func (s *swarm) part(at time.Duration, long bool) {
 			jobs = jobs[1:]
 		default:
 			s.fault(s.kinds[s.below(len(s.kinds))], at, lasts)
+			s.interrupt(at, lasts)
 		}
 	}
 }

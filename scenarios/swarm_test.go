@@ -267,7 +267,7 @@ func TestSwarmsDrawEverything(t *testing.T) {
 		"crash keeps 3", "crash keeps all", "crash torn", "crash torn by a power loss", "disk rot meta", "disk rot snapshot", "disk lost", "disk older", "disks exchanged", "clients lose",
 		"crash after fsync", "crash before fsync", "cut both ways", "cut one way",
 		"delay uniform", "delay log-normal", "disk fsync fails", "disk full", "disk rot", "disk slow", "drift back", "drift forward",
-		"flap", "groups 1", "groups 2", "groups 3", "groups 4", "bridge", "ring", "heal", "pause", "restart", "slow",
+		"flap", "cut after a message", "groups 1", "groups 2", "groups 3", "groups 4", "bridge", "ring", "heal", "pause", "restart", "slow",
 		"usual links", "other parameters", "learners", "at the first instant", "right after another", "4 nodes return", "0 links change", "1 links change", "4 links change",
 		"delay of 3 digits", "delay of 4 digits", "delay of 7 digits", "other links uniform", "other links log-normal", "in the end heal", "in the end restart",
 		"in the end core of 3, cut", "in the end core of 4, cut", "in the end core of 3, crash",
@@ -288,6 +288,8 @@ func shape(action language.Action) string {
 	switch a := action.(type) {
 	case language.Partition:
 		switch {
+		case a.After != "":
+			return "cut after a message"
 		case a.Every > 0:
 			return "flap"
 		case a.Form == language.FormGroups:

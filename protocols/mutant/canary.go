@@ -35,7 +35,7 @@ var genericMutants = []protocols.Mutant{{
 	Name: "unexpected-message-deafens", Property: "termination",
 	Error:    "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
-	Scenario: "edited-configurations", Seeds: 100, Seed: 1,
+	Scenario: "edited-configurations", Seeds: 100, Seed: 3,
 	World: protocols.World{Protocol: "zab", None: "exploration runs only one version"},
 	Rule:  deafen,
 }}

@@ -83,7 +83,7 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		Name: "raft-votes-for-any-log", Property: "leader-completeness",
 		Error:    "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
-		Scenario: "raft-leader-crash", Seeds: 100, Seed: 1,
+		Scenario: "raft-leader-crash", Seeds: 100, Seed: 2,
 		World: protocols.World{Breaks: "leader-completeness", Steps: 6, Set: protocols.Settings("operations=1 crashes=0")},
 		Rule:  mutant.Hears(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},

@@ -36,7 +36,7 @@ check: {from: 12s}
 		Name: "zab-commit-too-far", Property: "prefix",
 		Error:    "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
-		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 34,
+		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 53,
 		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 6s, client: c2, write: x, value: b}]}

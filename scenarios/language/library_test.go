@@ -19,9 +19,9 @@ func libraryWords() language.Vocabulary {
 		Properties: []string{
 			"linearizable", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads",
 			"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable",
-			"sequential", "convergence", "termination",
+			"sequential", "convergence", "termination", "lock-available",
 		},
-		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires", "hints"},
+		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires", "hints", "endings"},
 	}
 }
 

@@ -22,6 +22,25 @@ type Partition struct {
 	Every time.Duration
 	// How long. Default: until a `heal`.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
+	// Wait for the next message of this type, such as NewLeader, and cut right after a node has
+	// handled it. `for` still counts from `at`.
+	After string `yaml:"after,omitempty"`
+}
+
+func (p *Partition) check(d *decoder, t *tree) {
+	if names := MessageNames(d.protocol); p.After != "" && !slices.Contains(names, p.After) {
+		d.fail(child(t, "after").place, quote(p.After), "a type of message of "+d.protocol.Name, nearest(p.After, names))
+	}
+}
+
+// MessageNames returns the names of the types that a protocol's messages may have.
+func MessageNames(protocol protocols.Protocol) (names []string) {
+	for _, value := range protocol.Types {
+		if of := reflect.TypeOf(value); of.Kind() == reflect.Struct {
+			names = append(names, of.Name())
+		}
+	}
+	return names
 }
 
 // flap is a Partition with Every.
@@ -32,6 +51,8 @@ type flap struct {
 	Every time.Duration `yaml:"every" jsonschema:"required" above0:"a length"`
 	// How long it flaps.
 	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
+	// After is always "".
+	After string
 }
 
 // Cut is which links a partition cuts.

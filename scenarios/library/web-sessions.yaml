@@ -70,6 +70,7 @@ runs:
       - at: 7s
         ask: "web1 crashes. How many sessions are lost?"
         answer: "About 250: all that were in its memory, and no others."
+      - {at: 8500ms, say: "Those users have to log in again."}
   rehashed:
     title: in the memory of one web server, and a balancer that redistributes the users
     lessons:

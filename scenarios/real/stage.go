@@ -122,6 +122,9 @@ const attemptsMost = 3
 // startNodes starts a cluster in a new folder, and waits until all nodes serve.
 func (s *stage) startNodes(ctx context.Context) error {
 	run := s.play.Run
+	if slices.ContainsFunc(run.Timeline, scenarios.Awaits) {
+		s.lack("cuts after a message: single messages are seen only afterwards")
+	}
 	nodes, err := cluster.Start(cluster.Options{
 		Dir: s.dir, Program: s.options.Program, Arguments: s.options.Arguments, Namespaces: s.options.Namespaces,
 		Extra: func(id protocols.NodeID) []string { return s.options.Extra(s.dir, id) },

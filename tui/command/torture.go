@@ -185,10 +185,10 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			run = l.Swarm(run, f.seed)
 			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
 			// that happens, and which of two nodes would refuse the other's disk. Nor does the
-			// supervisor edit configurations.
+			// supervisor edit configurations, or see single messages.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
 				_, exchanged := e.Action.(language.DisksExchanged)
-				return exchanged || e.Action.Kind() == language.FaultEdit
+				return exchanged || scenarios.Awaits(e) || e.Action.Kind() == language.FaultEdit
 			})
 		}
 		runs = append(runs, run)

@@ -49,6 +49,8 @@ run synchronous: "存在集中式缓存里，副本知道后才应答"
 run thousand: "同样的做法，一千个会话"
 "About a thousand users log in within five seconds, evenly spread over the four servers.":
   "大约一千个用户在五秒内登录，均匀分布在四台服务器上。"
+"Those users have to log in again.":
+  "这些用户必须重新登录。"
 "web1 crashes. How many sessions are lost?":
   "web1 崩溃。会丢掉多少个会话？"
 "About 250: all that were in its memory, and no others.":
