@@ -47,6 +47,7 @@ runs:
         ask: "Her machine is down for two minutes. How many runs are missed?"
         answer: "A hundred: all fifty jobs, twice. Nothing records which ones."
       - {at: 230s, restart: ann}
+      - {at: 230s, say: "The machine is back, and starts with the next minute."}
   two-crontabs:
     title: the same crontab on two machines
     lessons:

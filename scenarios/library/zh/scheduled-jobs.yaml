@@ -62,5 +62,7 @@ run fifty-jobs: "一台机器上的五十个任务，机器宕机两分钟"
   "Ann 的 crontab 有五十个任务，每个每分钟执行一次。"
 "Her machine is down for two minutes. How many runs are missed?":
   "她的机器宕机两分钟。会漏掉多少次执行？"
+"The machine is back, and starts with the next minute.":
+  "机器恢复了，从下一分钟开始执行。"
 "A hundred: all fifty jobs, twice. Nothing records which ones.":
   "一百次：五十个任务各两次。没有任何记录说明漏掉了哪些。"
