@@ -12,10 +12,11 @@ import (
 // client sends what Reading returns, and then what Writing makes of the answers. The write takes
 // effect if no znode has changed since; otherwise the client has been overtaken (see Overtaken) and
 // starts over. Both the simulated Client and the real ones do this.
-//
-// A znode that was deleted and created again in between can have the version that was read. ZooKeeper
-// has no check against that, so such a client overwrites what it has not seen. Sweeps of
-// zookeeper-failover find it about once in a thousand seeds.
+
+// guard is a znode that every ensemble has, and whose version counts the keys that were deleted. A
+// znode that is deleted and created again can have the version that was read, and ZooKeeper has no
+// check against that. So every write checks the guard, too. Other programs' deletions are not counted.
+const guard = "/zookeeper"
 
 // path returns where a key is kept.
 func path(key string) string { return "/" + key }
@@ -37,15 +38,17 @@ func keys(command protocols.Command) []string {
 	return nil
 }
 
-// Reading returns the operation that reads what a command touches: the values of its keys,
-// and whether their ancestors exist (GetChildren).
+// Reading returns the operation that reads what a command touches: the values of its keys
+// and, unless it is a Get, the guard and whether their ancestors exist (GetChildren).
 func Reading(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
+	if one, single := command.(machine.Command); single && one.Op == machine.Get {
+		read.Parts = []tree.Operation{{Op: tree.GetData, Path: path(one.Key)}}
+		return read
+	}
+	read.Parts = []tree.Operation{{Op: tree.GetData, Path: guard}} // first, in case the parts are read one by one
 	for _, key := range keys(command) {
 		read.Parts = append(read.Parts, tree.Operation{Op: tree.GetData, Path: path(key)})
-	}
-	if one, single := command.(machine.Command); single && one.Op == machine.Get {
-		return read
 	}
 	for _, key := range keys(command) {
 		for above := parent(path(key)); above != "/"; above = parent(above) {
@@ -64,12 +67,18 @@ func Writing(command protocols.Command, read []tree.Result) (write tree.Operatio
 	w := writer{there: map[string]bool{"/": true}}
 	before, after := machine.NewKV(), machine.NewKV()
 	names := keys(command)
-	for i, part := range Reading(command).Parts {
+	parts, guarded := Reading(command).Parts, read[0]
+	if len(parts) > len(names) {
+		w.parts = []tree.Operation{{Op: tree.Check, Path: guard, Version: guarded.Stat.Version}}
+		parts, read = parts[1:], read[1:]
+	}
+	for i, part := range parts {
 		w.there[part.Path] = read[i].Code != tree.NoNode
 		if i < len(names) && w.there[part.Path] {
 			before.Values[names[i]] = read[i].Data
 		}
 	}
+	deletes := false
 	after.Restore(before.Snapshot())
 	result = after.Apply(command)
 	for i, key := range names {
@@ -86,11 +95,15 @@ func Writing(command protocols.Command, read []tree.Result) (write tree.Operatio
 			continue
 		case !is:
 			part.Op, w.there[part.Path] = tree.Delete, false
+			deletes = true
 		case !was || old != value: // it was made because something is to be below it
 			part.Op, part.Data = tree.SetData, value
 		}
 		changes = changes || part.Op != tree.Check
 		w.parts = append(w.parts, part)
+	}
+	if deletes {
+		w.parts = append(w.parts, tree.Operation{Op: tree.SetData, Path: guard, Data: guarded.Data, Version: -1})
 	}
 	return tree.Operation{Op: tree.Multi, Parts: w.parts}, result, changes
 }

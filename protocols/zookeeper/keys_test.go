@@ -80,3 +80,26 @@ func TestKeysInZnodes(t *testing.T) {
 		}
 	})
 }
+
+// TestKeyThatCameBack: a key that is deleted and written again has its old version, and yet a
+// client that read it before is overtaken.
+func TestKeyThatCameBack(t *testing.T) {
+	b := newBench(t)
+	session := b.connect(7, "secret").Session
+	prepare := func(c machine.Command) tree.Operation {
+		write, _, _ := Writing(c, b.log.Replica.Read(session, Reading(c)).Parts)
+		return write
+	}
+	do := func(write tree.Operation) tree.Result {
+		b.call(7, write, false)
+		b.commit()
+		return b.next(7).(Answer).Result
+	}
+	do(prepare(machine.Command{Op: machine.Put, Key: "x", Value: "old"}))
+	late := prepare(machine.Command{Op: machine.CAS, Key: "x", Expect: "old", Value: "late"})
+	do(prepare(machine.Command{Op: machine.Delete, Key: "x"}))
+	do(prepare(machine.Command{Op: machine.Put, Key: "x", Value: "new"}))
+	if got := do(late); !slices.ContainsFunc(got.Parts, func(part tree.Result) bool { return Overtaken(part.Code) }) {
+		t.Errorf("the late write came to %+v", got)
+	}
+}

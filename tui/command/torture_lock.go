@@ -153,7 +153,8 @@ func (u *lockUser) admit(token uint64) error {
 			return err
 		}
 		var last uint64
-		if fmt.Sscan(was[0].Data, &last); last > token {
+		fenced := was[1] // after the guard
+		if fmt.Sscan(fenced.Data, &last); last > token {
 			return fmt.Errorf("token %d is too late: token %d has already written", token, last)
 		}
 		write, _, _ := zookeeper.Writing(put, was)
@@ -161,8 +162,8 @@ func (u *lockUser) admit(token uint64) error {
 			return err
 		} else if !overtaken {
 			version := uint64(0)
-			if was[0].Code == tree.OK {
-				version = uint64(was[0].Stat.Version) + 1
+			if fenced.Code == tree.OK {
+				version = uint64(fenced.Stat.Version) + 1
 			}
 			u.note(protocols.Admitted, "/"+fencedKey, token, version)
 			return nil
