@@ -33,7 +33,7 @@ type agenda struct {
 	started int
 	flaps   []*flap
 	awaited []awaited
-	news    bool // an awaited partition has become due
+	cutDue  bool // an awaited partition has become due
 	changes []change
 	lasting map[struck][]lasting
 	// interventions are the manual ones still pending; interventionsDone holds the outcomes of the others.
@@ -158,10 +158,10 @@ func (a *agenda) carryOut(ctx context.Context, until time.Duration) error {
 func (a *agenda) interruption(ctx context.Context) func() bool {
 	waiting := slices.ContainsFunc(a.items, a.blocked)
 	steps := 0
-	a.news = false
+	a.cutDue = false
 	return func() bool {
 		steps++
-		return waiting && a.stage.Leader() != 0 || a.operator != nil && a.operator.news || a.news || a.byHand() ||
+		return waiting && a.stage.Leader() != 0 || a.operator != nil && a.operator.news || a.cutDue || a.byHand() ||
 			steps%contextEvery == 0 && ctx.Err() != nil
 	}
 }

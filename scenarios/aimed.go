@@ -32,9 +32,9 @@ func (s *swarm) mute(at, lasts time.Duration) {
 	}
 }
 
-// haunt delays the messages to a node that is about to crash for longer than it stays down: its
+// delayPastRestart delays the messages to a node that is about to crash for longer than it stays down: its
 // next life gets the answers to what this one has asked.
-func (s *swarm) haunt(node protocols.NodeID, at, lasts time.Duration) {
+func (s *swarm) delayPastRestart(node protocols.NodeID, at, lasts time.Duration) {
 	delay := lasts + min(lasts+100*time.Millisecond, s.run.Swarm.Last.Max)
 	from := at - (delay - lasts)
 	if !s.allows(language.FaultLinks) || from < s.run.Swarm.From || from+2*delay >= s.until || !s.sometimes(4) {

@@ -72,7 +72,7 @@ func (u *usage) figures(end time.Duration) (lines []Line) {
 			repeated += n
 		}
 		lines = append(lines, Line{At: end, Kind: Shows, Text: fmt.Sprintf(
-			"%d runs took effect, and %d repetitions of them; the busiest worker did %d, the least busy %d", len(u.ran), repeated, runs[len(runs)-1], runs[0])})
+			"of %d runs, %d were repeated by another worker; the busiest worker did %d, the least busy %d", len(u.ran), repeated, runs[len(runs)-1], runs[0])})
 	}
 	return lines
 }

@@ -60,7 +60,7 @@ func (a *agenda) Observe(w *sim.World, step *sim.Step) {
 		a.add(item{at: w.Now, do: func() error {
 			return a.partition(language.Partition{Cut: p.Cut, For: max(p.For-waited, 0)})
 		}})
-		a.news = true
+		a.cutDue = true
 		return true
 	})
 }

@@ -63,7 +63,7 @@
 "the service itself ({}): properties that hold: {}; not put to the test: {}": "服务本身（{}）：{} 项性质成立，{} 项未经检验"
 "nobody got the lock between {}, when the last fault was over, and {}": "最后一个故障在 {} 结束，此后到 {} 都没有人得到锁"
 "several owners held the lock at once for {} in all": "多个持有者同时持有锁，共 {}"
-"{} runs took effect, and {} repetitions of them; the busiest worker did {}, the least busy {}": "{} 次执行生效，另有 {} 次重复生效；最忙的机器执行了 {} 次，最闲的 {} 次"
+"of {} runs, {} were repeated by another worker; the busiest worker did {}, the least busy {}": "{} 次执行中有 {} 次被另一台机器重复；最忙的机器执行了 {} 次，最闲的 {} 次"
 "(before the run)": "（运行之前）"
 " answered {} of {}": "：{2} 个请求中 {1} 个得到应答"
 " from the first fault on": "（从第一个故障起）"

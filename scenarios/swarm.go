@@ -67,7 +67,7 @@ type swarm struct {
 	mounts   sim.Random // draws which disks are exchanged
 	extras   sim.Random // see sometimes
 	cuts     sim.Random // see interrupt
-	aims     bool
+	aims     bool       // this seed cuts after messages
 	nodes    int
 	kinds    []language.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
@@ -278,7 +278,7 @@ func (s *swarm) crash(at, lasts time.Duration) {
 		s.add(at+lasts, language.Restart{Node: node})
 	}
 	if len(down) == 1 && s.nodes > 1 {
-		s.haunt(down[0], at, lasts)
+		s.delayPastRestart(down[0], at, lasts)
 	}
 	if len(down) > 1 && slices.Contains(s.kinds, language.FaultDisk) && network.Below(&s.mounts, 2) == 0 {
 		s.exchange(down[0], down[1], at, lasts)

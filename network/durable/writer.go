@@ -21,8 +21,8 @@ const (
 	// bufferBytes is how much is gathered before it is given to the file system.
 	bufferBytes = 512 << 10
 	// aheadBytes is the most zeros that are written ahead of the frames. To force a write that
-	// makes a file longer, the file system must force its own records, too: that nearly doubles
-	// the time, and waits for whoever else writes, such as a snapshot.
+	// makes a file longer, the file system must force its own records, too: that takes half as
+	// long again, and waits for whoever else writes, such as a snapshot.
 	aheadBytes = 256 << 10
 )
 

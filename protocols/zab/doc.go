@@ -100,9 +100,9 @@
 // others has accepted that disk by a configuration (membership.go; ZOOKEEPER-261 is the bug,
 // Kafka's KIP-853 the rule). After that the next minority may be lost.
 //
-// If a majority of the disks is lost, that promise ends. The nodes wait until all of them are
-// up, go on from the best history that is left, and say that later writes may be lost (resume.go;
-// with resume=off they wait for the disks). An older copy is noticed only when a peer that
+// If a majority of the disks is lost, that promise ends. A real cluster waits for them. With
+// resume=on, the lab's default, the nodes wait until all are up, continue from the best surviving
+// history, and warn that later writes may be lost (resume.go). An older copy is noticed only when a peer that
 // knows better is up; diverged.go says what happens if that is too late.
 //
 // # Invariants

@@ -51,7 +51,7 @@ type flap struct {
 	Every time.Duration `yaml:"every" jsonschema:"required" above0:"a length"`
 	// How long it flaps.
 	For time.Duration `yaml:"for" jsonschema:"required" above0:"a length"`
-	// After is always "".
+	// After is unused: it is here so that a flap converts to a Partition.
 	After string
 }
 

@@ -115,7 +115,7 @@ runs:
       - {at: 9400ms, pause: ann, for: 2500ms}
       - {at: 12400ms, pause: bob, for: 2500ms}
       - at: 15s
-        ask: "Jobs are run twice, as before. How often does each take effect?"
+        ask: "If a pause makes a job run twice, how often does it take effect?"
         answer: "Once. The job guarantees what the scheduler cannot."
       - {at: 20s, say: "So write idempotent jobs, and schedulers that repeat a job rather than miss one."}
     swarm: {faults: [partition, pause, slow], from: 1s, until: 14s, down: 2}

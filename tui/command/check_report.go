@@ -181,7 +181,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 		report.printCoverage(l)
 	}
 	if report.Unplayed != nil { // last, since it may be why the exit code is not 0
-		paragraph(l.out, "inconclusive, since this was not explored: ", "    ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
+		paragraph(l.out, "not explored: ", "    ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
 	}
 }
 

@@ -137,7 +137,7 @@ func (l *lab) tellCluster(dir string) error {
 	if err != nil {
 		return err
 	}
-	if first := layout.Nodes[0].Clients; !cluster.Usual(first) {
+	if first := layout.Nodes[0].Clients; !cluster.HasDefaultPort(first) {
 		l.hint("the usual ports were taken: node 1 serves at %s, and the others follow", first)
 	}
 	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n cluster.NodeLayout) bool { return n.Removed })

@@ -225,8 +225,10 @@ func (s *Supervisor) setRemoved(id protocols.NodeID, removed bool) error {
 // those would soon be taken while a node is down.
 const firstPort = 4101
 
-// Usual reports whether node 1's address for clients has the port that documents name.
-func Usual(address string) bool { return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort)) }
+// HasDefaultPort reports whether node 1's client address has the port that the README names.
+func HasDefaultPort(address string) bool {
+	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
+}
 
 // place assigns free addresses to count nodes, starting at first: the usual ones if they
 // are free, so that people can remember them.

@@ -41,8 +41,8 @@ run clocks: "时钟被拨快"
   "调度器要么漏做，要么重做，不可能两样都避免。"
 "This time the job writes its result under its scheduled time: a second run changes nothing.":
   "这一次，任务按自己的时刻编号写结果，重做一遍什么也不会改变。"
-"Jobs are run twice, as before. How often does each take effect?":
-  "任务仍然会做两遍。有几遍生效？"
+"If a pause makes a job run twice, how often does it take effect?":
+  "如果暂停使一个任务执行了两次，它会生效几次？"
 "Once. The job guarantees what the scheduler cannot.":
   "都只生效一次。调度器保证不了的事，任务自己可以保证。"
 "So write idempotent jobs, and schedulers that repeat a job rather than miss one.":
