@@ -65,7 +65,7 @@ protocols/zookeeper pure: protocols protocols/mutant protocols/machine protocols
 protocols/zookeeper/tree pure: protocols protocols/pages net/netip
 protocols/zookeeper/jute pure: protocols/zookeeper protocols/zookeeper/tree
 # What servers of ZooKeeper itself keep in files.
-protocols/zookeeper/datadir pure: protocols/zookeeper/jute protocols/zookeeper/tree compress/gzip hash/adler32
+protocols/zookeeper/datadir pure: protocols/zookeeper/jute protocols/zookeeper/tree compress/gzip hash/adler32 io/fs github.com/golang/snappy
 # Applications are nodes that use a service: any, by its commands, and the coordination service by
 # sessions.
 protocols/recipes pure: protocols protocols/mutant protocols/machine protocols/zookeeper protocols/zookeeper/tree

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"time"
@@ -49,21 +50,15 @@ func newClusterImport(l *lab) *cobra.Command {
 }
 
 // dataFolder returns the folder in which a server keeps its files.
-func dataFolder(dir string) (datadir.Folder, error) {
+func dataFolder(dir string) (fs.FS, error) {
 	where := filepath.Join(dir, "version-2")
-	entries, err := os.ReadDir(where)
-	if errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
 		where = dir
-		entries, err = os.ReadDir(where)
 	}
-	if err != nil {
-		return datadir.Folder{}, fileError(where, err)
+	if _, err := os.ReadDir(where); err != nil {
+		return nil, fileError(where, err)
 	}
-	folder := datadir.Folder{Open: func(name string) (io.ReadCloser, error) { return os.Open(filepath.Join(where, name)) }}
-	for _, entry := range entries {
-		folder.Names = append(folder.Names, entry.Name())
-	}
-	return folder, nil
+	return os.DirFS(where), nil
 }
 
 // readDataDir reads what a server held.

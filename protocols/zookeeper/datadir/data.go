@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,8 +23,8 @@ type Data struct {
 	Torn []*Damage
 
 	nodes map[string]*znode // the root is ""
-	// ephemerals are the paths of each session.
-	ephemerals map[int64]map[string]bool
+	// ephemerals are the paths at which each session has, or had, a node.
+	ephemerals map[int64][]string
 }
 
 type znode struct {
@@ -58,10 +59,7 @@ func (z *znode) own(owner int64) {
 func (d *Data) add(path string, z *znode) {
 	d.nodes[path] = z
 	if z.session != 0 {
-		if d.ephemerals[z.session] == nil {
-			d.ephemerals[z.session] = map[string]bool{}
-		}
-		d.ephemerals[z.session][path] = true
+		d.ephemerals[z.session] = append(d.ephemerals[z.session], path)
 	}
 }
 
@@ -80,14 +78,6 @@ func (d *Data) parent(path string) *znode {
 		return nil
 	}
 	return d.nodes[path[:slash]]
-}
-
-// kept returns an ACL as the tree keeps it.
-func kept(acl []tree.ACL) []tree.ACL {
-	if slices.Equal(acl, tree.Open()) {
-		return nil
-	}
-	return acl
 }
 
 // Configuration returns the ensemble's configuration, or "" if none.
@@ -121,9 +111,7 @@ func (d *Data) Load() (load tree.Load, ephemerals int, err error) {
 		case z.aclUnknown:
 			return load, 0, fmt.Errorf("nothing tells the ACL of %s", path)
 		}
-		if z.Path = path; path == "" {
-			z.Path = "/"
-		}
+		z.Path = cmp.Or(path, "/")
 		load.Nodes = append(load.Nodes, z.Znode)
 	}
 	return load, ephemerals, nil

@@ -3,13 +3,14 @@ package datadir
 import (
 	"bytes"
 	"encoding/json"
-	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -20,12 +21,12 @@ import (
 // held are files by their names.
 type held map[string][]byte
 
-func (h held) folder() Folder {
-	f := Folder{Open: func(name string) (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(h[name])), nil }}
-	for name := range h {
-		f.Names = append(f.Names, name)
+func (h held) folder() fs.FS {
+	folder := fstest.MapFS{}
+	for name, content := range h {
+		folder[name] = &fstest.MapFile{Data: content}
 	}
-	return f
+	return folder
 }
 
 func folders(t testing.TB) map[string]held {
@@ -77,7 +78,7 @@ func plant(t testing.TB, d *Data) *tree.Tree {
 // TestRealFolders: from whichever snapshot it begins, what is read is what the client saw.
 func TestRealFolders(t *testing.T) {
 	for version, all := range folders(t) {
-		snapshots := files(all.folder().Names, "snapshot")
+		snapshots := files(all.folder(), "snapshot")
 		if len(snapshots) < 2 {
 			t.Fatalf("%s has %v", version, snapshots)
 		}
@@ -139,7 +140,7 @@ func TestDamage(t *testing.T) {
 			t.Fatal(err)
 		}
 		want := plant(t, whole).Nodes
-		snapshots, logs := files(all.folder().Names, "snapshot"), files(all.folder().Names, "log")
+		snapshots, logs := files(all.folder(), "snapshot"), files(all.folder(), "log")
 		told := 0
 		for _, name := range []string{snapshots[len(snapshots)-1], logs[len(logs)-1]} {
 			content := all[name]

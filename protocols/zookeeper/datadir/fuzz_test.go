@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"bytes"
 	"encoding/binary"
 	"hash/adler32"
 	"slices"
@@ -13,7 +12,7 @@ import (
 // FuzzSnapshot: whatever a snapshot has, its sum being right, it is an error or a tree.
 func FuzzSnapshot(f *testing.F) {
 	for _, all := range folders(f) {
-		for _, name := range files(all.folder().Names, "snapshot") {
+		for _, name := range files(all.folder(), "snapshot") {
 			f.Add(all[name], uint8(0))
 			f.Add(all[name], uint8(1))
 			f.Add(all[name], uint8(2))
@@ -26,7 +25,7 @@ func FuzzSnapshot(f *testing.F) {
 			content = binary.BigEndian.AppendUint64(content, uint64(adler32.Checksum(content)))
 			content = append(content, 0, 0, 0, 1, '/')
 		}
-		if d, err := ReadSnapshot(name, bytes.NewReader(content)); err == nil {
+		if d, err := readSnapshot(name, content); err == nil {
 			grow(d)
 		}
 	})
@@ -35,14 +34,14 @@ func FuzzSnapshot(f *testing.F) {
 // FuzzTransaction: whatever the transaction behind a snapshot is, it is an error or leaves a tree.
 func FuzzTransaction(f *testing.F) {
 	all := folders(f)["3.8.6"]
-	for _, name := range files(all.folder().Names, "log") {
-		for in := (&input{from: bytes.NewReader(all[name][16:])}); in.err == nil; in.bool() {
+	for _, name := range files(all.folder(), "log") {
+		for in := (&input{rest: all[name][16:]}); in.err == nil; in.bool() {
 			in.long()
 			f.Add(in.bytes())
 		}
 	}
 	f.Fuzz(func(t *testing.T, packed []byte) {
-		d, err := ReadSnapshot("snapshot.14", bytes.NewReader(all["snapshot.14"]))
+		d, err := readSnapshot("snapshot.14", all["snapshot.14"])
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -50,7 +49,7 @@ func FuzzTransaction(f *testing.F) {
 			packed = slices.Clone(packed)
 			binary.BigEndian.PutUint64(packed[12:], uint64(d.Zxid+1))
 		}
-		if d.execute("log.15", 0, packed) == nil {
+		if d.execute(&input{file: "log.15", rest: packed}) == nil {
 			grow(d)
 		}
 	})

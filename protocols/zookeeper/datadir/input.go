@@ -1,11 +1,8 @@
 package datadir
 
 import (
-	"encoding/binary"
-	"errors"
 	"fmt"
-	"hash"
-	"io"
+	"slices"
 
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
@@ -24,14 +21,12 @@ func (d *Damage) Error() string {
 	return fmt.Sprintf("%s is damaged at byte %d: %s", d.File, d.Offset, d.What)
 }
 
-// input reads records. After an error every read returns zero.
+// input reads records from a file, or from a part of one. After an error every read returns zero.
 type input struct {
 	file   string
-	from   io.Reader
-	offset int64
-	sum    hash.Hash32 // of what was read, nil if nobody wants to know
+	rest   []byte
+	offset int64 // of the rest, in the file
 	err    error
-	number [8]byte
 }
 
 // fail records an error, unless one is already set.
@@ -41,92 +36,66 @@ func (in *input) fail(offset int64, format string, args ...any) {
 	}
 }
 
-// fill reads as many bytes as there is room for.
-func (in *input) fill(b []byte) {
-	if in.err != nil {
-		return
+// take returns the next bytes.
+func (in *input) take(length int) (taken []byte) {
+	if length > len(in.rest) {
+		in.fail(in.offset+int64(len(in.rest)), "it ends")
 	}
-	n, err := io.ReadFull(in.from, b)
-	if in.sum != nil {
-		in.sum.Write(b[:n])
+	if in.err == nil {
+		taken, in.rest, in.offset = in.rest[:length], in.rest[length:], in.offset+int64(length)
 	}
-	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		in.fail(in.offset+int64(n), "it ends")
-	} else if err != nil {
-		in.fail(in.offset+int64(n), "%v", err)
-	}
-	in.offset += int64(n)
+	return taken
 }
 
-func (in *input) int() int32 {
-	b := in.number[:4]
-	if in.fill(b); in.err != nil {
-		return 0
+// number reads a number of some bytes, the most significant first.
+func (in *input) number(length int) (n int64) {
+	for _, b := range in.take(length) {
+		n = n<<8 | int64(b)
 	}
-	return int32(binary.BigEndian.Uint32(b))
+	return n
 }
 
-func (in *input) long() int64 {
-	b := in.number[:8]
-	if in.fill(b); in.err != nil {
-		return 0
-	}
-	return int64(binary.BigEndian.Uint64(b))
-}
-
-func (in *input) bool() bool {
-	b := in.number[:1]
-	in.fill(b)
-	return in.err == nil && b[0] != 0
-}
-
-// pieceMost is the most bytes allocated before they have been read.
-const pieceMost = 1 << 16
+func (in *input) bool() bool  { return in.number(1) != 0 }
+func (in *input) int() int32  { return int32(in.number(4)) }
+func (in *input) long() int64 { return in.number(8) }
 
 // bytes reads a length-prefixed buffer, or nil if it is null.
 func (in *input) bytes() []byte {
-	at := in.offset
 	length := int(in.int())
-	switch {
-	case in.err != nil || length == -1:
-		return nil
-	case length < 0:
-		in.fail(at, "a length of %d", length)
-		return nil
+	if length >= 0 {
+		return in.take(length)
 	}
-	read := make([]byte, min(length, pieceMost))
-	in.fill(read)
-	for len(read) < length && in.err == nil {
-		begin := len(read)
-		read = append(read, make([]byte, min(length-begin, begin))...)
-		in.fill(read[begin:])
+	if length != -1 {
+		in.fail(in.offset-4, "a length of %d", length)
 	}
-	return read
+	return nil
 }
 
 func (in *input) text() string { return jute.Text(string(in.bytes())) }
 
-// count reads how many items follow.
-func (in *input) count() int { return int(max(0, in.int())) } // -1 is null
+// items reads the length of a list, and yields once for each item until there is an error.
+func (in *input) items(yield func() bool) {
+	for left := in.int(); left > 0 && in.err == nil && yield(); left-- {
+	}
+}
 
-func (in *input) acl() []tree.ACL {
-	var acl []tree.ACL
-	for range in.count() {
-		if in.err != nil {
-			return nil
-		}
+// acl reads an ACL, and returns it as the tree keeps it.
+func (in *input) acl() (acl []tree.ACL) {
+	for range in.items {
 		acl = append(acl, tree.ACL{Permissions: tree.Permissions(in.int()), Identity: tree.Identity{Scheme: in.text(), ID: in.text()}})
+	}
+	if slices.Equal(acl, tree.Open()) {
+		return nil
 	}
 	return acl
 }
 
 // header reads the beginning of a file.
 func (in *input) header(magic string) {
-	var b [4]byte
-	if in.fill(b[:]); in.err == nil && string(b[:]) != magic {
+	if b := in.take(4); string(b) != magic {
 		in.fail(0, "it begins with %q, not with %q", b, magic)
 	}
-	if version := in.int(); in.err == nil && version != 2 {
+	if version := in.int(); version != 2 {
 		in.fail(4, "it has version %d of the format, and 2 is known", version)
 	}
 	in.long() // of the database

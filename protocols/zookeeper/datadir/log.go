@@ -1,105 +1,71 @@
 package datadir
 
 import (
-	"bufio"
 	"bytes"
 	"encoding/binary"
 	"hash/adler32"
-	"io"
-	"maps"
-	"math"
-	"slices"
 
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ReadLog executes the transactions of a log that come after those that were executed. The logs have to be
+// readLog executes the transactions of a log that come after those that were executed. The logs have to be
 // read in order.
-func (d *Data) ReadLog(name string, from io.Reader) error {
-	in := &input{file: name, from: bufio.NewReader(from)}
-	if _, err := in.from.(*bufio.Reader).Peek(1); err == io.EOF {
+func (d *Data) readLog(name string, content []byte) error {
+	if len(content) == 0 {
 		return nil // the server was killed when it had made the file
 	}
+	in := &input{file: name, rest: content}
 	in.header("ZKLG")
 	for in.err == nil {
 		at := in.offset
-		sum, transaction := in.long(), in.bytes()
-		var end [1]byte
-		if len(transaction) > 0 {
-			in.fill(end[:])
+		sum, packed := in.long(), in.bytes()
+		if len(packed) == 0 || in.number(1) != 'B' {
+			return d.end(name, at, content[at:])
 		}
-		if in.err != nil || end[0] != 'B' {
-			return d.end(in, at, append(transaction, end[0]))
-		}
-		if int64(adler32.Checksum(transaction)) != sum {
+		if int64(adler32.Checksum(packed)) != sum {
 			return &Damage{File: name, Offset: at, What: "a transaction does not have the sum that is told"}
 		}
-		if err := d.execute(name, at+12, transaction); err != nil {
-			return err
-		}
+		in.err = d.execute(&input{file: name, rest: packed, offset: at + 12})
 	}
 	return in.err
 }
 
-// end determines whether a log ends at an offset, past which some bytes were read. It does
-// unless a whole transaction follows; in that case the one at the offset is damaged.
-func (d *Data) end(in *input, at int64, read []byte) error {
-	rest, err := io.ReadAll(in.from)
-	if err != nil {
-		return &Damage{File: in.file, Offset: in.offset, What: err.Error()}
-	}
-	rest = append(read, rest...)
-	for b := rest; ; {
-		next := bytes.IndexByte(b, 'B')
-		if next < 0 {
-			break
-		}
-		if b = b[next+1:]; wholeTransaction(b) {
-			return &Damage{File: in.file, Offset: at, What: "there is no transaction, but others follow"}
+// end determines whether a log ends at an offset, where the rest begins. It does unless a whole
+// transaction follows; in that case the one at the offset is damaged.
+func (d *Data) end(name string, at int64, rest []byte) error {
+	for i, b := range rest {
+		if b == 'B' && wholeTransaction(rest[i+1:]) {
+			return &Damage{File: name, Offset: at, What: "there is no transaction, but others follow"}
 		}
 	}
 	if bytes.Count(rest, []byte{0}) < len(rest) {
-		d.Torn = append(d.Torn, &Damage{File: in.file, Offset: at, What: "a transaction was not written to its end"})
+		d.Torn = append(d.Torn, &Damage{File: name, Offset: at, What: "a transaction was not written to its end"})
 	}
 	return nil
 }
 
 // wholeTransaction reports whether b begins with one.
 func wholeTransaction(b []byte) bool {
-	if len(b) < 12 {
-		return false
-	}
-	sum, length := binary.BigEndian.Uint64(b), int64(binary.BigEndian.Uint32(b[8:]))
-	return length > 0 && length < int64(len(b)-12) && sum <= math.MaxUint32 && uint64(adler32.Checksum(b[12:12+length])) == sum
+	in := input{rest: b}
+	sum, packed := in.long(), in.bytes()
+	return len(packed) > 0 && sum>>32 == 0 && int64(adler32.Checksum(packed)) == sum
 }
 
-// The transaction types that package tree does not define.
-const (
-	failed        tree.Op = -1
-	createSession tree.Op = -10
-	reconfigure   tree.Op = 16
-)
+// failed is the type of a transaction whose request was refused.
+const failed tree.Op = -1
 
 // transaction is one that is being executed, or a part of a Multi.
 type transaction struct {
 	*input
-	left       *bytes.Reader // of the input
 	op         tree.Op
 	session    int64
 	zxid, time int64
 }
 
-// of has the transaction read some bytes, which are at an offset of the file.
-func (t transaction) of(file string, offset int64, packed []byte) transaction {
-	t.left = bytes.NewReader(packed)
-	t.input = &input{file: file, from: t.left, offset: offset}
-	return t
-}
-
-// execute executes a transaction that is at an offset of a file.
-func (d *Data) execute(file string, offset int64, packed []byte) error {
-	t := transaction{}.of(file, offset, packed)
-	t.session = t.long()
+// execute executes the transaction that an input holds.
+func (d *Data) execute(in *input) error {
+	offset := in.offset
+	t := transaction{input: in, session: in.long()}
 	t.int() // which request of the session it was
 	t.zxid, t.time, t.op = t.long(), t.long(), tree.Op(t.int())
 	if t.err != nil || t.zxid <= d.Zxid {
@@ -124,14 +90,13 @@ func (d *Data) execute(file string, offset int64, packed []byte) error {
 
 // parts returns the parts of a Multi, or none if one failed.
 func (t transaction) parts() (parts []transaction) {
-	for range t.count() {
-		op, at := tree.Op(t.int()), t.offset+4
-		packed := t.bytes()
-		if t.err != nil || op == failed {
+	for range t.items {
+		part := t
+		part.op = tree.Op(t.int())
+		part.input = &input{file: t.file, offset: t.offset + 4}
+		if part.rest = t.bytes(); t.err != nil || part.op == failed {
 			return nil
 		}
-		part := t.of(t.file, at, packed)
-		part.op = op
 		parts = append(parts, part)
 	}
 	return parts
@@ -145,7 +110,7 @@ func (d *Data) do(t transaction) {
 		d.create(t)
 	case tree.Delete, tree.DeleteContainer:
 		d.delete(t.text(), t.zxid)
-	case tree.SetData, reconfigure:
+	case tree.SetData, tree.Reconfigure:
 		path, data, version := t.text(), t.bytes(), t.int()
 		if z := d.at(path); z != nil {
 			z.Data, z.NoData, z.Version, z.Mzxid, z.Mtime = string(data), data == nil, version, t.zxid, t.time
@@ -153,9 +118,9 @@ func (d *Data) do(t transaction) {
 	case tree.SetACL:
 		path, acl, version := t.text(), t.acl(), t.int()
 		if z := d.at(path); z != nil {
-			z.ACL, z.aclUnknown, z.Aversion = kept(acl), false, version
+			z.ACL, z.aclUnknown, z.Aversion = acl, false, version
 		}
-	case createSession:
+	case tree.Enter:
 		d.Sessions[t.session] = t.int()
 	case tree.CloseSession:
 		d.close(t)
@@ -166,7 +131,7 @@ func (d *Data) do(t transaction) {
 }
 
 func (d *Data) create(t transaction) {
-	path, data, acl := t.text(), t.bytes(), kept(t.acl())
+	path, data, acl := t.text(), t.bytes(), t.acl()
 	z := &znode{Znode: tree.Znode{
 		Data: string(data), NoData: data == nil, ACL: acl,
 		Czxid: t.zxid, Mzxid: t.zxid, Pzxid: t.zxid, Ctime: t.time, Mtime: t.time, Container: t.op == tree.CreateContainer,
@@ -196,10 +161,7 @@ func (d *Data) delete(path string, zxid int64) {
 	if parent := d.parent(path); parent != nil {
 		parent.Pzxid = max(parent.Pzxid, zxid)
 	}
-	if z := d.nodes[path]; z != nil {
-		delete(d.nodes, path)
-		delete(d.ephemerals[z.session], path)
-	}
+	delete(d.nodes, path)
 }
 
 // digestVersion begins the digest of the whole tree that may follow a transaction, in 12 bytes.
@@ -207,19 +169,15 @@ const digestVersion = 2
 
 // close ends a session. From 3.6 on the transaction names the nodes that go with it.
 func (d *Data) close(t transaction) {
-	if size := t.left.Len(); size > 0 {
-		if count := t.count(); size != 12 || count != digestVersion {
-			for range count {
-				path := t.text()
-				if t.err != nil {
-					return
-				}
-				d.delete(path, t.zxid)
-			}
+	if digest := len(t.rest) == 12 && binary.BigEndian.Uint32(t.rest) == digestVersion; len(t.rest) > 0 && !digest {
+		for range t.items {
+			d.delete(t.text(), t.zxid)
 		}
 	}
-	for _, path := range slices.Sorted(maps.Keys(d.ephemerals[t.session])) {
-		d.delete(path, t.zxid)
+	for _, path := range d.ephemerals[t.session] {
+		if z := d.nodes[path]; z != nil && z.session == t.session {
+			d.delete(path, t.zxid)
+		}
 	}
 	delete(d.ephemerals, t.session)
 	delete(d.Sessions, t.session)

@@ -4,17 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
+	"io/fs"
 	"slices"
 	"strconv"
 	"strings"
 )
-
-// Folder is a version-2 folder: its file names and a way to open a file.
-type Folder struct {
-	Names []string
-	Open  func(name string) (io.ReadCloser, error)
-}
 
 // Errors for folders that hold only part of a server's data. A server writes a snapshot when it
 // starts, and a log with its first transaction; a snapshot is incomplete without the log.
@@ -23,81 +17,66 @@ var (
 	ErrNoLog      = errors.New("there is no log")
 )
 
-// Read returns the data of a server whose snapshots and logs are in two folders, or in one.
+// Read returns the data of a server whose snapshots and logs are in two version-2 folders, or in one.
 // It takes the newest intact snapshot, provided the logs have everything after it.
-func Read(snapshots, logs Folder) (*Data, error) {
-	var d *Data
-	var passed []error
-	names := files(snapshots.Names, "snapshot")
-	if len(names) > 0 && len(files(logs.Names, "log")) == 0 {
+func Read(snapshots, logs fs.FS) (*Data, error) {
+	names, logNames := files(snapshots, "snapshot"), files(logs, "log")
+	if len(names) > 0 && len(logNames) == 0 {
 		return nil, ErrNoLog
 	}
+	var passed []error
 	for _, name := range slices.Backward(names) {
-		err := snapshots.read(name, func(from io.Reader) (err error) {
-			d, err = ReadSnapshot(name, from)
-			return err
-		})
-		if err == nil {
-			break
-		}
-		if _, damaged := errors.AsType[*Damage](err); !damaged {
+		content, err := fs.ReadFile(snapshots, name)
+		if err != nil {
 			return nil, err
 		}
-		d, passed = nil, append(passed, err)
-	}
-	if d == nil {
-		return nil, errors.Join(append(passed, ErrNoSnapshot)...)
-	}
-	for _, name := range behind(logs.Names, d.Zxid) {
-		if err := logs.read(name, func(from io.Reader) error { return d.ReadLog(name, from) }); err != nil {
+		d, err := readSnapshot(name, content)
+		if err != nil {
+			passed = append(passed, err)
+			continue
+		}
+		if err = d.readLogs(logs, logNames); err == nil && d.Zxid < zxidOf(names[len(names)-1]) {
+			err = fmt.Errorf("and the logs end at transaction 0x%x, before it", d.Zxid)
+		}
+		if err != nil {
 			return nil, errors.Join(append(passed, err)...)
 		}
+		d.Passed = passed
+		return d, nil
 	}
-	if newest, _ := numbered(names[len(names)-1], "snapshot"); d.Zxid < newest {
-		return nil, errors.Join(append(passed, fmt.Errorf("and the logs end at transaction 0x%x, before it", d.Zxid))...)
-	}
-	d.Passed = passed
-	return d, nil
+	return nil, errors.Join(append(passed, ErrNoSnapshot)...)
 }
 
-func (f Folder) read(name string, read func(io.Reader) error) error {
-	file, err := f.Open(name)
+// readLogs reads, in order, those of the logs that may have transactions after the snapshot.
+func (d *Data) readLogs(logs fs.FS, names []string) error {
+	for len(names) > 1 && zxidOf(names[1]) <= d.Zxid+1 {
+		names = names[1:]
+	}
+	for _, name := range names {
+		content, err := fs.ReadFile(logs, name)
+		if err == nil {
+			err = d.readLog(name, content)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// zxidOf returns the zxid in the name of a snapshot or a log, -1 if it has none.
+func zxidOf(name string) int64 {
+	_, number, _ := strings.Cut(strings.TrimSuffix(strings.TrimSuffix(name, ".gz"), ".snappy"), ".")
+	zxid, err := strconv.ParseUint(number, 16, 63)
 	if err != nil {
-		return err
+		return -1
 	}
-	defer file.Close()
-	return read(file)
-}
-
-// numbered returns the zxid in a file name, or false if the file is of another kind.
-func numbered(name, kind string) (int64, bool) {
-	rest, ok := strings.CutPrefix(name, kind+".")
-	if kind == "snapshot" {
-		rest = strings.TrimSuffix(strings.TrimSuffix(rest, ".gz"), ".snappy")
-	}
-	zxid, err := strconv.ParseUint(rest, 16, 63)
-	return int64(zxid), ok && err == nil
+	return int64(zxid)
 }
 
 // files returns the files of one kind, in increasing zxid order.
-func files(names []string, kind string) []string {
-	of := slices.DeleteFunc(slices.Clone(names), func(name string) bool { _, ok := numbered(name, kind); return !ok })
-	slices.SortFunc(of, func(a, b string) int {
-		first, _ := numbered(a, kind)
-		second, _ := numbered(b, kind)
-		return cmp.Or(cmp.Compare(first, second), strings.Compare(a, b))
-	})
-	return of
-}
-
-// behind returns the logs that may have transactions after a zxid, in order.
-func behind(names []string, zxid int64) []string {
-	logs := files(names, "log")
-	for len(logs) > 1 {
-		if next, _ := numbered(logs[1], "log"); next > zxid+1 {
-			break
-		}
-		logs = logs[1:]
-	}
-	return logs
+func files(folder fs.FS, kind string) []string {
+	names, _ := fs.Glob(folder, kind+".*") // the pattern is well-formed
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(zxidOf(a), zxidOf(b)) })
+	return slices.DeleteFunc(names, func(name string) bool { return zxidOf(name) < 0 })
 }

@@ -1,65 +1,78 @@
 package datadir
 
 import (
-	"bufio"
+	"bytes"
 	"compress/gzip"
-	"fmt"
+	"errors"
 	"hash/adler32"
 	"io"
 	"strings"
 
+	"github.com/golang/snappy"
+
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// ReadSnapshot reads a snapshot. Its name tells what it is, and how it is compressed.
-func ReadSnapshot(name string, from io.Reader) (*Data, error) {
-	zxid, ok := numbered(name, "snapshot")
-	if !ok {
-		return nil, fmt.Errorf("%s is not the name of a snapshot", name)
+// readSnapshot reads a snapshot. Its name tells where in the logs it begins, and how it is compressed.
+func readSnapshot(name string, content []byte) (*Data, error) {
+	content, err := decompress(name, content)
+	if err != nil {
+		return nil, &Damage{File: name, Offset: int64(len(content)), What: err.Error()}
 	}
-	from = bufio.NewReader(from)
-	switch {
-	case strings.HasSuffix(name, ".gz"):
-		unpacked, err := gzip.NewReader(from)
-		if err != nil {
-			return nil, &Damage{File: name, What: err.Error()}
-		}
-		from = bufio.NewReader(unpacked)
-	case strings.HasSuffix(name, ".snappy"):
-		from = bufio.NewReader(&snappyStream{from: from})
-	}
-	in := &input{file: name, from: from, sum: adler32.New()}
-	d := &Data{Zxid: zxid, Sessions: map[int64]int32{}, nodes: map[string]*znode{}, ephemerals: map[int64]map[string]bool{}}
+	in := &input{file: name, rest: content}
+	d := &Data{Zxid: zxidOf(name), Sessions: map[int64]int32{}, nodes: map[string]*znode{}, ephemerals: map[int64][]string{}}
 	in.header("ZKSN")
-	for range in.count() {
-		if in.err != nil {
-			break
-		}
+	for range in.items {
 		id := in.long()
 		d.Sessions[id] = in.int()
 	}
-	d.readNodes(in, in.acls())
-	at, sum := in.offset, int64(in.sum.Sum32())
-	if told := in.long(); in.err == nil && told != sum {
+	acls := map[int64][]tree.ACL{-1: nil}
+	for range in.items {
+		id := in.long()
+		acls[id] = in.acl()
+	}
+	d.readNodes(in, acls)
+	at := in.offset
+	if told, sum := in.long(), int64(adler32.Checksum(content[:at])); told != sum {
 		in.fail(at, "the sum of all before is %x, and not %x", sum, told)
 	}
-	if end := in.text(); in.err == nil && end != "/" {
+	if end := in.text(); end != "/" {
 		in.fail(at, "%q follows the sum", end)
 	}
 	return d, in.err
 }
 
-// acls reads the ACLs of all nodes, by their numbers.
-func (in *input) acls() map[int64][]tree.ACL {
-	acls := map[int64][]tree.ACL{-1: nil}
-	for range in.count() {
-		if in.err != nil {
-			break
+// snappyRatio is more than Snappy can compress.
+const snappyRatio = 32
+
+// decompress returns the content of a snapshot; after an error, as much as it could read.
+func decompress(name string, packed []byte) (content []byte, err error) {
+	switch {
+	case strings.HasSuffix(name, ".gz"):
+		stream, err := gzip.NewReader(bytes.NewReader(packed))
+		if err != nil {
+			return nil, err
 		}
-		id := in.long()
-		acls[id] = kept(in.acl())
+		return io.ReadAll(stream)
+	case !strings.HasSuffix(name, ".snappy"):
+		return packed, nil
 	}
-	return acls
+	// Java's SnappyOutputStream writes a header of 16 bytes, and then blocks with their lengths.
+	in := &input{rest: packed}
+	if !bytes.HasPrefix(in.take(16), []byte("\x82SNAPPY\x00")) {
+		return nil, errors.New("it does not begin as a stream of Snappy")
+	}
+	for len(in.rest) > 0 {
+		block := in.bytes()
+		if length, err := snappy.DecodedLen(block); err != nil || length > snappyRatio*len(block) {
+			return content, snappy.ErrCorrupt
+		}
+		if block, err = snappy.Decode(nil, block); err != nil {
+			return content, err
+		}
+		content = append(content, block...)
+	}
+	return content, nil
 }
 
 func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
@@ -72,19 +85,16 @@ func (d *Data) readNodes(in *input, acls map[int64][]tree.ACL) {
 		if path != "" && d.parent(path) == nil {
 			in.fail(at, "%q has no parent", path)
 		}
-		z := &znode{}
 		data := in.bytes()
-		z.Data, z.NoData = string(data), data == nil
-		known := false
-		z.ACL, known = acls[in.long()]
-		z.aclUnknown = !known
+		acl, known := acls[in.long()]
+		z := &znode{Znode: tree.Znode{Data: string(data), NoData: data == nil, ACL: acl}, aclUnknown: !known}
 		z.Czxid, z.Mzxid, z.Ctime, z.Mtime = in.long(), in.long(), in.long(), in.long()
 		z.Version, z.Creates, z.Aversion = in.int(), in.int(), in.int()
 		z.own(in.long())
 		z.Pzxid = in.long()
 		d.add(path, z)
 	}
-	if in.err == nil && d.nodes[""] == nil {
+	if d.nodes[""] == nil {
 		in.fail(in.offset, "it has no root")
 	}
 }
