@@ -20,17 +20,13 @@ import (
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// benchKVFlags are the flags of `bench kv`.
-type benchKVFlags struct {
-	dir              string
-	servers          []string
-	clients, ahead   int
-	keys             int
-	bytes, reads     int
-	rate             float64
-	requests         uint64
-	duration, warmup time.Duration
-	json             bool
+// kvBench is a run of `bench kv`. Its flags fill in the cluster, the load, and the head of the report.
+type kvBench struct {
+	cluster kvFlags
+	load    load.Options
+	report  kvReport
+	value   string
+	made    []atomic.Bool // the keys that are there
 }
 
 // kvReport is the JSON form of `bench kv --json`.
@@ -75,7 +71,7 @@ type kvRun struct {
 
 // newBenchKV makes `bench kv`: the speed of a real cluster.
 func newBenchKV(l *lab) *cobra.Command {
-	var flags benchKVFlags
+	var b kvBench
 	cmd := &cobra.Command{
 		Use:   "kv",
 		Short: "Measure a real cluster: durable writes per second, and latency",
@@ -90,69 +86,51 @@ func newBenchKV(l *lab) *cobra.Command {
 			"  quorumlab bench kv --servers 10.0.0.1:2181,10.0.0.2:2181",
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if err := flags.check(); err != nil {
+			switch {
+			case b.load.Rate < 0:
+				return usage("", "--rate %v: expected a number that is not negative", b.load.Rate)
+			case b.load.Duration <= 0 || b.load.Warmup < 0:
+				return usage("", "--duration %v, --warmup %v: expected times that are not negative", b.load.Duration, b.load.Warmup)
+			}
+			if err := b.measure(cmd.Context()); err != nil {
 				return err
 			}
-			return l.benchKV(cmd.Context(), &flags)
+			l.show(b.cluster.asJSON, b.report, func() { l.printKV(&b.report) })
+			return cmd.Context().Err()
 		},
 	}
-	f := cmd.Flags()
-	dirFlag(cmd, &flags.dir)
-	f.StringSliceVar(&flags.servers, "servers", nil, "`addresses` of servers, host:port,…")
-	countFlag(cmd, &flags.clients, "clients", 64, 1, 10_000, "number of sessions")
-	countFlag(cmd, &flags.ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
-	f.Float64Var(&flags.rate, "rate", 0, "open loop: requests due per second")
-	countFlag(cmd, &flags.keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
-	countFlag(cmd, &flags.bytes, "bytes", 100, 0, valueMost-4096, "size of a value in `bytes`")
-	countFlag(cmd, &flags.reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
-	f.Uint64Var(&flags.requests, "requests", 0, "end after so many requests; 0: when the time is up")
-	f.DurationVar(&flags.warmup, "warmup", 3*time.Second, "how long to run before measuring")
-	f.DurationVar(&flags.duration, "duration", 10*time.Second, "how long to measure")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
+	f := b.cluster.locating(cmd)
+	countFlag(cmd, &b.report.Clients, "clients", 64, 1, 10_000, "number of sessions")
+	countFlag(cmd, &b.report.Ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
+	f.Float64Var(&b.load.Rate, "rate", 0, "open loop: requests due per second")
+	countFlag(cmd, &b.report.Keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
+	countFlag(cmd, &b.report.Bytes, "bytes", 100, 0, valueMost-4096, "size of a value in `bytes`")
+	countFlag(cmd, &b.report.Reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
+	f.Uint64Var(&b.load.Requests, "requests", 0, "end after so many requests; 0: when the time is up")
+	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
+	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "how long to measure")
+	f.BoolVar(&b.cluster.asJSON, "json", false, "print one JSON object")
 	return cmd
 }
 
-func (f *benchKVFlags) check() error {
-	switch {
-	case f.rate < 0:
-		return usage("", "--rate %v: expected a number that is not negative", f.rate)
-	case f.duration <= 0 || f.warmup < 0:
-		return usage("", "--duration %v, --warmup %v: expected times that are not negative", f.duration, f.warmup)
+// measure puts the load on, and completes the report.
+func (b *kvBench) measure(ctx context.Context) error {
+	servers, err := b.cluster.addresses(ctx)
+	if err == nil {
+		err = notZooKeeper(ctx, servers)
 	}
-	return nil
-}
-
-func (l *lab) benchKV(ctx context.Context, flags *benchKVFlags) error {
-	servers, err := serversOf(ctx, flags.servers, flags.dir)
 	if err != nil {
 		return err
 	}
-	var processes []int
-	if len(flags.servers) == 0 {
-		if c, err := locate(flags.dir); err == nil {
-			processes = nodeProcesses(ctx, c.dir)
+	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
+		supervised, _ := cluster.Send(ctx, c.dir, cluster.Order{}) // without an answer, their use of the machine is unknown
+		for _, node := range supervised.Nodes {
+			b.load.Processes = append(b.load.Processes, node.PID)
 		}
-	}
-	run, err := measureKV(ctx, servers, processes, flags)
-	if err != nil {
-		return err
-	}
-	report := kvReport{
-		benchedOn: thisMachine(), Servers: len(servers), Clients: flags.clients, Ahead: flags.ahead, Keys: flags.keys, Bytes: flags.bytes, Reads: flags.reads,
-		Runs: []kvRun{*run},
-	}
-	l.show(flags.json, report, func() { l.printKV(&report) })
-	return ctx.Err()
-}
-
-// measureKV puts the load on.
-func measureKV(ctx context.Context, servers []string, processes []int, flags *benchKVFlags) (*kvRun, error) {
-	if err := notZooKeeper(ctx, servers); err != nil {
-		return nil, err
 	}
 	calling, end := context.WithCancel(ctx)
 	defer end()
-	callers, errs := make([]*zookeeper.Caller, flags.clients), make([]error, flags.clients)
+	callers, errs := make([]*zookeeper.Caller, b.report.Clients), make([]error, b.report.Clients)
 	var all sync.WaitGroup
 	for i := range callers {
 		callers[i] = zookeeper.NewCaller(calling, servers, i)
@@ -162,36 +140,30 @@ func measureKV(ctx context.Context, servers []string, processes []int, flags *be
 	}
 	all.Wait()
 	if err := cmp.Or(errs...); err != nil {
-		return nil, unanswered(servers, err)
+		return unanswered(servers, err)
 	}
-	defer time.AfterFunc(flags.warmup+flags.duration, end).Stop()
-	b := &keyBench{value: strings.Repeat("x", flags.bytes), made: make([]atomic.Bool, flags.keys)}
-	result := load.Run(ctx, load.Options{
-		Clients: flags.clients * flags.ahead, Rate: flags.rate, Warmup: flags.warmup, Duration: flags.duration, Requests: flags.requests, Processes: processes,
-		Do: func(_ context.Context, client int, n uint64) error {
-			return b.ask(callers[client%flags.clients], int(n%uint64(flags.keys)), n*61%100 < uint64(flags.reads))
-		},
-	})
+	defer time.AfterFunc(b.load.Warmup+b.load.Duration, end).Stop()
+	b.value, b.made = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
+	b.load.Clients = len(callers) * b.report.Ahead
+	b.load.Do = func(_ context.Context, client int, n uint64) error {
+		return b.ask(callers[client%len(callers)], int(n%uint64(len(b.made))), n*61%100 < uint64(b.report.Reads))
+	}
+	result := load.Run(ctx, b.load)
 	if result.Done == 0 {
 		if why := errors.Join(result.FirstError, ctx.Err()); why != nil {
-			return nil, failure(fmt.Errorf("nothing was answered: %w", why))
+			return failure(fmt.Errorf("nothing was answered: %w", why))
 		}
-		return nil, failure(fmt.Errorf("nothing was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", flags.duration))
+		return failure(fmt.Errorf("nothing was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
 	}
-	return newKVRun(result, flags), nil
+	b.report.benchedOn, b.report.Servers, b.report.Runs = thisMachine(), len(servers), []kvRun{b.run(result)}
+	return nil
 }
 
 // benchBelow is the parent key of all the keys.
 const benchBelow = "/bench"
 
-// keyBench is what clients ask.
-type keyBench struct {
-	value string
-	made  []atomic.Bool // the keys that are there
-}
-
 // ask reads or writes a key. The first write creates it.
-func (b *keyBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
+func (b *kvBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.made[number].Load() {
 		o.Op, o.ACL = tree.Create, tree.Open()
@@ -213,33 +185,20 @@ func (b *keyBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
 	return nil
 }
 
-func newKVRun(r *load.Result, flags *benchKVFlags) *kvRun {
+// run returns the figures of a result.
+func (b *kvBench) run(r *load.Result) kvRun {
 	milliseconds := func(percent float64) float64 { return float64(r.Percentile(percent)) / float64(time.Millisecond) }
 	microseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
-	run := &kvRun{
-		Loop: "closed", Rate: flags.rate, Seconds: r.Elapsed.Seconds(), Done: r.Done, Failed: r.Failed, Late: r.Late,
+	run := kvRun{
+		Loop: "closed", Rate: b.load.Rate, Seconds: r.Elapsed.Seconds(), Done: r.Done, Failed: r.Failed, Late: r.Late,
 		PerSecond: r.PerSecond(), P50: milliseconds(50), P90: milliseconds(90), P99: milliseconds(99), P999: milliseconds(99.9), Max: milliseconds(100),
 		ProcessorNodes: microseconds(r.Each(r.Service)), ProcessorLoad: microseconds(r.Each(r.Own)), Resident: r.Resident,
 	}
-	if flags.rate > 0 {
+	if b.load.Rate > 0 {
 		run.Loop = "open"
 	}
-	run.WritesPerSecond = run.PerSecond * float64(100-flags.reads) / 100
+	run.WritesPerSecond = run.PerSecond * float64(100-b.report.Reads) / 100
 	return run
-}
-
-// nodeProcesses returns the processes of the nodes that this machine's supervisor
-// runs.
-func nodeProcesses(ctx context.Context, dir string) []int {
-	report, err := cluster.Send(ctx, dir, cluster.Order{})
-	if err != nil {
-		return nil
-	}
-	var pids []int
-	for _, node := range report.Nodes {
-		pids = append(pids, node.PID)
-	}
-	return pids
 }
 
 func (l *lab) printKV(report *kvReport) {

@@ -12,8 +12,7 @@ import (
 	"github.com/go-zookeeper/zk"
 )
 
-// TestKVWithoutZnodes: keys of a cluster that has no znodes are read and written like others, but
-// for their versions.
+// TestKVWithoutZnodes: keys of a cluster that has no znodes are read and written like others.
 func TestKVWithoutZnodes(t *testing.T) {
 	t.Parallel()
 	c := newTown(t, "--nodes", "1", "--protocol", "paxos")
@@ -27,7 +26,6 @@ func TestKVWithoutZnodes(t *testing.T) {
 		{"get a/b", 0, "1", ""},
 		{"cas a/b 0 2", exitViolated, "1", ""},
 		{"cas a/b 1 2", 0, "", ""},
-		{"cas a/b --version 1 3", exitUsage, "", "have no versions"},
 		{"cas --absent a/b 3", exitViolated, "2", ""},
 		{"delete c", exitViolated, "", "the key has no value"},
 		{"delete a/b", 0, "", ""},

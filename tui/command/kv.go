@@ -14,11 +14,12 @@ import (
 
 	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
+	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
-	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/scenarios/real"
 )
 
@@ -43,26 +44,32 @@ func newKV(l *lab) *cobra.Command {
 			"up`. The exit code is 1 if a key has no value or a condition did not hold, and 3 if nobody answers\n" +
 			"in time; the message says whether a write may have taken effect.",
 	}
-	f := cmd.PersistentFlags()
-	f.StringVar(&flags.dir, "dir", "", "the cluster's `folder`")
-	f.StringSliceVar(&flags.servers, "servers", nil, "`addresses` of servers, host:port,…")
+	f := flags.locating(cmd)
 	f.DurationVar(&flags.timeout, "timeout", 15*time.Second, "how long to keep trying")
 	f.BoolVar(&flags.asJSON, "json", false, "print one JSON object")
 	return family(cmd, " of kv",
 		newKVPut(l, flags), newKVGet(l, flags), newKVDelete(l, flags), newKVCAS(l, flags), newKVWatch(l, flags), newKVTxn(l, flags), newKVLock(l, flags))
 }
 
-// serversOf returns the servers that are given, or those of a cluster that runs on this machine.
-func serversOf(ctx context.Context, given []string, dir string) ([]string, error) {
-	for _, server := range given {
+// locating gives a verb, and those below it, the flags that say where the cluster is.
+func (f *kvFlags) locating(cmd *cobra.Command) *pflag.FlagSet {
+	set := cmd.PersistentFlags()
+	set.StringVar(&f.dir, "dir", "", "the cluster's `folder` (default: that of the last `cluster up`)")
+	set.StringSliceVar(&f.servers, "servers", nil, "`addresses` of servers, host:port,…")
+	return set
+}
+
+// addresses returns the servers that are given, or those of a cluster that runs on this machine.
+func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
+	for _, server := range f.servers {
 		if _, _, err := net.SplitHostPort(server); err != nil {
 			return nil, usage("for example --servers 127.0.0.1:4101", "%q is not an address: use host:port", server)
 		}
 	}
-	if len(given) > 0 {
-		return given, nil
+	if len(f.servers) > 0 {
+		return f.servers, nil
 	}
-	c, err := locate(dir)
+	c, err := locate(f.dir)
 	if err != nil {
 		return nil, err
 	}
@@ -79,22 +86,23 @@ const (
 	valueMost   = 1 << 20
 )
 
-// ask runs a request against the cluster, within the time limit.
-func (f *kvFlags) ask(ctx context.Context, ask func(context.Context, real.Client) error) error {
+// do has the cluster execute a machine.Command or a machine.Transaction, within the time limit.
+func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	if c, err := locate(f.dir); len(f.servers) == 0 && err == nil && !cluster.Znodes(c.Protocol) {
-		if err := c.runs(ctx); err != nil {
-			return err
-		}
-		return kvError(ctx, c.Doors(), ask(ctx, door.NewClient(c.Doors(), door.ClientOptions{})))
+	var client real.Client
+	var servers []string
+	if c, missing := locate(f.dir); len(f.servers) == 0 && missing == nil && !cluster.Znodes(c.Protocol) {
+		servers, client, err = c.Doors(), door.NewClient(c.Doors(), door.ClientOptions{}), c.runs(ctx)
+	} else if servers, client, err = f.connect(ctx); err == nil {
+		defer client.(*znodes).close()
 	}
-	servers, z, err := f.connect(ctx)
 	if err != nil {
-		return err
+		return result, err
 	}
-	defer z.close()
-	return kvError(ctx, servers, ask(ctx, z))
+	got, err := client.Do(ctx, command)
+	result, _ = got.(R)
+	return result, kvError(ctx, servers, err)
 }
 
 // kvError adds an exit code and a hint to a client error.
@@ -135,36 +143,18 @@ type kvAnswer struct {
 	Found  bool   `json:"found"`
 	// Done reports whether a write was made: its condition held.
 	Done *bool `json:"done,omitempty"`
-	// Version is how often the value was replaced since the key was made.
+	// Version is how often the value was replaced since the key was made; only `watch` tells.
 	Version *int32 `json:"version,omitempty"`
 	door.Value
 }
 
-// answerOf tells what a key has.
-func answerOf(key string, now znode) kvAnswer {
-	answer := kvAnswer{Schema: 1, Key: "/" + key, Found: now.found}
-	if now.found {
-		answer.Value = door.ValueOf(now.value)
-		if now.version != unversioned {
-			answer.Version = &now.version
-		}
+// answerOf tells what a result says about its key.
+func answerOf(key string, r machine.Result) kvAnswer {
+	answer := kvAnswer{Schema: 1, Key: "/" + key, Found: r.Found}
+	if r.Found {
+		answer.Value = door.ValueOf(r.Value)
 	}
 	return answer
-}
-
-// unversioned is the version of a value that was reported without one.
-const unversioned = -1
-
-// seen returns what a result says about its key.
-func seen(r machine.Result) znode { return znode{found: r.Found, value: r.Value, version: unversioned} }
-
-// printValue prints the value that a key has.
-func (l *lab) printValue(now znode) {
-	if now.found {
-		fmt.Fprintln(l.out, now.value)
-	} else {
-		l.hint("the key has no value")
-	}
 }
 
 func newKVPut(l *lab, flags *kvFlags) *cobra.Command {
@@ -184,7 +174,7 @@ func newKVPut(l *lab, flags *kvFlags) *cobra.Command {
 			if len(args) != 2 {
 				return usage(helpHint(cmd), "put needs a key, and a value or --file")
 			}
-			return l.change(cmd.Context(), flags, machine.Command{Op: machine.Put, Key: args[0], Value: value}, nil)
+			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Put, Key: args[0], Value: value})
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "write the contents of a `file`, of any kind; - is the standard input")
@@ -209,74 +199,36 @@ func (l *lab) content(name string) ([]byte, error) {
 	return content, nil
 }
 
-// change applies a command to a key, provided the key has the given version (unless that is
-// nil), and reports what the key held if the condition failed.
-func (l *lab) change(ctx context.Context, flags *kvFlags, c machine.Command, version *int32) error {
-	var err error
+// kv executes a command. It prints what the key holds if that was asked for, or if a condition did not hold.
+func (l *lab) kv(ctx context.Context, flags *kvFlags, c machine.Command) (err error) {
 	if c.Key, err = keyOf(c.Key); err != nil {
 		return err
 	}
 	if len(c.Value) > valueMost {
 		return usage("", "a value may have at most %d bytes", valueMost)
 	}
-	var now znode
-	var done bool
-	err = flags.ask(ctx, func(ctx context.Context, client real.Client) error {
-		if version != nil {
-			done, now, err = replaceVersion(ctx, client, c, *version)
-			return err
-		}
-		got, err := client.Do(ctx, c)
-		if err != nil {
-			return err
-		}
-		result := got.(machine.Result)
-		done, now = c.Op == machine.Put || result.Swapped || c.Op == machine.Delete && result.Found, seen(result)
-		return nil
-	})
+	result, err := do[machine.Result](ctx, flags, c)
 	if err != nil {
 		return err
 	}
-	answer := kvAnswer{Schema: 1, Key: "/" + c.Key, Found: c.Op != machine.Delete}
-	if !done {
-		answer = answerOf(c.Key, now)
+	answer, reads := answerOf(c.Key, result), c.Op == machine.Get
+	done := c.Op == machine.Put || result.Swapped || c.Op == machine.Delete && result.Found
+	if done {
+		answer.Found, answer.Value = c.Op != machine.Delete, door.Value{}
 	}
-	answer.Done = &done
+	if !reads {
+		answer.Done = &done
+	}
 	l.show(flags.asJSON, answer, func() {
-		if !done {
-			l.printValue(now)
+		switch {
+		case done:
+		case result.Found:
+			fmt.Fprintln(l.out, result.Value)
+		default:
+			l.hint("the key has no value")
 		}
 	})
-	return heldIf(done)
-}
-
-// replaceVersion replaces a value that has the given version, or returns what the key holds.
-func replaceVersion(ctx context.Context, client real.Client, c machine.Command, version int32) (done bool, now znode, err error) {
-	z, versioned := client.(*znodes)
-	if !versioned {
-		return false, now, usage("compare the value instead", "the lab's protocols have no versions")
-	}
-	refused, err := z.write(ctx, tree.Operation{Parts: []tree.Operation{{Op: tree.SetData, Path: "/" + c.Key, Data: c.Value, Version: version}}})
-	if refused {
-		now, err = look(ctx, client, c.Key)
-	}
-	return !refused, now, err
-}
-
-// look returns what a key has.
-func look(ctx context.Context, client real.Client, key string) (now znode, err error) {
-	if z, versioned := client.(*znodes); versioned {
-		err = z.follow(ctx, "/"+key, func(first znode) bool {
-			now = first
-			return false
-		})
-		return now, err
-	}
-	got, err := client.Do(ctx, machine.Command{Op: machine.Get, Key: key})
-	if err != nil {
-		return now, err
-	}
-	return seen(got.(machine.Result)), nil
+	return heldIf(done || reads && result.Found)
 }
 
 func newKVGet(l *lab, flags *kvFlags) *cobra.Command {
@@ -284,20 +236,7 @@ func newKVGet(l *lab, flags *kvFlags) *cobra.Command {
 		Use: "get KEY", Short: "Read a value", Args: exactlyOne("a key"),
 		Example: "  quorumlab kv get a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			key, err := keyOf(args[0])
-			if err != nil {
-				return err
-			}
-			var now znode
-			err = flags.ask(cmd.Context(), func(ctx context.Context, client real.Client) (err error) {
-				now, err = look(ctx, client, key)
-				return err
-			})
-			if err != nil {
-				return err
-			}
-			l.show(flags.asJSON, answerOf(key, now), func() { l.printValue(now) })
-			return heldIf(now.found)
+			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Get, Key: args[0]})
 		},
 	}
 }
@@ -307,41 +246,33 @@ func newKVDelete(l *lab, flags *kvFlags) *cobra.Command {
 		Use: "delete KEY", Short: "Delete a key", Args: exactlyOne("a key"),
 		Example: "  quorumlab kv delete a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.change(cmd.Context(), flags, machine.Command{Op: machine.Delete, Key: args[0]}, nil)
+			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Delete, Key: args[0]})
 		},
 	}
 }
 
 func newKVCAS(l *lab, flags *kvFlags) *cobra.Command {
 	var absent bool
-	var version int32
 	cmd := &cobra.Command{
 		Use: "cas KEY EXPECT VALUE", Short: "Write a value if the key has the expected one", Args: atLeast(2, "a key, the expected value and a new one"),
-		Long: "Cas writes a value if the key has the value EXPECT; with --version (and without EXPECT) if its value\n" +
-			"has that version, which `get --json` prints; with --absent if there is no such key. Otherwise it\n" +
-			"prints the value that the key has, and the exit code is 1.",
-		Example: "  quorumlab kv cas a 1 2\n  quorumlab kv cas --version 3 a 2\n  quorumlab kv cas --absent lock me",
+		Long: "Cas writes a value if the key has the value EXPECT; with --absent (and without EXPECT) if there is no\n" +
+			"such key. Otherwise it prints the value that the key has, and the exit code is 1.",
+		Example: "  quorumlab kv cas a 1 2\n  quorumlab kv cas --absent lock me",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c := machine.Command{Op: machine.CAS, Key: args[0], Value: args[len(args)-1], Absent: absent}
-			versioned := cmd.Flags().Changed("version")
 			switch {
-			case absent && versioned:
-				return usage(helpHint(cmd), "an absent key has no version")
-			case (absent || versioned) && len(args) != 2:
-				return usage(helpHint(cmd), "cas --absent, or --version, needs a key and a value")
-			case versioned:
-				return l.change(cmd.Context(), flags, c, &version)
+			case absent && len(args) != 2:
+				return usage(helpHint(cmd), "cas --absent needs a key and a value")
 			case absent:
 			case len(args) != 3:
 				return usage(helpHint(cmd), "cas needs a key, the expected value and a new one")
 			default:
 				c.Expect = args[1]
 			}
-			return l.change(cmd.Context(), flags, c, nil)
+			return l.kv(cmd.Context(), flags, c)
 		},
 	}
 	cmd.Flags().BoolVar(&absent, "absent", false, "write only if there is no such key")
-	cmd.Flags().Int32Var(&version, "version", 0, "the `version` that the key must have")
 	return cmd
 }
 
@@ -354,15 +285,20 @@ func newKVWatch(l *lab, flags *kvFlags) *cobra.Command {
 			"ZooKeeper.",
 		Example: "  quorumlab kv watch a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			key, err := keyOf(args[0])
-			if err != nil {
-				return err
-			}
-			left := count
-			return flags.follow(cmd.Context(), key, func(now znode) bool {
-				l.tellChange(flags, key, now)
-				left--
-				return left != 0
+			return flags.follow(cmd.Context(), args[0], func(key string, now znode) bool {
+				answer, text := answerOf(key, now.Result), holding(key, now.Result)
+				if now.Found {
+					answer.Version, text = &now.version, fmt.Sprint(text, ", version ", now.version)
+				}
+				if flags.asJSON { // one line each
+					encoder := json.NewEncoder(l.out)
+					encoder.SetEscapeHTML(false)
+					encoder.Encode(answer)
+				} else {
+					fmt.Fprintln(l.out, text)
+				}
+				count--
+				return count != 0
 			})
 		},
 	}
@@ -372,37 +308,34 @@ func newKVWatch(l *lab, flags *kvFlags) *cobra.Command {
 
 // connect opens a session with the cluster, and returns its servers. The caller must close the session.
 func (f *kvFlags) connect(ctx context.Context) (servers []string, z *znodes, err error) {
-	if servers, err = serversOf(ctx, f.servers, f.dir); err == nil {
-		z, err = openZnodes(ctx, servers, f.timeout, requestMost, net.DialTimeout)
+	if servers, err = f.addresses(ctx); err == nil {
+		z, err = openZnodes(ctx, servers, f.timeout, net.DialTimeout)
 	}
 	return servers, z, err
 }
 
 // follow reports a key's value, and then each change to it, until tell returns false or it is interrupted.
-func (f *kvFlags) follow(ctx context.Context, key string, tell func(znode) bool) error {
+func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string, now znode) bool) error {
+	key, err := keyOf(name)
+	if err != nil {
+		return err
+	}
 	servers, z, err := f.connect(ctx)
 	if err != nil {
 		return err
 	}
 	defer z.close()
-	err = z.follow(ctx, "/"+key, tell)
+	err = z.follow(ctx, "/"+key, func(now znode) bool { return tell(key, now) })
 	if ctx.Err() != nil {
 		return nil // as it has to be
 	}
 	return kvError(ctx, servers, err)
 }
 
-func (l *lab) tellChange(flags *kvFlags, key string, now znode) {
-	switch {
-	case flags.asJSON:
-		encoder := json.NewEncoder(l.out)
-		encoder.SetEscapeHTML(false)
-		encoder.Encode(answerOf(key, now))
-	case !now.found:
-		fmt.Fprintf(l.out, "/%s has no value\n", key)
-	case now.version == unversioned:
-		fmt.Fprintf(l.out, "/%s = %q\n", key, now.value)
-	default:
-		fmt.Fprintf(l.out, "/%s = %q, version %d\n", key, now.value, now.version)
+// holding says what a key holds.
+func holding(key string, r machine.Result) string {
+	if !r.Found {
+		return "/" + key + " has no value"
 	}
+	return fmt.Sprintf("/%s = %q", key, r.Value)
 }

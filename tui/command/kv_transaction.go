@@ -1,19 +1,23 @@
 package command
 
 import (
-	"context"
-	"errors"
 	"fmt"
+	"regexp"
 	"strconv"
-	"strings"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/real"
 )
+
+// txnAnswer is what `kv txn` prints as JSON. Command is the one whose condition did not hold.
+type txnAnswer struct {
+	Schema  int      `json:"schema"`
+	Aborted bool     `json:"aborted"`
+	Command string   `json:"command,omitzero"`
+	Now     kvAnswer `json:"now,omitzero"`
+}
 
 func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 	return &cobra.Command{
@@ -31,34 +35,20 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 				}
 				t.Commands = append(t.Commands, c)
 			}
-			var done machine.TransactionResult
-			err := flags.ask(cmd.Context(), func(ctx context.Context, client real.Client) error {
-				got, err := client.Do(ctx, t)
-				if done, _ = got.(machine.TransactionResult); err == nil && done.Error != "" {
-					err = errors.New(done.Error)
-				}
+			done, err := do[machine.TransactionResult](cmd.Context(), flags, t)
+			switch {
+			case err != nil:
 				return err
-			})
-			if err != nil {
-				return err
-			}
-			if !done.Aborted {
-				l.show(flags.asJSON, struct {
-					Schema  int  `json:"schema"`
-					Aborted bool `json:"aborted"`
-				}{Schema: 1}, func() {})
+			case done.Error != "":
+				return usage("", "%s", done.Error)
+			case !done.Aborted:
+				l.show(flags.asJSON, txnAnswer{Schema: 1}, func() {})
 				return nil
 			}
 			refused := len(done.Results) - 1
-			key, now := t.Commands[refused].Key, seen(done.Results[refused])
-			l.show(flags.asJSON, struct {
-				Schema  int      `json:"schema"`
-				Aborted bool     `json:"aborted"`
-				Command string   `json:"command"`
-				Now     kvAnswer `json:"now"`
-			}{1, true, args[refused], answerOf(key, now)}, func() {
-				fmt.Fprintf(l.out, "%s: the condition does not hold: ", args[refused])
-				l.tellChange(flags, key, now)
+			key, now := t.Commands[refused].Key, done.Results[refused]
+			l.show(flags.asJSON, txnAnswer{1, true, args[refused], answerOf(key, now)}, func() {
+				fmt.Fprintf(l.out, "%s: the condition does not hold: %s\n", args[refused], holding(key, now))
 			})
 			l.hint("nothing was changed")
 			return heldIf(false)
@@ -66,46 +56,31 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 	}
 }
 
-// wordsOf splits a text into words; a double-quoted word is read as in Go and JSON.
-func wordsOf(text string) ([]string, error) {
-	var words []string
-	for rest := strings.TrimSpace(text); rest != ""; rest = strings.TrimSpace(rest) {
-		if rest[0] != '"' {
-			end := strings.IndexFunc(rest, unicode.IsSpace)
-			if end < 0 {
-				end = len(rest)
-			}
-			words, rest = append(words, rest[:end]), rest[end:]
-			continue
-		}
-		quoted, err := strconv.QuotedPrefix(rest)
-		if err != nil {
-			return nil, usage(`put "a key" "a value"`, "%q: the word begins with a double quote but does not end with one", text)
-		}
-		word, _ := strconv.Unquote(quoted) // it was found to be right
-		words, rest = append(words, word), rest[len(quoted):]
-	}
-	return words, nil
-}
+// txnWord is a word of a command. One in double quotes is read as in Go and JSON.
+var txnWord = regexp.MustCompile(`"(\\.|[^"\\])*"|\S+`)
 
 // parseCommand reads one command of a transaction.
-func parseCommand(text string) (machine.Command, error) {
-	words, err := wordsOf(text)
-	if err != nil {
-		return machine.Command{}, err
+func parseCommand(text string) (c machine.Command, err error) {
+	words := txnWord.FindAllString(text, -1)
+	for i, word := range words {
+		if words[i], err = strconv.Unquote(word); word[0] != '"' {
+			words[i] = word
+		} else if err != nil {
+			return c, usage(`put "a key" "a value"`, "%q: the word begins with a double quote but does not end with one", text)
+		}
 	}
 	if len(words) == 0 {
-		return machine.Command{}, usage("", "an empty command")
+		return c, usage("", "an empty command")
 	}
 	want := map[string]int{"put": 2, "delete": 1, "cas": 3, "absent": 2, "check": 2}
 	arguments, known := want[words[0]]
 	switch {
 	case !known:
-		return machine.Command{}, usage(hint.For(words[0], []string{"put", "delete", "cas", "absent", "check"}), "no command %q", words[0])
+		return c, usage(hint.For(words[0], []string{"put", "delete", "cas", "absent", "check"}), "no command %q", words[0])
 	case len(words)-1 != arguments:
-		return machine.Command{}, usage("", "%q: %s takes %d arguments", text, words[0], arguments)
+		return c, usage("", "%q: %s takes %d arguments", text, words[0], arguments)
 	}
-	c := machine.Command{Op: machine.CAS, Value: words[len(words)-1]}
+	c = machine.Command{Op: machine.CAS, Value: words[len(words)-1]}
 	switch words[0] {
 	case "put":
 		c.Op = machine.Put

@@ -33,9 +33,7 @@ func newRecipe(l *lab) *cobra.Command {
 			"simulate. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
 			"up`.",
 	}
-	f := cmd.PersistentFlags()
-	f.StringVar(&flags.dir, "dir", "", "the cluster's `folder`")
-	f.StringSliceVar(&flags.servers, "servers", nil, "`addresses` of servers, host:port,…")
+	flags.locating(cmd)
 	return family(cmd, " of recipe", newRecipeLock(l, flags), newRecipeWrite(l), newRecipeElect(l, flags), newRecipeWatch(l, flags),
 		newRecipeSchedule(l, flags), newRecipeHistory(l, flags),
 		newRecipeOrder(flags, "pause", "Pause a job on all machines"),
@@ -127,14 +125,9 @@ func (l *lab) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []s
 	}
 	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
 	app := zookeeper.NewApplication(lock, servers)
-	waits := func() string {
-		if !lock.Session.Attached {
-			return "no server answers yet; still trying"
-		}
-		return fmt.Sprintf("/%s is held by another process; waiting", flags.name)
-	}
+	waits := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
-	for turn, token := range l.turns(ctx, app, waits, func() uint64 {
+	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {
 		if !lock.Has {
 			return 0
 		}
@@ -167,18 +160,14 @@ func newRecipeWatch(l *lab, flags *recipeFlags) *cobra.Command {
 			return runnable(cmd, args[1:])
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			key, err := keyOf(args[0])
-			if err != nil {
-				return err
-			}
 			ctx := cmd.Context()
 			var failed error
-			err = flags.follow(ctx, key, func(now znode) bool {
-				if !now.found {
+			err := flags.follow(ctx, args[0], func(key string, now znode) bool {
+				if !now.Found {
 					l.hint("/%s has no value; waiting for one", key)
 					return true
 				}
-				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.value))
+				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.Value))
 				return failed == nil
 			})
 			return cmp.Or(failed, err)

@@ -18,7 +18,6 @@ import (
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
-	"quorumlab/scenarios/real"
 )
 
 // calendar has the times of a crontab for a worker, whose clock shows the time since 1970.
@@ -117,12 +116,9 @@ func (l *lab) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 		}
 	}
 	waits := func() string {
-		if !client.Session.Attached {
-			return "no server answers yet; still trying"
-		}
 		return fmt.Sprintf("%s is due at %s", flags.name, instantWords(worker.Times.Next(wallClock())))
 	}
-	for turn, due := range l.turns(ctx, app, waits, func() uint64 { return uint64(worker.Doing) }) {
+	for turn, due := range l.turns(ctx, app, &client.Session, waits, func() uint64 { return uint64(worker.Doing) }) {
 		instant := time.Duration(due)
 		err := l.command(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
 		if turn.Err() != nil { // another machine does it again
@@ -132,7 +128,7 @@ func (l *lab) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 		if code := codeOf(err); code != 0 {
 			done.Failure = fmt.Sprint("it failed with code ", code)
 		}
-		app.Do(ctx, func(now time.Duration, out *protocols.Effects) {
+		app.Do(func(now time.Duration, out *protocols.Effects) {
 			worker.Step(now, protocols.Received{Message: done}, out)
 		})
 	}
@@ -145,26 +141,22 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 	if err != nil {
 		return row, err
 	}
-	err = f.ask(ctx, func(ctx context.Context, client real.Client) error {
-		for {
-			got, err := client.Do(ctx, machine.Command{Op: machine.Get, Key: key})
-			if err != nil {
-				return err
-			}
-			text := got.(machine.Result).Value
-			if row, err = recipes.ParseRow(text); err != nil {
-				return usage("", "/%s is not a job: %q", key, text)
-			}
-			if !change(&row) {
-				return nil
-			}
-			got, err = client.Do(ctx, machine.Command{Op: machine.CAS, Key: key, Expect: text, Absent: !got.(machine.Result).Found, Value: row.Text()})
-			if err != nil || got.(machine.Result).Swapped {
-				return err
-			}
+	for {
+		old, err := do[machine.Result](ctx, &f.kvFlags, machine.Command{Op: machine.Get, Key: key})
+		if err != nil {
+			return row, err
 		}
-	})
-	return row, err
+		if row, err = recipes.ParseRow(old.Value); err != nil {
+			return row, usage("", "/%s is not a job: %q", key, old.Value)
+		}
+		if !change(&row) {
+			return row, nil
+		}
+		cas := machine.Command{Op: machine.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
+		if done, err := do[machine.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
+			return row, err
+		}
+	}
 }
 
 // job is like row, but the job must exist.

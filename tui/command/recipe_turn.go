@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"strconv"
+	"sync"
 	"syscall"
 	"time"
 
@@ -21,7 +22,7 @@ import (
 // open returns the cluster's servers, by number, and a session with them for an application.
 func (f *recipeFlags) open(ctx context.Context) (map[protocols.NodeID]string, zookeeper.Session, error) {
 	session := zookeeper.Session{Self: protocols.NodeID(rand.Uint32()), Timeout: int32(f.session.Milliseconds())} // spread over the servers
-	all, err := serversOf(ctx, f.servers, f.dir)
+	all, err := f.addresses(ctx)
 	servers := map[protocols.NodeID]string{}
 	for i, server := range all {
 		id := protocols.NodeID(i + 1)
@@ -48,7 +49,7 @@ type turn struct {
 // turns runs an application, and yields each of its turns with a context that ends with the turn.
 // Number returns the application's current turn, 0 for none. Its session is closed when the loop
 // ends or is interrupted. If the first turn is slow to come, the user is told why it waits.
-func (l *lab) turns(ctx context.Context, app *door.Application, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
+func (l *lab) turns(ctx context.Context, app *door.Application, session *zookeeper.Session, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		present, next := turn{end: func() {}}, make(chan turn, 1)
 		app.Stepped = func() {
@@ -68,15 +69,10 @@ func (l *lab) turns(ctx context.Context, app *door.Application, waits func() str
 			}
 		}
 		life, end := context.WithCancel(context.WithoutCancel(ctx))
-		ended := make(chan struct{})
-		go func() {
-			app.Run(life)
-			close(ended)
-		}()
-		defer func() {
-			end()
-			<-ended
-		}()
+		var running sync.WaitGroup
+		running.Go(func() { app.Run(life) })
+		defer running.Wait()
+		defer end()
 		long := time.After(2 * time.Second)
 		for {
 			select {
@@ -85,7 +81,13 @@ func (l *lab) turns(ctx context.Context, app *door.Application, waits func() str
 					return
 				}
 			case <-long:
-				app.Do(ctx, func(time.Duration, *protocols.Effects) { l.hint("%s", waits()) })
+				app.Do(func(time.Duration, *protocols.Effects) {
+					if session.Attached {
+						l.hint("%s", waits())
+					} else {
+						l.hint("no server answers yet; still trying")
+					}
+				})
 			case <-ctx.Done():
 				return
 			}

@@ -10,8 +10,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/protocols"
-	"quorumlab/protocols/recipes"
 )
 
 // newRecipeWrite makes `recipe write`: the simplest thing that a lock can protect.
@@ -32,46 +30,32 @@ func newRecipeWrite(l *lab) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			highest, err := replaceFenced(args[0], token, content)
-			if err == nil && highest > token {
-				err = &exit{code: exitViolated, err: fmt.Errorf("%s refuses token %d: token %d has already written", args[0], token, highest)}
-			}
-			return err
+			return replaceFenced(args[0], token, content)
 		},
 	}
 }
 
-// replaceFenced replaces a file if the scenarios' resource, which uses another file as its
-// disk, admits the token. It returns the highest token seen.
-func replaceFenced(name string, token uint64, content []byte) (highest uint64, err error) {
+// replaceFenced replaces a file, unless a higher token has written. As in recipes.Resource, the
+// token is on the disk before the write takes effect.
+func replaceFenced(name string, token uint64, content []byte) error {
 	lock, err := cluster.LockFile(name+".token", true)
 	if err != nil {
-		return 0, fileError(name+".token", err)
+		return fileError(name+".token", err)
 	}
 	defer lock.Close()
-	disk, file := protocols.Disk{}, lock.(*os.File)
-	if _, err := fmt.Fscan(file, &highest); err == nil {
-		disk.Meta = recipes.Fence{Highest: highest}
-	} else if !errors.Is(err, io.EOF) {
-		return 0, usage("", "%s does not hold a token: %v", file.Name(), err)
+	file, highest := lock.(*os.File), uint64(0)
+	if _, err := fmt.Fscan(file, &highest); err != nil && !errors.Is(err, io.EOF) {
+		return usage("", "%s does not hold a token: %v", file.Name(), err)
 	}
-	node, out := recipes.Resource{Fenced: true}, protocols.Effects{}
-	node.Step(0, protocols.Recovered{Disk: disk}, &out)
-	node.Step(0, protocols.Received{Message: recipes.Write{Token: token}}, &out)
-	for i := 0; i < len(out) && err == nil; i++ {
-		switch e := out[i].(type) {
-		case protocols.Persist: // so few bytes are written as a whole or not at all
-			_, err = file.WriteAt(fmt.Appendf(nil, "%20d\n", node.Highest), 0)
-			err = errors.Join(err, file.Sync())
-			node.Step(0, protocols.Persisted{Mark: e.Mark}, &out)
-		case protocols.Note:
-			if e.Kind == protocols.Admitted {
-				err = replace(name, func(w io.Writer) error {
-					_, err := w.Write(content)
-					return err
-				})
-			}
-		}
+	if highest > token {
+		return &exit{code: exitViolated, err: fmt.Errorf("%s refuses token %d: token %d has already written", name, token, highest)}
 	}
-	return node.Highest, err
+	_, err = file.WriteAt(fmt.Appendf(nil, "%20d\n", token), 0) // so few bytes are written as a whole or not at all
+	if err = errors.Join(err, file.Sync()); err != nil {
+		return err
+	}
+	return replace(name, func(w io.Writer) error {
+		_, err := w.Write(content)
+		return err
+	})
 }

@@ -18,18 +18,20 @@ import (
 
 // handedOn is a listener for connections that another one accepted.
 type handedOn struct {
-	conns  chan net.Conn
-	closed chan struct{}
+	conns chan net.Conn
+	open  context.Context // ends when it is closed
+	close context.CancelFunc
 }
 
 func newHandedOn() *handedOn {
-	return &handedOn{conns: make(chan net.Conn), closed: make(chan struct{})}
+	open, close := context.WithCancel(context.Background())
+	return &handedOn{make(chan net.Conn), open, close}
 }
 
 func (h *handedOn) add(conn net.Conn) {
 	select {
 	case h.conns <- conn:
-	case <-h.closed:
+	case <-h.open.Done():
 		conn.Close()
 	}
 }
@@ -39,18 +41,14 @@ func (h *handedOn) Accept() (net.Conn, error) {
 	select {
 	case conn := <-h.conns:
 		return conn, nil
-	case <-h.closed:
+	case <-h.open.Done():
 		return nil, net.ErrClosed
 	}
 }
 
 // Close implements net.Listener.
 func (h *handedOn) Close() error {
-	select {
-	case <-h.closed:
-	default:
-		close(h.closed)
-	}
+	h.close()
 	return nil
 }
 
@@ -62,7 +60,7 @@ func (s *server) execute(ctx context.Context, login string, c machine.Command) (
 	if c.Key, err = keyOf(c.Key); err != nil {
 		return result, err
 	}
-	z, err := openZnodes(ctx, []string{"127.0.0.1:1"}, time.Minute, requestMost, func(string, string, time.Duration) (net.Conn, error) { return s.port.Dial() })
+	z, err := openZnodes(ctx, []string{"127.0.0.1:1"}, time.Minute, func(string, string, time.Duration) (net.Conn, error) { return s.port.Dial() })
 	if err != nil {
 		return result, &door.Fault{Kind: protocols.NoQuorum, Done: "no", Message: "the node has no leader, or no quorum"}
 	}

@@ -33,28 +33,12 @@ const briefSession = 2 * time.Second
 
 // Open implements real.Service.
 func (zookeeperClients) Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (real.Client, error) {
-	z, err := connectZnodes(ctx, servers, briefSession, requestMost, net.DialTimeout, nil)
+	z, err := connectZnodes(ctx, servers, briefSession, net.DialTimeout)
 	if err != nil {
 		return nil, err
 	}
-	z.stale = setup.Parameters["reads"] == "local"
-	if patience == 0 {
-		return z, nil
-	}
-	return impatient{z, patience}, nil
-}
-
-// impatient is a client whose commands have a time limit.
-type impatient struct {
-	*znodes
-	patience time.Duration
-}
-
-// Do implements real.Client.
-func (i impatient) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
-	ctx, cancel := context.WithTimeout(ctx, i.patience)
-	defer cancel()
-	return i.znodes.Do(ctx, command)
+	z.stale, z.patience = setup.Parameters["reads"] == "local", patience
+	return z, nil
 }
 
 const (
@@ -96,7 +80,7 @@ func newKVLock(l *lab, flags *kvFlags) *cobra.Command {
 				io.Copy(io.Discard, l.in)
 				end()
 			}()
-			if user.store, err = connectZnodes(ctx, flags.servers, briefSession, requestMost, net.DialTimeout, nil); err != nil {
+			if user.store, err = connectZnodes(ctx, flags.servers, briefSession, net.DialTimeout); err != nil {
 				return err
 			}
 			return user.live(ctx, &recipeFlags{kvFlags: *flags, session: briefSession})
@@ -178,7 +162,7 @@ func (zookeeperClients) Silence() time.Duration { return briefSession }
 func (zookeeperClients) Left(ctx context.Context, servers []string) (names []string, err error) {
 	ctx, end := context.WithCancel(ctx)
 	defer end()
-	z, err := connectZnodes(ctx, servers, briefSession, requestMost, net.DialTimeout, nil)
+	z, err := connectZnodes(ctx, servers, briefSession, net.DialTimeout)
 	if err != nil {
 		return nil, err
 	}

@@ -2,9 +2,11 @@ package command
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net"
 	"strings"
 	"sync"
@@ -26,8 +28,10 @@ const sessionTimeout = 10 * time.Second
 // znodes is a session with servers that speak ZooKeeper's protocol, until its context ends.
 type znodes struct {
 	*zk.Conn
-	release func() bool
-	stale   bool // it reads what its server has, which may be old
+	release  func() bool
+	opened   <-chan struct{} // closed when there is a session
+	stale    bool            // it reads what its server has, which may be old
+	patience time.Duration   // bounds each command, unless it is 0
 }
 
 // mute drops the client library's logs: failures are reported as errors.
@@ -36,18 +40,23 @@ type mute struct{}
 func (mute) Printf(string, ...any) {}
 
 // connectZnodes starts opening a session with one of the servers (host:port), which drop it
-// after some time without a sign of life. It allows requests up to the given size in bytes,
-// and larger answers. Hear, if not nil, receives the session's events.
-func connectZnodes(ctx context.Context, servers []string, silence time.Duration, bytes int, dial zk.Dialer, hear func(zk.Event)) (*znodes, error) {
+// after some time without a sign of life.
+func connectZnodes(ctx context.Context, servers []string, silence time.Duration, dial zk.Dialer) (*znodes, error) {
+	opened := make(chan struct{})
+	open := sync.OnceFunc(func() { close(opened) })
 	conn, _, err := zk.Connect(servers, silence, zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
 		conn, err := dial(network, address, timeout)
 		return &greeted{conn, bufio.NewReader(conn), silence / 2}, err
-	}), zk.WithLogger(mute{}), zk.WithLogInfo(false), zk.WithMaxBufferSize(16*bytes), zk.WithMaxConnBufferSize(bytes),
-		zk.WithEventCallback(hear))
+	}), zk.WithLogger(mute{}), zk.WithLogInfo(false), zk.WithMaxBufferSize(16*requestMost), zk.WithMaxConnBufferSize(requestMost),
+		zk.WithEventCallback(func(event zk.Event) {
+			if event.State == zk.StateHasSession {
+				open()
+			}
+		}))
 	if err != nil {
 		return nil, err
 	}
-	return &znodes{Conn: conn, release: context.AfterFunc(ctx, conn.Close)}, nil
+	return &znodes{Conn: conn, release: context.AfterFunc(ctx, conn.Close), opened: opened}, nil
 }
 
 // greeted is a connection whose server must greet within a time limit: the library would
@@ -69,23 +78,16 @@ func (g *greeted) SetReadDeadline(t time.Time) error {
 	return g.Conn.SetReadDeadline(t)
 }
 
-// openZnodes opens a session with one of the servers (host:port) within a time limit, for
-// requests up to the given size in bytes, and larger answers.
-func openZnodes(ctx context.Context, servers []string, within time.Duration, bytes int, dial zk.Dialer) (*znodes, error) {
-	opened := make(chan struct{})
-	var once sync.Once
-	z, err := connectZnodes(ctx, servers, sessionTimeout, bytes, dial, func(event zk.Event) {
-		if event.State == zk.StateHasSession {
-			once.Do(func() { close(opened) })
-		}
-	})
+// openZnodes opens a session with one of the servers (host:port) within a time limit.
+func openZnodes(ctx context.Context, servers []string, within time.Duration, dial zk.Dialer) (*znodes, error) {
+	z, err := connectZnodes(ctx, servers, sessionTimeout, dial)
 	if err != nil {
 		return nil, err
 	}
 	soon, late := time.After(time.Second), time.After(within)
 	for {
 		select {
-		case <-opened:
+		case <-z.opened:
 			return z, nil
 		case <-soon: // servers that have no leader yet, or none that speak ZooKeeper
 			if err = notZooKeeper(ctx, servers); err == nil {
@@ -156,6 +158,8 @@ func (z *znodes) ask(ctx context.Context, request func() error) (lost bool, err 
 // Do implements real.Client: it keeps keys in znodes. A command takes effect once, whatever
 // fails, because every write carries the version that was read.
 func (z *znodes) Do(ctx context.Context, command protocols.Command) (protocols.Result, error) {
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(z.patience, math.MaxInt64))
+	defer cancel()
 	for {
 		read, err := z.read(ctx, zookeeper.Reading(command))
 		if err != nil {
@@ -239,10 +243,9 @@ func (z *znodes) write(ctx context.Context, write tree.Operation) (overtaken boo
 
 // znode is what a path has.
 type znode struct {
-	found   bool
-	value   string
-	version int32 // how often the value was replaced
-	zxid    int64 // of the last change
+	machine.Result       // Found and Value
+	version        int32 // how often the value was replaced
+	zxid           int64 // of the last change
 }
 
 // follow reports a path's value, and then each change to it, until tell returns false or
@@ -259,7 +262,7 @@ func (z *znodes) follow(ctx context.Context, path string, tell func(znode) bool)
 			}
 			value, stat, changed, err := z.GetW(path)
 			if now, news = (znode{}), changed; err == nil {
-				now = znode{found: true, value: string(value), version: stat.Version, zxid: stat.Mzxid}
+				now = znode{Result: machine.Result{Found: true, Value: string(value)}, version: stat.Version, zxid: stat.Mzxid}
 			} else if errors.Is(err, zk.ErrNoNode) {
 				var found bool
 				if found, _, news, err = z.ExistsW(path); found {
@@ -271,7 +274,7 @@ func (z *znodes) follow(ctx context.Context, path string, tell func(znode) bool)
 		if err != nil {
 			return err
 		}
-		if (first || now.found != last.found || now.zxid != last.zxid) && !tell(now) {
+		if (first || now.Found != last.Found || now.zxid != last.zxid) && !tell(now) {
 			return nil
 		}
 		last = now

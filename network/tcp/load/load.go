@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"math"
+	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -70,14 +72,10 @@ type run struct {
 	Options
 	begin, measured, end time.Time
 	next                 atomic.Uint64
-}
 
-// clientResult is what one client measured.
-type clientResult struct {
-	latencies []time.Duration
-	failed    uint64
-	err       error
-	last      time.Time
+	mu    sync.Mutex
+	total Result
+	last  time.Time // when the last request that counts ended
 }
 
 // Run puts the load on. The context's end ends it early; what was measured until
@@ -85,28 +83,25 @@ type clientResult struct {
 func Run(ctx context.Context, options Options) *Result {
 	r := &run{Options: options, begin: time.Now()}
 	r.measured = r.begin.Add(options.Warmup)
-	r.end = r.measured.Add(options.Duration)
+	r.last, r.end = r.measured, r.measured.Add(options.Duration)
 	ctx, stop := context.WithDeadline(ctx, r.end)
 	defer stop()
-	results := make([]clientResult, options.Clients)
 	var all sync.WaitGroup
-	for client := range results {
-		all.Go(func() { r.work(ctx, client, &results[client]) })
+	for client := range options.Clients {
+		all.Go(func() { r.work(ctx, client) })
 	}
 	var service, own time.Duration
-	all.Go(func() {
-		if rest(ctx, options.Warmup) {
-			service, own = r.processor()
-		}
-	})
+	if rest(ctx, options.Warmup) {
+		service, own = Processor(r.Processes...), Processor(os.Getpid())
+	}
 	all.Wait()
-	total := r.sum(results)
-	if after, ownAfter := r.processor(); own > 0 {
-		total.Service, total.Own = after-service, ownAfter-own
+	total := &r.total
+	if own > 0 {
+		total.Service, total.Own = Processor(r.Processes...)-service, Processor(os.Getpid())-own
 	}
-	for _, pid := range options.Processes {
-		total.Resident = max(total.Resident, Resident(pid))
-	}
+	total.Resident = Resident(r.Processes...)
+	slices.Sort(total.Latencies)
+	total.Done, total.Elapsed, total.Late = uint64(len(total.Latencies)), max(r.last.Sub(r.measured), time.Nanosecond), r.late()
 	return total
 }
 
@@ -127,7 +122,7 @@ const overdue = time.Second
 var errOverdue = errors.New("no answer when the time was up")
 
 // work is what one client does.
-func (r *run) work(ctx context.Context, client int, result *clientResult) {
+func (r *run) work(ctx context.Context, client int) {
 	for {
 		n := r.next.Add(1) - 1
 		if r.Requests > 0 && n >= r.Requests {
@@ -141,20 +136,28 @@ func (r *run) work(ctx context.Context, client int, result *clientResult) {
 		now := time.Now()
 		switch {
 		case !now.Before(r.end) && now.Sub(due) > overdue:
-			result.failed++
-			result.err, result.last = cmp.Or(result.err, errOverdue), r.end
+			r.count(due, r.end, errOverdue)
 			return
 		case now.After(r.end) || ctx.Err() != nil: // nobody waits for it any more
 			return
-		case now.Before(r.measured):
-			continue
-		case err != nil:
-			result.failed++
-			result.err = cmp.Or(result.err, err)
-		default:
-			result.latencies = append(result.latencies, now.Sub(due))
+		case !now.Before(r.measured):
+			r.count(due, now, err)
 		}
-		result.last = now
+	}
+}
+
+// count adds a request that has ended to the result.
+func (r *run) count(due, ended time.Time, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err != nil {
+		r.total.Failed++
+		r.total.FirstError = cmp.Or(r.total.FirstError, err)
+	} else {
+		r.total.Latencies = append(r.total.Latencies, ended.Sub(due))
+	}
+	if ended.After(r.last) {
+		r.last = ended
 	}
 }
 
@@ -166,44 +169,15 @@ func (r *run) due(ctx context.Context, n uint64) (time.Time, bool) {
 		return now, now.Before(r.end) && ctx.Err() == nil
 	}
 	due := r.begin.Add(time.Duration(float64(n) / r.Rate * float64(time.Second)))
-	if !due.Before(r.end) {
-		return due, false
-	}
-	if wait := due.Sub(now); wait > 0 && !rest(ctx, wait) {
-		return due, false
-	}
-	return due, ctx.Err() == nil
+	return due, due.Before(r.end) && (!due.After(now) || rest(ctx, due.Sub(now))) && ctx.Err() == nil
 }
 
-// sum puts together what the clients measured.
-func (r *run) sum(results []clientResult) *Result {
-	total := &Result{}
-	last := r.measured
-	for i := range results {
-		c := &results[i]
-		total.Latencies = append(total.Latencies, c.latencies...)
-		total.Failed += c.failed
-		if total.FirstError == nil {
-			total.FirstError = c.err
-		}
-		if c.last.After(last) {
-			last = c.last
-		}
+// late returns how many requests were due, and not yet sent, when the run ended.
+func (r *run) late() uint64 {
+	ended := r.last
+	if time.Now().After(r.end) {
+		ended = r.end
 	}
-	slices.Sort(total.Latencies)
-	total.Done = uint64(len(total.Latencies))
-	total.Elapsed = max(last.Sub(r.measured), time.Nanosecond)
-	if r.Rate > 0 {
-		if ended := time.Now(); ended.After(r.end) {
-			last = r.end
-		}
-		wanted := uint64(last.Sub(r.begin).Seconds() * r.Rate)
-		if r.Requests > 0 {
-			wanted = min(wanted, r.Requests)
-		}
-		if sent := r.next.Load(); wanted > sent {
-			total.Late = wanted - sent
-		}
-	}
-	return total
+	wanted := min(uint64(ended.Sub(r.begin).Seconds()*r.Rate), cmp.Or(r.Requests, math.MaxUint64))
+	return wanted - min(wanted, r.next.Load())
 }

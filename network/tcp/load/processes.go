@@ -1,37 +1,30 @@
 package load
 
 import (
-	"os"
 	"time"
 
 	"github.com/prometheus/procfs"
 )
 
-// Processor returns the processor time that a process has used so far, its own and
-// the kernel's on its behalf; 0 if it is not known.
-func Processor(pid int) time.Duration {
-	process, err := procfs.NewProc(pid)
-	if err != nil {
-		return 0
+// Processor returns the processor time that some processes have used so far, their own and
+// the kernel's on their behalf; 0 if it is not known.
+func Processor(pids ...int) (used time.Duration) {
+	for _, pid := range pids {
+		if process, err := procfs.NewProc(pid); err == nil {
+			stat, _ := process.Stat() // zeros, if it has just ended
+			used += time.Duration(stat.CPUTime() * float64(time.Second))
+		}
 	}
-	stat, _ := process.Stat() // zeros, if it has just ended
-	return time.Duration(stat.CPUTime() * float64(time.Second))
+	return used
 }
 
-// Resident returns the resident memory of a process in bytes; 0 if it is not known.
-func Resident(pid int) int64 {
-	process, err := procfs.NewProc(pid)
-	if err != nil {
-		return 0
+// Resident returns the resident memory of the largest of some processes, in bytes; 0 if it is not known.
+func Resident(pids ...int) (most int64) {
+	for _, pid := range pids {
+		if process, err := procfs.NewProc(pid); err == nil {
+			status, _ := process.NewStatus()
+			most = max(most, int64(status.VmRSS))
+		}
 	}
-	status, _ := process.NewStatus()
-	return int64(status.VmRSS)
-}
-
-// processor returns the total processor time of the service's processes and of this one.
-func (r *run) processor() (service, own time.Duration) {
-	for _, pid := range r.Processes {
-		service += Processor(pid)
-	}
-	return service, Processor(os.Getpid())
+	return most
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net"
+	"sync"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -27,19 +28,19 @@ type Application struct {
 	Noted   func(protocols.Note)
 	Stepped func()
 
-	does   chan func()
-	ctx    context.Context               // all below belongs to who does them
+	readers sync.WaitGroup // of the lines
+
+	mu     sync.Mutex // held while the node runs
+	done   bool
 	timers map[protocols.Timer]time.Time // when each is due
+	alarm  *time.Timer                   // rings when the first is due
 	lines  map[protocols.NodeID]*line
 }
 
 // line is a connection to a server, or the attempt to make one.
 type line struct {
 	hangUp context.CancelFunc
-	over   chan struct{}
-	conn   net.Conn // nil before it is made
-	// secret is the Hello's secret, by which the session recognizes the Welcome.
-	secret string
+	conn   net.Conn // nil until the Welcome
 	// asked are the calls without an answer, in order: what an answer means depends on them.
 	asked []tree.Op
 }
@@ -49,59 +50,49 @@ const farewell = 2 * time.Second
 
 // NewApplication makes an Application that has yet to run.
 func NewApplication(node protocols.Node, servers map[protocols.NodeID]string) *Application {
-	return &Application{
-		Node: node, Servers: servers, Clock: tcp.BootTime,
-		does: make(chan func()), timers: map[protocols.Timer]time.Time{}, lines: map[protocols.NodeID]*line{},
-	}
+	return &Application{Node: node, Servers: servers, Clock: tcp.BootTime, timers: map[protocols.Timer]time.Time{}, lines: map[protocols.NodeID]*line{}}
 }
 
 // Run runs the node until the context ends, and then closes the session, so that nobody has to wait
 // for its end. It is called once.
 func (a *Application) Run(ctx context.Context) {
-	var end context.CancelFunc
-	a.ctx, end = context.WithCancel(context.WithoutCancel(ctx))
-	defer end()
-	a.step(protocols.Recovered{})
-	for {
-		next := a.due()
-		select {
-		case <-ctx.Done():
-			a.close()
-			return
-		case do := <-a.does:
-			a.due()
-			do()
-		case <-time.After(next):
-		}
-	}
-}
-
-// Do runs a function between two steps of the node, as soon as it is running, unless a
-// context ends first.
-func (a *Application) Do(ctx context.Context, act func(now time.Duration, out *protocols.Effects)) {
-	a.soon(ctx, func() { a.act(act) })
-}
-
-// close asks the server to end the session, which it answers by hanging up.
-func (a *Application) close() {
-	for _, l := range a.lines {
-		if l.conn == nil {
-			continue
-		}
-		l.conn.SetDeadline(time.Now().Add(farewell))
-		l.conn.Write(jute.AppendCall(nil, &zookeeper.Call{Operation: tree.Operation{Op: tree.CloseSession}}))
-		for over := false; !over; {
-			select {
-			case <-a.does: // what comes now is of no use any more
-			case <-l.over:
-				over = true
+	a.locked(func() {
+		a.alarm = time.AfterFunc(time.Hour, func() { a.locked(func() {}) })
+		a.step(protocols.Recovered{})
+	})
+	<-ctx.Done()
+	a.locked(func() {
+		a.done = true
+		clear(a.timers)
+		for server, l := range a.lines {
+			a.send(server, zookeeper.Call{Operation: tree.Operation{Op: tree.CloseSession}}) // answered by hanging up
+			if l.conn == nil {
+				l.hangUp()
 			}
+			time.AfterFunc(farewell, l.hangUp)
 		}
+	})
+	a.readers.Wait()
+}
+
+// Do runs a function between two steps of a node that is running.
+func (a *Application) Do(act func(now time.Duration, out *protocols.Effects)) {
+	a.locked(func() { a.act(act) })
+}
+
+// locked does something to the node, unless it is done. Due timers fire before that: a process that
+// was paused first does what it was about to do, and then handles new events.
+func (a *Application) locked(do func()) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !a.done {
+		a.due()
+		do()
+		a.alarm.Reset(a.due())
 	}
 }
 
-// due fires all due timers, in order, and returns the time until the next is due. A process
-// that was paused first does what it was about to do, and then handles new events.
+// due fires all due timers, in order, and returns the time until the next is due.
 func (a *Application) due() time.Duration {
 	for {
 		var first protocols.Timer
@@ -116,14 +107,6 @@ func (a *Application) due() time.Duration {
 		}
 		delete(a.timers, first)
 		a.step(protocols.TimerFired{Timer: first})
-	}
-}
-
-// soon has the loop do something, unless a context ends first.
-func (a *Application) soon(ctx context.Context, do func()) {
-	select {
-	case a.does <- do:
-	case <-ctx.Done():
 	}
 }
 
@@ -162,10 +145,10 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 	switch m := message.(type) {
 	case zookeeper.Hello:
 		a.drop(server)
-		ctx, cancel := context.WithCancel(a.ctx)
-		l := &line{hangUp: cancel, over: make(chan struct{}), secret: m.Secret}
+		ctx, cancel := context.WithCancel(context.Background())
+		l := &line{hangUp: cancel}
 		a.lines[server] = l
-		go a.connect(ctx, server, l, m)
+		a.readers.Go(func() { a.connect(ctx, server, l, m) })
 	case zookeeper.Bye:
 		a.drop(server)
 	case zookeeper.Call:
@@ -185,8 +168,7 @@ func (a *Application) drop(server protocols.NodeID) {
 
 // connect makes a connection, and passes on what arrives until it ends.
 func (a *Application) connect(ctx context.Context, server protocols.NodeID, l *line, hello zookeeper.Hello) {
-	defer close(l.over)
-	defer a.soon(a.ctx, func() {
+	defer a.locked(func() {
 		if a.lines[server] == l {
 			a.drop(server)
 			a.step(protocols.Disconnected{Peer: server})
@@ -205,12 +187,11 @@ func (a *Application) connect(ctx context.Context, server protocols.NodeID, l *l
 		if err != nil {
 			return
 		}
-		packet = append([]byte(nil), packet...)
-		a.soon(ctx, func() {
+		a.locked(func() {
 			if a.lines[server] != l {
 				return
 			}
-			message, err := l.read(conn, packet)
+			message, err := l.read(conn, packet, hello.Secret)
 			if err != nil {
 				l.hangUp()
 				return
@@ -225,12 +206,12 @@ func (a *Application) connect(ctx context.Context, server protocols.NodeID, l *l
 	}
 }
 
-// read returns what a packet means: the first is a Welcome.
-func (l *line) read(conn net.Conn, packet []byte) (protocols.Message, error) {
+// read returns what a packet means: the first is a Welcome, which the session recognizes by its secret.
+func (l *line) read(conn net.Conn, packet []byte, secret string) (protocols.Message, error) {
 	if l.conn == nil {
 		l.conn = conn
 		welcome, err := jute.DecodeWelcome(packet)
-		welcome.Secret = l.secret
+		welcome.Secret = secret
 		return welcome, err
 	}
 	reply, err := jute.DecodeReply(packet)
