@@ -20,6 +20,9 @@ type Received struct {
 // Unexpected is a Message that stands for any that only a newer version of a protocol sends.
 type Unexpected struct{}
 
+// Advises implements Advisory: nodes ignore the message.
+func (Unexpected) Advises() {}
+
 // TimerFired reports that a timer set with SetTimer has fired. It is then no longer set.
 type TimerFired struct{ Timer Timer }
 

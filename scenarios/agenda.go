@@ -33,7 +33,8 @@ type agenda struct {
 	started int
 	flaps   []*flap
 	awaited []awaited
-	cutDue  bool // an awaited partition has become due
+	lapsed  []awaited // their time ran out before the message came
+	cutDue  bool      // an awaited partition has become due
 	changes []change
 	lasting map[struck][]lasting
 	// interventions are the manual ones still pending; interventionsDone holds the outcomes of the others.
@@ -182,6 +183,9 @@ func (a *agenda) missed() (what []string) {
 		if i.entry > 0 && a.blocked(i) {
 			what = append(what, fmt.Sprintf("%s of %v: there was no leader from then on", a.run.Timeline[i.entry-1].Action.Kind(), i.at))
 		}
+	}
+	for _, p := range slices.Concat(a.lapsed, a.awaited) {
+		what = append(what, fmt.Sprintf("partition of %v: no %s arrived in time", p.since, p.After))
 	}
 	return what
 }

@@ -368,4 +368,7 @@ func TestCutAfterAMessage(t *testing.T) {
 	if want := []string{"cut after zab.LeaderInfo", "healed at 2s"}; !slices.Equal(faults, want) {
 		t.Errorf("%q, want %q", faults, want)
 	}
+	if got, want := s.agenda.missed(), []string{"partition of 0s: no AckEpoch arrived in time"}; !slices.Equal(got, want) {
+		t.Errorf("not played: %q, want %q", got, want)
+	}
 }

@@ -58,6 +58,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant stri
 		{Name: "scenario", Free: true, Default: scenario.Canonical, Help: "the scenario, which is named instead of a model"},
 		{Name: "run", Free: true, Default: run.Name, Help: "its run, which --run names"},
 	}, aroundParameters(from.String()), boundParameters(protocol), own)
+	known, _ := l.mutant(mutant) // none has the name ""
 	sees := map[string]string{}
 	if wrap != nil {
 		sees["refine"] = "off" // what comes of an error tells more than that it is one
@@ -78,7 +79,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant stri
 				set[p.Name] = values[p.Name]
 			}
 			config := world.Config{
-				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap,
+				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap, Trusting: known.Trusting,
 				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.Machine, Seen: watched(run),
 			}
 			asked, numbers := course.clients(from, values.Number("clients"), values.Number("operations"))
@@ -272,6 +273,9 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 	}
 	switch a := action.(type) {
 	case language.Partition:
+		if a.After != "" {
+			return nil, errors.New("a partition waits for a message; set `from` before it, and every instant of the cut is explored")
+		}
 		alone, ok := c.isolated(a)
 		if !ok {
 			return nil, errors.New("more than one node is cut off, which is not explored")
@@ -346,7 +350,7 @@ func (c *course) faults(from time.Duration) map[string]string {
 	for _, clock := range c.run.Cluster.Clocks {
 		drift = max(drift, clock.Drift, -clock.Drift)
 	}
-	count := map[string]int{"crashes": 0, "losses": 0, "cuts": 0, "breaks": 0, "drops": 0, "duplicates": 0, "changes": 0}
+	count := map[string]int{"crashes": 0, "losses": 0, "edits": 0, "cuts": 0, "breaks": 0, "drops": 0, "duplicates": 0, "changes": 0}
 	conditions := func(loss, duplicate, corrupt *network.Probability) {
 		for name, chance := range map[string]*network.Probability{"drops": loss, "duplicates": duplicate, "breaks": corrupt} {
 			if chance != nil && *chance > 0 {
@@ -366,6 +370,8 @@ func (c *course) faults(from time.Duration) map[string]string {
 		case language.DiskLost:
 			count["crashes"]++
 			count["losses"]++
+		case language.Edit:
+			count["edits"]++
 		case language.Partition:
 			count["cuts"]++
 		case language.LinksChange:

@@ -54,8 +54,12 @@ func (a *agenda) Observe(w *sim.World, step *sim.Step) {
 	name := reflect.TypeOf(received.Message).Name()
 	a.awaited = slices.DeleteFunc(a.awaited, func(p awaited) bool {
 		waited := w.Now - p.since
-		if over := p.For > 0 && waited >= p.For; over || p.After != name {
-			return over
+		if p.For > 0 && waited >= p.For {
+			a.lapsed = append(a.lapsed, p)
+			return true
+		}
+		if p.After != name {
+			return false
 		}
 		a.add(item{at: w.Now, do: func() error {
 			return a.partition(language.Partition{Cut: p.Cut, For: max(p.For-waited, 0)})

@@ -15,7 +15,6 @@ import (
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/recipes"
-	"quorumlab/protocols/state"
 	"quorumlab/scenarios/language"
 )
 
@@ -60,6 +59,7 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 		{Name: "fires", Free: true, Help: "the names of the timers that fire within these bounds, separated by commas, such as finalize (the end of a zab election); default: all"},
 		explore.Count("crashes", 0, 0, world.BudgetMax, "how often a node crashes"),
 		explore.Count("losses", 0, 0, world.BudgetMax, "how many disks are lost while their nodes are down, and replaced by an empty one or a copy from before the last force"),
+		explore.Count("edits", 0, 0, world.BudgetMax, "how many nodes restart with a newer version, and with other values for the parameters that may differ between nodes"),
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may also stop the machine, so that only a prefix of what the node sent on a stream arrives; off: all of it does"},
 		{Name: "restarts", Default: "any", Choices: []string{"any", "never"}, Help: "whether a node that crashed restarts: at any time, or never"},
 		{Name: "eventually", Default: "off", Choices: []string{"off", "on", "turns"}, Help: "on: also check what must happen eventually, in infinite fair runs: that participants in doubt decide (ac5), or that clients are served; timers fire any number of times when nothing else can happen, and clients of replicating protocols do not give up; idle and effectless are ignored; turns: the same, but the nodes' clocks tick in turn, and the times of timers count"},
@@ -133,9 +133,9 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 	}
 	var own, sees map[string]string
 	if m.Checked() == protocol.Name {
-		own = m.World.Set
-		if wrap != nil { // what comes of an error tells more than that it is one
-			sees = map[string]string{"refine": "off"}
+		own, sees = m.World.Set, map[string]string{"edits": "0"} // they double a world, and few errors need them
+		if wrap != nil {                                         // what comes of an error tells more than that it is one
+			sees["refine"] = "off"
 		}
 	}
 	if m.World.Scenario != "" && m.Checked() == protocol.Name {
@@ -159,7 +159,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		Name: protocol.Name, Summary: protocol.Summary,
 		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.World, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
-			return newWorld(protocol, values, codec, wrap)
+			return newWorld(world.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.Trusting}, values)
 		},
 	}, nil
 }
@@ -189,11 +189,9 @@ func ownParameters(protocol protocols.Protocol) []explore.Parameter {
 	return own
 }
 
-// newWorld makes the world that values describe.
-func newWorld(
-	protocol protocols.Protocol, values explore.Values, codec *state.Codec, wrap func(protocols.Node) protocols.Node,
-) (explore.Model, error) {
-	given := map[string]string{}
+// newWorld makes the world that values describe, of config's protocol, codec and mutant.
+func newWorld(config world.Config, values explore.Values) (explore.Model, error) {
+	protocol, given := config.Protocol, map[string]string{}
 	for _, p := range ownParameters(protocol) {
 		given[p.Name] = values[p.Name]
 	}
@@ -206,11 +204,8 @@ func newWorld(
 	if err != nil {
 		return nil, err
 	}
-	protocol.Links = protocols.LinkKind(values["links"])
-	config := world.Config{
-		Protocol: protocol, Parameters: parameters, Tick: 200 * time.Millisecond, Codec: codec, Wrap: wrap,
-		Machine: machine.For(protocol, nil), Seen: watched(nil),
-	}
+	config.Protocol.Links, config.Parameters, config.Tick = protocols.LinkKind(values["links"]), parameters, 200*time.Millisecond
+	config.Machine, config.Seen = machine.For(protocol, nil), watched(nil)
 	config.Limits.Before = map[string][]world.Act{
 		"rest": {{Kind: world.Settle}}, "leader": {{Kind: world.Settle}, {Kind: world.Elect}},
 	}[values["start"]]
@@ -243,7 +238,7 @@ func boundWorld(config *world.Config, values explore.Values) (explore.Model, err
 	config.Budgets = world.Budgets{
 		Timers: values.Number("timers"), Crashes: values.Number("crashes"), Losses: values.Number("losses"), Expirations: values.Number("expirations"),
 		Ticks: values.Number("ticks"), Cuts: values.Number("cuts"), Idle: values.Number("idle"), Breaks: values.Number("breaks"),
-		Drops: values.Number("drops"), Duplicates: values.Number("duplicates"),
+		Drops: values.Number("drops"), Duplicates: values.Number("duplicates"), Edits: values.Number("edits"),
 	}
 	if config.Protocol.Reconfigures {
 		config.Budgets.Changes = values.Number("changes")

@@ -156,7 +156,7 @@ func TestWorldsAskReasons(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			model, err := newWorld(p, values, codec, test.wrap)
+			model, err := newWorld(world.Config{Protocol: p, Codec: codec, Wrap: test.wrap}, values)
 			if err != nil {
 				t.Fatal(err)
 			}

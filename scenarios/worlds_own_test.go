@@ -65,7 +65,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, err := newWorld(p, values, codec, nil)
+	model, err := newWorld(world.Config{Protocol: p, Codec: codec}, values)
 	if err != nil {
 		t.Fatal(err)
 	}

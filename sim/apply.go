@@ -114,7 +114,7 @@ func (w *World) restart(c Choice, step *Step) {
 		step.Done, step.Stopped, step.Refusal = true, c.Node, "its disk is another node's"
 		return
 	}
-	node, err := w.newNode(c.Node)
+	node, err := w.setup.NewNode(c.Node, w.edits[c.Node])
 	if err != nil {
 		step.Done, step.Stopped, step.Refusal = true, c.Node, err.Error()
 		return
@@ -129,7 +129,11 @@ func (w *World) restart(c Choice, step *Step) {
 func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 	step.Node, step.Event, step.Clock = cell.ID, event, cell.Clock.Read(w.Now)
 	cell.Node.Step(step.Clock, event, &step.Effects)
-	for _, effect := range step.Effects {
+	effects := step.Effects
+	if cell.Newer {
+		effects = w.setup.FromNewer(event, effects)
+	}
+	for _, effect := range effects {
 		switch e := effect.(type) {
 		case protocols.Send:
 			w.send(cell.ID, e, step)
@@ -147,30 +151,34 @@ func (w *World) handle(cell *Cell, event protocols.Event, step *Step) {
 	}
 }
 
-// unexpectedEvery is how many of a newer version's messages are followed by one of a new kind.
-const unexpectedEvery = 8
+// FromNewer returns the effects of a step as those of a newer version of the program. Each message
+// goes through the codec with an additional field. One of a new kind follows those that the node sends
+// of its own accord, at boot or on a timer. It panics if the codec cannot read a message.
+func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (newer protocols.Effects) {
+	for _, effect := range effects {
+		e, sends := effect.(protocols.Send)
+		if !sends {
+			newer = append(newer, effect)
+			continue
+		}
+		message, err := s.Codec.FromNewer(e.Message)
+		if err != nil {
+			panic(protocols.Breach("an older version cannot read a message with one more field: " + err.Error()))
+		}
+		newer = append(newer, protocols.Send{To: e.To, Message: message})
+		switch event.(type) {
+		case protocols.Recovered, protocols.TimerFired:
+			newer = append(newer, protocols.Send{To: e.To, Message: protocols.Unexpected{}})
+		}
+	}
+	return newer
+}
 
-// send puts a message on its link. From a newer version to an older one it goes through the
-// codec with an additional field, and now and then a message of a new kind follows.
+// send puts a message on its link.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
 	if why := e.Misdirected(from, len(w.Nodes)); why != "" {
 		panic(why)
 	}
-	if !w.cell(from).Newer || w.cell(e.To).Newer {
-		w.transmit(from, e, step)
-		return
-	}
-	var err error
-	if e.Message, err = w.setup.Codec.FromNewer(e.Message); err != nil {
-		panic(protocols.Breach("an older version cannot read a message with one more field: " + err.Error()))
-	}
-	if w.transmit(from, e, step)%unexpectedEvery == 1 {
-		w.transmit(from, protocols.Send{To: e.To, Message: protocols.Unexpected{}}, step)
-	}
-}
-
-// transmit returns the packet's ID, 0 if it is lost at once.
-func (w *World) transmit(from protocols.NodeID, e protocols.Send, step *Step) uint64 {
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)
 	switch {
 	case sent.Packet != 0:
@@ -181,7 +189,6 @@ func (w *World) transmit(from protocols.NodeID, e protocols.Send, step *Step) ui
 	default:
 		step.Lost++
 	}
-	return sent.Packet
 }
 
 func (w *World) setTimer(cell *Cell, e protocols.SetTimer, step *Step) {

@@ -53,7 +53,7 @@ type Edit struct {
 	// Peers are the nodes that its file names, itself included; nil if that is unchanged. They
 	// do not change who votes, except with Setup.Trusting.
 	Peers []protocols.NodeID `json:"peers,omitempty"`
-	// Newer runs a newer version of the program: see World.send.
+	// Newer runs a newer version of the program: see Setup.FromNewer.
 	Newer bool `json:"newer,omitzero"`
 }
 

@@ -88,7 +88,7 @@ func NewWorld(setup *Setup) (*World, error) {
 	w.Clients = slices.Clone(setup.Clients)
 	for i := range setup.Names {
 		id := protocols.NodeID(i + 1)
-		if _, err := w.newNode(id); err != nil {
+		if _, err := setup.NewNode(id, Edit{}); err != nil {
 			return nil, fmt.Errorf("%s: %w", setup.Protocol.Name, err)
 		}
 		w.Nodes = append(w.Nodes, Cell{ID: id, DiskOf: id})
@@ -116,36 +116,36 @@ func (w *World) cell(id protocols.NodeID) *Cell { return &w.Nodes[id-1] }
 
 func (w *World) client(id protocols.ClientID) *Client { return &w.Clients[id-1] }
 
-// newNode makes a node from the configuration, as at every boot.
-func (w *World) newNode(id protocols.NodeID) (protocols.Node, error) {
+// NewNode makes a node from its configuration, as at every boot. The error says what is wrong with
+// the parameters, or why the node's cluster does not allow the edit.
+func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) {
 	config := protocols.Config{
-		Self: id, Members: slices.Clone(w.setup.Members), Tick: w.setup.Tick, Parameters: w.setup.Parameters,
+		Self: id, Members: slices.Clone(s.Members), Tick: cmp.Or(edit.Tick, s.Tick), Parameters: s.Parameters,
 	}
-	if edit, edited := w.edits[id]; edited {
-		config.Tick, config.Parameters = cmp.Or(edit.Tick, config.Tick), map[string]string{}
-		maps.Copy(config.Parameters, w.setup.Parameters)
+	if edit.Parameters != nil {
+		config.Parameters = map[string]string{}
+		maps.Copy(config.Parameters, s.Parameters)
 		maps.Copy(config.Parameters, edit.Parameters)
-		p := &w.setup.Protocol
-		own, began := p.Terms(config.Tick, config.Parameters), p.Terms(w.setup.Tick, w.setup.Parameters)
-		switch {
-		case w.setup.Trusting && edit.Peers != nil:
-			config.Members = slices.Clone(edit.Peers)
-		case !w.setup.Trusting && own != began:
-			return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
-		}
 	}
-	for i := range w.setup.Names {
+	own, began := s.Protocol.Terms(config.Tick, config.Parameters), s.Protocol.Terms(s.Tick, s.Parameters)
+	switch {
+	case s.Trusting && edit.Peers != nil:
+		config.Members = slices.Clone(edit.Peers)
+	case !s.Trusting && own != began:
+		return nil, fmt.Errorf("its configuration says %q, but its cluster began with %q", own, began)
+	}
+	for i := range s.Names {
 		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
 	}
-	if w.setup.Machine != nil {
-		config.Machine = w.setup.Machine()
+	if s.Machine != nil {
+		config.Machine = s.Machine()
 	}
-	node, err := w.setup.Protocol.New(config)
+	node, err := s.Protocol.New(config)
 	if err != nil {
 		return nil, err
 	}
-	if w.setup.Wrap != nil {
-		node = w.setup.Wrap(node)
+	if s.Wrap != nil {
+		node = s.Wrap(node)
 	}
 	return node, nil
 }

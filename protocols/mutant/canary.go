@@ -26,7 +26,7 @@ var genericMutants = []protocols.Mutant{{
 	Error:    "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
 	Source:   "Apache ZooKeeper before 3.5, whose members were changed by editing each server's file",
 	Scenario: "edited-configurations", Seeds: 100, Seed: 4,
-	World:    protocols.World{Protocol: "zab", None: "exploration does not edit configurations"},
+	World:    protocols.World{Protocol: "zab", Breaks: "durability", Steps: 7, Set: protocols.Settings("edits=1 losses=0 breaks=0")},
 	Trusting: true,
 	Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		m.Inner.Step(now, event, out)
@@ -36,7 +36,7 @@ var genericMutants = []protocols.Mutant{{
 	Error:    "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
 	Scenario: "edited-configurations", Seeds: 100, Seed: 3,
-	World: protocols.World{Protocol: "zab", None: "exploration runs only one version"},
+	World: protocols.World{Protocol: "twopc", Breaks: "ac5", Steps: 20, Set: protocols.Settings("nodes=2 edits=1 losses=0 eventually=on")},
 	Rule:  deafen,
 }}
 

@@ -38,7 +38,7 @@ func Protocol() protocols.Protocol {
 		Glance: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
 		Milestones: append(commitment.Milestones(), protocols.Milestones(
 			protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
-		World:   protocols.Settings("ranges=nodes links=stream crashes=1 idle=1 losses=1"),
+		World:   protocols.Settings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
 		Mutants: mutant.Of[zoo](),
 		Contenders: []protocols.Contender{{
 			ID: "paxos-commit", Title: "Paxos Commit",

@@ -50,7 +50,7 @@ func Protocol() protocols.Protocol {
 			"force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
-		World:   protocols.Settings("clients=2 operations=2 crashes=1 breaks=1 losses=1"),
+		World:   protocols.Settings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
 		Mutants: mutant.Of[zoo](),
 		Contenders: []protocols.Contender{{
 			ID: "async-primary-backup", Title: "Primary-backup, asynchronous",

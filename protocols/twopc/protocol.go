@@ -43,7 +43,7 @@ func Protocol() protocols.Protocol {
 			protocols.Milestones(protocols.Heuristic, protocols.Damage, protocols.Halted), protocols.Voted.With(protocols.VoteNo),
 			protocols.Decided.With(protocols.Commit, protocols.Abort), protocols.Blocked.With("waits", "refused"),
 		),
-		World:   protocols.Settings("ranges=nodes crashes=1 idle=2 losses=1"),
+		World:   protocols.Settings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
 		Mutants: mutant.Of[zoo](),
 		Contenders: []protocols.Contender{{
 			ID: "2pc", Title: "Two-phase commit",

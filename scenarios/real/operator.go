@@ -102,6 +102,11 @@ func (s *stage) compare(ctx context.Context) []verdict.Verdict {
 		return uncompared(err.Error())
 	}
 	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+	for i, err := range errs {
+		if err != nil {
+			s.lack("comparing the copy of %s: %v", names[i], err)
+		}
+	}
 	return []verdict.Verdict{equalCopies(names, digests, errs)}
 }
 

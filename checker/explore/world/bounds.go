@@ -29,6 +29,7 @@ func (m *Model) Bounds() []string {
 	add(b.Crashes, "crash", ": of what was not forced any beginning is kept"+sent+"; "+restarts)
 	if b.Crashes > 0 && !l.Deathly {
 		add(b.Losses, "disk", " lost while the node is down: it restarts with an empty one, or with a copy from before the last force")
+		add(b.Edits, "node", " upgraded while it is down: its messages have one more field and one more kind, and the parameters that may differ between nodes do")
 	}
 	if streams {
 		add(b.Breaks, "break", " of a stream: a message is lost, any, with all behind it in its direction (no stream loses one alone)")

@@ -3,7 +3,6 @@ package world
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	gosync "sync"
 
 	"quorumlab/checker/explore"
@@ -26,6 +25,8 @@ type content struct {
 	// Copy is the disk as it was before the last force: the number of an interned disk,
 	// from 1, or 0 if no copy can replace the disk any more.
 	Copy uint32
+	// Edited: the node runs a newer version, with another configuration (Model.edit).
+	Edited bool
 }
 
 // act is what can happen to a node. Its zero fields do not matter.
@@ -38,7 +39,7 @@ type act struct {
 	request uint64
 	members uint8 // of a request of the operator: those it wants
 	// keep is how many unforced writes a crash keeps, plus unsaved if it loses the snapshot
-	// being written; for a restart see kept, emptied and copied.
+	// being written; for a restart see kept and the like.
 	keep int
 	// atomic: the disk completes at once what the node gives it.
 	atomic bool
@@ -227,8 +228,13 @@ func (m *Model) compute(before *content, a act) *outcome {
 			Client: a.client, Request: a.request, Command: m.command(a),
 		}
 	case restart:
-		m.replaceDisk(c, a.keep)
-		c.Up, c.Node = true, m.newNode(c.ID)
+		if a.keep == edited {
+			c.Edited = true
+		} else if a.keep != kept {
+			c.Disk.Replace(m.replacement(c, a.keep))
+			c.Copy = 0
+		}
+		c.Up, c.Node = true, m.newNode(c)
 		event = protocols.Recovered{Disk: c.Disk.Image()}
 	case crash:
 		c.Disk.Crash(a.keep&^unsaved, a.keep&unsaved == 0)
@@ -268,12 +274,13 @@ func (m *Model) force(c *content) protocols.Event {
 	return protocols.Persisted{Mark: mark}
 }
 
-// What a node that restarts finds on its disk: what was there, nothing, or what the disk held
-// before the last force.
+// What a node that restarts finds: its disk as it was, an empty one, a copy from before the last
+// force, or its disk as it was and an edited configuration.
 const (
 	kept = iota
 	emptied
 	copied
+	edited
 )
 
 // replacement returns what takes the place of a disk.
@@ -284,18 +291,16 @@ func (m *Model) replacement(c *content, how int) protocols.Disk {
 	return protocols.Disk{}
 }
 
-func (m *Model) replaceDisk(c *content, how int) {
-	if how != kept {
-		c.Disk.Replace(m.replacement(c, how))
-		c.Copy = 0
-	}
-}
-
 // step has the node handle the event, and carries out the effects local to the node. It
 // returns the notes with the step's notes added.
 func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []protocols.Note) []protocols.Note {
-	var effects protocols.Effects
-	failure := panics(func() { c.Node.Step(m.clock(c), event, &effects) })
+	var effects, sent protocols.Effects
+	failure := panics(func() {
+		c.Node.Step(m.clock(c), event, &effects)
+		if sent = effects; c.Edited {
+			sent = m.setup.FromNewer(event, effects)
+		}
+	})
 	for _, effect := range effects {
 		if e, sends := effect.(protocols.Send); sends && failure == "" {
 			failure = e.Misdirected(c.ID, len(m.config.Names))
@@ -307,7 +312,7 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 		return notes
 	}
 	o.rare.handled = append(o.rare.handled, handled{event, effects})
-	for _, effect := range effects {
+	for _, effect := range sent {
 		switch e := effect.(type) {
 		case protocols.Send:
 			if vow, ok := e.Message.(protocols.Vow); ok && o.broken == "" {
@@ -343,27 +348,16 @@ func compareTimers(a, b protocols.Timer) int {
 }
 
 // newNode makes a node of the configuration, as at every boot.
-func (m *Model) newNode(id protocols.NodeID) protocols.Node {
-	node, err := m.config.newNode(id)
+func (m *Model) newNode(c *content) protocols.Node {
+	var edit sim.Edit
+	if c.Edited {
+		edit = m.edit(c.ID)
+	}
+	node, err := m.setup.NewNode(c.ID, edit)
 	if err != nil {
 		panic("world: a configuration that was good is not any more: " + err.Error())
 	}
 	return node
-}
-
-func (c *Config) newNode(id protocols.NodeID) (protocols.Node, error) {
-	config := protocols.Config{Self: id, Members: slices.Clone(c.Members), Tick: c.Tick, Parameters: c.Parameters}
-	for i := range c.Names {
-		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
-	}
-	if c.Machine != nil {
-		config.Machine = c.Machine()
-	}
-	node, err := c.Protocol.New(config)
-	if err == nil && c.Wrap != nil {
-		node = c.Wrap(node)
-	}
-	return node, err
 }
 
 // message interns a message.

@@ -21,6 +21,8 @@ type Config struct {
 	Machine func() protocols.StateMachine
 	// Wrap, if not nil, wraps every node (a mutant).
 	Wrap func(protocols.Node) protocols.Node
+	// Trusting is that of the mutant (protocols.Mutant.Trusting).
+	Trusting bool
 	// Shadow, if not nil, creates the shadow of a booting node.
 	Shadow func(protocols.NodeID) Shadow
 	// Codec knows the types of the protocol, the machine, the shadows and those of Types.
@@ -72,6 +74,7 @@ type Budgets struct {
 	Timers, Idle      int
 	Crashes           int
 	Losses            int // of disks, while their nodes are down: an empty one or a copy takes their place
+	Edits             int // of configurations, with an upgrade, while their nodes are down (operator.go)
 	Drops, Duplicates int // of datagrams
 	Breaks            int // of streams
 	Expirations       int // of clients' patience

@@ -161,7 +161,7 @@ func (m *Model) Coverage() []explore.Branch {
 	for _, milestone := range m.config.Protocol.Milestones {
 		all[branch{ofMilestone, "", milestone.String()}] = 0
 	}
-	node := strings.TrimPrefix(typeName(m.newNode(1)), "*")
+	node := strings.TrimPrefix(typeName(m.newNode(&content{ID: 1})), "*")
 	own := node[:strings.IndexByte(node, '.')+1]
 	for _, value := range m.config.Protocol.Types {
 		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !c.types[name] {

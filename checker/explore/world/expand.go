@@ -287,11 +287,16 @@ func (x *expander) expandNode(id protocols.NodeID) {
 			return
 		}
 		x.restart(id, kept)
-		if !x.starting && x.lostDisks() < x.budgets.Losses {
+		c := x.content(id)
+		losses, edits := x.maintenance()
+		if !x.starting && losses < x.budgets.Losses {
 			x.restart(id, emptied)
-			if c := x.content(id); c.Copy != 0 && !x.disks.At(c.Copy-1).Blank() {
+			if c.Copy != 0 && !x.disks.At(c.Copy-1).Blank() {
 				x.restart(id, copied)
 			}
+		}
+		if !x.starting && edits < x.budgets.Edits && !c.Edited && int(id) <= x.servers() {
+			x.restart(id, edited)
 		}
 		return
 	}
@@ -316,13 +321,16 @@ func (x *expander) restart(id protocols.NodeID, disk int) {
 	x.done(kindRestart, int(id), disk, 0)
 }
 
-// lostDisks counts the disks that took the place of others.
-func (x *expander) lostDisks() int {
-	count := uint64(0)
+// maintenance counts the disks that took the place of others, and the edited configurations.
+func (x *expander) maintenance() (losses, edits int) {
 	for _, id := range x.ids {
-		count += x.content(id).Disk.Durable.Serial
+		c := x.content(id)
+		losses += int(c.Disk.Durable.Serial)
+		if c.Edited {
+			edits++
+		}
 	}
-	return int(count)
+	return losses, edits
 }
 
 // expandPair adds what may happen between two nodes.

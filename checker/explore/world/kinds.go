@@ -131,6 +131,7 @@ func (m *Model) Explain(label explore.Label) string {
 			return [...]string{
 				kept: "", emptied: " with an empty disk: the old one is lost",
 				copied: " with a copy of its disk from before the last force",
+				edited: " with a newer version and an edited configuration",
 			}[b]
 		case "losses":
 			return m.tellLosses(losses(c))

@@ -119,19 +119,13 @@ func New(config Config) (*Model, error) {
 	if m.nodes > nodesMax {
 		return nil, fmt.Errorf("%d nodes are too many to explore, %d at most", m.nodes, nodesMax)
 	}
-	for i := range config.Names {
-		m.ids = append(m.ids, protocols.NodeID(i+1))
-		if _, err := config.newNode(m.ids[i]); err != nil {
-			return nil, err
-		}
-	}
 	for _, client := range config.Clients {
 		if len(client.Contacts) == 0 || len(client.Commands) > commandsMax {
 			return nil, errors.New("world: a client without contacts, or with too much to ask")
 		}
 	}
 	b := &config.Budgets
-	for _, budget := range []int{b.Timers, b.Idle, b.Crashes, b.Losses, b.Drops, b.Duplicates, b.Breaks, b.Expirations, b.Cuts, b.Changes} {
+	for _, budget := range []int{b.Timers, b.Idle, b.Crashes, b.Losses, b.Edits, b.Drops, b.Duplicates, b.Breaks, b.Expirations, b.Cuts, b.Changes} {
 		if budget < 0 || budget > BudgetMax {
 			return nil, fmt.Errorf("world: a budget of %d, expected 0 to %d", budget, BudgetMax)
 		}
@@ -152,6 +146,12 @@ func New(config Config) (*Model, error) {
 	}
 	m.history(nil)
 	m.setUp()
+	for i := range config.Names {
+		m.ids = append(m.ids, protocols.NodeID(i+1))
+		if _, err := m.setup.NewNode(m.ids[i], sim.Edit{}); err != nil {
+			return nil, err
+		}
+	}
 	if err := m.prepareJudge(); err != nil {
 		return nil, err
 	}

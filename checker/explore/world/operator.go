@@ -15,6 +15,25 @@ import (
 // changes: each adds any one member to, or removes any one from, the current membership as
 // the operator knows it. It tries all nodes in turn, waits as long as it takes, and is not
 // judged as clients are.
+//
+// With Budgets.Edits an operator upgrades nodes while they are down, and edits their configurations.
+
+// edit returns all that may differ at one node, at once: a newer version, and another value for each
+// parameter that has its default, unless the cluster or its applications rely on it. A node whose fixed
+// settings differ does not boot, and a peer that a node's list omits is as if cut off: both are explored
+// anyway. Only a mutant's driver reads more into that list.
+func (m *Model) edit(id protocols.NodeID) sim.Edit {
+	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
+	for _, p := range m.config.Protocol.Parameters {
+		if len(p.Varied) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Users == 0 {
+			edit.Parameters[p.Name] = p.Varied[len(p.Varied)-1]
+		}
+	}
+	if m.config.Trusting {
+		edit.Peers = []protocols.NodeID{id}
+	}
+	return edit
+}
 
 // operatorName is what the operator is called, in scripts too.
 const operatorName = "operator"

@@ -98,9 +98,11 @@ func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do
 	case kindCrash:
 		m.losePower(w, protocols.NodeID(label>>8&0xff), losses(label>>24), do)
 	case kindRestart:
-		if id, how, _ := parts(label); how != kept {
-			disk := m.replacement(m.cellOf(before[id-1]), how)
-			do(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: protocols.NodeID(id), Disk: disk})
+		node, how, _ := parts(label)
+		if id := protocols.NodeID(node); how == edited {
+			do(sim.Choice{}, &sim.Fault{Kind: sim.EditConfig, Node: id, Edit: m.edit(id)})
+		} else if how != kept {
+			do(sim.Choice{}, &sim.Fault{Kind: sim.LoseDisk, Node: id, Disk: m.replacement(m.cellOf(before[id-1]), how)})
 		}
 	}
 	choice, fault, err := m.Act(w, label)
@@ -197,7 +199,7 @@ const persistence = 1 << 10
 func (m *Model) setUp() {
 	m.setup = &sim.Setup{
 		Protocol: m.config.Protocol, Tick: m.config.Tick, Parameters: m.config.Parameters, Names: m.config.Names,
-		Members: m.config.Members, Machine: m.config.Machine, Wrap: m.config.Wrap, Codec: m.codec,
+		Members: m.config.Members, Machine: m.config.Machine, Wrap: m.config.Wrap, Trusting: m.config.Trusting, Codec: m.codec,
 	}
 	for i, client := range m.config.Clients {
 		c := sim.Client{ID: protocols.ClientID(i + 1), Name: client.Name, Contacts: client.Contacts}
@@ -287,7 +289,7 @@ func (m *Model) same(w *sim.World, words []uint32) error {
 	s := &situation{m: m, words: words}
 	for i, id := range m.ids {
 		cell := &w.Nodes[i]
-		c := &content{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk}
+		c := &content{ID: id, Up: cell.Up, Node: cell.Node, Disk: cell.Disk, Edited: cell.Newer}
 		for _, armed := range cell.Timers {
 			c.Timers = append(c.Timers, armed.Timer)
 		}

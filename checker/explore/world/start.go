@@ -277,7 +277,7 @@ func (m *Model) beginning() []string {
 // booted writes the state in which all nodes have booted at once.
 func (x *expander) booted(s *situation) {
 	for i, id := range x.ids {
-		s.words[i] = x.Model.cellWord(&content{ID: id, Up: true, Node: x.newNode(id)})
+		s.words[i] = x.Model.cellWord(&content{ID: id, Up: true, Node: x.newNode(&content{ID: id})})
 		for j := range i {
 			s.words[x.pairAt(protocols.NodeID(j+1), id)] = x.pairWord(&pair{})
 		}
