@@ -1,8 +1,6 @@
 package network
 
 import (
-	"errors"
-	"fmt"
 	"time"
 )
 
@@ -58,67 +56,6 @@ func UniformDelay(shortest, longest time.Duration) Distribution {
 // this standard deviation of its logarithm, in thousandths.
 func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 	return Distribution{Kind: LogNormal, Median: median, Sigma: sigma}
-}
-
-// Validate reports the first field that makes no sense.
-func (d Distribution) Validate() error {
-	var wrong error
-	switch d.Kind {
-	case Constant, "":
-		wrong = d.validateUnused(d.Max != 0, d.Median != 0 || d.Sigma != 0)
-	case Uniform:
-		wrong = d.validateUnused(false, d.Median != 0 || d.Sigma != 0)
-		if wrong == nil && d.Max < d.Min {
-			wrong = fmt.Errorf("max %v is below min %v", d.Max, d.Min)
-		}
-	case LogNormal:
-		wrong = d.validateUnused(d.Min != 0 || d.Max != 0, false)
-		if wrong == nil && d.Sigma > SigmaMax {
-			wrong = fmt.Errorf("sigma %d is above %d thousandths", d.Sigma, SigmaMax)
-		}
-	default:
-		return fmt.Errorf("unknown distribution %q: want %s, %s or %s", d.Kind, Constant, Uniform, LogNormal)
-	}
-	if wrong == nil {
-		wrong = errors.Join(
-			validateDelay("min", d.Min), validateDelay("max", d.Max),
-			validateDelay("median", d.Median), d.Spike.validate())
-	}
-	if wrong != nil {
-		return fmt.Errorf("%s distribution: %w", d.Kind.orConstant(), wrong)
-	}
-	return nil
-}
-
-func (d Distribution) validateUnused(bounds, shape bool) error {
-	if bounds {
-		return errors.New("min or max is set but not used")
-	}
-	if shape {
-		return errors.New("median or sigma is set but not used")
-	}
-	return nil
-}
-
-func (s Spike) validate() error {
-	if s.Max < s.Min {
-		return fmt.Errorf("spike: max %v is below min %v", s.Max, s.Min)
-	}
-	return errors.Join(s.Chance.Validate(), validateDelay("spike min", s.Min), validateDelay("spike max", s.Max))
-}
-
-func validateDelay(name string, d time.Duration) error {
-	if d < 0 || d > DelayMax {
-		return fmt.Errorf("%s %v is not between 0 and %v", name, d, DelayMax)
-	}
-	return nil
-}
-
-func (k DistributionKind) orConstant() DistributionKind {
-	if k == "" {
-		return Constant
-	}
-	return k
 }
 
 // Typical returns a delay that a distribution often gives.

@@ -126,35 +126,6 @@ func TestDrawWithoutSpread(t *testing.T) {
 	}
 }
 
-func TestDistributionValidate(t *testing.T) {
-	spiked := func(s Spike) Distribution { return Distribution{Spike: s} }
-	for _, test := range []struct {
-		d    Distribution
-		want string // part of the error, "" for none
-	}{
-		{Distribution{}, ""},
-		{ConstantDelay(DelayMax), ""},
-		{UniformDelay(1, 1), ""},
-		{LogNormalDelay(time.Second, SigmaMax), ""},
-		{spiked(Spike{Chance: Certain, Min: 1, Max: 2}), ""},
-		{Distribution{Kind: "normal"}, `unknown distribution "normal"`},
-		{Distribution{Max: 1}, "constant distribution: min or max"},
-		{Distribution{Kind: Constant, Sigma: 1}, "median or sigma"},
-		{Distribution{Kind: Uniform, Max: 2, Median: 1}, "median or sigma"},
-		{Distribution{Kind: LogNormal, Median: 2, Min: 1}, "min or max"},
-		{UniformDelay(2, 1), "max 1ns is below min 2ns"},
-		{UniformDelay(-1, 1), "min -1ns is not between"},
-		{UniformDelay(1, DelayMax+1), "max 24h0m0.000000001s is not between"},
-		{LogNormalDelay(DelayMax+1, 1), "median"},
-		{LogNormalDelay(1, SigmaMax+1), "sigma 10001 is above"},
-		{spiked(Spike{Chance: Certain + 1}), "parts per million"},
-		{spiked(Spike{Min: 2, Max: 1}), "spike: max 1ns is below min 2ns"},
-		{spiked(Spike{Min: -1, Max: 1}), "spike min"},
-	} {
-		expectError(t, fmt.Sprintf("%+v", test.d), test.d.Validate(), test.want)
-	}
-}
-
 func expectError(t *testing.T, what string, err error, want string) {
 	t.Helper()
 	switch {

@@ -142,13 +142,15 @@ func (n *Network) Send(from, to protocols.NodeID, message protocols.Message, now
 	}
 	if n.Kind == protocols.Stream {
 		back := n.Link(to, from)
-		switch n.dial(from, to, back) {
-		case dialLost:
+		if back.Breaks > 0 {
 			return Sent{}
-		case dialFailed:
-			id := n.nextID()
-			back.push(Packet{ID: id, Break: true})
-			return Sent{Marker: id}
+		}
+		if connection := n.Connection(from, to); !connection.Established {
+			// The handshake takes a packet each way.
+			if !n.Up[to-1] || !n.Reachable(from, to) || !n.Reachable(to, from) {
+				return Sent{Marker: n.mark(back)}
+			}
+			connection.Established = true
 		}
 	}
 	id := n.nextID()

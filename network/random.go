@@ -17,14 +17,6 @@ type Probability uint32
 // Certain is the chance of an event that always happens.
 const Certain Probability = 1_000_000
 
-// Validate reports a chance above Certain.
-func (p Probability) Validate() error {
-	if p > Certain {
-		return fmt.Errorf("probability of %d parts per million is above %d", p, Certain)
-	}
-	return nil
-}
-
 // Below draws a number from 0 to n-1, each equally likely, with Lemire's
 // multiply-and-reject method (Fast Random Integer Generation in an Interval,
 // 2019). It takes one draw, and another with a chance below n/2^64. n is

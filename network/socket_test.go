@@ -38,6 +38,15 @@ func newSockets() *sockets {
 	}
 }
 
+// dialResult is what becomes of a message that is sent.
+type dialResult uint8
+
+const (
+	dialOpen dialResult = iota
+	dialLost
+	dialFailed
+)
+
 // send reports what became of the message.
 func (s *sockets) send(from, to protocols.NodeID, message int) dialResult {
 	here, there := Pair{from, to}, Pair{to, from}

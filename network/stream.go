@@ -70,34 +70,14 @@ func (n *Network) end(markers []Marker, link *Link, keep int) []Marker {
 	if last := len(link.Queue); last > 0 && link.Queue[last-1].Break {
 		return markers
 	}
-	id := n.nextID()
-	link.push(Packet{ID: id, Break: true})
-	return append(markers, Marker{From: link.From, To: link.To, ID: id})
+	return append(markers, Marker{From: link.From, To: link.To, ID: n.mark(link)})
 }
 
-type dialResult uint8
-
-const (
-	dialOpen dialResult = iota
-	dialLost
-	dialFailed
-)
-
-// dial makes sure that there is a connection to send on.
-func (n *Network) dial(from, to protocols.NodeID, back *Link) dialResult {
-	if back.Breaks > 0 {
-		return dialLost
-	}
-	connection := n.Connection(from, to)
-	if connection.Established {
-		return dialOpen
-	}
-	// The handshake takes a packet each way.
-	if !n.Up[to-1] || !n.Reachable(from, to) || !n.Reachable(to, from) {
-		return dialFailed
-	}
-	connection.Established = true
-	return dialOpen
+// mark puts the marker of a break in flight, and returns its ID.
+func (n *Network) mark(link *Link) uint64 {
+	id := n.nextID()
+	link.push(Packet{ID: id, Break: true})
+	return id
 }
 
 func (n *Network) deliverStream(link *Link, i int) Delivery {

@@ -88,7 +88,7 @@ network/tcp/zookeeper: protocols protocols/zookeeper protocols/zookeeper/tree pr
 network/tcp/cluster: protocols protocols/hint network network/tcp network/tcp/proxy sim github.com/goccy/go-yaml
 # The faults between real nodes: bytes, whatever they mean, on links with the conditions of
 # virtual ones.
-network/tcp/proxy: protocols network
+network/tcp/proxy: protocols network network/tcp
 # Load on a service, and what it comes to: it knows no service.
 network/tcp/load: github.com/prometheus/procfs
 # Records are bytes by the codec for plain data. What a driver asks of a disk it need not

@@ -11,52 +11,110 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"quorumlab/protocols"
 )
 
+// reception answers the connections at the listener, both while a node finds out how its
+// cluster began and while it runs.
+type reception struct {
+	config *Config
+	// census returns what the disk says to the node that sent a hello; take takes a peer's
+	// connection, or says why not.
+	census func(hello) Founding
+	take   func(net.Conn, hello) error
+
+	strangers          crowd // have yet to say who they are
+	accepted, rejected atomic.Uint64
+
+	mu sync.Mutex
+	// refused is the last refusal that was logged, and its time.
+	refused   string
+	refusedAt time.Time
+}
+
+// run accepts connections until the listener fails after the context has ended, or is closed,
+// and returns when all the work it started is done. A new connection has a short time to
+// identify itself; until then it takes a place among the strangers, the oldest of which is
+// evicted to make room. So neither a flood nor a silent connection locks out a peer that is
+// done before the flood can fill all places.
+func (r *reception) run(ctx context.Context) {
+	var all sync.WaitGroup
+	defer all.Wait()
+	for pause := time.Duration(0); Rest(ctx, pause); {
+		switch conn, err := r.config.Listener.Accept(); {
+		case err == nil:
+			pause = 0
+			place := r.strangers.add(conn, r.config.Limits.Strangers)
+			all.Go(func() { r.meet(ctx, conn, place) })
+		case ctx.Err() != nil || errors.Is(err, net.ErrClosed):
+			return
+		default: // out of descriptors, for example; open connections continue
+			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
+			r.config.Log.Warn("no connection can be accepted", "error", err)
+		}
+	}
+}
+
 // meet is the accepter's part of the handshake.
-func (d *Driver) meet(conn net.Conn, place *list.Element) {
-	d.stats.accepted.Add(1)
-	ctx, cancel := context.WithTimeout(d.ctx, d.config.Limits.Handshake)
-	defer cancel()
-	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	secured, h, err := d.config.identify(ctx, conn, func(h hello) Founding {
-		if !h.Asks {
-			return d.past.now()
-		}
-		told := d.peers[h.From].told() // what was known before
-		d.recall(h.From, h.Known)      // if it fails the driver stops
-		d.meets(h.From, met{Life: h.Life, Disk: h.Disk})
-		return told
-	})
-	if err == nil && !stop() {
-		err = context.Cause(ctx)
-	}
+func (r *reception) meet(ctx context.Context, conn net.Conn, place *list.Element) {
+	r.accepted.Add(1)
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	conn.SetDeadline(time.Now().Add(r.config.Limits.Handshake))
+	secured, h, err := r.config.identify(ctx, conn, r.census)
 	if err == nil {
-		conn.SetDeadline(time.Now().Add(d.config.Limits.Handshake))
-		if err = d.recall(h.From, h.Known); err == nil {
-			err = d.peers[h.From].take(secured, h)
-		}
+		conn.SetDeadline(time.Now().Add(r.config.Limits.Handshake))
+		err = r.take(secured, h)
 	}
-	d.strange.remove(place)
-	if err == nil {
+	if r.strangers.remove(place); err == nil {
 		return
 	}
 	level := slog.LevelDebug
 	if refused, ok := errors.AsType[*refusal](err); ok {
 		writeHandshake(secured, refused.encode()) // if it fails the other finds out by itself
-		if refused.Code != refuseDialing && d.strange.isNews(refused.Text) {
+		if refused.Code != refuseDialing && refused.Code != refuseOther && r.isNews(refused.Text) {
 			level = slog.LevelWarn
 		}
 	}
-	stop()
 	conn.Close()
 	if !errors.Is(err, errAsked) {
-		d.stats.rejected.Add(1)
-		d.log.Log(context.Background(), level, "a connection was turned away", "address", conn.RemoteAddr().String(), "error", err)
+		r.rejected.Add(1)
+		r.config.Log.Log(context.Background(), level, "a connection was turned away", "address", conn.RemoteAddr().String(), "error", err)
 	}
+}
+
+// isNews reports whether a refusal is worth logging: a different one after a second, or the
+// same one after a minute.
+func (r *reception) isNews(text string) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	since := time.Since(r.refusedAt)
+	if since < time.Second || since < time.Minute && text == r.refused {
+		return false
+	}
+	r.refused, r.refusedAt = text, time.Now()
+	return true
+}
+
+// census returns what the disk of a running node says to a peer.
+func (d *Driver) census(h hello) Founding {
+	if !h.Asks {
+		return d.past.now()
+	}
+	told := d.peers[h.From].told() // what was known before
+	d.recall(h.From, h.Known)      // if it fails the driver stops
+	d.meets(h.From, met{Life: h.Life, Disk: h.Disk})
+	return told
+}
+
+// take takes a peer's connection, unless that peer knows more than this node's disk.
+func (d *Driver) take(conn net.Conn, h hello) error {
+	if err := d.recall(h.From, h.Known); err != nil {
+		return err
+	}
+	return d.peers[h.From].take(conn, h)
 }
 
 // meets notes which life of a peer this node deals with.
@@ -140,91 +198,6 @@ func (c *Config) judge(h hello, conn net.Conn, founding uint64) *refusal {
 		}
 	}
 	return nil
-}
-
-// strangers are the connections that have yet to say who they are.
-type strangers struct {
-	mu     sync.Mutex
-	most   int
-	conns  list.List // of net.Conn, the oldest first
-	closed bool
-	// refused is the last refusal sent to one, and its time.
-	refused   string
-	refusedAt time.Time
-}
-
-// accept accepts connections from peers until the listener is closed or the context ends,
-// and returns when all the work it started is done. A new connection has a short time to
-// identify itself; until then it takes a slot among the strangers, the oldest of which is
-// evicted to make room. So neither a flood nor a silent connection locks out a peer that is
-// done before the flood can fill all slots.
-func (s *strangers) accept(ctx context.Context, listener net.Listener, log *slog.Logger, meet func(net.Conn, *list.Element)) {
-	var all sync.WaitGroup
-	defer all.Wait()
-	for pause := time.Duration(0); ; {
-		conn, err := listener.Accept()
-		if err != nil {
-			if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
-				return
-			}
-			// Out of descriptors, for example. Open connections continue.
-			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			log.Warn("no connection can be accepted", "error", err)
-			if !rest(ctx, pause) {
-				return
-			}
-			continue
-		}
-		pause = 0
-		place := s.add(conn)
-		if place == nil {
-			conn.Close()
-			return
-		}
-		all.Go(func() { meet(conn, place) })
-	}
-}
-
-// isNews reports whether a refusal is worth logging: a different one after a second, or the
-// same one after a minute.
-func (s *strangers) isNews(text string) bool {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	since := time.Since(s.refusedAt)
-	if since < time.Second || since < time.Minute && text == s.refused {
-		return false
-	}
-	s.refused, s.refusedAt = text, time.Now()
-	return true
-}
-
-// add makes room and takes a slot. It returns nil if there are no slots any more.
-func (s *strangers) add(conn net.Conn) *list.Element {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return nil
-	}
-	for s.conns.Len() >= s.most {
-		s.conns.Remove(s.conns.Front()).(net.Conn).Close()
-	}
-	return s.conns.PushBack(conn)
-}
-
-// remove frees a slot, unless it has already been given away.
-func (s *strangers) remove(place *list.Element) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.conns.Remove(place)
-}
-
-func (s *strangers) closeAll() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.closed = true
-	for e := s.conns.Front(); e != nil; e = e.Next() {
-		e.Value.(net.Conn).Close()
-	}
 }
 
 // PeerName is the name that a node's certificate must bear, among its DNS names.

@@ -2,11 +2,10 @@ package tcp
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
 	"net"
-	"slices"
 	"time"
 
 	"quorumlab/protocols"
@@ -104,31 +103,8 @@ func (l Limits) defaults() Limits {
 	}
 }
 
-func (l Limits) check() error {
-	switch {
-	case min(l.Queue, l.Mailbox, l.Requests, l.RequestBytes, l.Strangers) < 0, min(l.Handshake, l.KeepAlive, l.RetryMin) < 0:
-		return fmt.Errorf("tcp: a limit is negative: %+v", l)
-	case l.Frame < frameLeast:
-		return fmt.Errorf("tcp: a frame of %d bytes holds too little, %d is the least", l.Frame, frameLeast)
-	case l.Silence <= l.KeepAlive:
-		return fmt.Errorf("tcp: silence of %v is no longer than the %v between signs of life", l.Silence, l.KeepAlive)
-	case l.RetryMax < l.RetryMin:
-		return fmt.Errorf("tcp: the longest wait for a retry, %v, is below the shortest, %v", l.RetryMax, l.RetryMin)
-	}
-	return nil
-}
-
 // RequestBytes is the default of Limits.RequestBytes.
 const RequestBytes = 64 << 20
-
-// frameLeast is the smallest allowed frame limit.
-const frameLeast = 1 << 10
-
-// The maximum bytes in a cluster name and in a format.
-const (
-	nameMost   = 64
-	formatMost = 255
-)
 
 // defaults fills in what is not given.
 func (c Config) defaults() Config {
@@ -142,31 +118,18 @@ func (c Config) defaults() Config {
 	return c
 }
 
-// checked returns the configuration with defaults filled in, or what is wrong.
-func (c Config) checked() (Config, error) {
-	c = c.defaults()
-	if err := c.Limits.check(); err != nil {
-		return c, err
-	}
-	_, selfAmongPeers := c.Peers[c.Self]
+// check returns what is wrong with the parts that the program supplies. Those that an operator
+// writes are checked where they are read, with their place in the file.
+func (c *Config) check() error {
 	switch {
 	case c.Self == 0:
-		return c, fmt.Errorf("tcp: the node has no id")
+		return errors.New("tcp: the node has no id")
 	case c.Node == nil || c.Codec == nil || c.Disk == nil:
-		return c, fmt.Errorf("tcp: a node, a codec and a disk are needed")
-	case c.Cluster == "" || len(c.Cluster) > nameMost || len(c.Format) > formatMost:
-		return c, fmt.Errorf("tcp: the name of the cluster has 1 to %d bytes, that of the format at most %d", nameMost, formatMost)
+		return errors.New("tcp: a node, a codec and a disk are needed")
+	case c.Cluster == "" || max(len(c.Cluster), len(c.Format)) > textMost:
+		return fmt.Errorf("tcp: the name of the cluster has 1 to %d bytes, that of the format at most %[1]d", textMost)
 	case c.Links != protocols.Stream && c.Links != protocols.Datagram:
-		return c, fmt.Errorf("tcp: links of kind %q", c.Links)
-	case selfAmongPeers:
-		return c, fmt.Errorf("tcp: node %d is among its own peers", c.Self)
-	case c.Listener == nil && slices.ContainsFunc(slices.Collect(maps.Values(c.Peers)), func(address string) bool { return address != "" }):
-		return c, fmt.Errorf("tcp: a listener is needed, since there are peers")
+		return fmt.Errorf("tcp: links of kind %q", c.Links)
 	}
-	for _, id := range slices.Sorted(maps.Keys(c.Peers)) {
-		if _, _, err := net.SplitHostPort(c.Peers[id]); id == 0 || err != nil && c.Peers[id] != "" {
-			return c, fmt.Errorf("tcp: peer %d at %q: use an id from 1 and host:port", id, c.Peers[id])
-		}
-	}
-	return c, nil
+	return nil
 }

@@ -1,12 +1,12 @@
 package tcp
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"log/slog"
 	"math"
-	"math/rand/v2"
 	"runtime"
 	"slices"
 	"sync"
@@ -38,13 +38,13 @@ func (e *HaltedError) Error() string { return "the node halted: " + e.Why }
 // Driver runs one life of a node. One goroutine calls Step; all others talk to it
 // through the mailbox.
 type Driver struct {
-	config  Config
-	log     *slog.Logger
-	mailbox *mailbox
-	life    uint64 // drawn anew for each Driver, never 0
-	peers   map[protocols.NodeID]*peer
-	clients clients
-	strange strangers
+	config    Config
+	log       *slog.Logger
+	mailbox   *mailbox
+	life      uint64 // drawn anew for each Driver, never 0
+	peers     map[protocols.NodeID]*peer
+	clients   clients
+	reception reception
 	// novel are the types of messages that were dropped because only a newer version of the
 	// program knows them.
 	novelMu sync.Mutex
@@ -57,13 +57,12 @@ type Driver struct {
 	ahead   time.Duration // see Config.Wall
 	timers  timers
 	effects protocols.Effects
-	waiting map[call][]*Asking
+	waiting map[call][]chan Answer
 	dirty   []Client // with messages that no writer was told of
 	batch   []letter
 
-	requests atomic.Int64
-	burden   burden
-	stats    counters
+	burden burden
+	steps  atomic.Uint64
 
 	past past
 
@@ -72,8 +71,6 @@ type Driver struct {
 	all    sync.WaitGroup // goroutines other than the loop
 	done   chan struct{}
 	err    error // why it stopped; to be read when done is closed
-	once   sync.Once
-	stop   chan struct{}
 }
 
 // batchMost is how many events are handled before the writers are woken, the timers
@@ -83,24 +80,20 @@ const batchMost = 256
 // Start recovers the disk and begins the node's life. The error says what is wrong
 // with the configuration or the disk.
 func Start(config Config) (*Driver, error) {
-	config, err := config.checked()
-	if err != nil {
+	config = config.defaults()
+	if err := config.check(); err != nil {
 		return nil, err
 	}
 	d := &Driver{
-		config: config, log: config.Log, life: 1 + rand.Uint64N(math.MaxUint64), mailbox: newMailbox(config.Limits.Mailbox),
-		peers: map[protocols.NodeID]*peer{}, waiting: map[call][]*Asking{},
-		past: past{label: config.Label, known: config.Founding}, done: make(chan struct{}), stop: make(chan struct{}),
-	}
-	if life := config.Founding.present(); life != 0 {
-		d.life = life
+		config: config, log: config.Log, life: cmp.Or(config.Founding.present(), newSerial()), mailbox: newMailbox(config.Limits.Mailbox),
+		peers: map[protocols.NodeID]*peer{}, waiting: map[call][]chan Answer{},
+		past: past{label: config.Label, known: config.Founding}, done: make(chan struct{}),
 	}
 	d.clients = clients{all: map[protocols.NodeID]Client{}, least: math.MaxUint16}
-	d.strange.most = config.Limits.Strangers
-	d.burden.most = config.Limits.RequestBytes
+	d.reception = reception{config: &d.config, census: d.census, take: d.take}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	for id, address := range config.Peers {
-		d.peers[id] = newPeer(d, id, address)
+		d.peers[id] = &peer{driver: d, id: id, address: address, out: outbox{frame: config.Limits.Frame, most: config.Limits.Queue}}
 	}
 	content, err := config.Disk.Recover(d.told)
 	if err != nil {
@@ -149,7 +142,7 @@ func (d *Driver) Err() error {
 
 // Close stops the driver and waits until it has stopped. It returns what Err does.
 func (d *Driver) Close() error {
-	d.once.Do(func() { close(d.stop) })
+	d.cancel()
 	<-d.done
 	return d.err
 }
@@ -158,36 +151,29 @@ func (d *Driver) Close() error {
 // must not change the node, nor keep anything of it that changes. It reports
 // false, without having called it, if the driver has stopped or the context ends
 // before its turn comes.
-func (d *Driver) Look(ctx context.Context, look func(node protocols.Node, now time.Duration)) bool {
+func (d *Driver) Look(ctx context.Context, look func(node protocols.Node, now time.Duration)) (looked bool) {
+	var turn sync.Once
 	finished := make(chan struct{})
-	// 0: its turn has not come; 1: it is running or over; 2: called off.
-	var turn atomic.Int32
-	posted := d.mailbox.post(letter{do: func() {
-		if turn.CompareAndSwap(0, 1) {
+	d.mailbox.post(letter{do: func() {
+		turn.Do(func() {
 			look(d.config.Node, d.config.Clock())
-		}
+			looked = true
+		})
 		close(finished)
 	}})
-	if !posted {
-		return false
-	}
 	select {
 	case <-finished:
-		return true
 	case <-ctx.Done():
 	case <-d.done:
 	}
-	if turn.CompareAndSwap(0, 2) {
-		return false
-	}
-	<-finished
-	return true
+	turn.Do(func() {}) // calls it off, or waits until it is over
+	return looked
 }
 
 // run is the life of the node.
 func (d *Driver) run(content protocols.Disk) {
-	if listener := d.config.Listener; listener != nil {
-		d.all.Go(func() { d.strange.accept(d.ctx, listener, d.log, d.meet) })
+	if d.config.Listener != nil {
+		d.all.Go(func() { d.reception.run(d.ctx) })
 	}
 	if d.config.Label != nil {
 		d.all.Go(d.remember)
@@ -206,7 +192,7 @@ const rememberEvery = 10 * time.Second
 // remember records on disk what the peers say about their disks, until the driver stops. So
 // an older copy of one is noticed even if all nodes were down in between.
 func (d *Driver) remember() {
-	for rest(d.ctx, rememberEvery) {
+	for Rest(d.ctx, rememberEvery) {
 		d.count()
 	}
 }
@@ -239,11 +225,10 @@ func (d *Driver) forced() uint64 {
 // end lets go of everything.
 func (d *Driver) end() {
 	d.cancel()
-	left := d.mailbox.close()
+	d.mailbox.close()
 	if d.config.Listener != nil {
 		d.config.Listener.Close()
 	}
-	d.strange.closeAll()
 	for _, p := range d.peers {
 		p.shut()
 	}
@@ -252,32 +237,14 @@ func (d *Driver) end() {
 	if err := d.config.Disk.Close(); err != nil && d.err == nil {
 		d.err = fmt.Errorf("the disk could not be closed: %w", err)
 	}
-	for _, l := range left {
-		d.abandon(l)
-	}
-	for _, waiting := range d.waiting {
-		d.tell(waiting, Answer{Err: ErrUnknown})
-	}
 	close(d.done)
-}
-
-// abandon answers a letter that came too late.
-func (d *Driver) abandon(l letter) {
-	if l.asking != nil {
-		l.asking.tell(Answer{Err: ErrStopped})
-	}
 }
 
 // loop handles events until it is told to stop or has to.
 func (d *Driver) loop() {
 	alarm := time.NewTimer(time.Hour)
 	defer alarm.Stop()
-	for d.err == nil {
-		select {
-		case <-d.stop:
-			return
-		default:
-		}
+	for d.err == nil && d.ctx.Err() == nil {
 		d.fire()
 		if !d.empty() {
 			d.wait(alarm)
@@ -296,10 +263,12 @@ func (d *Driver) empty() bool {
 		if i%batchMost == 0 {
 			d.pause(i)
 		}
-		if d.handle(&letters[i]); d.err != nil {
-			for _, l := range letters[i+1:] {
-				d.abandon(l)
-			}
+		if l := &letters[i]; l.do != nil {
+			l.do()
+		} else {
+			d.step(l.event)
+		}
+		if d.err != nil {
 			return true
 		}
 	}
@@ -345,7 +314,7 @@ func (d *Driver) wait(alarm *time.Timer) {
 	select {
 	case <-d.mailbox.wake:
 	case <-alarm.C:
-	case <-d.stop:
+	case <-d.ctx.Done():
 	}
 }
 
@@ -364,19 +333,6 @@ func (d *Driver) fire() {
 	}
 }
 
-// handle does what a letter says.
-func (d *Driver) handle(l *letter) {
-	if l.do != nil {
-		l.do()
-		return
-	}
-	if l.asking != nil {
-		name := l.asking.call()
-		d.waiting[name] = append(d.waiting[name], l.asking)
-	}
-	d.step(l.event)
-}
-
 // fail has the node stop: its disk failed or is an older copy, or it runs too old a version.
 func (d *Driver) fail(why error) { d.mailbox.post(letter{do: func() { d.err = why }}) }
 
@@ -388,7 +344,7 @@ func (d *Driver) step(event protocols.Event) {
 	now := d.now
 	d.effects = d.effects[:0]
 	d.config.Node.Step(now, event, &d.effects)
-	d.stats.steps.Add(1)
+	d.steps.Add(1)
 	for _, observe := range d.config.Observe {
 		observe(Step{Now: now, At: d.at, Event: event, Effects: d.effects, Node: d.config.Node})
 	}

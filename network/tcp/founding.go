@@ -1,7 +1,6 @@
 package tcp
 
 import (
-	"container/list"
 	"context"
 	"encoding/binary"
 	"encoding/json"
@@ -10,7 +9,6 @@ import (
 	"hash/fnv"
 	"log/slog"
 	"maps"
-	"math"
 	"net"
 	"slices"
 	"strings"
@@ -158,12 +156,12 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 		return begun, f.compare(ctx)
 	}
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		answers, missing := f.askAll(ctx)
+		answers, missing := f.askAll(ctx, config.Limits.Handshake)
 		if err := errors.Join(f.learn(answers), f.decide(answers)); err != nil || f.now().Begun {
 			return begun, err
 		}
 		f.tell(missing)
-		if !rest(ctx, jitter(pause)) {
+		if !Rest(ctx, jitter(pause)) {
 			return begun, ctx.Err()
 		}
 	}
@@ -171,8 +169,7 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 
 // compare asks all running peers for the last life of this node that they know of.
 func (f *founder) compare(ctx context.Context) error {
-	f.config.Limits.Handshake = min(f.config.Limits.Handshake, compareWithin)
-	answers, _ := f.askAll(ctx)
+	answers, _ := f.askAll(ctx, compareWithin)
 	if err := f.learn(answers); err != nil {
 		return err
 	}
@@ -192,8 +189,7 @@ func (f *founder) compare(ctx context.Context) error {
 // would have to stop if all of them were members. It returns 0 if every node that answers knows all.
 func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (who, of protocols.NodeID) {
 	f := &founder{config: d.config, past: past{known: d.past.now()}}
-	f.config.Limits.Handshake = min(f.config.Limits.Handshake, compareWithin)
-	answers, _ := f.askAll(ctx)
+	answers, _ := f.askAll(ctx, compareWithin)
 	for _, id := range nodes {
 		for _, other := range nodes {
 			if answer, heard := answers[id]; heard && answer.told != nil && !slices.Contains(answer.told, other) {
@@ -317,7 +313,9 @@ func (f *founder) tell(missing []error) {
 
 // askAll asks all peers what their disks say. Missing holds why some members did not
 // answer.
-func (f *founder) askAll(ctx context.Context) (answers map[protocols.NodeID]Founding, missing []error) {
+func (f *founder) askAll(ctx context.Context, within time.Duration) (answers map[protocols.NodeID]Founding, missing []error) {
+	ctx, cancel := context.WithTimeout(ctx, min(within, f.config.Limits.Handshake))
+	defer cancel()
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	answers = map[protocols.NodeID]Founding{}
@@ -343,8 +341,6 @@ func (f *founder) askAll(ctx context.Context) (answers map[protocols.NodeID]Foun
 }
 
 func (f *founder) ask(ctx context.Context, id protocols.NodeID, address string) (Founding, error) {
-	ctx, cancel := context.WithTimeout(ctx, f.config.Limits.Handshake)
-	defer cancel()
 	now := f.now()
 	conn, answer, err := f.config.call(ctx, id, address, hello{Asks: true, Life: now.present(), Disk: now.Disk, Known: now.Peers[id]})
 	if err != nil {
@@ -364,71 +360,18 @@ func (f *founder) answer() (stop func()) {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	r := reception{config: &f.config, census: f.reply, take: func(net.Conn, hello) error {
+		return &refusal{refuseOther, "its cluster has not begun"}
+	}}
 	var all sync.WaitGroup
-	strange := strangers{most: f.config.Limits.Strangers}
-	all.Go(func() {
-		strange.accept(ctx, listener, f.config.Log, func(conn net.Conn, place *list.Element) {
-			defer conn.Close()
-			conn.SetDeadline(time.Now().Add(f.config.Limits.Handshake))
-			secured, _, err := f.config.identify(ctx, conn, f.reply)
-			refused, _ := errors.AsType[*refusal](err)
-			if err == nil {
-				refused = &refusal{refuseOther, "its cluster has not begun"}
-			}
-			if refused != nil {
-				writeHandshake(secured, refused.encode())
-			}
-			strange.remove(place)
-		})
-	})
+	all.Go(func() { r.run(ctx) })
 	deadline, _ := listener.(interface{ SetDeadline(time.Time) error })
 	return func() {
 		cancel()
-		strange.closeAll()
 		if deadline != nil {
 			deadline.SetDeadline(time.Unix(1, 0))
 			all.Wait()
 			deadline.SetDeadline(time.Time{})
 		}
 	}
-}
-
-func (f Founding) encode() []byte {
-	b := append([]byte(magic), kindFounding)
-	begun := byte(0)
-	if f.Begun {
-		begun = 1
-	}
-	b = append(binary.BigEndian.AppendUint64(b, f.Disk), begun, byte(min(len(f.Founders), math.MaxUint8)))
-	for _, id := range f.Members() {
-		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint16(b, uint16(id)), f.Founders[id])
-	}
-	b = f.known.append(appendNumbers(b, f.life))
-	for _, nodes := range [][]protocols.NodeID{f.told, f.Nodes} {
-		b = binary.BigEndian.AppendUint16(b, uint16(len(nodes)))
-		for _, id := range nodes {
-			b = binary.BigEndian.AppendUint16(b, uint16(id))
-		}
-	}
-	return b
-}
-
-func (f *fields) founding() Founding {
-	said := Founding{Disk: f.u64(), Begun: f.take(1)[0] == 1}
-	for range f.take(1)[0] {
-		if said.Founders == nil {
-			said.Founders = map[protocols.NodeID]uint64{}
-		}
-		id := protocols.NodeID(f.u16())
-		said.Founders[id] = f.u64()
-	}
-	said.life, said.known = f.added(), f.memory()
-	for _, nodes := range []*[]protocols.NodeID{&said.told, &said.Nodes} {
-		if len(f.rest) > 0 {
-			for range f.u16() {
-				*nodes = append(*nodes, protocols.NodeID(f.u16()))
-			}
-		}
-	}
-	return said
 }

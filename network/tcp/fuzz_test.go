@@ -57,7 +57,7 @@ func FuzzFrames(f *testing.F) {
 	}
 	d := &Driver{config: Config{Codec: codec}, log: slog.New(slog.DiscardHandler), mailbox: newMailbox(0)}
 	s := &stream{peer: &peer{driver: d}}
-	out := outbox{frame: 1 << 10}
+	out := outbox{frame: 1 << 10, most: 1 << 20}
 	for _, message := range []protocols.Message{"a", 7, nil, []byte("bytes")} {
 		if err := out.add(codec, message); err != nil {
 			f.Fatal(err)
@@ -71,7 +71,7 @@ func FuzzFrames(f *testing.F) {
 		f.Fatal(err)
 	}
 	for _, message := range []protocols.Message{novelty{}, protocols.Requested{Command: novelty{}}, protocols.Requested{Command: "a"}} {
-		out := outbox{frame: 1 << 10}
+		out := outbox{frame: 1 << 10, most: 1 << 20}
 		if err := out.add(newer, message); err != nil {
 			f.Fatal(err)
 		}
@@ -86,7 +86,7 @@ func FuzzFrames(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again := outbox{frame: 1 << 20}
+		again := outbox{frame: 1 << 20, most: 1 << 30}
 		var payload []byte
 		for _, message := range messages {
 			if err := again.add(codec, message); err != nil {
@@ -103,27 +103,30 @@ func FuzzFrames(f *testing.F) {
 	})
 }
 
-// What is queued is what comes out, in frames within the limit; and what is taken
-// back was never there.
+// What is queued is what comes out, in frames within the limit; and what is
+// refused leaves no trace.
 func TestOutbox(t *testing.T) {
 	codec, err := state.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := &stream{peer: &peer{driver: &Driver{config: Config{Codec: codec}}}}
+	const frameLeast = 1 << 10
 	o := outbox{frame: frameLeast}
 	var used [][]byte
 	for round := range 20 {
 		var want, got []protocols.Message
 		for i := range 50 {
 			message := string(bytes.Repeat([]byte{'x'}, (i*37+round)%1500))
+			if o.most = 1 << 20; i%5 == 0 {
+				if o.most = o.bytes; o.add(codec, message) == nil {
+					t.Fatal("a full queue takes a message")
+				}
+				continue
+			}
 			if err := o.add(codec, message); (err != nil) != (len(message)+3+lengthBytes > frameLeast) && len(message) > 255 {
 				t.Fatalf("%d bytes: %v", len(message), err)
 			} else if err != nil {
-				continue
-			}
-			if i%5 == 0 {
-				o.drop()
 				continue
 			}
 			want = append(want, message)
@@ -160,7 +163,7 @@ func BenchmarkDecodeFrame(b *testing.B) {
 		b.Fatal(err)
 	}
 	s := &stream{peer: &peer{driver: &Driver{config: Config{Codec: codec}}}}
-	out := outbox{frame: 1 << 20}
+	out := outbox{frame: 1 << 20, most: 1 << 30}
 	for request := range uint64(100) {
 		if err := out.add(codec, protocols.Requested{Client: 7, Request: request, Command: "a command"}); err != nil {
 			b.Fatal(err)

@@ -8,8 +8,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"math/rand/v2"
 	"net"
+	"slices"
 	"time"
 
 	"quorumlab/network"
@@ -95,113 +97,122 @@ var (
 	errNotNamed    = errors.New("the configuration does not name it among the peers")
 )
 
+// The fields of each kind of frame, in their order on the wire.
+
+func (h *hello) fields() []any {
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.Life, &h.Founding, &h.Disk, &h.Known}
+}
+func (w *welcome) fields() []any { return []any{&w.Version, &w.Life, &w.Disk, &w.Known} }
+func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
+func (f *Founding) fields() []any {
+	return []any{&f.Disk, &f.Begun, &f.Founders, &f.life, &f.known, &f.told, &f.Nodes}
+}
+
 func (h hello) encode() []byte {
-	kind := kindHello
 	if h.Asks {
-		kind = kindCensus
+		return encode(kindCensus, h.fields())
 	}
+	return encode(kindHello, h.fields())
+}
+func (w welcome) encode() []byte  { return encode(kindWelcome, w.fields()) }
+func (r *refusal) encode() []byte { return encode(kindRefusal, r.fields()) }
+func (f Founding) encode() []byte { return encode(kindFounding, f.fields()) }
+
+// textMost is how many bytes of a text are sent.
+const textMost = 255
+
+// encode returns the payload of a frame.
+func encode(kind byte, fields []any) []byte {
 	b := append([]byte(magic), kind)
-	b = binary.BigEndian.AppendUint16(b, h.VersionLow)
-	b = binary.BigEndian.AppendUint16(b, h.VersionHigh)
-	b = binary.BigEndian.AppendUint16(b, uint16(h.From))
-	b = binary.BigEndian.AppendUint16(b, uint16(h.To))
-	b = appendText(b, h.Cluster)
-	b = appendText(b, h.Format)
-	return h.Known.append(appendNumbers(b, h.Life, h.Founding, h.Disk))
-}
-
-func (w welcome) encode() []byte {
-	b := binary.BigEndian.AppendUint16(append([]byte(magic), kindWelcome), w.Version)
-	return w.Known.append(appendNumbers(b, w.Life, w.Disk))
-}
-
-func (r *refusal) encode() []byte {
-	return appendText(append([]byte(magic), kindRefusal, r.Code), r.Text)
-}
-
-func appendNumbers(b []byte, numbers ...uint64) []byte {
-	for _, number := range numbers {
-		b = binary.BigEndian.AppendUint64(b, number)
+	put := func(values ...any) {
+		for _, value := range values {
+			b, _ = binary.Append(b, binary.BigEndian, value) // all have a fixed size
+		}
+	}
+	for _, field := range fields {
+		switch f := field.(type) {
+		case *string:
+			length := min(len(*f), textMost)
+			put(uint8(length), []byte(*f)[:length])
+		case *[]protocols.NodeID:
+			put(uint16(len(*f)), *f)
+		case *map[protocols.NodeID]uint64:
+			put(uint8(len(*f)))
+			for _, id := range slices.Sorted(maps.Keys(*f)) {
+				put(id, (*f)[id])
+			}
+		default:
+			put(f)
+		}
 	}
 	return b
 }
 
-func (m memory) append(b []byte) []byte {
-	for _, one := range m {
-		b = appendNumbers(b, one.Life, one.Disk, one.Forced)
+// decode fills in fields, and reports whether there were bytes for all. What a later version
+// appends is left alone.
+func decode(b []byte, fields []any) (whole bool) {
+	r, whole := bytes.NewReader(b), true
+	get := func(into any) { whole = whole && binary.Read(r, binary.BigEndian, into) == nil }
+	for _, field := range fields {
+		var few uint8
+		var many uint16
+		switch f := field.(type) {
+		case *string:
+			get(&few)
+			text := make([]byte, few)
+			get(text)
+			*f = string(text)
+		case *[]protocols.NodeID:
+			get(&many)
+			*f = make([]protocols.NodeID, many)
+			get(*f)
+		case *map[protocols.NodeID]uint64:
+			if get(&few); few > 0 {
+				*f = map[protocols.NodeID]uint64{}
+			}
+			for range few {
+				var founder struct {
+					ID   protocols.NodeID
+					Disk uint64
+				}
+				get(&founder)
+				(*f)[founder.ID] = founder.Disk
+			}
+		default:
+			get(f)
+		}
 	}
-	return b
+	return whole
 }
 
-func (f *fields) memory() (m memory) {
-	for i := range m {
-		m[i] = met{f.added(), f.added(), f.added()}
-	}
-	return m
-}
-
-// appendText appends a text, truncated to 255 bytes.
-func appendText(b []byte, text string) []byte {
-	text = text[:min(len(text), 255)]
-	return append(append(b, byte(len(text))), text...)
-}
-
-// fields takes a handshake's frame apart. Reading past the end gives zeros, and
-// short is set.
-type fields struct {
-	rest  []byte
-	short bool
-}
-
-func (f *fields) take(n int) []byte {
-	if len(f.rest) < n {
-		f.short, f.rest = true, nil
-		return make([]byte, n)
-	}
-	taken := f.rest[:n]
-	f.rest = f.rest[n:]
-	return taken
-}
-
-func (f *fields) u16() uint16 { return binary.BigEndian.Uint16(f.take(2)) }
-func (f *fields) u64() uint64 { return binary.BigEndian.Uint64(f.take(8)) }
-
-// added reads a number that earlier versions omit; it is then 0.
-func (f *fields) added() uint64 {
-	if len(f.rest) < 8 {
-		return 0
-	}
-	return f.u64()
-}
-
-func (f *fields) text() string { return string(f.take(int(f.take(1)[0]))) }
-
-// parse returns the hello, welcome, *refusal or Founding that a frame holds. What a later
-// version appends is left alone.
-func parse(frame []byte) (any, error) {
-	f := fields{rest: frame}
-	if !bytes.Equal(f.take(len(magic)), []byte(magic)) {
+// parse returns the hello, welcome, *refusal or Founding that a frame holds.
+func parse(frame []byte) (parsed any, err error) {
+	rest, ours := bytes.CutPrefix(frame, []byte(magic))
+	if !ours || len(rest) == 0 {
 		return nil, errNoHandshake
 	}
-	var parsed any
-	switch kind := f.take(1)[0]; kind {
+	whole := false
+	switch kind, rest := rest[0], rest[1:]; kind {
 	case kindHello, kindCensus:
-		parsed = hello{
-			Asks:       kind == kindCensus,
-			VersionLow: f.u16(), VersionHigh: f.u16(),
-			From: protocols.NodeID(f.u16()), To: protocols.NodeID(f.u16()),
-			Cluster: f.text(), Format: f.text(), Life: f.u64(), Founding: f.u64(), Disk: f.added(), Known: f.memory(),
-		}
+		h := hello{Asks: kind == kindCensus}
+		// That of an earlier version may be shorter; its sender is told why it is refused.
+		whole = decode(rest, h.fields()) || h.From != 0 && h.VersionHigh < ProtocolVersion
+		parsed = h
 	case kindWelcome:
-		parsed = welcome{Version: f.u16(), Life: f.u64(), Disk: f.added(), Known: f.memory()}
+		var w welcome
+		whole = decode(rest, w.fields())
+		parsed = w
 	case kindRefusal:
-		parsed = &refusal{Code: f.take(1)[0], Text: f.text()}
+		r := new(refusal)
+		parsed, whole = r, decode(rest, r.fields())
 	case kindFounding:
-		parsed = f.founding()
+		var f Founding
+		whole = decode(rest, f.fields())
+		parsed = f
 	default:
 		return nil, fmt.Errorf("%w: its kind is %d", errNoHandshake, kind)
 	}
-	if f.short {
+	if !whole {
 		return nil, fmt.Errorf("%w: it is too short", errNoHandshake)
 	}
 	return parsed, nil
@@ -225,24 +236,15 @@ func writeHandshake(w io.Writer, payload []byte) error {
 }
 
 // jitter returns a duration between d/2 and d.
-func jitter(d time.Duration) time.Duration {
-	if d <= 0 {
-		return 0
-	}
-	return d/2 + time.Duration(rand.Int64N(int64(d/2)+1))
-}
+func jitter(d time.Duration) time.Duration { return d/2 + rand.N(d/2+1) }
 
-// rest waits, and reports false if the context ends first.
-func rest(ctx context.Context, d time.Duration) bool {
-	if d == 0 {
-		return ctx.Err() == nil
-	}
+// Rest waits, and reports false if the context ends first.
+func Rest(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-time.After(d):
-		return true
 	case <-ctx.Done():
-		return false
 	}
+	return ctx.Err() == nil
 }
 
 // connect dials the peer and does the handshake. It also returns who the peer is.

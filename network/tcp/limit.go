@@ -1,26 +1,45 @@
 package tcp
 
 import (
-	"errors"
+	"container/list"
 	"net"
 	"sync"
-	"sync/atomic"
-	"syscall"
-	"time"
 )
+
+// crowd is a bounded set of connections, in the order in which they would be evicted.
+type crowd struct {
+	mu    sync.Mutex
+	conns list.List // of net.Conn
+}
+
+// add gives a connection the last place. It closes the first ones, so that at most so many stay.
+func (c *crowd) add(conn net.Conn, most int) *list.Element {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for c.conns.Len() >= most {
+		c.conns.Remove(c.conns.Front()).(net.Conn).Close() // whoever serves it finds out
+	}
+	return c.conns.PushBack(conn)
+}
+
+// remove frees a place, unless its connection was evicted.
+func (c *crowd) remove(place *list.Element) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.conns.Remove(place)
+}
 
 // LimitListener returns a listener that limits how many connections are open at once. A
 // further one replaces the connection that has been silent longest, so neither a flood nor
 // idle connections lock out a client that asks right away.
 func LimitListener(listener net.Listener, most int) net.Listener {
-	return &limited{Listener: listener, most: most, open: map[*limitedConn]struct{}{}}
+	return &limited{Listener: listener, most: most}
 }
 
 type limited struct {
 	net.Listener
 	most int
-	mu   sync.Mutex
-	open map[*limitedConn]struct{}
+	open crowd
 }
 
 // Accept implements net.Listener.
@@ -29,57 +48,28 @@ func (l *limited) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &limitedConn{Conn: conn, listener: l}
-	c.heard.Store(time.Now().UnixNano())
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if len(l.open) >= l.most {
-		quietest := l.quietest()
-		quietest.Conn.Close() // whoever serves it finds out, and closes it, too
-		delete(l.open, quietest)
-	}
-	l.open[c] = struct{}{}
-	return c, nil
-}
-
-// quietest returns the connection that has been silent longest; mu is held.
-func (l *limited) quietest() *limitedConn {
-	var quietest *limitedConn
-	for c := range l.open {
-		if quietest == nil || c.heard.Load() < quietest.heard.Load() {
-			quietest = c
-		}
-	}
-	return quietest
+	return &limitedConn{conn, &l.open, l.open.add(conn, l.most)}, nil
 }
 
 type limitedConn struct {
 	net.Conn
-	listener *limited
-	heard    atomic.Int64 // when something came, in nanoseconds
+	open  *crowd
+	place *list.Element
 }
 
 // Read implements net.Conn.
 func (c *limitedConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if n > 0 {
-		c.heard.Store(time.Now().UnixNano())
+		c.open.mu.Lock()
+		c.open.conns.MoveToBack(c.place)
+		c.open.mu.Unlock()
 	}
 	return n, err
 }
 
 // Close implements net.Conn.
 func (c *limitedConn) Close() error {
-	c.listener.mu.Lock()
-	delete(c.listener.open, c)
-	c.listener.mu.Unlock()
+	c.open.remove(c.place)
 	return c.Conn.Close()
-}
-
-// SyscallConn implements syscall.Conn, if the connection beneath does.
-func (c *limitedConn) SyscallConn() (syscall.RawConn, error) {
-	if under, ok := c.Conn.(syscall.Conn); ok {
-		return under.SyscallConn()
-	}
-	return nil, errors.ErrUnsupported
 }

@@ -9,9 +9,8 @@ import (
 // letter is what the loop takes out of the mailbox: an event for the node, or something else
 // to do.
 type letter struct {
-	event  protocols.Event
-	asking *Asking // awaits the answer to a Requested
-	do     func()  // nil: handle the event
+	event protocols.Event
+	do    func() // nil: handle the event
 }
 
 // mailbox is where all goroutines of a driver leave work for the loop. It is bounded: a
@@ -51,7 +50,7 @@ func (m *mailbox) deliver(from protocols.NodeID, messages []protocols.Message, b
 		m.letters = append(m.letters, letter{event: protocols.Received{From: from, Message: message}})
 	}
 	m.mu.Unlock()
-	m.ring()
+	ring(m.wake)
 	return true
 }
 
@@ -64,13 +63,14 @@ func (m *mailbox) post(l letter) bool {
 	}
 	m.letters = append(m.letters, l)
 	m.mu.Unlock()
-	m.ring()
+	ring(m.wake)
 	return true
 }
 
-func (m *mailbox) ring() {
+// ring leaves a token in a channel that has room for one, unless one is there.
+func ring(wake chan<- struct{}) {
 	select {
-	case m.wake <- struct{}{}:
+	case wake <- struct{}{}:
 	default:
 	}
 }
@@ -95,13 +95,10 @@ func (m *mailbox) depth() int {
 	return len(m.letters)
 }
 
-// close admits nothing more, and returns what is left.
-func (m *mailbox) close() []letter {
+// close admits nothing more, and drops what is left.
+func (m *mailbox) close() {
 	m.mu.Lock()
-	m.closed = true
-	left := m.letters
-	m.letters = nil
+	m.closed, m.letters = true, nil
 	m.mu.Unlock()
 	m.room.Broadcast()
-	return left
 }

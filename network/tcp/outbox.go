@@ -24,13 +24,11 @@ const frameFull = 64 << 10
 // The loop does the encoding, so that the queued size is known.
 type outbox struct {
 	frame    int // the most bytes of a payload
+	most     int // the most bytes that may wait
 	frames   [][]byte
 	bytes    int
 	messages int
-	// last is the length of the last frame before the latest message, and
-	// whether that began it.
-	last  int
-	spare [][]byte
+	spare    [][]byte
 }
 
 // add queues a message. An error leaves everything as it was.
@@ -47,6 +45,8 @@ func (o *outbox) add(codec *state.Codec, message protocols.Message) error {
 	length := len(frame) - start - lengthBytes
 	if err == nil && length+lengthBytes > o.frame {
 		err = fmt.Errorf("the message has %d bytes, a frame holds %d", length, o.frame)
+	} else if err == nil && o.bytes+length+lengthBytes > o.most {
+		err = errOverflow
 	}
 	if err != nil {
 		o.frames[at] = frame[:start]
@@ -59,24 +59,12 @@ func (o *outbox) add(codec *state.Codec, message protocols.Message) error {
 	if len(frame)-network.FrameHeader > o.frame { // together with those before it
 		o.frames[at] = frame[:start]
 		o.frames = append(o.frames, append(o.fresh(), frame[start:]...))
-		start = network.FrameHeader
 	} else {
 		o.frames[at] = frame
 	}
-	o.last = start
 	o.bytes += length + lengthBytes
 	o.messages++
 	return nil
-}
-
-// drop takes the latest message out again.
-func (o *outbox) drop() {
-	at := len(o.frames) - 1
-	o.bytes -= len(o.frames[at]) - o.last
-	o.messages--
-	if o.frames[at] = o.frames[at][:o.last]; o.last == network.FrameHeader {
-		o.frames = o.frames[:at]
-	}
 }
 
 // fresh returns an empty frame.
@@ -103,10 +91,4 @@ func (o *outbox) recycle(frames [][]byte) {
 			o.spare = append(o.spare, frame[:network.FrameHeader])
 		}
 	}
-}
-
-// clear drops all that waits.
-func (o *outbox) clear() {
-	o.recycle(o.frames)
-	o.frames, o.bytes, o.messages = o.frames[:0], 0, 0
 }

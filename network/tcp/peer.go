@@ -70,11 +70,7 @@ type peer struct {
 	refused string // what the peer said last, logged once
 	closed  bool
 
-	counters peerCounters
-}
-
-func newPeer(d *Driver, id protocols.NodeID, address string) *peer {
-	return &peer{driver: d, id: id, address: address, out: outbox{frame: d.config.Limits.Frame}}
+	stats PeerStats
 }
 
 // lossy reports whether the protocol's links are datagrams: losses are not reported.
@@ -85,21 +81,17 @@ func (p *peer) Send(message protocols.Message) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.closed || p.markers > 0 {
-		p.counters.lost.Add(1)
+		p.stats.Lost++
 		return false
 	}
 	if err := p.out.add(p.driver.config.Codec, message); err != nil {
-		// The codec does not know the type, or no frame can hold the message.
-		p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
+		if err != errOverflow { // the codec does not know the type, or no frame can hold the message
+			p.driver.log.Error("a message cannot be sent", "peer", p.id, "error", err)
+		}
 		p.overflow(err)
 		return false
 	}
-	if p.out.bytes > p.driver.config.Limits.Queue {
-		p.out.drop()
-		p.overflow(errOverflow)
-		return false
-	}
-	p.counters.sent.Add(1)
+	p.stats.Sent++
 	switch p.phase {
 	case idle:
 		p.dial()
@@ -112,7 +104,7 @@ func (p *peer) Send(message protocols.Message) bool {
 // overflow handles a message that cannot be queued: a stream may not skip anything, so it
 // breaks; a datagram is lost.
 func (p *peer) overflow(why error) {
-	p.counters.lost.Add(1)
+	p.stats.Lost++
 	switch {
 	case p.lossy():
 	case p.phase == connected:
@@ -131,7 +123,7 @@ func (p *peer) Ring() {
 	s := p.stream
 	p.mu.Unlock()
 	if s != nil {
-		s.ring()
+		ring(s.wake)
 	}
 }
 
@@ -147,8 +139,8 @@ func (p *peer) reset() {
 // lose empties the queue, and posts a break notice to the mailbox, unless the node is about
 // to get such a notice and has received nothing since.
 func (p *peer) lose() {
-	p.counters.lost.Add(uint64(p.out.messages))
-	p.out.clear()
+	p.stats.Lost += uint64(p.out.messages)
+	p.out.recycle(p.out.take(nil))
 	if p.lossy() || p.closed || p.markers > 0 && !p.fresh {
 		return
 	}
@@ -169,9 +161,9 @@ func (p *peer) tellBreak() {
 // arrived records that messages from the peer are in the mailbox, so it is reachable, and
 // how many writes its disk holds.
 func (p *peer) arrived(messages, bytes int, forced uint64) {
-	p.counters.received.Add(uint64(messages))
-	p.counters.bytesIn.Add(uint64(bytes))
 	p.mu.Lock()
+	p.stats.Received += uint64(messages)
+	p.stats.BytesIn += uint64(bytes)
 	p.fresh = p.fresh || messages > 0
 	p.retry, p.refused = 0, ""
 	p.heard.Forced = max(p.heard.Forced, forced)
@@ -199,15 +191,13 @@ func (p *peer) dial() {
 	p.attempt++
 	p.phase, p.callOff = resting, callOff
 	attempt, delay := p.attempt, jitter(p.retry)
-	d.all.Add(1)
-	go func() {
-		defer d.all.Done()
+	d.all.Go(func() {
 		defer callOff()
-		if rest(ctx, delay) && p.rested(ctx) {
+		if Rest(ctx, delay) && p.rested(ctx) {
 			conn, now, err := p.connect(ctx)
 			p.dialed(ctx, attempt, conn, now, err)
 		}
-	}()
+	})
 }
 
 // rested begins to dial in earnest, unless that was called off.
@@ -237,8 +227,7 @@ func (p *peer) dialed(ctx context.Context, attempt uint64, conn net.Conn, now me
 		p.begin(conn, now, true)
 	case refused && refusal.Code == refuseDialing:
 		p.phase = waiting
-		p.driver.all.Add(1)
-		go p.awaitDial(attempt)
+		p.driver.all.Go(func() { p.awaitDial(attempt) })
 	default:
 		p.unreachable(err)
 	}
@@ -246,17 +235,10 @@ func (p *peer) dialed(ctx context.Context, attempt uint64, conn net.Conn, now me
 
 // awaitDial waits for the peer's dial, but not for ever.
 func (p *peer) awaitDial(attempt uint64) {
-	defer p.driver.all.Done()
-	limit := time.NewTimer(p.driver.config.Limits.Handshake)
-	defer limit.Stop()
-	select {
-	case <-p.driver.ctx.Done():
-		return
-	case <-limit.C:
-	}
+	late := Rest(p.driver.ctx, p.driver.config.Limits.Handshake)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.phase == waiting && p.attempt == attempt {
+	if late && p.phase == waiting && p.attempt == attempt {
 		p.unreachable(errNoDial)
 	}
 }
@@ -284,16 +266,15 @@ func levelOf(why error) slog.Level {
 // begin makes an agreed connection the current one with the peer. The dialer confirms it.
 func (p *peer) begin(conn net.Conn, now met, dialed bool) {
 	p.phase = connected
-	p.counters.connects.Add(1)
+	p.stats.Connects++
 	p.driver.log.Debug("connected", "peer", p.id, "address", conn.RemoteAddr().String())
 	p.stream = newStream(p, conn, now.Life, dialed)
 	if p.heard.Disk == now.Disk {
 		now.Forced = p.heard.Forced
 	}
 	p.heard = now
-	p.driver.all.Add(1)
-	go p.stream.run()
-	p.stream.ring()
+	p.driver.all.Go(p.stream.run)
+	ring(p.stream.wake)
 }
 
 // broken takes note that the connection is over: all that it brought is in the
@@ -302,7 +283,7 @@ func (p *peer) broken(s *stream, why error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.stream, p.phase = nil, idle
-	p.counters.breaks.Add(1)
+	p.stats.Breaks++
 	p.driver.log.Info("the connection broke", "peer", p.id, "error", why)
 	p.lose()
 	close(s.done)
@@ -377,12 +358,10 @@ func (p *peer) hasTwin(life uint64) bool {
 	if s == nil || life == 0 || s.life == 0 || s.life == life {
 		return false
 	}
-	moment := time.NewTimer(p.driver.config.Limits.KeepAlive / 4)
-	defer moment.Stop()
 	select {
 	case <-s.done:
 		return false
-	case <-moment.C:
+	case <-time.After(p.driver.config.Limits.KeepAlive / 4):
 		return s.isAlive()
 	}
 }

@@ -3,7 +3,8 @@ package tcp
 import (
 	"context"
 	"slices"
-	"sync/atomic"
+	"sync"
+	"time"
 
 	"quorumlab/protocols"
 )
@@ -22,107 +23,46 @@ type call struct {
 	request uint64
 }
 
-// Teller is told what became of a request, once, mostly by the driver's loop: it
-// must not wait for anything.
-type Teller interface{ Tell(Answer) }
-
-// Asking is one request for the node, and the party waiting for its answer. The fields are
-// set before it is asked, and not changed afterwards.
-type Asking struct {
-	Client  protocols.ClientID
-	Request uint64
-	Command protocols.Command
-	Teller  Teller
-
-	driver *Driver
-	bytes  int // of the command
-	over   atomic.Bool
-}
-
-// Ask asks the node to execute a client's command, and returns at once. If the error is nil
-// the Teller will get the outcome, perhaps before Ask returns; otherwise it never does, and
-// the error is ErrBusy or ErrStopped. The same request may be asked several times, even
+// Request asks the node to execute a client's command, and waits for the answer until the
+// context ends: then it is ErrUnknown. The same request may be asked several times, even
 // concurrently; each gets the answer.
-func (d *Driver) Ask(a *Asking) error {
-	if d.requests.Add(1) > int64(d.config.Limits.Requests) {
-		d.requests.Add(-1)
-		return ErrBusy
+func (d *Driver) Request(ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command) Answer {
+	bytes := 0
+	if sized, ok := command.(protocols.Sized); ok {
+		bytes = sized.Size()
 	}
-	if a.bytes = sizeOf(a.Command); !d.burden.take(a.bytes) {
-		d.requests.Add(-1)
-		return ErrBusy
+	if !d.burden.take(bytes, &d.config.Limits) {
+		return Answer{Err: ErrBusy}
 	}
-	a.driver = d
-	event := protocols.Requested{Client: a.Client, Request: a.Request, Command: a.Command}
-	if !d.mailbox.post(letter{event: event, asking: a}) && a.end() {
-		d.burden.give(a.bytes)
-		return ErrStopped
-	}
-	return nil
-}
-
-// Forget stops waiting for an answer; the request's outcome is unknown. It reports false if
-// the answer has been, or is being, delivered.
-func (a *Asking) Forget() bool {
-	if !a.end() {
-		return false
-	}
-	a.driver.burden.forget(a.bytes)
-	a.driver.mailbox.post(letter{do: func() { a.driver.forget(a) }})
-	return true
-}
-
-// end ensures that only one answer is delivered. It reports whether there was none yet.
-func (a *Asking) end() bool {
-	if !a.over.CompareAndSwap(false, true) {
-		return false
-	}
-	a.driver.requests.Add(-1)
-	return true
-}
-
-// tell gives the answer; only the first counts.
-func (a *Asking) tell(answer Answer) {
-	if a.end() {
-		a.driver.burden.give(a.bytes)
-		a.Teller.Tell(answer)
-	}
-}
-
-// inbox is a Teller with room for the answer.
-type inbox chan Answer
-
-// Tell implements Teller.
-func (i inbox) Tell(answer Answer) { i <- answer }
-
-// Request asks the node to execute a client's command, and waits for the answer
-// until the context ends: then it is ErrUnknown.
-func (d *Driver) Request(
-	ctx context.Context, client protocols.ClientID, request uint64, command protocols.Command,
-) Answer {
-	answer := make(inbox, 1)
-	a := &Asking{Client: client, Request: request, Command: command, Teller: answer}
-	if err := d.Ask(a); err != nil {
-		return Answer{Err: err}
-	}
+	name, answer, asked := call{client, request}, make(chan Answer, 1), false
+	d.mailbox.post(letter{do: func() {
+		asked, d.waiting[name] = true, append(d.waiting[name], answer)
+		d.step(protocols.Requested{Client: client, Request: request, Command: command})
+	}})
 	select {
 	case told := <-answer:
+		d.burden.give(1, bytes)
 		return told
 	case <-ctx.Done():
-		if a.Forget() {
-			return Answer{Err: ErrUnknown}
+		d.mailbox.post(letter{do: func() { d.forget(name, answer) }})
+	case <-d.done:
+		if !asked {
+			d.burden.give(1, bytes)
+			return Answer{Err: ErrStopped}
 		}
+	}
+	d.burden.abandon(bytes)
+	if len(answer) > 0 { // it came at the same instant
 		return <-answer
 	}
+	return Answer{Err: ErrUnknown}
 }
 
-func (a *Asking) call() call { return call{a.Client, a.Request} }
-
-// forget drops one who waits no more.
-func (d *Driver) forget(a *Asking) {
-	left := slices.DeleteFunc(d.waiting[a.call()], func(other *Asking) bool { return other == a })
-	if d.waiting[a.call()] = left; len(left) == 0 {
-		delete(d.waiting, a.call())
+// forget drops a client that no longer waits.
+func (d *Driver) forget(name call, answer chan Answer) {
+	left := slices.DeleteFunc(d.waiting[name], func(other chan Answer) bool { return other == answer })
+	if d.waiting[name] = left; len(left) == 0 {
+		delete(d.waiting, name)
 	}
 }
 
@@ -130,21 +70,45 @@ func (d *Driver) forget(a *Asking) {
 // does not say which: if several are waiting, none may trust it.
 func (d *Driver) reply(e protocols.Reply) {
 	name := call{e.Client, e.Request}
-	waiting := d.waiting[name]
-	if waiting == nil {
-		return
-	}
 	answer := Answer{Result: e.Result, Refusal: e.Refusal}
-	if e.Refusal != "" && len(waiting) > 1 {
+	if e.Refusal != "" && len(d.waiting[name]) > 1 {
 		answer = Answer{Err: ErrUnknown}
 	}
+	for _, waiting := range d.waiting[name] {
+		waiting <- answer
+	}
 	delete(d.waiting, name)
-	d.tell(waiting, answer)
 }
 
-// tell gives one answer to all its waiters.
-func (d *Driver) tell(waiting []*Asking, answer Answer) {
-	for _, a := range waiting {
-		a.tell(answer)
+// burden counts the requests in progress, and the bytes of their commands.
+type burden struct {
+	mu              sync.Mutex
+	requests, bytes int
+}
+
+// take reports whether there is room for one more request, which counts from now on. A
+// single command may be of any size.
+func (b *burden) take(bytes int, limits *Limits) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.requests >= limits.Requests || b.bytes > 0 && b.bytes+bytes > limits.RequestBytes {
+		return false
+	}
+	b.requests, b.bytes = b.requests+1, b.bytes+bytes
+	return true
+}
+
+func (b *burden) give(requests, bytes int) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.requests, b.bytes = b.requests-requests, b.bytes-bytes
+}
+
+// abandon ends a request whose client has stopped waiting. The node may keep the command for a
+// while, so its bytes count for another ten seconds: otherwise many clients that wait only an
+// instant could fill the memory.
+func (b *burden) abandon(bytes int) {
+	if b.give(1, 0); bytes > 0 {
+		time.AfterFunc(10*time.Second, func() { b.give(0, bytes) })
 	}
 }

@@ -3,17 +3,9 @@ package tcp
 import (
 	"maps"
 	"slices"
-	"sync/atomic"
 
 	"quorumlab/protocols"
 )
-
-// counters are a driver's counters; peerCounters are its counters for one peer.
-type counters struct{ steps, accepted, rejected atomic.Uint64 }
-
-type peerCounters struct {
-	sent, received, lost, bytesOut, bytesIn, connects, breaks atomic.Uint64
-}
 
 // Stats is what a driver has done so far, and what is queued.
 type Stats struct {
@@ -44,25 +36,16 @@ type PeerStats struct {
 
 // Stats may be called by anybody at any time.
 func (d *Driver) Stats() Stats {
-	s := Stats{
-		Steps: d.stats.steps.Load(), Accepted: d.stats.accepted.Load(), Rejected: d.stats.rejected.Load(),
-		Mailbox: d.mailbox.depth(), Requests: int(d.requests.Load()), RequestBytes: d.burden.carried(),
-	}
+	s := Stats{Steps: d.steps.Load(), Accepted: d.reception.accepted.Load(), Rejected: d.reception.rejected.Load(), Mailbox: d.mailbox.depth()}
+	d.burden.mu.Lock()
+	s.Requests, s.RequestBytes = d.burden.requests, d.burden.bytes
+	d.burden.mu.Unlock()
 	for _, id := range slices.Sorted(maps.Keys(d.peers)) {
-		s.Peers = append(s.Peers, d.peers[id].stats())
+		p := d.peers[id]
+		p.mu.Lock()
+		p.stats.ID, p.stats.Connected, p.stats.Queued = id, p.phase == connected, p.out.bytes
+		s.Peers = append(s.Peers, p.stats)
+		p.mu.Unlock()
 	}
 	return s
-}
-
-func (p *peer) stats() PeerStats {
-	c := &p.counters
-	p.mu.Lock()
-	up, queued := p.phase == connected, p.out.bytes
-	p.mu.Unlock()
-	return PeerStats{
-		ID: p.id, Connected: up, Queued: queued,
-		Connects: c.connects.Load(), Breaks: c.breaks.Load(),
-		Sent: c.sent.Load(), Received: c.received.Load(), Lost: c.lost.Load(),
-		BytesOut: c.bytesOut.Load(), BytesIn: c.bytesIn.Load(),
-	}
 }

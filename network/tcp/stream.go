@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -53,13 +54,6 @@ func (s *stream) isAlive() bool {
 	return quiet < 3*s.peer.driver.config.Limits.KeepAlive
 }
 
-func (s *stream) ring() {
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
-}
-
 // fail ends the stream, if nothing has yet.
 func (s *stream) fail(why error) {
 	s.once.Do(func() {
@@ -71,7 +65,6 @@ func (s *stream) fail(why error) {
 
 // run reads until the stream ends, and then notifies the peer, after the messages read.
 func (s *stream) run() {
-	defer s.peer.driver.all.Done()
 	var writer sync.WaitGroup
 	writer.Go(func() { s.fail(s.write()) })
 	s.fail(s.read())
@@ -101,9 +94,7 @@ func (s *stream) write() error {
 			if err := s.conn.SetWriteDeadline(time.Now().Add(limits.Silence)); err != nil {
 				return err
 			}
-			n, err := s.conn.Write(frame)
-			s.peer.counters.bytesOut.Add(uint64(n))
-			if err != nil {
+			if _, err := s.conn.Write(frame); err != nil {
 				return err
 			}
 			wrote = true
@@ -137,6 +128,9 @@ func (s *stream) count(frame []byte) []byte {
 func (s *stream) next(used [][]byte) [][]byte {
 	s.peer.mu.Lock()
 	defer s.peer.mu.Unlock()
+	for _, frame := range used {
+		s.peer.stats.BytesOut += uint64(len(frame))
+	}
 	s.peer.out.recycle(used)
 	return s.peer.out.take(used)
 }
@@ -160,8 +154,10 @@ func (s *stream) read() error {
 			}
 		}
 		frame, err := network.ReadFrame(reader, buffer, uint32(limits.Frame+forcedBytes))
-		if err != nil {
-			return readError(err)
+		if errors.Is(err, os.ErrDeadlineExceeded) {
+			return fmt.Errorf("the peer is silent: %w", err)
+		} else if err != nil {
+			return err
 		}
 		if messages, err = s.decode(frame, messages[:0]); err != nil {
 			return err
@@ -221,12 +217,4 @@ func (s *stream) undecoded(why error) error {
 		"  hint: node %d runs a newer version: run that here, too", from, why, from)
 	d.fail(why)
 	return why
-}
-
-// readError names the usual end of a stream.
-func readError(err error) error {
-	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
-		return fmt.Errorf("the peer is silent: %w", err)
-	}
-	return err
 }

@@ -28,10 +28,7 @@ func (t *timers) set(now time.Duration, effect protocols.SetTimer) {
 	if effect.Min < 0 || effect.Max < effect.Min {
 		panic(fmt.Sprintf("tcp: timer %q is to run out after %v to %v", effect.Timer.Name, effect.Min, effect.Max))
 	}
-	at := now + effect.Min
-	if spread := effect.Max - effect.Min; spread > 0 {
-		at += time.Duration(rand.Int64N(int64(spread) + 1))
-	}
+	at := now + effect.Min + rand.N(effect.Max-effect.Min+1)
 	if i := t.index(effect.Timer); i >= 0 {
 		t.armed[i].at = at
 		return

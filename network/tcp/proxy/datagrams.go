@@ -2,13 +2,14 @@ package proxy
 
 import (
 	"bufio"
+	"context"
 	"math"
 	"net"
 	"sync"
 	"time"
 
 	"quorumlab/network"
-	"quorumlab/protocols"
+	"quorumlab/network/tcp"
 )
 
 // A protocol for datagrams relies on no connection, but its nodes have one all the same. So
@@ -20,11 +21,9 @@ import (
 // lost then, as from a queue that is full.
 const lateMost = 4096
 
-// carryPackets copies one direction, frame by frame. When the sender is gone, the receiver
-// learns of it after all earlier frames arrive.
-func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) {
-	defer m.end(w)
-	defer to.Close()
+// carryPackets copies one direction, frame by frame, until the sender is gone and its last
+// frame has arrived.
+func (m *Mesh) carryPackets(ctx context.Context, direction network.Pair, from, to net.Conn) {
 	var late sync.WaitGroup
 	defer late.Wait()
 	room := make(chan struct{}, lateMost)
@@ -39,7 +38,15 @@ func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) 
 			to.Write(frame) // to nobody, if it fails
 			continue
 		}
-		for _, delay := range m.packet(direction, len(frame)) {
+		fate := m.fate(direction, len(frame))
+		if fate.Lost || fate.Corrupted || m.cut(direction) != nil {
+			continue
+		}
+		delays := []time.Duration{fate.Delay}
+		if fate.Duplicated {
+			delays = append(delays, fate.DuplicateDelay)
+		}
+		for _, delay := range delays {
 			if delay == 0 {
 				to.Write(frame)
 				continue
@@ -47,7 +54,7 @@ func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) 
 			select {
 			case room <- struct{}{}:
 				late.Go(func() {
-					if m.wait(delay) && !m.isCut(direction) {
+					if tcp.Rest(ctx, delay) && m.cut(direction) == nil {
 						to.Write(frame)
 					}
 					<-room
@@ -56,29 +63,4 @@ func (m *Mesh) carryPackets(w *wire, direction network.Pair, from, to net.Conn) 
 			}
 		}
 	}
-}
-
-// packet draws the fate of a packet in one direction: it returns its delays, since it may
-// arrive once, never, or twice.
-func (m *Mesh) packet(direction network.Pair, bytes int) []time.Duration {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	way := m.ways[direction]
-	fate := way.conditions.Fate(chance{}, protocols.Datagram)
-	damaged := fate.Corrupted || way.flip
-	way.flip = false
-	busy := way.transmitted(bytes)
-	switch {
-	case way.cut || fate.Lost || damaged:
-		return nil
-	case fate.Duplicated:
-		return []time.Duration{fate.Delay + busy, fate.DuplicateDelay + busy}
-	}
-	return []time.Duration{fate.Delay + busy}
-}
-
-func (m *Mesh) isCut(direction network.Pair) bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.ways[direction].cut
 }

@@ -17,6 +17,5 @@
 //   - Set applies the conditions of a virtual link to one direction: its delay, its
 //     bandwidth, and flipped bits. A stream does not lose, duplicate or reorder.
 //
-// The package imports protocols and network, for nodes, links and their conditions, and
-// nothing else of this module.
+// The package imports protocols, network and network/tcp, and nothing else of this module.
 package proxy

@@ -1,10 +1,9 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"net"
 	"slices"
@@ -12,65 +11,49 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
 // Mesh is the network between some nodes.
 type Mesh struct {
-	targets map[protocols.NodeID]string
-	carry   func(w *wire, direction network.Pair, from, to net.Conn)
+	links  protocols.LinkKind
+	ctx    context.Context // ends with the mesh
+	cancel context.CancelFunc
+	all    sync.WaitGroup
 
-	mu        sync.Mutex
-	changed   sync.Cond // when directions change or the mesh ends
-	ways      map[network.Pair]*way
-	listeners map[network.Pair]net.Listener
-	wires     map[*wire]struct{}
-	closed    bool
-	all       sync.WaitGroup
-	ctx       context.Context
-	cancel    context.CancelFunc
+	mu      sync.Mutex
+	targets map[protocols.NodeID]string
+	ways    map[network.Pair]*way
+	wires   map[*wire]struct{}
 }
 
 // way holds the state of one direction.
 type way struct {
-	cut        bool
-	flip       bool // a bit of the next piece
+	address    string        // that the sender dials
+	healed     chan struct{} // closed when the cut ends; nil if there is none
+	flip       bool          // a bit of the next piece
 	conditions network.Conditions
 	free       time.Time // when the link has transmitted all that it has taken
 }
 
-// transmitted returns how long a link takes to transmit this many more bytes.
-func (w *way) transmitted(bytes int) time.Duration {
-	now := time.Now()
-	if w.free.Before(now) {
-		w.free = now
-	}
-	w.free = w.free.Add(w.conditions.Transmission(uint64(bytes)))
-	return w.free.Sub(now)
-}
-
-// wire is one connection from end to end.
+// wire is one connection from end to end. Its context ends when it is broken, or when one
+// direction is over: data still waiting in the other has no receiver.
 type wire struct {
+	ctx      context.Context
+	cancel   context.CancelFunc
 	dialer   network.Pair // who dialed whom
 	from, to net.Conn
-	broken   bool
 }
 
 // New opens a listener for each ordered pair of nodes, on the loopback interface, in front
 // of the nodes' own addresses (host:port). Datagram links carry frames of package network;
 // other links carry anything.
 func New(links protocols.LinkKind, targets map[protocols.NodeID]string) (*Mesh, error) {
-	m := &Mesh{
-		targets: map[protocols.NodeID]string{}, ways: map[network.Pair]*way{},
-		listeners: map[network.Pair]net.Listener{}, wires: map[*wire]struct{}{},
-	}
-	m.changed.L = &m.mu
-	if m.carry = m.carryStream; links == protocols.Datagram {
-		m.carry = m.carryPackets
-	}
+	m := &Mesh{links: links, targets: map[protocols.NodeID]string{}, ways: map[network.Pair]*way{}, wires: map[*wire]struct{}{}}
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	for _, id := range slices.Sorted(maps.Keys(targets)) {
-		if err := m.Add(id, targets[id]); err != nil {
+	for id, address := range targets {
+		if err := m.Add(id, address); err != nil {
 			m.Close()
 			return nil, err
 		}
@@ -88,7 +71,7 @@ func (m *Mesh) Add(id protocols.NodeID, address string) error {
 			if err != nil {
 				return fmt.Errorf("proxy: %w", err)
 			}
-			m.listeners[pair], m.ways[pair] = listener, &way{}
+			m.ways[pair] = &way{address: listener.Addr().String()}
 			m.all.Go(func() { m.serve(pair, listener, target) })
 		}
 	}
@@ -98,112 +81,87 @@ func (m *Mesh) Add(id protocols.NodeID, address string) error {
 
 // Address returns what one node has to dial to reach another, "" if there are no
 // such nodes.
-func (m *Mesh) Address(from, to protocols.NodeID) string {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	listener := m.listeners[network.Pair{From: from, To: to}]
-	if listener == nil {
-		return ""
-	}
-	return listener.Addr().String()
+func (m *Mesh) Address(from, to protocols.NodeID) (address string) {
+	m.change([]network.Pair{{From: from, To: to}}, func(w *way) { address = w.address })
+	return address
 }
 
-// Cut holds up traffic in some directions. Directions that are not pairs of nodes are
-// ignored.
-func (m *Mesh) Cut(pairs ...network.Pair) { m.change(pairs, func(w *way) { w.cut = true }) }
+// Cut holds up traffic in some directions. Here and below, directions that are not pairs of
+// nodes are ignored.
+func (m *Mesh) Cut(pairs ...network.Pair) {
+	if len(pairs) > 0 {
+		m.change(pairs, func(w *way) { w.healed = cmp.Or(w.healed, make(chan struct{})) })
+	}
+}
 
 // Heal ends cuts: those of some directions, or all if none is given.
-func (m *Mesh) Heal(pairs ...network.Pair) { m.change(m.orAll(pairs), func(w *way) { w.cut = false }) }
+func (m *Mesh) Heal(pairs ...network.Pair) {
+	m.change(pairs, func(w *way) {
+		if w.healed != nil {
+			close(w.healed)
+		}
+		w.healed = nil
+	})
+}
 
-// Set gives some directions, or all if none is given, the conditions of a stream. Each
-// piece that is read is a packet; none overtakes another.
+// Set gives some directions, or all if none is given, the conditions of a link. On a stream
+// each piece that is read is a packet, and none overtakes another.
 func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
-	m.change(m.orAll(pairs), func(w *way) { w.conditions = conditions })
+	m.change(pairs, func(w *way) { w.conditions = conditions })
 }
 
-// Corrupt flips one bit of the next piece that goes one way.
-func (m *Mesh) Corrupt(pair network.Pair) {
-	m.change([]network.Pair{pair}, func(w *way) { w.flip = true })
-}
+// Corrupt flips one bit of the next piece in each direction.
+func (m *Mesh) Corrupt(pairs ...network.Pair) { m.change(pairs, func(w *way) { w.flip = true }) }
 
-func (m *Mesh) orAll(pairs []network.Pair) []network.Pair {
-	if len(pairs) == 0 {
-		return slices.Collect(maps.Keys(m.ways))
-	}
-	return pairs
-}
-
+// change calls a function for some directions, or for all if none is given.
 func (m *Mesh) change(pairs []network.Pair, change func(*way)) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for _, pair := range pairs {
-		if w := m.ways[pair]; w != nil {
+	for pair, w := range m.ways {
+		if len(pairs) == 0 || slices.Contains(pairs, pair) {
 			change(w)
 		}
 	}
-	m.changed.Broadcast()
 }
 
-// Break closes all connections between two nodes, whoever dialed them, without the
-// courtesies of TCP: what is in the sockets is lost. It returns how many there were.
-func (m *Mesh) Break(a, b protocols.NodeID) int {
+// Break closes all connections between two nodes, whoever dialed them. It returns how many
+// there were.
+func (m *Mesh) Break(a, b protocols.NodeID) (count int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	count := 0
 	for w := range m.wires {
-		if (w.dialer == network.Pair{From: a, To: b} || w.dialer == network.Pair{From: b, To: a}) {
-			m.breakWire(w)
+		if w.ctx.Err() == nil && (w.dialer == network.Pair{From: a, To: b} || w.dialer == network.Pair{From: b, To: a}) {
+			w.cancel()
+			reset(w.from, w.to)
 			count++
 		}
 	}
 	return count
 }
 
-// breakWire closes both ends; m.mu is held.
-func (m *Mesh) breakWire(w *wire) {
-	w.broken = true
-	delete(m.wires, w)
-	for _, conn := range []net.Conn{w.from, w.to} {
-		if tcp, ok := conn.(*net.TCPConn); ok {
-			tcp.SetLinger(0)
-		}
+// reset closes connections without the courtesies of TCP: what is in the sockets is lost.
+func reset(conns ...net.Conn) {
+	for _, conn := range conns {
+		conn.(*net.TCPConn).SetLinger(0)
 		conn.Close()
 	}
-	m.changed.Broadcast()
 }
 
 // Close ends the mesh: nothing gets through any more.
 func (m *Mesh) Close() {
 	m.cancel()
-	m.mu.Lock()
-	m.closed = true
-	for _, listener := range m.listeners {
-		listener.Close()
-	}
-	for w := range m.wires {
-		m.breakWire(w)
-	}
-	m.changed.Broadcast()
-	m.mu.Unlock()
 	m.all.Wait()
 }
 
 // serve takes the connections of one pair, which lead to a target.
 func (m *Mesh) serve(pair network.Pair, listener net.Listener, target string) {
+	context.AfterFunc(m.ctx, func() { listener.Close() })
 	for {
-		conn, err := listener.Accept()
-		if errors.Is(err, net.ErrClosed) {
+		if conn, err := listener.Accept(); err == nil {
+			m.all.Go(func() { m.join(pair, conn, target) })
+		} else if !tcp.Rest(m.ctx, 10*time.Millisecond) { // out of descriptors, say
 			return
 		}
-		if err != nil { // out of descriptors, say
-			select {
-			case <-m.ctx.Done():
-				return
-			case <-time.After(10 * time.Millisecond):
-				continue
-			}
-		}
-		m.all.Go(func() { m.join(pair, conn, target) })
 	}
 }
 
@@ -212,37 +170,31 @@ func (m *Mesh) join(pair network.Pair, from net.Conn, target string) {
 	dialer := net.Dialer{Timeout: 5 * time.Second}
 	to, err := dialer.DialContext(m.ctx, "tcp", target)
 	if err != nil {
-		if tcp, ok := from.(*net.TCPConn); ok {
-			tcp.SetLinger(0) // as a port where nobody listens
-		}
-		from.Close()
+		reset(from) // as a port where nobody listens
 		return
 	}
+	defer context.AfterFunc(m.ctx, func() { reset(from, to) })()
 	w := &wire{dialer: pair, from: from, to: to}
+	w.ctx, w.cancel = context.WithCancel(m.ctx)
 	m.mu.Lock()
-	if m.closed {
-		m.breakWire(w)
-		m.mu.Unlock()
-		return
-	}
 	m.wires[w] = struct{}{}
 	m.mu.Unlock()
-	var there sync.WaitGroup
-	there.Go(func() { m.carry(w, pair, from, to) })
-	m.carry(w, network.Pair{From: pair.To, To: pair.From}, to, from)
-	there.Wait()
-	from.Close()
-	to.Close()
-}
-
-// end releases a wire once one direction is over: data still waiting in the other has no
-// receiver.
-func (m *Mesh) end(w *wire) {
+	carry := m.carryStream
+	if m.links == protocols.Datagram {
+		carry = m.carryPackets
+	}
+	var both sync.WaitGroup
+	for direction, ends := range map[network.Pair][2]net.Conn{pair: {from, to}, {From: pair.To, To: pair.From}: {to, from}} {
+		both.Go(func() {
+			carry(w.ctx, direction, ends[0], ends[1])
+			ends[1].Close() // the receiver learns of the end after all earlier data
+			w.cancel()
+		})
+	}
+	both.Wait()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	w.broken = true
 	delete(m.wires, w)
-	m.changed.Broadcast()
 }
 
 // piece is the data from one read, and its earliest arrival time at the other end. The last
@@ -256,24 +208,17 @@ type piece struct {
 // waits at the sender.
 const underWay = 256
 
-// carryStream copies one direction. When the sender has finished, or is gone, the receiver
-// learns of it after all earlier data has passed. If it is the receiver that is gone, the
-// sender learns of it from the return direction, as over a network: the receiver's earlier
-// data is still on its way.
-func (m *Mesh) carryStream(w *wire, direction network.Pair, from, to net.Conn) {
-	defer m.end(w)
+// carryStream copies one direction until the sender has finished, or is gone. If it is the
+// receiver that is gone, the sender learns of it from the return direction, as over a
+// network: the receiver's earlier data is still on its way.
+func (m *Mesh) carryStream(ctx context.Context, direction network.Pair, from, to net.Conn) {
 	pieces := make(chan piece, underWay)
 	go m.read(direction, from, pieces)
 	for p := range pieces {
-		if !m.arrives(w, direction, p.due) {
-			from.Close()
-			for range pieces { // lets go of the reader
-			}
-			return
+		if m.arrives(ctx, direction, p.due) {
+			to.Write(p.content) // to nobody, if it fails
 		}
-		to.Write(p.content) // to nobody, if it fails
 	}
-	to.Close()
 }
 
 // read reads from a sender, and draws the fate of each piece.
@@ -282,43 +227,29 @@ func (m *Mesh) read(direction network.Pair, from net.Conn, pieces chan<- piece) 
 	buffer := make([]byte, 64<<10)
 	for {
 		n, err := from.Read(buffer)
-		content := slices.Clone(buffer[:n])
-		due := time.Now().Add(m.befalls(direction, content))
-		if n > 0 {
-			pieces <- piece{content, due}
+		fate := m.fate(direction, n)
+		if fate.Corrupted {
+			buffer[n/2] ^= 0x10
 		}
-		if err != nil {
-			pieces <- piece{nil, due}
+		if pieces <- (piece{slices.Clone(buffer[:n]), time.Now().Add(fate.Delay)}); err != nil {
 			return
 		}
 	}
 }
 
-// befalls draws the fate of a piece in one direction, and returns its delay.
-func (m *Mesh) befalls(direction network.Pair, content []byte) time.Duration {
+// fate draws what happens to so many bytes in one direction. The delays include the time that
+// the link is busy.
+func (m *Mesh) fate(direction network.Pair, bytes int) network.Fate {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	state := m.ways[direction]
-	fate := state.conditions.Fate(chance{}, protocols.Stream)
-	if len(content) > 0 && (fate.Corrupted || state.flip) {
-		content[len(content)/2] ^= 0x10
-		state.flip = false
+	w, now := m.ways[direction], time.Now()
+	fate := w.conditions.Fate(chance{}, m.links)
+	if w.flip && bytes > 0 {
+		fate.Corrupted, w.flip = true, false
 	}
-	return fate.Delay + state.transmitted(len(content))
-}
-
-// arrives waits until a piece is due, and for as long as its direction is cut. It reports
-// false if the wire is broken meanwhile.
-func (m *Mesh) arrives(w *wire, direction network.Pair, due time.Time) bool {
-	if delay := time.Until(due); delay > 0 && !m.wait(delay) {
-		return false
-	}
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	for m.ways[direction].cut && !w.broken && !m.closed {
-		m.changed.Wait()
-	}
-	return !w.broken && !m.closed
+	busy := max(0, w.free.Sub(now)) + w.conditions.Transmission(uint64(bytes))
+	w.free, fate.Delay, fate.DuplicateDelay = now.Add(busy), fate.Delay+busy, fate.DuplicateDelay+busy
+	return fate
 }
 
 // chance draws without a seed: no seed decides when each piece arrives either.
@@ -326,12 +257,24 @@ type chance struct{}
 
 func (chance) Uint64() uint64 { return rand.Uint64() }
 
-// wait lets time pass, and reports false if the mesh ends first.
-func (m *Mesh) wait(d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-m.ctx.Done():
-		return false
+// arrives waits until a piece is due, and for as long as its direction is cut. It reports
+// false if the context ends meanwhile.
+func (m *Mesh) arrives(ctx context.Context, direction network.Pair, due time.Time) bool {
+	if delay := time.Until(due); delay > 0 {
+		tcp.Rest(ctx, delay)
 	}
+	for healed := m.cut(direction); healed != nil && ctx.Err() == nil; healed = m.cut(direction) {
+		select {
+		case <-healed:
+		case <-ctx.Done():
+		}
+	}
+	return ctx.Err() == nil
+}
+
+// cut returns a channel that is closed when a direction is healed, nil if it is not cut.
+func (m *Mesh) cut(direction network.Pair) <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.ways[direction].healed
 }

@@ -1,16 +1,13 @@
 package tcp_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
-
-type mute struct{}
-
-func (mute) Tell(tcp.Answer) {}
 
 // Commands are refused when those under way have too many bytes, but one alone may have
 // any number. Who gives up at once makes no room by that, for the node still has what he
@@ -19,32 +16,29 @@ func TestBytesOfRequests(t *testing.T) {
 	l := newLab(t, 1, protocols.Stream, func(c *tcp.Config) { c.Limits.RequestBytes = 1000 })
 	driver := l.drivers[1]
 	release := l.nodes[1].hold()
-	request := uint64(0)
-	ask := func(bytes int) (*tcp.Asking, error) {
-		request++
-		a := &tcp.Asking{Client: 1, Request: request, Teller: mute{}, Command: heavy(bytes)}
-		return a, driver.Ask(a)
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	ask := func(ctx context.Context, bytes int) error {
+		return driver.Request(ctx, 1, uint64(bytes), heavy(bytes)).Err
 	}
-	if _, err := ask(5000); err != nil {
-		t.Fatalf("one alone: %v", err)
-	}
-	if _, err := ask(1); !errors.Is(err, tcp.ErrBusy) {
+	alone := make(chan error)
+	go func() { alone <- ask(t.Context(), 5000) }()
+	l.wait("one alone", func() bool { return driver.Stats().RequestBytes == 5000 })
+	if err := ask(impatient, 1); !errors.Is(err, tcp.ErrBusy) {
 		t.Errorf("one on top: %v", err)
 	}
 	release()
-	l.wait("the answer", func() bool { return driver.Stats().RequestBytes == 0 })
+	if err := <-alone; err != nil || driver.Stats().RequestBytes != 0 {
+		t.Fatalf("one alone: %v, and %d bytes count", err, driver.Stats().RequestBytes)
+	}
 	release = l.nodes[1].hold()
 	defer release()
 	for _, bytes := range []int{400, 600} {
-		a, err := ask(bytes)
-		if err != nil {
+		if err := ask(impatient, bytes); !errors.Is(err, tcp.ErrUnknown) {
 			t.Fatalf("%d bytes more: %v", bytes, err)
 		}
-		if !a.Forget() {
-			t.Fatal("it was answered")
-		}
 	}
-	if _, err := ask(1); !errors.Is(err, tcp.ErrBusy) {
+	if err := ask(impatient, 1); !errors.Is(err, tcp.ErrBusy) {
 		t.Errorf("after others were given up: %v", err)
 	}
 	if s := driver.Stats(); s.RequestBytes != 1000 || s.Requests != 0 {
