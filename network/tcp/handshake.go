@@ -148,12 +148,15 @@ func encode(kind byte, fields []any) []byte {
 	return b
 }
 
-// decode fills in fields, and reports whether there were bytes for all. What a later version
-// appends is left alone.
-func decode(b []byte, fields []any) (whole bool) {
+// decode fills in fields, and reports whether there were bytes for all. An earlier version may
+// have sent only the required ones; what a later version appends is left alone.
+func decode(b []byte, fields []any, required int) (whole bool) {
 	r, whole := bytes.NewReader(b), true
 	get := func(into any) { whole = whole && binary.Read(r, binary.BigEndian, into) == nil }
-	for _, field := range fields {
+	for i, field := range fields {
+		if i >= required && r.Len() == 0 {
+			break
+		}
 		var few uint8
 		var many uint16
 		switch f := field.(type) {
@@ -195,19 +198,18 @@ func parse(frame []byte) (parsed any, err error) {
 	switch kind, rest := rest[0], rest[1:]; kind {
 	case kindHello, kindCensus:
 		h := hello{Asks: kind == kindCensus}
-		// That of an earlier version may be shorter; its sender is told why it is refused.
-		whole = decode(rest, h.fields()) || h.From != 0 && h.VersionHigh < ProtocolVersion
+		whole = decode(rest, h.fields(), 8)
 		parsed = h
 	case kindWelcome:
 		var w welcome
-		whole = decode(rest, w.fields())
+		whole = decode(rest, w.fields(), 2)
 		parsed = w
 	case kindRefusal:
 		r := new(refusal)
-		parsed, whole = r, decode(rest, r.fields())
+		parsed, whole = r, decode(rest, r.fields(), 2)
 	case kindFounding:
 		var f Founding
-		whole = decode(rest, f.fields())
+		whole = decode(rest, f.fields(), 3)
 		parsed = f
 	default:
 		return nil, fmt.Errorf("%w: its kind is %d", errNoHandshake, kind)

@@ -113,7 +113,7 @@ func TestNewerHelloIsUnderstood(t *testing.T) {
 	l := newLab(t, 2, protocols.Stream, nil)
 	conn := l.dial(2)
 	frame := hello(1, 9, 1, 2, "test", "words")
-	conn.Write(network.AppendFrame(nil, append(frame[network.FrameHeader:], "more"...)))
+	conn.Write(network.AppendFrame(nil, slices.Concat(frame[network.FrameHeader:], make([]byte, 8+96), []byte("more"))))
 	answer, err := network.ReadFrame(conn, nil, 1000)
 	if err != nil || !strings.HasPrefix(string(answer), welcomed) {
 		t.Errorf("answer %q, %v", answer, err)

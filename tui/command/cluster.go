@@ -31,8 +31,10 @@ func newCluster(l *lab) *cobra.Command {
 	}, " of cluster",
 		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
 		l.faultVerb(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
-		l.nodeVerb("stop", "Shut a node down cleanly", func(id protocols.NodeID) cluster.Order { return cluster.Order{Stop: id} }),
-		newClusterRestart(l),
+		l.nodeVerb("stop", "Shut a node down cleanly", "", func(ctx context.Context, c located, id protocols.NodeID) error {
+			return c.send(ctx, cluster.Order{Stop: id})
+		}),
+		l.nodeVerb("restart", "Start a node that was killed or stopped", "", restartNode),
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
 		l.faultVerb(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),
@@ -51,8 +53,6 @@ type clusterFlags struct {
 	secure     bool
 	trace      bool
 	direct     bool
-	// given reports whether a flag was given to `cluster up`.
-	given func(name string) bool
 }
 
 func (f *clusterFlags) add(cmd *cobra.Command) {
@@ -71,9 +71,9 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 }
 
 // arguments returns the flags as they were given, for the supervisor.
-func (f *clusterFlags) arguments(dir string) []string {
+func (f *clusterFlags) arguments() []string {
 	arguments := []string{
-		"--dir", dir, "--nodes", strconv.Itoa(f.nodes), "--protocol", f.protocol, "--tick", f.tick.String(),
+		"--dir", f.dir, "--nodes", strconv.Itoa(f.nodes), "--protocol", f.protocol, "--tick", f.tick.String(),
 		"--tls=" + strconv.FormatBool(f.secure), "--trace=" + strconv.FormatBool(f.trace),
 		"--direct=" + strconv.FormatBool(f.direct),
 	}
@@ -83,38 +83,17 @@ func (f *clusterFlags) arguments(dir string) []string {
 	return arguments
 }
 
-// fit reports how the cluster running in a folder differs from what the given flags ask
-// for.
-func (f *clusterFlags) fit(dir string) error {
-	layout, err := cluster.ReadLayout(dir)
-	if err != nil {
-		return err
-	}
-	if f.given("nodes") && f.nodes != len(layout.Nodes) || f.given("protocol") && f.protocol != layout.Protocol {
-		return usage("use another folder, or take that cluster down and delete its data",
-			"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
-	}
-	return nil
-}
-
-// take fills in the flags that were not given from the folder.
-func (f *clusterFlags) take(layout cluster.Layout) {
-	if !f.given("nodes") {
-		f.nodes = len(layout.Nodes)
-	}
-	if !f.given("protocol") {
-		f.protocol = layout.Protocol
-	}
-}
-
 // options returns what the supervisor is to run, or what is wrong with the flags.
-func (f *clusterFlags) options(l *lab, dir, program string) (cluster.Options, error) {
+func (f *clusterFlags) options(l *lab) (cluster.Options, error) {
 	o := cluster.Options{
-		Dir: dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Nodes: f.nodes,
+		Dir: f.dir, Program: filepath.Join(f.dir, programName), Arguments: []string{"serve", "--follow-stdin"}, Nodes: f.nodes,
 		Protocol: f.protocol, Parameters: map[string]string{}, Tick: f.tick, Secure: f.secure, Direct: f.direct,
 	}
-	if f.trace {
-		o.Extra = func(id protocols.NodeID) []string { return traced(dir, id) }
+	o.Extra = func(id protocols.NodeID) []string {
+		if !f.trace {
+			return nil
+		}
+		return traced(f.dir, id)
 	}
 	for _, parameter := range f.parameters {
 		name, value, ok := strings.Cut(parameter, "=")
@@ -144,25 +123,21 @@ func newClusterSupervise(l *lab) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "supervise", Short: "Supervise the nodes of a cluster", Hidden: true, Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return l.supervise(cmd.Context(), flags.dir, filepath.Join(flags.dir, programName), &flags)
+			options, err := flags.options(l)
+			if err != nil {
+				return err
+			}
+			options.Log = slog.New(slog.NewTextHandler(l.err, nil))
+			s, err := cluster.Start(options)
+			if err != nil {
+				return failure(err)
+			}
+			defer s.Close()
+			return failure(s.Serve(cmd.Context()))
 		},
 	}
 	flags.add(cmd)
 	return cmd
-}
-
-func (l *lab) supervise(ctx context.Context, dir, program string, flags *clusterFlags) error {
-	options, err := flags.options(l, dir, program)
-	if err != nil {
-		return err
-	}
-	options.Log = slog.New(slog.NewTextHandler(l.err, nil))
-	s, err := cluster.Start(options)
-	if err != nil {
-		return failure(err)
-	}
-	defer s.Close()
-	return failure(s.Serve(ctx))
 }
 
 // located is the cluster that a verb is about.
@@ -173,7 +148,8 @@ type located struct {
 
 // locate finds the intended cluster: the one in the given folder, or the last one started.
 func locate(given string) (located, error) {
-	dir := cmp.Or(given, rememberedCluster())
+	last, _ := os.ReadFile(rememberedFile())
+	dir := cmp.Or(given, string(last))
 	if dir == "" {
 		return located{}, usage("quorumlab cluster up --dir /tmp/q starts one", "which cluster? use --dir DIR")
 	}
@@ -214,10 +190,16 @@ func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 	})
 }
 
+// send gives an order to the cluster's supervisor.
+func (c located) send(ctx context.Context, order cluster.Order) error {
+	_, err := cluster.Send(ctx, c.dir, order)
+	return err
+}
+
 // runs returns an error if the cluster is down: another one may then have its addresses,
 // and must not be mistaken for it.
 func (c located) runs(ctx context.Context) error {
-	_, err := cluster.Send(ctx, c.dir, cluster.Order{})
+	err := c.send(ctx, cluster.Order{})
 	if errors.Is(err, cluster.ErrDown) {
 		err = &exit{code: exitInconclusive, err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, quoteArgument(c.dir))}
 	}
@@ -251,20 +233,12 @@ func rememberCluster(dir string) {
 	}
 }
 
-func rememberedCluster() string {
-	dir, err := os.ReadFile(rememberedFile())
-	if err != nil {
-		return ""
-	}
-	return string(dir)
-}
-
 // newClusterDown makes `cluster down`.
 func newClusterDown(l *lab) *cobra.Command {
 	return clusterVerb(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: noArguments,
 	}, func(ctx context.Context, c located, _ []string) error {
-		_, err := cluster.Send(ctx, c.dir, cluster.Order{Down: true})
+		err := c.send(ctx, cluster.Order{Down: true})
 		switch {
 		case errors.Is(err, cluster.ErrDown):
 			l.hint("the cluster in %s is already down", c.dir)

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -17,60 +18,46 @@ import (
 
 // faultVerb makes the verb of a fault that strikes one node. Aliases are what operators call it.
 func (l *lab) faultVerb(kind sim.FaultKind, short string, aliases ...string) *cobra.Command {
-	cmd := l.nodeVerb(string(kind), short, func(id protocols.NodeID) cluster.Order {
-		return cluster.Order{Fault: &sim.Fault{Kind: kind, Node: id}}
+	cmd := l.nodeVerb(string(kind), short, "", func(ctx context.Context, c located, id protocols.NodeID) error {
+		return c.send(ctx, cluster.Order{Fault: &sim.Fault{Kind: kind, Node: id}})
 	})
 	cmd.Aliases = aliases
 	return cmd
-}
-
-// newClusterRestart makes `cluster restart`.
-func newClusterRestart(l *lab) *cobra.Command {
-	var id protocols.NodeID
-	return l.changingVerb(&cobra.Command{
-		Use: "restart NODE", Short: "Start a node that was killed or stopped", Args: exactlyOne("the number of a node"),
-		Example: "  quorumlab cluster restart 1",
-		PreRunE: func(_ *cobra.Command, args []string) (err error) {
-			id, err = nodeNumber(args[0])
-			return err
-		},
-	}, func(ctx context.Context, c located, _ []string) error {
-		if _, err := cluster.Send(ctx, c.dir, cluster.Order{Fault: &sim.Fault{Kind: sim.RestartNode, Node: id}}); err != nil {
-			return err
-		}
-		return l.awaitStart(ctx, c.dir, id)
-	})
 }
 
 // startWithin is how long `cluster restart` waits for a node that neither answers nor ends. One
 // with an empty disk stays silent until it reaches a peer.
 const startWithin = 3 * time.Second
 
-// awaitStart waits until a node answers; if it refuses to start, awaitStart returns its message.
-func (l *lab) awaitStart(ctx context.Context, dir string, id protocols.NodeID) error {
+// restartNode starts a node and waits until it answers; if it refuses to start, the error has its message.
+func restartNode(ctx context.Context, c located, id protocols.NodeID) error {
+	if err := c.send(ctx, cluster.Order{Fault: &sim.Fault{Kind: sim.RestartNode, Node: id}}); err != nil {
+		return err
+	}
 	for limit := time.Now().Add(startWithin); time.Now().Before(limit); time.Sleep(20 * time.Millisecond) {
-		s, err := l.status(ctx, dir)
-		at := slices.IndexFunc(s.Nodes, func(n nodeStatus) bool { return n.ID == id })
-		switch {
-		case err != nil || at < 0:
+		s, err := statusOf(ctx, c.dir)
+		if err != nil {
 			return err
-		case s.Nodes[at].State == "exited":
-			return failure(nodeEnded(dir, s.Nodes[at].ProcessStatus))
-		case s.Nodes[at].Door != nil || s.Nodes[at].State != "running":
-			return nil
+		}
+		if node := s.Nodes[id-1]; node.State == "exited" {
+			return failure(nodeEnded(c.dir, node.ProcessStatus))
+		} else if node.Door != nil || node.State != "running" {
+			break
 		}
 	}
 	return nil
 }
 
 // nodeVerb makes a verb that does something to one node.
-func (l *lab) nodeVerb(name, short string, order func(protocols.NodeID) cluster.Order) *cobra.Command {
-	return l.orderVerb(&cobra.Command{
-		Use: name + " NODE", Short: short, Args: exactlyOne("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
-	}, func(args []string) (cluster.Order, error) {
-		id, err := nodeNumber(args[0])
-		return order(id), err
-	})
+func (l *lab) nodeVerb(name, short, long string, do func(context.Context, located, protocols.NodeID) error) *cobra.Command {
+	var id protocols.NodeID
+	return l.changingVerb(&cobra.Command{
+		Use: name + " NODE", Short: short, Long: long, Args: exactlyOne("the number of a node"), Example: "  quorumlab cluster " + name + " 1",
+		PreRunE: func(_ *cobra.Command, args []string) (err error) { // wrong words are told first
+			id, err = nodeNumber(args[0])
+			return err
+		},
+	}, func(ctx context.Context, c located, _ []string) error { return do(ctx, c, id) })
 }
 
 // orderVerb completes a verb that gives an order to the cluster's supervisor.
@@ -80,10 +67,7 @@ func (l *lab) orderVerb(cmd *cobra.Command, order func(args []string) (cluster.O
 		wanted, err = order(args)
 		return err
 	}
-	return l.changingVerb(cmd, func(ctx context.Context, c located, _ []string) error {
-		_, err := cluster.Send(ctx, c.dir, wanted)
-		return err
-	})
+	return l.changingVerb(cmd, func(ctx context.Context, c located, _ []string) error { return c.send(ctx, wanted) })
 }
 
 func nodeNumber(text string) (protocols.NodeID, error) {
@@ -157,12 +141,9 @@ func newClusterCut(l *lab) *cobra.Command {
 			if !ok {
 				return cluster.Order{}, usage(example, "%q is not a direction", arg)
 			}
-			a, err := nodeNumber(from)
-			if err != nil {
-				return cluster.Order{}, err
-			}
-			b, err := nodeNumber(to)
-			if err != nil {
+			a, errFrom := nodeNumber(from)
+			b, errTo := nodeNumber(to)
+			if err := cmp.Or(errFrom, errTo); err != nil {
 				return cluster.Order{}, err
 			}
 			if a == b {

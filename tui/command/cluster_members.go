@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
@@ -75,15 +76,12 @@ func newClusterAdd(l *lab) *cobra.Command {
 		Example: "  quorumlab cluster add",
 		Args:    noArguments,
 	}, func(ctx context.Context, c located, _ []string) error {
-		before, err := l.status(ctx, c.dir)
+		before, err := l.led(ctx, c)
 		if err != nil {
 			return err
 		}
 		members, leader := before.voters()
-		if leader == nil {
-			return l.leaderless(c)
-		}
-		if _, err := cluster.Send(ctx, c.dir, cluster.Order{Add: true}); err != nil {
+		if err := c.send(ctx, cluster.Order{Add: true}); err != nil {
 			return failure(err)
 		}
 		if c.Layout, err = cluster.ReadLayout(c.dir); err != nil {
@@ -111,60 +109,35 @@ func newClusterAdd(l *lab) *cobra.Command {
 
 // newClusterRemove makes `cluster remove`.
 func newClusterRemove(l *lab) *cobra.Command {
-	return l.changingVerb(&cobra.Command{
-		Use:   "remove NODE",
-		Short: "Take away a node's vote, and then stop it",
-		Long: "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
-			"up`, and keeps its data. `cluster restart` brings it back without a vote.",
-		Example: "  quorumlab cluster remove 3",
-		Args:    exactlyOne("the number of a node"),
-	}, func(ctx context.Context, c located, args []string) error {
-		id, err := nodeNumber(args[0])
-		if err != nil {
-			return err
-		}
-		now, err := l.status(ctx, c.dir)
-		if err != nil {
-			return err
-		}
+	const long = "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
+		"up`, and keeps its data. `cluster restart` brings it back without a vote."
+	return l.nodeVerb("remove", "Take away a node's vote, and then stop it", long, func(ctx context.Context, c located, id protocols.NodeID) error {
+		now, err := l.led(ctx, c)
 		members, _ := now.voters()
-		if members == nil {
-			return l.leaderless(c)
+		if members == nil { // a node without a vote can go even if there is no leader
+			return err
 		}
 		if slices.Contains(members, id) {
 			if err := reconfigure(ctx, c, slices.DeleteFunc(members, func(m protocols.NodeID) bool { return m == id })); err != nil {
 				return err
 			}
 		}
-		_, err = cluster.Send(ctx, c.dir, cluster.Order{Remove: id})
-		return failure(err)
+		return failure(c.send(ctx, cluster.Order{Remove: id}))
 	})
 }
 
 // newClusterLead makes `cluster lead`.
 func newClusterLead(l *lab) *cobra.Command {
-	return l.changingVerb(&cobra.Command{
-		Use:   "lead NODE",
-		Short: "Make another node the leader",
-		Long: "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
-			"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +
-			"not start, PUT /leader at its admin address, with {\"leader\": 2}.",
-		Example: "  quorumlab cluster lead 2",
-		Args:    exactlyOne("the number of a node"),
-	}, func(ctx context.Context, c located, args []string) error {
-		id, err := nodeNumber(args[0])
-		if err != nil {
-			return err
-		}
-		now, err := l.status(ctx, c.dir)
+	const long = "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
+		"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +
+		"not start, PUT /leader at its admin address, with {\"leader\": 2}."
+	return l.nodeVerb("lead", "Make another node the leader", long, func(ctx context.Context, c located, id protocols.NodeID) error {
+		now, err := l.led(ctx, c)
 		if err != nil {
 			return err
 		}
 		members, leader := now.voters()
-		switch {
-		case leader == nil:
-			return l.leaderless(c)
-		case !slices.Contains(members, id):
+		if !slices.Contains(members, id) {
 			return usage("", "node %d has no vote, so it cannot lead; the voters are %s", id, joinNodes(members))
 		}
 		err = door.TransferLeadership(ctx, leader.Admin, id)
@@ -172,7 +145,7 @@ func newClusterLead(l *lab) *cobra.Command {
 			return failure(err)
 		}
 		return until(ctx, func() error { // also if the answer was lost
-			now, err := l.status(ctx, c.dir)
+			now, err := statusOf(ctx, c.dir)
 			if _, leader := now.voters(); err == nil && (leader == nil || leader.ID != id) {
 				err = fmt.Errorf("node %d is not the leader yet", id)
 			}
@@ -209,19 +182,11 @@ func awaitReady(ctx context.Context, admin string) error {
 
 // until retries until there is no error or the context ends.
 func until(ctx context.Context, try func() error) error {
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
-	for {
-		err := try()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return failure(err)
-		}
+	err := try()
+	for err != nil && tcp.Rest(ctx, 20*time.Millisecond) {
+		err = try()
 	}
+	return failure(err)
 }
 
 // joinNodes formats nodes the way users type them.
@@ -233,10 +198,14 @@ func joinNodes(nodes []protocols.NodeID) string {
 	return strings.Join(words, ",")
 }
 
-// leaderless is the error of a verb that needs the leader of a cluster which has none.
-func (l *lab) leaderless(c located) error {
-	if p, err := l.Catalog.Lookup(c.Protocol); err == nil && !p.Reconfigures {
-		return usage("", "the protocol %s has no changes of members, and no handover of leadership", p.Name)
+// led returns the status of a cluster, and an error if it has no leader.
+func (l *lab) led(ctx context.Context, c located) (clusterStatus, error) {
+	s, err := statusOf(ctx, c.dir)
+	if _, leader := s.voters(); err != nil || leader != nil {
+		return s, err
 	}
-	return failure(errors.New("there is no leader"))
+	if p, err := l.Catalog.Lookup(c.Protocol); err == nil && !p.Reconfigures {
+		return s, usage("", "the protocol %s has no changes of members, and no handover of leadership", p.Name)
+	}
+	return s, failure(errors.New("there is no leader"))
 }

@@ -50,8 +50,8 @@ func newClusterStatus(l *lab) *cobra.Command {
 // statusWithin is how long a node may take to report its status.
 const statusWithin = time.Second
 
-// status asks the supervisor and all nodes.
-func (l *lab) status(ctx context.Context, dir string) (clusterStatus, error) {
+// statusOf asks the supervisor and all nodes.
+func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 	s := clusterStatus{Schema: 1, Dir: dir, Cuts: []network.Pair{}}
 	layout, err := cluster.ReadLayout(dir)
 	if err != nil {
@@ -64,16 +64,12 @@ func (l *lab) status(ctx context.Context, dir string) (clusterStatus, error) {
 	}
 	s.Up = err == nil
 	s.Cuts = append(s.Cuts, report.Cuts...)
-	processes := map[protocols.NodeID]cluster.ProcessStatus{}
-	for _, process := range report.Nodes {
-		processes[process.ID] = process
-	}
-	for _, node := range layout.Nodes {
-		status := nodeStatus{ProcessStatus: processes[node.ID], Clients: node.Clients, Admin: node.Admin}
-		if status.ID = node.ID; node.Removed {
+	for i, node := range layout.Nodes {
+		status := nodeStatus{ProcessStatus: cluster.ProcessStatus{ID: node.ID, State: "down"}, Clients: node.Clients, Admin: node.Admin}
+		if node.Removed {
 			status.State = "removed"
-		} else if status.State == "" {
-			status.State = "down"
+		} else if i < len(report.Nodes) {
+			status.ProcessStatus = report.Nodes[i]
 		}
 		if status.State == "running" {
 			asking, cancel := context.WithTimeout(ctx, statusWithin)
@@ -89,7 +85,7 @@ func (l *lab) status(ctx context.Context, dir string) (clusterStatus, error) {
 
 // tellStatus shows the status of a cluster.
 func (l *lab) tellStatus(ctx context.Context, dir string, asJSON bool) error {
-	s, err := l.status(ctx, dir)
+	s, err := statusOf(ctx, dir)
 	if err != nil {
 		return err
 	}

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -20,7 +20,6 @@ import (
 // newClusterUp makes `cluster up`.
 func newClusterUp(l *lab) *cobra.Command {
 	var flags clusterFlags
-	var foreground bool
 	cmd := &cobra.Command{
 		Use:   "up --dir DIR",
 		Short: "Start a cluster, and return when it serves",
@@ -29,117 +28,100 @@ func newClusterUp(l *lab) *cobra.Command {
 			"already up, nothing happens.",
 		Example: "  quorumlab cluster up --dir /tmp/q\n  quorumlab cluster up --dir /tmp/p --protocol paxos --nodes 5 --tls",
 		Args:    noArguments,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			dir := flags.dir
-			if dir == "" {
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			if flags.dir == "" {
 				return usage("quorumlab cluster up --dir /tmp/q", "cluster up needs --dir DIR")
 			}
-			dir, err := filepath.Abs(dir)
-			if err != nil {
+			if flags.dir, err = filepath.Abs(flags.dir); err != nil {
 				return err
 			}
-			flags.given = func(name string) bool { return cmd.Flags().Changed(name) }
-			return l.clusterUp(cmd.Context(), dir, &flags, foreground)
+			if err := l.clusterUp(cmd.Context(), &flags, cmd.Flags().Changed); err != nil {
+				return err
+			}
+			rememberCluster(flags.dir)
+			return l.tellCluster(flags.dir)
 		},
 	}
 	flags.add(cmd)
-	cmd.Flags().BoolVar(&foreground, "foreground", false, "stay until interrupted, and then take the cluster down")
 	return cmd
 }
 
-func (l *lab) clusterUp(ctx context.Context, dir string, flags *clusterFlags, foreground bool) error {
+// clusterUp returns when the cluster serves. The flags that were not given are as its folder says.
+func (l *lab) clusterUp(ctx context.Context, flags *clusterFlags, given func(flag string) bool) error {
+	dir := flags.dir
+	layout, err := cluster.ReadLayout(dir)
+	if err == nil && !given("nodes") {
+		flags.nodes = len(layout.Nodes)
+	}
+	if err == nil && !given("protocol") {
+		flags.protocol = layout.Protocol
+	}
 	if _, err := cluster.Send(ctx, dir, cluster.Order{}); err == nil {
-		if err := flags.fit(dir); err != nil {
-			return err
+		if flags.nodes != len(layout.Nodes) || flags.protocol != layout.Protocol {
+			return usage("use another folder, or take that cluster down and delete its data",
+				"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
 		}
 		l.hint("the cluster in %s is already up", dir)
-		rememberCluster(dir)
-		return l.tellCluster(dir)
+		return nil
 	}
-	if layout, err := cluster.ReadLayout(dir); err == nil {
-		flags.take(layout)
-	}
-	if _, err := flags.options(l, dir, ""); err != nil { // before anything is there
+	if _, err := flags.options(l); err != nil { // before anything is there
 		return err
 	}
 	program, err := keepProgram(dir)
 	if err != nil {
 		return usage("name a folder that can be written to; it need not exist", "%v", err)
 	}
-	var ended <-chan error
-	if foreground {
-		done := make(chan error, 1)
-		go func() { done <- l.supervise(ctx, dir, program, flags) }()
-		ended = done
-	} else if ended, err = background(dir, program, flags); err != nil {
+	ended, err := background(program, flags)
+	if err != nil {
 		return err
 	}
-	if err := l.awaitCluster(ctx, dir, ended); err != nil {
-		return err
-	}
-	rememberCluster(dir)
-	if err := l.tellCluster(dir); err != nil || !foreground {
-		return err
-	}
-	return <-ended
+	return l.awaitCluster(ctx, dir, ended)
 }
 
 // keepProgram copies this program into the cluster's folder: the binary of `go run` is
 // deleted when it returns, and a node may have to be restarted.
 func keepProgram(dir string) (string, error) {
 	self, err := os.Executable()
-	if err != nil {
-		return "", err
-	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err = errors.Join(err, os.MkdirAll(dir, 0o755)); err != nil {
 		return "", err
 	}
 	name := filepath.Join(dir, programName)
-	if here, err := os.Stat(self); err == nil {
-		if there, err := os.Stat(name); err == nil && os.SameFile(here, there) {
-			return name, nil
-		}
-	}
-	os.Remove(name + ".new")
-	if os.Link(self, name+".new") != nil {
-		if err := copyProgram(self, name+".new"); err != nil {
+	next := name + ".new"
+	os.Remove(next)
+	defer os.Remove(next) // a rename leaves it if both names are links to one file
+	if os.Link(self, next) != nil {
+		if err := copyProgram(self, next); err != nil {
 			return "", err
 		}
 	}
-	return name, os.Rename(name+".new", name)
+	return name, os.Rename(next, name)
 }
 
 func copyProgram(from, to string) error {
-	source, err := os.Open(from)
+	code, err := os.ReadFile(from)
 	if err != nil {
 		return err
 	}
-	defer source.Close()
-	target, err := os.OpenFile(to, os.O_CREATE|os.O_WRONLY|os.O_TRUNC, 0o755)
-	if err != nil {
-		return err
-	}
-	_, err = io.Copy(target, source)
-	return errors.Join(err, target.Close())
+	return os.WriteFile(to, code, 0o755)
 }
 
 // background starts the supervisor as a process that outlives this one.
-func background(dir, program string, flags *clusterFlags) (<-chan error, error) {
-	log, err := os.Create(filepath.Join(dir, "log"))
+func background(program string, flags *clusterFlags) (<-chan error, error) {
+	log, err := os.Create(filepath.Join(flags.dir, "log"))
 	if err != nil {
 		return nil, err
 	}
 	defer log.Close()
-	command := exec.Command(program, append([]string{"cluster", "supervise"}, flags.arguments(dir)...)...)
+	command := exec.Command(program, append([]string{"cluster", "supervise"}, flags.arguments()...)...)
 	command.Stdout, command.Stderr = log, log
-	cluster.Background(command)
+	command.SysProcAttr = &syscall.SysProcAttr{Setsid: true} // it outlives the terminal, too
 	if err := command.Start(); err != nil {
 		return nil, err
 	}
 	ended := make(chan error, 1)
 	go func() {
 		err := command.Wait()
-		said, _ := os.ReadFile(filepath.Join(dir, "log"))
+		said, _ := os.ReadFile(log.Name())
 		ended <- fmt.Errorf("the supervisor has ended (%v). Its output:\n%s", err, said)
 	}()
 	return ended, nil
@@ -158,8 +140,6 @@ func nodeEnded(dir string, node cluster.ProcessStatus) error {
 func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) error {
 	ctx, cancel := context.WithTimeout(ctx, upWithin)
 	defer cancel()
-	ticker := time.NewTicker(20 * time.Millisecond)
-	defer ticker.Stop()
 	var why error
 	for {
 		report, err := cluster.Send(ctx, dir, cluster.Order{})
@@ -200,7 +180,7 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 			return failure(err)
 		case <-ctx.Done():
 			return failure(fmt.Errorf("the cluster does not serve: %w; the last output of node 1:\n%s", why, cluster.LastLines(filepath.Join(dir, "n1", "log"), 3)))
-		case <-ticker.C:
+		case <-time.After(20 * time.Millisecond):
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,8 +63,7 @@ func newServe(l *lab) *cobra.Command {
 			config, err := cluster.Read(file)
 			if _, placed := errors.AsType[*cluster.Problem](err); err != nil && !placed {
 				return fileError(file, err)
-			}
-			if err != nil {
+			} else if err != nil {
 				return err
 			}
 			ctx := cmd.Context()
@@ -168,9 +168,7 @@ func failure(err error) error {
 // newLog returns a logger as configured.
 func newLog(w io.Writer, config cluster.Log) *slog.Logger {
 	var level slog.Level
-	if config.Level != "" {
-		level.UnmarshalText([]byte(config.Level)) // it was checked
-	}
+	level.UnmarshalText([]byte(cmp.Or(config.Level, "info"))) // it was checked
 	options := &slog.HandlerOptions{Level: level}
 	if config.Format == "json" {
 		return slog.New(slog.NewJSONHandler(w, options))
@@ -228,7 +226,6 @@ func (s *server) open(ctx context.Context) error {
 	}
 	s.door = door.New(doors)
 	if s.port != nil {
-		s.closers = append(s.closers, curl)
 		s.run(curl, s.door.Guard(s.door.Clients()))
 		if err := s.listenZooKeeper(); err != nil {
 			return err
@@ -275,10 +272,8 @@ func (l *lab) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 	if protocol.LabOnly != "" {
 		return protocol, nil, c.Wrong("$.protocol", "", "the protocol %q cannot be served: %s", c.Protocol, protocol.LabOnly)
 	}
-	given := maps.Clone(protocol.Served)
-	if given == nil {
-		given = map[string]string{}
-	}
+	given := map[string]string{}
+	maps.Copy(given, protocol.Served)
 	if cluster.Znodes(c.Protocol) {
 		given["servers"] = c.Servers()
 	}
@@ -300,24 +295,18 @@ func parameterPath(c *cluster.Config, err error) string {
 	return "$.parameters"
 }
 
-// listen opens a port, to be closed with others.
+// listen opens a port, to be closed with others. Its address may be in use for just a moment:
+// starting a cluster on this machine probes for free ports.
 func (s *server) listen(path, address string, with *[]io.Closer) (net.Listener, error) {
-	listener, err := listen(address)
-	if err != nil {
-		_, port, _ := net.SplitHostPort(address)
-		return nil, s.config.Wrong(path, "ss -ltnp 'sport = :"+port+"' tells who listens there", "%v", err)
-	}
-	*with = append(*with, listener)
-	return listener, nil
-}
-
-// listen listens at an address. It may be in use for just a moment: starting a cluster on
-// this machine probes for free ports.
-func listen(address string) (net.Listener, error) {
 	for end := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
 		listener, err := net.Listen("tcp", address)
+		if err == nil {
+			*with = append(*with, listener)
+			return listener, nil
+		}
 		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(end) {
-			return listener, err
+			_, port, _ := net.SplitHostPort(address)
+			return nil, s.config.Wrong(path, "ss -ltnp 'sport = :"+port+"' tells who listens there", "%v", err)
 		}
 	}
 }
@@ -369,9 +358,7 @@ func (s *server) close() {
 	for _, server := range s.servers {
 		server.Close()
 	}
-	closeAll(s.life)
-	closeAll(s.portListeners)
-	closeAll(s.closers)
+	closeAll(slices.Concat(s.closers, s.portListeners, s.life))
 }
 
 // closeAll closes what is open, in reverse order.

@@ -66,8 +66,7 @@ func (s *server) live(ctx context.Context) error {
 	if life.Members, err = s.found(ctx, &driver); err != nil {
 		return err
 	}
-	life.Nodes = append(slices.Collect(maps.Keys(driver.Peers)), c.ID)
-	slices.Sort(life.Nodes)
+	life.Nodes = slices.Sorted(slices.Values(append(c.Nodes(), driver.Founding.Gone(c.ID, c.Peers)...)))
 	return s.begin(&driver, life)
 }
 
@@ -142,17 +141,13 @@ func (s *server) begin(driver *tcp.Config, life *trace.Live) error {
 	if s.driver, err = tcp.Start(*driver); err != nil {
 		return failure(err)
 	}
-	s.life = append(s.life, closer(s.driver.Close))
+	s.life = append(s.life, s.driver)
 	s.door.Open(s.driver)
 	if s.port != nil {
 		s.port.Open(s.driver)
 	}
 	return nil
 }
-
-type closer func() error
-
-func (c closer) Close() error { return c() }
 
 // askReload requests a configuration reload, and returns once the node uses it.
 func (s *server) askReload(ctx context.Context) error {

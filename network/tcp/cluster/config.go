@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -97,6 +98,9 @@ const (
 	TickMost    = time.Minute
 )
 
+// seeHelp is the hint where there is no better one.
+const seeHelp = "`quorumlab serve --help` shows a configuration"
+
 // Problem is one thing that is wrong with a configuration file.
 type Problem struct {
 	File         string
@@ -152,13 +156,11 @@ func Parse(name string, source []byte) (*Config, error) {
 	c.file = file
 	decoder := yaml.NewDecoder(bytes.NewReader(source), yaml.DisallowUnknownField())
 	if err := decoder.Decode(c); errors.Is(err, io.EOF) {
-		return nil, &Problem{File: name, Message: "it says nothing", Hint: "`quorumlab serve --help` shows a configuration"}
+		return nil, &Problem{File: name, Message: "it says nothing", Hint: seeHelp}
 	} else if err != nil {
 		return nil, c.syntax(err)
 	}
-	if c.Tick == 0 {
-		c.Tick = DefaultTick
-	}
+	c.Tick = cmp.Or(c.Tick, DefaultTick)
 	return c, c.check()
 }
 
@@ -181,7 +183,7 @@ func (c *Config) checkSize() error {
 	if at := manyEmpty.FindIndex(c.source); at != nil {
 		return &Problem{
 			File: c.name, Message: fmt.Sprintf("more than %d empty lines in a row", emptyMost), Line: 1 + bytes.Count(c.source[:at[1]], []byte("\n")), Column: 1,
-			Hint: "`quorumlab serve --help` shows a configuration",
+			Hint: seeHelp,
 		}
 	}
 	depth, dashes := 0, 0
@@ -203,7 +205,7 @@ func (c *Config) checkSize() error {
 		}
 		if message != "" {
 			p := t.Position
-			return &Problem{File: c.name, Message: message, Line: p.Line, Column: p.Column, Hint: "`quorumlab serve --help` shows a configuration"}
+			return &Problem{File: c.name, Message: message, Line: p.Line, Column: p.Column, Hint: seeHelp}
 		}
 	}
 	return nil
@@ -238,7 +240,7 @@ func wrongType(message string) (better, hint string) {
 			return "this is to be " + kind.want, kind.hint
 		}
 	}
-	return "this is not what is to stand here", "`quorumlab serve --help` shows a configuration"
+	return "this is not what is to stand here", seeHelp
 }
 
 // keys returns the names that a configuration may hold, at any level.
@@ -250,9 +252,9 @@ func keys(t reflect.Type) []string {
 		return nil
 	}
 	var names []string
-	for i := range t.NumField() {
-		if name, _, _ := strings.Cut(t.Field(i).Tag.Get("yaml"), ","); name != "" {
-			names = append(append(names, name), keys(t.Field(i).Type)...)
+	for field := range t.Fields() {
+		if name, _, _ := strings.Cut(field.Tag.Get("yaml"), ","); name != "" {
+			names = append(append(names, name), keys(field.Type)...)
 		}
 	}
 	return names
@@ -299,37 +301,28 @@ func (c *Config) check() error {
 	case c.Data == "":
 		return c.Wrong("$.data", "data: /var/lib/quorumlab", "the node needs a folder for its data")
 	}
+	addresses := map[string]string{"$.listen.admin": c.Listen.Admin, "$.zookeeper.secure": c.ZooKeeper.Secure}
+	maps.DeleteFunc(addresses, func(_, address string) bool { return address == "" }) // these may be left out
+	if addresses["$.listen.clients"] = c.Listen.Clients; len(c.Peers) > 0 || c.Listen.Peers != "" {
+		addresses["$.listen.peers"] = c.Listen.Peers
+	}
 	for _, id := range slices.Sorted(maps.Keys(c.Peers)) {
 		path := fmt.Sprintf("$.peers.%d", id)
-		if id == 0 || id == c.ID {
+		if addresses[path] = c.Peers[id]; id == 0 || id == c.ID {
 			return c.Wrong(path, "name the others only", "node %d is no peer of node %d", id, c.ID)
-		}
-		if err := c.address(path, c.Peers[id]); err != nil {
-			return err
 		}
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.ZooKeeper.Clients)) {
 		path := fmt.Sprintf("$.zookeeper.clients.%d", id)
-		if c.Peers[id] == "" {
+		if addresses[path] = c.ZooKeeper.Clients[id]; c.Peers[id] == "" {
 			return c.Wrong(path, "name the peers only", "node %d is no peer of node %d", id, c.ID)
 		}
-		if err := c.address(path, c.ZooKeeper.Clients[id]); err != nil {
-			return err
-		}
-	}
-	addresses := map[string]string{"$.listen.clients": c.Listen.Clients}
-	if len(c.Peers) > 0 || c.Listen.Peers != "" {
-		addresses["$.listen.peers"] = c.Listen.Peers
-	}
-	if c.Listen.Admin != "" {
-		addresses["$.listen.admin"] = c.Listen.Admin
-	}
-	if c.ZooKeeper.Secure != "" {
-		addresses["$.zookeeper.secure"] = c.ZooKeeper.Secure
 	}
 	for _, path := range slices.Sorted(maps.Keys(addresses)) {
-		if err := c.address(path, addresses[path]); err != nil {
-			return err
+		_, port, err := net.SplitHostPort(addresses[path])
+		if number, wrong := strconv.ParseUint(port, 10, 16); err != nil || wrong != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
+			name := path[strings.LastIndex(path, ".")+1:]
+			return c.Wrong(path, "for example "+name+": 127.0.0.1:4100", "%q is no address: use host:port", addresses[path])
 		}
 	}
 	return c.checkRest()
@@ -354,15 +347,6 @@ func (c *Config) checkRest() error {
 	}
 	_, err := c.limits()
 	return err
-}
-
-func (c *Config) address(path, address string) error {
-	_, port, err := net.SplitHostPort(address)
-	if number, wrong := strconv.ParseUint(port, 10, 16); err != nil || wrong != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
-		name := path[strings.LastIndex(path, ".")+1:]
-		return c.Wrong(path, "for example "+name+": 127.0.0.1:4100", "%q is no address: use host:port", address)
-	}
-	return nil
 }
 
 // Again reads the file of the configuration again.

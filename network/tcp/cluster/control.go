@@ -1,7 +1,7 @@
 package cluster
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/subtle"
@@ -13,8 +13,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
-	"sync"
+	"syscall"
 	"time"
 
 	"quorumlab/network"
@@ -24,8 +23,9 @@ import (
 
 // Order is what a supervisor is told to do; the zero value asks for its status.
 type Order struct {
-	// Dir is the folder of the cluster that is meant; Send fills it in.
-	Dir string `json:"dir"`
+	// Dir is the folder of the cluster that is meant, Token that of its Layout; Send fills them in.
+	Dir   string `json:"dir"`
+	Token string `json:"token"`
 	// Fault is to strike, or end.
 	Fault *sim.Fault `json:"fault,omitempty"`
 	// Named are the explicitly named nodes between which links are cut: if one of them does
@@ -48,27 +48,25 @@ type Report struct {
 	Error string          `json:"error,omitempty"`
 }
 
-// carry carries out an order, except for going down.
-func (s *Supervisor) carry(order Order) Report {
-	var err error
-	stranger := slices.IndexFunc(order.Named, func(id protocols.NodeID) bool { return !s.has(id) })
-	switch {
-	case stranger >= 0:
-		err = s.noNode(order.Named[stranger])
+// carry carries out an order.
+func (s *Supervisor) carry(order Order) error {
+	switch err := cmp.Or(s.check(order.Named...), s.check(order.Stop, order.Remove)); {
+	case err != nil:
+		return err
 	case order.Fault != nil:
-		err = s.InjectFault(*order.Fault)
+		return s.InjectFault(*order.Fault)
 	case order.Add:
-		err = s.add()
+		return s.add()
 	case order.Stop != 0:
-		err = s.stop(order.Stop)
+		return s.signal(order.Stop, syscall.SIGTERM)
 	case order.Remove != 0:
-		err = s.remove(order.Remove)
+		s.signal(order.Remove, syscall.SIGTERM) // fails if it does not run
+		return s.update(func(l *Layout) { l.Nodes[order.Remove-1].Removed = true })
+	case order.Down: // once that is answered, nothing is written to the folder any more
+		s.Close()
+		return s.update(func(l *Layout) { l.Control, l.Token = "", "" })
 	}
-	report := Report{Nodes: s.Status(), Cuts: s.Cuts()}
-	if err != nil {
-		report.Error = err.Error()
-	}
-	return report
+	return nil
 }
 
 // Serve takes orders until the context ends or an order says to go down, and then closes
@@ -81,52 +79,31 @@ func (s *Supervisor) Serve(ctx context.Context) error {
 	ctx, down := context.WithCancel(ctx)
 	defer down()
 	token := rand.Text()
-	// Once an order to go down is answered, nothing is written to the folder any more.
-	end := sync.OnceValue(func() error {
-		s.Close()
-		s.control("", "")
-		return s.layout.write(s.options.Dir)
-	})
 	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+token)) != 1 {
-			http.Error(w, "the token is missing", http.StatusForbidden)
-			return
-		}
 		var order Order
-		if err := json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&order); err != nil {
-			http.Error(w, err.Error(), http.StatusBadRequest)
+		err := json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&order)
+		if err != nil || subtle.ConstantTimeCompare([]byte(order.Token), []byte(token)) != 1 || !sameFile(order.Dir, s.options.Dir) {
+			http.Error(w, "it supervises another folder, of which that one may be a copy", http.StatusForbidden)
 			return
 		}
-		if !sameFile(order.Dir, s.options.Dir) {
-			http.Error(w, "that folder is a copy of the one of this cluster", http.StatusConflict)
-			return
+		var report Report
+		if err := s.carry(order); err != nil {
+			report.Error = err.Error()
 		}
-		report := s.carry(order)
-		if order.Down {
-			if err := end(); err != nil {
-				report.Error = err.Error()
-			}
-			report.Nodes = s.Status()
-		}
-		json.NewEncoder(w).Encode(report)
-		if order.Down {
+		report.Nodes, report.Cuts = s.Status(), s.Cuts()
+		if json.NewEncoder(w).Encode(report); order.Down {
 			down()
 		}
 	})}
-	s.control(listener.Addr().String(), token)
-	if err := s.layout.write(s.options.Dir); err != nil {
-		listener.Close()
-		return err
+	go server.Serve(listener)
+	if err = s.update(func(l *Layout) { l.Control, l.Token = listener.Addr().String(), token }); err == nil {
+		<-ctx.Done()
 	}
-	served := make(chan error, 1)
-	go func() { served <- server.Serve(listener) }()
-	<-ctx.Done()
-	ended := end()
+	err = errors.Join(err, s.carry(Order{Down: true}))
 	closing, cancel := context.WithTimeout(context.Background(), time.Second) // for the answer under way
 	defer cancel()
 	server.Shutdown(closing)
-	<-served
-	return ended
+	return err
 }
 
 // sameFile reports whether two names lead to one file or folder.
@@ -134,13 +111,6 @@ func sameFile(a, b string) bool {
 	one, err := os.Stat(a)
 	other, also := os.Stat(b)
 	return err == nil && also == nil && os.SameFile(one, other)
-}
-
-// control notes where the supervisor takes orders.
-func (s *Supervisor) control(address, token string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.layout.Control, s.layout.Token = address, token
 }
 
 // ErrDown says that no supervisor is running for the folder.
@@ -160,31 +130,17 @@ func Send(ctx context.Context, dir string, order Order) (Report, error) {
 	if order.Dir, err = filepath.Abs(dir); err != nil {
 		return report, err
 	}
-	body, err := json.Marshal(order)
-	if err != nil {
-		return report, err
+	order.Token = layout.Token
+	body, _ := json.Marshal(order) // it is plain data
+	said, err := fetch(ctx, http.MethodPost, layout.Control, body)
+	if err != nil && ctx.Err() == nil {
+		err = fmt.Errorf("%w (its supervisor does not answer: %w)", ErrDown, err)
 	}
-	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+layout.Control, bytes.NewReader(body))
-	if err != nil {
-		return report, err
-	}
-	request.Header.Set("Authorization", "Bearer "+layout.Token)
-	response, err := http.DefaultClient.Do(request)
-	if err != nil {
-		if ctx.Err() != nil {
-			return report, err
-		}
-		return report, fmt.Errorf("%w (its supervisor does not answer: %w)", ErrDown, err)
-	}
-	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		return report, fmt.Errorf("%w (somebody else answers at its address: %s)", ErrDown, response.Status)
-	}
-	if err := json.NewDecoder(response.Body).Decode(&report); err != nil {
-		return report, err
+	if err == nil {
+		err = json.Unmarshal(said, &report)
 	}
 	if report.Error != "" {
-		return report, errors.New(report.Error)
+		err = errors.New(report.Error)
 	}
-	return report, nil
+	return report, err
 }

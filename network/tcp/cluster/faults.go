@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"quorumlab/network"
-	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -34,34 +33,6 @@ func Possible(f sim.Fault) error {
 	return nil
 }
 
-// links is the network between the nodes, which can be made to fail.
-type links interface {
-	// strike applies a fault to the links in its Pairs, which is not empty.
-	strike(f sim.Fault) error
-	close()
-}
-
-// meshed are links through a proxy.
-type meshed struct{ *proxy.Mesh }
-
-func (m meshed) strike(f sim.Fault) error {
-	switch f.Kind {
-	case sim.CutLinks:
-		m.Cut(f.Pairs...)
-	case sim.HealLinks:
-		m.Heal(f.Pairs...)
-	case sim.SetLinks:
-		m.Set(f.Conditions, f.Pairs...)
-	case sim.BreakStream:
-		for _, pair := range f.Pairs {
-			m.Break(pair.From, pair.To)
-		}
-	}
-	return nil
-}
-
-func (m meshed) close() { m.Close() }
-
 // InjectFault starts or ends a fault now. A fault sent to a running node lasts until it is
 // ended, even across restarts, as on a simulated node. In a crash the machine's own disk
 // keeps what was given to it, whatever the fault says; see Injector for what is lost. The
@@ -70,22 +41,20 @@ func (s *Supervisor) InjectFault(f sim.Fault) error {
 	if err := Possible(f); err != nil {
 		return err
 	}
-	for _, id := range []protocols.NodeID{f.Node, f.Peer} {
-		if id != 0 && !s.has(id) {
-			return s.noNode(id)
-		}
+	if err := s.check(f.Node, f.Peer); err != nil {
+		return err
 	}
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks, sim.SetLinks, sim.BreakStream:
 		return s.strikeLinks(f)
 	case sim.CrashNode:
-		return s.kill(f.Node)
+		return s.signal(f.Node, syscall.SIGKILL)
 	case sim.RestartNode:
 		return s.restart(f.Node)
 	case sim.PauseNode:
-		return s.pause(f.Node)
+		return s.signal(f.Node, syscall.SIGSTOP)
 	case sim.ResumeNode:
-		return s.resume(f.Node)
+		return s.signal(f.Node, syscall.SIGCONT)
 	case sim.LoseDisk, sim.ExchangeDisks:
 		for _, p := range s.Status() {
 			if (p.ID == f.Node || p.ID == f.Peer) && p.PID != 0 {
@@ -147,13 +116,10 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 		pairs = slices.DeleteFunc(pairs, func(p network.Pair) bool { return !slices.Contains(f.Pairs, p) })
 	}
 	if len(pairs) == 0 && len(f.Pairs) > 0 {
-		return s.noNode(max(f.Pairs[0].From, f.Pairs[0].To))
+		return s.check(f.Pairs[0].From, f.Pairs[0].To)
 	}
-	switch {
-	case s.options.Direct:
+	if s.options.Direct {
 		return errDirect
-	case len(pairs) == 0:
-		return nil
 	}
 	f.Pairs = pairs
 	s.mu.Lock()
@@ -165,10 +131,22 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 			s.cuts = append(s.cuts, f.Pairs...)
 		}
 	}
-	if len(f.Pairs) == 0 {
-		return nil // they are so already
+	switch {
+	case len(f.Pairs) == 0: // they are so already
+	case s.spaces != nil:
+		return s.spaces.strike(f)
+	case f.Kind == sim.CutLinks:
+		s.mesh.Cut(f.Pairs...)
+	case f.Kind == sim.HealLinks:
+		s.mesh.Heal(f.Pairs...)
+	case f.Kind == sim.SetLinks:
+		s.mesh.Set(f.Conditions, f.Pairs...)
+	default:
+		for _, pair := range f.Pairs {
+			s.mesh.Break(pair.From, pair.To)
+		}
 	}
-	return s.links.strike(f)
+	return nil
 }
 
 // tell has a running node inject a fault into itself: see Injector.
@@ -179,18 +157,15 @@ func (s *Supervisor) tell(f sim.Fault) error {
 		s.lasting = slices.DeleteFunc(s.lasting, func(l sim.Fault) bool { return l.Kind == f.Kind && l.Node == f.Node })
 		s.lasting = append(s.lasting, f)
 	}
-	if p := s.nodes[f.Node]; p != nil && p.runs() {
+	if p := s.nodes[f.Node]; p.runs() {
 		return p.tell(f)
 	}
 	return nil
 }
 
 func (p *process) tell(f sim.Fault) error {
-	line, err := json.Marshal(f)
-	if err != nil {
-		return err
-	}
-	if _, err = p.stdin.Write(append(line, '\n')); errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
+	err := json.NewEncoder(p.stdin).Encode(f)
+	if errors.Is(err, syscall.EPIPE) || errors.Is(err, os.ErrClosed) {
 		return nil // it has just ended, and nobody suffers
 	}
 	return err

@@ -78,9 +78,7 @@ func (i *Injector) Step() {
 	i.mu.Lock()
 	slow := i.slow
 	i.mu.Unlock()
-	if slow > 0 {
-		time.Sleep(slow)
-	}
+	time.Sleep(slow)
 }
 
 // BeforeForce is called when the store is about to write and force what it holds.
@@ -88,12 +86,10 @@ func (i *Injector) BeforeForce() error {
 	i.mu.Lock()
 	force := i.force
 	i.mu.Unlock()
-	if force > 0 {
-		time.Sleep(force)
-	}
+	time.Sleep(force)
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	i.spring(true)
+	i.spring(true, 1)
 	switch {
 	case i.full:
 		return syscall.ENOSPC
@@ -110,16 +106,12 @@ func (i *Injector) AfterForce() {
 	for at := range i.traps {
 		i.traps[at].Count--
 	}
-	i.spring(false)
+	i.spring(false, 0)
 }
 
 // spring kills the process, as kill -9 does, if it is to die here: before a force is
-// done, or right after it.
-func (i *Injector) spring(before bool) {
-	left := uint64(0)
-	if before {
-		left = 1
-	}
+// done, or right after it, with so many forces left.
+func (i *Injector) spring(before bool, left uint64) {
 	if slices.ContainsFunc(i.traps, func(f sim.Fault) bool { return f.Before == before && f.Count == left }) {
 		syscall.Kill(syscall.Getpid(), syscall.SIGKILL)
 		select {}

@@ -1,16 +1,19 @@
 package cluster
 
 import (
-	"bufio"
+	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
+	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -59,13 +62,17 @@ func ReadLayout(dir string) (Layout, error) {
 	return l, nil
 }
 
-// write replaces the file as a whole. It holds a secret.
-func (l Layout) write(dir string) error {
-	text, err := json.MarshalIndent(l, "", "  ")
-	if err != nil {
-		return err
+// update changes the layout, and replaces its file as a whole. That holds a secret.
+func (s *Supervisor) update(change func(*Layout)) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	before := s.layout
+	s.layout.Nodes = slices.Clone(before.Nodes) // others may be reading them
+	if change(&s.layout); reflect.DeepEqual(s.layout, before) {
+		return nil
 	}
-	name := filepath.Join(dir, layoutFile)
+	text, _ := json.MarshalIndent(s.layout, "", "  ") // it is plain data
+	name := filepath.Join(s.options.Dir, layoutFile)
 	if err := os.WriteFile(name+".new", append(text, '\n'), 0o600); err != nil {
 		return err
 	}
@@ -105,29 +112,27 @@ func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
 
 // Ready returns why the node at this operator address is not serving, nil if it is.
 func Ready(ctx context.Context, admin string) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+admin+"/readyz", nil)
+	_, err := fetch(ctx, http.MethodGet, admin+"/readyz", nil)
+	return err
+}
+
+// fetch returns the body of the answer to an HTTP request. If its status is not OK, the error is
+// the first line of that body.
+func fetch(ctx context.Context, method, where string, body []byte) ([]byte, error) {
+	request, err := http.NewRequestWithContext(ctx, method, "http://"+where, bytes.NewReader(body))
 	if err != nil {
-		return err
+		return nil, err
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer response.Body.Close()
-	if response.StatusCode != http.StatusOK {
-		said, _ := bufio.NewReader(response.Body).ReadString('\n')
-		return errors.New(strings.TrimSpace(said))
+	said, err := io.ReadAll(io.LimitReader(response.Body, 1<<20))
+	if line, _, _ := strings.Cut(string(said), "\n"); response.StatusCode != http.StatusOK {
+		err = errors.New(cmp.Or(line, response.Status))
 	}
-	return nil
-}
-
-// addresses returns an address of each node.
-func (l Layout) addresses(of func(NodeLayout) string) map[protocols.NodeID]string {
-	all := map[protocols.NodeID]string{}
-	for _, node := range l.Nodes {
-		all[node.ID] = of(node)
-	}
-	return all
+	return said, err
 }
 
 // claims are unused ports, one per node, that a cluster holds for as long as it runs:
@@ -170,53 +175,29 @@ func (n *NodeLayout) claim() string {
 }
 
 // arrange takes over the layout that the folder has, or makes one.
-func (s *Supervisor) arrange() (Layout, error) {
+func (s *Supervisor) arrange() error {
 	o := s.options
-	layout, err := ReadLayout(o.Dir)
+	before, err := ReadLayout(o.Dir)
 	switch {
-	case err == nil && (len(layout.Nodes) != o.Nodes || layout.Protocol != o.Protocol):
-		return layout, fmt.Errorf("%s holds a cluster of %d nodes with %s, not of %d with %s; use another folder, or take its data away", o.Dir, len(layout.Nodes), layout.Protocol, o.Nodes, o.Protocol)
-	case err == nil && (o.Namespaces || s.claims.take(layout.Nodes)):
-		return layout, nil
-	case err == nil:
-		o.Log.Info("the addresses of the last time are taken; there are new ones")
-	case !errors.Is(err, os.ErrNotExist):
-		return layout, err
-	}
-	before := layout.Nodes
-	layout = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol}
-	if s.spaces != nil {
-		layout.Nodes = s.spaces.layout()
-		return layout, layout.write(o.Dir)
-	}
-	if layout.Nodes, err = s.place(1, o.Nodes); err != nil {
-		return layout, err
-	}
-	for i := range before {
-		layout.Nodes[i].Removed = before[i].Removed
-	}
-	return layout, layout.write(o.Dir)
-}
-
-// remove stops a node for good, or until it is restarted by name.
-func (s *Supervisor) remove(id protocols.NodeID) error {
-	if !s.has(id) {
-		return s.noNode(id)
-	}
-	s.stop(id) // fails if it does not run
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	return s.setRemoved(id, true)
-}
-
-// setRemoved records whether a node is removed. The caller holds the lock.
-func (s *Supervisor) setRemoved(id protocols.NodeID, removed bool) error {
-	if s.layout.Nodes[id-1].Removed == removed {
+	case errors.Is(err, os.ErrNotExist):
+	case err != nil:
+		return err
+	case len(before.Nodes) != o.Nodes || before.Protocol != o.Protocol:
+		return fmt.Errorf("%s holds a cluster of %d nodes with %s, not of %d with %s; use another folder, or take its data away", o.Dir, len(before.Nodes), before.Protocol, o.Nodes, o.Protocol)
+	case o.Namespaces || s.claims.take(before.Nodes):
+		s.layout = before
 		return nil
+	default:
+		o.Log.Info("the addresses of the last time are taken; there are new ones")
 	}
-	s.layout.Nodes = slices.Clone(s.layout.Nodes)
-	s.layout.Nodes[id-1].Removed = removed
-	return s.layout.write(s.options.Dir)
+	nodes, err := s.place(1, o.Nodes)
+	if err != nil {
+		return err
+	}
+	for i := range before.Nodes {
+		nodes[i].Removed = before.Nodes[i].Removed
+	}
+	return s.update(func(l *Layout) { *l = Layout{Schema: 1, Cluster: "local", Protocol: o.Protocol, Nodes: nodes} })
 }
 
 // firstPort is node 1's client port, if it is free: node K's is K-1 higher; a node's peer
@@ -238,10 +219,14 @@ func (s *Supervisor) place(first protocols.NodeID, count int) ([]NodeLayout, err
 		nodes := make([]NodeLayout, count)
 		for i := range nodes {
 			id := first + protocols.NodeID(i)
-			at := func(offset int) string { return net.JoinHostPort("127.0.0.1", strconv.Itoa(base+int(id)-1+offset)) }
+			host, port := "127.0.0.1", base+int(id)-1
+			if s.spaces != nil {
+				host, port = hostOf(id), base
+			}
+			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
 		}
-		if s.claims.take(nodes) {
+		if s.spaces != nil || s.claims.take(nodes) {
 			return nodes, nil
 		}
 		base = 10_000 + 400*rand.IntN(55)

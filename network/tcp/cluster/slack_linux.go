@@ -11,19 +11,13 @@ import (
 // while there are any: that would take a seventh of the node's processor time.
 const timerSlack = 1_000_000
 
-// Of prctl(2).
-const (
-	setTimerSlack = 29
-	getTimerSlack = 30
-)
-
 // start starts a node's process, which inherits the thread's timer slack.
 func start(command *exec.Cmd) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
-	if usual, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, getTimerSlack, 0, 0); errno == 0 {
-		syscall.RawSyscall(syscall.SYS_PRCTL, setTimerSlack, timerSlack, 0)
-		defer syscall.RawSyscall(syscall.SYS_PRCTL, setTimerSlack, usual, 0)
+	if usual, _, errno := syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_GET_TIMERSLACK, 0, 0); errno == 0 {
+		syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, timerSlack, 0)
+		defer syscall.RawSyscall(syscall.SYS_PRCTL, syscall.PR_SET_TIMERSLACK, usual, 0)
 	}
 	return command.Start()
 }

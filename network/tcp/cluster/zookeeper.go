@@ -191,19 +191,16 @@ func (f *zooFile) servers() error {
 	return nil
 }
 
+// serverLine matches the host, the port and the role of a server.
+var serverLine = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?([^:]*)`)
+
 // server reads host:port:electionPort[:role][;[host:]clientPort]. Nodes need one port between
 // each other.
 func (f *zooFile) server(key, value string, self bool) (address string, observer bool, err error) {
 	value, client, hasClient := strings.Cut(value, ";")
 	value, _, _ = strings.Cut(value, "|") // the first of several addresses
-	host, ports := "", value
-	if end := strings.LastIndexByte(value, ']'); end > 0 {
-		host, ports = value[1:end], strings.TrimPrefix(value[end+1:], ":")
-	} else {
-		host, ports, _ = strings.Cut(value, ":")
-	}
-	parts := strings.Split(ports, ":")
-	if len(parts) < 2 || host == "" {
+	parts := serverLine.FindStringSubmatch(value)
+	if parts == nil {
 		return "", false, f.wrong(key, key+"=host:2888:3888", "%q is no address of a server", value)
 	}
 	if self && hasClient {
@@ -212,7 +209,7 @@ func (f *zooFile) server(key, value string, self bool) (address string, observer
 		}
 		f.config.Listen.Clients = client
 	}
-	return net.JoinHostPort(host, parts[0]), len(parts) > 2 && strings.EqualFold(parts[2], "observer"), nil
+	return net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]), strings.EqualFold(parts[3], "observer"), nil
 }
 
 // addresses reads where clients and operators reach the server.
