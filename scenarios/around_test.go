@@ -223,8 +223,8 @@ func TestStartsAfterFaults(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if at := slices.Index(model.Kinds(), test.kind); r.Kinds[at] == 0 || model.Closed(at) != "" {
-			t.Errorf("%s: %d times %s, left out by %q", test.document, r.Kinds[at], test.kind, model.Closed(at))
+		if at := slices.Index(model.Kinds(), test.kind); r.Kinds[at] == 0 {
+			t.Errorf("%s: %d times %s", test.document, r.Kinds[at], test.kind)
 		}
 		if explore.PropertyNamed(model, "ac4") >= 0 {
 			t.Errorf("%s: ac4 is asked", test.document)

@@ -34,6 +34,10 @@ type Batch struct {
 	count            int
 	kinds            [256]uint64
 
+	// The parents that hit a property that was still wanted, and how many have no successor.
+	hits     []hit
+	terminal uint64
+
 	// The parents that were only partly explored, and those that have a successor yet to be
 	// expanded.
 	reduced, open []uint32
@@ -64,6 +68,7 @@ func (b *Batch) reset() {
 	b.words, b.prints, b.second = b.words[:0], b.prints[:0], b.second[:0]
 	b.origins, b.parents, b.sleeps = b.origins[:0], b.parents[:0], b.sleeps[:0]
 	b.labels, b.owners, b.served, b.serves = b.labels[:0], b.owners[:0], b.served[:0], 0
+	b.hits, b.terminal = b.hits[:0], 0
 	b.count, b.grouped, b.parent, b.siblings = 0, false, 0, 0
 }
 

@@ -3,14 +3,12 @@ package explore
 import (
 	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"runtime"
 	"slices"
-	"strings"
 	"time"
 )
 
@@ -24,58 +22,26 @@ type Checkpointing struct {
 	Subject string
 }
 
-// CheckpointVersion is the version of the format that is written and read.
-const CheckpointVersion = 7
+// checkpointVersion is the version of the format that is written and read.
+const checkpointVersion = 8
 
 const checkpointBegins = "quorumlab checkpoint\n"
 
-// ErrUnkept is returned for a model that cannot be saved.
-var ErrUnkept = errors.New("explore: this model cannot be kept in a file")
-
-// checkpointHeader holds what must match for a search to be resumed.
-type checkpointHeader struct {
-	Version int    `json:"version"`
-	Machine string `json:"machine"`
-	Subject string `json:"subject"`
-	// Options are names with values.
-	Options [][2]string `json:"options"`
-}
-
-func (s *search) header() *checkpointHeader {
+// header returns what must match for a search to be resumed, as lines of "name: value".
+func (s *search) header() []string {
 	o, on := &s.options, map[bool]string{true: "on", false: "off"}
-	return &checkpointHeader{Version: CheckpointVersion, Machine: runtime.GOARCH, Subject: o.Checkpoint.Subject, Options: [][2]string{
-		{"symmetry", on[o.Symmetry]},
-		{"partial-order reduction", on[o.PartialOrder]},
-		{"partial-order reduction without sleep sets", on[o.Awake]},
-		{"partial-order reduction without persistent sets", on[o.Insistent]},
-		{"fingerprints of 128 bits", on[o.Wide]},
-		{"the seed", fmt.Sprint(o.Seed)},
-		{"the words of a state", fmt.Sprint(s.width)},
-	}}
-}
-
-// differs reports how the saved search differs from the requested one.
-func (h *checkpointHeader) differs(want *checkpointHeader) error {
-	switch {
-	case h.Version != want.Version:
-		return fmt.Errorf("it has version %d, this program reads %d", h.Version, want.Version)
-	case h.Subject != want.Subject:
-		return fmt.Errorf("it is of another model or of other parameters:\n  checkpoint: %s\n  wanted:     %s", h.Subject, want.Subject)
-	case h.Machine != want.Machine:
-		return fmt.Errorf("it was written on %s, this is %s", h.Machine, want.Machine)
-	case len(h.Options) != len(want.Options):
-		return errors.New("it is damaged: its header cannot be read")
+	return []string{
+		fmt.Sprint("version: ", checkpointVersion),
+		"processor: " + runtime.GOARCH,
+		"model: " + o.Checkpoint.Subject,
+		"symmetry: " + on[o.Symmetry],
+		"partial-order reduction: " + on[o.PartialOrder],
+		"partial-order reduction without sleep sets: " + on[o.Awake],
+		"partial-order reduction without persistent sets: " + on[o.Insistent],
+		"fingerprints of 128 bits: " + on[o.Wide],
+		fmt.Sprint("the seed: ", o.Seed),
+		fmt.Sprint("the words of a state: ", s.width),
 	}
-	var all []string
-	for i, now := range want.Options {
-		if had := h.Options[i]; had != now {
-			all = append(all, fmt.Sprintf("%s: %s, now %s", had[0], had[1], now[1]))
-		}
-	}
-	if all != nil {
-		return fmt.Errorf("it was searched otherwise: %s", strings.Join(all, "; "))
-	}
-	return nil
 }
 
 // keepable reports whether the search can be saved.
@@ -84,7 +50,7 @@ func (s *search) keepable() error {
 		return errors.New("explore: with an audit there are no checkpoints")
 	}
 	if _, ok := s.model.(Kept); !ok && s.model.Bytes() > 0 {
-		return ErrUnkept
+		return errors.New("explore: this model cannot be kept in a file")
 	}
 	return nil
 }
@@ -103,12 +69,8 @@ func (s *search) checkpoint(rest []*block) {
 	}
 	s.failed = c.Write(func(to io.Writer) error {
 		a := writeArchive(to)
-		header, err := json.Marshal(s.header())
-		if err != nil {
-			return err
-		}
 		a.bytes([]byte(checkpointBegins))
-		a.text(string(header))
+		a.Value(new(s.header()))
 		s.keep(a, &rest, &anew)
 		if a.err == nil {
 			a.err = a.to.Flush()
@@ -127,12 +89,9 @@ func (s *search) keep(a *Archive, rest *[]*block, anew *anew) {
 	}
 	elapsed, kinds := time.Since(s.started), s.kinds()
 	for _, value := range []any{
-		&elapsed, &kinds, &s.depth, &s.parity, &s.before, &s.generated, &s.terminal, &s.frontier, &s.bytesMax, &s.wanted, anew, rest,
+		&elapsed, &kinds, &s.depth, &s.parity, &s.before, &s.generated, &s.terminal, &s.frontier, &s.bytesMax, &s.wanted, &s.hits, anew, rest,
 	} {
 		a.Value(value)
-	}
-	for i := range s.hits {
-		a.Value(&s.hits[i])
 	}
 	for g := range s.groups {
 		group := &s.groups[g]
@@ -175,12 +134,15 @@ func (s *search) restore(from io.Reader) error {
 	if a.bytes(begins); string(begins) != checkpointBegins {
 		return errors.New("it is no checkpoint")
 	}
-	var header checkpointHeader
-	if text := a.text(""); a.err != nil || json.Unmarshal([]byte(text), &header) != nil {
-		return errors.New("it is damaged: its header cannot be read")
-	}
-	if err := header.differs(s.header()); err != nil {
-		return err
+	var header []string
+	a.Value(&header)
+	for i, wanted := range s.header() {
+		if a.err != nil || i >= len(header) {
+			return errors.New("its header cannot be read: it is damaged, or of another version")
+		}
+		if header[i] != wanted {
+			return fmt.Errorf("it is of another search:\n  checkpoint: %s\n  wanted:     %s", header[i], wanted)
+		}
 	}
 	s.keep(a, &s.level, &s.anew)
 	for _, b := range s.level {
@@ -211,5 +173,5 @@ func (s *search) kinds() []uint64 {
 			}
 		}
 	}
-	return slices.Clip(kinds)
+	return kinds
 }

@@ -110,11 +110,11 @@ func TestContinueRefuses(t *testing.T) {
 		kept          []byte
 		want          string
 	}{
-		{"other parameters", "register-abd clients=3", explore.Options{}, kept, "of another model or of other parameters"},
-		{"other reductions", told, explore.Options{PartialOrder: true}, kept, "searched otherwise: partial-order reduction: off, now on"},
-		{"other seed", told, explore.Options{Seed: 1}, kept, "searched otherwise: the seed: 0, now 1"},
+		{"other parameters", "register-abd clients=3", explore.Options{}, kept, "wanted:     model: register-abd clients=3"},
+		{"other reductions", told, explore.Options{PartialOrder: true}, kept, "checkpoint: partial-order reduction: off\n  wanted:     partial-order reduction: on"},
+		{"other seed", told, explore.Options{Seed: 1}, kept, "checkpoint: the seed: 0\n  wanted:     the seed: 1"},
 		{"no checkpoint", told, explore.Options{}, []byte("{}"), "it is no checkpoint"},
-		{"another version", told, explore.Options{}, bytes.Replace(kept, fmt.Appendf(nil, `"version":%d`, explore.CheckpointVersion), []byte(`"version":9`), 1), "it has version 9, this program reads 7"},
+		{"another version", told, explore.Options{}, bytes.Replace(kept, []byte("version: 8"), []byte("version: 9"), 1), "checkpoint: version: 9\n  wanted:     version: 8"},
 		{"cut short", told, explore.Options{}, kept[:len(kept)-40], "it is damaged"},
 		{"one bit wrong", told, explore.Options{}, flipped(kept), "it is damaged"},
 		{"too long", told, explore.Options{}, append(slices.Clone(kept), 0), "something behind its end"},

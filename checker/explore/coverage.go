@@ -9,13 +9,6 @@ type Covering interface {
 	Coverage() []Branch
 }
 
-// Closing is a model whose parameters may disable kinds of step.
-type Closing interface {
-	Model
-	// Closed returns the parameter that disables all steps of a kind, or "" if none does.
-	Closed(kind int) string
-}
-
 // Testing is a model that reports which properties it never puts to the test.
 type Testing interface {
 	Model

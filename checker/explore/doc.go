@@ -45,7 +45,7 @@
 // of the whole search; the runs shown need not be the shortest.
 //
 // Besides these persistent sets it keeps sleep sets with the states, if the model says
-// whose each step is and whom it affects ([Attributed]): steps of an actor that have been
+// whose each step is and whom it affects ([Batch.By]): steps of an actor that have been
 // explored are not explored again after steps of others that do not affect it. They save
 // steps, and together with persistent sets states as well.
 //
@@ -62,12 +62,10 @@
 //
 // # What comes at last
 //
-// A property that is expected eventually is judged after the search, on the states
-// without it that are reached through such states; one that is expected again and again
-// is judged on all states. It is violated if a state without it is final, or if there is
-// a cycle of such states that is weakly fair to each class of steps that the model names
-// ([Fair]), or to everything that it declares owed ([Owing]). The cycle is shown as a run
-// with a loop. These states are kept whole, which takes more memory than the search.
+// A property that is expected eventually, again and again, is judged after the search. It is
+// violated if a state without it is final, or if there is a cycle of such states that is fair
+// to everything that the model declares owed ([Owing]). The cycle is shown as a run with a
+// loop. The states are kept whole for this, which takes more memory than the search.
 //
 // The models of other checkers, whose counts are known, are in reference.
 //

@@ -28,10 +28,7 @@ func (r *Result) judgeEndings(ctx context.Context, model Model, o *Options) erro
 	if !ends || r.Bound == Stopped {
 		return nil
 	}
-	g := &graph{stepper: NewStepper(m), width: m.Width(), known: table{wide: true, numbered: true}}
-	for _, state := range g.stepper.Initial() {
-		g.number(state, uint32(g.count()), 0)
-	}
+	g := newGraph(m)
 	for at := uint32(0); int(at) < g.count() && slices.ContainsFunc(r.Findings, open); at++ {
 		next, labels := g.stepper.Next(g.state(at))
 		quiet := m.Quiet(labels)

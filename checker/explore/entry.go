@@ -48,82 +48,45 @@ func Count(name string, standard, least, most int, help string) Parameter {
 }
 
 // Make builds the model with the given parameters and returns the values of all parameters.
+// If one is unknown or has a value that it cannot take, the error is a *WrongParameter.
 func (e *Entry) Make(set map[string]string) (Model, Values, error) {
-	if err := e.Check(set); err != nil {
-		return nil, nil, err
-	}
-	values := Values{}
+	values, about := Values{}, map[string]Parameter{}
+	var names []string
 	for _, p := range e.Parameters {
-		values[p.Name] = p.Default
+		values[p.Name], about[p.Name], names = p.Default, p, append(names, p.Name)
 	}
-	for name, value := range set {
-		values[name] = value
-		if n, err := strconv.Atoi(value); err == nil && e.parameter(name).counts() {
+	for _, name := range slices.Sorted(maps.Keys(set)) {
+		p, known := about[name]
+		value := set[name]
+		wrong := &WrongParameter{Model: e.Name, Name: name, Value: value, Found: strconv.Quote(value), Hint: p.about()}
+		if strings.Contains(value, "=") {
+			wrong.Hint = "each parameter has a --set of its own"
+		}
+		switch n, err := strconv.Atoi(value); {
+		case !known:
+			wrong.Found, wrong.Hint = fmt.Sprintf("the unknown parameter %q", name), ""
+			return nil, nil, wrong.among(name, names)
+		case p.Free || slices.Contains(p.Choices, value):
+			values[name] = value
+		case p.Choices != nil:
+			return nil, nil, wrong.among(value, p.Choices)
+		case err != nil || n < p.Min || n > p.Max:
+			wrong.Expected = fmt.Sprintf("a whole number from %d to %d", p.Min, p.Max)
+			return nil, nil, wrong
+		default:
 			values[name] = strconv.Itoa(n) // as it is written: 3 for 03
 		}
 	}
 	model, err := e.New(values)
-	if err != nil {
-		return nil, nil, e.refused(err)
+	if refused, ok := errors.AsType[*protocols.ParameterError](err); ok {
+		return nil, nil, &WrongParameter{
+			Model: e.Name, Name: refused.Name, Value: refused.Value,
+			Found: strconv.Quote(refused.Value), Expected: refused.Must, Hint: about[refused.Name].about(),
+		}
+	} else if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", e.Name, err)
 	}
 	return model, values, nil
-}
-
-// parameter returns the parameter of a name, nil if there is none.
-func (e *Entry) parameter(name string) *Parameter {
-	at := slices.IndexFunc(e.Parameters, func(p Parameter) bool { return p.Name == name })
-	if at < 0 {
-		return nil
-	}
-	return &e.Parameters[at]
-}
-
-// counts reports whether a parameter is a number.
-func (p *Parameter) counts() bool { return !p.Free && p.Choices == nil }
-
-// Check validates the given values individually: it reports an unknown parameter name or a
-// value that a parameter cannot take.
-func (e *Entry) Check(set map[string]string) error {
-	var names []string
-	for _, p := range e.Parameters {
-		names = append(names, p.Name)
-	}
-	for _, name := range slices.Sorted(maps.Keys(set)) {
-		p := e.parameter(name)
-		if p == nil {
-			unknown := &WrongParameter{
-				Model: e.Name, Name: name, Value: set[name],
-				Found: fmt.Sprintf("the unknown parameter %q", name), Expected: "one of " + strings.Join(names, ", "),
-			}
-			if len(names) == 0 {
-				unknown.Expected = "none, for it has none"
-			}
-			if nearest := hint.Nearest(name, names); nearest != "" {
-				unknown.Hint = fmt.Sprintf("did you mean %q?", nearest)
-			}
-			return unknown
-		}
-		if wrong := p.check(set[name]); wrong != nil {
-			wrong.Model = e.Name
-			return wrong
-		}
-	}
-	return nil
-}
-
-// refused names the parameter that a protocol rejects, if that is the error.
-func (e *Entry) refused(err error) error {
-	var wrong *protocols.ParameterError
-	if !errors.As(err, &wrong) {
-		return fmt.Errorf("%s: %w", e.Name, err)
-	}
-	refused := &WrongParameter{
-		Model: e.Name, Name: wrong.Name, Value: wrong.Value, Found: strconv.Quote(wrong.Value), Expected: wrong.Must,
-	}
-	if p := e.parameter(wrong.Name); p != nil {
-		refused.Hint = p.about()
-	}
-	return refused
 }
 
 // WrongParameter reports an unknown parameter name or an invalid value for a model.
@@ -139,33 +102,21 @@ func (w *WrongParameter) Error() string {
 	return fmt.Sprintf("%s: %s=%s: found %s, expected %s", w.Model, w.Name, w.Value, w.Found, w.Expected)
 }
 
-// check tells what is wrong with a value, nil if nothing is.
-func (p *Parameter) check(value string) *WrongParameter {
-	wrong := &WrongParameter{Name: p.Name, Value: value, Found: strconv.Quote(value), Hint: p.about()}
-	if strings.Contains(value, "=") {
-		wrong.Hint = "each parameter has a --set of its own"
+// among completes the error for a word that is none of the allowed ones.
+func (w *WrongParameter) among(word string, allowed []string) error {
+	if w.Expected = "one of " + strings.Join(allowed, ", "); len(allowed) == 0 {
+		w.Expected = "none, for it has none"
 	}
-	switch {
-	case p.Free:
-		return nil
-	case p.Choices != nil:
-		if slices.Contains(p.Choices, value) {
-			return nil
-		}
-		wrong.Expected = "one of " + strings.Join(p.Choices, ", ")
-		if nearest := hint.Nearest(value, p.Choices); nearest != "" {
-			wrong.Hint = fmt.Sprintf("did you mean %q?", nearest)
-		}
-		return wrong
+	if nearest := hint.Nearest(word, allowed); nearest != "" {
+		w.Hint = fmt.Sprintf("did you mean %q?", nearest)
 	}
-	if n, err := strconv.Atoi(value); err == nil && n >= p.Min && n <= p.Max {
-		return nil
-	}
-	wrong.Expected = fmt.Sprintf("a whole number from %d to %d", p.Min, p.Max)
-	return wrong
+	return w
 }
 
-// about tells what the parameter is for.
-func (p *Parameter) about() string {
+// about tells what the parameter is for; the zero Parameter has nothing to tell.
+func (p Parameter) about() string {
+	if p.Name == "" {
+		return ""
+	}
 	return fmt.Sprintf("%s: %s; default %q", p.Name, p.Help, p.Default)
 }

@@ -20,6 +20,7 @@ func (m clocks) Width() int             { return m.n }
 func (m clocks) Expander() Expander     { return m }
 func (m clocks) Kinds() []string        { return []string{"tick", "never"} }
 func (m clocks) Bytes() uint64          { return 0 }
+func (m clocks) Actor(l Label) int      { return int(l >> 8) }
 func (m clocks) Explain(l Label) string { return fmt.Sprintf("tick %d", l>>8) }
 func (m clocks) Describe(state []uint32) []string {
 	return []string{fmt.Sprint(state)}

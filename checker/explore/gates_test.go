@@ -46,7 +46,7 @@ func gated() []string {
 func chosen() []string {
 	return []string{
 		"twophase rms=1", "twophase", "twophase rms=5", "twophase rms=7",
-		"twophase-fair", "twophase-fair fairness=none rms=2", "tcommit", "tcommit rms=7", "cap-strategies",
+		"tcommit", "tcommit rms=7", "cap-strategies",
 		"paxos-spec", "paxos-spec acceptors=1 values=1", "paxos-spec quorums=minimal values=1", "paxos-spec acceptors=2 ballots=3",
 		"paxoscommit-spec acceptors=1", "paxoscommit-spec rms=1", "paxoscommit-spec rms=1 quorums=majorities ballots=3",
 		"tcommit rms=1", "paxos-spec acceptors=4 values=1", "paxos-spec ballots=3", "paxoscommit-spec acceptors=2", "paxoscommit-spec rms=3 acceptors=1",
@@ -274,7 +274,7 @@ type orderedExpander struct {
 // orderedDivided is one whose steps are divided.
 type orderedDivided struct {
 	orderedExpander
-	explore.Attributed
+	explore.Divided
 }
 
 func (m ordered) Untested(property string) bool {
@@ -284,7 +284,7 @@ func (m ordered) Untested(property string) bool {
 
 func (m ordered) Expander() explore.Expander {
 	x := orderedExpander{m.Model.Expander(), explore.NewStepper(m.Model), m.order}
-	if divided, ok := x.Expander.(explore.Attributed); ok {
+	if divided, ok := x.Expander.(explore.Divided); ok {
 		return orderedDivided{x, divided}
 	}
 	return x
@@ -334,15 +334,11 @@ func TestGateOrders(t *testing.T) {
 		parts := map[string]bool{}
 		whole := run(t, m, explore.Options{Visit: local(m, parts)})
 		for i, order := range []func(int) []int{backwards, middle} {
-			// The loop of a run at last depends on the model that tells of fairness.
 			other := ordered{m, order}
-			if _, fair := m.(explore.Fair); fair {
-				continue
-			}
 			if r := run(t, other, explore.Options{Workers: 1 + i}); counts(r) != counts(whole) || verdicts(r) != verdicts(whole) {
 				t.Errorf("order %d: %s, %s; want %s, %s", i, counts(r), verdicts(r), counts(whole), verdicts(whole))
 			}
-			if _, divided := other.Expander().(explore.Divided); !divided {
+			if !reducible(m) {
 				continue
 			}
 			reached := map[string]bool{}
@@ -354,12 +350,19 @@ func TestGateOrders(t *testing.T) {
 	})
 }
 
+// reducible reports whether partial-order reduction does anything in a model.
+func reducible(m explore.Model) bool {
+	_, divided := m.Expander().(explore.Divided)
+	inseparable, may := m.(explore.Inseparable)
+	return divided && (!may || inseparable.Inseparable() == "")
+}
+
 // TestGateDiamonds: two steps of which neither touches the other's actor can be
 // made in either order, with the same end.
 func TestGateDiamonds(t *testing.T) {
 	eachGated(t, func(t *testing.T, told string, m explore.Model) {
-		if x, ok := m.Expander().(explore.Attributed); !ok || !x.Attributes() {
-			t.Skip("not attributed")
+		if !reducible(m) {
+			t.Skip("its steps are not divided")
 		}
 		s, diamonds, seen := explore.NewStepper(m), 0, 0
 		run(t, m, explore.Options{StatesMax: 20_000, Visit: func(state []uint32) {
@@ -413,7 +416,7 @@ func TestMySQLAB(t *testing.T) {
 		}
 	}
 	m := forgetful{makeModel(t, mysqlAB)}
-	if f := linearizable(run(t, m, explore.Options{PartialOrder: true})); f.Verdict != verdict.Holds {
+	if f := linearizable(run(t, m, explore.Options{PartialOrder: true, Awake: true})); f.Verdict != verdict.Holds {
 		t.Errorf("with dependence at one place alone: linearizable %s; the trap is none", f.Verdict)
 	}
 }
@@ -427,18 +430,15 @@ func linearizable(r *explore.Result) explore.Finding {
 // other.
 type forgetful struct{ explore.Model }
 
-type forgetfulExpander struct{ explore.Attributed }
+type forgetfulExpander struct{ explore.Divided }
 
 const placesMask = 3 // the nodes
 
 func (m forgetful) Expander() explore.Expander {
-	return forgetfulExpander{m.Model.Expander().(explore.Attributed)}
+	return forgetfulExpander{m.Model.Expander().(explore.Divided)}
 }
-
-// Attributes implements explore.Attributed: it tells persistent sets alone.
-func (x forgetfulExpander) Attributes() bool { return false }
 
 // Meanwhile implements explore.Divided.
 func (x forgetfulExpander) Meanwhile(state []uint32, actor int, b *explore.Batch) bool {
-	return placesMask>>actor&1 != 0 && x.Attributed.Meanwhile(state, actor, b)
+	return placesMask>>actor&1 != 0 && x.Divided.Meanwhile(state, actor, b)
 }

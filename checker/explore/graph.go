@@ -8,14 +8,11 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// graph holds the states from which a property must be reached, and the steps between those
-// that lack it.
+// graph holds whole states, and the steps between those that lack a property.
 type graph struct {
 	stepper  *Stepper
-	fair     Fair  // nil if the model tells nothing
-	owing    Owing // likewise
+	owing    Owing // nil if the model tells nothing
 	property int
-	again    bool // it is to come again and again
 	width    int
 
 	words   []uint32 // the states, one after the other
@@ -37,13 +34,19 @@ type edge struct {
 
 func (e edge) end() int { return int(e.to) }
 
-// comesEventually judges a property that must eventually hold.
-func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Judgement, *Path, Bound) {
-	g := &graph{
-		stepper: NewStepper(m), property: property, width: m.Width(), known: table{wide: true, numbered: true}, final: -1,
-		again: m.Properties()[property].Expectation == Again,
+// newGraph returns a graph of a model's initial states.
+func newGraph(m Model) *graph {
+	g := &graph{stepper: NewStepper(m), width: m.Width(), known: table{wide: true, numbered: true}, final: -1}
+	for _, state := range g.stepper.Initial() {
+		g.number(state, uint32(g.count()), 0)
 	}
-	g.fair, _ = m.(Fair)
+	return g
+}
+
+// comesEventually judges a property that must hold again and again.
+func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Judgement, *Path, Bound) {
+	g := newGraph(m)
+	g.property = property
 	g.owing, _ = g.stepper.expander.(Owing)
 	if bound := g.explore(ctx, o, m); bound != Unbounded && g.final < 0 {
 		return verdict.Unknown, nil, bound
@@ -61,11 +64,6 @@ func (g *graph) hits(state []uint32) bool { return g.stepper.expander.Hits(state
 
 // explore visits the states breadth first, up to the first final one.
 func (g *graph) explore(ctx context.Context, o *Options, m Model) Bound {
-	for _, state := range g.stepper.Initial() {
-		if g.again || !g.hits(state) {
-			g.number(state, uint32(g.count()), 0)
-		}
-	}
 	const pace = 1 << 10
 	for at := uint32(0); int(at) < g.count(); at++ {
 		switch {
@@ -91,36 +89,17 @@ func (g *graph) expand(at uint32) (final bool) {
 	here := g.state(at)
 	without := !g.hits(here)
 	g.starts = append(g.starts, uint32(len(g.steps)))
-	next, labels, serves := g.stepper.serving(here)
+	next, labels := g.stepper.Next(here)
 	if g.owing != nil {
 		g.owed[at] = g.owing.Owes(here)
 	}
 	for i, state := range next {
-		if g.owing == nil {
-			serves[i] = g.class(labels[i])
-			g.owed[at] |= serves[i]
-		}
-		has := g.hits(state)
-		if has && !g.again {
-			continue
-		}
 		to := g.number(state, at, labels[i])
-		if without && !has {
-			g.steps = append(g.steps, edge{labels[i], serves[i], to})
+		if without && !g.hits(state) {
+			g.steps = append(g.steps, edge{labels[i], g.stepper.batch.served[i], to})
 		}
 	}
 	return without && len(next) == 0
-}
-
-// class returns the class of a step, as a bit.
-func (g *graph) class(label Label) uint64 {
-	if g.fair == nil {
-		return 0
-	}
-	if class := g.fair.Fairness(label); class >= 0 {
-		return 1 << class
-	}
-	return 0
 }
 
 func (g *graph) count() int { return len(g.parents) }

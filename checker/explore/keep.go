@@ -3,9 +3,7 @@ package explore
 import (
 	"bufio"
 	"crypto/sha256"
-	"encoding/binary"
 	"errors"
-	"fmt"
 	"hash"
 	"io"
 	"reflect"
@@ -43,70 +41,18 @@ func readArchive(r io.Reader) *Archive {
 
 func (a *Archive) reads() bool { return a.from != nil }
 
-// Fail ends the archive.
-func (a *Archive) Fail(format string, args ...any) {
-	if a.err == nil {
-		a.err = fmt.Errorf(format, args...)
-	}
-}
-
-var errDamaged = errors.New("it ends too early")
-
-// bytes transfers the whole slice; bytes that cannot be read are 0.
+// bytes transfers the whole slice, unless there has been an error.
 func (a *Archive) bytes(b []byte) {
 	switch {
-	case a.err == nil && !a.reads():
+	case a.err != nil:
+	case !a.reads():
 		_, a.err = a.to.Write(b)
-	case a.err == nil:
-		if _, err := io.ReadFull(a.from, b); err == nil {
-			a.sum.Write(b)
-			return
+	default:
+		if _, err := io.ReadFull(a.from, b); err != nil {
+			a.err = errors.New("it ends too early")
 		}
-		a.err = errDamaged
-		fallthrough
-	case a.reads():
-		clear(b)
+		a.sum.Write(b)
 	}
-}
-
-// ReadByte implements io.ByteReader.
-func (a *Archive) ReadByte() (byte, error) {
-	var room [1]byte
-	a.bytes(room[:])
-	return room[0], a.err
-}
-
-// number transfers a number that is usually small.
-func (a *Archive) number(x uint64) uint64 {
-	if !a.reads() {
-		var room [binary.MaxVarintLen64]byte
-		a.bytes(room[:binary.PutUvarint(room[:], x)])
-		return x
-	}
-	x, err := binary.ReadUvarint(a)
-	if err != nil {
-		a.Fail("a damaged number")
-		return 0
-	}
-	return x
-}
-
-// Word transfers a number that is usually big, like a fingerprint.
-func (a *Archive) Word(x uint64) uint64 {
-	var room [8]byte
-	binary.LittleEndian.PutUint64(room[:], x)
-	a.bytes(room[:])
-	return binary.LittleEndian.Uint64(room[:])
-}
-
-// length transfers the number of items that follow.
-func (a *Archive) length(n int) int {
-	read := a.number(uint64(n))
-	if read > 1<<40 {
-		a.Fail("a damaged length")
-		return 0
-	}
-	return int(read)
 }
 
 // Value transfers the target of a pointer: numbers, strings, slices, arrays, structs and
@@ -114,45 +60,20 @@ func (a *Archive) length(n int) int {
 func (a *Archive) Value(pointer any) { a.value(reflect.ValueOf(pointer).Elem()) }
 
 func (a *Archive) value(v reflect.Value) {
-	if a.err != nil {
+	at := unsafe.Pointer(v.UnsafeAddr())
+	if plain(v.Type()) {
+		a.bytes(unsafe.Slice((*byte)(at), v.Type().Size()))
 		return
 	}
-	v = reflect.NewAt(v.Type(), unsafe.Pointer(v.UnsafeAddr())).Elem() // fields that are not exported too
+	v = reflect.NewAt(v.Type(), at).Elem() // fields that are not exported too
 	switch v.Kind() {
-	case reflect.Bool:
-		x := uint64(0)
-		if v.Bool() {
-			x = 1
-		}
-		v.SetBool(a.number(x) != 0)
-	case reflect.Uint64:
-		v.SetUint(a.Word(v.Uint()))
-	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32:
-		v.SetUint(a.number(v.Uint()))
-	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
-		x := a.number(uint64(v.Int())<<1 ^ uint64(v.Int()>>63))
-		v.SetInt(int64(x>>1) ^ -int64(x&1))
 	case reflect.String:
-		v.SetString(a.text(v.String()))
+		text := []byte(v.String())
+		a.Value(&text)
+		v.SetString(string(text))
 	case reflect.Slice:
-		n := a.length(v.Len())
-		if a.reads() {
-			v.SetZero()
-		}
-		for i := 0; i < n && a.err == nil; i++ {
-			if a.reads() { // a damaged length must not take the memory that it says
-				v.Grow(1)
-				v.SetLen(i + 1)
-			}
-			a.value(v.Index(i))
-		}
+		a.slice(v)
 	case reflect.Array:
-		if whole, ok := v.Addr().Interface().(*segment); ok { // there are many
-			for i := range whole {
-				whole[i] = a.Word(whole[i])
-			}
-			return
-		}
 		for i := range v.Len() {
 			a.value(v.Index(i))
 		}
@@ -170,56 +91,58 @@ func (a *Archive) value(v reflect.Value) {
 	}
 }
 
-// text transfers a string in chunks, so that a corrupt length cannot allocate that much
+// plain reports whether a type is a truth value, a number or an array of such: it is kept as
+// it lies in memory.
+func plain(t reflect.Type) bool {
+	return t.Kind() <= reflect.Complex128 || t.Kind() == reflect.Array && plain(t.Elem())
+}
+
+// slice transfers a slice. It grows as it is read, so that a damaged length cannot take all
 // memory.
-func (a *Archive) text(s string) string {
-	n := a.length(len(s))
-	if !a.reads() {
-		a.bytes([]byte(s))
-		return s
+func (a *Archive) slice(v reflect.Value) {
+	length := v.Len()
+	if a.Value(&length); a.reads() {
+		v.SetZero()
 	}
-	var all []byte
-	for len(all) < n && a.err == nil {
-		piece := make([]byte, min(n-len(all), 1<<20))
-		a.bytes(piece)
-		all = append(all, piece...)
+	element, piece := v.Type().Elem(), 1
+	for i := 0; i < length && a.err == nil; i += piece {
+		if plain(element) {
+			piece = min(length-i, archiveBuffer)
+		}
+		if a.reads() {
+			v.Grow(piece)
+			v.SetLen(i + piece)
+		}
+		if piece == 1 {
+			a.value(v.Index(i))
+		} else {
+			a.bytes(unsafe.Slice((*byte)(v.Index(i).Addr().UnsafePointer()), uintptr(piece)*element.Size()))
+		}
 	}
-	return string(all)
 }
 
 // Keep keeps the keys and contents.
-func (n *Interner[K, T]) Keep(a *Archive) {
-	keepEach(a, n, func(item *interned[K, T]) *interned[K, T] { return item }, func(item *interned[K, T]) T { return item.content })
-}
+func (n *Interner[K, T]) Keep(a *Archive) { n.KeepKeys(a, nil) }
 
-// KeepKeys saves only the keys; content returns the data for a key.
+// KeepKeys keeps the keys, in the order of their numbers. content returns the data for a key;
+// if it is nil, the data are kept too.
 func (n *Interner[K, T]) KeepKeys(a *Archive, content func(K) (T, error)) {
-	keepEach(a, n, func(item *interned[K, T]) *K { return &item.key }, func(item *interned[K, T]) T {
-		c, err := content(item.key)
-		if err != nil {
-			a.Fail("%w", err)
-		}
-		return c
-	})
-}
-
-// keepEach transfers part of each item, in numerical order. content rebuilds an item's
-// content from the part that was read.
-func keepEach[K comparable, T, P any](
-	a *Archive, n *Interner[K, T], part func(*interned[K, T]) *P, content func(*interned[K, T]) T,
-) {
-	bytes := n.bytes.Load()
-	a.Value(&bytes)
-	n.bytes.Store(bytes)
-	count := a.length(n.items.Len())
+	count := n.items.Len()
+	a.Value(&n.bytes)
+	a.Value(&count)
 	for id := uint32(0); int(id) < count && a.err == nil; id++ {
+		item := new(interned[K, T])
 		if !a.reads() {
-			a.Value(part(n.items.At(id)))
-			continue
+			item = n.items.At(id)
 		}
-		var item interned[K, T]
-		if a.Value(part(&item)); a.err == nil && n.Number(item.key, 0, func() T { return content(&item) }) != id {
-			a.Fail("two contents are one")
+		a.Value(&item.key)
+		if content == nil {
+			a.Value(&item.content)
+		} else if a.reads() && a.err == nil {
+			item.content, a.err = content(item.key)
+		}
+		if a.reads() && a.err == nil && n.Number(item.key, 0, func() T { return item.content }) != id {
+			a.err = errors.New("two contents are one")
 		}
 	}
 }

@@ -8,21 +8,12 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-// Fair is a model that says which of its steps cannot be postponed forever. A liveness
-// property is required only of behaviours that are weakly fair to each class: if some step
-// of a class is always enabled from some point on, steps of that class are taken infinitely
-// often. Without Fair, the only assumption is that a run goes on while any step is enabled.
-type Fair interface {
-	Model
-	// Fairness returns the class of a step, from 0 to 63, or a negative number if it may be
-	// postponed forever, like a fault.
-	Fairness(label Label) int
-}
-
-// Owing is an Expander of a model whose fairness goes beyond continuously enabled steps:
-// for example, a timer that fires only when nothing else can happen, but does fire unless
-// it is reset. It reports what is owed and, through Batch.Serves, what each step serves. A
-// behaviour is fair if no class stays owed forever from some point on without being served.
+// Owing is an Expander of a model that says what cannot be postponed forever. It reports
+// which classes of steps are owed in a state and, through Batch.Serves, which of them each
+// step serves. Liveness is required only of fair behaviours: those in which no class stays
+// owed from some point on without being served. For weak fairness a class is owed while one
+// of its steps is enabled; but a timer that fires only when nothing else can happen is owed
+// as long as it is set. Without Owing, the only assumption is that a run goes on while it can.
 type Owing interface {
 	Expander
 	// Owes returns the classes of what is owed in a state, class i as bit i.
@@ -32,11 +23,9 @@ type Owing interface {
 // Serves declares which owed classes the next successor added serves, class i as bit i.
 func (b *Batch) Serves(classes uint64) { b.serves = classes }
 
-// A behaviour in which a property never holds, or never holds again, ends in a final state
-// or cycles forever through states that lack the property; so the only thing to remember is
-// that the property is still pending. For a property that must hold once, the states before
-// it are examined; for one that must recur, all states. They are stored in full, with the
-// steps between those that lack the property, as in the model, without reductions.
+// A behaviour in which a property never holds again ends in a final state or cycles forever
+// through states that lack the property. So all states are stored in full, with the steps
+// between those that lack it, as in the model, without reductions.
 //
 // A cycle lies in a strongly connected component. The component has a fair cycle if and
 // only if the cycle through all its states and steps is fair: a smaller cycle takes no
@@ -88,7 +77,7 @@ func (g *graph) around(out [][]edge, first uint32, owed uint64) *Path {
 func (r *Result) judgeLast(ctx context.Context, m Model, o *Options) {
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if !f.Property.Expectation.AtLast() {
+		if f.Property.Expectation != Again {
 			continue
 		}
 		f.Verdict = verdict.Unknown

@@ -19,6 +19,8 @@ type Model interface {
 	Describe(state []uint32) []string
 	// Explain describes the step that a label stands for.
 	Explain(label Label) string
+	// Actor returns the number, from 0, of whoever makes the step.
+	Actor(label Label) int
 	// Bytes returns the size of what the model has interned.
 	Bytes() uint64
 }
@@ -78,23 +80,9 @@ func Differences(m Model, before, after []uint32) []Change {
 	return changes
 }
 
-// Endless is a model whose state space may be infinite.
-type Endless interface {
-	Model
-	// Endless says why it is infinite, "" if it is finite.
-	Endless() string
-}
-
-// Acting is a model that names each step's actor.
-type Acting interface {
-	Model
-	// Actor returns the number of whoever makes the step, from 0.
-	Actor(label Label) int
-}
-
 // Peopled is a model whose actors are processes.
 type Peopled interface {
-	Acting
+	Model
 	// Processes names them, in the order of their numbers.
 	Processes() []string
 }
@@ -116,14 +104,9 @@ const (
 	// Sometimes: some reachable state must hit it, so that no property holds merely because
 	// nothing happens.
 	Sometimes
-	// Eventually: every behaviour that goes on as long as it can must hit it.
-	Eventually
-	// Again: after every state each such behaviour must hit it again.
+	// Again: from every state on, every fair behaviour (Owing) must eventually hit it.
 	Again
 )
-
-// AtLast reports whether it applies to whole behaviours rather than states.
-func (e Expectation) AtLast() bool { return e == Eventually || e == Again }
 
 // Property is a question about the states of a model.
 type Property struct {

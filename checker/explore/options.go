@@ -16,9 +16,8 @@ type Options struct {
 	// Symmetry keeps one of each set of states that differ only by interchanging equal
 	// parts. The model's expanders must be Symmetric.
 	Symmetry bool
-	// PartialOrder skips equivalent orders of steps, using persistent sets, and sleep sets
-	// too if the model's expanders are Attributed. The expanders must be Divided. The runs
-	// found are valid, but may not be the shortest.
+	// PartialOrder skips equivalent orders of steps, using persistent sets and sleep sets.
+	// The expanders must be Divided. The runs found are valid, but may not be the shortest.
 	PartialOrder bool
 	// Awake leaves out the sleep sets, Insistent the persistent ones.
 	Awake, Insistent bool

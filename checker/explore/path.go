@@ -6,9 +6,8 @@ import "slices"
 // rebuilt from the initial state, with the labels. Under symmetry the ancestors are
 // representatives, but the run is one of the unreduced model, so it can be replayed without
 // knowing about symmetry.
-func (s *search) path(h *hit) *Path {
+func (s *search) path(at place) *Path {
 	var turns []int
-	at := h.place
 	for {
 		p, turn, inner := parent(s.groups[at.group()].origins.at(at.number()))
 		turns = append(turns, turn)

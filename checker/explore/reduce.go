@@ -13,6 +13,9 @@ import (
 // actor moves, no other actor can give it a new step or make a step that its pending steps
 // depend on.
 //
+// For sleep sets, Expand and Pending declare with Batch.By each step's actor and the actors it
+// touches. Steps without this declaration depend on all others.
+//
 // A property's hits must be stable: a state that hits it is followed by states that do, or
 // the step that led to it hits it wherever it is taken.
 type Divided interface {
@@ -32,7 +35,8 @@ type Divided interface {
 	Meanwhile(state []uint32, actor int, batch *Batch) (touched bool)
 }
 
-// Inseparable is a model in which partial-order reduction may be unable to omit anything.
+// Inseparable is a model in which every step may depend on every other. It is then searched
+// in full, whatever Options.PartialOrder says, and need not be Divided.
 type Inseparable interface {
 	Model
 	// Inseparable explains why nothing is omitted, or returns "" otherwise.

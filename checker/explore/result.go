@@ -2,6 +2,7 @@ package explore
 
 import (
 	"math"
+	"slices"
 
 	"quorumlab/checker/verdict"
 )
@@ -20,10 +21,10 @@ func (s *search) result() *Result {
 	r.CollisionBound = collisionBound(distinct, s.options.Wide, s.width)
 	for i, p := range s.model.Properties() {
 		finding := Finding{Property: p, Verdict: verdict.Unknown}
-		switch h := &s.hits[i]; {
-		case h.found:
+		switch at := slices.IndexFunc(s.hits, func(h hit) bool { return h.properties>>i&1 != 0 }); {
+		case at >= 0:
 			finding.Verdict = p.hit()
-			finding.Path = s.path(h)
+			finding.Path = s.path(s.hits[at].place)
 		case s.bound == Unbounded && p.Expectation == Never:
 			finding.Verdict = verdict.Holds
 			if testing, tells := s.model.(Testing); tells && testing.Untested(p.Name) {

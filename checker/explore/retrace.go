@@ -128,22 +128,14 @@ func Breaks(m Model, path *Path, property int) bool {
 	expander := m.Expander()
 	hits := func(state []uint32) bool { return expander.Hits(state)>>property&1 != 0 }
 	last := path.States[len(path.States)-1]
-	asked := path.States // the states that may not hit it
-	switch m.Properties()[property].Expectation {
-	case Eventually:
-	case Again:
-		asked = asked[len(asked)-1:]
-		if path.Loop > 0 {
-			asked = path.States[path.Loop-1:]
-		}
-	default:
-		return hits(last) || Ended(m, path, m.Properties()[property].Name) != ""
+	if p := m.Properties()[property]; p.Expectation != Again {
+		return hits(last) || Ended(m, path, p.Name) != ""
 	}
-	if slices.ContainsFunc(asked, hits) {
-		return false
+	if path.Loop > 0 {
+		return !slices.ContainsFunc(path.States[path.Loop-1:], hits)
 	}
 	next, _ := NewStepper(m).Next(last)
-	return path.Loop > 0 || len(next) == 0
+	return !hits(last) && len(next) == 0
 }
 
 // PropertyNamed returns the number of a property of a model, -1 if it has none of

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math/bits"
 	"sync/atomic"
 	"time"
 )
@@ -42,7 +41,7 @@ type search struct {
 	generated, terminal, frontier uint64
 	bytesMax                      uint64
 	bound                         Bound
-	hits                          []hit  // of each property
+	hits                          []hit  // in the order in which they were found
 	wanted                        uint64 // properties that no state has hit yet
 	overflow                      atomic.Bool
 	started                       time.Time
@@ -72,22 +71,12 @@ type group struct {
 type worker struct {
 	expander Expander
 	reducer  *reducer // nil without partial-order reduction
-	// found holds, for each property, the first state in this round's blocks that hits it.
-	found    []hit
-	terminal uint64
-	_        Apart
 }
 
-// hit is a state that hits a property.
+// hit is the first state that hits some properties, given as bits.
 type hit struct {
-	found bool
-	block int // in the level
-	at    int // in the block
-	place place
-}
-
-func (h *hit) before(other *hit) bool {
-	return h.block < other.block || h.block == other.block && h.at < other.at
+	properties uint64
+	place      place
 }
 
 // Run explores a model breadth first. It ends early, with partial results, when the context
@@ -125,13 +114,15 @@ func newSearch(model Model, options Options) (*search, error) {
 	if options.Workers < 1 {
 		return nil, errors.New("explore: no worker")
 	}
+	if m, ok := model.(Inseparable); ok && m.Inseparable() != "" {
+		options.PartialOrder = false
+	}
 	s := &search{model: model, options: options, width: model.Width(), started: time.Now()}
 	if options.DepthMax < 0 {
 		return nil, errors.New("explore: a negative depth")
 	}
-	s.hits = make([]hit, len(model.Properties()))
 	for i, p := range model.Properties() {
-		if !p.Expectation.AtLast() { // that is judged afterwards
+		if p.Expectation != Again { // that is judged afterwards
 			s.wanted |= 1 << i
 		}
 	}
@@ -140,7 +131,7 @@ func newSearch(model Model, options Options) (*search, error) {
 		if _, ok := expander.(Symmetric); options.Symmetry && !ok {
 			return nil, ErrAsymmetric
 		}
-		w := worker{expander: expander, found: make([]hit, len(s.hits))}
+		w := worker{expander: expander}
 		if options.PartialOrder {
 			divided, ok := expander.(Divided)
 			if !ok {
@@ -150,7 +141,8 @@ func newSearch(model Model, options Options) (*search, error) {
 				return nil, fmt.Errorf("explore: steps divided among more than %d actors", reducedActorsMax)
 			}
 			w.reducer = newReducer(divided, s.width)
-			s.sleepy = s.options.sleepy(expander)
+			// Under symmetry the sleeping actors would have to be permuted too.
+			s.sleepy = !options.Awake && !options.Symmetry && divided.Actors() <= sleepActorsMax
 		}
 		s.workers = append(s.workers, w)
 	}
@@ -237,21 +229,25 @@ func (s *search) expandBlocks(ctx context.Context, blocks []*block, reduce bool)
 		}
 		if len(s.workers) == 1 {
 			for i := range round {
-				s.expandRound(from+i, round[i:i+1], s.lanes[i:i+1], reduce)
+				s.expandRound(round[i:i+1], s.lanes[i:i+1], reduce)
 			}
 		} else {
-			s.expandRound(from, round, s.lanes[:len(round)], reduce)
+			s.expandRound(round, s.lanes[:len(round)], reduce)
 		}
 	}
 }
 
-// expandRound expands blocks together, starting at index from in the level. Each block's
-// successors go into its lane.
-func (s *search) expandRound(from int, round []*block, lanes []lane, reduce bool) {
-	s.each(len(round), func(number, i int) { s.expand(number, from+i, s.batch(number, i), round[i], reduce) })
+// expandRound expands blocks together. Each block's successors go into its lane.
+func (s *search) expandRound(round []*block, lanes []lane, reduce bool) {
+	s.each(len(round), func(number, i int) { s.expand(number, s.batch(number, i), round[i], reduce) })
 	s.insertAll(s.batches[:len(round)], lanes)
-	s.takeHits()
 	for i, b := range round {
+		s.terminal += s.batches[i].terminal
+		for _, h := range s.batches[i].hits {
+			if h.properties &= s.wanted; h.properties != 0 {
+				s.hits, s.wanted = append(s.hits, h), s.wanted&^h.properties
+			}
+		}
 		s.anew.take(s.batches[i], b, s.width)
 		if s.bound == Unbounded && !b.again {
 			s.frontier -= uint64(b.count)
@@ -338,7 +334,7 @@ func (s *search) alone(jobs int, do func(number, job int)) {
 
 // expand judges the states of a block and, if no bound is met, puts their
 // successors into the batch.
-func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
+func (s *search) expand(number int, batch *Batch, b *block, reduce bool) {
 	w := &s.workers[number]
 	if s.options.PartialOrder {
 		batch.reducing(b.count)
@@ -349,7 +345,7 @@ func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
 			s.options.Visit(state)
 		}
 		if hits := w.expander.Hits(state) & s.wanted; hits != 0 {
-			w.record(hits, hit{found: true, block: at, at: i, place: b.places[i]})
+			batch.hits = append(batch.hits, hit{hits, b.places[i]})
 		}
 		if s.bound != Unbounded {
 			continue
@@ -372,7 +368,7 @@ func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
 			batch.reduced = append(batch.reduced, uint32(i))
 		}
 		if terminal {
-			w.terminal++
+			batch.terminal++
 		}
 		if batch.count-before >= 1<<reducedActor {
 			s.overflow.Store(true)
@@ -383,40 +379,10 @@ func (s *search) expand(number, at int, batch *Batch, b *block, reduce bool) {
 	}
 }
 
-func (w *worker) record(hits uint64, h hit) {
-	for ; hits != 0; hits &= hits - 1 {
-		if known := &w.found[bits.TrailingZeros64(hits)]; !known.found || h.before(known) {
-			*known = h
-		}
-	}
-}
-
-// takeHits takes over the first state of the round that hits a property.
-func (s *search) takeHits() {
-	for i := range s.workers {
-		w := &s.workers[i]
-		s.terminal += w.terminal
-		w.terminal = 0
-		for p := range w.found {
-			if h := &w.found[p]; h.found {
-				if known := &s.hits[p]; !known.found || h.before(known) {
-					*known = *h
-				}
-				*h = hit{}
-			}
-		}
-	}
-	for p := range s.hits {
-		if s.hits[p].found {
-			s.wanted &^= 1 << p
-		}
-	}
-}
-
 // broken reports whether a forbidden state was reached.
 func (s *search) broken() bool {
 	for i, p := range s.model.Properties() {
-		if p.Expectation == Never && s.hits[i].found {
+		if p.Expectation == Never && s.wanted>>i&1 == 0 {
 			return true
 		}
 	}

@@ -9,14 +9,6 @@ package explore
 //
 // All states are reached; only steps are saved.
 
-// Attributed is a Divided whose Expand and Pending declare, with Batch.By, each step's
-// actor and the actors it touches. Steps without this declaration depend on all others.
-type Attributed interface {
-	Divided
-	// Attributes reports whether they do.
-	Attributes() bool
-}
-
 // Sets of actors are masks. A step with no actor belongs to all.
 const (
 	sleepActorsMax = 14
@@ -76,16 +68,6 @@ const (
 // wokenAt and queuedAt return where the note stores the work for levels of a given parity.
 func wokenAt(parity int) int     { return noteWoken + parity*sleepActorsMax }
 func queuedAt(parity int) uint64 { return 1 << (noteQueued + parity) }
-
-// sleepy reports whether sleep sets are kept. Under symmetry they are not: the sleeping
-// actors would have to be permuted too.
-func (o *Options) sleepy(x Expander) bool {
-	if !o.PartialOrder || o.Awake || o.Symmetry {
-		return false
-	}
-	a, ok := x.(Attributed)
-	return ok && a.Attributes() && a.Actors() <= sleepActorsMax
-}
 
 // visit takes a successor in which some actors may be asleep: a new state, or a known one
 // reached with fewer asleep. It returns the state's number in the group, and whether it is

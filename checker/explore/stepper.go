@@ -29,12 +29,6 @@ func (s *Stepper) Next(state []uint32) ([][]uint32, []Label) {
 	return s.states(), slices.Clone(s.batch.labels)
 }
 
-// serving is Next plus the owed classes that each step serves.
-func (s *Stepper) serving(state []uint32) ([][]uint32, []Label, []uint64) {
-	states, labels := s.Next(state)
-	return states, labels, slices.Clone(s.batch.served)
-}
-
 // Owners returns the owners of the steps last returned by Next.
 func (s *Stepper) Owners() []Owner { return slices.Clone(s.batch.owners) }
 

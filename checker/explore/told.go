@@ -20,21 +20,15 @@ func Tell(m Model, path *Path) []Told {
 type Taken struct {
 	Kind  string `json:"kind"`
 	Steps uint64 `json:"steps"`
-	// LeftOut is the parameter that disables such steps.
-	LeftOut string `json:"left_out_by,omitempty"`
 }
 
 // Coverage reports which parts of a model were exercised: each kind of step and, if the
-// model knows them, each branch. never names the kinds and branches that were never taken
-// although no parameter disables them.
+// model knows them, each branch. never names the kinds and branches that were never taken.
 func (r *Result) Coverage(m Model) (kinds []Taken, branches []Branch, never []string) {
 	kinds, never = []Taken{}, []string{}
 	for kind, name := range m.Kinds() {
-		taken := Taken{Kind: name, Steps: r.Kinds[kind]}
-		if closing, ok := m.(Closing); ok && taken.Steps == 0 {
-			taken.LeftOut = closing.Closed(kind)
-		}
-		if kinds = append(kinds, taken); taken.Steps == 0 && taken.LeftOut == "" {
+		kinds = append(kinds, Taken{Kind: name, Steps: r.Kinds[kind]})
+		if r.Kinds[kind] == 0 {
 			never = append(never, "step "+name)
 		}
 	}

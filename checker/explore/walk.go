@@ -2,9 +2,9 @@ package explore
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -46,22 +46,12 @@ type WalkOptions struct {
 	Progress func(walks int, steps uint64)
 }
 
-// ErrActorless is returned by PCT and Delay for a model that is not Acting.
-var ErrActorless = errors.New("explore: this model does not tell whose a step is")
-
 // Walk walks a model at random. Random walks find violations but prove nothing,
 // so a property that no walk hits is Unknown. Distinct is 0, since nothing is
 // remembered.
 func Walk(ctx context.Context, model Model, o WalkOptions) (*Result, error) {
 	started := time.Now()
-	w := walker{options: o, stepper: NewStepper(model), hits: model.Expander()}
-	if o.Scheduler != Uniform {
-		acting, ok := model.(Acting)
-		if !ok {
-			return nil, ErrActorless
-		}
-		w.acting = acting
-	}
+	w := walker{options: o, model: model, stepper: NewStepper(model), hits: model.Expander()}
 	if o.Walks < 1 || o.StepsMax < 1 || o.Depth < 1 {
 		return nil, fmt.Errorf("explore: %d walks of %d steps, depth %d", o.Walks, o.StepsMax, o.Depth)
 	}
@@ -96,7 +86,7 @@ type walker struct {
 	options WalkOptions
 	stepper *Stepper
 	hits    Expander
-	acting  Acting
+	model   Model
 	random  uint64
 
 	priorities []int // of the actors; the highest steps
@@ -147,11 +137,11 @@ func (w *walker) judge(r *Result, path *Path, now []uint32) {
 	hits := w.hits.Hits(now)
 	for i := range r.Findings {
 		f := &r.Findings[i]
-		if hits>>i&1 == 0 || f.Property.Expectation.AtLast() || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
+		if hits>>i&1 == 0 || f.Property.Expectation == Again || f.Path != nil && len(f.Path.Steps) <= len(path.Steps) {
 			continue
 		}
 		f.Verdict = f.Property.hit()
-		f.Path = &Path{States: append([][]uint32(nil), path.States...), Steps: append([]Label(nil), path.Steps...)}
+		f.Path = &Path{States: slices.Clone(path.States), Steps: slices.Clone(path.Steps)}
 	}
 }
 
@@ -172,7 +162,7 @@ func (w *walker) pick(labels []Label, change bool) int {
 	w.turn = actor + 1
 	var of []int
 	for i, label := range labels {
-		if w.acting.Actor(label) == actor {
+		if w.model.Actor(label) == actor {
 			of = append(of, i)
 		}
 	}
@@ -183,7 +173,7 @@ func (w *walker) pick(labels []Label, change bool) int {
 func (w *walker) first(labels []Label) int {
 	first, highest := -1, math.MinInt
 	for _, label := range labels {
-		actor := w.acting.Actor(label)
+		actor := w.model.Actor(label)
 		if rank := w.rank(actor); rank > highest {
 			first, highest = actor, rank
 		}

@@ -73,8 +73,10 @@ type Result struct {
 //
 // For a transactional model it judges instead whether the transactions satisfy an isolation level.
 func Check(ctx context.Context, history History, model Model, options Options) (Result, error) {
-	if model.judge != nil {
-		return model.judge(ctx, history, model, options)
+	if model.Transactional() {
+		return checkTransactions(ctx, history, model, options)
+	} else if !model.Linearizable() {
+		return checkTotals(ctx, history, model, options)
 	}
 	if err := cmp.Or(history.Validate(), model.fits(history)); err != nil {
 		return Result{}, err

@@ -79,50 +79,50 @@ func TestTraps(t *testing.T) {
 		history History
 		want    verdict.Judgement
 	}{
-		{"nothing", Register(), nil, verdict.Holds},
-		{"a register starts absent", Register(), History{read(1, 1, "", 0, 1)}, verdict.Holds},
-		{"absent is not empty", Register(), History{write(1, 1, "", 0, 1), read(2, 1, "", 2, 3)}, verdict.Violated},
-		{"read after write", Register(), History{write(1, 1, "a", 0, 1), read(2, 2, "a", 2, 3)}, verdict.Holds},
-		{"stale read", Register(), History{write(1, 1, "a", 0, 1), read(2, 2, "", 2, 3)}, verdict.Violated},
-		{"touching is concurrent", Register(), History{write(1, 1, "a", 0, 2), read(2, 2, "", 2, 3)}, verdict.Holds},
-		{"touching at one instant", Register(), History{write(1, 1, "a", 2, 2), read(2, 2, "", 2, 2)}, verdict.Holds},
-		{"an open write may be seen late", Register(), History{
+		{"nothing", named("register"), nil, verdict.Holds},
+		{"a register starts absent", named("register"), History{read(1, 1, "", 0, 1)}, verdict.Holds},
+		{"absent is not empty", named("register"), History{write(1, 1, "", 0, 1), read(2, 1, "", 2, 3)}, verdict.Violated},
+		{"read after write", named("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "a", 2, 3)}, verdict.Holds},
+		{"stale read", named("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "", 2, 3)}, verdict.Violated},
+		{"touching is concurrent", named("register"), History{write(1, 1, "a", 0, 2), read(2, 2, "", 2, 3)}, verdict.Holds},
+		{"touching at one instant", named("register"), History{write(1, 1, "a", 2, 2), read(2, 2, "", 2, 2)}, verdict.Holds},
+		{"an open write may be seen late", named("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "", 1, 2), read(3, 2, "a", 3, 4),
 		}, verdict.Holds},
-		{"an open write may be seen after its client gave up", Register(), History{
+		{"an open write may be seen after its client gave up", named("register"), History{
 			info(write(1, 1, "a", 0, 1)), read(2, 2, "", 2, 3), read(3, 2, "a", 4, 5),
 		}, verdict.Holds},
-		{"an open write may never be seen", Register(), History{
+		{"an open write may never be seen", named("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "", 1, 2),
 		}, verdict.Holds},
-		{"an open write is not unseen again", Register(), History{
+		{"an open write is not unseen again", named("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "a", 1, 2), read(3, 2, "", 3, 4),
 		}, verdict.Violated},
-		{"an open write is not seen before it began", Register(), History{
+		{"an open write is not seen before it began", named("register"), History{
 			info(write(1, 1, "a", 5, Never)), read(2, 2, "a", 1, 2),
 		}, verdict.Violated},
-		{"a failed write is not seen", Register(), History{
+		{"a failed write is not seen", named("register"), History{
 			fail(write(1, 1, "a", 0, 1), "not-leader"), read(2, 2, "a", 2, 3),
 		}, verdict.Violated},
-		{"a failed write does not trouble", Register(), History{
+		{"a failed write does not trouble", named("register"), History{
 			fail(write(1, 1, "a", 0, 1), "not-leader"), read(2, 2, "", 2, 3),
 		}, verdict.Holds},
-		{"a read without an answer says nothing", Register(), History{
+		{"a read without an answer says nothing", named("register"), History{
 			write(1, 1, "a", 0, 1), info(read(2, 2, "", 2, 3)), fail(read(3, 2, "", 4, 5), "timeout"),
 		}, verdict.Holds},
-		{"a cas that swapped", CASRegister(), History{
+		{"a cas that swapped", named("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", true, 2, 3), read(3, 1, "b", 4, 5),
 		}, verdict.Holds},
-		{"two cas cannot both swap", CASRegister(), History{
+		{"two cas cannot both swap", named("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", true, 2, 5), swap(3, 3, "a", "c", true, 2, 5),
 		}, verdict.Violated},
-		{"a cas that should have swapped", CASRegister(), History{
+		{"a cas that should have swapped", named("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", false, 2, 3),
 		}, verdict.Violated},
-		{"an unseen open write explains a failed comparison", CASRegister(), History{
+		{"an unseen open write explains a failed comparison", named("cas"), History{
 			write(1, 1, "a", 0, 1), info(write(2, 3, "x", 0, Never)), swap(3, 2, "a", "b", false, 2, 3),
 		}, verdict.Holds},
-		{"an open cas may have swapped", CASRegister(), History{
+		{"an open cas may have swapped", named("cas"), History{
 			write(1, 1, "a", 0, 1), info(swap(2, 2, "a", "b", false, 2, 3)), read(3, 1, "b", 9, 10),
 		}, verdict.Holds},
 		{"keys are apart", KV(), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", read(2, 2, "", 2, 3))...), verdict.Holds},
@@ -152,19 +152,19 @@ func TestCheckRejects(t *testing.T) {
 		history History
 		want    string
 	}{
-		{Register(), History{swap(1, 1, "a", "b", true, 0, 1)}, "operation 1 is a cas, which the model register does not have; try the model cas or kv"},
-		{CASRegister(), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", write(2, 1, "a", 0, 1))...), "try the model kv"},
-		{Register(), History{write(1, 1, "a", 0, 1), write(1, 1, "b", 2, 3)}, "id used twice"},
-		{Register(), History{write(1, 1, "a", 2, 1)}, "return 1 is before invoke 2"},
-		{Register(), History{write(1, 1, "a", 2, Never)}, "never returned, yet its outcome is ok"},
-		{Register(), History{{ID: 1, Kind: "move", Outcome: OK}}, `op "move"`},
-		{Register(), History{{ID: 1, Kind: Read, Outcome: "maybe"}}, `outcome "maybe"`},
+		{named("register"), History{swap(1, 1, "a", "b", true, 0, 1)}, "operation 1 is a cas, which the model register does not have; try the model cas or kv"},
+		{named("cas"), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", write(2, 1, "a", 0, 1))...), "try the model kv"},
+		{named("register"), History{write(1, 1, "a", 0, 1), write(1, 1, "b", 2, 3)}, "id used twice"},
+		{named("register"), History{write(1, 1, "a", 2, 1)}, "return 1 is before invoke 2"},
+		{named("register"), History{write(1, 1, "a", 2, Never)}, "never returned, yet its outcome is ok"},
+		{named("register"), History{{ID: 1, Kind: "move", Outcome: OK}}, `op "move"`},
+		{named("register"), History{{ID: 1, Kind: Read, Outcome: "maybe"}}, `outcome "maybe"`},
 		{KV(), History{{ID: 1, Kind: Append, Outcome: OK}}, "append of null"},
-		{Register(), History{{ID: 1, Kind: Read, Outcome: OK, In: Some("a")}}, "a read has an input"},
-		{Register(), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "what only a cas has"},
-		{Register(), History{{ID: 1, Kind: Read, Outcome: Info, Out: Some("a")}}, "has an output"},
-		{CASRegister(), History{{ID: 1, Kind: CAS, Outcome: Info, Swapped: true}}, "has taken effect"},
-		{Register(), History{write(1, 1, "\xff", 0, 1)}, "not UTF-8"},
+		{named("register"), History{{ID: 1, Kind: Read, Outcome: OK, In: Some("a")}}, "a read has an input"},
+		{named("register"), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "what only a cas has"},
+		{named("register"), History{{ID: 1, Kind: Read, Outcome: Info, Out: Some("a")}}, "has an output"},
+		{named("cas"), History{{ID: 1, Kind: CAS, Outcome: Info, Swapped: true}}, "has taken effect"},
+		{named("register"), History{write(1, 1, "\xff", 0, 1)}, "not UTF-8"},
 	} {
 		_, err := Check(context.Background(), c.history, c.model, Options{})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -187,13 +187,13 @@ func hard() History {
 }
 
 func TestUnknown(t *testing.T) {
-	result, err := Check(context.Background(), hard(), CASRegister(), Options{Steps: 1000})
+	result, err := Check(context.Background(), hard(), named("cas"), Options{Steps: 1000})
 	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "within 1000 steps") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	result, err = Check(ended, hard(), CASRegister(), Options{})
+	result, err = Check(ended, hard(), named("cas"), Options{})
 	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "canceled") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
@@ -283,7 +283,7 @@ func many(t *testing.T, property func(*rapid.T)) {
 // TestCheckAgainstBruteForce compares the verdicts, and demands of every witness
 // that it be violated by itself, be part of the history, and hold the offender.
 func TestCheckAgainstBruteForce(t *testing.T) {
-	for _, model := range []Model{CASRegister(), KV(), Register()} { // the others: object_test.go
+	for _, model := range []Model{named("cas"), KV(), named("register")} { // the others: object_test.go
 		t.Run(model.Name, func(t *testing.T) {
 			seen := map[verdict.Judgement]int{}
 			many(t, func(t *rapid.T) {
@@ -354,7 +354,7 @@ func checkWitness(t *rapid.T, history History, result Result) {
 func TestAdmissibleIsSound(t *testing.T) {
 	useful := 0
 	many(t, func(t *rapid.T) {
-		part := dropFails(drawHistory(t, rapid.SampledFrom([]Model{CASRegister(), Register()}).Draw(t, "model")))
+		part := dropFails(drawHistory(t, rapid.SampledFrom([]Model{named("cas"), named("register")}).Draw(t, "model")))
 		var rest History
 		for _, o := range part {
 			if rapid.Bool().Draw(t, "keep") {
@@ -392,7 +392,7 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 		at := 100 + 10*i
 		history = append(history, write(300+int(i), 1, "a", at, at+1), swap(400+int(i), 2, "a", "b", false, at+2, at+3))
 	}
-	if result := mustCheck(t, history, CASRegister()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, history, named("cas")); result.Verdict != verdict.Holds {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}
 	// 120 can hide an a; for the 121st comparison none is left.
@@ -400,11 +400,11 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 		at := 500 + 10*i
 		history = append(history, write(500+int(i), 1, "a", at, at+1), swap(600+int(i), 2, "a", "b", false, at+2, at+3))
 	}
-	result := mustCheck(t, history, CASRegister())
+	result := mustCheck(t, history, named("cas"))
 	if result.Verdict != verdict.Violated || result.Offender != 690 {
 		t.Errorf("%s: offender %d: %s", result.Verdict, result.Offender, result.Explanation)
 	}
-	if result := mustCheck(t, dropLast(history, 2), CASRegister()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, dropLast(history, 2), named("cas")); result.Verdict != verdict.Holds {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}
 }
@@ -431,11 +431,11 @@ func TestPrepareForgets(t *testing.T) {
 	for i := range 59 {
 		history = append(history, read(200+i, 2, fmt.Sprint("lost", (i+8)%60), int64(10+2*i), int64(11+2*i)))
 	}
-	if result := mustCheck(t, history, Register()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Holds {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}
 	history = append(history, read(300, 2, "lost7", 200, 201))
-	if result := mustCheck(t, history, Register()); result.Verdict != verdict.Violated || len(result.Witness) != 5 {
+	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Violated || len(result.Witness) != 5 {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}
 }

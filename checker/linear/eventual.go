@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -35,9 +36,7 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 	}
 	result := Result{Verdict: verdict.Holds}
 	for _, part := range history.parts() {
-		e := eventually{ops: byInvocation(part), options: options}
-		e.judge(&result)
-		if result.Verdict == verdict.Violated {
+		if options.judge(byInvocation(part), &result); result.Verdict == verdict.Violated {
 			return result, nil
 		}
 	}
@@ -48,76 +47,56 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 	return result, nil
 }
 
-// eventually judges the operations of keys that belong together.
-type eventually struct {
-	ops     History
-	options EventualOptions
-}
-
-func (e *eventually) judge(result *Result) {
-	from := e.options.Quiet
-	for i := range e.ops {
-		if op := &e.ops[i]; op.changes() && op.Return != Never {
-			from = max(from, op.Return)
+// judge judges the operations of keys that belong together.
+func (o *EventualOptions) judge(ops History, result *Result) {
+	quiet := o.Quiet
+	for i := range ops {
+		if op := &ops[i]; op.changes() && op.Return != Never {
+			quiet = max(quiet, op.Return)
 		}
 	}
-	from += e.options.Settle
 	first := map[string]*Operation{}
-	for i := range e.ops {
-		read := &e.ops[i]
-		if read.Kind != Read || read.Outcome != OK || read.Invoke < from {
+	for i := range ops {
+		read := &ops[i]
+		if read.Kind != Read || read.Outcome != OK || read.Invoke < quiet+o.Settle {
 			continue
 		}
-		if e.unsure(read) {
+		if unsure(ops, read) {
 			result.Verdict = verdict.Unknown
-			result.Explanation = fmt.Sprintf("eventual: %s, of which it is not known when it was written", e.options.Clock.tell(read))
+			result.Explanation = fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read))
 			return
 		}
 		result.Statements++
-		if !e.written(read) {
+		first[read.Key] = cmp.Or(first[read.Key], read)
+		switch before := first[read.Key]; {
+		case o.Initial[read.Key] != read.Out && !written(ops, read):
 			result.Verdict, result.Witness = verdict.Violated, History{*read}
-			result.Explanation = fmt.Sprintf("eventual: %s, which nobody wrote", e.options.Clock.tell(read))
+			result.Explanation = fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read))
 			return
-		}
-		before := first[read.Key]
-		if before == nil {
-			first[read.Key] = read
-			continue
-		}
-		if before.Out != read.Out {
+		case before.Out != read.Out:
 			result.Verdict, result.Witness = verdict.Violated, History{*before, *read}
 			result.Explanation = fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
-				e.options.Clock.tell(before), e.options.Clock.tell(read), e.options.Clock.instant(from-e.options.Settle))
+				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet))
 			return
 		}
 	}
 }
 
-// unsure: what was read may come from a write of unknown fate.
-func (e *eventually) unsure(read *Operation) bool {
-	return slices.ContainsFunc(e.ops, func(op Operation) bool {
+// unsure reports whether what was read may come from a write of unknown fate.
+func unsure(ops History, read *Operation) bool {
+	return slices.ContainsFunc(ops, func(op Operation) bool {
 		v, writes := op.writes()
 		return op.Outcome == Info && op.changes() && (!writes || op.Key == read.Key && v == read.Out)
 	})
 }
 
-// written: the value read was written or was there initially; values derived from others
-// (appends, transfers, siblings) are not checked.
-func (e *eventually) written(read *Operation) bool {
-	if e.options.Initial[read.Key] == read.Out {
-		return true
-	}
-	made := slices.ContainsFunc(e.ops, func(op Operation) bool { return op.Kind == Append || op.Kind == Transfer })
-	if made {
-		return true
-	}
-	for _, part := range read.Out.Values() {
-		if !slices.ContainsFunc(e.ops, func(op Operation) bool {
+// written reports whether the value read, or each of its siblings, was written. Values derived
+// from others (appends, transfers) are not checked.
+func written(ops History, read *Operation) bool {
+	return !slices.ContainsFunc(read.Out.Values(), func(sibling Value) bool {
+		return !slices.ContainsFunc(ops, func(op Operation) bool {
 			v, writes := op.writes()
-			return writes && op.Key == read.Key && (v == part || v == read.Out)
-		}) {
-			return false
-		}
-	}
-	return true
+			return op.Kind == Append || op.Kind == Transfer || writes && op.Key == read.Key && (v == sibling || v == read.Out)
+		})
+	})
 }

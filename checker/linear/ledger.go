@@ -1,6 +1,7 @@
 package linear
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -185,11 +186,7 @@ func (h History) objects() map[string]string {
 	}
 	for i := range h {
 		if h[i].Kind == Transfer && h[i].Outcome != Fail {
-			others := []string{h[i].To, h[i].Look}
-			if h[i].Look == "" {
-				others = others[:1]
-			}
-			for _, other := range others {
+			for _, other := range [...]string{h[i].To, cmp.Or(h[i].Look, h[i].To)} {
 				a, b := root(h[i].Key), root(other)
 				first[max(a, b)] = min(a, b)
 			}

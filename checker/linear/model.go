@@ -1,7 +1,6 @@
 package linear
 
 import (
-	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -17,14 +16,32 @@ type Model struct {
 	// part on each object is (Herlihy & Wing 1990, locality), so keys are judged one by
 	// one.
 	byKey bool
-	// Promise is what a passing history satisfies, as in "it is linearizable".
+	// Promise is what a passing history satisfies, as in "it is isolated"; "" stands for
+	// linearizable.
 	Promise string
-	judge   func(ctx context.Context, history History, model Model, options Options) (Result, error)
 }
 
-// Models returns all models, by name.
+// Models returns all models, by name. At first a register is absent, a queue is empty, and a
+// lock is free.
 func Models() []Model {
-	return []Model{ListAppend(), Bank(), CASRegister(), Counter(), KV(), Lock(), Queue(), Register(), RWRegister(), Set()}
+	txn := []Kind{Txn}
+	return []Model{
+		{Name: "append", Summary: "transactions on lists: append, read", kinds: txn, Promise: isolated},
+		// All reads show the same total, and no balance below zero.
+		{Name: "bank", Summary: "accounts: transfer, read (of all, with a constant total)", kinds: []Kind{Transfer, Txn}, Promise: "of constant total"},
+		{Name: "cas", Summary: "one register: read, write, compare-and-set", kinds: []Kind{Read, Write, CAS}},
+		{Name: "counter", Summary: "counters: add, read (within the bounds of what was added)", kinds: txn, Promise: "within the bounds of what was added"},
+		{Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer", kinds: []Kind{Read, Write, CAS, Append, Transfer}, byKey: true},
+		// Like Jepsen's mutex: acquired only when free, released only by the session that holds
+		// it. Fencing tokens increase (Kleppmann: How to do distributed locking, 2016).
+		{Name: "lock", Summary: "locks, with fencing tokens or without: acquire, release", kinds: []Kind{Acquire, Release}, byKey: true},
+		// A dequeue returns the oldest element, or nothing if the queue is empty.
+		{Name: "queue", Summary: "FIFO queues: enqueue, dequeue", kinds: []Kind{Enqueue, Dequeue}, byKey: true},
+		{Name: "register", Summary: "one register: read, write", kinds: []Kind{Read, Write}},
+		{Name: "rw-register", Summary: "transactions on registers: write, read", kinds: txn, Promise: isolated},
+		// Single elements are added, and sets are read whole: Jepsen's set and set-full.
+		{Name: "set", Summary: "sets: add, read (each a transaction)", kinds: txn, Promise: isolated},
+	}
 }
 
 // isolated is the promise of models that are judged by isolation levels.
@@ -34,54 +51,25 @@ const isolated = "isolated"
 func (m Model) Transactional() bool { return m.Promise == isolated }
 
 // Linearizable reports whether the model is a sequential specification.
-func (m Model) Linearizable() bool { return m.judge == nil }
+func (m Model) Linearizable() bool { return m.Promise == "" }
 
 // singles reports whether a read or an add is a transaction by itself.
-func (m Model) singles() bool {
-	return slices.Contains([]string{Set().Name, Counter().Name, Bank().Name}, m.Name)
-}
+func (m Model) singles() bool { return m.Name == "set" || m.Name == "counter" || m.Name == "bank" }
+
+// KV is a key-value store: every key is a register of its own, with compare-and-set and
+// append; a transfer joins two of them into one object.
+func KV() Model { return named("kv") }
 
 // ListAppend is about transactions that append to lists and read them whole: Elle's
 // list-append.
-func ListAppend() Model {
-	return Model{
-		Name: "append", Summary: "transactions on lists: append, read",
-		kinds: []Kind{Txn}, Promise: isolated, judge: checkTransactions,
-	}
-}
+func ListAppend() Model { return named("append") }
 
 // RWRegister is about transactions that write and read registers: Elle's rw-register.
-func RWRegister() Model {
-	return Model{
-		Name: "rw-register", Summary: "transactions on registers: write, read",
-		kinds: []Kind{Txn}, Promise: isolated, judge: checkTransactions,
-	}
-}
+func RWRegister() Model { return named("rw-register") }
 
-// Set is about sets to which single elements are added, and which are read whole:
-// Jepsen's set and set-full.
-func Set() Model {
-	return Model{
-		Name: "set", Summary: "sets: add, read (each a transaction)",
-		kinds: []Kind{Txn}, Promise: isolated, judge: checkTransactions,
-	}
-}
-
-// Counter is about counters: each read lies within the bounds of what was added.
-func Counter() Model {
-	return Model{
-		Name: "counter", Summary: "counters: add, read (within the bounds of what was added)",
-		kinds: []Kind{Txn}, Promise: "within the bounds of what was added", judge: checkTotals,
-	}
-}
-
-// Bank is about accounts between which money is moved: all reads show the same total,
-// and no balance below zero.
-func Bank() Model {
-	return Model{
-		Name: "bank", Summary: "accounts: transfer, read (of all, with a constant total)",
-		kinds: []Kind{Transfer, Txn}, Promise: "of constant total", judge: checkTotals,
-	}
+func named(name string) Model {
+	all := Models()
+	return all[slices.IndexFunc(all, func(m Model) bool { return m.Name == name })]
 }
 
 // ModelByName returns the model of that name, or an error that lists all.

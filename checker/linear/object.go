@@ -11,25 +11,6 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Queue is a FIFO queue, initially empty: enqueue, and dequeue, which returns the oldest
-// element, or nothing if the queue is empty.
-func Queue() Model {
-	return Model{
-		Name: "queue", Summary: "FIFO queues: enqueue, dequeue",
-		kinds: []Kind{Enqueue, Dequeue}, byKey: true,
-	}
-}
-
-// Lock is a non-reentrant lock, initially free, like Jepsen's mutex: acquired only when
-// free, released only by the session that holds it. The fencing tokens of acquires increase
-// (Kleppmann: How to do distributed locking, 2016).
-func Lock() Model {
-	return Model{
-		Name: "lock", Summary: "locks, with fencing tokens or without: acquire, release",
-		kinds: []Kind{Acquire, Release}, byKey: true,
-	}
-}
-
 // onObject reports whether operations are those of a queue or lock.
 func onObject(ops History) bool {
 	return len(ops) > 0 && slices.Contains([]Kind{Enqueue, Dequeue, Acquire, Release}, ops[0].Kind)

@@ -122,7 +122,7 @@ func drawObject(t *rapid.T, model Model) History {
 // TestObjectsAgainstOracle compares verdicts, and demands of a witness that it is
 // violated by itself, holds the offender and only what the history has.
 func TestObjectsAgainstOracle(t *testing.T) {
-	for _, model := range []Model{Queue(), Lock()} {
+	for _, model := range []Model{named("queue"), named("lock")} {
 		seen := map[verdict.Judgement]int{}
 		many(t, func(t *rapid.T) {
 			history := drawObject(t, model)
@@ -158,7 +158,7 @@ func TestObjectsAgainstOracle(t *testing.T) {
 func TestObjectAdmissibleIsSound(t *testing.T) {
 	useful := 0
 	many(t, func(t *rapid.T) {
-		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{Queue(), Lock()}).Draw(t, "model")))
+		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{named("queue"), named("lock")}).Draw(t, "model")))
 		part = slices.DeleteFunc(part, func(op Operation) bool { return op.Key != "" })
 		var rest History
 		for i := range part {
@@ -227,23 +227,23 @@ func TestObjectsInEveryFormat(t *testing.T) {
 		model Model
 		why   string
 	}{
-		"queue edn": {queueEDN, Queue(), ""}, "queue log": {logOf(queueEDN), Queue(), ""},
-		"queue lines": {objectLines(queueLines), Queue(), ""},
-		"lock edn":    {lockEDN, Lock(), ""}, "lock log": {logOf(lockEDN), Lock(), ""},
-		"lock lines":  {objectLines(lockLines), Lock(), ""},
-		"keys":        {strings.ReplaceAll(strings.ReplaceAll(queueEDN, ":value ", ":value [:a "), "}", "]}"), Queue(), ""},
-		"twice edn":   {twice, Queue(), again},
-		"twice log":   {logOf(twice), Queue(), again},
-		"twice lines": {objectLines(strings.Replace(queueLines, "null", `"1"`, 1)), Queue(), again},
-		"stolen edn":  {stolen, Lock(), "client 0 held it since an acquire that had returned in line 2, and had not released it"},
-		"fallen log":  {logOf(fallen), Lock(), higher},
+		"queue edn": {queueEDN, named("queue"), ""}, "queue log": {logOf(queueEDN), named("queue"), ""},
+		"queue lines": {objectLines(queueLines), named("queue"), ""},
+		"lock edn":    {lockEDN, named("lock"), ""}, "lock log": {logOf(lockEDN), named("lock"), ""},
+		"lock lines":  {objectLines(lockLines), named("lock"), ""},
+		"keys":        {strings.ReplaceAll(strings.ReplaceAll(queueEDN, ":value ", ":value [:a "), "}", "]}"), named("queue"), ""},
+		"twice edn":   {twice, named("queue"), again},
+		"twice log":   {logOf(twice), named("queue"), again},
+		"twice lines": {objectLines(strings.Replace(queueLines, "null", `"1"`, 1)), named("queue"), again},
+		"stolen edn":  {stolen, named("lock"), "client 0 held it since an acquire that had returned in line 2, and had not released it"},
+		"fallen log":  {logOf(fallen), named("lock"), higher},
 		"fallen lines": {
-			objectLines(strings.Replace(lockLines, "34", "32", 1)), Lock(),
+			objectLines(strings.Replace(lockLines, "34", "32", 1)), named("lock"),
 			"acquire by client 1 had returned the higher token 33 at 1ns",
 		},
-		"from nowhere": {objectLines(`dequeue "1" 0 1`), Queue(), "nobody enqueued that"},
-		"not held":     {objectLines(`release null 0 1`), Lock(), "that client had never acquired it"},
-		"overtaken":    {objectLines(`enqueue "1" 0 1|enqueue "2" 2 3|dequeue "2" 4 5`), Queue(), "no order of it and the other operations allows that: client 1: enqueue 1 to q → ok"},
+		"from nowhere": {objectLines(`dequeue "1" 0 1`), named("queue"), "nobody enqueued that"},
+		"not held":     {objectLines(`release null 0 1`), named("lock"), "that client had never acquired it"},
+		"overtaken":    {objectLines(`enqueue "1" 0 1|enqueue "2" 2 3|dequeue "2" 4 5`), named("queue"), "no order of it and the other operations allows that: client 1: enqueue 1 to q → ok"},
 	} {
 		history, report, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
 		if err != nil {
@@ -264,14 +264,14 @@ func TestObjectErrors(t *testing.T) {
 		model Model
 		want  string
 	}{
-		{objectLines(queueLines), Lock(), `line 2, column 28: found the operation enqueue, expected what the model lock has: acquire, release; try the model queue`},
+		{objectLines(queueLines), named("lock"), `line 2, column 28: found the operation enqueue, expected what the model lock has: acquire, release; try the model queue`},
 		{queueEDN, KV(), `line 1, column 32: found the operation enqueue, expected what the model kv has: `},
-		{logOf(lockEDN), Queue(), `line 1, column 31: found the operation acquire, expected what the model queue has: enqueue, dequeue; try the model lock`},
-		{`{:process 0, :type :invoke, :f :drain, :value nil}`, Queue(), `line 1, column 32: found :f :drain, many dequeues in one`},
-		{objectLines(`pop "1" 0 1`), Queue(), `line 2, column 28: found :f a string, "\"pop\"", expected read,`},
-		{objectLines(`acquire "x" 0 1`), Lock(), `line 2, column 46: found an acquire that returned a string`},
-		{strings.Replace(lockEDN, "33", ":x", 1), Lock(), `line 2, column 45: found an acquire that returned a keyword`},
-		{strings.Replace(queueEDN, "1", "nil", 2), Queue(), `found an enqueue of nil`},
+		{logOf(lockEDN), named("queue"), `line 1, column 31: found the operation acquire, expected what the model queue has: enqueue, dequeue; try the model lock`},
+		{`{:process 0, :type :invoke, :f :drain, :value nil}`, named("queue"), `line 1, column 32: found :f :drain, many dequeues in one`},
+		{objectLines(`pop "1" 0 1`), named("queue"), `line 2, column 28: found :f a string, "\"pop\"", expected read,`},
+		{objectLines(`acquire "x" 0 1`), named("lock"), `line 2, column 46: found an acquire that returned a string`},
+		{strings.Replace(lockEDN, "33", ":x", 1), named("lock"), `line 2, column 45: found an acquire that returned a keyword`},
+		{strings.Replace(queueEDN, "1", "nil", 2), named("queue"), `found an enqueue of nil`},
 	} {
 		_, _, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -294,11 +294,11 @@ func TestLongQueue(t *testing.T) {
 		at := int64(10*n + 2*i)
 		history = append(history, Operation{ID: n + i + 1, Session: 9, Kind: Dequeue, Out: Some(fmt.Sprint(element)), Invoke: at, Return: at + 1, Outcome: OK})
 	}
-	if result := mustCheck(t, history, Queue()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, history, named("queue")); result.Verdict != verdict.Holds {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
 	}
 	history[2*n-1].Out = Some("3")
-	if result := mustCheck(t, history, Queue()); result.Verdict != verdict.Violated || len(result.Witness) != 3 {
+	if result := mustCheck(t, history, named("queue")); result.Verdict != verdict.Violated || len(result.Witness) != 3 {
 		t.Errorf("%s: %d operations: %s", result.Verdict, len(result.Witness), result.Explanation)
 	}
 }

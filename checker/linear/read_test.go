@@ -28,14 +28,14 @@ func TestFiles(t *testing.T) {
 		why    string
 	}{
 		{
-			"stale-read.jsonl", Register(),
+			"stale-read.jsonl", named("register"),
 			Report{Format: "JSON", Open: 1},
 			5, verdict.Violated,
 			`read of V by client 2 at N2 (invoked 12ms, returned 14ms) returned "V0", but write V=V1 by client 1 at N1 had returned at 8ms`,
 		},
-		{"blocked-read.jsonl", CASRegister(), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
+		{"blocked-read.jsonl", named("cas"), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
 		{
-			"lines.edn", CASRegister(),
+			"lines.edn", named("cas"),
 			Report{
 				Format: "EDN", Open: 1, Shifted: 1, Unused: []Unused{{"debug", 1}},
 				Faults: []Fault{{2500, 9500, "start-partition", `[:isolated {"n1" #{"n2" "n3"}}]`}},
@@ -55,7 +55,7 @@ func TestFiles(t *testing.T) {
 			`read of 3 by client 1 (invoked 50ns, returned 60ns) returned null, but write 3=a/b by client 0 had returned at 40ns`,
 		},
 		{
-			"history.txt", CASRegister(),
+			"history.txt", named("cas"),
 			Report{Format: "text", Clock: Lines, Faults: []Fault{{3, 10, "start-partition", `[:isolated {"n1" #{"n2" "n3"}}]`}}},
 			4, verdict.Holds, "",
 		},
@@ -65,12 +65,12 @@ func TestFiles(t *testing.T) {
 			3, verdict.Violated, `read of x by client 2 (invoked in line 14, returned in line 15) returned "3", but nobody wrote that`,
 		},
 		{
-			"register.log", CASRegister(),
+			"register.log", named("cas"),
 			Report{Format: "text", Clock: Lines, Open: 1, Faults: []Fault{{5, 14, "start", ""}}},
 			7, verdict.Holds, "",
 		},
 		{
-			"register-bad.log", CASRegister(),
+			"register-bad.log", named("cas"),
 			Report{Format: "text", Clock: Lines},
 			3, verdict.Violated,
 			`read of the register by client 2 (invoked in line 5, returned in line 6) returned "3", but cas from 3 to 2 by client 0 had returned in line 4`,
@@ -214,11 +214,11 @@ func TestSingleSteps(t *testing.T) {
 		model Model
 		want  []Step
 	}{
-		{add, Set(), []Step{{In: "7"}}},
-		{add, Counter(), []Step{{In: "7"}}},
-		{read + "#{2 1}}", Set(), []Step{{Read: true, Out: []string{"2", "1"}}}},
-		{read + "7}", Counter(), []Step{{Read: true, Out: []string{"7"}}}},
-		{read + "{0 9, 1 nil}}", Bank(), []Step{{Key: "0", Read: true, Out: []string{"9"}}, {Key: "1", Read: true}}},
+		{add, named("set"), []Step{{In: "7"}}},
+		{add, named("counter"), []Step{{In: "7"}}},
+		{read + "#{2 1}}", named("set"), []Step{{Read: true, Out: []string{"2", "1"}}}},
+		{read + "7}", named("counter"), []Step{{Read: true, Out: []string{"7"}}}},
+		{read + "{0 9, 1 nil}}", named("bank"), []Step{{Key: "0", Read: true, Out: []string{"9"}}, {Key: "1", Read: true}}},
 	} {
 		history, _, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
 		if err != nil || len(history) != 1 || history[0].Kind != Txn || !reflect.DeepEqual(history[0].Steps, c.want) {
@@ -314,12 +314,12 @@ func TestDigits(t *testing.T) {
 	} {
 		for i, answer := range answers {
 			history, _, err := Decode(strings.NewReader("{:process 0, :type :invoke, :f :write, :value "+written+"}{:process 0, :type :ok, :f :write}"+
-				"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value "+answer+"}"), Reading{Model: Register()})
+				"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value "+answer+"}"), Reading{Model: named("register")})
 			if err != nil {
 				t.Fatal(err)
 			}
 			want := []verdict.Judgement{verdict.Holds, verdict.Violated}[i]
-			if found, err := Check(context.Background(), history, Register(), Options{}); err != nil || found.Verdict != want || history[0].In != Some(strings.Trim(written, `"`)) {
+			if found, err := Check(context.Background(), history, named("register"), Options{}); err != nil || found.Verdict != want || history[0].In != Some(strings.Trim(written, `"`)) {
 				t.Errorf("%s is written and %s read: %v %v, %v, want %s", written, answer, found.Verdict, err, history[0].In, want)
 			}
 		}
@@ -359,7 +359,7 @@ func TestSequenceBeatsClock(t *testing.T) {
 	if err != nil || report.Shifted != 2 {
 		t.Fatalf("%+v %v", report, err)
 	}
-	if result := mustCheck(t, history, Register()); result.Verdict != verdict.Violated {
+	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Violated {
 		t.Errorf("%s", result.Verdict)
 	}
 }

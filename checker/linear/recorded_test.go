@@ -56,7 +56,7 @@ func TestRecordedEtcd(t *testing.T) {
 		if report.Clock != Lines {
 			t.Fatalf("run %d: %+v", run, report)
 		}
-		result, err := Check(context.Background(), history, CASRegister(), Options{Clock: report.Clock})
+		result, err := Check(context.Background(), history, named("cas"), Options{Clock: report.Clock})
 		if err != nil {
 			t.Fatalf("run %d: %v", run, err)
 		}

@@ -7,28 +7,6 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// Register is one register that is read and written. At first it is absent.
-func Register() Model {
-	return Model{Name: "register", Summary: "one register: read, write", kinds: []Kind{Read, Write}}
-}
-
-// CASRegister is one register with compare-and-set.
-func CASRegister() Model {
-	return Model{
-		Name: "cas", Summary: "one register: read, write, compare-and-set",
-		kinds: []Kind{Read, Write, CAS},
-	}
-}
-
-// KV is a key-value store: every key is a register of its own, with compare-and-set and
-// append; a transfer joins two of them into one object.
-func KV() Model {
-	return Model{
-		Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer",
-		kinds: []Kind{Read, Write, CAS, Append, Transfer}, byKey: true,
-	}
-}
-
 // valueID stands for a Value inside one check; absentID is the absent one.
 type valueID int
 

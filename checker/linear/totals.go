@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -40,7 +39,7 @@ type totals struct {
 func checkTotals(ctx context.Context, history History, model Model, options Options) (Result, error) {
 	t := &totals{history: byInvocation(slices.Clone(history)), model: model, clock: options.Clock, budget: newBudget(ctx, options)}
 	judge := t.bank
-	if model.Name == Counter().Name {
+	if model.Name == "counter" {
 		judge = t.counters
 	}
 	result, err := judge()
@@ -57,66 +56,52 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 	return result, err
 }
 
-// sums adds up amounts by time.
-type sums []sum
+// bound is how the least and the greatest value that a counter may have change at a time.
+// Once its list is summed up, it has these values themselves.
+type bound struct{ time, least, most int64 }
 
-type sum struct{ time, total int64 }
+// bounds lists the changes that come with the invocations, or the returns, of a counter's adds.
+type bounds []bound
 
-func (s *sums) add(time, amount int64) { *s = append(*s, sum{time, amount}) }
-
-// done sorts by time and turns amounts into totals.
-func (s sums) done() {
-	slices.SortFunc(s, func(a, b sum) int { return cmp.Compare(a.time, b.time) })
-	for i := 1; i < len(s); i++ {
-		s[i].total += s[i-1].total
+// sum sorts by time and turns changes into totals.
+func (b bounds) sum() {
+	slices.SortFunc(b, func(x, y bound) int { return cmp.Compare(x.time, y.time) })
+	for i := 1; i < len(b); i++ {
+		b[i].least, b[i].most = b[i].least+b[i-1].least, b[i].most+b[i-1].most
 	}
 }
 
 // before returns the total of what came before a time.
-func (s sums) before(time int64) int64 {
-	at, _ := slices.BinarySearchFunc(s, time, func(a sum, time int64) int { return cmp.Compare(a.time, time) })
+func (b bounds) before(time int64) bound {
+	at, _ := slices.BinarySearchFunc(b, time, func(x bound, time int64) int { return cmp.Compare(x.time, time) })
 	if at == 0 {
-		return 0
+		return bound{}
 	}
-	return s[at-1].total
+	return b[at-1]
 }
 
-// counter holds one counter's adds, invoked and surely completed, by sign.
-type counter struct{ invoked, over [2]sums }
-
 func (t *totals) counters() (Result, error) {
-	counters := map[string]*counter{}
+	invoked, over := map[string]bounds{}, map[string]bounds{}
 	for i := range t.history {
 		op := &t.history[i]
 		if len(op.Steps) != 1 {
 			return Result{}, fmt.Errorf("operation %d: %d steps, expected one add or one read", op.ID, len(op.Steps))
 		}
 		step := op.Steps[0]
-		if counters[step.Key] == nil {
-			counters[step.Key] = &counter{}
-		}
 		n, err := amount(op, step.In)
 		if err != nil {
 			return Result{}, err
 		}
-		if step.Read || op.Outcome == Fail {
-			continue
+		if !step.Read && op.Outcome != Fail {
+			invoked[step.Key] = append(invoked[step.Key], bound{op.Invoke, min(n, 0), max(n, 0)})
 		}
-		sign := 0
-		if n < 0 {
-			sign = 1
-		}
-		counters[step.Key].invoked[sign].add(op.Invoke, n)
-		if op.Outcome == OK {
-			counters[step.Key].over[sign].add(op.Return, n)
+		if !step.Read && op.Outcome == OK {
+			over[step.Key] = append(over[step.Key], bound{op.Return, max(n, 0), min(n, 0)})
 		}
 	}
-	for _, key := range slices.Sorted(maps.Keys(counters)) {
-		c := counters[key]
-		for sign := range 2 {
-			c.invoked[sign].done()
-			c.over[sign].done()
-		}
+	for _, key := range t.history.Keys() {
+		invoked[key].sum()
+		over[key].sum()
 	}
 	for i := range t.history {
 		op := &t.history[i]
@@ -128,10 +113,9 @@ func (t *totals) counters() (Result, error) {
 		if err != nil {
 			return Result{}, err
 		}
-		c := counters[op.Steps[0].Key]
 		// An operation that ends as a read begins is concurrent with it.
-		least := c.over[0].before(op.Invoke) + c.invoked[1].before(op.Return+1)
-		most := c.over[1].before(op.Invoke) + c.invoked[0].before(op.Return+1)
+		surely, maybe := over[op.Steps[0].Key].before(op.Invoke), invoked[op.Steps[0].Key].before(op.Return+1)
+		least, most := surely.least+maybe.least, surely.most+maybe.most
 		if value < least || value > most {
 			return Result{
 				Key: op.Steps[0].Key, Offender: op.ID, Witness: t.counted(op, value, value < least),
@@ -187,7 +171,7 @@ func (t *totals) bank() (Result, error) {
 		if t.checked++; first == nil {
 			first, total = op, sum
 		}
-		if sum != total || !sameAccounts(first, op) {
+		if sum != total || !slices.Equal(History{*first}.Keys(), History{*op}.Keys()) || len(first.Steps) != len(op.Steps) {
 			return t.wrong(fmt.Sprintf("%s found %d in %d accounts %s, but %s %d in %d %s",
 				who(op), sum, len(op.Steps), t.clock.span(op), who(first), total, len(first.Steps), t.clock.span(first)), first, op), nil
 		}
@@ -201,17 +185,4 @@ func (t *totals) wrong(explanation string, ops ...*Operation) Result {
 		result.Witness = append(result.Witness, *op)
 	}
 	return result
-}
-
-// sameAccounts reports whether two reads are of the same accounts.
-func sameAccounts(a, b *Operation) bool {
-	keys := func(op *Operation) []string {
-		var keys []string
-		for _, step := range op.Steps {
-			keys = append(keys, step.Key)
-		}
-		slices.Sort(keys)
-		return keys
-	}
-	return slices.Equal(keys(a), keys(b))
 }

@@ -56,12 +56,12 @@ func TestCounterAgainstAllSums(t *testing.T) {
 		if !possibleSum(history, read, value) {
 			want = verdict.Violated
 		}
-		result, err := Check(context.Background(), history, Counter(), Options{})
+		result, err := Check(context.Background(), history, named("counter"), Options{})
 		if err != nil || result.Verdict != want {
 			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Verdict, err, want, result.Explanation, shown(history))
 		}
 		if found[want]++; want == verdict.Violated {
-			small, err := Check(context.Background(), result.Witness, Counter(), Options{})
+			small, err := Check(context.Background(), result.Witness, named("counter"), Options{})
 			if err != nil || small.Verdict != verdict.Violated {
 				t.Fatalf("seed %d: the witness does not prove it: %v\n%s", seed, err, shown(result.Witness))
 			}
@@ -96,7 +96,7 @@ func TestBank(t *testing.T) {
 		"no balance":   {History{balances(1, "10", "")}, verdict.Violated, "client 1 found no balance of 1 (invoked 1ns, returned 11ns)"},
 		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "client 2 found 10 in 1 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
 	} {
-		result, err := Check(context.Background(), test.history, Bank(), Options{})
+		result, err := Check(context.Background(), test.history, named("bank"), Options{})
 		if err != nil || result.Verdict != test.want || result.Explanation != test.words {
 			t.Errorf("%s: %s, %v: %s", name, result.Verdict, err, result.Explanation)
 		}
@@ -114,7 +114,7 @@ func TestBoundsOfTransactions(t *testing.T) {
 	for _, test := range []struct {
 		model   Model
 		history History
-	}{{RWRegister(), blind}, {Counter(), counted}} {
+	}{{RWRegister(), blind}, {named("counter"), counted}} {
 		for _, bound := range []struct {
 			ctx   context.Context
 			steps int

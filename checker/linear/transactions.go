@@ -126,7 +126,7 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	if err := validateTransactions(history); err != nil {
 		return Result{}, err
 	}
-	if err := validateSet(history); model.Name == Set().Name && err != nil {
+	if err := validateSet(history); model.Name == "set" && err != nil {
 		return Result{}, err
 	}
 	t := newTransactions(history, model, options.Clock)

@@ -448,7 +448,7 @@ func asRegisters(history History) History {
 
 // TestIsolationAgainstDefinitions compares the judge with the definition of each level.
 func TestIsolationAgainstDefinitions(t *testing.T) {
-	for _, model := range []Model{ListAppend(), RWRegister(), Set()} {
+	for _, model := range []Model{ListAppend(), RWRegister(), named("set")} {
 		t.Run(model.Name, func(t *testing.T) {
 			kept, broken := map[string]int{}, map[string]int{}
 			for seed := range effort.Of(500, 4000, 100_000) {

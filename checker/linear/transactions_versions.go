@@ -159,7 +159,7 @@ type versionOrder [][]*version
 // Uncommitted elements do not count: a transaction that may read them may see them vanish.
 func (t *transactions) longest(committed []bool) (map[string]observation, *FoundAnomaly) {
 	longest := map[string]observation{}
-	if t.model.Name != ListAppend().Name {
+	if t.model.Name != "append" {
 		return longest, nil
 	}
 	for r := range t.reads() {
@@ -224,7 +224,7 @@ func (t *transactions) outcomes(seen bool) []bool {
 
 // orders returns the versions of each key that committed transactions left, by key.
 func (t *transactions) orders(committed []bool) ([]versionOrder, *FoundAnomaly) {
-	if t.model.Name == Set().Name {
+	if t.model.Name == "set" {
 		return t.setOrders(committed), nil
 	}
 	longest, found := t.longest(committed)

@@ -1,7 +1,7 @@
 package shrink
 
 import (
-	"encoding/binary"
+	"fmt"
 	"slices"
 )
 
@@ -32,114 +32,66 @@ type Outcome[T any] struct {
 // For n items it takes at most 2 log₂ n + 1 tests to find the only one that matters, if
 // there is one, and at most n² + 3n tests in the worst case.
 func Minimize[T any](items []T, fails func([]T) bool, options Options) Outcome[T] {
-	m := minimizer[T]{
-		items: items, fails: fails, options: options,
-		kept: make([]int, len(items)), tested: map[string]bool{},
+	outcome := Outcome[T]{Items: slices.Clone(items), Minimal: true}
+	kept := make([]int, len(items)) // the places in items of those that are left
+	for i := range kept {
+		kept[i] = i
 	}
-	for i := range m.kept {
-		m.kept[i] = i
+	tested := map[string]bool{}
+	// try tests a part of what is left, and goes on with it if it fails.
+	try := func(places []int) bool {
+		key := fmt.Sprint(places)
+		if tested[key] {
+			return false
+		}
+		if options.Budget > 0 && outcome.Tests == options.Budget {
+			outcome.Minimal = false
+			return false
+		}
+		tested[key] = true
+		outcome.Tests++
+		if !fails(pick(items, places)) {
+			return false
+		}
+		kept, outcome.Items = places, pick(items, places)
+		if options.Progress != nil {
+			options.Progress(len(places), outcome.Tests)
+		}
+		return true
 	}
-	for granularity := 2; len(m.kept) > 0 && !m.exhausted; {
-		granularity = min(granularity, len(m.kept))
-		switch chunks := split(m.kept, granularity); {
-		case m.toOneOf(chunks):
-			granularity = 2
-		case m.toComplementOf(chunks):
-			granularity = max(granularity-1, 2)
-		case granularity == len(m.kept):
-			return m.outcome(!m.exhausted)
+	for parts := 2; len(kept) > 0 && outcome.Minimal; {
+		parts = min(parts, len(kept))
+		start := func(part int) int { return len(kept) * part / parts }
+		only := func(part int) bool { return try(kept[start(part):start(part+1)]) }
+		without := func(part int) bool { return try(slices.Concat(kept[:start(part)], kept[start(part+1):])) }
+		switch {
+		case parts > 1 && anyBelow(parts, only):
+			parts = 2
+		case anyBelow(parts, without):
+			parts = max(parts-1, 2)
+		case parts == len(kept):
+			return outcome
 		default:
-			granularity *= 2
+			parts *= 2
 		}
 	}
-	return m.outcome(!m.exhausted)
+	return outcome
 }
 
-// minimizer is one run of Minimize.
-type minimizer[T any] struct {
-	items   []T
-	fails   func([]T) bool
-	options Options
-	kept    []int // the places in items of those that are left, growing
-	// tested holds the lists that do not fail, by their places.
-	tested    map[string]bool
-	tests     int
-	exhausted bool
-}
-
-// toOneOf continues with a single chunk, if one fails. A lone chunk is all that is left;
-// with two, each is the other's complement, so nothing is tested twice.
-func (m *minimizer[T]) toOneOf(chunks [][]int) bool {
-	if len(chunks) == 1 {
-		return m.try(nil)
-	}
-	return slices.ContainsFunc(chunks, m.try)
-}
-
-// toComplementOf goes on without one chunk, if what is left fails.
-func (m *minimizer[T]) toComplementOf(chunks [][]int) bool {
-	if len(chunks) <= 2 {
-		return false
-	}
-	for i := range chunks {
-		if m.try(slices.Concat(slices.Concat(chunks[:i]...), slices.Concat(chunks[i+1:]...))) {
+// anyBelow reports whether a number from 0 to n-1 is good, and stops at the first that is.
+func anyBelow(n int, good func(int) bool) bool {
+	for i := range n {
+		if good(i) {
 			return true
 		}
 	}
 	return false
 }
 
-// try tests a part of what is left, and goes on with it if it fails.
-func (m *minimizer[T]) try(places []int) bool {
-	key := keyOf(places)
-	if m.exhausted || m.tested[key] {
-		return false
-	}
-	if m.options.Budget > 0 && m.tests == m.options.Budget {
-		m.exhausted = true
-		return false
-	}
-	m.tests++
-	if !m.fails(m.at(places)) {
-		m.tested[key] = true
-		return false
-	}
-	m.kept = places
-	if m.options.Progress != nil {
-		m.options.Progress(len(places), m.tests)
-	}
-	return true
-}
-
-func (m *minimizer[T]) at(places []int) []T {
-	items := make([]T, len(places))
+func pick[T any](items []T, places []int) []T {
+	picked := make([]T, len(places))
 	for i, place := range places {
-		items[i] = m.items[place]
+		picked[i] = items[place]
 	}
-	return items
-}
-
-func (m *minimizer[T]) outcome(minimal bool) Outcome[T] {
-	return Outcome[T]{Items: m.at(m.kept), Minimal: minimal, Tests: m.tests}
-}
-
-// keyOf names a list of places by the gaps between them, so that different lists have
-// different keys.
-func keyOf(places []int) string {
-	key := make([]byte, 0, len(places))
-	last := -1
-	for _, place := range places {
-		key = binary.AppendUvarint(key, uint64(place-last))
-		last = place
-	}
-	return string(key)
-}
-
-// split cuts a list into n parts that differ in length by one at most.
-func split(places []int, n int) [][]int {
-	parts := make([][]int, 0, n)
-	for i := range n {
-		parts = append(parts, places[len(places)*i/n:len(places)*(i+1)/n])
-	}
-	return parts
+	return picked
 }

@@ -195,15 +195,3 @@ func TestMinimizeToNothing(t *testing.T) {
 		}
 	}
 }
-
-func TestKeysTellListsApart(t *testing.T) {
-	lists := rapid.SliceOfDistinct(rapid.IntRange(0, 100_000), rapid.ID[int])
-	rapid.Check(t, func(t *rapid.T) {
-		a, b := lists.Draw(t, "a"), lists.Draw(t, "b")
-		slices.Sort(a)
-		slices.Sort(b)
-		if (keyOf(a) == keyOf(b)) != slices.Equal(a, b) {
-			t.Fatalf("keys of %v and %v", a, b)
-		}
-	})
-}

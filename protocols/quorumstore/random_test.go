@@ -209,7 +209,7 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			if !test.linearizable {
 				return
 			}
-			found, err := linear.Check(context.Background(), r.history, linear.Register(), linear.Options{})
+			found, err := linear.Check(context.Background(), r.history, linear.KV(), linear.Options{})
 			if err != nil || found.Verdict != verdict.Holds {
 				t.Fatal(found.Verdict, found.Explanation, err)
 			}

@@ -159,7 +159,7 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		expected = "" // that is for the scenario to say
 	}
 	for i, p := range c.model.Properties() {
-		never := p.Expectation.AtLast() && explore.Breaks(c.model, l.path, i)
+		never := p.Expectation == explore.Again && explore.Breaks(c.model, l.path, i)
 		if p.Expectation != explore.Never && !never {
 			continue
 		}

@@ -54,7 +54,6 @@ func TestModels(t *testing.T) {
 		violated       bool
 	}{
 		{"twophase", "commit", nil, false},
-		{"twophase-fair", "decided", map[string]string{"fairness": "none"}, true},
 		{"tcommit", "commit", nil, false},
 		{"paxos-spec", "chosen", nil, false},
 		{"paxoscommit-spec", "commit", map[string]string{"rms": "1"}, false},
@@ -123,7 +122,7 @@ func tryNext(t *testing.T, made *timeline.Timeline, model explore.Model) {
 
 // TestDamaged: a trace that is none of the model is refused with its step.
 func TestDamaged(t *testing.T) {
-	model, read := found(t, "twophase-fair", map[string]string{"fairness": "none"}, "decided")
+	model, read := found(t, "twophase", nil, "commit")
 	for _, change := range []func(*explore.Trace){
 		func(t *explore.Trace) { t.Steps[1] = "TMCommit" },
 		func(t *explore.Trace) { t.Loop = 1 },

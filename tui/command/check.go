@@ -212,7 +212,6 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	if flags.checkpoint != "" || flags.resume != "" {
 		options.Checkpoint = c.checkpointing()
 	}
-	c.warnEndless(l, options)
 	line := newProgress(l.streams)
 	started := time.Now()
 	line.last = started // what is quick needs no progress
@@ -238,10 +237,6 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	}
 	line.clear()
 	switch {
-	case errors.Is(err, explore.ErrUnkept):
-		return usage("", "--checkpoint: a search of %s cannot be saved to a file", name)
-	case errors.Is(err, explore.ErrActorless):
-		return usage("--walk uniform needs none", "--walk %s: %s does not tell whose a step is", flags.scheduler, name)
 	case errors.Is(err, explore.ErrIndivisible):
 		return usage("what has steps has it", "--por: %s has no steps to put in order", name)
 	case errors.Is(err, explore.ErrAsymmetric):
@@ -267,15 +262,6 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		return ctx.Err()
 	}
 	return finished(c.code(result))
-}
-
-// warnEndless says that only a bound will end the search, if that is so and none is set.
-func (c *checking) warnEndless(l *lab, o explore.Options) {
-	m, ok := c.model.(explore.Endless)
-	if !ok || m.Endless() == "" || o.StatesMax > 0 || o.DepthMax > 0 || c.flags.scheduler != "" {
-		return
-	}
-	fmt.Fprintf(l.err, "%s has endlessly many states here: %s\n  hint: set --max-depth or --max-states, or the search ends only when it reaches --memory\n", c.name, m.Endless())
 }
 
 // warnUnset warns that no timer has the name given for the timers allowed to fire.

@@ -53,15 +53,14 @@ type checkReport struct {
 	Ended   []string `json:"ended,omitempty"`
 	// Unplayed are faults of the scenario that are not explored.
 	Unplayed []string `json:"unplayed,omitempty"`
-	// NeverTaken names the kinds of step and the branches that were never taken,
-	// though no parameter leaves them out.
+	// NeverTaken names the kinds of step and the branches that were never taken.
 	NeverTaken []string `json:"never_taken"`
 }
 
 type checkVerdict struct {
 	Property string `json:"property"`
 	Sentence string `json:"sentence"`
-	Expected string `json:"expected"` // always, sometimes, eventually or again and again
+	Expected string `json:"expected"` // always, sometimes or again and again
 	Verdict  string `json:"verdict"`
 	// Length is the number of steps in the run that shows it.
 	Length int `json:"length,omitempty"`
@@ -75,10 +74,7 @@ type checkVerdict struct {
 	Outline []string `json:"outline,omitempty"`
 }
 
-var expectations = [...]string{
-	explore.Never: "always", explore.Sometimes: "sometimes", explore.Eventually: "eventually",
-	explore.Again: "again and again",
-}
+var expectations = [...]string{explore.Never: "always", explore.Sometimes: "sometimes", explore.Again: "again and again"}
 
 func (c *checking) report(r *explore.Result) *checkReport {
 	report := &checkReport{
@@ -367,11 +363,7 @@ func (r *checkReport) printCoverage(l *lab) {
 	}
 	fmt.Fprintln(l.out, "  steps taken, by kind:")
 	for _, kind := range r.Coverage {
-		taken := timesTaken(kind.Steps)
-		if kind.LeftOut != "" {
-			taken = "left out by " + kind.LeftOut
-		}
-		fmt.Fprintf(l.out, "    %-40s %s\n", kind.Kind, taken)
+		fmt.Fprintf(l.out, "    %-40s %s\n", kind.Kind, timesTaken(kind.Steps))
 	}
 	of := ""
 	for _, b := range r.Branches {

@@ -154,7 +154,6 @@ func TestCheckSays(t *testing.T) {
 		{"zab-spec --set servers=2,txns=1", "hint: each parameter has a --set of its own", exitUsage},
 		{"register-abd --set network=fifo", "expected one of nondup, dup, ordered\n  hint: network: ", exitUsage},
 		{"register-single --symmetry", "register-single has no equivalent parts to swap\n  hint: ", exitUsage},
-		{"register-abd --set network=dup --memory 1MB", "register-abd has endlessly many states here: ", exitInconclusive},
 	} {
 		var stderr bytes.Buffer
 		s := streams{in: strings.NewReader(""), out: &bytes.Buffer{}, err: &stderr}

@@ -161,5 +161,8 @@ func (m *CapStrategies) Describe(strategy []uint32) []string {
 	return lines
 }
 
+// Actor implements explore.Model.
+func (*CapStrategies) Actor(explore.Label) int { return 0 }
+
 // Explain implements explore.Model.
 func (*CapStrategies) Explain(explore.Label) string { return "strategy" }

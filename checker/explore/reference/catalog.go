@@ -11,14 +11,6 @@ func All() []explore.Entry {
 			New:        newTwoPhase,
 		},
 		{
-			Name: "twophase-fair", Summary: "Two-phase commit in which everything that stays possible eventually happens",
-			New: newFairTwoPhase,
-			Parameters: []explore.Parameter{
-				explore.Count("rms", 3, 1, managersMax, "resource managers"),
-				{Name: "fairness", Default: "weak", Choices: []string{"weak", "none"}, Help: "of each action of each resource manager"},
-			},
-		},
-		{
 			Name: "tcommit", Summary: "The definition of transaction commit",
 			Parameters: []explore.Parameter{explore.Count("rms", 3, 1, tcommitMax, "resource managers")},
 			New:        newTCommit,
@@ -74,7 +66,7 @@ func register(name, summary string, servers int, create func(explore.Values) (ex
 			explore.Count("servers", servers, 1, serversMax, "servers"),
 			{
 				Name: "network", Default: networkNames[nondup], Choices: networkNames,
-				Help: "what is under way: a multiset, a set that never shrinks, or queues",
+				Help: "what is under way: a multiset, a set that never shrinks (with which register-abd has endlessly many states), or queues",
 			},
 		},
 	}

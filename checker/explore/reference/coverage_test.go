@@ -9,8 +9,7 @@ import (
 )
 
 // TestCoverage: a search counts as taken the steps out of each state that is
-// reached, and nothing else: no step leads to an initial state. What a parameter
-// is said to leave out is never taken.
+// reached, and nothing else: no step leads to an initial state.
 func TestCoverage(t *testing.T) {
 	type test struct {
 		name string
@@ -47,13 +46,6 @@ func TestCoverage(t *testing.T) {
 		}
 		if !slices.Equal(r.Kinds, want) {
 			t.Errorf("%s %v: steps of kinds %v are said to be taken: %d, want %d", test.name, test.set, model.Kinds(), r.Kinds, want)
-		}
-		if closing, ok := model.(explore.Closing); ok {
-			for kind, name := range model.Kinds() {
-				if by := closing.Closed(kind); by != "" && want[kind] > 0 {
-					t.Errorf("%s %v: %d times %s, though left out by %s", test.name, test.set, want[kind], name, by)
-				}
-			}
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 // managers.
 func (m *TwoPhase) Processes() []string { return append([]string{"tm"}, numbered("r", m.managers)...) }
 
-// Actor implements explore.Acting.
+// Actor implements explore.Model.
 func (m *TwoPhase) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case tmCommit, tmAbort, tmRcvPrepared:
@@ -25,7 +25,7 @@ func (m *TwoPhase) Actor(label explore.Label) int {
 // Processes implements explore.Peopled: the resource managers.
 func (m *TCommit) Processes() []string { return numbered("r", m.managers) }
 
-// Actor implements explore.Acting.
+// Actor implements explore.Model.
 func (m *TCommit) Actor(label explore.Label) int { return int(label >> 8) }
 
 // Processes implements explore.Peopled: the leaders, taken as one, and the acceptors.
@@ -33,7 +33,7 @@ func (m *PaxosSpec) Processes() []string {
 	return append([]string{"leaders"}, numbered("a", m.acceptors)...)
 }
 
-// Actor implements explore.Acting.
+// Actor implements explore.Model.
 func (m *PaxosSpec) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case pxPhase1a, pxPhase2a:
@@ -48,7 +48,7 @@ func (m *PaxosCommit) Processes() []string {
 	return append(append([]string{"leaders"}, numbered("a", m.acceptors)...), numbered("r", m.managers)...)
 }
 
-// Actor implements explore.Acting.
+// Actor implements explore.Model.
 func (m *PaxosCommit) Actor(label explore.Label) int {
 	switch label.Kind() {
 	case pxPhase1a, pxPhase2a, pcDecideCommit, pcDecideAbort:
@@ -62,7 +62,7 @@ func (m *PaxosCommit) Actor(label explore.Label) int {
 // Processes implements explore.Peopled: the servers.
 func (m *ZabSpec) Processes() []string { return numbered("s", m.n) }
 
-// Actor implements explore.Acting.
+// Actor implements explore.Model.
 func (m *ZabSpec) Actor(label explore.Label) int { return int(label >> 8 & 0xff) }
 
 // Processes implements explore.Peopled: the servers and the clients.
@@ -74,7 +74,7 @@ func (m *Register) Processes() []string {
 	return names
 }
 
-// Actor implements explore.Acting: the actor is the receiver.
+// Actor implements explore.Model: the actor is the receiver.
 func (m *Register) Actor(label explore.Label) int {
 	return m.envelopes.At(uint32(label >> 8)).to()
 }

@@ -78,32 +78,16 @@ type outcome struct {
 type letterTo struct{ to, letter uint32 }
 
 func newRegister(p explore.Values, protocol protocol) *Register {
-	m := &Register{
-		protocol: protocol, servers: p.Number("servers"), clients: p.Number("clients"),
-	}
-	for kind, name := range networkNames {
-		if name == p["network"] {
-			m.network = networkKind(kind)
-		}
-	}
-	return m
+	network := networkKind(slices.Index(networkNames, p["network"]))
+	return &Register{protocol: protocol, servers: p.Number("servers"), clients: p.Number("clients"), network: network}
 }
 
 // Width implements explore.Model.
 func (m *Register) Width() int {
-	width := m.servers + m.clients + 1
 	if m.network == dup {
-		width++
+		return m.servers + m.clients + 2
 	}
-	return width
-}
-
-// Endless implements explore.Endless.
-func (m *Register) Endless() string {
-	if _, ok := m.protocol.(abd); ok && m.network == dup && m.servers > 1 {
-		return "a write that is delivered once more is written once more, as a newer one"
-	}
-	return ""
+	return m.servers + m.clients + 1
 }
 
 // Expander implements explore.Model.
@@ -164,7 +148,7 @@ func (m *Register) Initial(b *explore.Batch) {
 		h.invoke(client, false)
 	}
 	for actor := range actors {
-		start := m.clientStart(actor)
+		start := cell{awaited: uint32(actor)} // of a client that has sent its write
 		if actor < m.servers {
 			start = m.protocol.start(actor)
 		}

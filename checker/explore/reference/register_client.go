@@ -11,17 +11,7 @@ import (
 // the answer that it got, and whether it goes on to read.
 const invokesRead = 1 << 16
 
-func event(client int, answer uint8, reads bool) uint32 {
-	e := uint32(client) | uint32(answer)<<8
-	if reads {
-		e |= invokesRead
-	}
-	return e
-}
-
-// clientStart returns the state of a client that has sent its write: the
-// request that it waits for.
-func (m *Register) clientStart(self int) cell { return cell{awaited: uint32(self)} }
+func event(client int, answer uint32) uint32 { return uint32(client) | answer<<8 }
 
 // handleClient lets a client handle an envelope: on the answer to its write it reads from
 // the next server; on the answer to its read it stops. Every answer is recorded, even one
@@ -34,15 +24,15 @@ func (m *Register) handleClient(self int, c *cell, e envelope, out *outbox) (tou
 		if awaited && c.awaited == uint32(self) {
 			c.awaited = 2 * uint32(self)
 			out.send((self+1)%m.servers, getMessage, payload(c.awaited, 0))
-			return true, event(client, wroteAnswer, true)
+			return true, event(client, wroteAnswer) | invokesRead
 		}
-		return false, event(client, wroteAnswer, false)
+		return false, event(client, wroteAnswer)
 	case getOkMessage:
 		if awaited && c.awaited == 2*uint32(self) {
 			c.awaited = 0
 			touched = true
 		}
-		return touched, event(client, readAnswer+uint8(e.value()), false)
+		return touched, event(client, readAnswer+e.value())
 	}
 	panic("reference: a client gets a message of servers")
 }

@@ -23,15 +23,9 @@ func (m *Register) Inseparable() string {
 // Actors implements explore.Divided.
 func (m *Register) Actors() int { return m.servers + m.clients }
 
-// Attributes implements explore.Attributed.
-func (m *Register) Attributes() bool { return true }
-
-// touched returns the actors an outcome touches: the receivers of its messages; if a client
-// records something, the other clients; and on a duplicating network, all.
+// touched returns the actors an outcome touches: the receivers of its messages and, if a client
+// records something, the other clients.
 func (m *Register) touched(o *outcome) uint32 {
-	if m.network == dup {
-		return 1<<(m.servers+m.clients) - 1
-	}
 	var mask uint32
 	for _, s := range o.sent {
 		mask |= 1 << s.to
@@ -44,9 +38,6 @@ func (m *Register) touched(o *outcome) uint32 {
 
 // Pending implements explore.Divided.
 func (m *Register) Pending(state []uint32, actor int, b *explore.Batch) bool {
-	if m.network == dup {
-		return false
-	}
 	m.expandActor(state, actor, b)
 	return true
 }

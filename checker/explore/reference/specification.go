@@ -24,9 +24,6 @@ func (s *specification) Initial(b *explore.Batch) {
 	b.Done(0)
 }
 
-// Attributes implements explore.Attributed.
-func (s *specification) Attributes() bool { return true }
-
 // Aside implements explore.Divided: the full state shows what can touch an actor.
 func (s *specification) Aside([]uint32, int) {}
 

@@ -91,9 +91,10 @@ func (m *TCommit) Canonical(state []uint32) {
 }
 
 // Describe implements explore.Model.
-func (m *TCommit) Describe(state []uint32) []string {
-	var lines []string
-	for i := range m.managers {
+func (m *TCommit) Describe(state []uint32) []string { return describeManagers(state, m.managers) }
+
+func describeManagers(state []uint32, managers int) (lines []string) {
+	for i := range managers {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[managerState(state, i)]))
 	}
 	return lines

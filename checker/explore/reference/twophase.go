@@ -152,11 +152,7 @@ func (m *TwoPhase) Canonical(state []uint32) {
 // Describe implements explore.Model.
 func (m *TwoPhase) Describe(state []uint32) []string {
 	s, t := state[0], state[1]
-	var lines []string
-	for i := range m.managers {
-		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[s>>(rmStates+2*i)&3]))
-	}
-	lines = append(lines,
+	lines := append(describeManagers(state, m.managers),
 		"tm: "+coordinatorStates[t>>tmState&3],
 		"tmPrepared: "+setOf("r", t>>tmPrepared&managersSet))
 	var sent []string

@@ -89,26 +89,9 @@ func (m *ZabSpec) Bytes() uint64 {
 // Kinds implements explore.Model.
 func (m *ZabSpec) Kinds() []string { return zbActions }
 
-// Closed implements explore.Closing.
-func (m *ZabSpec) Closed(kind int) string {
-	switch kind {
-	case zbTimeout:
-		if m.timeoutsMax == 0 {
-			return "timeouts=0"
-		}
-	case zbRestart:
-		if m.restartsMax == 0 {
-			return "restarts=0"
-		}
-		if m.timeoutsMax == 0 && m.settled == 0 { // a restart counts as a timeout too
-			return "timeouts=0"
-		}
-	case zbLeaderRequest, zbLeaderPROPOSE, zbFollowerPROPOSE, zbLeaderACK, zbFollowerCOMMIT:
-		if m.txnsMax == 0 {
-			return "txns=0"
-		}
-	}
-	return ""
+// Inseparable implements explore.Inseparable.
+func (m *ZabSpec) Inseparable() string {
+	return "the specification's recorder takes down which action was the last, and whose: no two steps lead to the same state in either order"
 }
 
 // Expander implements explore.Model.
@@ -189,24 +172,22 @@ func (x *zbExpander) settle(s *zbState) {
 func (x *zbExpander) Expand(words []uint32, b *explore.Batch) {
 	x.batch, x.words = b, words
 	x.decode(words, &x.now)
-	for i := range x.n {
-		x.updateLeader(i)
-	}
-	for i := range x.n {
-		x.followLeader(i)
-	}
+	x.each(x.updateLeader)
+	x.each(x.followLeader)
 	x.pairs(x.timeout)
-	for i := range x.n {
-		x.restart(i)
-	}
+	x.each(x.restart)
 	x.pairs(x.connect)
 	for i := range x.n {
 		x.request(i)
 		x.broadcast(i)
 	}
 	x.pairs(x.receive)
+	x.each(x.filter)
+}
+
+func (x *zbExpander) each(do func(i int)) {
 	for i := range x.n {
-		x.filter(i)
+		do(i)
 	}
 }
 

@@ -163,31 +163,17 @@ func (x *zbExpander) connect(i, j int) {
 	x.step(zbConnect, i, j)
 }
 
+// zbHandlers has, for each kind of message, what its receiver does.
+var zbHandlers = [...]func(x *zbExpander, i, j int, m zbMessage){
+	zbCEPOCH: (*zbExpander).onCEPOCH, zbNEWEPOCH: (*zbExpander).onNEWEPOCH, zbACKEPOCH: (*zbExpander).onACKEPOCH,
+	zbNEWLEADER: (*zbExpander).onNEWLEADER, zbACKLD: (*zbExpander).onACKLD, zbCOMMITLD: (*zbExpander).onCOMMITLD,
+	zbPROPOSE: (*zbExpander).onPROPOSE, zbACK: (*zbExpander).onACK, zbCOMMIT: (*zbExpander).onCOMMIT,
+}
+
 // receive lets server i process the first message from j.
 func (x *zbExpander) receive(i, j int) {
-	m, ok := x.head(i, j)
-	if !ok || !x.expects(i, j, m.kind) {
-		return
-	}
-	switch m.kind {
-	case zbCEPOCH:
-		x.onCEPOCH(i, j, m)
-	case zbACKEPOCH:
-		x.onACKEPOCH(i, j, m)
-	case zbACKLD:
-		x.onACKLD(i, j, m)
-	case zbACK:
-		x.onACK(i, j, m)
-	case zbNEWEPOCH:
-		x.onNEWEPOCH(i, j, m)
-	case zbNEWLEADER:
-		x.onNEWLEADER(i, j, m)
-	case zbCOMMITLD:
-		x.onCOMMITLD(i, j, m)
-	case zbPROPOSE:
-		x.onPROPOSE(i, j, m)
-	case zbCOMMIT:
-		x.onCOMMIT(i, j, m)
+	if m, ok := x.head(i, j); ok && x.expects(i, j, m.kind) {
+		zbHandlers[m.kind](x, i, j, m)
 	}
 }
 

@@ -26,22 +26,23 @@ func (m *ZabSpec) Properties() []explore.Property {
 }
 
 // Hits implements explore.Expander.
-func (x *zbExpander) Hits(words []uint32) uint64 {
+func (x *zbExpander) Hits(words []uint32) (hits uint64) {
 	s := &x.now
 	x.decode(words, s)
-	v := zbView{n: x.n, servers: s.servers[:x.n], proposals: x.proposals.At(s.zbGlobal.proposals)}
-	for i := range x.n {
-		v.histories[i] = x.histories.At(s.servers[i].history)
+	v := zbView{servers: s.servers[:x.n], proposals: x.proposals.At(s.zbGlobal.proposals)}
+	committed := false
+	for i := range v.servers {
+		history, count := x.histories.At(s.servers[i].history), s.servers[i].committedIndex
+		if int(count) > len(history) {
+			return 1 // what is committed is not in the history: nothing more can be told
+		}
+		v.delivered[i], committed = history[:count], committed || v.follows(i) && count > x.settled
 	}
-	if v.impossible() {
-		return 1 // what is committed is not in the history: nothing more can be told
-	}
-	checks := [...]bool{
-		s.violated == 0, v.leadership() && oneLeader(&s.epochLeader), v.prefixes(), v.integrity(), v.agreement(),
-		v.totalOrder(), v.localOrder(), v.globalOrder(), v.primaryIntegrity(), !v.someCommitted(x.settled),
-	}
-	var hits uint64
-	for bit, holds := range checks {
+	oneLeader := !slices.ContainsFunc(s.epochLeader[:], func(set uint8) bool { return bits.OnesCount8(set) > 1 })
+	for bit, holds := range [...]bool{
+		s.violated == 0, oneLeader && v.pairs(v.leadership), v.pairs(v.prefixes), v.each(v.integrity), v.pairs(v.agreement),
+		v.pairs(v.totalOrder), v.each(v.localOrder), v.each(v.globalOrder), v.pairs(v.primaryIntegrity), !committed,
+	} {
 		if !holds {
 			hits |= 1 << bit
 		}
@@ -49,144 +50,79 @@ func (x *zbExpander) Hits(words []uint32) uint64 {
 	return hits
 }
 
-func oneLeader(leaders *[zbEpochMax + 1]uint8) bool {
-	return !slices.ContainsFunc(leaders[:], func(set uint8) bool { return bits.OnesCount8(set) > 1 })
-}
-
-// zbView is what the properties look at.
+// zbView is what the properties look at. Each is a statement about one server, or two.
 type zbView struct {
-	n         int
 	servers   []zbServer
-	histories [zbServersMax][]txn
+	delivered [zbServersMax][]txn // the committed part of each history
 	proposals []zbProposal
 }
 
-// impossible reports whether a server committed beyond its history.
-func (v *zbView) impossible() bool {
-	for i := range v.n {
-		if int(v.servers[i].committedIndex) > len(v.histories[i]) {
-			return true
-		}
-	}
-	return false
-}
-
-// committed returns what a server has committed.
-func (v *zbView) committed(i int) []txn { return v.histories[i][:v.servers[i].committedIndex] }
-
-// place returns a transaction's position among those a server has committed, -1 if absent.
-func (v *zbView) place(i int, t txn) int { return slices.IndexFunc(v.committed(i), t.equal) }
-
-func (v *zbView) someCommitted(settled uint8) bool {
-	for i := range v.n {
-		if v.servers[i].state == zbFollowing && v.servers[i].committedIndex > settled {
-			return true
-		}
-	}
-	return false
-}
-
-func (v *zbView) leadership() bool {
-	var seen [zbEpochMax + 1]bool
-	for _, s := range v.servers {
-		if s.state == zbLeading && s.phase >= zbSynchronization {
-			if seen[s.current] {
-				return false
-			}
-			seen[s.current] = true
+// each reports whether a statement is true of all servers.
+func (v *zbView) each(holds func(i int) bool) bool {
+	for i := range v.servers {
+		if !holds(i) {
+			return false
 		}
 	}
 	return true
 }
 
-func (v *zbView) prefixes() bool {
-	for i := range v.n {
-		for j := range i {
-			a, b := v.committed(i), v.committed(j)
-			for k := range min(len(a), len(b)) {
-				if !a[k].equal(b[k]) {
-					return false
-				}
-			}
+// pairs reports whether a statement is true of all pairs of servers, equal ones included.
+func (v *zbView) pairs(holds func(i, j int) bool) bool {
+	return v.each(func(i int) bool { return v.each(func(j int) bool { return holds(i, j) }) })
+}
+
+func (v *zbView) follows(i int) bool { return v.servers[i].state == zbFollowing }
+
+func (v *zbView) leads(i int, from uint8) bool {
+	return v.servers[i].state == zbLeading && v.servers[i].phase >= from
+}
+
+// place returns a transaction's position among those a server has delivered, -1 if absent.
+func (v *zbView) place(i int, t txn) int { return slices.IndexFunc(v.delivered[i], t.equal) }
+
+// inOrder reports whether a server that has delivered b has delivered a before.
+func (v *zbView) inOrder(i int, a, b txn) bool {
+	first, second := v.place(i, a), v.place(i, b)
+	return second < 0 || first >= 0 && first < second
+}
+
+func (v *zbView) leadership(i, j int) bool {
+	return i == j || !v.leads(i, zbSynchronization) || !v.leads(j, zbSynchronization) || v.servers[i].current != v.servers[j].current
+}
+
+func (v *zbView) prefixes(i, j int) bool {
+	shared := min(len(v.delivered[i]), len(v.delivered[j]))
+	return slices.EqualFunc(v.delivered[i][:shared], v.delivered[j][:shared], txn.equal)
+}
+
+func (v *zbView) integrity(i int) bool {
+	return !v.follows(i) || !slices.ContainsFunc(v.delivered[i], func(t txn) bool {
+		return !slices.ContainsFunc(v.proposals, func(p zbProposal) bool { return t.equal(p.txn()) })
+	})
+}
+
+func (v *zbView) agreement(i, j int) bool {
+	lacks := func(i, j int) bool {
+		return v.follows(i) && slices.ContainsFunc(v.delivered[j], func(t txn) bool { return v.place(i, t) < 0 })
+	}
+	return !lacks(i, j) || !lacks(j, i)
+}
+
+// totalOrder asks nothing of a server with less than two transactions, as published.
+func (v *zbView) totalOrder(i, j int) bool {
+	for at, b := range v.delivered[i] {
+		if len(v.delivered[j]) >= 2 && slices.ContainsFunc(v.delivered[i][:at], func(a txn) bool { return !v.inOrder(j, a, b) }) {
+			return false
 		}
 	}
 	return true
 }
 
-func (v *zbView) integrity() bool {
-	for i := range v.n {
-		if v.servers[i].state != zbFollowing {
-			continue
-		}
-		for _, t := range v.committed(i) {
-			if !slices.ContainsFunc(v.proposals, func(p zbProposal) bool { return p.zxid == t.zxid && p.data == t.value }) {
-				return false
-			}
-		}
-	}
-	return true
-}
-
-func (v *zbView) agreement() bool {
-	for i := range v.n {
-		for j := range i {
-			if v.servers[i].state != zbFollowing || v.servers[j].state != zbFollowing {
-				continue
-			}
-			for _, a := range v.committed(i) {
-				for _, b := range v.committed(j) {
-					if v.place(j, a) < 0 && v.place(i, b) < 0 {
-						return false
-					}
-				}
-			}
-		}
-	}
-	return true
-}
-
-func (v *zbView) totalOrder() bool {
-	for i := range v.n {
-		done := v.committed(i)
-		for j := range v.n {
-			if len(done) < 2 || v.servers[j].committedIndex < 2 {
-				continue
-			}
-			for second := 1; second < len(done); second++ {
-				at := v.place(j, done[second])
-				for first := 0; at >= 0 && first < second; first++ {
-					if before := v.place(j, done[first]); before < 0 || before >= at {
-						return false
-					}
-				}
-			}
-		}
-	}
-	return true
-}
-
-func (v *zbView) localOrder() bool {
+func (v *zbView) localOrder(i int) bool {
 	for _, a := range v.proposals {
 		for _, b := range v.proposals {
-			if a.source != b.source || a.epoch != b.epoch || !b.zxid.after(a.zxid) {
-				continue
-			}
-			for j := range v.n {
-				at := v.place(j, txn{zxid: b.zxid, value: b.data})
-				if before := v.place(j, txn{zxid: a.zxid, value: a.data}); at >= 0 && (before < 0 || before >= at) {
-					return false
-				}
-			}
-		}
-	}
-	return true
-}
-
-func (v *zbView) globalOrder() bool {
-	for i := range v.n {
-		done := v.committed(i)
-		for k := 1; k < len(done); k++ {
-			if done[k].zxid.epoch < done[k-1].zxid.epoch {
+			if a.source == b.source && a.epoch == b.epoch && b.zxid.after(a.zxid) && !v.inOrder(i, a.txn(), b.txn()) {
 				return false
 			}
 		}
@@ -194,24 +130,14 @@ func (v *zbView) globalOrder() bool {
 	return true
 }
 
-func (v *zbView) primaryIntegrity() bool {
-	for i := range v.n {
-		leader := &v.servers[i]
-		if leader.state != zbLeading || leader.phase != zbBroadcast {
-			continue
-		}
-		for j := range v.n {
-			follower := &v.servers[j]
-			if leader.learners>>j&1 == 0 || follower.state != zbFollowing || int(follower.leader) != 1+i ||
-				follower.phase != zbBroadcast {
-				continue
-			}
-			for _, t := range v.committed(j) {
-				if t.zxid.epoch < leader.current && v.place(i, t) < 0 {
-					return false
-				}
-			}
-		}
+func (v *zbView) globalOrder(i int) bool {
+	return slices.IsSortedFunc(v.delivered[i], func(a, b txn) int { return int(a.zxid.epoch) - int(b.zxid.epoch) })
+}
+
+func (v *zbView) primaryIntegrity(i, j int) bool {
+	leader, follower := &v.servers[i], &v.servers[j]
+	if !v.leads(i, zbBroadcast) || leader.learners>>j&1 == 0 || !v.follows(j) || int(follower.leader) != 1+i || follower.phase != zbBroadcast {
+		return true
 	}
-	return true
+	return !slices.ContainsFunc(v.delivered[j], func(t txn) bool { return t.zxid.epoch < leader.current && v.place(i, t) < 0 })
 }

@@ -108,6 +108,8 @@ type zbProposal struct {
 	data          uint8
 }
 
+func (p zbProposal) txn() txn { return txn{zxid: p.zxid, value: p.data} }
+
 // zbState is a whole state, its histories, channels and proposals interned.
 type zbState struct {
 	servers  [zbServersMax]zbServer

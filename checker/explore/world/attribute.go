@@ -6,10 +6,6 @@ import (
 	"quorumlab/protocols"
 )
 
-// Attributes implements explore.Attributed. If hints in flight go first, all steps depend
-// on each other.
-func (x *expander) Attributes() bool { return !x.config.Limits.PromptHints }
-
 // attribute sets the actor of the step that leads to the successor, and the actors it
 // touches: deliveries, completed forces and requests belong to their node, invocations and
 // returns to their client. All other steps depend on every step: faults, timers and

@@ -37,7 +37,7 @@ func (x *expander) Pending(words []uint32, actor int, b *explore.Batch) bool {
 	x.look(words, b)
 	x.touched = false
 	n := len(words)
-	if x.monitors.At(words[n-2]).hits&hitsPanic != 0 || words[n-1]>>isolated != 0 || !x.settled() || x.config.Limits.PromptHints {
+	if x.monitors.At(words[n-2]).hits&hitsPanic != 0 || words[n-1]>>isolated != 0 || !x.settled() {
 		return false
 	}
 	if actor >= x.nodes {

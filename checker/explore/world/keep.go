@@ -20,7 +20,7 @@ func (m *Model) Keep(a *explore.Archive) {
 	m.histories.Keep(a)
 	m.observations.KeepKeys(a, decoded[*Observation](m))
 	m.monitors.Keep(a)
-	m.tested.Store(a.Word(m.tested.Load()))
+	a.Value(&m.tested)
 }
 
 // decoded returns a decoder for a value's canonical bytes.

@@ -84,7 +84,7 @@ func (m *Model) Kinds() []string {
 	return names
 }
 
-// Actor implements explore.Acting: nodes step, then clients, then the faults.
+// Actor implements explore.Model: nodes step, then clients, then the faults.
 func (m *Model) Actor(label explore.Label) int {
 	a, b, _ := parts(label)
 	switch label.Kind() {
