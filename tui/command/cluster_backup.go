@@ -50,7 +50,8 @@ func newClusterBackup(l *lab) *cobra.Command {
 			}
 			asked, path = admins[local-1:local], "/backup?local=yes"
 		}
-		body, err := door.Operate(ctx, http.MethodGet, asked, path, nil)
+		var body io.ReadCloser
+		err := door.Ask(ctx, http.MethodGet, asked, path, nil, &body)
 		if fault, told := errors.AsType[*door.Fault](err); told && fault.Kind == protocols.Unsupported {
 			return usage("", "%s", fault.Message)
 		}

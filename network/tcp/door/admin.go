@@ -19,41 +19,15 @@ const readyWithin = time.Second
 func (d *Door) Admin() http.Handler {
 	mux := http.NewServeMux()
 	bare, fixed := d.config.Bare, d.config.Fixed
-	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
-		node := d.node.Load()
-		if node == nil {
-			http.Error(w, "starting", http.StatusServiceUnavailable)
-			return
-		}
-		select {
-		case <-node.Done():
-			http.Error(w, "the node has stopped", http.StatusServiceUnavailable)
-		default:
-			fmt.Fprintln(w, "ok")
-		}
-	})
-	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
-		if err := d.ready(r.Context()); err != nil {
-			http.Error(w, err.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		fmt.Fprintln(w, "ok")
-	})
+	mux.Handle("GET /healthz", plain(d.running, http.StatusServiceUnavailable))
+	mux.Handle("GET /readyz", plain(d.ready, http.StatusServiceUnavailable))
 	mux.Handle("GET /v1/status", d.handle(d.status))                                           // as the clients have it: they may speak another protocol
 	mux.Handle("POST /v1/session", d.handle(d.unless(fixed, "changes of members", d.session))) // which it names
 	mux.Handle("PUT /members", d.handle(d.unless(fixed, "changes of members", d.reconfigure)))
 	mux.Handle("PUT /leader", d.handle(d.unless(fixed, "handover of leadership", d.transfer)))
-	mux.HandleFunc("POST /reload", func(w http.ResponseWriter, r *http.Request) {
-		err := errors.New("there is nothing to reload")
-		if d.config.Reload != nil {
-			err = d.config.Reload(r.Context())
-		}
-		if err != nil {
-			http.Error(w, err.Error(), http.StatusConflict)
-			return
-		}
-		fmt.Fprintln(w, "ok")
-	})
+	if d.config.Reload != nil {
+		mux.Handle("POST /reload", plain(d.config.Reload, http.StatusConflict))
+	}
 	mux.Handle("GET /backup", d.handle(d.unless(bare, "backups", d.backup)))
 	mux.HandleFunc("PUT /backup", func(w http.ResponseWriter, r *http.Request) { // of any length
 		d.answer(&request{Request: r, w: w}, d.unless(bare, "backups", d.restore))
@@ -69,6 +43,31 @@ func (d *Door) Admin() http.Handler {
 	return mux
 }
 
+// plain answers in text: "ok", or a function's error with an HTTP code.
+func plain(do func(context.Context) error, code int) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if err := do(r.Context()); err != nil {
+			http.Error(w, err.Error(), code)
+			return
+		}
+		fmt.Fprintln(w, "ok")
+	}
+}
+
+// running returns why the node does not run, if so.
+func (d *Door) running(context.Context) error {
+	node := d.node.Load()
+	if node == nil {
+		return errors.New("starting")
+	}
+	select {
+	case <-node.Done():
+		return errors.New("the node has stopped")
+	default:
+		return nil
+	}
+}
+
 // ready returns why the node does not serve, if so: it is asked to read a key.
 func (d *Door) ready(ctx context.Context) error {
 	node := d.node.Load()
@@ -78,12 +77,8 @@ func (d *Door) ready(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, readyWithin)
 	defer cancel()
 	a := d.unnamed(ctx, node, machine.Command{Op: machine.Get, Key: sessionKey})
-	switch {
-	case a.Err != nil:
-		return a.Err
-	case a.Refusal == protocols.NotLeader && d.config.Bare: // its followers may never serve
-	case a.Refusal != "":
-		return fmt.Errorf("%s: %s", a.Refusal, refusals[a.Refusal])
+	if a.Refusal == protocols.NotLeader && d.config.Bare { // its followers may never serve
+		return nil
 	}
-	return nil
+	return faultOfAnswer(a)
 }

@@ -3,18 +3,15 @@ package door
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"net/http"
 	"time"
 
-	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/zookeeper/tree"
@@ -44,7 +41,9 @@ type Backup struct {
 // backupLine is any other line: a key with its value, a znode with its data, or a sum.
 type backupLine struct {
 	Key string `json:"key,omitempty"`
-	znode
+	tree.Znode
+	// Grants are the znode's ACL; they are left out if everybody may do everything.
+	Grants []grant `json:"acl,omitempty"`
 	Value
 	// Count is how many keys or znodes there were so far. End says that nothing follows.
 	Count  int    `json:"count,omitempty"`
@@ -70,14 +69,14 @@ func (d *Door) backup(r *request) (any, error) {
 		}
 	}
 	r.patient()
-	copied := copyOf(r.Context(), r.node, local)
-	if copied.machine == nil {
-		return nil, stopped()
+	first, copied, err := d.copyOf(r, local)
+	if err != nil {
+		return nil, err
 	}
-	if m, ok := copied.machine.(*tree.Tree); ok && m.Loaded.Unfinished() && !local {
+	if m, ok := copied.(*tree.Tree); ok && m.Loaded.Unfinished() && !local {
 		return nil, &Fault{Kind: protocols.Conflict, Done: "no", Message: "the cluster has only a part of the backup that was restored last", Hint: "restore that to its end first"}
 	}
-	if err := d.writeCopy(patientWriter{w: r.w}, copied, local); err != nil {
+	if err := WriteBackup(patientWriter{w: r.w}, first, copied); err != nil {
 		d.config.Log.Warn("a backup was not taken to its end", "error", err)
 	}
 	return answered{}, nil
@@ -86,23 +85,11 @@ func (d *Door) backup(r *request) (any, error) {
 // Keep captures everything a node holds, whether or not the others know of it, and returns a function that
 // writes it as a backup. Call Keep between two steps, and the function concurrently with them.
 func (d *Door) Keep(node protocols.Node) (write func(io.Writer) error) {
-	kept := keep(node, true)
-	return func(w io.Writer) error { return d.writeCopy(w, kept(), true) }
-}
-
-func (d *Door) writeCopy(w io.Writer, copied contents, local bool) error {
-	first := Backup{
-		Schema: 1, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Node: d.config.ID, Time: time.Now().UTC(),
-		Local: local, Missing: copied.missing, Epoch: copied.epoch,
+	kept := d.keep(node, true)
+	return func(w io.Writer) error {
+		first, copied := kept()
+		return WriteBackup(w, first, copied)
 	}
-	switch m := copied.machine.(type) {
-	case *machine.Journal:
-		first.Revision, first.Clients = m.Revision, json.Number(own(m, sessionKey).Value)
-	case *tree.Tree:
-		m.EndSessions()
-		first.Revision = uint64(m.Zxid)
-	}
-	return WriteBackup(w, first, copied.machine)
 }
 
 // patientWriter lets each Write take bodyWithin.
@@ -113,51 +100,57 @@ func (p patientWriter) Write(b []byte) (int, error) {
 	return p.w.Write(b)
 }
 
-// contents are a copy of what a node held.
-type contents struct {
-	machine protocols.StateMachine
-	epoch   uint64
-	missing int
-}
-
-// copyOf returns what a node holds, without a machine if it has stopped.
-func copyOf(ctx context.Context, node *tcp.Driver, whole bool) (copied contents) {
-	var kept func() contents
-	if node.Look(ctx, func(n protocols.Node, _ time.Duration) { kept = keep(n, whole) }) {
-		copied = kept()
+// copyOf returns a copy of what the request's node holds, with the first line of its backup.
+func (d *Door) copyOf(r *request, local bool) (first Backup, copied protocols.StateMachine, err error) {
+	var kept func() (Backup, protocols.StateMachine)
+	if !r.node.Look(r.Context(), func(n protocols.Node, _ time.Duration) { kept = d.keep(n, local) }) {
+		return first, nil, stopped()
 	}
-	return copied
+	first, copied = kept()
+	return first, copied, nil
 }
 
-// keep captures what a node holds, and returns a function that copies it. With whole, its
+// keep captures what a node holds, and returns a function that copies it. If it is local, the node's
 // entire log counts as committed, except for what is missing there.
-func keep(n protocols.Node, whole bool) func() contents {
-	like := held(n)
-	pages := like.Snapshot()
-	var kept contents
+func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.StateMachine) {
+	first := Backup{Schema: 1, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Node: d.config.ID, Time: time.Now().UTC(), Local: local}
+	snapshot := held(n).Snapshot()
 	var rest []protocols.Carrier
 	if unsettled, ok := protocols.As[protocols.Unsettled](n); ok {
 		var log []protocols.Record
-		log, kept.epoch = unsettled.Rest()
+		log, first.Epoch = unsettled.Rest()
 		for _, record := range log {
-			if record == nil && whole {
-				kept.missing++
+			if record == nil && local {
+				first.Missing++
 			}
-			if carrier, ok := record.(protocols.Carrier); ok && whole {
+			if carrier, ok := record.(protocols.Carrier); ok && local {
 				if _, answered, over := unsettled.Answered(carrier.Origin()); !answered && !over {
 					rest = append(rest, carrier)
 				}
 			}
 		}
 	}
-	return func() contents {
-		kept.machine = copyFrom(like, pages)
-		sessions := machine.New(kept.machine)
+	settle := func(copied protocols.StateMachine) {
+		copied.Restore(snapshot)
+		sessions := machine.New(copied)
 		for _, carrier := range rest {
 			client, request := carrier.Origin()
 			sessions.Apply(client, request, carrier.Carries())
 		}
-		return kept
+	}
+	return func() (Backup, protocols.StateMachine) {
+		if d.trees() {
+			copied := tree.New()
+			settle(copied)
+			copied.EndSessions()
+			first.Revision = uint64(copied.Zxid)
+			return first, copied
+		}
+		copied := machine.NewJournal()
+		settle(copied)
+		clients, _ := copied.Values.Get(sessionKey)
+		first.Revision, first.Clients = copied.Revision, json.Number(clients)
+		return first, copied
 	}
 }
 
@@ -251,97 +244,12 @@ func ReadBackup(from io.Reader, take func(Backup, Part) error) (first Backup, co
 
 // add adds a line with a key or a znode.
 func (p *Part) add(line *backupLine) error {
-	value, err := line.String()
-	if err != nil {
-		return err
+	value, err := line.given()
+	if line.Path == "" {
+		p.Puts = append(p.Puts, machine.Command{Op: machine.CAS, Key: line.Key, Value: value, Absent: true})
+		return errors.Join(err, checkKey(line.Key))
 	}
-	if line.Path != "" {
-		z, err := line.node(value)
-		p.Znodes = append(p.Znodes, z)
-		return err
-	}
-	p.Puts = append(p.Puts, machine.Command{Op: machine.CAS, Key: line.Key, Value: value, Absent: true})
-	return checkKey(line.Key)
-}
-
-// Restored is the answer to PUT /backup: how many keys or znodes the backup has, and how many of
-// them were written now.
-type Restored struct {
-	Count   int `json:"count"`
-	Written int `json:"written"`
-}
-
-// restore writes a backup into a cluster through its log. The cluster may have the first
-// keys of the backup, as an interruption would leave it, but no others.
-func (d *Door) restore(r *request) (any, error) {
-	if d.trees() {
-		return d.restoreTree(r)
-	}
-	// In a session each part is written once. Once the session is open, the node holds
-	// everything answered earlier.
-	client, err := d.open(r)
-	if err != nil {
-		return nil, err
-	}
-	copied := copyOf(r.Context(), r.node, false).machine
-	if copied == nil {
-		return nil, stopped()
-	}
-	next, stop := iter.Pull2(entries(copied.(*machine.Journal)))
-	defer stop()
-	key, value, there := next()
-	request, written := uint64(0), 0
-	_, count, err := ReadBackup(r.Body, func(first Backup, part Part) error {
-		defer r.next()
-		if len(part.Znodes) > 0 {
-			return wrongMachine("znodes", "keys")
-		}
-		puts := part.Puts
-		for ; there && len(puts) > 0; puts = puts[1:] {
-			if puts[0].Key != key || puts[0].Value != value {
-				return full(otherKeys)
-			}
-			key, value, there = next()
-		}
-		if there || len(puts) == 0 {
-			return nil
-		}
-		written += len(puts)
-		if request++; request == 1 && first.Clients != "" { // no client gets a number that one of the other cluster has
-			puts = append(puts, machine.Command{Op: machine.Add, Key: sessionKey, Value: first.Clients.String()})
-		}
-		result, err := d.ask(r, "restore", client, request, machine.Transaction{Commands: puts})
-		if err == nil && result.(machine.TransactionResult).Aborted { // whoever asks again learns who it was
-			return busy("somebody else writes to the cluster, or an earlier attempt still does")
-		}
-		return err
-	})
-	if err == nil && there {
-		err = full(otherKeys)
-	}
-	return Restored{Count: count, Written: written}, interrupted(err)
-}
-
-// interrupted says what to do if a part got no answer.
-func interrupted(err error) error {
-	if fault, ok := errors.AsType[*Fault](err); ok && fault.Done == "unknown" {
-		return &Fault{Kind: fault.Kind, Done: fault.Done, Message: "not all is restored: " + fault.Message, Hint: "send the same backup again: it goes on where this ended"}
-	}
+	line.Data, line.ACL = value, each(line.Grants, grant.acl)
+	p.Znodes = append(p.Znodes, line.Znode)
 	return err
-}
-
-const otherKeys = "the cluster has keys that are not from this backup"
-
-// full is the error for a cluster that holds other data.
-func full(why string) error {
-	return &Fault{Kind: protocols.Conflict, Done: "no", Message: why, Hint: "restore it into a new cluster, which clients do not know yet"}
-}
-
-func wrongMachine(has, keeps string) error {
-	return &Fault{Kind: "bad-request", Done: "no", Message: "the backup has " + has + ", and this cluster keeps " + keeps, Hint: "`cluster up --protocol` decides what a new cluster keeps"}
-}
-
-// next gives the request time for its next part.
-func (r *request) next() {
-	http.NewResponseController(r.w).SetReadDeadline(time.Now().Add(bodyWithin)) // not every writer has one
 }

@@ -1,15 +1,13 @@
 package door
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -74,7 +72,7 @@ const unrepeatable = "-"
 func (c *Client) name(ctx context.Context) (string, error) {
 	if c.session == "" {
 		var given Session
-		err := c.pose(ctx, "/v1/session", "", nil, &given)
+		err := c.pose(ctx, question{path: "/v1/session", into: &given})
 		if fault, told := errors.AsType[*Fault](err); told && fault.Kind == protocols.Unsupported {
 			given.Session = unrepeatable
 		} else if err != nil {
@@ -102,37 +100,28 @@ func (c *Client) Do(ctx context.Context, command protocols.Command) (protocols.R
 			return nil, err
 		}
 		var result Result
-		if err := c.execute(ctx, "/v1/command", command.Op == machine.Get, sent, &result); err != nil {
-			return nil, err
-		}
-		return result.result()
+		err := c.execute(ctx, command.Op == machine.Get, question{path: "/v1/command", body: sent, into: &result})
+		return result.result(), err
 	case machine.Transaction:
-		sent := transactionOf(command)
+		sent := Transaction{each(command.Commands, commandOf)}
 		if _, err := sent.transaction(); err != nil {
 			return nil, err
 		}
 		var result TransactionResult
-		if err := c.execute(ctx, "/v1/transaction", false, sent, &result); err != nil {
-			return nil, err
-		}
-		return result.result()
+		err := c.execute(ctx, false, question{path: "/v1/transaction", body: sent, into: &result})
+		return machine.TransactionResult{Aborted: result.Aborted, Results: each(result.Results, Result.result), Error: result.Error}, err
 	}
 	return nil, fmt.Errorf("a command of type %T cannot be asked", command)
 }
 
 // execute asks for something that takes effect once, unless it only reads.
-func (c *Client) execute(ctx context.Context, path string, reads bool, body, into any) error {
-	text, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-	name := ""
+func (c *Client) execute(ctx context.Context, reads bool, q question) (err error) {
 	if !reads {
-		if name, err = c.name(ctx); err != nil {
+		if q.name, err = c.name(ctx); err != nil {
 			return err
 		}
 	}
-	err = c.pose(ctx, path, name, text, into)
+	err = c.pose(ctx, q)
 	if fault, ok := errors.AsType[*Fault](err); ok && fault.Kind == protocols.SessionGone {
 		c.session = ""
 	}
@@ -144,32 +133,21 @@ const attemptMost = 30 * time.Second
 
 // pose asks one node after another, and decodes the answer. Each gets more time than the one before: a
 // large value may take longer than usual, and a client with a fixed timeout would never write it.
-func (c *Client) pose(ctx context.Context, path, name string, body []byte, into any) error {
+func (c *Client) pose(ctx context.Context, q question) error {
 	patience := c.attempt
-	return c.retry(ctx, name != "", func(node string) error {
+	q.method = http.MethodPost
+	return c.retry(ctx, q.name != "", func(node string) error {
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
 		if !c.once {
 			patience = min(patience*3/2, max(c.attempt, attemptMost))
 		}
-		answer, err := ask(ctx, http.MethodPost, node, path, name, bytes.NewReader(body))
-		if err == nil {
-			err = readJSON(answer, into)
-		}
-		if err != nil && name == unrepeatable {
+		err := q.ask(ctx, node)
+		if err != nil && q.name == unrepeatable {
 			return lastAttempt(err)
 		}
 		return err
 	})
-}
-
-func readJSON(answer io.ReadCloser, into any) error {
-	defer answer.Close()
-	text, err := io.ReadAll(io.LimitReader(answer, 2*bodyMost)) // to its end: the connection is kept
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, into)
 }
 
 // lastAttempt makes the error of an unrepeatable request final, unless it surely had no effect.
@@ -185,53 +163,43 @@ func lastAttempt(err error) error {
 
 // retry asks one node after another. If the request has a name (named), an unknown outcome
 // does not end the retries; if it has none, asking twice has no effect.
-func (c *Client) retry(ctx context.Context, named bool, ask func(node string) error) error {
-	pause := pauseMin
-	unknown := false
+func (c *Client) retry(ctx context.Context, named bool, ask func(node string) error) (err error) {
+	pause, unknown := pauseMin, false
 	var why error // what a node said tells more than that another is gone
 	if c.once {
 		c.at = 0
 	}
 	for asked := 1; ; asked++ {
-		err := ask(c.nodes[c.at%len(c.nodes)])
-		if err == nil {
+		if err = ask(c.nodes[c.at%len(c.nodes)]); err == nil {
 			return nil
 		}
 		fault, told := errors.AsType[*Fault](err)
 		_, spared := errors.AsType[unasked](err)
-		if unknown = unknown || !spared && (!told || fault.Unknown()); told && final(fault) {
-			if unknown && named {
-				return &UnknownError{err}
-			}
-			return err
-		}
+		unknown = unknown || !spared && (!told || fault.Unknown())
 		if why == nil || told {
 			why = err
 		}
+		if told && !slices.Contains(transient, fault.Kind) {
+			break
+		}
 		c.at++
-		if asked%len(c.nodes) == 0 {
-			if !c.once && wait(ctx, pause) {
-				pause = min(2*pause, pauseMax)
-				continue
-			}
-		} else if ctx.Err() == nil {
-			continue
+		round := asked%len(c.nodes) == 0
+		if ctx.Err() != nil || round && (c.once || !wait(ctx, pause)) {
+			err = fmt.Errorf("no node serves: %w", why)
+			break
 		}
-		if unknown && named {
-			return &UnknownError{why}
+		if round {
+			pause = min(2*pause, pauseMax)
 		}
-		return fmt.Errorf("no node serves: %w", why)
 	}
+	if unknown && named {
+		return &UnknownError{why}
+	}
+	return err
 }
 
-// final reports whether retrying is pointless.
-func final(fault *Fault) bool {
-	switch fault.Kind {
-	case protocols.NoQuorum, protocols.NotLeader, "stopped", "busy", "timeout":
-		return false
-	}
-	return true
-}
+// transient are the kinds of fault after which it is worth asking again.
+var transient = []string{protocols.NoQuorum, protocols.NotLeader, "stopped", "busy", "timeout"}
 
 func wait(ctx context.Context, d time.Duration) bool {
 	select {

@@ -30,8 +30,7 @@ type Digest struct {
 
 // mark has all nodes make a digest at one place of the log.
 func (d *Door) mark(r *request) (any, error) {
-	_, members := d.view.now()
-	made := Digest{Mark: d.newMark(), Members: members}
+	made := Digest{Mark: d.newMark(), Members: d.view.now().members}
 	_, err := d.ask(r, "mark", 0, d.request.Add(1), d.markCommand(made.Mark))
 	return made, err
 }
@@ -51,14 +50,9 @@ func (d *Door) markCommand(text string) protocols.Command {
 // carries the leader's digest at the previous mark, and a node whose digest differed raises the alarm.
 // Large copies are compared less often, so that this takes only a small share of a processor.
 func (d *Door) CompareCopies(ctx context.Context, interval time.Duration) {
-	for pause := interval; ; {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
-			return
-		}
+	for pause := interval; wait(ctx, pause); {
 		node := d.node.Load()
-		if role, _ := d.view.now(); node == nil || !role.leading {
+		if node == nil || !d.view.now().leading {
 			continue
 		}
 		text := d.newMark()

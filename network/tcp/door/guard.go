@@ -31,7 +31,7 @@ func (d *Door) Guard(next http.Handler) http.Handler {
 			next.ServeHTTP(w, r)
 			return
 		}
-		d.write(w, statusOf(fault.Kind), fault)
+		d.write(w, statuses[fault.Kind], fault)
 	})
 }
 

@@ -1,11 +1,11 @@
 package door
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"quorumlab/protocols"
 )
@@ -13,6 +13,13 @@ import (
 // Members is the body of PUT /members, at the operators' address: the nodes that are to vote.
 type Members struct {
 	Members []protocols.NodeID `json:"members"`
+}
+
+// memberHints explain why a change of members is refused.
+var memberHints = map[string]string{
+	protocols.Conflict: "another change is under way, or a node is named that the others do not know",
+	protocols.NoQuorum: "most of the present members have to run, and most of the new ones, and to be up to date; if they are gone for good: quorumlab cluster backup --help",
+	protocols.Aborted:  "name at least one node, and only nodes that all others have among their peers",
 }
 
 // reconfigure has the cluster change its members. A request without a name gets a session of
@@ -24,13 +31,10 @@ func (d *Door) reconfigure(r *request) (any, error) {
 	}
 	slices.Sort(wanted.Members)
 	wanted.Members = slices.Compact(wanted.Members)
-	if node := d.node.Load(); node != nil {
-		_, now := d.view.now()
-		if who, of := node.Unaware(r.Context(), slices.Concat(now, wanted.Members)); who != 0 {
-			return nil, &Fault{
-				Kind: protocols.Aborted, Done: "no", Message: fmt.Sprintf("node %d was not told where node %d is", who, of),
-				Hint: "name it among the peers there, and have the configuration read again: POST /reload",
-			}
+	if who, of := r.node.Unaware(r.Context(), slices.Concat(d.view.now().members, wanted.Members)); who != 0 {
+		return nil, &Fault{
+			Kind: protocols.Aborted, Done: "no", Message: fmt.Sprintf("node %d was not told where node %d is", who, of),
+			Hint: "name it among the peers there, and have the configuration read again: POST /reload",
 		}
 	}
 	client, request, err := d.identity(r)
@@ -42,14 +46,7 @@ func (d *Door) reconfigure(r *request) (any, error) {
 	}
 	if _, err := d.ask(r, "members", client, request, protocols.Reconfigure{Members: wanted.Members}); err != nil {
 		fault := faultOf(err)
-		switch fault.Kind {
-		case protocols.Conflict:
-			fault.Hint = "another change is under way, or a node is named that the others do not know"
-		case protocols.NoQuorum:
-			fault.Hint = "most of the present members have to run, and most of the new ones, and to be up to date; if they are gone for good: quorumlab cluster backup --help"
-		case protocols.Aborted:
-			fault.Hint = "name at least one node, and only nodes that all others have among their peers"
-		}
+		fault.Hint = cmp.Or(memberHints[fault.Kind], fault.Hint)
 		return nil, fault
 	}
 	return wanted, nil
@@ -82,24 +79,14 @@ func (d *Door) transfer(r *request) (any, error) {
 // HandOver has another member lead, if this node does, and returns when the node has heard of
 // that one's epoch, or the context ends.
 func (d *Door) HandOver(ctx context.Context) {
-	node := d.node.Load()
-	before, _ := d.view.now()
-	if node == nil || !before.leading || d.config.Fixed {
+	node, role := d.node.Load(), d.view.now()
+	if node == nil || !role.leading || d.config.Fixed {
 		return
 	}
-	if a := node.Request(ctx, 0, d.request.Add(1), protocols.TransferLeadership{}); a.Err != nil || a.Refusal != "" {
-		return
-	}
-	ticker := time.NewTicker(time.Millisecond)
-	defer ticker.Stop()
-	for {
-		if now, _ := d.view.now(); now.epoch > before.epoch {
-			return
-		}
+	if a := node.Request(ctx, 0, d.request.Add(1), protocols.TransferLeadership{}); a.Err == nil && a.Refusal == "" {
 		select {
-		case <-ticker.C:
+		case <-role.reign.Done():
 		case <-ctx.Done():
-			return
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package door
 
 import (
-	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -42,7 +41,7 @@ func (v *verbatim) UnmarshalJSON(b []byte) error {
 // Value is a string that JSON can hold whatever its bytes are.
 type Value struct {
 	Text   *verbatim `json:"value,omitempty"`
-	Base64 *string   `json:"base64,omitempty"`
+	Base64 []byte    `json:"base64,omitzero"`
 }
 
 // ValueOf returns the Value of a string.
@@ -50,25 +49,34 @@ func ValueOf(s string) Value {
 	if utf8.ValidString(s) {
 		return Value{Text: (*verbatim)(&s)}
 	}
-	encoded := base64.StdEncoding.EncodeToString([]byte(s))
-	return Value{Base64: &encoded}
+	return Value{Base64: []byte(s)}
 }
 
-// String returns the string; the error says what is wrong with what was sent.
-func (v Value) String() (string, error) {
+// text returns the string, "" if there is none.
+func (v Value) text() string {
+	if v.Text != nil {
+		return string(*v.Text)
+	}
+	return string(v.Base64)
+}
+
+// given returns the string, which must have been sent in exactly one way.
+func (v Value) given() (string, error) {
 	switch {
 	case v.Text != nil && v.Base64 != nil:
-		return "", fmt.Errorf(`both "value" and "base64" are given`)
-	case v.Text != nil:
-		return string(*v.Text), nil
-	case v.Base64 != nil:
-		decoded, err := base64.StdEncoding.DecodeString(*v.Base64)
-		if err != nil {
-			return "", fmt.Errorf(`"base64": %w`, err)
-		}
-		return string(decoded), nil
+		return "", errors.New(`both "value" and "base64" are given`)
+	case v.Text == nil && v.Base64 == nil:
+		return "", errors.New(`neither "value" nor "base64" is given`)
 	}
-	return "", fmt.Errorf(`neither "value" nor "base64" is given`)
+	return v.text(), nil
+}
+
+// each converts the items of a list.
+func each[From, To any](list []From, convert func(From) To) (converted []To) {
+	for _, item := range list {
+		converted = append(converted, convert(item))
+	}
+	return converted
 }
 
 // Command is one operation, as it is sent.
@@ -93,39 +101,24 @@ func commandOf(c machine.Command) Command {
 }
 
 // command returns what a Command says; the error says what is wrong with it.
-func (c Command) command() (machine.Command, error) {
-	made := machine.Command{Op: c.Op, Key: string(c.Key), Absent: c.Absent}
+func (c Command) command() (made machine.Command, err error) {
+	made = machine.Command{Op: c.Op, Key: string(c.Key), Expect: Value{Text: c.Expect}.text(), Absent: c.Absent}
 	if c.Op != machine.Get && c.Op != machine.Delete {
-		value, err := c.Value.String()
-		if err != nil {
+		if made.Value, err = c.given(); err != nil {
 			return made, err
 		}
-		made.Value = value
 	}
-	if c.Op == machine.CAS && c.Absent == (c.Expect != nil) {
+	switch {
+	case c.Op == machine.CAS && c.Absent == (c.Expect != nil):
 		return made, errors.New(`a cas needs either "expect": "…" or "absent": true`)
+	case !slices.Contains([]machine.Op{machine.Get, machine.Put, machine.CAS, machine.Delete, machine.Add, machine.Append}, c.Op):
+		return made, fmt.Errorf("no operation %q; there are: get, put, delete, cas, add, append", c.Op)
+	case !utf8.ValidString(made.Expect):
+		return made, errors.New("what is expected is not UTF-8")
+	case len(made.Value) > ValueMost:
+		return made, errLarge{fmt.Errorf("the value has %d bytes, %d are the most", len(made.Value), ValueMost)}
 	}
-	if c.Expect != nil {
-		made.Expect = string(*c.Expect)
-	}
-	return made, checkCommand(&made)
-}
-
-// checkCommand reports what is wrong with a command, if anything.
-func checkCommand(c *machine.Command) error {
-	if err := checkKey(c.Key); err != nil {
-		return err
-	}
-	if !slices.Contains([]machine.Op{machine.Get, machine.Put, machine.CAS, machine.Delete, machine.Add, machine.Append}, c.Op) {
-		return fmt.Errorf("no operation %q; there are: get, put, delete, cas, add, append", c.Op)
-	}
-	if !utf8.ValidString(c.Expect) {
-		return errors.New("what is expected is not UTF-8")
-	}
-	if len(c.Value) > ValueMost {
-		return errLarge{fmt.Errorf("the value has %d bytes, %d are the most", len(c.Value), ValueMost)}
-	}
-	return nil
+	return made, checkKey(made.Key)
 }
 
 // errLarge marks what is wrong for being too large.
@@ -163,15 +156,6 @@ func (t Transaction) transaction() (machine.Transaction, error) {
 	return made, nil
 }
 
-// transactionOf returns the wire form of a transaction.
-func transactionOf(t machine.Transaction) Transaction {
-	var sent Transaction
-	for _, command := range t.Commands {
-		sent.Commands = append(sent.Commands, commandOf(command))
-	}
-	return sent
-}
-
 // Result is the answer to an operation, see machine.Result. Omitted fields are false or "".
 type Result struct {
 	Found   bool `json:"found,omitempty"`
@@ -189,14 +173,8 @@ func resultOf(r machine.Result) Result {
 	return sent
 }
 
-func (r Result) result() (machine.Result, error) {
-	made := machine.Result{Found: r.Found, Swapped: r.Swapped, Error: r.Error}
-	if r.Value == (Value{}) {
-		return made, nil
-	}
-	var err error
-	made.Value, err = r.Value.String()
-	return made, err
+func (r Result) result() machine.Result {
+	return machine.Result{Found: r.Found, Swapped: r.Swapped, Value: r.text(), Error: r.Error}
 }
 
 // TransactionResult is the answer to a Transaction.
@@ -204,18 +182,6 @@ type TransactionResult struct {
 	Aborted bool     `json:"aborted"`
 	Results []Result `json:"results"`
 	Error   string   `json:"error,omitempty"`
-}
-
-func (r TransactionResult) result() (machine.TransactionResult, error) {
-	made := machine.TransactionResult{Aborted: r.Aborted, Error: r.Error}
-	for _, sent := range r.Results {
-		result, err := sent.result()
-		if err != nil {
-			return made, err
-		}
-		made.Results = append(made.Results, result)
-	}
-	return made, nil
 }
 
 // Status describes a node's identity and state.

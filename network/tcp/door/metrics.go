@@ -127,7 +127,7 @@ func (d *Door) writeFigures(w io.Writer) {
 		}
 		fmt.Fprintln(w, f.series(label...), value)
 	}
-	role, _ := d.view.now()
+	role := d.view.now()
 	if role.name != "" {
 		tell(gauge, own+"role", 1, "1 for the role that the node has.", "role", role.name)
 	}

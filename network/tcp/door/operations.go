@@ -1,9 +1,7 @@
 package door
 
 import (
-	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"strings"
 	"time"
@@ -19,41 +17,26 @@ func (d *Door) command(r *request) (any, error) {
 	if err := decode(r.Body, &sent); err != nil {
 		return nil, err
 	}
-	command, err := sent.command()
-	if err != nil {
-		return nil, err
-	}
-	result, err := d.executeOne(r, command)
+	result, err := d.executeOne(r, sent)
 	return resultOf(result), err
 }
 
-// executeOne has a command executed, and returns its result.
-func (d *Door) executeOne(r *request, command machine.Command) (machine.Result, error) {
-	if d.config.Execute != nil {
-		return d.executeElsewhere(r, command)
-	}
-	got, err := d.execute(r, string(command.Op), command)
+// executeOne has a command executed, here or by the service that serves clients instead of this door.
+func (d *Door) executeOne(r *request, sent Command) (result machine.Result, err error) {
+	command, err := sent.command()
 	if err != nil {
-		return machine.Result{}, err
+		return result, err
 	}
-	result, ok := got.(machine.Result)
-	if !ok {
-		return result, fmt.Errorf("the node answers with a %T", got)
+	if d.config.Execute == nil {
+		if result, err = execute[machine.Result](d, r, string(command.Op), command); result.Error != "" {
+			err = errors.New(result.Error)
+		}
+		return result, err
 	}
-	if result.Error != "" {
-		return result, errors.New(result.Error)
-	}
-	return result, nil
-}
-
-// executeElsewhere runs a command on the service that serves clients instead of this door.
-func (d *Door) executeElsewhere(r *request, command machine.Command) (machine.Result, error) {
-	timeout, err := r.timeout()
+	ctx, cancel, err := r.waiting()
 	if err != nil {
-		return machine.Result{}, err
+		return result, err
 	}
-	r.patient()
-	ctx, cancel := context.WithTimeout(r.Context(), timeout)
 	defer cancel()
 	login := ""
 	if name, password, ok := r.BasicAuth(); ok {
@@ -67,26 +50,18 @@ const keyPath = "/v1/kv/"
 
 // key reads, writes or deletes the key that the path ends in.
 func (d *Door) key(r *request) (any, error) {
-	command := machine.Command{Op: machine.Get, Key: strings.TrimPrefix(r.URL.Path, keyPath)}
+	command := Command{Op: machine.Get, Key: verbatim(strings.TrimPrefix(r.URL.Path, keyPath))}
 	switch r.Method {
 	case http.MethodGet, http.MethodHead:
 	case http.MethodDelete:
 		command.Op = machine.Delete
 	case http.MethodPut:
-		var sent Value
-		err := decode(r.Body, &sent)
-		if err == nil {
-			command.Value, err = sent.String()
-		}
-		if err != nil {
+		if err := decode(r.Body, &command.Value); err != nil {
 			return nil, err
 		}
 		command.Op = machine.Put
 	default:
 		return nil, &Fault{Kind: "not-found", Done: "no", Message: "no " + r.Method + " of a key", Hint: "GET, PUT or DELETE"}
-	}
-	if err := checkCommand(&command); err != nil {
-		return nil, err
 	}
 	result, err := d.executeOne(r, command)
 	switch {
@@ -110,61 +85,39 @@ func (d *Door) transact(r *request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	got, err := d.execute(r, "transaction", transaction)
-	if err != nil {
-		return nil, err
-	}
-	done, ok := got.(machine.TransactionResult)
-	if !ok {
-		return nil, fmt.Errorf("the node answers with a %T", got)
-	}
-	answer := TransactionResult{Aborted: done.Aborted, Error: done.Error}
-	for _, result := range done.Results {
-		answer.Results = append(answer.Results, resultOf(result))
-	}
-	return answer, nil
+	done, err := execute[machine.TransactionResult](d, r, "transaction", transaction)
+	return TransactionResult{Aborted: done.Aborted, Results: each(done.Results, resultOf), Error: done.Error}, err
 }
 
 func (d *Door) status(r *request) (any, error) {
-	s := Status{Schema: 1, ID: d.config.ID, Cluster: d.config.Cluster, Protocol: d.config.Protocol}
+	s := Status{Schema: 1, ID: d.config.ID, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Connected: []protocols.NodeID{}}
 	looked := r.node.Look(r.Context(), func(n protocols.Node, _ time.Duration) {
-		if d.config.Bare {
-			if kv, ok := held(n).(*machine.KV); ok {
-				s.Keys = len(kv.Values)
-			}
-			return
-		}
-		if copied, ok := held(n).(*tree.Tree); ok {
-			s.Revision, s.Keys = uint64(copied.Zxid), copied.Nodes.Count
-			return
-		}
-		journal := held(n).(*machine.Journal)
-		s.Revision, s.Keys = journal.Revision, journal.Values.Count
-		for _, key := range []string{sessionKey, secretKey} {
-			if own(journal, key).Found {
-				s.Keys--
+		switch m := held(n).(type) {
+		case *machine.KV:
+			s.Keys = len(m.Values)
+		case *tree.Tree:
+			s.Revision, s.Keys = uint64(m.Zxid), m.Nodes.Count
+		case *machine.Journal:
+			s.Revision, s.Keys = m.Revision, m.Values.Count
+			for _, key := range []string{sessionKey, secretKey} {
+				if _, found := m.Values.Get(key); found {
+					s.Keys--
+				}
 			}
 		}
 	})
 	if !looked {
 		return nil, stopped()
 	}
-	role, members := d.view.now()
-	s.Role, s.Leading, s.Epoch, s.Members = role.name, role.leading, role.epoch, members
+	role := d.view.now()
+	s.Role, s.Leading, s.Epoch, s.Members = role.name, role.leading, role.epoch, role.members
 	if d.config.Alarm != nil {
 		s.Alarm = d.config.Alarm()
 	}
-	s.Connected = []protocols.NodeID{}
 	for _, peer := range r.node.Stats().Peers {
 		if peer.Connected {
 			s.Connected = append(s.Connected, peer.ID)
 		}
 	}
 	return s, nil
-}
-
-// own returns the value of one of the service's own keys.
-func own(journal *machine.Journal, key string) machine.Result {
-	result, _ := journal.Query(machine.Command{Op: machine.Get, Key: key})
-	return result.(machine.Result)
 }

@@ -6,8 +6,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"math"
 	"net"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,40 +24,65 @@ var web = &http.Client{Transport: &http.Transport{
 	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 
-// readAnswer reads what a node answered.
-func readAnswer(response *http.Response, into any) error {
-	content, err := io.ReadAll(io.LimitReader(response.Body, 2*bodyMost))
+// question is a request to a node, and says where the answer goes.
+type question struct {
+	method, path string
+	// name, unless it is "", lets the request be repeated.
+	name string
+	// body is sent as JSON, unless it is nil or a file (io.ReaderAt).
+	body any
+	// into, unless it is nil, gets the first JSON object of the answer. An *io.ReadCloser gets all of it, to be closed.
+	into any
+}
+
+// ask asks one node. An error that is a *Fault is the node's own.
+func (q question) ask(ctx context.Context, node string) error {
+	var body io.Reader
+	header := http.Header{}
+	if file, ok := q.body.(io.ReaderAt); ok {
+		body = io.NewSectionReader(file, 0, math.MaxInt64)
+		header.Set("Expect", "100-continue") // a cluster that has keys says so before
+	} else if q.body != nil {
+		text, _ := json.Marshal(q.body) // plain data
+		body = bytes.NewReader(text)
+	}
+	// If a connection has broken since its last use, a named request is retried. So is one
+	// that needs no name, which carries the header without a value.
+	if q.name != unrepeatable {
+		header[nameHeader] = strings.Fields(q.name)
+	}
+	request, err := http.NewRequestWithContext(ctx, q.method, "http://"+node+q.path, body)
 	if err != nil {
 		return err
 	}
-	if response.StatusCode == http.StatusOK {
-		return json.Unmarshal(content, into)
+	request.Header = header
+	response, err := web.Do(request)
+	if err != nil {
+		return err
 	}
-	var fault Fault
-	if err := json.Unmarshal(content, &fault); err != nil || fault.Kind == "" {
-		return fmt.Errorf("%s: %.200s", response.Status, content)
+	if whole, ok := q.into.(*io.ReadCloser); ok && response.StatusCode == http.StatusOK {
+		*whole = response.Body
+		return nil
 	}
-	return &fault
+	defer response.Body.Close()
+	answer := io.LimitReader(response.Body, 2*bodyMost)
+	if response.StatusCode != http.StatusOK {
+		var fault Fault
+		if text, _ := io.ReadAll(answer); json.Unmarshal(text, &fault) != nil || fault.Kind == "" {
+			return fmt.Errorf("%s: %.200s", response.Status, text)
+		}
+		return &fault
+	}
+	if q.into == nil {
+		return nil
+	}
+	return json.NewDecoder(answer).Decode(q.into)
 }
 
 // AskStatus asks a node for its status, at its admin address or its door for clients.
 func AskStatus(ctx context.Context, node string) (s Status, err error) {
-	answer, err := ask(ctx, http.MethodGet, node, "/v1/status", "", nil)
-	if err != nil {
-		return s, err
-	}
-	defer answer.Close()
-	return s, json.NewDecoder(answer).Decode(&s)
-}
-
-// Ask is Operate for an answer in JSON, of which it reads the first object.
-func Ask(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker, into any) error {
-	answer, err := Operate(ctx, method, admins, path, body)
-	if err != nil {
-		return err
-	}
-	defer answer.Close()
-	return json.NewDecoder(answer).Decode(into)
+	err = question{method: http.MethodGet, path: "/v1/status", into: &s}.ask(ctx, node)
+	return s, err
 }
 
 // AskEach sends the same GET request to several nodes at once; answers and errors are in their order.
@@ -67,49 +94,6 @@ func AskEach[T any](ctx context.Context, admins []string, path string) ([]T, []e
 	}
 	all.Wait()
 	return answers, errs
-}
-
-// ask makes one request, under a name if it is not "". An error that is a *Fault is the node's own.
-func ask(ctx context.Context, method, node, path, name string, body io.ReadSeeker) (io.ReadCloser, error) {
-	request, err := http.NewRequestWithContext(ctx, method, "http://"+node+path, nil)
-	if err != nil {
-		return nil, err
-	}
-	if body != nil {
-		if _, err := body.Seek(0, io.SeekStart); err != nil {
-			return nil, err
-		}
-		request.Body = io.NopCloser(body)
-		if small, ok := body.(*bytes.Reader); ok && small.Len() == 0 {
-			request.Body = http.NoBody
-		} else if ok {
-			request.ContentLength = int64(small.Len())
-			request.GetBody = func() (io.ReadCloser, error) {
-				_, err := small.Seek(0, io.SeekStart)
-				return io.NopCloser(small), err
-			}
-		} else {
-			request.Header.Set("Expect", "100-continue") // a cluster that has keys says so before
-		}
-	}
-	// If a connection has broken since its last use, a named request is retried. So is one
-	// that needs no name, which carries the header without a value.
-	switch name {
-	case "":
-		request.Header[nameHeader] = []string{}
-	case unrepeatable:
-	default:
-		request.Header.Set(nameHeader, name)
-	}
-	response, err := web.Do(request)
-	if err != nil {
-		return nil, err
-	}
-	if response.StatusCode != http.StatusOK {
-		defer response.Body.Close()
-		return nil, readAnswer(response, nil)
-	}
-	return response.Body, nil
 }
 
 // operateWithin is how long nodes may be starting or have no leader; aliveWithin is how
@@ -124,76 +108,51 @@ type unasked struct{ error }
 
 // operate asks a node something at its operators' address. That may take long, so it finds out
 // first whether the node runs.
-func operate(ctx context.Context, method, admin, path string, name string, body io.ReadSeeker) (io.ReadCloser, error) {
+func (q question) operate(ctx context.Context, admin string) error {
 	alive, cancel := context.WithTimeout(ctx, aliveWithin)
 	defer cancel()
-	answer, err := ask(alive, http.MethodGet, admin, "/healthz", "", nil)
-	if err != nil {
-		return nil, unasked{err}
+	if err := (question{method: http.MethodGet, path: "/healthz"}).ask(alive, admin); err != nil {
+		return unasked{err}
 	}
-	answer.Close()
-	return ask(ctx, method, admin, path, name, body)
+	return q.ask(ctx, admin)
 }
 
-// Operate sends a request to the nodes' operator addresses, one after another until one answers,
-// for up to operateWithin. The request must be safe to repeat. An error may be a *Fault.
-func Operate(ctx context.Context, method string, admins []string, path string, body io.ReadSeeker) (answer io.ReadCloser, err error) {
+// Ask sends a request to the nodes' operator addresses, one after another until one answers, for up
+// to operateWithin. The request must be safe to repeat; its body may be nil. The first JSON object
+// of the answer is decoded, unless into is an *io.ReadCloser. An error may be a *Fault.
+func Ask(ctx context.Context, method string, admins []string, path string, body io.ReaderAt, into any) error {
 	patience, cancel := context.WithTimeout(ctx, operateWithin)
 	defer cancel()
-	err = NewClient(admins, ClientOptions{}).retry(patience, false, func(admin string) error {
-		answer, err = operate(ctx, method, admin, path, "", body)
-		return err
+	return NewClient(admins, ClientOptions{}).retry(patience, false, func(admin string) error {
+		return question{method: method, path: path, body: body, into: into}.operate(ctx, admin)
 	})
-	return answer, err
 }
 
 // Reconfigure requests new members at the nodes' operator addresses, one after another
 // until one answers. All attempts use the same request name, so that the members change
 // once, whatever breaks. The error means the same as for Do.
 func (c *Client) Reconfigure(ctx context.Context, admins []string, members []protocols.NodeID) error {
-	body, err := json.Marshal(Members{members})
-	if err != nil {
-		return err
-	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	opened, err := Operate(ctx, http.MethodPost, admins, "/v1/session", nil)
-	if err != nil {
-		return err
-	}
-	defer opened.Close()
 	var given Session
-	if err := json.NewDecoder(opened).Decode(&given); err != nil {
+	if err := Ask(ctx, http.MethodPost, admins, "/v1/session", nil, &given); err != nil {
 		return err
 	}
-	name := given.Session + "/1"
 	return NewClient(admins, ClientOptions{Once: c.once}).retry(ctx, true, func(admin string) error {
 		ctx, cancel := context.WithTimeout(ctx, c.attempt)
 		defer cancel()
-		return done(operate(ctx, http.MethodPut, admin, "/members", name, bytes.NewReader(body)))
+		return question{method: http.MethodPut, path: "/members", name: given.Session + "/1", body: Members{members}}.operate(ctx, admin)
 	})
 }
 
 // TransferLeadership asks the leader, at its operator address, to hand over to another
 // node. After any error but a *Fault with Done "no", that node may lead anyway.
 func TransferLeadership(ctx context.Context, admin string, to protocols.NodeID) error {
-	body, err := json.Marshal(Leader{to})
-	if err != nil {
-		return err
-	}
-	return done(operate(ctx, http.MethodPut, admin, "/leader", "", bytes.NewReader(body)))
+	return question{method: http.MethodPut, path: "/leader", body: Leader{to}}.operate(ctx, admin)
 }
 
 // Reload asks a node, at its operator address, to continue with the peers now in its
 // configuration file. It returns when the node has restarted.
 func Reload(ctx context.Context, admin string) error {
-	return done(operate(ctx, http.MethodPost, admin, "/reload", "", nil))
-}
-
-// done discards an answer that is only an acknowledgement.
-func done(answer io.ReadCloser, err error) error {
-	if err == nil {
-		err = answer.Close()
-	}
-	return err
+	return question{method: http.MethodPost, path: "/reload"}.operate(ctx, admin)
 }

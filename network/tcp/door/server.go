@@ -1,6 +1,7 @@
 package door
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -68,8 +69,8 @@ func New(config Config) *Door {
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
-	d := &Door{config: config, places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
-	d.metrics = newMetrics(config.ID)
+	d := &Door{config: config, metrics: newMetrics(config.ID), places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
+	d.view.reign, d.view.end = context.WithCancel(context.Background())
 	d.digests.Store(new([2]*Digest))
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
 	return d
@@ -88,7 +89,9 @@ func (d *Door) Observe(step tcp.Step) {
 func (d *Door) ObserveFsync(took time.Duration) { d.metrics.synced.Update(took.Seconds()) }
 
 // Began records who voted when the cluster began. It must be called before the node's first step.
-func (d *Door) Began(members []protocols.NodeID) { d.view.configure(members) }
+func (d *Door) Began(members []protocols.NodeID) {
+	d.view.take(protocols.Note{Kind: protocols.Configured, Value: protocols.Reconfigure{Members: members}})
+}
 
 // Open lets the door lead to a node.
 func (d *Door) Open(node *tcp.Driver) { d.node.Store(node) }
@@ -193,7 +196,7 @@ func (d *Door) answer(r *request, serve func(r *request) (any, error)) {
 	if fault.Kind == "busy" {
 		r.w.Header().Set("Retry-After", "1")
 	}
-	d.write(r.w, statusOf(fault.Kind), fault)
+	d.write(r.w, cmp.Or(statuses[fault.Kind], http.StatusBadRequest), fault)
 }
 
 // request is an HTTP request, with the node that is to answer it.
@@ -222,31 +225,11 @@ func (d *Door) write(w http.ResponseWriter, status int, body any) {
 	}
 }
 
-// statusOf returns the code for a kind of fault.
-func statusOf(kind string) int {
-	switch kind {
-	case "not-found":
-		return http.StatusNotFound
-	case "unauthorized":
-		return http.StatusUnauthorized
-	case "forbidden":
-		return http.StatusForbidden
-	case protocols.Conflict, protocols.Aborted:
-		return http.StatusConflict
-	case protocols.SessionGone, "compacted":
-		return http.StatusGone
-	case "too-large":
-		return http.StatusRequestEntityTooLarge
-	case "busy":
-		return http.StatusTooManyRequests
-	case protocols.Unsupported:
-		return http.StatusNotImplemented
-	case protocols.NoQuorum, protocols.NotLeader, "stopped":
-		return http.StatusServiceUnavailable
-	case "timeout":
-		return http.StatusGatewayTimeout
-	}
-	return http.StatusBadRequest
+// statuses are the HTTP codes for the kinds of fault.
+var statuses = map[string]int{
+	"bad-request": 400, "unauthorized": 401, "forbidden": 403, "not-found": 404, protocols.Conflict: 409, protocols.Aborted: 409,
+	protocols.SessionGone: 410, "compacted": 410, "too-large": 413, "busy": 429, protocols.Unsupported: 501,
+	protocols.NoQuorum: 503, protocols.NotLeader: 503, "stopped": 503, "timeout": 504,
 }
 
 // faultOf returns the Fault that a client gets for an error. An error that is not already a
@@ -256,9 +239,7 @@ func faultOf(err error) *Fault {
 		return fault
 	}
 	kind := "bad-request"
-	if _, large := errors.AsType[*http.MaxBytesError](err); large {
-		kind = "too-large"
-	} else if _, large := errors.AsType[errLarge](err); large {
+	if errors.As(err, new(*http.MaxBytesError)) || errors.As(err, new(errLarge)) {
 		kind = "too-large"
 	}
 	return &Fault{Kind: kind, Done: "no", Message: err.Error()}
@@ -274,37 +255,38 @@ const (
 	timeoutMost  = time.Minute
 )
 
-// timeout is how long a request wants to wait.
-func (r *request) timeout() (time.Duration, error) {
-	text := r.URL.Query().Get("timeout")
-	if text == "" {
-		return timeoutUsual, nil
-	}
-	d, err := time.ParseDuration(text)
-	if err != nil || d <= 0 || d > timeoutMost {
-		return 0, fmt.Errorf("timeout is %q: use a time such as 500ms or 5s, at most %v", text, timeoutMost)
-	}
-	return d, nil
-}
-
-// execute has the node execute a command under the name that the request has, if any.
-func (d *Door) execute(r *request, kind string, command protocols.Command) (protocols.Result, error) {
-	client, request, err := d.identity(r)
-	if err != nil {
-		return nil, err
-	}
-	return d.ask(r, kind, client, request, command)
-}
-
-func (d *Door) ask(
-	r *request, kind string, client protocols.ClientID, request uint64, command protocols.Command,
-) (protocols.Result, error) {
-	timeout, err := r.timeout()
-	if err != nil {
-		return nil, err
+// waiting returns a context that lasts as long as a request, which is read to its end, wants to wait.
+func (r *request) waiting() (context.Context, context.CancelFunc, error) {
+	text := cmp.Or(r.URL.Query().Get("timeout"), timeoutUsual.String())
+	timeout, err := time.ParseDuration(text)
+	if err != nil || timeout <= 0 || timeout > timeoutMost {
+		return nil, nil, fmt.Errorf("timeout is %q: use a time such as 500ms or 5s, at most %v", text, timeoutMost)
 	}
 	r.patient()
 	ctx, cancel := context.WithTimeout(r.Context(), timeout)
+	return ctx, cancel, nil
+}
+
+// execute has the node execute a command under the name that the request has, if any.
+func execute[R any](d *Door, r *request, kind string, command protocols.Command) (result R, err error) {
+	client, request, err := d.identity(r)
+	if err != nil {
+		return result, err
+	}
+	got, err := d.ask(r, kind, client, request, command)
+	result, ok := got.(R)
+	if err == nil && !ok {
+		err = fmt.Errorf("the node answers with a %T", got)
+	}
+	return result, err
+}
+
+// ask has the node execute a command, and counts it as an operation of some kind.
+func (d *Door) ask(r *request, kind string, client protocols.ClientID, request uint64, command protocols.Command) (protocols.Result, error) {
+	ctx, cancel, err := r.waiting()
+	if err != nil {
+		return nil, err
+	}
 	defer cancel()
 	begin := time.Now()
 	var a tcp.Answer
@@ -320,7 +302,7 @@ func (d *Door) ask(
 		return nil, &Fault{Kind: "too-large", Done: "unknown", Message: result.Error, Hint: "read what you need by itself"}
 	}
 	if d.enter(r, int64(machine.SizeOf(a.Result))) != nil {
-		return nil, faultOfAsking(tcp.ErrUnknown)
+		return nil, faultOfAnswer(tcp.Answer{Err: tcp.ErrUnknown})
 	}
 	d.metrics.latency.histogram("operation", kind).Update(time.Since(begin).Seconds())
 	return a.Result, nil
@@ -330,25 +312,18 @@ func (d *Door) ask(
 // a result.
 func faultOfAnswer(a tcp.Answer) error {
 	switch {
+	case errors.Is(a.Err, tcp.ErrBusy):
+		return &Fault{Kind: "busy", Done: "no", Message: a.Err.Error()}
+	case errors.Is(a.Err, tcp.ErrStopped):
+		return stopped()
 	case a.Err != nil:
-		return faultOfAsking(a.Err)
+		return &Fault{Kind: "timeout", Done: "unknown", Message: a.Err.Error(), Hint: "ask again, of another node, with the same " + nameHeader}
 	case a.Refusal == protocols.SessionGone:
 		return &Fault{Kind: a.Refusal, Done: "unknown", Message: "the client's session ended; an earlier asking may have been executed", Hint: "open a new session: POST /v1/session"}
 	case a.Refusal != "":
 		return &Fault{Kind: a.Refusal, Done: "no", Message: refusals[a.Refusal]}
 	}
 	return nil
-}
-
-// faultOfAsking returns the client's fault for a request that the driver got no answer to.
-func faultOfAsking(err error) *Fault {
-	switch {
-	case errors.Is(err, tcp.ErrBusy):
-		return &Fault{Kind: "busy", Done: "no", Message: err.Error()}
-	case errors.Is(err, tcp.ErrStopped):
-		return stopped()
-	}
-	return &Fault{Kind: "timeout", Done: "unknown", Message: err.Error(), Hint: "ask again, of another node, with the same " + nameHeader}
 }
 
 // refusals explains them.

@@ -125,7 +125,7 @@ func (d *Door) identity(r *request) (protocols.ClientID, uint64, error) {
 func (d *Door) insist(ctx context.Context, node *tcp.Driver, client protocols.ClientID, request uint64, command protocols.Command) tcp.Answer {
 	for asked, pause := 1, pauseMin; ; asked++ {
 		attempt, cancel := context.WithCancel(ctx)
-		stop := context.AfterFunc(d.view.reign(), cancel)
+		stop := context.AfterFunc(d.view.now().reign, cancel)
 		a := node.Request(attempt, client, request, command)
 		stop()
 		cancel()

@@ -12,10 +12,7 @@ import (
 type view struct {
 	mu sync.Mutex
 	role
-	members []protocols.NodeID // who vote, as far as the node knows
-	// lasts ends when a higher epoch is known.
-	lasts context.Context
-	end   context.CancelFunc
+	end context.CancelFunc // of the reign
 }
 
 // role is what a node is in its cluster.
@@ -25,6 +22,9 @@ type role struct {
 	epoch   uint64 // the highest that it knows
 	// elections is how often it learned of a higher epoch.
 	elections uint64
+	// reign ends when a higher epoch is known.
+	reign   context.Context
+	members []protocols.NodeID // who vote, as far as it knows
 }
 
 // observe takes note of roles. Only steps with notes of that kind cost anything.
@@ -35,10 +35,8 @@ func (v *view) observe(step tcp.Step) {
 			continue
 		}
 		switch note.Kind {
-		case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed:
+		case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed, protocols.Configured:
 			v.take(note)
-		case protocols.Configured:
-			v.configure(note.Value.(protocols.Reconfigure).Members)
 		}
 	}
 }
@@ -46,42 +44,25 @@ func (v *view) observe(step tcp.Step) {
 func (v *view) take(note protocols.Note) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if note.Term > v.epoch {
+	if note.Term > v.epoch && note.Kind != protocols.Configured { // whose Term is no epoch
 		v.epoch = note.Term
 		v.elections++
-		if v.end != nil {
-			v.end()
-			v.lasts, v.end = nil, nil
-		}
+		v.end()
+		v.reign, v.end = context.WithCancel(context.Background())
 	}
 	switch note.Kind {
 	case protocols.Role:
 		v.name, v.leading = note.Text, false
 	case protocols.Leading:
 		v.leading = true
+	case protocols.Configured:
+		v.members = note.Value.(protocols.Reconfigure).Members
 	}
 }
 
-// reign returns a context that ends when the node knows of a higher epoch than now.
-func (v *view) reign() context.Context {
+// now returns the node's role.
+func (v *view) now() role {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.lasts == nil {
-		v.lasts, v.end = context.WithCancel(context.Background())
-	}
-	return v.lasts
-}
-
-// configure takes note of who votes.
-func (v *view) configure(members []protocols.NodeID) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.members = members
-}
-
-// now returns the node's role, and who votes.
-func (v *view) now() (role, []protocols.NodeID) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return v.role, v.members
+	return v.role
 }

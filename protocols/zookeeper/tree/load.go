@@ -12,20 +12,27 @@ import (
 // Operators move a tree to another cluster as a series of Loads. Sessions do not move with
 // it: the exporter ends them first (EndSessions), which removes the ephemeral nodes.
 
-// Znode is a node as it is taken to another cluster.
+// Znode is a node as it is taken to another cluster. Backups have it in JSON, with the names that
+// clients know; they add the data and the ACL, which need not be UTF-8.
 type Znode struct {
-	Path   string
-	Data   string
-	NoData bool
+	Path   string `json:"path,omitempty"`
+	Data   string `json:"-"`
+	NoData bool   `json:"null,omitempty"`
 	// ACL is nil if everybody may do everything.
-	ACL []ACL
+	ACL   []ACL `json:"-"`
+	Czxid int64 `json:"czxid,omitempty"`
+	Mzxid int64 `json:"mzxid,omitempty"`
+	Pzxid int64 `json:"pzxid,omitempty"`
 	// Times are in milliseconds since 1970.
-	Czxid, Mzxid, Pzxid, Ctime, Mtime int64
+	Ctime   int64 `json:"ctime,omitempty"`
+	Mtime   int64 `json:"mtime,omitempty"`
+	Version int32 `json:"version,omitempty"`
 	// Creates counts the children ever created; it numbers the sequential ones.
-	Version, Creates, Aversion int32
-	Container                  bool
+	Creates   int32 `json:"creates,omitempty"`
+	Aversion  int32 `json:"aversion,omitempty"`
+	Container bool  `json:"container,omitempty"`
 	// TTL is in milliseconds, 0 if the node has none.
-	TTL int64
+	TTL int64 `json:"ttl,omitempty"`
 }
 
 // Load is the command that puts some nodes into a new tree. Until the last part is there the tree
@@ -226,17 +233,6 @@ type Marked struct {
 }
 
 const markedMost = 1024
-
-func (t *Tree) mark(name string) {
-	t.Marked = Marked{Name: name, Snapshot: t.Snapshot().(Snapshot)}
-}
-
-// unmark forgets an old mark.
-func (t *Tree) unmark() {
-	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > markedMost {
-		t.Marked = Marked{}
-	}
-}
 
 // Entries returns a snapshot's contents as strings, which are equal if and only if the
 // trees are, however their pages are split.

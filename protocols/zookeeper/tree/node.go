@@ -148,20 +148,6 @@ func (t *Tree) node(path string) (node, bool) {
 	return unpack(packed), true
 }
 
-// children returns the names of a node's children, in order.
-func (t *Tree) children(path string) iter.Seq[string] {
-	if path == "/" {
-		path = ""
-	}
-	return func(yield func(string) bool) {
-		for name := range within(t.Nodes.From, path+"\x00") {
-			if !yield(name) {
-				return
-			}
-		}
-	}
-}
-
 // within returns the keys that begin with a prefix, without it, and their values.
 func within(from func(string) iter.Seq2[string, string], prefix string) iter.Seq2[string, string] {
 	return func(yield func(key, value string) bool) {

@@ -59,7 +59,7 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 			result.ACL = masked(n.ACL)
 		}
 	case GetChildren, GetChildrenStat:
-		for name := range t.children(o.Path) {
+		for name := range within(t.Nodes.From, strings.TrimSuffix(o.Path, "/")+"\x00") {
 			result.Children = append(result.Children, strings.Clone(name)) // without the parent's path
 		}
 	case CountChildren:

@@ -60,7 +60,7 @@ func (t *Tree) Apply(command protocols.Command) protocols.Result {
 	case Load:
 		return t.load(c)
 	case Mark:
-		t.mark(c.Name)
+		t.Marked = Marked{Name: c.Name, Snapshot: t.Snapshot().(Snapshot)}
 	}
 	return nil
 }
@@ -81,7 +81,9 @@ func (t *Tree) Execute(batch Batch, done Outcomes) Outcomes {
 			done = append(done, outcome)
 		}
 	}
-	t.unmark()
+	if t.Marked.Name != "" && t.Zxid-t.Marked.Snapshot.Zxid > markedMost {
+		t.Marked = Marked{}
+	}
 	return done
 }
 
@@ -94,10 +96,7 @@ func (t *Tree) Query(command protocols.Command) (protocols.Result, bool) {
 // Stat returns a node's metadata, and whether it exists.
 func (t *Tree) Stat(path string) (Stat, bool) {
 	n, found := t.node(path)
-	if !found {
-		return Stat{}, false
-	}
-	return n.stat(), true
+	return n.stat(), found
 }
 
 // call is an operation that is being executed.

@@ -9,6 +9,21 @@ import (
 // Each operation first makes all its checks, in ZooKeeper's order, and only then changes
 // anything.
 
+// reach returns the node at a path, or why a client cannot have it with one of some permissions.
+func (c *call) reach(path string, wanted Permissions) (n node, code Code) {
+	n, found := c.node(path)
+	switch {
+	case !found:
+		code = NoNode
+	case !allowed(n.ACL, wanted, c.who):
+		code = NoAuth
+	}
+	return n, code
+}
+
+// expects reports whether an operation accepts a version.
+func (o *Operation) expects(version int32) bool { return o.Version == -1 || o.Version == version }
+
 func (c *call) create(o Operation) Result {
 	owner, ok := c.owner(o)
 	above, _, below := split(o.Path)
@@ -19,12 +34,9 @@ func (c *call) create(o Operation) Result {
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
-	parent, found := c.node(above)
-	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case !allowed(parent.ACL, CreateChildren, c.who):
-		return Result{Code: NoAuth}
+	parent, code := c.reach(above, CreateChildren)
+	if code != OK {
+		return Result{Code: code}
 	}
 	path := o.Path
 	if o.Flags == PersistentSequential || o.Flags == EphemeralSequential || o.Flags == SequentialWithTTL {
@@ -82,18 +94,14 @@ func (c *call) delete(o Operation) Result {
 	if !below || strings.Contains(o.Path, "\x00") || special(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	parent, found := c.node(above)
-	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case !allowed(parent.ACL, DeleteChildren, c.who):
-		return Result{Code: NoAuth}
+	if _, code := c.reach(above, DeleteChildren); code != OK {
+		return Result{Code: code}
 	}
 	n, found := c.node(o.Path)
 	switch {
 	case !found:
 		return Result{Code: NoNode}
-	case o.Version != -1 && o.Version != n.Version:
+	case !o.expects(n.Version):
 		return Result{Code: BadVersion}
 	case n.Children > 0:
 		return Result{Code: NotEmpty}
@@ -123,16 +131,14 @@ func (c *call) setData(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	n, found := c.node(o.Path)
+	n, code := c.reach(o.Path, Write)
 	more := len(o.Data) - len(n.Data)
 	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case !allowed(n.ACL, Write, c.who):
-		return Result{Code: NoAuth}
+	case code != OK:
+		return Result{Code: code}
 	case !c.affords(o.Path, 0, more):
 		return Result{Code: QuotaExceeded}
-	case o.Version != -1 && o.Version != n.Version:
+	case !o.expects(n.Version):
 		return Result{Code: BadVersion}
 	}
 	n.Data, n.NoData = o.Data, o.NoData
@@ -152,13 +158,11 @@ func (c *call) setACL(o Operation) Result {
 	if !ok {
 		return Result{Code: InvalidACL}
 	}
-	n, found := c.node(o.Path)
+	n, code := c.reach(o.Path, Admin)
 	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case !allowed(n.ACL, Admin, c.who):
-		return Result{Code: NoAuth}
-	case o.Version != -1 && o.Version != n.Aversion:
+	case code != OK:
+		return Result{Code: code}
+	case !o.expects(n.Aversion):
 		return Result{Code: BadVersion}
 	}
 	n.ACL = acl
@@ -171,16 +175,11 @@ func (c *call) check(o Operation) Result {
 	if !ValidPath(o.Path) {
 		return Result{Code: BadArguments}
 	}
-	n, found := c.node(o.Path)
-	switch {
-	case !found:
-		return Result{Code: NoNode}
-	case !allowed(n.ACL, Read, c.who):
-		return Result{Code: NoAuth}
-	case o.Version != -1 && o.Version != n.Version:
-		return Result{Code: BadVersion}
+	n, code := c.reach(o.Path, Read)
+	if code == OK && !o.expects(n.Version) {
+		code = BadVersion
 	}
-	return Result{}
+	return Result{Code: code}
 }
 
 // multi executes all its parts, or none if one fails. A part creates a node according to
@@ -215,17 +214,14 @@ func (c *call) multi(o Operation) Result {
 			results[i] = c.do(part)
 		}
 		results[i].Op = part.Op
-		if results[i].Code != OK {
+		if code := results[i].Code; code != OK {
 			c.rollBack()
-			for j := range results {
-				code := results[i].Code
-				if j < i {
-					code = OK
-				} else if j > i {
-					code = RuntimeInconsistency
+			for j := range results { // those before it are OK, and those after it were not tried
+				if results[j] = (Result{Op: parts[j].Op}); j > i {
+					results[j].Code = RuntimeInconsistency
 				}
-				results[j] = Result{Op: parts[j].Op, Code: code}
 			}
+			results[i].Code = code
 			break
 		}
 	}
@@ -235,8 +231,7 @@ func (c *call) multi(o Operation) Result {
 // rollBack takes back all that was changed.
 func (c *call) rollBack() {
 	c.atomic, c.changes, c.large = false, nil, nil
-	for i := len(c.undo) - 1; i >= 0; i-- {
-		before := c.undo[i]
+	for _, before := range slices.Backward(c.undo) {
 		c.set(before.of, before.key, before.value, before.found)
 	}
 }
