@@ -94,7 +94,7 @@ func (s *Server) call(now time.Duration, id protocols.NodeID, c *Connection, mes
 		return
 	case c.Session == 0, slices.ContainsFunc(c.Waiting, func(w Waiting) bool { return onWatches(w.Op) || w.Op.Lists() }):
 		c.Waiting = append(c.Waiting, w)
-	case writes(w.Op):
+	case Writes(w.Op):
 		c.Waiting = append(c.Waiting, w)
 		for i := range c.Waiting {
 			if w := &c.Waiting[i]; w.Number == 0 {
@@ -114,8 +114,8 @@ func (s *Server) call(now time.Duration, id protocols.NodeID, c *Connection, mes
 	s.Connections[id] = *c
 }
 
-// writes reports whether a call has to go through the log.
-func writes(op tree.Op) bool { return !onWatches(op) && op.Writes() }
+// Writes reports whether a call has to go through the log.
+func Writes(op tree.Op) bool { return !onWatches(op) && op.Writes() }
 
 // enqueue has a call replicated.
 func (s *Server) enqueue(c *Connection, w *Waiting) {
@@ -169,8 +169,8 @@ func (s *Server) answerRead(id protocols.NodeID, c *Connection, call *Call, out 
 
 // answer answers a call, and subscribes the client to changes if it asked for them.
 func (s *Server) answer(id protocols.NodeID, c *Connection, call *Call, zxid int64, result tree.Result, out *protocols.Effects) {
-	if call.Watch {
-		s.watch(id, call, result.Code)
+	if kind := call.watches(result.Code); kind != 0 {
+		s.Watches.add(id, call.Operation.Path, kind)
 	}
 	switch { // as in ZooKeeper, where these are no operations on the tree
 	case call.Operation.Op == tree.Authenticate:
@@ -194,10 +194,12 @@ func (s *Server) hangUp(id protocols.NodeID, out *protocols.Effects) {
 	}
 }
 
-// hangUpAll ends all connections. Clients find another server, or come back.
-func (s *Server) hangUpAll(out *protocols.Effects) {
+// hangUpAll ends all connections of some kind. Clients find another server, or come back.
+func (s *Server) hangUpAll(which func(Connection) bool, out *protocols.Effects) {
 	for _, id := range sorted(s.Connections) {
-		s.hangUp(id, out)
+		if which(s.Connections[id]) {
+			s.hangUp(id, out)
+		}
 	}
 }
 

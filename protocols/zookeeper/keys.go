@@ -22,20 +22,17 @@ const guard = "/zookeeper"
 func path(key string) string { return "/" + key }
 
 // keys returns the keys that a command touches, each once.
-func keys(command protocols.Command) []string {
-	switch command := command.(type) {
-	case machine.Command:
-		return []string{command.Key}
-	case machine.Transaction:
-		var list []string
-		for _, part := range command.Commands {
-			if !slices.Contains(list, part.Key) {
-				list = append(list, part.Key)
-			}
-		}
-		return list
+func keys(command protocols.Command) (list []string) {
+	if one, single := command.(machine.Command); single {
+		return []string{one.Key}
 	}
-	return nil
+	transaction, _ := command.(machine.Transaction)
+	for _, part := range transaction.Commands {
+		if !slices.Contains(list, part.Key) {
+			list = append(list, part.Key)
+		}
+	}
+	return list
 }
 
 // Reading returns the operation that reads what a command touches: the values of its keys

@@ -149,19 +149,8 @@ func (s *Server) unchanged(now time.Duration, u *Unchanged, out *protocols.Effec
 }
 
 // changes reports whether the client is waiting for a membership change.
-func (c *Connection) changes() bool {
+func (c Connection) changes() bool {
 	return len(c.Waiting) > 0 && c.Waiting[0].Number != 0 && c.Waiting[0].Op == tree.Reconfigure
-}
-
-// forsake disconnects clients waiting for a change by a leader that is now gone. Nobody
-// knows whether it made the change.
-func (s *Server) forsake(out *protocols.Effects) {
-	s.Changing, s.RecordedAt = Changing{}, 0
-	for _, id := range sorted(s.Connections) {
-		if c := s.Connections[id]; c.changes() {
-			s.hangUp(id, out)
-		}
-	}
 }
 
 // record writes the voters to /zookeeper/config, if it is out of date.

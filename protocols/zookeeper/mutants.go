@@ -3,7 +3,6 @@ package zookeeper
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -220,8 +219,7 @@ func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, 
 // stampByOwnClock sets a replica's time.
 func stampByOwnClock(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if s, ok := m.Inner.(*Server); ok {
-		own := s.Replicator.Replicated().(*Replica)
-		own.Time = max(own.Time, now.Milliseconds())
+		s.tree().Time = max(s.tree().Time, now.Milliseconds())
 	}
 	m.Inner.Step(now, event, out)
 }
@@ -234,7 +232,7 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 			return
 		}
 		path := c.Operation.Path
-		above, _ := s.Replicated().(*tree.Tree).Stat(path[:max(1, strings.LastIndexByte(path, '/'))])
+		above, _ := s.tree().Stat(parent(path))
 		c.Operation.Flags, c.Operation.Path = tree.Ephemeral, fmt.Sprintf("%s%010d", path, above.NumChildren)
 	}) {
 		return event
@@ -253,22 +251,16 @@ func takeUpAtOnce(m *protocols.Mutated, now time.Duration, event protocols.Event
 	}
 	received.Message = Bye{} // what was before on this stream is over
 	m.Inner.Step(now, received, out)
-	known, open := s.Replicated().(*tree.Tree).Sessions[hello.Session]
+	known, open := s.tree().Sessions[hello.Session]
 	if !open {
 		m.Inner.Step(now, event, out)
 		return
 	}
-	if s.Connections == nil {
-		s.Connections = map[protocols.NodeID]Connection{}
-	}
-	if s.Attached == nil {
-		s.Attached = map[int64]protocols.NodeID{}
-	}
-	s.Connections[received.From] = Connection{
+	put(&s.Connections, received.From, Connection{
 		Session: hello.Session, Attachment: known.Attachment, Number: known.Number,
 		Timeout: time.Duration(known.Timeout) * time.Millisecond, Heard: now,
-	}
-	s.Attached[hello.Session] = received.From
+	})
+	put(&s.Attached, hello.Session, received.From)
 	out.Send(received.From, Welcome{
 		Secret: hello.Secret, Timeout: known.Timeout, Session: hello.Session, Password: hello.Password,
 	})

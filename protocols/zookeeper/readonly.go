@@ -54,7 +54,7 @@ func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out 
 	case op == tree.Authenticate:
 		c.Identities, result.Code = tree.Authenticated(c.Identities, call.Operation.Identities)
 	case op == tree.CloseSession:
-	case op == tree.Reconfigure, writes(op):
+	case op == tree.Reconfigure, Writes(op):
 		result.Code = tree.NotReadOnly
 	case onWatches(op):
 		result = s.watching(id, c, call, out)
@@ -64,14 +64,4 @@ func (s *Server) callReader(id protocols.NodeID, c *Connection, call *Call, out 
 	}
 	s.Connections[id] = *c
 	s.answer(id, c, call, s.tree().Zxid, result, out)
-}
-
-// dismissReaders disconnects read-only clients once there is a leader: they reconnect for
-// full service.
-func (s *Server) dismissReaders(out *protocols.Effects) {
-	for _, id := range sorted(s.Connections) {
-		if s.Connections[id].ReadOnly {
-			s.hangUp(id, out)
-		}
-	}
 }

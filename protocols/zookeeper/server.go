@@ -116,15 +116,18 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		// This server does not know what happened in between, or what became of the queue.
 		// Clients reconnect and ask.
 		s.Restored, s.Queue, s.Handed = restored, nil, 0
-		s.hangUpAll(out)
+		s.hangUpAll(func(Connection) bool { return true }, out)
 	}
 	s.passAll(now, out)
 	if led := s.Replicator.LedBy(); led != s.LedBy {
 		s.LedBy = led
 		s.Handed = 0 // what was under way may be lost; it takes effect once however often it is asked
 		s.Deadlines, s.Due = nil, nil
-		s.forsake(out)
-		if s.dismissReaders(out); led == 0 && s.Options.ReadOnly {
+		s.Changing, s.RecordedAt = Changing{}, 0
+		// Nobody knows whether the former leader has changed the members; and read-only clients come back for full service.
+		s.hangUpAll(Connection.changes, out)
+		s.hangUpAll(func(c Connection) bool { return c.ReadOnly }, out)
+		if led == 0 && s.Options.ReadOnly {
 			s.LostAt = now
 		}
 		if led == s.Self {

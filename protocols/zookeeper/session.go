@@ -206,9 +206,7 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 		if onWatches(call.Operation.Op) {
 			return nil
 		}
-		if call.Watch {
-			s.watches(&call, m.Result.Code)
-		}
+		s.watches(&call, m.Result.Code)
 		return []Told{m}
 	}
 	return nil
@@ -274,14 +272,11 @@ func (s *Session) note(call *Call, a *Answer, out *protocols.Effects) {
 // watches records a watch that an answer set. On a missing node it waits for the creation
 // (kind 0).
 func (s *Session) watches(call *Call, code tree.Code) {
-	kind := OfData
-	switch op := call.Operation.Op; {
-	case op == tree.Exists && code == tree.NoNode:
-		kind = 0
-	case code != tree.OK:
+	kind := call.watches(code)
+	if kind == 0 {
 		return
-	case op == tree.GetChildren || op == tree.GetChildrenStat:
-		kind = OfChildren
+	} else if code == tree.NoNode {
+		kind = 0
 	}
 	paths := s.Watched[kind]
 	put(&paths, call.Operation.Path, true)

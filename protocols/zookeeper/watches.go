@@ -128,15 +128,16 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 	}
 }
 
-// watch subscribes a client to the next change of what it read.
-func (s *Server) watch(id protocols.NodeID, call *Call, code tree.Code) {
-	path := call.Operation.Path
-	switch op := call.Operation.Op; {
+// watches returns the kind of watch that a call sets if it is answered with a code, 0 if none.
+func (c *Call) watches(code tree.Code) Kinds {
+	switch op := c.Operation.Op; {
+	case !c.Watch:
 	case op == tree.Exists && (code == tree.OK || code == tree.NoNode), op == tree.GetData && code == tree.OK:
-		s.Watches.add(id, path, OfData)
+		return OfData
 	case (op == tree.GetChildren || op == tree.GetChildrenStat) && code == tree.OK:
-		s.Watches.add(id, path, OfChildren)
+		return OfChildren
 	}
+	return 0
 }
 
 // fire notifies watchers of an operation's changes.
@@ -216,11 +217,19 @@ func (s *Server) watching(id protocols.NodeID, c *Connection, call *Call, out *p
 
 // setWatches takes up the watches of a client that was away, and tells it what it missed.
 func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *Watching, out *protocols.Effects) {
-	again := func(paths []string, kinds Kinds, missed func(stat tree.Stat, there bool) tree.ChangeKind) {
+	again := func(paths []string, kinds Kinds, existed bool) {
 		for _, path := range paths {
 			change := tree.Change{Path: path}
-			if missed != nil {
-				change.Kind = missed(s.tree().Stat(path))
+			switch stat, exists := s.tree().Stat(path); {
+			case kinds == Persistent || kinds == Recursive: // as in ZooKeeper, these are told nothing
+			case existed && !exists:
+				change.Kind = tree.Deleted
+			case exists && !existed:
+				change.Kind = tree.Created
+			case exists && kinds == OfData && stat.Mzxid > w.Since:
+				change.Kind = tree.DataChanged
+			case exists && kinds == OfChildren && stat.Pzxid > w.Since:
+				change.Kind = tree.ChildrenChanged
 			}
 			if change.Kind == 0 {
 				s.Watches.add(id, path, kinds)
@@ -229,31 +238,9 @@ func (s *Server) setWatches(id protocols.NodeID, c *Connection, w *Watching, out
 			}
 		}
 	}
-	// since returns the change to an existing node, if it is new.
-	since := func(zxid int64, kind tree.ChangeKind) tree.ChangeKind {
-		if zxid > w.Since {
-			return kind
-		}
-		return 0
-	}
-	again(w.Data, OfData, func(stat tree.Stat, there bool) tree.ChangeKind {
-		if !there {
-			return tree.Deleted
-		}
-		return since(stat.Mzxid, tree.DataChanged)
-	})
-	again(w.Exist, OfData, func(_ tree.Stat, there bool) tree.ChangeKind {
-		if there {
-			return tree.Created
-		}
-		return 0
-	})
-	again(w.Children, OfChildren, func(stat tree.Stat, there bool) tree.ChangeKind {
-		if !there {
-			return tree.Deleted
-		}
-		return since(stat.Pzxid, tree.ChildrenChanged)
-	})
-	again(w.Persistent, Persistent, nil)
-	again(w.Recursive, Recursive, nil)
+	again(w.Data, OfData, true)
+	again(w.Exist, OfData, false)
+	again(w.Children, OfChildren, true)
+	again(w.Persistent, Persistent, true)
+	again(w.Recursive, Recursive, true)
 }

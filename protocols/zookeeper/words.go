@@ -126,15 +126,10 @@ func resultInWords(r *tree.Result) string {
 	return "ok"
 }
 
+// changeWords say what has happened to a node.
+var changeWords = map[tree.ChangeKind]string{tree.Created: "was created", tree.Deleted: "was deleted", tree.ChildrenChanged: "has other children"}
+
 // Words says what has changed.
 func (e Event) Words() string {
-	switch e.Change.Kind {
-	case tree.Created:
-		return e.Change.Path + " was created"
-	case tree.Deleted:
-		return e.Change.Path + " was deleted"
-	case tree.ChildrenChanged:
-		return e.Change.Path + " has other children"
-	}
-	return e.Change.Path + " has changed"
+	return e.Change.Path + " " + cmp.Or(changeWords[e.Change.Kind], "has changed")
 }

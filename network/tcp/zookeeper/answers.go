@@ -3,6 +3,7 @@ package zookeeper
 import (
 	"cmp"
 	"errors"
+	"maps"
 	"slices"
 	"time"
 
@@ -29,7 +30,9 @@ func (c *connection) Send(message protocols.Message) bool {
 		c.session, c.timeout = m.Session, m.Timeout
 		r.asked = c.answered()
 	case zookeeper.Answer:
-		r.asked = c.answered()
+		if r.asked = c.answered(); r.asked.code != tree.OK {
+			r.message = zookeeper.Answer{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
+		}
 	}
 	unsent, own := sizes(message)
 	c.unsent += unsent
@@ -60,21 +63,14 @@ const queuesMost = 2
 
 // shed disconnects the clients with the most queued, as long as the total is too large.
 func (p *Port) shed() {
-	if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
+	most := queuesMost * int64(p.config.Limits.Queue)
+	if p.held.Load() <= most {
 		return
 	}
-	all := p.connections()
-	own := make(map[*connection]int, len(all))
-	for _, c := range all {
-		c.mu.Lock()
-		own[c] = c.own
-		c.mu.Unlock()
-	}
-	slices.SortFunc(all, func(a, b *connection) int {
-		return cmp.Or(own[b]-own[a], b.since.Compare(a.since))
-	})
-	for _, c := range all {
-		if p.held.Load() <= queuesMost*int64(p.config.Limits.Queue) {
+	own := map[*connection]int{}
+	p.each(func(c *connection) { own[c] = c.own })
+	for _, c := range slices.SortedFunc(maps.Keys(own), func(a, b *connection) int { return cmp.Or(own[b]-own[a], b.since.Compare(a.since)) }) {
+		if p.held.Load() <= most {
 			return
 		}
 		c.mu.Lock()
@@ -137,7 +133,7 @@ func (c *connection) write() error {
 			return errStopped
 		case <-c.wake:
 		}
-		now, batch := time.Now(), figures{}
+		now := time.Now()
 		c.mu.Lock()
 		if c.givenUp {
 			c.mu.Unlock()
@@ -145,13 +141,10 @@ func (c *connection) write() error {
 		}
 		out, c.out = c.out, out[:0]
 		unsent, own := c.unsent, c.own
-		for i := range out {
-			batch.add(&out[i], now)
-		}
-		c.figures.merge(&batch)
+		c.figures.add(out, now)
 		c.mu.Unlock()
-		c.port.stats.merge(&batch) // before a client can know
-		c.auditReplies(now, out)
+		c.port.stats.count(0, out, now) // before a client can know
+		c.audit(out, nil)
 		for i := range out {
 			last := c.append(&packets, &out[i])
 			if last || i == len(out)-1 || len(packets) >= writeFrom {
@@ -179,9 +172,6 @@ func (c *connection) append(packets *[]byte, r *reply) (last bool) {
 	case zookeeper.Welcome:
 		*packets = jute.AppendWelcome(*packets, m, c.brief)
 	case zookeeper.Answer:
-		if r.asked.code != tree.OK {
-			m.Result = tree.Result{Code: r.asked.code}
-		}
 		*packets = jute.AppendAnswer(slices.Grow(*packets, m.Result.Size()), &m)
 	case zookeeper.Event:
 		*packets = jute.AppendEvent(*packets, m)

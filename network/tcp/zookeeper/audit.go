@@ -26,33 +26,27 @@ var kindNames = map[tree.Flags]string{
 	tree.SequentialWithTTL: "persistent_sequential_with_ttl",
 }
 
+// auditedAs names the operations that are logged.
+var auditedAs = map[tree.Op]string{
+	tree.Create: "create", tree.CreateStat: "create", tree.CreateContainer: "create", tree.CreateTTL: "create", tree.Delete: "delete",
+	tree.SetData: "setData", tree.SetACL: "setAcl", tree.Multi: "multiOperation", tree.Reconfigure: "reconfig",
+}
+
 // audited returns what the audit log needs of a call, nil if the call is not logged.
 func (p *Port) audited(o *tree.Operation) *tree.Operation {
-	if p.config.Audit == nil {
+	if p.config.Audit == nil || auditedAs[o.Op] == "" {
 		return nil
 	}
-	switch o.Op {
-	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL, tree.Delete, tree.SetData, tree.SetACL, tree.Multi,
-		tree.Reconfigure:
-		kept := *o
-		return &kept
-	}
-	return nil
+	return new(*o)
 }
 
 // field is a name and a value.
 type field struct{ name, value string }
 
-// auditor writes the lines of one client, each beginning with the client's identity.
+// auditor collects the lines of one client, each beginning with the client's identity.
 type auditor struct {
 	bytes.Buffer
-	now time.Time
 	who []field
-}
-
-// newAuditor returns an auditor for a client whose mu is held.
-func (c *connection) newAuditor(now time.Time) *auditor {
-	return &auditor{now: now, who: []field{{"session", sessionName(c.session)}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 }
 
 // line appends a line; fields without a value are left out.
@@ -61,7 +55,7 @@ func (a *auditor) line(result string, fields ...field) {
 	if result == "failure" {
 		level = "ERROR"
 	}
-	fmt.Fprintf(a, "%s %s audit: ", a.now.Format("2006-01-02 15:04:05,000"), level)
+	fmt.Fprintf(a, "%s %s audit: ", time.Now().Format("2006-01-02 15:04:05,000"), level)
 	for _, f := range slices.Concat(a.who, fields) {
 		if f.value != "" {
 			fmt.Fprintf(a, "%s=%s\t", f.name, strings.Map(printable, f.value))
@@ -87,33 +81,21 @@ func (a *auditor) operation(o *tree.Operation, r *tree.Result) {
 			result, path = "failure", o.Path
 		}
 	}
-	name := ""
-	switch o.Op {
-	case tree.Multi:
-		if result != "success" {
-			name = "multiOperation"
-			break
-		}
+	var detail field
+	switch name := auditedAs[o.Op]; {
+	case name == "": // a Check
+		return
+	case o.Op == tree.Multi && result == "success":
 		for i := range o.Parts {
 			a.operation(&o.Parts[i], &r.Parts[i])
 		}
 		return
-	case tree.Create, tree.CreateStat, tree.CreateContainer, tree.CreateTTL:
-		a.line(result, field{"operation", "create"}, field{"znode", path}, field{"znode_type", kindNames[o.Flags]})
-		return
-	case tree.SetACL:
-		a.line(result, field{"operation", "setAcl"}, field{"znode", path}, field{"acl", aclText(o.ACL)})
-		return
-	case tree.Delete:
-		name = "delete"
-	case tree.SetData:
-		name = "setData"
-	case tree.Reconfigure:
-		name = "reconfig"
-	default: // a Check
-		return
+	case name == "create":
+		detail = field{"znode_type", kindNames[o.Flags]}
+	case o.Op == tree.SetACL:
+		detail = field{"acl", aclText(o.ACL)}
 	}
-	a.line(result, field{"operation", name}, field{"znode", path})
+	a.line(result, field{"operation", auditedAs[o.Op]}, field{"znode", path}, detail)
 }
 
 // aclText returns an ACL as ZooKeeper's tools write it.
@@ -121,12 +103,9 @@ func aclText(all []tree.ACL) string {
 	texts := make([]string, len(all))
 	for i, acl := range all {
 		texts[i] = acl.Identity.Scheme + ":" + acl.Identity.ID + ":"
-		for _, p := range []struct {
-			letter string
-			is     tree.Permissions
-		}{{"c", tree.CreateChildren}, {"d", tree.DeleteChildren}, {"r", tree.Read}, {"w", tree.Write}, {"a", tree.Admin}} {
-			if acl.Permissions&p.is != 0 {
-				texts[i] += p.letter
+		for _, letter := range "cdrwa" {
+			if acl.Permissions&(1<<strings.IndexRune("rwcda", letter)) != 0 { // the order of the bits
+				texts[i] += string(letter)
 			}
 		}
 	}
@@ -152,45 +131,27 @@ func (p *Port) auditServer(operation, result string) {
 	if who, err := user.Current(); err == nil {
 		name = who.Username
 	}
-	a := &auditor{now: time.Now(), who: []field{{"user", name}}}
+	a := &auditor{who: []field{{"user", name}}}
 	a.line(result, field{"operation", operation})
 	p.record(a)
 }
 
-// auditReplies records what became of requests that are answered.
-func (c *connection) auditReplies(now time.Time, out []reply) {
+// audit records what became of requests: of those that are answered, and of those that never will be.
+func (c *connection) audit(out []reply, unanswered []asked) {
 	if c.port.config.Audit == nil {
 		return
 	}
 	c.mu.Lock()
-	a := c.newAuditor(now)
+	a := &auditor{who: []field{{"session", sessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 	c.mu.Unlock()
-	for i := range out {
-		answer, ok := out[i].message.(zookeeper.Answer)
-		asked := &out[i].asked
-		if asked.code != tree.OK {
-			answer.Result = tree.Result{Code: asked.code}
-		}
-		if ok && asked.audited != nil {
-			a.operation(asked.audited, &answer.Result)
+	for _, r := range out {
+		if answer, ok := r.message.(zookeeper.Answer); ok && r.asked.audited != nil {
+			a.operation(r.asked.audited, &answer.Result)
 		}
 	}
-	c.port.record(a)
-}
-
-// auditRest records, at the end of a connection, the outcomes its client is never told.
-func (c *connection) auditRest() {
-	if c.port.config.Audit == nil {
-		return
-	}
-	c.mu.Lock()
-	now, out, under := time.Now(), c.out, c.under
-	a := c.newAuditor(now)
-	c.mu.Unlock()
-	c.auditReplies(now, out)
-	for i := range under {
-		if under[i].audited != nil {
-			a.operation(under[i].audited, nil)
+	for _, request := range unanswered {
+		if request.audited != nil {
+			a.operation(request.audited, nil)
 		}
 	}
 	c.port.record(a)

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"cmp"
 	"encoding/json"
 	"maps"
 	"net/http"
@@ -8,85 +9,43 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-
-	"quorumlab/protocols/zookeeper"
 )
 
-// command reports names and values. Status is nil if the node is not serving.
-type command func(p *Port, status *zookeeper.Status, tell func(name string, value any))
+// fields are those of a JSON object.
+type fields = map[string]any
 
 // commands are those of ZooKeeper's AdminServer, with its names and fields. Its snapshot and
 // restore are /backup here.
-var commands = map[string]command{
-	"ruok": func(*Port, *zookeeper.Status, func(string, any)) {},
-	"is_read_only": func(_ *Port, s *zookeeper.Status, tell func(string, any)) {
-		tell("read_only", s.Role == "read-only")
+var commands = map[string]func(inquiry) fields{
+	"ruok":         func(inquiry) fields { return nil },
+	"is_read_only": func(q inquiry) fields { return fields{"read_only": q.Role == "read-only"} },
+	"leader":       func(q inquiry) fields { return fields{"is_leader": q.Role == "leader", "leader_id": q.Leader} },
+	"monitor": func(q inquiry) fields {
+		all := fields{"version": Version, "server_state": q.Role}
+		q.monitor(func(name string, value float64) { all[name] = value })
+		return all
 	},
-	"leader": func(_ *Port, s *zookeeper.Status, tell func(string, any)) {
-		tell("is_leader", s.Role == "leader")
-		tell("leader_id", s.Leader)
+	"server_stats": inquiry.serverStats,
+	"connections":  func(q inquiry) fields { return fields{"connections": q.connectionStats()} },
+	"stats": func(q inquiry) fields {
+		all := q.serverStats()
+		all["connections"] = q.connectionStats()
+		return all
 	},
-	"monitor": func(p *Port, s *zookeeper.Status, tell func(string, any)) {
-		tell("version", Version)
-		tell("server_state", s.Role)
-		p.monitor(func(name string, value float64) { tell(name, value) })
+	"stat_reset":            func(q inquiry) fields { q.stats.reset(); return nil },
+	"connection_stat_reset": func(q inquiry) fields { q.resetConnections(); return nil },
+	"configuration":         func(q inquiry) fields { return settings(q.config.Settings) },
+	"environment":           func(inquiry) fields { return settings(environment()) },
+	"dump":                  func(q inquiry) fields { return fields{"session_id_to_ephemeral_paths": ephemerals(q.sessions())} },
+	"watches":               func(q inquiry) fields { return fields{"session_id_to_watched_paths": q.watches().bySession} },
+	"watches_by_path":       func(q inquiry) fields { return fields{"path_to_session_ids": q.watches().byPath} },
+	"dirs": func(q inquiry) fields {
+		size := sizeOf(q.config.Data)
+		return fields{"datadir_size": size, "logdir_size": size}
 	},
-	"server_stats": (*Port).serverStats,
-	"connections":  (*Port).connectionStats,
-	"stats": func(p *Port, s *zookeeper.Status, tell func(string, any)) {
-		p.serverStats(s, tell)
-		p.connectionStats(s, tell)
-	},
-	"stat_reset":            func(p *Port, _ *zookeeper.Status, _ func(string, any)) { p.stats.reset() },
-	"connection_stat_reset": func(p *Port, _ *zookeeper.Status, _ func(string, any)) { p.resetConnections() },
-	"configuration": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		for name, value := range settings(p.config.Settings) {
-			name = strings.ToLower(capital.ReplaceAllString(name, "_$0")) // tickTime is tick_time here
-			if number, err := strconv.Atoi(value); err == nil {
-				tell(name, number)
-			} else {
-				tell(name, value)
-			}
-		}
-	},
-	"environment": func(_ *Port, _ *zookeeper.Status, tell func(string, any)) {
-		for name, value := range settings(environment()) {
-			tell(name, value)
-		}
-	},
-	"dump": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		ephemerals := map[int64][]string{}
-		for _, session := range p.sessions() {
-			if len(session.Ephemerals) > 0 {
-				ephemerals[session.ID] = session.Ephemerals
-			}
-		}
-		tell("session_id_to_ephemeral_paths", ephemerals)
-	},
-	"watches": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		paths := map[int64][]string{}
-		for _, w := range p.watches() {
-			paths[w.Session] = append(paths[w.Session], w.Path)
-		}
-		tell("session_id_to_watched_paths", paths)
-	},
-	"watches_by_path": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		sessions := map[string][]int64{}
-		for _, w := range p.watches() {
-			sessions[w.Path] = append(sessions[w.Path], w.Session)
-		}
-		tell("path_to_session_ids", sessions)
-	},
-	"dirs": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		size := sizeOf(p.config.Data)
-		tell("datadir_size", size)
-		tell("logdir_size", size)
-	},
-	"watch_summary": func(p *Port, _ *zookeeper.Status, tell func(string, any)) {
-		connections, paths, watches := p.watched()
-		tell("num_connections", connections)
-		tell("num_paths", paths)
-		tell("num_total_watches", watches)
+	"watch_summary": func(q inquiry) fields {
+		w := q.watches()
+		return fields{"num_connections": len(w.bySession), "num_paths": len(w.byPath), "num_total_watches": w.count}
 	},
 }
 
@@ -99,58 +58,55 @@ var aliases = map[string]string{
 
 var capital = regexp.MustCompile(`[A-Z]`)
 
-// settings returns the names and values of lines of name=value.
-func settings(lines string) map[string]string {
-	all := map[string]string{}
+// settings returns lines of name=value as fields.
+func settings(lines string) fields {
+	all := fields{}
 	for line := range strings.Lines(lines) {
 		name, value, _ := strings.Cut(strings.TrimSpace(line), "=")
-		all[name] = value
+		name = strings.ToLower(capital.ReplaceAllString(name, "_$0")) // tickTime is tick_time here
+		if number, err := strconv.Atoi(value); err == nil {
+			all[name] = number
+		} else {
+			all[name] = value
+		}
 	}
 	return all
 }
 
-func (p *Port) serverStats(s *zookeeper.Status, tell func(string, any)) {
-	tell("version", Version)
-	tell("read_only", s.Role == "read-only")
-	tell("node_count", s.Nodes)
-	f := p.stats.now()
-	tell("server_stats", map[string]any{
-		"packets_sent": f.sent, "packets_received": f.received, "server_state": s.Role, "last_processed_zxid": s.Zxid,
+func (q inquiry) serverStats() fields {
+	f := q.stats.now()
+	return fields{"version": Version, "read_only": q.Role == "read-only", "node_count": q.Nodes, "server_stats": fields{
+		"packets_sent": f.sent, "packets_received": f.received, "server_state": q.Role, "last_processed_zxid": q.Zxid,
 		"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
-		"outstanding_requests": p.outstanding(), "num_alive_client_connections": len(p.connections()),
-	})
+		"outstanding_requests": q.outstanding(), "num_alive_client_connections": len(q.connections()),
+	}}
 }
 
-func (p *Port) connectionStats(_ *zookeeper.Status, tell func(string, any)) {
-	all := []map[string]any{}
-	for _, c := range p.connections() {
-		c.mu.Lock()
+func (p *Port) connectionStats() []fields {
+	all := []fields{}
+	p.each(func(c *connection) {
 		f := &c.figures
-		all = append(all, map[string]any{
+		all = append(all, fields{
 			"remote_socket_address": c.socket.RemoteAddr().String(), "session_id": c.session, "session_timeout": c.timeout,
 			"outstanding_requests": len(c.under), "packets_received": f.received, "packets_sent": f.sent, "last_zxid": f.lastZxid,
 			"min_latency": f.shortest.Milliseconds(), "avg_latency": f.average(), "max_latency": f.longest.Milliseconds(),
 		})
-		c.mu.Unlock()
-	}
-	tell("connections", all)
+	})
+	return all
 }
 
 // Commands answers GET /commands/NAME as ZooKeeper's AdminServer does, in JSON.
 func (p *Port) Commands() http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")
-		if long, ok := aliases[name]; ok {
-			name = long
-		}
-		answer := map[string]any{"command": name, "error": nil}
-		code := http.StatusOK
+		name = cmp.Or(aliases[name], name)
+		answer, code := fields{"command": name, "error": nil}, http.StatusOK
 		if tell, known := commands[name]; !known {
 			code, answer["error"] = http.StatusNotFound, "the commands are "+strings.Join(slices.Sorted(maps.Keys(commands)), ", ")
-		} else if status := p.status(); status == nil && name != "ruok" {
+		} else if q := p.inquire(); q.Role == "" && name != "ruok" {
 			code, answer["error"] = http.StatusServiceUnavailable, strings.TrimSpace(notServing)
 		} else {
-			tell(p, status, func(name string, value any) { answer[name] = value })
+			maps.Copy(answer, tell(q))
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)

@@ -119,10 +119,13 @@ func (c *connection) isOver() bool {
 	}
 }
 
+// greetWithin is how long a client may take to say what it wants.
+const greetWithin = 10 * time.Second
+
 // run serves the client until the connection is over.
 func (c *connection) run(transport Transport) {
 	defer close(c.over)
-	c.socket.SetDeadline(time.Now().Add(c.port.config.Limits.Greeting))
+	c.socket.SetDeadline(time.Now().Add(greetWithin))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
 		c.conn = tls.Server(begun{c.socket, c.reader}, c.port.config.TLS)
@@ -131,7 +134,7 @@ func (c *connection) run(transport Transport) {
 	}
 	if err == nil {
 		switch word := string(first); {
-		case isWord(word):
+		case words[word] != nil:
 			c.port.answerWord(c, word)
 		case c.port.config.HTTP != nil && slices.Contains(methods, word):
 			c.conn.SetDeadline(time.Time{})
@@ -159,14 +162,15 @@ func (c *connection) run(transport Transport) {
 	c.end(err)
 	writer.Wait()
 	c.link.Close()
-	c.auditRest()
 	c.mu.Lock()
+	out, under := c.out, c.under
 	for len(c.under) > 0 {
 		c.answered()
 	}
 	c.hold(-c.own)
 	c.givenUp = true
 	c.mu.Unlock()
+	c.audit(out, under) // what the client is never told
 	c.Ring()
 }
 
@@ -184,9 +188,6 @@ type begun struct {
 
 // Read implements net.Conn.
 func (b begun) Read(into []byte) (int, error) { return b.reader.Read(into) }
-
-// errStarting is why a connection ends before the node runs.
-var errStarting = errors.New("the node is starting")
 
 // greet hands on the client's Hello.
 func (c *connection) greet() error {
@@ -209,7 +210,7 @@ func (c *connection) greet() error {
 	}
 	c.proved = hello.Identities
 	if c.driver = c.port.driver.Load(); c.driver == nil {
-		return errStarting
+		return errors.New("the node is starting")
 	}
 	if c.link, err = c.driver.Connect(c); err != nil {
 		return err
@@ -301,7 +302,7 @@ func (c *connection) deliver(messages []protocols.Message, under []asked, bytes 
 	c.under, c.listing = append(c.under, under...), c.listing || lists
 	c.figures.received += uint64(len(under))
 	c.mu.Unlock()
-	c.port.stats.merge(&figures{received: uint64(len(under))})
+	c.port.stats.count(len(under), nil, time.Time{})
 	if !c.link.Deliver(messages, bytes) {
 		return errStopped
 	}

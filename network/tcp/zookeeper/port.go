@@ -8,8 +8,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"maps"
 	"math"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -55,9 +57,8 @@ type Limits struct {
 	// Unsent is the bytes of queued answers at which a client may ask no more, and Queue the bytes
 	// at which it is dropped. Twice as many may be queued for all clients together.
 	Unsent, Queue int
-	// Greeting is how long a client may take to say what it wants, Silence how long it may
-	// go without reading what is sent.
-	Greeting, Silence time.Duration
+	// Silence is how long a client may go without reading what is sent.
+	Silence time.Duration
 }
 
 func (l Limits) defaults() Limits {
@@ -65,7 +66,7 @@ func (l Limits) defaults() Limits {
 		Packet: cmp.Or(l.Packet, jute.PacketMost), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
 		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.RequestBytes),
 		Unsent: cmp.Or(l.Unsent, 1<<20), Queue: cmp.Or(l.Queue, 64<<20),
-		Greeting: cmp.Or(l.Greeting, 10*time.Second), Silence: cmp.Or(l.Silence, 30*time.Second),
+		Silence: cmp.Or(l.Silence, 30*time.Second),
 	}
 }
 
@@ -129,36 +130,22 @@ func (p *Port) Serve(listener net.Listener, transport Transport) error {
 			continue
 		}
 		pause = 0
-		c := newConnection(p, conn)
-		if err := p.add(c); err != nil {
+		if err := p.add(newConnection(p, conn), transport); err != nil {
 			p.stats.rejected.Add(1)
 			p.log.Warn("a client was turned away", "address", conn.RemoteAddr().String(), "error", err)
 			conn.Close()
-			continue
 		}
-		go c.run(transport)
 	}
 }
 
 // Dial connects a client of this process, who has no address.
 func (p *Port) Dial() (net.Conn, error) {
 	here, there := net.Pipe()
-	c := newConnection(p, there)
-	if err := p.add(c); err != nil {
-		return nil, err
-	}
-	go c.run(Plain)
-	return here, nil
+	return here, p.add(newConnection(p, there), Plain)
 }
 
-// Errors for refused connections.
-var (
-	errMany        = errors.New("there are too many connections (maxCnxns)")
-	errManyAddress = errors.New("there are too many connections from there (maxClientCnxns)")
-)
-
-// add takes a connection in, unless there are too many.
-func (p *Port) add(c *connection) error {
+// add serves a connection, unless there are too many.
+func (p *Port) add(c *connection, transport Transport) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	limits := &p.config.Limits
@@ -166,12 +153,13 @@ func (p *Port) add(c *connection) error {
 	case p.closed:
 		return net.ErrClosed
 	case len(p.conns) >= limits.Connections:
-		return errMany
+		return errors.New("there are too many connections (maxCnxns)")
 	case limits.Address > 0 && p.from[c.address] >= limits.Address:
-		return errManyAddress
+		return errors.New("there are too many connections from there (maxClientCnxns)")
 	}
 	p.conns[c] = struct{}{}
 	p.from[c.address]++
+	go c.run(transport)
 	return nil
 }
 
@@ -188,11 +176,16 @@ func (p *Port) remove(c *connection) {
 func (p *Port) connections() []*connection {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	all := make([]*connection, 0, len(p.conns))
-	for c := range p.conns {
-		all = append(all, c)
+	return slices.Collect(maps.Keys(p.conns))
+}
+
+// each calls a function with each connection, the oldest first, while its mu is held.
+func (p *Port) each(do func(*connection)) {
+	for _, c := range slices.SortedFunc(slices.Values(p.connections()), func(a, b *connection) int { return a.since.Compare(b.since) }) {
+		c.mu.Lock()
+		do(c)
+		c.mu.Unlock()
 	}
-	return all
 }
 
 // Close reads no more requests, lets those in progress be answered until the context ends,

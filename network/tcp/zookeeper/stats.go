@@ -7,17 +7,18 @@ import (
 	"time"
 
 	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // figures are the statistics of one connection, or of all. Latencies run from a request's
 // arrival until its answer is sent.
 type figures struct {
-	received, sent, answered   uint64
-	latency, shortest, longest time.Duration // the first is the sum
-	reads, updates             latencies
-	lastZxid                   int64
-	lastLatency                time.Duration
-	lastAnswer                 time.Time
+	received, sent      uint64
+	shortest, longest   time.Duration
+	all, reads, updates latencies
+	lastZxid            int64
+	lastLatency         time.Duration
+	lastAnswer          time.Time
 }
 
 // latencies are the latencies of one kind of request.
@@ -26,51 +27,35 @@ type latencies struct {
 	sum   time.Duration
 }
 
-// add counts a message that leaves.
-func (f *figures) add(r *reply, now time.Time) {
-	f.sent++
-	answer, ok := r.message.(zookeeper.Answer)
-	if !ok {
-		return
-	}
-	took := now.Sub(r.asked.at)
-	one := figures{answered: 1, latency: took, shortest: took, longest: took, lastZxid: answer.Zxid, lastLatency: took, lastAnswer: now}
-	switch r.asked.op {
-	case zookeeper.Ping:
-	case zookeeper.CheckWatches, zookeeper.RemoveWatches, zookeeper.SetWatches, zookeeper.SetWatches2, zookeeper.AddWatch:
-		one.reads = latencies{1, took}
-	default:
-		if r.asked.op.Writes() {
-			one.updates = latencies{1, took}
-		} else {
-			one.reads = latencies{1, took}
+func (l *latencies) add(took time.Duration) { l.count, l.sum = l.count+1, l.sum+took }
+
+// add counts messages that leave.
+func (f *figures) add(out []reply, now time.Time) {
+	f.sent += uint64(len(out))
+	for i := range out {
+		answer, ok := out[i].message.(zookeeper.Answer)
+		if !ok {
+			continue
+		}
+		took := now.Sub(out[i].asked.at)
+		if f.all.count == 0 || took < f.shortest {
+			f.shortest = took
+		}
+		f.longest, f.lastZxid, f.lastLatency, f.lastAnswer = max(f.longest, took), answer.Zxid, took, now
+		f.all.add(took)
+		switch op := out[i].asked.op; {
+		case op == zookeeper.Ping:
+		case op == tree.Reconfigure || zookeeper.Writes(op):
+			f.updates.add(took)
+		default:
+			f.reads.add(took)
 		}
 	}
-	f.merge(&one)
-}
-
-func (f *figures) merge(other *figures) {
-	f.received += other.received
-	f.sent += other.sent
-	if other.answered == 0 {
-		return
-	}
-	if f.answered == 0 || other.shortest < f.shortest {
-		f.shortest = other.shortest
-	}
-	f.answered += other.answered
-	f.latency += other.latency
-	for _, kind := range []struct{ to, from *latencies }{{&f.reads, &other.reads}, {&f.updates, &other.updates}} {
-		kind.to.count += kind.from.count
-		kind.to.sum += kind.from.sum
-	}
-	f.longest = max(f.longest, other.longest)
-	f.lastZxid, f.lastLatency, f.lastAnswer = other.lastZxid, other.lastLatency, other.lastAnswer
 }
 
 // average returns the mean latency in milliseconds.
 func (f *figures) average() float64 {
-	return float64(f.latency.Microseconds()/int64(max(1, f.answered))) / 1000
+	return float64(f.all.sum.Microseconds()/int64(max(1, f.all.count))) / 1000
 }
 
 // stats are the figures of all connections.
@@ -82,10 +67,12 @@ type stats struct {
 	figures   figures
 }
 
-func (s *stats) merge(f *figures) {
+// count counts requests that have arrived, and messages that leave.
+func (s *stats) count(received int, out []reply, now time.Time) {
 	s.mu.Lock()
-	s.figures.merge(f)
-	s.mu.Unlock()
+	defer s.mu.Unlock()
+	s.figures.received += uint64(received)
+	s.figures.add(out, now)
 }
 
 func (s *stats) now() figures {
@@ -101,13 +88,7 @@ func (s *stats) reset() {
 }
 
 // resetConnections resets the figures of each connection.
-func (p *Port) resetConnections() {
-	for _, c := range p.connections() {
-		c.mu.Lock()
-		c.figures = figures{}
-		c.mu.Unlock()
-	}
-}
+func (p *Port) resetConnections() { p.each(func(c *connection) { c.figures = figures{} }) }
 
 // Figures reports metrics of the port and its node, under the names that ZooKeeper exports
 // to Prometheus. Latencies are in milliseconds.
@@ -122,10 +103,7 @@ func (p *Port) Figures(tell func(name string, value float64)) {
 
 // monitor reports the figures that the word mntr also has.
 func (p *Port) monitor(tell func(name string, value float64)) {
-	f, s := p.stats.now(), p.status()
-	if s == nil {
-		s = &zookeeper.Status{}
-	}
+	f, s := p.stats.now(), p.inquire()
 	files, _ := os.ReadDir("/proc/self/fd") // where there is none, there are 0
 	tell("avg_latency", f.average())
 	tell("max_latency", float64(f.longest.Milliseconds()))

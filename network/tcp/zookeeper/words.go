@@ -1,12 +1,13 @@
 package zookeeper
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/tls"
 	"fmt"
+	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"runtime"
@@ -27,74 +28,50 @@ const Version = "3.9.5-quorumlab, built on 02/11/2026 20:18 UTC"
 // notServing answers most words while the node serves no requests.
 const notServing = "This ZooKeeper instance is not currently serving requests\n"
 
-// word answers a four-letter word. Status is nil if the node serves nobody.
-type word func(p *Port, status *zookeeper.Status, to *bytes.Buffer)
+// inquiry is a port with the status of its node, whose Role is "" if it serves nobody.
+type inquiry struct {
+	*Port
+	zookeeper.Status
+}
 
 // words are ZooKeeper's, with its answers.
-var words = map[string]word{
-	"ruok": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteString("imok") },
-	"isro": func(_ *Port, s *zookeeper.Status, to *bytes.Buffer) {
-		switch {
-		case s == nil:
-			to.WriteString("null")
-		case s.Role == "read-only":
-			to.WriteString("ro")
-		default:
-			to.WriteString("rw")
-		}
-	},
-	"srvr": serving((*Port).tellServer),
-	"stat": serving(func(p *Port, s *zookeeper.Status, to *bytes.Buffer) {
-		p.tellVersion(to)
-		to.WriteString("Clients:\n")
-		p.tellConnections(to, true)
-		to.WriteByte('\n')
-		p.tellFigures(s, to)
-	}),
-	"mntr": serving(func(p *Port, s *zookeeper.Status, to *bytes.Buffer) {
-		fmt.Fprintf(to, "zk_version\t%s\nzk_server_state\t%s\n", Version, s.Role)
-		p.monitor(func(name string, value float64) {
-			fmt.Fprintf(to, "zk_%s\t%s\n", name, strconv.FormatFloat(value, 'f', -1, 64))
+var words = map[string]func(inquiry) string{
+	"ruok": func(inquiry) string { return "imok" },
+	"isro": func(q inquiry) string { return cmp.Or(map[string]string{"": "null", "read-only": "ro"}[q.Role], "rw") },
+	"srvr": func(q inquiry) string { return versionLine + q.figureLines() },
+	"stat": func(q inquiry) string { return versionLine + "Clients:\n" + q.connectionLines(true) + q.figureLines() },
+	"mntr": func(q inquiry) string {
+		text := fmt.Sprintf("zk_version\t%s\nzk_server_state\t%s\n", Version, q.Role)
+		q.monitor(func(name string, value float64) {
+			text += "zk_" + name + "\t" + strconv.FormatFloat(value, 'f', -1, 64) + "\n"
 		})
-	}),
-	"cons": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		p.tellConnections(to, false)
-		to.WriteByte('\n')
-	}),
-	"conf": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteString(p.config.Settings) }),
-	"envi": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		to.WriteString("Environment:\n" + environment())
+		return text
 	},
-	"dirs": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		size := sizeOf(p.config.Data)
-		fmt.Fprintf(to, "datadir_size: %d\nlogdir_size: %d\n", size, size)
-	}),
-	"crst": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		p.resetConnections()
-		to.WriteString("Connection stats reset.\n")
-	}),
-	"srst": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		p.stats.reset()
-		to.WriteString("Server stats reset.\n")
-	}),
-	"dump": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		tellSessions(p.sessions(), to)
-	}),
-	"wchs": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		connections, paths, watches := p.watched()
-		fmt.Fprintf(to, "%d connections watching %d paths\nTotal watches:%d\n", connections, paths, watches)
-	}),
-	"wchc": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		tellGroups(p.watches(), to, func(w zookeeper.WatchStatus) (string, string) { return sessionName(w.Session), w.Path })
-	}),
-	"wchp": serving(func(p *Port, _ *zookeeper.Status, to *bytes.Buffer) {
-		tellGroups(p.watches(), to, func(w zookeeper.WatchStatus) (string, string) { return w.Path, sessionName(w.Session) })
-	}),
+	"cons": func(q inquiry) string { return q.connectionLines(false) },
+	"conf": func(q inquiry) string { return q.config.Settings },
+	"envi": func(inquiry) string { return "Environment:\n" + environment() },
+	"dirs": func(q inquiry) string {
+		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %[1]d\n", sizeOf(q.config.Data))
+	},
+	"crst": func(q inquiry) string { q.resetConnections(); return "Connection stats reset.\n" },
+	"srst": func(q inquiry) string { q.stats.reset(); return "Server stats reset.\n" },
+	"dump": func(q inquiry) string { return sessionLines(q.sessions()) },
+	"wchs": func(q inquiry) string {
+		w := q.watches()
+		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(w.bySession), len(w.byPath), w.count)
+	},
+	"wchc": func(q inquiry) string { return groupLines(q.watches().bySession, "%s\n") + "\n" },
+	"wchp": func(q inquiry) string { return groupLines(q.watches().byPath, "%s\n") + "\n" },
 	// Nothing is traced, and copies are compared by other means (serve's /digest).
-	"gtmk": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteString("306") }, // ZooKeeper's usual mask
-	"stmk": func(_ *Port, _ *zookeeper.Status, to *bytes.Buffer) { to.WriteByte('0') },
-	"hash": serving(func(*Port, *zookeeper.Status, *bytes.Buffer) {}),
+	"gtmk": func(inquiry) string { return "306" }, // ZooKeeper's usual mask
+	"stmk": func(inquiry) string { return "0" },
+	"hash": func(inquiry) string { return "" },
 }
+
+// alwaysAnswered are the words that are answered even while the node serves nobody.
+var alwaysAnswered = []string{"ruok", "isro", "envi", "gtmk", "stmk"}
+
+const versionLine = "Zookeeper version: " + Version + "\n"
 
 // environment returns lines of name=value about the process.
 func environment() string {
@@ -104,28 +81,15 @@ func environment() string {
 		Version, host, runtime.Version(), runtime.GOOS, runtime.GOARCH, folder)
 }
 
-func isWord(first string) bool { return words[first] != nil }
-
-// serving answers a word only while the node serves.
-func serving(tell word) word {
-	return func(p *Port, status *zookeeper.Status, to *bytes.Buffer) {
-		if status == nil {
-			to.WriteString(notServing)
-			return
-		}
-		tell(p, status, to)
-	}
-}
-
 // answerWord answers a word, if that is allowed.
 func (p *Port) answerWord(c *connection, name string) {
-	var to bytes.Buffer
+	answer := notServing
 	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
-		to.WriteString(name + " is not executed because it is not in the whitelist.\n")
-	} else {
-		words[name](p, p.status(), &to)
+		answer = name + " is not executed because it is not in the whitelist.\n"
+	} else if q := p.inquire(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
+		answer = words[name](q)
 	}
-	c.conn.Write(to.Bytes()) // who asked may be gone
+	io.WriteString(c.conn, answer) // who asked may be gone
 	if secured, ok := c.conn.(*tls.Conn); ok {
 		secured.CloseWrite()
 	}
@@ -158,13 +122,13 @@ func (p *Port) look(ask func(server)) bool {
 	})
 }
 
-// status returns the node's status, nil if it is not serving.
-func (p *Port) status() *zookeeper.Status {
+// inquire asks the node for its status.
+func (p *Port) inquire() inquiry {
 	var status zookeeper.Status
 	if !p.look(func(s server) { status = s.Status() }) || status.Role == "" {
-		return nil
+		return inquiry{Port: p}
 	}
-	return &status
+	return inquiry{p, status}
 }
 
 func (p *Port) sessions() (all []zookeeper.SessionStatus) {
@@ -172,63 +136,66 @@ func (p *Port) sessions() (all []zookeeper.SessionStatus) {
 	return all
 }
 
-func (p *Port) watches() (all []zookeeper.WatchStatus) {
-	p.look(func(s server) { all = s.WatchList() })
-	return all
-}
-
-// watched returns how many connections watch how many paths, and the total watches.
-func (p *Port) watched() (connections, paths, watches int) {
-	sessions, watched, all := map[int64]bool{}, map[string]bool{}, p.watches()
-	for _, w := range all {
-		sessions[w.Session], watched[w.Path] = true, true
+// ephemerals returns the ephemeral nodes of those sessions that have any.
+func ephemerals(sessions []zookeeper.SessionStatus) map[sessionID][]string {
+	paths := map[sessionID][]string{}
+	for _, s := range sessions {
+		if len(s.Ephemerals) > 0 {
+			paths[sessionID(s.ID)] = s.Ephemerals
+		}
 	}
-	return len(sessions), len(watched), len(all)
+	return paths
 }
 
-func (p *Port) tellVersion(to *bytes.Buffer) { fmt.Fprintf(to, "Zookeeper version: %s\n", Version) }
-
-func (p *Port) tellServer(s *zookeeper.Status, to *bytes.Buffer) {
-	p.tellVersion(to)
-	p.tellFigures(s, to)
+// watches say which sessions watch which paths at this server.
+type watches struct {
+	bySession map[sessionID][]string
+	byPath    map[string][]sessionID
+	count     int
 }
 
-func (p *Port) tellFigures(s *zookeeper.Status, to *bytes.Buffer) {
-	f := p.stats.now()
-	fmt.Fprintf(to, "Latency min/avg/max: %d/%.1f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: %s\nNode count: %d\n",
+func (p *Port) watches() watches {
+	var all []zookeeper.WatchStatus
+	p.look(func(s server) { all = s.WatchList() })
+	w := watches{map[sessionID][]string{}, map[string][]sessionID{}, len(all)}
+	for _, one := range all {
+		session := sessionID(one.Session)
+		w.bySession[session], w.byPath[one.Path] = append(w.bySession[session], one.Path), append(w.byPath[one.Path], session)
+	}
+	return w
+}
+
+func (q inquiry) figureLines() string {
+	f := q.stats.now()
+	return fmt.Sprintf("Latency min/avg/max: %d/%.1f/%d\nReceived: %d\nSent: %d\nConnections: %d\nOutstanding: %d\nZxid: 0x%x\nMode: %s\nNode count: %d\n",
 		f.shortest.Milliseconds(), f.average(), f.longest.Milliseconds(), f.received, f.sent,
-		len(p.connections()), p.outstanding(), s.Zxid, s.Role, s.Nodes)
+		len(q.connections()), q.outstanding(), q.Zxid, q.Role, q.Nodes)
 }
 
-// tellConnections writes one line per connection.
-func (p *Port) tellConnections(to *bytes.Buffer, brief bool) {
-	all := p.connections()
-	slices.SortFunc(all, func(a, b *connection) int { return a.since.Compare(b.since) })
-	for _, c := range all {
-		c.mu.Lock()
+// connectionLines returns one line per connection, and an empty one.
+func (p *Port) connectionLines(brief bool) string {
+	var to strings.Builder
+	p.each(func(c *connection) {
 		f := &c.figures
-		fmt.Fprintf(to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.under), f.received, f.sent)
+		fmt.Fprintf(&to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.under), f.received, f.sent)
 		if !brief && c.session != 0 {
-			fmt.Fprintf(to, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
-				sessionName(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),
+			fmt.Fprintf(&to, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
+				sessionID(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),
 				f.lastAnswer.UnixMilli(), f.lastLatency.Milliseconds(), f.shortest.Milliseconds(), int64(f.average()), f.longest.Milliseconds())
 		}
 		to.WriteString(")\n")
-		c.mu.Unlock()
-	}
+	})
+	return to.String() + "\n"
 }
 
-// tellSessions lists the sessions, and then those that have ephemeral nodes.
-func tellSessions(all []zookeeper.SessionStatus, to *bytes.Buffer) {
-	fmt.Fprintf(to, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(all))
+// sessionLines lists the sessions, and then those that have ephemeral nodes.
+func sessionLines(all []zookeeper.SessionStatus) string {
+	text := fmt.Appendf(nil, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(all))
 	for _, s := range all {
-		fmt.Fprintf(to, "%s\t%dms\n", sessionName(s.ID), s.Timeout)
+		text = fmt.Appendf(text, "%#x\t%dms\n", s.ID, s.Timeout)
 	}
-	all = slices.DeleteFunc(all, func(s zookeeper.SessionStatus) bool { return len(s.Ephemerals) == 0 })
-	fmt.Fprintf(to, "ephemeral nodes dump:\nSessions with Ephemerals (%d):\n", len(all))
-	for _, s := range all {
-		fmt.Fprintf(to, "%s:\n\t%s\n", sessionName(s.ID), strings.Join(s.Ephemerals, "\n\t"))
-	}
+	owned := ephemerals(all)
+	return fmt.Sprintf("%sephemeral nodes dump:\nSessions with Ephemerals (%d):\n%s", text, len(owned), groupLines(owned, "%s:\n"))
 }
 
 // operationNames are ZooKeeper's abbreviations; other operations are NA.
@@ -239,27 +206,21 @@ var operationNames = map[tree.Op]string{
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
 
-func sessionName(id int64) string { return fmt.Sprintf("0x%x", uint64(id)) }
+// sessionID is a number in JSON, and hexadecimal in text.
+type sessionID int64
 
-// tellGroups lists members by group.
-func tellGroups[T any](all []T, to *bytes.Buffer, of func(T) (group, member string)) {
-	groups := map[string][]string{}
-	var names []string
-	for _, one := range all {
-		group, member := of(one)
-		if groups[group] == nil {
-			names = append(names, group)
-		}
-		groups[group] = append(groups[group], member)
-	}
-	slices.Sort(names)
-	for _, name := range names {
-		fmt.Fprintln(to, name)
-		for _, member := range groups[name] {
-			fmt.Fprintf(to, "\t%s\n", member)
+func (s sessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
+
+// groupLines lists groups in order, each with a head in some format and with its members.
+func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {
+	var to strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(groups)) {
+		fmt.Fprintf(&to, head, name)
+		for _, one := range groups[name] {
+			fmt.Fprintf(&to, "\t%v\n", one)
 		}
 	}
-	to.WriteByte('\n')
+	return to.String()
 }
 
 // sizeOf returns how many bytes a folder has.

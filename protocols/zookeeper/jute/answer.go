@@ -112,10 +112,7 @@ func (c *coder) results(r *tree.Result) {
 		c.readResults(r)
 		return
 	}
-	failed := false
-	for i := range r.Parts {
-		failed = failed || r.Op == tree.Multi && r.Parts[i].Code != tree.OK
-	}
+	failed := r.Op == tree.Multi && r.Failed()
 	for i := range r.Parts {
 		part := &r.Parts[i]
 		if op := noOp; failed || part.Code != tree.OK || part.Op == noOp {

@@ -117,14 +117,6 @@ func (c *coder) nullable(v *string) (null bool) {
 	return null
 }
 
-// Text decodes the bytes that Java wrote for a string.
-func Text(sent string) string {
-	if utf8.ValidString(sent) {
-		return sent
-	}
-	return characters(sent)
-}
-
 // surrogates returns a text as Java writes it.
 func surrogates(text string) string {
 	for i := range len(text) {
@@ -144,9 +136,12 @@ func surrogates(text string) string {
 	return text
 }
 
-// characters converts invalid UTF-8 to valid: two surrogates, of three bytes each, become
+// Text decodes the bytes that Java wrote for a string: two surrogates, of three bytes each, become
 // the character that Java writes that way, and other invalid bytes become U+FFFD.
-func characters(text string) string {
+func Text(text string) string {
+	if utf8.ValidString(text) {
+		return text
+	}
 	var read strings.Builder
 	for text != "" {
 		r, length := utf8.DecodeRuneInString(text)
@@ -170,21 +165,15 @@ func surrogate(text string) rune {
 	return 0xd000 | rune(text[1]&0x3f)<<6 | rune(text[2]&0x3f)
 }
 
-// count is the number of items in a list, each at least least bytes long.
-func (c *coder) count(items, least int) int {
-	count := int32(items)
-	c.int(&count)
-	if !c.writing && int(count) > len(c.in)/least {
-		c.fail("a list of %d, and only %d bytes are left", count, len(c.in))
-		return 0
-	}
-	return int(max(0, count)) // -1 is null
-}
-
 // list returns the items of a list, to be walked one by one; least is an item's minimum
 // size in bytes.
 func list[T any](c *coder, v *[]T, least int) []T {
-	if count := c.count(len(*v), least); !c.writing && count > 0 {
+	count := int32(len(*v))
+	switch c.int(&count); {
+	case c.writing || count <= 0: // -1 is null
+	case int(count) > len(c.in)/least:
+		c.fail("a list of %d, and only %d bytes are left", count, len(c.in))
+	default:
 		*v = make([]T, count)
 	}
 	return *v

@@ -173,7 +173,7 @@ func TestText(t *testing.T) {
 	for sent, want := range map[string]string{
 		"\xed\xa0\xbd\xed\xb8\x80": "😀", "😀": "😀", "a\xffb": "a\ufffdb", "\xed\xa0\xbd": "\ufffd", "\xed\xb8\x80\xed\xa0\xbdx": "\ufffd\ufffdx",
 	} {
-		if got := characters(sent); got != want {
+		if got := Text(sent); got != want {
 			t.Errorf("%q is %q, want %q", sent, got, want)
 		}
 	}

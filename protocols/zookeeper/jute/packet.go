@@ -14,14 +14,6 @@ const PacketMost = 0xfffff
 
 const lengthBytes = 4
 
-// LengthError reports a packet length that is invalid or too large.
-type LengthError struct{ Length, Most int32 }
-
-// Error implements error.
-func (e *LengthError) Error() string {
-	return fmt.Sprintf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", e.Length, e.Most)
-}
-
 // ReadPacket reads a packet, without its length. The result may alias the reader's buffer
 // and is valid until the next read. A packet that never arrives takes no memory.
 func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
@@ -31,7 +23,7 @@ func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
 	}
 	length := int32(binary.BigEndian.Uint32(header))
 	if length < 0 || length > most {
-		return nil, &LengthError{length, most}
+		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, most)
 	}
 	if whole := lengthBytes + int(length); whole <= from.Size() {
 		packet, err := from.Peek(whole)
