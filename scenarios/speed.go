@@ -1,13 +1,14 @@
 package scenarios
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"runtime"
+	"strings"
 	"time"
 
-	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 	"quorumlab/scenarios/language"
@@ -17,15 +18,18 @@ import (
 
 // This file measures the simulator alone: nobody watches, and nothing is judged.
 
-// The world that is measured: three nodes, and clients that ask as fast as they are
-// answered.
+// speedScenario is the world that is measured: three nodes, and clients that ask as fast as they
+// are answered.
+const speedScenario = `name: bench
+cluster: {disk: {latency: {uniform: [1ms, 3ms]}}}
+links: {stream-timeout: 3s, dial-timeout: 100ms, client-delay: {uniform: [50us, 250us]}}
+clients: [{count: 12}]`
+
 const (
-	speedNodes   = 3
-	speedClients = 12
-	speedKeys    = 16
+	speedKeys = 16
 	// speedWarm is the share of the steps that are run before measuring.
 	speedWarm = 10
-	// speedAnswered is the number of steps within which clients must get answers.
+	// speedAnswered is the number of steps after measuring in which clients must get answers.
 	speedAnswered = 20_000
 )
 
@@ -50,43 +54,34 @@ func (l *Lab) Speed(ctx context.Context, protocol string, steps uint64, traced i
 	}
 	took := time.Since(started).Seconds()
 	runtime.ReadMemStats(&after)
-	for _, client := range s.World.Clients {
-		if client.Next == 0 || client.Next == len(client.Script) {
-			return 0, 0, fmt.Errorf("scenarios: client %s is idle, so this is no load", client.Name)
-		}
-	}
 	made := float64(s.Steps - first)
-	return made / took, float64(after.Mallocs-before.Mallocs) / made, ctx.Err()
+	return made / took, float64(after.Mallocs-before.Mallocs) / made, cmp.Or(ctx.Err(), checkAnswers(s))
 }
 
-// Answers makes sure that a protocol under this load answers its clients: one that
+// checkAnswers makes sure that a protocol under this load answers its clients: one that
 // refuses them is fast at doing nothing.
-func (l *Lab) Answers(protocol string) error {
-	s, err := l.loaded(protocol, speedAnswered, nil)
-	if err != nil {
-		return err
+func checkAnswers(s *sim.Simulator) error {
+	var count answers
+	s.Watch(&count)
+	err := runSteps(s, s.Steps+speedAnswered)
+	if err == nil && (count.ok < count.all*9/10 || count.ok == 0) {
+		return fmt.Errorf("scenarios: of %d operations %s answers only %d", count.all, s.World.Setup().Protocol.Name, count.ok)
 	}
-	ok, all := 0, 0
-	s.Watch(observerFunc(func(step *sim.Step) {
-		if step.Client.Returned {
-			all++
-			if step.Client.Outcome == sim.OK {
-				ok++
-			}
-		}
-	}))
-	if err := runSteps(s, speedAnswered); err != nil {
-		return err
-	}
-	if ok < all*9/10 || ok == 0 {
-		return fmt.Errorf("scenarios: of %d operations %s answers only %d", all, protocol, ok)
-	}
-	return nil
+	return err
 }
 
-type observerFunc func(*sim.Step)
+// answers counts the operations that ended, and those that succeeded.
+type answers struct{ all, ok int }
 
-func (f observerFunc) Observe(_ *sim.World, step *sim.Step) { f(step) }
+// Observe implements sim.Observer.
+func (a *answers) Observe(_ *sim.World, step *sim.Step) {
+	if step.Client.Returned {
+		a.all++
+	}
+	if step.Client.Outcome == sim.OK {
+		a.ok++
+	}
+}
 
 // runSteps runs a simulator up to the given number of steps.
 func runSteps(s *sim.Simulator, steps uint64) error {
@@ -106,74 +101,59 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 	return nil
 }
 
-// loaded makes a simulator with work for more than the given steps.
+// loaded makes a simulator whose clients alternate reads and writes, each sent once the last is
+// answered. An operation takes several steps, so the load suffices for the given number.
 func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulator, error) {
-	run := &language.Run{Protocol: name, Cluster: language.Cluster{Tick: 200 * time.Millisecond}}
-	setup, err := l.setup(run, nil)
-	if err == nil && setup.Protocol.Machine != nil { // clients ask applications, which use the service
-		run.Applications = language.Applications{"web": {"n4", "n5", "n6"}}
-		setup, err = l.setup(run, nil)
+	sets := []string{"protocol=" + name}
+	if p, _ := l.Catalog.Lookup(name); p.Machine != nil { // clients ask applications, which use the service
+		sets = append(sets, "applications.web=3")
 	}
+	scenario, err := l.Parse("bench", strings.NewReader(speedScenario), sets...)
 	if err != nil {
 		return nil, err
 	}
-	setup.Names, setup.Clients = append([]string{"n1", "n2", "n3"}, run.Applications["web"]...), load(int(steps))
-	if setup.Protocol.Users > 0 {
-		for i := range setup.Clients {
-			client := &setup.Clients[i]
-			client.Place += speedNodes
-			client.Contacts = []protocols.NodeID{client.Place}
+	run := &scenario.Runs[0]
+	clients := len(run.Clients)
+	for i := range clients {
+		run.Clients[i].Nodes[0] += protocols.NodeID(len(run.Applications["web"]))
+	}
+	s, err := l.Bare(run, func(c *sim.Client) {
+		i := int(c.ID) - 1
+		for n := range int(steps+speedAnswered) / clients {
+			command := machine.Command{Op: machine.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
+			if n%2 == 0 {
+				command.Op, command.Value = machine.Put, fmt.Sprintf("%d.%d", i, n)
+			}
+			c.Script = append(c.Script, sim.Operation{Number: n*clients + i + 1, At: 2 * time.Second, Command: command})
 		}
+	})
+	if err != nil || traced == nil {
+		return s, err
+	}
+	recorder, err := trace.NewRecorder(traced, l.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
+	s.Watch(recorder)
+	return s, err
+}
+
+// Bare returns the simulator of a run with seed 1, its nodes booted and nobody watching. The
+// timeline is left out, and script may change what each client asks.
+func (l *Lab) Bare(run *language.Run, script func(*sim.Client)) (*sim.Simulator, error) {
+	setup, err := l.setup(run, nil)
+	if err != nil {
+		return nil, err
+	}
+	for i := range setup.Clients {
+		script(&setup.Clients[i])
 	}
 	world, err := sim.NewWorld(setup)
 	if err != nil {
 		return nil, err
 	}
-	s := sim.NewSimulator(world, sim.Config{
-		Seed: 1,
-		Conditions: func(_, _ protocols.NodeID) network.Conditions {
-			return network.Conditions{Delay: network.UniformDelay(time.Millisecond, 5*time.Millisecond)}
-		},
-		DiskLatency: func(protocols.NodeID) network.Distribution {
-			return network.UniformDelay(time.Millisecond, 3*time.Millisecond)
-		},
-		ClientDelay:   network.UniformDelay(50*time.Microsecond, 250*time.Microsecond),
-		StreamTimeout: 3 * time.Second, DialTimeout: 100 * time.Millisecond,
-	})
-	if traced != nil {
-		recorder, err := trace.NewRecorder(traced, l.codec, trace.Header{Scenario: "bench", Run: "world", Seed: 1})
-		if err != nil {
-			return nil, err
-		}
-		s.Watch(recorder)
+	config := config(run, 1)
+	config.AuditEvery = 0
+	s := sim.NewSimulator(world, config)
+	for _, node := range run.Cluster.Nodes {
+		err = cmp.Or(err, s.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: node.ID}))
 	}
-	for id := range protocols.NodeID(len(setup.Names)) {
-		if err := s.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: id + 1}); err != nil {
-			return nil, err
-		}
-	}
-	return s, nil
-}
-
-// load makes clients that alternate reads and writes, each sent once the last is answered.
-// An operation takes several steps, so the load suffices.
-func load(steps int) []sim.Client {
-	clients := make([]sim.Client, speedClients)
-	for i := range clients {
-		home := protocols.NodeID(i%speedNodes + 1)
-		clients[i] = sim.Client{
-			ID: protocols.ClientID(i + 1), Name: fmt.Sprintf("c%d", i+1), Side: "all", Place: home,
-			Contacts: []protocols.NodeID{home}, Timeout: 2 * time.Second,
-		}
-		for n := range steps/speedClients + 1 {
-			command := machine.Command{Op: machine.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
-			if n%2 == 0 {
-				command.Op, command.Value = machine.Put, fmt.Sprintf("%d.%d", i, n)
-			}
-			clients[i].Script = append(clients[i].Script, sim.Operation{
-				Number: n*speedClients + i + 1, At: 2 * time.Second, Command: command,
-			})
-		}
-	}
-	return clients
+	return s, err
 }

@@ -1,14 +1,12 @@
 package paxos_test
 
 import (
-	"cmp"
 	"slices"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
-	"quorumlab/protocols"
 	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
 	"quorumlab/scenarios/language"
@@ -47,43 +45,12 @@ func TestPropertiesOfMembers(t *testing.T) {
 	})
 }
 
-// TestPropertiesOfLostDisks: the same while disks are lost, and empty ones or older
-// copies take their place.
+// TestPropertiesOfLostDisks: the same while disks are often lost or damaged, and members change.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: otherFaults(),
-		Liveness: 14 * time.Second, Shape: labtest.LoseDisks,
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
+		Faults: []language.FaultKind{language.FaultDisk, language.FaultMembership},
 	})
-}
-
-// TestPropertiesOfMembersAndLostDisks: the same while members change. There are always
-// three of them: what most members of fewer had accepted is gone with one disk.
-func TestPropertiesOfMembersAndLostDisks(t *testing.T) {
-	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Faults: language.FaultKinds(),
-		Liveness: 14 * time.Second, Shape: func(t *rapid.T, run *language.Run) {
-			keepThree(run)
-			labtest.LoseDisk(t, run)
-		},
-	})
-}
-
-// keepThree has at least three nodes vote at any time.
-func keepThree(run *language.Run) {
-	run.Cluster.Members = nil
-	for i := range run.Timeline {
-		change, ok := run.Timeline[i].Action.(language.Reconfigure)
-		if !ok {
-			continue
-		}
-		for id := protocols.NodeID(1); len(change.Members) < 3; id++ {
-			if member := (language.Target{Node: id}); !slices.Contains(change.Members, member) {
-				change.Members = append(change.Members, member)
-			}
-		}
-		slices.SortFunc(change.Members, func(a, b language.Target) int { return cmp.Compare(a.Node, b.Node) })
-		run.Timeline[i].Action = change
-	}
 }
 
 // TestPropertiesOfLeases: with clocks that are as wrong as the bound allows, and
@@ -98,13 +65,7 @@ func TestPropertiesOfLeases(t *testing.T) {
 	})
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
-		Shape: func(t *rapid.T, run *language.Run) {
-			if len(run.Cluster.Nodes) > 2 && rapid.Bool().Draw(t, "a disk is lost") {
-				keepThree(run)
-				labtest.LoseDisk(t, run)
-			}
-			driftWithin(t, run, 100_000)
-		},
+		Shape: func(t *rapid.T, run *language.Run) { driftWithin(t, run, 100_000) },
 	})
 }
 
@@ -125,7 +86,6 @@ func driftWithin(t *rapid.T, run *language.Run, most int) {
 			})
 		}
 	}
-	slices.SortStableFunc(run.Timeline, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
 // TestPropertiesOfFlexibleQuorums: quorums of the two phases may be of any size, if

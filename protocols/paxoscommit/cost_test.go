@@ -84,7 +84,7 @@ func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 // That an acceptor asks, seconds later, if it may forget the last of them is not in it: the
 // paper forgets nothing.
 func TestNoFailureIsTwoPhaseCommitStepByStep(t *testing.T) {
-	for at := protocols.NodeID(1); at <= 3; at++ {
+	for _, at := range []string{"n1", "n2", "n3"} {
 		for name, command := range map[string]protocols.Command{
 			"commit": machine.Transfer("ann", "kim", 1),
 			"three":  machine.Transaction{Commands: append(machine.Transfer("ann", "kim", 1).Commands, machine.Transfer("kim", "zoe", 1).Commands...)},
@@ -92,10 +92,10 @@ func TestNoFailureIsTwoPhaseCommitStepByStep(t *testing.T) {
 			"alone":  machine.Transfer("ann", "bob", 1),
 		} {
 			commands := []protocols.Command{command, command}
-			_, paxos := labtest.Workbench{Protocol: "paxoscommit", Parameters: map[string]string{"faults": "0"}, At: at}.Run(t, commands...)
-			_, twophase := labtest.Workbench{Protocol: "twopc", At: at}.Run(t, commands...)
+			_, paxos := labtest.Bench(t, "paxoscommit", at, commands, "parameters.faults=0")
+			_, twophase := labtest.Bench(t, "twopc", at, commands)
 			if !slices.Equal(paxos, twophase) || len(paxos) == 0 {
-				t.Errorf("%s at n%d:\n%v\ntwo-phase commit\n%v", name, at, paxos, twophase)
+				t.Errorf("%s at %s:\n%v\ntwo-phase commit\n%v", name, at, paxos, twophase)
 			}
 		}
 	}

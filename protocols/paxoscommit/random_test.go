@@ -1,17 +1,27 @@
 package paxoscommit_test
 
 import (
-	"strings"
+	"strconv"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"quorumlab/protocols/paxoscommit"
 	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/language"
 )
 
+// TestRandomBanks: under random faults all invariants hold and what clients see is
+// linearizable; once the faults are over everything is decided (ac5).
 func TestRandomBanks(t *testing.T) {
-	labtest.Banks(t, paxoscommit.Protocol(), func(d labtest.Draw, nodes int) string {
-		return strings.Join([]string{
-			d.Number("faults", 0, (nodes-1)/2), d.Choice("variant", "plain", "faster"), d.Number("timeout", 2, 5),
-		}, ", ")
+	labtest.Check(t, labtest.Space{
+		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: language.FaultKinds(),
+		Parameters: map[string][]string{
+			"variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
+			"snapshot_every": {"0", "1", "5", "50"},
+		},
+		Shape: func(t *rapid.T, run *language.Run) {
+			run.Parameters["faults"] = strconv.Itoa(rapid.IntRange(0, (len(run.Cluster.Nodes)-1)/2).Draw(t, "faults"))
+		},
 	})
 }

@@ -49,7 +49,7 @@ func TestPropertiesOfWaitingForAll(t *testing.T) {
 // older copy takes its place.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
-	space.Shape = labtest.LoseDisk
+	space.Faults = []language.FaultKind{language.FaultDisk}
 	labtest.Check(t, space)
 }
 

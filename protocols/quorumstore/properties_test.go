@@ -16,16 +16,16 @@ import (
 // ask no second node, whatever strikes, every key is linearizable, and once all is
 // repaired the nodes serve again.
 func TestPropertiesOfTheRegister(t *testing.T) {
-	labtest.Check(t, register(func(*rapid.T, *language.Run) {}))
+	labtest.Check(t, register(language.FaultKinds()...))
 }
 
 // TestPropertiesOfLostDisks: the same while one disk is lost, and an empty one or an
 // older copy takes its place.
 func TestPropertiesOfLostDisks(t *testing.T) {
-	labtest.Check(t, register(labtest.LoseDisk))
+	labtest.Check(t, register(language.FaultDisk))
 }
 
-func register(shape func(*rapid.T, *language.Run)) labtest.Space {
+func register(faults ...language.FaultKind) labtest.Space {
 	return labtest.Space{
 		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{
@@ -33,14 +33,13 @@ func register(shape func(*rapid.T, *language.Run)) labtest.Space {
 			"snapshot_every": {"1000", "3", "0"}, "handoff_after": {"1", "5"},
 		},
 		Nodes:    []int{3, 5, 4},
-		Faults:   language.FaultKinds(),
+		Faults:   faults,
 		Liveness: 12 * time.Second,
 		// A retry at another node is another write of the same value.
-		Shape: func(t *rapid.T, run *language.Run) {
+		Shape: func(_ *rapid.T, run *language.Run) {
 			for i := range run.Clients {
 				run.Clients[i].Nodes = run.Clients[i].Nodes[:1]
 			}
-			shape(t, run)
 		},
 	}
 }

@@ -35,7 +35,7 @@ func faultsBut(kind language.FaultKind) []language.FaultKind {
 func TestProperties(t *testing.T) {
 	for name, space := range map[string]labtest.Space{
 		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds()},
-		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: faultsBut(language.FaultMembership), Shape: labtest.LoseDisks},
+		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []language.FaultKind{language.FaultDisk}},
 		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(language.FaultClock)},
 	} {
 		space.Protocol, space.Liveness = raft.Protocol(), 14*time.Second

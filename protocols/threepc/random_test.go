@@ -1,17 +1,21 @@
 package threepc_test
 
 import (
-	"strings"
 	"testing"
 
 	"quorumlab/protocols/threepc"
 	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/language"
 )
 
+// TestRandomBanks: under random faults all invariants hold and what clients see is
+// linearizable; once the faults are over everything is decided (ac5).
 func TestRandomBanks(t *testing.T) {
-	labtest.Banks(t, threepc.Protocol(), func(d labtest.Draw, _ int) string {
-		return strings.Join([]string{
-			d.Choice("termination", "quorum", "e3pc"), d.Number("timeout", 2, 5),
-		}, ", ")
+	labtest.Check(t, labtest.Space{
+		Protocol: threepc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: language.FaultKinds(),
+		Parameters: map[string][]string{
+			"termination": {"quorum", "e3pc"}, "timeout": {"2", "3", "4", "5"},
+			"snapshot_every": {"0", "1", "5", "50"},
+		},
 	})
 }

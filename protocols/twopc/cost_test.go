@@ -93,7 +93,7 @@ func TestCostOfReading(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			asked := slices.Repeat([]protocols.Command{machine.Transaction{Commands: c.commands}}, times)
-			spent, _ := labtest.Workbench{Protocol: "twopc", At: 3, Parameters: map[string]string{"presume": c.presume}}.Run(t, asked...)
+			spent, _ := labtest.Bench(t, "twopc", "n3", asked, "parameters.presume="+c.presume)
 			messages, forces, answered := map[string]int64{}, map[string]int64{}, int64(0)
 			for _, o := range spent.Operations {
 				answered += o.Answered

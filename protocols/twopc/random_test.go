@@ -1,18 +1,22 @@
 package twopc_test
 
 import (
-	"strings"
 	"testing"
 
 	"quorumlab/protocols/twopc"
 	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/language"
 )
 
+// TestRandomBanks: under random faults all invariants hold and what clients see is
+// linearizable; once the faults are over everything is decided (ac5).
 func TestRandomBanks(t *testing.T) {
-	labtest.Banks(t, twopc.Protocol(), func(d labtest.Draw, _ int) string {
-		return strings.Join([]string{
-			d.Choice("presume", "abort", "commit", "nothing"), d.Choice("inquiry", "coordinator", "cooperative"),
-			d.Number("vote_timeout", 1, 8), d.Number("doubt_after", 1, 6), d.Number("retry", 1, 4),
-		}, ", ")
+	labtest.Check(t, labtest.Space{
+		Protocol: twopc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: language.FaultKinds(),
+		Parameters: map[string][]string{
+			"presume": {"abort", "commit", "nothing"}, "inquiry": {"coordinator", "cooperative"},
+			"vote_timeout": {"1", "2", "4", "8"}, "doubt_after": {"1", "3", "6"}, "retry": {"1", "2", "4"},
+			"snapshot_every": {"0", "1", "5", "50"},
+		},
 	})
 }

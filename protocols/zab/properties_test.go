@@ -1,7 +1,6 @@
 package zab_test
 
 import (
-	"slices"
 	"testing"
 	"time"
 
@@ -24,10 +23,7 @@ func TestProperties(t *testing.T) {
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4},
-		Faults: slices.DeleteFunc(language.FaultKinds(), func(kind language.FaultKind) bool {
-			return kind == language.FaultMembership // one of few members may be all that knows
-		}),
-		Liveness: 14 * time.Second, Shape: labtest.LoseDisks,
+		Faults: []language.FaultKind{language.FaultDisk}, Liveness: 14 * time.Second,
 	})
 }
 

@@ -3,7 +3,8 @@
 //
 // Run runs a document, and Cost reports what its operations cost. Check is the property
 // test that all protocols share: it has rapid draw clusters, their members, links,
-// clients, operations and faults, and judges each run like package scenarios.
+// clients and a seed, from which operations and faults follow as in a swarm
+// (scenarios.Lab.Swarm), and judges each run like package scenarios.
 //
 //	func TestProperties(t *testing.T) { // in package zab_test
 //		labtest.Check(t, labtest.Space{Protocol: zab.Protocol(), Nodes: []int{3, 5}, Faults: language.FaultKinds()})

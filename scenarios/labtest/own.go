@@ -15,15 +15,21 @@ import (
 	"quorumlab/scenarios/language"
 )
 
+// must ends the test if there is an error.
+func must(t rapid.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
 // labOf returns a lab that knows a protocol in addition to the built-in ones, replacing any
 // with the same name.
 func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
 	lab, err := scenarios.NewLab(append(others, protocol))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	return lab
 }
 
@@ -33,15 +39,11 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	t.Helper()
 	lab := labOf(t, protocol)
 	document, err := lab.Shipped(scenario)
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	report, err := lab.Sweep(context.Background(), scenarios.Sweep{
 		Scenarios: []*language.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
 	})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if len(report.Failed) > 0 {
 		f := report.Failed[0]
 		t.Fatalf("%s/%s, %s: %s is %s: %s\nthis shrinks it and keeps its trace: sweep %s --seeds %d --keep failures",
@@ -57,17 +59,11 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.Result {
 	t.Helper()
 	worlds, err := labOf(t, protocol).Worlds("")
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	model, _, err := worlds[len(worlds)-1].Make(protocols.Settings(strings.Join(sets, " ")))
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), Stop: true})
-	if err != nil {
-		t.Fatal(err)
-	}
+	must(t, err)
 	if result.Broken() {
 		command := strings.Join(append([]string{"check " + protocol.Name}, sets...), " --set ")
 		t.Fatalf("violated: %s\nthis shows a shortest run: %s", strings.Join(result.BrokenNames(), ", "), command)
@@ -82,10 +78,8 @@ func Hunt(t rapid.TB, protocol protocols.Protocol) {
 	if len(protocol.Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Mutants, Progress: func(string) {}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Mutants})
+	must(t, err)
 	for i := range report.Mutants {
 		if c := &report.Mutants[i]; !c.Good() || c.By != c.Property {
 			t.Errorf("mutant %s should break %s: %+v", c.Mutant, c.Property, *c)

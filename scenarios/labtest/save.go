@@ -35,45 +35,26 @@ func (c *checks) save(test string) error {
 		return err
 	}
 	f := c.failed
-	shrunk, err := c.lab.Shrink(context.Background(), scenarios.Failure{
-		Scenario: f.scenario.Name, Verdict: f.verdict, Seed: f.seed, Mutant: c.space.Mutant, Document: f.scenario,
-	}, nil)
-	if err == nil { // only a violation can be shrunk
-		f.scenario, f.verdict.Witness = shrunk.Failure.Document, shrunk.Failure.Witness
+	if shrunk, err := c.lab.Shrink(context.Background(), *f, nil); err == nil { // only a violation can be shrunk
+		f = &shrunk.Failure
 	}
 	var head, trace bytes.Buffer
-	fmt.Fprintf(&head, "# failed: %s\n", f.verdict.Property)
-	if c.space.Mutant != "" {
-		fmt.Fprintf(&head, "# mutant: %s\n", c.space.Mutant)
+	fmt.Fprintf(&head, "# failed: %s\n", f.Property)
+	if f.Mutant != "" {
+		fmt.Fprintf(&head, "# mutant: %s\n", f.Mutant)
 	}
-	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.seed, f.verdict.Witness, test)
+	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.Seed, f.Witness, test)
 	fmt.Fprintf(&head, "# Its trace is %s", c.traceFile())
-	if file := latest(c.folder); file != "" {
-		fmt.Fprintf(&head, ", rapid's file of the failure %s", file)
+	if files, _ := filepath.Glob(filepath.Join(c.folder, "*.fail")); files != nil { // their names sort by time
+		fmt.Fprintf(&head, ", rapid's file of the failure %s", files[len(files)-1])
 	}
-	fmt.Fprintf(&head, ".\n%s\n", f.scenario.Canonical)
+	fmt.Fprintf(&head, ".\n%s\n", f.Document.Canonical)
 	if err := os.WriteFile(c.scenarioFile(), head.Bytes(), 0o644); err != nil {
 		return err
 	}
-	options := scenarios.Options{Seed: f.seed, Mutant: c.space.Mutant, Trace: &trace}
-	if _, err := c.lab.Run(context.Background(), f.scenario, options); err != nil {
+	options := scenarios.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace}
+	if _, err := c.lab.Run(context.Background(), f.Document, options); err != nil {
 		return err
 	}
 	return os.WriteFile(c.traceFile(), trace.Bytes(), 0o644)
-}
-
-// latest returns the failure file that rapid wrote last, or "" if there is none.
-func latest(folder string) string {
-	files, err := filepath.Glob(filepath.Join(folder, "*.fail"))
-	if err != nil || len(files) == 0 {
-		return ""
-	}
-	newest := ""
-	var written int64
-	for _, file := range files {
-		if info, err := os.Stat(file); err == nil && info.ModTime().UnixNano() >= written {
-			newest, written = file, info.ModTime().UnixNano()
-		}
-	}
-	return newest
 }

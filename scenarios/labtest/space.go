@@ -31,7 +31,11 @@ type Space struct {
 	Expect map[string]language.Verdict
 	// Mutant names the mutant that all nodes are wrapped in; "": none.
 	Mutant string
-	// Shape, if not nil, changes each run after it was drawn.
+	// Bank has the clients transfer money too, and leaves time for every transaction to be
+	// decided. Transfers join all keys into one object, whose order is hard to find: see patience.
+	Bank bool
+	// Shape, if not nil, changes each run before its faults and operations are drawn. What
+	// it adds to the timeline stays.
 	Shape func(t *rapid.T, run *language.Run)
 }
 
@@ -42,18 +46,16 @@ type Space struct {
 //
 // It also fails if not all the checks were made, or if they showed nothing: no
 // operation succeeded, or no fault took effect.
-func Check(t testing.TB, space Space) {
-	t.Helper()
-	check(t, space)
-}
-
-func check(t rapid.TB, space Space) {
+func Check(t rapid.TB, space Space) {
 	t.Helper()
 	c := &checks{lab: labOf(t, space.Protocol), space: &space, folder: folderOf(t.Name())}
 	defer c.keep(t)
 	rapid.Check(t, c.one)
 	if wanted := checksWanted(); c.done < wanted {
 		t.Errorf("%d checks of %d were made", c.done, wanted)
+	}
+	if _, most := patience(); c.undecided > most {
+		t.Errorf("%d of %d runs were not judged to the end", c.undecided, c.done)
 	}
 	if c.vacuous() {
 		t.Errorf("%d checks show nothing: %d operations succeeded, %d faults took effect", c.done, c.succeeded, c.struck)
@@ -87,52 +89,56 @@ func checksWanted() int {
 	return checks
 }
 
+// patience returns the limit on the search for an order of a bank's operations, and how many runs
+// may stay undecided. The full search took a minute for one or two histories in a hundred, and a
+// few seconds for all the others together. So only the long test run makes it.
+func patience() (steps, undecided int) {
+	wanted := checksWanted()
+	if wanted >= 100 {
+		return scenarios.LinearSteps, wanted / 10
+	}
+	return 500_000, wanted/4 + 2
+}
+
 // checks are those of one property test.
 type checks struct {
 	lab    *scenarios.Lab
 	space  *Space
 	folder string
-	failed *failure // the latest, which in the end is the smallest
+	failed *scenarios.Failure // the latest, which in the end is the smallest
 
-	done              int
+	done, undecided   int
 	succeeded, struck int // operations and faults
-}
-
-// failure is a run that does not show what is expected.
-type failure struct {
-	scenario *language.Scenario
-	seed     uint64
-	verdict  verdict.Verdict
 }
 
 // one makes one check.
 func (c *checks) one(t *rapid.T) {
-	scenario, err := c.draw(t)
+	seed := rapid.Uint64().Draw(t, "seed")
+	scenario, err := c.draw(t, seed)
 	if err != nil {
 		t.Fatalf("a run that was drawn is no scenario: %v", err)
 	}
-	seed := rapid.Uint64Range(1, 1000).Draw(t, "seed")
 	options := scenarios.Options{Seed: seed, Mutant: c.space.Mutant, Hashless: true}
-	report, err := c.lab.Run(context.Background(), scenario, options)
-	if err != nil {
-		t.Fatal(err)
+	if c.space.Bank {
+		options.SearchSteps, _ = patience()
 	}
+	report, err := c.lab.Run(context.Background(), scenario, options)
+	must(t, err)
 	for _, v := range report.Verdicts {
-		if !wrong(v) {
+		if !wrong(v) || c.space.Bank && v.Verdict == verdict.Unknown {
 			continue
 		}
-		c.failed = &failure{scenario: scenario, seed: seed, verdict: v}
+		c.failed = &scenarios.Failure{Scenario: scenario.Name, Verdict: v, Seed: seed, Mutant: c.space.Mutant, Document: scenario}
 		t.Logf("%s", v.Witness)
 		// A run that rapid shrinks must fail with the same message, so the message has
 		// nothing that varies between runs.
 		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Verdict, c.scenarioFile(), c.traceFile())
 	}
 	c.done++
-	for _, line := range report.Runs[0].Story {
-		if line.Kind == scenarios.Strikes && line.At < settled {
-			c.struck++
-		}
+	if c.space.Bank && report.Inconclusive() {
+		c.undecided++
 	}
+	c.struck += len(report.Runs[0].Faults)
 	for _, op := range report.Runs[0].History {
 		if string(op.Outcome) == string(language.OutcomeOK) {
 			c.succeeded++

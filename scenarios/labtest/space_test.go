@@ -55,7 +55,7 @@ func try(t *testing.T, most int, space Space) *trial {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		check(made, space)
+		Check(made, space)
 	}()
 	<-done
 	return made

@@ -42,9 +42,6 @@ func (b *bench) protocols() ([]figure, error) {
 		if protocol.Name == benchProtocol {
 			continue
 		}
-		if err := b.lab.Answers(protocol.Name); err != nil {
-			return nil, err
-		}
 		figures, err := b.speed("steps/s of "+protocol.Name, protocol.Name, nil, []figure{
 			{Name: protocol.Name, Unit: "steps/s", About: "three " + protocol.Name + " nodes under the same load as world, one core, no trace, no checks"},
 			{Name: protocol.Name + " allocations", Unit: "a step", About: "of the same"},
