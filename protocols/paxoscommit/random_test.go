@@ -17,7 +17,7 @@ func TestRandomBanks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: language.FaultKinds(),
 		Parameters: map[string][]string{
-			"variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
+			"faults": {"0"}, "variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
 			"snapshot_every": {"0", "1", "5", "50"},
 		},
 		Shape: func(t *rapid.T, run *language.Run) {

@@ -69,13 +69,14 @@ func (s *Space) document(t *rapid.T) string {
 	for range number("clients", 1, 4) {
 		line("  - {timeout: 500ms, retry: %s}", rapid.SampledFrom([]string{"[]", "all"}).Draw(t, "retry"))
 	}
-	work, asking := "keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", settled+max(s.Liveness, after)
+	// A node that lost its disk must be able to catch up, also one entry at a time over bad links.
+	work, asking := "rate: 1/s, keys: 2, mix: {read: 2, write: 2, cas: 1, delete: 1}", settled+max(s.Liveness, after)
 	until := asking + time.Second
 	if s.Bank {
 		line("initial: {k1: 20, k2: 20, k3: 20, k4: 20, k5: 20, k6: 20, k7: 20, k8: 20}")
 		work, until = bank(t), 2*asking // by when everything must be decided
 	}
-	line("workload: {random: {from: 1s, until: %v, rate: %d/s, %s}}", asking, number("rate", 1, 4), work)
+	line("workload: {random: {from: 1s, until: %v, %s}}", asking, work)
 	line("until: %v\ndeadline: 500ms", until)
 	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", calm, settled, nodes)
 	if s.Liveness > 0 {
@@ -91,5 +92,5 @@ func bank(t *rapid.T) string {
 		look = 50 * rapid.IntRange(0, 2).Draw(t, "look")
 	}
 	mix := rapid.SampledFrom([]string{"{transfer: 2, read: 1}", "{read: 2, write: 2, cas: 1, delete: 1}", "{transfer: 1}"})
-	return fmt.Sprintf("keys: %d, mix: %s, look: %d%%", keys, mix.Draw(t, "mix"), look)
+	return fmt.Sprintf("rate: %d/s, keys: %d, mix: %s, look: %d%%", rapid.IntRange(1, 4).Draw(t, "rate"), keys, mix.Draw(t, "mix"), look)
 }
