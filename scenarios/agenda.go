@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -67,11 +68,9 @@ func newAgenda(run *language.Run, x *execution, seed uint64) *agenda {
 		x.sim.Watch(a)
 	}
 	for i, entry := range run.Timeline {
-		switch action := entry.Action.(type) {
-		case language.Say, language.Ask: // narration: the story has it
-		case language.DiskLost:
-			a.addLoss(entry.At, action, i+1)
-		default:
+		if f, is := entry.Action.(language.DiskFault); is && f.Replaces() {
+			a.addLoss(entry.At, f, i+1)
+		} else if !entry.Narrates() {
 			a.add(item{
 				at: entry.At, do: func() error { return a.do(entry.Action) }, leader: needsLeader(reflect.ValueOf(entry.Action)), entry: i + 1,
 			})
@@ -206,20 +205,13 @@ func (a *agenda) do(action language.Action) error {
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.PauseNode}, sim.Fault{Kind: sim.ResumeNode})
 	case language.Slow:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowNode, By: f.By}, sim.Fault{Kind: sim.SlowNode})
-	case language.ClockJump:
-		return a.injectFault(sim.Fault{Kind: sim.JumpClock, By: f.Jump}, f.Node)
-	case language.ClockDrift:
-		return a.injectFault(sim.Fault{Kind: sim.DriftClock, Drift: f.Drift}, f.Node)
-	case language.DiskSlow:
-		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowDisk, By: f.By}, sim.Fault{Kind: sim.SlowDisk})
-	case language.DiskFull:
-		return a.last(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
-	case language.DiskFsyncFails:
-		return a.injectFault(sim.Fault{Kind: sim.FailForce}, f.Node)
-	case language.DiskRot:
-		return a.rot(f)
-	case language.DisksExchanged:
-		return a.exchange(f)
+	case language.ClockFault:
+		if f.Jump != nil {
+			return a.injectFault(sim.Fault{Kind: sim.JumpClock, By: *f.Jump}, f.Node)
+		}
+		return a.injectFault(sim.Fault{Kind: sim.DriftClock, Drift: *f.Drift}, f.Node)
+	case language.DiskFault:
+		return a.disk(f)
 	case language.Edit:
 		return a.edit(f)
 	case language.Reconfigure:
@@ -268,28 +260,37 @@ func (a *agenda) keep(node protocols.NodeID, later bool) int {
 	return int(network.Below(&a.random, uint64(unforced)+1))
 }
 
-func (a *agenda) rot(f language.DiskRot) error {
+// disk injects a fault that leaves the node its disk; see addLoss for the others.
+func (a *agenda) disk(f language.DiskFault) error {
+	switch {
+	case f.Slow != nil:
+		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowDisk, By: *f.Slow}, sim.Fault{Kind: sim.SlowDisk})
+	case f.Full:
+		return a.last(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
+	case f.FailFsync:
+		return a.injectFault(sim.Fault{Kind: sim.FailForce}, f.Node)
+	case !f.Rots():
+		return a.exchange(f)
+	}
 	node := a.resolve(f.Node)
 	switch {
 	case f.Spared && !a.spared(node):
 		return nil
-	case f.What == language.RotMeta:
+	case f.Rot.Part == language.RotMeta:
 		return a.injectFault(sim.Fault{Kind: sim.RotMeta}, language.Target{Node: node})
-	case f.What == language.RotSnapshot:
+	case f.Rot.Part == language.RotSnapshot:
 		return a.injectFault(sim.Fault{Kind: sim.RotSnapshot}, language.Target{Node: node})
 	}
-	for range f.Records {
-		fault := sim.Fault{Kind: sim.RotRecord, Count: a.random.Uint64()}
-		if err := a.injectFault(fault, language.Target{Node: node}); err != nil {
-			return err
-		}
+	var err error
+	for range f.Rot.Records {
+		err = cmp.Or(err, a.injectFault(sim.Fault{Kind: sim.RotRecord, Count: a.random.Uint64()}, language.Target{Node: node}))
 	}
-	return nil
+	return err
 }
 
 // addLoss schedules a disk loss and, if an older copy is to replace the disk, the earlier
 // making of that copy. The leader is not known until the loss, so every disk is copied.
-func (a *agenda) addLoss(at time.Duration, f language.DiskLost, entry int) {
+func (a *agenda) addLoss(at time.Duration, f language.DiskFault, entry int) {
 	copies := make([]protocols.Disk, len(a.sim.World.Nodes))
 	if f.Older > 0 {
 		a.add(item{at: max(0, at-f.Older), do: func() error {
@@ -305,23 +306,22 @@ func (a *agenda) addLoss(at time.Duration, f language.DiskLost, entry int) {
 		if node == 0 || f.Spared && !a.spared(node) {
 			return nil
 		}
-		target := language.Target{Node: node}
-		if err := a.injectFault(sim.Fault{Kind: sim.CrashNode}, target); err != nil {
-			return err
-		}
-		return a.injectFault(sim.Fault{Kind: sim.LoseDisk, By: f.Older, Disk: copies[node-1]}, target)
+		return a.strike(sim.Fault{Kind: sim.CrashNode, Node: node}, sim.Fault{Kind: sim.LoseDisk, Node: node, By: f.Older, Disk: copies[node-1]})
 	}})
 }
 
 // exchange stops two nodes, and gives each the disk that the other has.
-func (a *agenda) exchange(f language.DisksExchanged) error {
-	node, peer := a.resolve(f.Node), a.resolve(f.With)
+func (a *agenda) exchange(f language.DiskFault) error {
+	node, peer := a.resolve(f.Node), a.resolve(f.Exchanged)
 	if node == 0 || peer == 0 || node == peer {
 		return nil
 	}
-	for _, fault := range []sim.Fault{
-		{Kind: sim.CrashNode, Node: node}, {Kind: sim.CrashNode, Node: peer}, {Kind: sim.ExchangeDisks, Node: node, Peer: peer},
-	} {
+	return a.strike(sim.Fault{Kind: sim.CrashNode, Node: node}, sim.Fault{Kind: sim.CrashNode, Node: peer}, sim.Fault{Kind: sim.ExchangeDisks, Node: node, Peer: peer})
+}
+
+// strike injects faults, up to the first error.
+func (a *agenda) strike(faults ...sim.Fault) error {
+	for _, fault := range faults {
 		if err := a.stage.InjectFault(fault); err != nil {
 			return err
 		}

@@ -327,7 +327,7 @@ func TestChangedLinksComeBack(t *testing.T) {
 		"{at: 1s, links: {delay: 9ms}, for: 3s}, {at: 2s, links: {bandwidth: 9kB/s}, for: 5s}, "+
 		"{at: 3s, links: {delay: 1ms, corrupt: 1%}, between: [n1 <-> n2, n2 -> n3], for: 2s}]}", Options{Seed: 1})
 	s.play()
-	for _, p := range pairsAmong(s.agenda.nodes()) {
+	for _, p := range pairsAmong(s.run.Cluster.IDs()) {
 		if got, want := s.sim.Conditions(p.From, p.To), s.run.Links.Of(p.From, p.To); got != want {
 			t.Errorf("%v: %+v, want %+v", p, got, want)
 		}

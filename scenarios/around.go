@@ -285,10 +285,7 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 		return act(world.Heal, language.Target{}), nil
 	case language.Crash:
 		crash := act(world.Crash, a.Node)
-		crash[0].Keep = max(int(a.Keep), int(language.KeepAll))
-		if a.Keep == language.KeepRandom {
-			crash[0].Keep = int(language.KeepAll)
-		}
+		crash[0].Keep = int(max(a.Keep, language.KeepAll)) // also for KeepRandom
 		return crash, nil
 	case language.Restart:
 		return act(world.Restart, a.Node), nil
@@ -298,21 +295,26 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 		return []world.Act{{Kind: world.Fire, Node: node(a.Node), Timer: a.Timer}}, nil
 	case language.Fsync:
 		return []world.Act{{Kind: world.Sync, Node: node(a.Node)}}, nil
-	case language.ClockJump:
-		return c.jump(a)
+	case language.ClockFault:
+		if a.Jump != nil {
+			return c.jump(a)
+		}
 	case language.Pause: // the clocks go on meanwhile, and the node does whatever it does later
 		if a.For != 0 {
 			before = min(before, a.For)
 		}
 		return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(before/c.run.Cluster.Tick)), nil
-	case language.DiskLost, language.DisksExchanged, language.DiskRot, language.DiskFull, language.DiskFsyncFails, language.Edit, language.Reconfigure, language.Core:
-		return nil, fmt.Errorf("there is a %s, which exploration does not support", strings.TrimPrefix(fmt.Sprintf("%T", a), "language."))
+	case language.DiskFault, language.Edit, language.Reconfigure, language.Core:
+		if f, is := a.(language.DiskFault); is && f.Slow != nil {
+			break
+		}
+		return nil, fmt.Errorf("there is `%s`, which exploration does not support", (&language.Entry{Action: a}).Notation(c.run))
 	}
 	return nil, nil
 }
 
 // jump returns the ticks by which all clocks jump: there is an entry for each of them.
-func (c *course) jump(j language.ClockJump) ([]world.Act, error) {
+func (c *course) jump(j language.ClockFault) ([]world.Act, error) {
 	if c.jumped++; j.Node.Node != protocols.NodeID(c.jumped) {
 		return nil, errors.New("only one node's clock jumps, which is not explored")
 	}
@@ -320,7 +322,7 @@ func (c *course) jump(j language.ClockJump) ([]world.Act, error) {
 		return nil, nil
 	}
 	c.jumped = 0
-	return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(j.Jump/c.run.Cluster.Tick)), nil
+	return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(*j.Jump/c.run.Cluster.Tick)), nil
 }
 
 // isolated returns the node that a partition cuts off from all others, 0 if that is the
@@ -365,21 +367,27 @@ func (c *course) faults(from time.Duration) map[string]string {
 			continue
 		}
 		switch a := entry.Action.(type) {
-		case language.Crash, language.DiskFull, language.DiskFsyncFails: // all stop a node
+		case language.Crash:
 			count["crashes"]++
-		case language.DiskLost:
-			count["crashes"]++
-			count["losses"]++
 		case language.Edit:
 			count["edits"]++
+		case language.DiskFault:
+			if a.Full || a.FailFsync || a.Replaces() { // all stop a node
+				count["crashes"]++
+			}
+			if a.Replaces() {
+				count["losses"]++
+			}
 		case language.Partition:
 			count["cuts"]++
 		case language.LinksChange:
 			conditions(a.Change.Loss, a.Change.Duplicate, a.Change.Corrupt)
 		case language.Reconfigure:
 			count["changes"]++
-		case language.ClockDrift:
-			drift = max(drift, a.Drift, -a.Drift)
+		case language.ClockFault:
+			if a.Drift != nil {
+				drift = max(drift, *a.Drift, -*a.Drift)
+			}
 		}
 	}
 	if drift > 0 {

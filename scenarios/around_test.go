@@ -194,7 +194,7 @@ func TestImpossibleCourses(t *testing.T) {
 		"{at: 5s, fire: n1, timer: tock}":                                        "timer tock of n1 runs out: that cannot happen here",
 		"{at: 5s, partition: {cut: [n1 -> n2]}}":                                 "at 5s more than one node is cut off",
 		"{at: 5s, partition: {isolate: n1}}, {at: 6s, partition: {isolate: n2}}": "n2 is cut off: that cannot happen here",
-		"{at: 5s, disk: n1, lost: true}":                                         "at 5s there is a DiskLost",
+		"{at: 5s, disk: n1, lost: true}":                                         "at 5s there is `disk: n1 lost: true`",
 		"{at: 5s, clock: n3, jump: 200ms}":                                       "at 5s only one node's clock jumps",
 	} {
 		_, err := around(t, "protocol: zab\ntimeline: ["+timeline+"]", map[string]string{"from": "7s"})

@@ -31,7 +31,10 @@ type Lesson struct {
 
 // Course returns the lessons in the order in which they build on each other, told in a language.
 func (l *Lab) Course(lang string) ([]Chapter, error) {
-	read, err := language.ParseCourse("course.yaml", syllabus)
+	read, err := language.Decode[[]struct {
+		Title   map[string]string `yaml:"title" jsonschema:"required"` // by language
+		Lessons []string          `yaml:"lessons" jsonschema:"required"`
+	}]("course.yaml", syllabus)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
@@ -79,16 +82,9 @@ func minutes(s *language.Scenario) int {
 	read := map[string]bool{}
 	for _, run := range s.Runs {
 		for _, entry := range run.Timeline {
-			text := ""
-			switch a := entry.Action.(type) {
-			case language.Say:
-				text = a.Text
-			case language.Ask:
-				text = a.Question + " " + a.Answer
-			}
-			if !read[text] {
-				read[text] = true
-				words += len(strings.Fields(text))
+			if text, answer, _ := entry.Narration(); !read[text+answer] {
+				read[text+answer] = true
+				words += len(strings.Fields(text + " " + answer))
 			}
 		}
 	}

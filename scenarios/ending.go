@@ -93,8 +93,10 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 		case language.Partition:
 			_, explored := c.isolated(a)
 			written = !explored
-		case language.LinksChange, language.Pause, language.Slow, language.DiskSlow:
+		case language.LinksChange, language.Pause, language.Slow:
 			written = true
+		case language.DiskFault:
+			written = a.Slow != nil
 		}
 		if written && entry.At > from {
 			run.Timeline = append(run.Timeline, entry)

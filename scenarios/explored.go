@@ -106,9 +106,8 @@ func (l *Lab) JudgeExplored(run *language.Run, findings []explore.Finding) []ver
 func expectedExplored(run *language.Run) map[string]language.Verdict {
 	expects := map[string]language.Verdict{}
 	maps.Copy(expects, run.Expect.Properties)
-	faulty := slices.ContainsFunc(run.Timeline, func(e language.Entry) bool { return e.Action.Kind() != "" })
 	for _, f := range boundFigures(run) {
-		if expects[f.name] = language.Verdict(f.expected); faulty && f.name != Lost && expects[f.name] == language.Holds {
+		if expects[f.name] = language.Verdict(f.expected); HasFaults(run) && f.name != Lost && expects[f.name] == language.Holds {
 			expects[f.name] = language.Any
 		}
 	}
@@ -137,23 +136,21 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 	after, _ := time.ParseDuration(from) // it was checked
 	c := &course{run: run}
 	for _, entry := range run.Timeline {
-		what := ""
-		switch a := entry.Action.(type) {
-		case language.ClockJump:
-			what = "a clock jumps"
-		case language.DiskRot:
-			what = "a disk is damaged"
-		case language.Pause: // to the others it is a delay, but applications go by their clocks
-			if len(run.Applications) > 0 {
-				what = "the time that passes during a pause"
-			}
-		case language.Partition:
-			if _, alone := c.isolated(a); !alone {
-				what = "a cut that isolates no single node"
+		omits := func(omitted bool, what string) {
+			if omitted && entry.At > after {
+				faults = append(faults, fmt.Sprintf("%s (%v)", what, entry.At))
 			}
 		}
-		if what != "" && entry.At > after {
-			faults = append(faults, fmt.Sprintf("%s (%v)", what, entry.At))
+		switch a := entry.Action.(type) {
+		case language.ClockFault:
+			omits(a.Jump != nil, "a clock jumps")
+		case language.DiskFault:
+			omits(a.Rots(), "a disk is damaged")
+		case language.Pause: // to the others it is a delay, but applications go by their clocks
+			omits(len(run.Applications) > 0, "the time that passes during a pause")
+		case language.Partition:
+			_, alone := c.isolated(a)
+			omits(!alone, "a cut that isolates no single node")
 		}
 	}
 	return faults

@@ -30,7 +30,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	if err != nil {
 		return nil, err
 	}
-	meanings, err := language.ParseTranslation(file, data)
+	meanings, err := language.Decode[language.Translation](file, data)
 	if err != nil {
 		return nil, err
 	}

@@ -1,8 +1,10 @@
 package scenarios
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 
 	"quorumlab/checker/verdict"
@@ -60,131 +62,95 @@ type HuntReport struct {
 
 // Good reports whether all mutants were found and all twins are sound.
 func (r *HuntReport) Good() bool {
-	for i := range r.Mutants {
-		if !r.Mutants[i].Good() {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(r.Mutants, func(c Catch) bool { return !c.Good() })
 }
 
 // Hunt looks for each mutant, shrinks the run that exposes it, and runs the same seeds
 // without it. The error is the context's, or a usage error.
 func (l *Lab) Hunt(ctx context.Context, hunt Hunt) (*HuntReport, error) {
 	report := &HuntReport{Schema: ReportVersion, Mutants: make([]Catch, len(hunt.Mutants))}
-	h := &hunting{lab: l, progress: hunt.Progress, twins: map[string]*twin{}}
+	var lock sync.Mutex // of Progress
+	tell := func(format string, args ...any) {
+		lock.Lock()
+		defer lock.Unlock()
+		if hunt.Progress != nil {
+			hunt.Progress(fmt.Sprintf(format, args...))
+		}
+	}
 	err := Each(ctx, hunt.Jobs, uint64(len(hunt.Mutants)), func(ctx context.Context, i uint64) (err error) {
-		report.Mutants[i], err = h.hunt(ctx, hunt.Mutants[i])
-		return err
+		if report.Mutants[i], err = l.hunt(ctx, hunt.Mutants[i], tell); err != nil {
+			return fmt.Errorf("mutant %s: %w", hunt.Mutants[i].Name, err)
+		}
+		return nil
 	})
+	seeds := map[string]uint64{} // by scenario: several mutants share their twin
+	for i := range report.Mutants {
+		c := &report.Mutants[i]
+		seeds[c.Scenario] = max(seeds[c.Scenario], c.Seed)
+	}
+	for _, name := range sortedKeys(seeds) {
+		if err == nil {
+			tell("%s: without mutants", name)
+			err = l.twins(ctx, report, name, Sweep{From: 1, To: seeds[name], Jobs: hunt.Jobs})
+		}
+	}
 	return report, err
 }
 
-// hunting is a hunt under way.
-type hunting struct {
-	lab      *Lab
-	progress func(string)
-	lock     sync.Mutex // of what follows, and of progress
-	twins    map[string]*twin
-}
-
-// twin is what a scenario shows without a mutant, seed after seed: several
-// mutants share it.
-type twin struct {
-	lock  sync.Mutex
-	done  uint64
-	first *Failure
-}
-
-func (h *hunting) tell(format string, args ...any) {
-	if h.progress != nil {
-		h.lock.Lock()
-		defer h.lock.Unlock()
-		h.progress(fmt.Sprintf(format, args...))
-	}
-}
-
-// hunt does all for one mutant.
-func (h *hunting) hunt(ctx context.Context, m protocols.Mutant) (Catch, error) {
-	catch := Catch{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds}
-	scenario, err := h.lab.Shipped(m.Scenario)
+// twins sweeps a scenario without a mutant, and tells its mutants what broke first with their seeds.
+func (l *Lab) twins(ctx context.Context, report *HuntReport, name string, sweep Sweep) error {
+	scenario, err := l.Shipped(name)
 	if err != nil {
-		return catch, fmt.Errorf("mutant %s: %w", m.Name, err)
+		return err
 	}
-	failure, err := h.find(ctx, scenario, m, &catch)
+	sweep.Scenarios = []*language.Scenario{scenario}
+	swept, err := l.Sweep(ctx, sweep)
+	if err != nil || len(swept.Failed) == 0 {
+		return cmp.Or(err, ctx.Err())
+	}
+	for i := range report.Mutants {
+		if c, f := &report.Mutants[i], &swept.Failed[0]; c.Scenario == name && f.Seed <= c.Seed {
+			c.Twin = fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Line())
+		}
+	}
+	return ctx.Err()
+}
+
+// hunt tries seed after seed, the recorded one first, until the mutant's property breaks, and shrinks that
+// failure. If it never does, the first failure of another property counts.
+func (l *Lab) hunt(ctx context.Context, m protocols.Mutant, tell func(format string, args ...any)) (Catch, error) {
+	catch := Catch{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
+	scenario, err := l.Shipped(m.Scenario)
 	if err != nil {
 		return catch, err
 	}
-	if failure != nil {
-		catch.Found, catch.By, catch.Witness = true, failure.Property, failure.Witness
-		catch.Run, catch.Mode, catch.Seed = failure.Run, failure.Mode, failure.Seed
-		h.tell("%s: seed %d shows it, shrinking", m.Name, failure.Seed)
-		shrunk, err := h.lab.Shrink(ctx, *failure, nil)
+	var failure *Failure
+	for i := uint64(0); i <= uint64(m.Seeds) && (failure == nil || failure.Property != m.Property); i++ {
+		seed := cmp.Or(i, m.Seed)
+		if seed == 0 || seed > uint64(m.Seeds) {
+			continue
+		}
+		tell("%s: seed %d of %d", m.Name, seed, m.Seeds)
+		found, err := l.failures(ctx, scenario, Options{Seed: seed, Mutant: m.Name, Hashless: true})
 		if err != nil {
-			return catch, fmt.Errorf("mutant %s: %w", m.Name, err)
+			return catch, err
 		}
-		catch.Faults, catch.Operations, catch.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
-		catch.Witness = shrunk.Failure.Witness
-	}
-	h.tell("%s: its twin", m.Name)
-	catch.Twin, err = h.twin(ctx, scenario, catch.Seed)
-	return catch, err
-}
-
-// find tries seed after seed, the recorded one first, until the mutant's property breaks.
-// If it never does, find returns the first failure of another property, or nil.
-func (h *hunting) find(ctx context.Context, scenario *language.Scenario, m protocols.Mutant, catch *Catch) (*Failure, error) {
-	var other *Failure
-	for seed := range uint64(m.Seeds) + 1 {
-		if seed == 0 {
-			if seed = m.Seed; seed == 0 || seed > uint64(m.Seeds) {
-				continue
-			}
-		}
-		if seed%16 == 1 {
-			h.tell("%s: seed %d of %d", m.Name, seed, m.Seeds)
-		}
-		catch.Seed = seed
-		failures, err := h.lab.failures(ctx, scenario, Options{Seed: seed, Mutant: m.Name, Hashless: true})
-		if err != nil {
-			return nil, err
-		}
-		for i := range failures {
-			if failures[i].Property == m.Property {
-				return &failures[i], nil
-			}
-			if other == nil {
-				other = &failures[i]
-			}
+		if at := slices.IndexFunc(found, func(f Failure) bool { return f.Property == m.Property }); at >= 0 || failure == nil && found != nil {
+			failure = &found[max(at, 0)]
 		}
 	}
-	return other, nil
-}
-
-// twin runs the seeds up to a given one without a mutant, and reports what broke first.
-func (h *hunting) twin(ctx context.Context, scenario *language.Scenario, seed uint64) (string, error) {
-	h.lock.Lock()
-	t := h.twins[scenario.Name]
-	if t == nil {
-		t = &twin{}
-		h.twins[scenario.Name] = t
+	if failure == nil {
+		return catch, nil
 	}
-	h.lock.Unlock()
-	t.lock.Lock()
-	defer t.lock.Unlock()
-	for ; t.done < seed && t.first == nil; t.done++ {
-		failures, err := h.lab.failures(ctx, scenario, Options{Seed: t.done + 1, Hashless: true})
-		if err != nil {
-			return "", err
-		}
-		if len(failures) > 0 {
-			t.first = &failures[0]
-		}
+	tell("%s: seed %d shows it, shrinking", m.Name, failure.Seed)
+	shrunk, err := l.Shrink(ctx, *failure, nil)
+	if err != nil {
+		return catch, err
 	}
-	if f := t.first; f != nil && f.Seed <= seed {
-		return fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Line()), nil
-	}
-	return "", nil
+	catch.Found, catch.By, catch.Witness = true, failure.Property, shrunk.Failure.Witness
+	catch.Run, catch.Mode, catch.Seed = failure.Run, failure.Mode, failure.Seed
+	catch.Faults, catch.Operations, catch.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
+	return catch, nil
 }
 
 // failures executes all runs of a scenario with one seed, as scripted and as a swarm, and

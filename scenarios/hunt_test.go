@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/fstest"
 
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
@@ -110,15 +111,10 @@ func TestHuntSeesAnUnsoundTwin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Parse("tiny.yaml", strings.NewReader(head("zab", 3)+"expect: {all: {happens: [{note: leading, count: \"> 9\"}]}}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	h := &hunting{lab: lab, twins: map[string]*twin{}}
-	for range 2 { // the second time it is known
-		text, err := h.twin(context.Background(), scenario, 3)
-		if err != nil || !strings.Contains(text, "tiny/main, seed 1, scripted: ✗ note leading: once, but expected was > 9") {
-			t.Errorf("%q, %v", text, err)
-		}
+	lab.shelves["tiny"] = fstest.MapFS{"tiny.yaml": {Data: []byte(head("zab", 3) + "expect: {all: {happens: [{note: leading, count: \"> 9\"}]}}}")}}
+	m := protocols.Mutant{Name: "zab-ack-before-durable", Scenario: "tiny", Seeds: 3}
+	report, err := lab.Hunt(t.Context(), Hunt{Mutants: []protocols.Mutant{m}})
+	if err != nil || !strings.Contains(report.Mutants[0].Twin, "tiny/main, seed 1, scripted: ✗ note leading: once, but expected was > 9") {
+		t.Errorf("%+v, %v", report, err)
 	}
 }

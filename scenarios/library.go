@@ -7,10 +7,8 @@ import (
 	"io/fs"
 	"strings"
 
-	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/machine"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/language"
 )
@@ -91,10 +89,7 @@ func (l *Lab) Parse(file string, r io.Reader, sets ...string) (*language.Scenari
 }
 
 func vocabulary(known catalog.Catalog) language.Vocabulary {
-	v := language.Vocabulary{
-		Protocols: known, Applications: recipes.Names(), Around: recipes.Around, Programs: programs(),
-		Machine: func() protocols.StateMachine { return machine.NewKV() },
-	}
+	v := language.Vocabulary{Protocols: known, Applications: recipes.Names(), Around: recipes.Around}
 	for _, d := range Properties() {
 		v.Properties = append(v.Properties, d.Name)
 	}

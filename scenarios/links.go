@@ -118,7 +118,7 @@ type change struct {
 func (a *agenda) changeLinks(c language.LinksChange) error {
 	pairs := language.ResolvePairs(c.Pairs, a.resolve)
 	if c.Pairs == nil {
-		pairs = pairsAmong(a.nodes())
+		pairs = pairsAmong(a.run.Cluster.IDs())
 	}
 	mine := a.number()
 	a.changes = append(a.changes, change{mine, pairs, c.Change})
@@ -164,14 +164,6 @@ func (a *agenda) conditions(pair network.Pair) network.Conditions {
 		}
 	}
 	return conditions
-}
-
-func (a *agenda) nodes() []protocols.NodeID {
-	var all []protocols.NodeID
-	for _, node := range a.run.Cluster.Nodes {
-		all = append(all, node.ID)
-	}
-	return all
 }
 
 // pairsAmong returns all ordered pairs of different nodes.

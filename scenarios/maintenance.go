@@ -43,7 +43,7 @@ func (s *swarm) rest() time.Duration {
 func (s *swarm) repair(at time.Duration) {
 	s.add(at, language.Heal{All: true})
 	for _, id := range s.halted {
-		s.add(at, language.DiskLost{Node: language.Target{Node: id}, Spared: true})
+		s.add(at, language.DiskFault{Node: language.Target{Node: id}, Lost: true, Spared: true})
 	}
 	for id := range protocols.NodeID(s.nodes) {
 		s.add(at, language.Restart{Node: language.Target{Node: id + 1}})
@@ -98,7 +98,7 @@ func (s *swarm) replace(at, lasts, older time.Duration) bool {
 	}
 	s.rotted = s.rotted || !s.repairs(s.rotten)
 	node := language.Target{Node: s.rotten}
-	s.add(at, language.DiskLost{Node: node, Older: older})
+	s.add(at, language.DiskFault{Node: node, Lost: older == 0, Older: older})
 	s.add(at+lasts, language.Restart{Node: node})
 	return true
 }
@@ -124,7 +124,7 @@ func (s *swarm) restartAll(at, lasts time.Duration) bool {
 func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 	node, other := language.Target{Node: a}, language.Target{Node: b}
 	for _, at := range []time.Duration{at, at + lasts/2} {
-		s.add(at, language.DisksExchanged{Node: node, With: other})
+		s.add(at, language.DiskFault{Node: node, Exchanged: other})
 		s.add(at+lasts/2, language.Restart{Node: node})
 		s.add(at+lasts/2, language.Restart{Node: other})
 	}
@@ -134,11 +134,7 @@ func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
 // never asks for fewer than three, unless there are fewer to begin with: losses in the smallest
 // cluster are by design.
 func (s *swarm) membership() language.Reconfigure {
-	members := s.nodes
-	if s.run.Cluster.Members != nil {
-		members = len(s.run.Cluster.Members)
-	}
-	change := language.Reconfigure{Least: min(3, members)}
+	change := language.Reconfigure{Least: min(3, len(s.run.Cluster.Voters()))}
 	out := []language.Role{language.Leader, language.Follower, language.AnyNode}[s.below(3)]
 	kind := s.below(4) // a replacement is drawn twice as often
 	if kind != 0 {

@@ -37,7 +37,13 @@ func TestLongSwarmsMaintain(t *testing.T) {
 		lost, lostAt := protocols.NodeID(0), time.Duration(0)
 		for _, entry := range run.Timeline {
 			switch a := entry.Action.(type) {
-			case language.DiskLost:
+			case language.DiskFault:
+				if a.Exchanged.Node != 0 {
+					jobs["exchanged disks"]++
+				}
+				if !a.Replaces() {
+					break
+				}
 				jobs[map[bool]string{true: "older disk", false: "empty disk"}[a.Older > 0]]++
 				if a.Spared {
 					break // it waits until the nodes can do without
@@ -46,8 +52,6 @@ func TestLongSwarmsMaintain(t *testing.T) {
 					t.Errorf("seed %d: at %v the disk of n%d is lost, and that of n%d was %v before", seed, entry.At, a.Node.Node, lost, entry.At-lostAt)
 				}
 				lost, lostAt = a.Node.Node, entry.At
-			case language.DisksExchanged:
-				jobs["exchanged disks"]++
 			case language.Reconfigure:
 				jobs["other members"]++
 			case language.Crash:

@@ -12,8 +12,7 @@ import (
 // outside observer cannot tell which is in force: a node may use one that was never agreed
 // on, or may have missed the latest.
 type members struct {
-	first []protocols.NodeID // who voted at the start
-	last  []configuration    // what each node goes by
+	last []configuration // what each node goes by
 	// delivered is the last slot that each node has delivered.
 	delivered []uint64
 }
@@ -27,14 +26,10 @@ type configuration struct {
 
 // begin records the initial voters.
 func (m *members) begin(run *language.Run) {
-	if m.first = run.Cluster.Members; m.first == nil {
-		for _, node := range run.Cluster.Nodes {
-			m.first = append(m.first, node.ID)
-		}
-	}
+	voters := run.Cluster.Voters()
 	m.last, m.delivered = make([]configuration, len(run.Cluster.Nodes)), make([]uint64, len(run.Cluster.Nodes))
 	for i := range m.last {
-		m.last[i].who = m.first
+		m.last[i].who = voters
 	}
 }
 

@@ -30,16 +30,6 @@ func (l *Lab) WithPrograms(open func(path string) (maelstrom.Program, error)) *L
 	return &with
 }
 
-func programs() language.Programs {
-	known := language.Programs{
-		Protocol: maelstrom.Description(), Workloads: map[string]bool{}, Registers: workloads.Registers, Reserved: maelstrom.Reserved,
-	}
-	for _, w := range workloads.All() {
-		known.Workloads[w.Name] = w.Final != nil
-	}
-	return known
-}
-
 // errProgram is why a run with a program is neither explored nor played on real processes.
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
@@ -76,14 +66,11 @@ func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maels
 }
 
 // NodeNames returns the names of the nodes in the world of a run.
-func NodeNames(run *language.Run) (names []string) {
-	for _, node := range run.Cluster.Nodes {
-		names = append(names, node.Name)
-	}
+func NodeNames(run *language.Run) []string {
 	if run.Program != nil {
-		names = append(names, maelstrom.ServicesName)
+		return append(run.Cluster.Names(), maelstrom.ServicesName)
 	}
-	return names
+	return run.Cluster.Names()
 }
 
 // conditions returns the initial conditions of a run's links. Links to the services only add delay.

@@ -84,7 +84,7 @@ func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Ve
 // unreachable lists the ordered pairs that are cut.
 func (s *scene) unreachable() string {
 	var cut []string
-	for _, p := range pairsAmong(s.agenda.nodes()) {
+	for _, p := range pairsAmong(s.run.Cluster.IDs()) {
 		if !s.sim.World.Network.Reachable(p.From, p.To) {
 			cut = append(cut, fmt.Sprintf("%d%d", p.From, p.To))
 		}

@@ -2,7 +2,6 @@ package scenarios
 
 import (
 	"fmt"
-	"slices"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
@@ -26,15 +25,11 @@ func (l *Lab) setup(run *language.Run, wrap func(protocols.Node) protocols.Node)
 	if err != nil {
 		return nil, err
 	}
-	s := &sim.Setup{
+	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
 		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
-		Machine: machine.For(protocol, run.Initial),
-	}
-	for _, node := range run.Cluster.Nodes {
-		s.Names = append(s.Names, node.Name)
-	}
-	return s, nil
+		Machine: machine.For(protocol, run.Initial), Names: run.Cluster.Names(),
+	}, nil
 }
 
 // clients creates the sessions with all their requests. The run must be concrete: its
@@ -50,13 +45,6 @@ func clients(run *language.Run) []sim.Client {
 	}
 	if reconfigures(run) {
 		made = append(made, operatorClient(run, protocols.ClientID(len(made)+1)))
-	}
-	sizes := make([]int, len(made))
-	for i := range run.Script {
-		sizes[run.Script[i].Client-1]++
-	}
-	for i := range made {
-		made[i].Script = slices.Grow(made[i].Script, sizes[i])
 	}
 	command := command
 	if run.Program != nil {

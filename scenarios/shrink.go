@@ -157,9 +157,7 @@ const shrinkBudget = 4000
 func plan(run language.Run) []planned {
 	var items []planned
 	for i := range run.Timeline {
-		switch run.Timeline[i].Action.(type) {
-		case language.Say, language.Ask:
-		default:
+		if !run.Timeline[i].Narrates() {
 			items = append(items, planned{at: run.Timeline[i].At, entry: &run.Timeline[i]})
 		}
 	}

@@ -172,15 +172,7 @@ func (s *swarm) asks(node protocols.NodeID, promises func(p protocols.Protocol, 
 	if !s.known {
 		return true // a protocol of a test
 	}
-	var all []protocols.NodeID
-	for i := range s.run.Cluster.Nodes {
-		all = append(all, protocols.NodeID(i+1))
-	}
-	members := s.run.Cluster.Members
-	if members == nil {
-		members = all
-	}
-	others := slices.DeleteFunc(slices.Clone(all), func(id protocols.NodeID) bool { return id == node })
+	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)
-	return err == nil && promises(s.protocol, parameters, members, others)
+	return err == nil && promises(s.protocol, parameters, s.run.Cluster.Voters(), others)
 }

@@ -37,9 +37,8 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s.draw()
 	run.Timeline = s.entries
 	properties := map[string]language.Verdict{}
-	for _, name := range sortedKeys(run.Expect.Properties) {
-		properties[name] = run.Expect.Properties[name]
-		if properties[name] == language.Violated {
+	for name, expected := range run.Expect.Properties {
+		if properties[name] = expected; expected == language.Violated {
 			properties[name] = language.Any
 		}
 	}
@@ -225,9 +224,9 @@ func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
 		s.add(at, language.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: lasts})
 	case language.FaultClock:
 		if s.below(2) == 0 {
-			s.add(at, language.ClockJump{Node: node, Jump: s.between(0, 20*time.Second) - 10*time.Second})
+			s.add(at, language.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
 		} else {
-			s.add(at, language.ClockDrift{Node: node, Drift: int64(s.below(100_001) - 50_000)})
+			s.add(at, language.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
 		}
 	case language.FaultDisk:
 		s.disk(node, at, lasts)
@@ -295,7 +294,7 @@ func (s *swarm) powerFailure(at, lasts time.Duration) {
 			continue
 		}
 		node := language.Target{Node: id + 1}
-		s.add(at, language.DiskSlow{Node: node, By: s.between(10*time.Millisecond, 300*time.Millisecond), For: lasts})
+		s.add(at, language.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: lasts})
 		s.add(off, language.Crash{Node: node, Keep: keep, Power: true})
 		s.add(at+lasts, language.Restart{Node: node})
 	}
@@ -320,18 +319,16 @@ func (s *swarm) take(id protocols.NodeID, at, lasts time.Duration) bool {
 // disk draws a fault of a disk. One that stops the node is followed by a
 // restart.
 func (s *swarm) disk(node language.Target, at, lasts time.Duration) {
-	switch s.below(4) {
+	switch kind := s.below(4); kind {
 	case 0:
-		s.add(at, language.DiskSlow{Node: node, By: s.between(time.Millisecond, 200*time.Millisecond), For: lasts})
-		return
-	case 1:
-		if s.take(node.Node, at, lasts) {
-			s.add(at, language.DiskFull{Node: node, For: lasts})
-			s.add(at+lasts, language.Restart{Node: node})
+		s.add(at, language.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: lasts})
+	case 1, 2:
+		f := language.DiskFault{Node: node, FailFsync: true}
+		if kind == 1 {
+			f = language.DiskFault{Node: node, Full: true, For: lasts}
 		}
-	case 2:
 		if s.take(node.Node, at, lasts) {
-			s.add(at, language.DiskFsyncFails{Node: node})
+			s.add(at, f)
 			s.add(at+lasts, language.Restart{Node: node})
 		}
 	default: // rot is found when the node boots
@@ -352,24 +349,24 @@ func (s *swarm) disk(node language.Target, at, lasts time.Duration) {
 
 // rot draws what a disk loses, and stops its node.
 func (s *swarm) rot(node language.Target, spared bool, at time.Duration) {
-	rot := language.DiskRot{Node: node, Spared: spared}
+	f := language.DiskFault{Node: node, Spared: spared}
 	switch s.below(8) {
 	case 0:
-		rot.What = language.RotMeta
+		f.Rot.Part = language.RotMeta
 		s.halted = append(s.halted, node.Node)
 	case 1:
-		rot.What = language.RotSnapshot
+		f.Rot.Part = language.RotSnapshot
 	case 2, 3, 4:
-		lost := language.DiskLost{Node: node, Spared: spared}
 		if s.below(2) == 0 {
-			lost.Older = s.span(time.Millisecond, at)
+			f.Older = s.span(time.Millisecond, at)
 		}
-		s.add(at, lost)
+		f.Lost = f.Older == 0
+		s.add(at, f)
 		return
 	default:
-		rot.Records = 1 + s.below(2)
+		f.Rot.Records = 1 + s.below(2)
 	}
-	s.add(at, rot)
+	s.add(at, f)
 	s.add(at, language.Crash{Node: node, Keep: language.KeepAll})
 }
 
@@ -423,29 +420,23 @@ func (s *swarm) directions() []language.TargetPair {
 // conditions draws a temporary change to the links: message delay ranges from a fraction of
 // a round trip to the maximum allowed, which can span several leader terms.
 func (s *swarm) conditions(longest time.Duration) language.ConditionsChange {
-	share := func(most int) *network.Probability {
-		p := network.Probability(s.below(most + 1))
-		return &p
-	}
+	share := func(most int) *network.Probability { return new(network.Probability(s.below(most + 1))) }
 	var c language.ConditionsChange
 	datagram := s.run.Links.Kind == protocols.Datagram
 	switch s.below(4) {
 	case 0:
 		least := s.span(100*time.Microsecond, longest)
-		delay := network.UniformDelay(least, max(least, min(2*least, longest)))
-		c.Delay = &delay
+		c.Delay = new(network.UniformDelay(least, max(least, min(2*least, longest))))
 	case 1:
 		c.Corrupt = share(20_000)
 	case 2:
-		bandwidth := uint64(10_000 + s.below(1_000_000))
-		c.Bandwidth = &bandwidth
+		c.Bandwidth = new(uint64(10_000 + s.below(1_000_000)))
 	default:
 		if datagram {
 			c.Loss, c.Duplicate, c.Reorder.Chance = share(300_000), share(200_000), share(300_000)
 			return c
 		}
-		delay := network.LogNormalDelay(s.between(time.Millisecond, 50*time.Millisecond), 1000)
-		c.Delay = &delay
+		c.Delay = new(network.LogNormalDelay(s.between(time.Millisecond, 50*time.Millisecond), 1000))
 	}
 	return c
 }
@@ -463,10 +454,7 @@ func (s *swarm) node() protocols.NodeID { return protocols.NodeID(1 + s.below(s.
 
 // shuffled returns all nodes in a random order.
 func (s *swarm) shuffled() []protocols.NodeID {
-	order := make([]protocols.NodeID, s.nodes)
-	for i := range order {
-		order[i] = protocols.NodeID(i + 1)
-	}
+	order := s.run.Cluster.IDs()
 	for i := len(order) - 1; i > 0; i-- {
 		j := s.below(i + 1)
 		order[i], order[j] = order[j], order[i]

@@ -129,21 +129,18 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 		switch a := entry.Action.(type) {
 		case language.Crash:
 			down[a.Node.Node] = 1 << 62
-		case language.DiskFsyncFails:
-			down[a.Node.Node] = 1 << 62
-		case language.DiskFull:
-			down[a.Node.Node], lasts = 1<<62, a.For
-		case language.DiskRot:
-			if !a.Spared {
-				rotten[a.Node.Node] = true
+		case language.DiskFault:
+			node, other := a.Node.Node, a.Exchanged.Node
+			if lasts = a.For; a.Slow == nil && !a.Rots() {
+				down[node] = 1 << 62
 			}
-		case language.DiskLost:
-			if down[a.Node.Node] = 1 << 62; !a.Spared {
-				rotten[a.Node.Node] = true
+			if (a.Rots() || a.Replaces()) && !a.Spared {
+				rotten[node] = true
 			}
-		case language.DisksExchanged:
-			down[a.Node.Node], down[a.With.Node] = 1<<62, 1<<62
-			disks[a.Node.Node], disks[a.With.Node] = disks[a.With.Node], disks[a.Node.Node]
+			if other != 0 {
+				down[other] = 1 << 62
+				disks[node], disks[other] = disks[other], disks[node]
+			}
 		case language.Pause:
 			down[a.Node.Node], lasts = entry.At+a.For, a.For
 		case language.Restart:
@@ -151,8 +148,6 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 				down[a.Node.Node] = 0
 			}
 		case language.Slow:
-			lasts = a.For
-		case language.DiskSlow:
 			lasts = a.For
 		case language.LinksChange:
 			lasts = a.For
@@ -322,20 +317,29 @@ func shape(action language.Action) string {
 			return "crash keeps all"
 		}
 		return fmt.Sprint("crash keeps ", int(a.Keep))
-	case language.DiskRot:
-		if a.What != language.RotRecords {
-			return "disk rot " + string(a.What)
-		}
-	case language.DiskLost:
-		if a.Older > 0 {
+	case language.DiskFault:
+		switch {
+		case a.Slow != nil:
+			return "disk slow"
+		case a.Full:
+			return "disk full"
+		case a.FailFsync:
+			return "disk fsync fails"
+		case a.Rots():
+			return strings.TrimSpace("disk rot " + a.Rot.Part)
+		case a.Older > 0:
 			return "disk older"
+		case a.Lost:
+			return "disk lost"
 		}
+		return "disks exchanged"
 	case language.Core:
 		return fmt.Sprintf("core of %d, %s", a.Size, map[bool]string{false: "cut", true: "crash"}[a.Crash])
-	case language.ClockJump:
-		return "clock" + sign(int64(a.Jump))
-	case language.ClockDrift:
-		return "drift" + sign(a.Drift)
+	case language.ClockFault:
+		if a.Jump != nil {
+			return "clock" + sign(int64(*a.Jump))
+		}
+		return "drift" + sign(*a.Drift)
 	case language.LinksChange:
 		switch {
 		case a.Change.Delay != nil:
@@ -346,9 +350,7 @@ func shape(action language.Action) string {
 		return "bandwidth"
 	}
 	names := map[string]string{
-		"Heal": "heal", "Restart": "restart", "Pause": "pause", "Slow": "slow", "DiskSlow": "disk slow",
-		"DiskFull": "disk full", "DiskFsyncFails": "disk fsync fails", "DiskRot": "disk rot", "DiskLost": "disk lost",
-		"DisksExchanged": "disks exchanged",
+		"Heal": "heal", "Restart": "restart", "Pause": "pause", "Slow": "slow",
 	}
 	return names[reflect.TypeOf(action).Name()]
 }

@@ -34,7 +34,7 @@ func Translation(scenario, to string) (language.Translation, error) {
 	case err != nil:
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return language.ParseTranslation(file, data)
+	return language.Decode[language.Translation](file, data)
 }
 
 // Translate returns a scenario that tells its story in a language; what nobody has

@@ -130,7 +130,7 @@ func TestTranslate(t *testing.T) {
 	if _, err := Translate(scenario, "zhh"); err == nil || !strings.Contains(err.Error(), `did you mean "zh"?`) {
 		t.Errorf("found %v", err)
 	}
-	_, err = language.ParseTranslation("t.yaml", []byte("a: \"\"\n"))
+	_, err = language.Decode[language.Translation]("t.yaml", []byte("a:\n"))
 	if _, ok := errors.AsType[language.Problems](err); !ok {
 		t.Errorf("an empty line passes: %v", err)
 	}

@@ -137,7 +137,7 @@ scenarios: protocols protocols/hint protocols/machine protocols/maelstrom protoc
 # Scenarios on processes.
 scenarios/real: protocols protocols/machine network network/tcp/cluster network/tcp/door network/tcp/proxy sim
 	checker checker/live checker/verdict scenarios scenarios/language
-scenarios/language: protocols protocols/hint network github.com/goccy/go-yaml
+scenarios/language: protocols protocols/hint protocols/machine protocols/maelstrom network checker/workloads github.com/goccy/go-yaml
 # Any run, whoever made it, as steps that can be made again, and other runs that leave it.
 scenarios/timeline: protocols protocols/machine protocols/state network sim sim/narrate sim/trace checker/... scenarios scenarios/language
 # It runs scenarios in the tests of protocols and judges, and worlds that no scenario can

@@ -82,7 +82,7 @@ func driftWithin(t *rapid.T, run *language.Run, most int) {
 				continue
 			}
 			run.Timeline = append(run.Timeline, language.Entry{
-				At: at, Action: language.ClockDrift{Node: language.Target{Node: node.ID}, Drift: drift},
+				At: at, Action: language.ClockFault{Node: language.Target{Node: node.ID}, Drift: &drift},
 			})
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"quorumlab/scenarios/language"
 )
 
-// A run has three parts: the cluster comes up, faults strike, and then enough nodes are healthy
-// again while the clients go on asking.
+// A run has three parts: the cluster comes up, faults strike, and then everything is
+// repaired while the clients go on asking.
 const (
 	calm    = 3 * time.Second  // when the faults begin
 	settled = 12 * time.Second // when they are over
@@ -43,7 +43,10 @@ func (c *checks) draw(t *rapid.T, seed uint64) (*language.Scenario, error) {
 	}
 	shaped := run.Timeline
 	*run = c.lab.Swarm(*run, seed)
-	run.Timeline = append(run.Timeline, shaped...)
+	run.Timeline = append(slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
+		_, lasts := e.Action.(language.Core) // it would leave nodes down or cut off
+		return lasts
+	}), shaped...)
 	return c.lab.Parse("drawn.yaml", strings.NewReader(language.Render(scenario)))
 }
 
@@ -62,8 +65,8 @@ func (s *Space) document(t *rapid.T) string {
 		line("    n%d: {skew: %dms, drift: %dppm}", i+1, number("skew", 0, 2000), number("drift", -1000, 1000))
 	}
 	line("links:\n  delay: {uniform: [%dms, %dms]}", number("delay", 1, 20), 20+number("jitter", 0, 100))
-	if s.Protocol.Links == protocols.Datagram {
-		line("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", number("loss", 0, 20), number("duplicate", 0, 20), number("reorder", 0, 20))
+	if s.Protocol.Links == protocols.Datagram { // no limit on progress holds if more is lost for ever; faults lose more
+		line("  loss: %d%%\n  duplicate: %d%%\n  reorder: %d%%", number("loss", 0, 10), number("duplicate", 0, 20), number("reorder", 0, 20))
 	}
 	line("clients:")
 	for range number("clients", 1, 4) {
@@ -79,6 +82,7 @@ func (s *Space) document(t *rapid.T) string {
 	line("workload: {random: {from: 1s, until: %v, %s}}", asking, work)
 	line("until: %v\ndeadline: 500ms", until)
 	line("swarm: {faults: [crash], from: %v, until: %v, last: [10ms, 2s], down: %d}", calm, settled, nodes)
+	line("timeline: [{at: %v, restart: all}]", settled)
 	if s.Liveness > 0 {
 		line("liveness: {within: %v}", s.Liveness)
 	}

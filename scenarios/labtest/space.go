@@ -146,8 +146,8 @@ func (c *checks) one(t *rapid.T) {
 	}
 }
 
-// wrong reports whether a verdict fails a check. An unknown verdict on progress does not:
-// the drawn faults may have left no quorum.
+// wrong reports whether a verdict fails a check. An unknown verdict on progress does not, nor
+// one for want of answers: the drawn faults may have left no quorum.
 func wrong(v verdict.Verdict) bool {
-	return !v.AsExpected && (v.Verdict == verdict.Violated || v.Property != scenarios.Termination)
+	return !v.AsExpected && (v.Verdict == verdict.Violated || v.Property != scenarios.Termination && v.Property != scenarios.Happens)
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/maelstrom"
 )
 
 // Applications holds the names of nodes that use the others, by the recipe that they follow.
@@ -51,7 +52,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	at := slices.IndexFunc(v.Protocols, func(p protocols.Protocol) bool { return p.Name == run.Protocol })
 	switch {
 	case run.Program != nil:
-		return v.Programs.Protocol, true
+		return maelstrom.Description(), true
 	case at >= 0:
 		protocol = v.Protocols[at]
 	case run.Protocol != Alone || len(run.Applications) == 0:

@@ -22,7 +22,7 @@ runs:
   more: {applications: {lock: 3}, clients: [{at: lock1, retry: all}, {at: outside}, {at: outside, retry: [n2, account]}]}
 `)
 	one, more := s.Runs[0], s.Runs[1]
-	names := func(r Run) []string { return r.Cluster.names() }
+	names := func(r Run) []string { return r.Cluster.Names() }
 	if got := names(one); !slices.Equal(got, []string{"n1", "n2", "ann", "bob", "account"}) {
 		t.Errorf("the nodes are %v", got)
 	}
@@ -54,7 +54,7 @@ applications: {resource: [stock, shipping]}
 clients: [{name: ann, at: shipping}, {name: bob}]
 `)
 	run := s.Runs[0]
-	if got := run.Cluster.names(); !slices.Equal(got, []string{"stock", "shipping"}) || len(run.Servers()) != 0 {
+	if got := run.Cluster.Names(); !slices.Equal(got, []string{"stock", "shipping"}) || len(run.Servers()) != 0 {
 		t.Errorf("the nodes are %v, of which %d run a protocol", got, len(run.Servers()))
 	}
 	if ann, bob := run.Clients[0].Nodes, run.Clients[1].Nodes; !slices.Equal(ann, []protocols.NodeID{2}) || !slices.Equal(bob, []protocols.NodeID{1}) {
@@ -62,5 +62,12 @@ clients: [{name: ann, at: shipping}, {name: bob}]
 	}
 	if again := parse(t, Render(s)).Runs[0]; !reflect.DeepEqual(again, run) {
 		t.Errorf("written and read again it is\n%+v\nnot\n%+v", again, run)
+	}
+}
+
+// TestNobodyAtAll: clients without nodes to ask are an error, not a panic.
+func TestNobodyAtAll(t *testing.T) {
+	if _, err := Parse("none.yaml", []byte("{name: nobody, protocol: none, clients: [{}]}"), words()); err == nil {
+		t.Error("it is accepted")
 	}
 }

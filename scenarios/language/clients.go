@@ -88,7 +88,7 @@ func (d *decoder) complete(c *Client, form clientForm, t *tree, number int) {
 		home = int(d.nodeNamed(t.at("at"), form.At))
 	}
 	switch all := len(form.Retry) == 1 && form.Retry[0] == "all" || c.Outside && len(form.Retry) == 0; {
-	case home == 0:
+	case home == 0 || home > len(nodes):
 		return // there is no such node
 	case all:
 		first, count := d.run.alike(home)

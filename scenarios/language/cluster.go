@@ -72,7 +72,7 @@ func (c *Cluster) decode(d *decoder, t *tree) {
 		d.fail(t.at("tick"), c.Tick.String(), "a tick of at most "+tickMax.String(), "")
 	}
 	if clocks := t.entry("clocks"); clocks != nil {
-		d.checkKeys(clocks.value, "node", c.names())
+		d.checkKeys(clocks.value, "node", c.Names())
 	}
 	d.tryProtocol()
 }
@@ -88,13 +88,9 @@ func (c *Cluster) encode(e encoder) *tree {
 
 // lodge adds the applications to the nodes. They do not vote.
 func (d *decoder) lodge(c *Cluster) {
-	if c.Members == nil {
-		for _, node := range c.Nodes {
-			c.Members = append(c.Members, node.ID)
-		}
-	}
+	c.Members = c.Voters()
 	where := d.document.at("applications")
-	names := append(c.names(), d.run.Applications.names()...)
+	names := append(c.Names(), d.run.Applications.names()...)
 	if len(names) > applicationsMax {
 		d.fail(where, plural(len(names), "node")+" with the applications", "2500 at most", "")
 	}
@@ -106,8 +102,24 @@ func (d *decoder) lodge(c *Cluster) {
 	c.Nodes = nodesNamed(names)
 }
 
-// names lists the names of the nodes.
-func (c *Cluster) names() []string {
+// IDs lists the nodes.
+func (c *Cluster) IDs() (ids []protocols.NodeID) {
+	for _, node := range c.Nodes {
+		ids = append(ids, node.ID)
+	}
+	return ids
+}
+
+// Voters returns who votes at the start.
+func (c *Cluster) Voters() []protocols.NodeID {
+	if c.Members == nil {
+		return c.IDs()
+	}
+	return c.Members
+}
+
+// Names lists the names of the nodes.
+func (c *Cluster) Names() []string {
 	return namesOf(c.Nodes, func(n Node) string { return n.Name })
 }
 
@@ -177,7 +189,7 @@ func (d *decoder) nodeNamed(where place, name string) protocols.NodeID {
 	nodes := d.run.Cluster.Nodes
 	i := slices.IndexFunc(nodes, func(n Node) bool { return n.Name == name })
 	if i < 0 && d.meaning {
-		d.unknown(where, "node", name, d.run.Cluster.names())
+		d.unknown(where, "node", name, d.run.Cluster.Names())
 	}
 	return protocols.NodeID(i + 1)
 }

@@ -6,29 +6,24 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/machine"
 )
 
 // tryProtocol makes every node once and reports what the protocol finds wrong
 // with its parameters: numbers out of range, values that do not go together.
 func (d *decoder) tryProtocol() {
-	if len(d.problems) > 0 || d.vocabulary.Machine == nil || d.protocol.New == nil {
+	if len(d.problems) > 0 || d.protocol.New == nil {
 		return
 	}
 	config := protocols.Config{
-		Members: d.run.Cluster.Members, Tick: d.run.Cluster.Tick, Parameters: map[string]string{},
+		Nodes: d.run.Cluster.IDs(), Members: d.run.Cluster.Members, Tick: d.run.Cluster.Tick, Parameters: map[string]string{},
 	}
 	for _, p := range d.protocol.Parameters {
 		config.Parameters[p.Name] = p.Default
 	}
 	maps.Copy(config.Parameters, d.run.Parameters)
-	for _, node := range d.run.Cluster.Nodes {
-		config.Nodes = append(config.Nodes, node.ID)
-	}
 	for _, id := range config.Nodes {
-		config.Self = id
-		if config.Machine = d.vocabulary.Machine(); d.protocol.Machine != nil {
-			config.Machine = d.protocol.Machine(nil)
-		}
+		config.Self, config.Machine = id, machine.For(d.protocol, nil)()
 		if _, err := d.protocol.New(config); err != nil {
 			d.refused(err)
 			return

@@ -82,23 +82,12 @@ func (d *decoder) structure(t *tree, parts ...any) bool {
 		}
 	}
 	if found < len(t.entries) {
-		d.unknownKeys(t, d.keys(parts...))
+		d.unknownKeys(t, "key", d.keys(parts...))
 	}
 	for _, key := range missing {
 		d.fail(t.place, "no `"+key+"`", "the key "+quote(key), "")
 	}
 	return d.meaning
-}
-
-func (d *decoder) unknownKeys(t *tree, known []string) {
-	for _, e := range t.entries {
-		if d.full() {
-			return
-		}
-		if !slices.Contains(known, e.key) {
-			d.unknown(e.place, "key", e.key, known)
-		}
-	}
 }
 
 func (d *decoder) field(t *tree, v reflect.Value, f field) {
@@ -218,10 +207,17 @@ func (d *decoder) mapping(t *tree, v reflect.Value) {
 	}
 }
 
-// checkKeys refuses keys of a mapping that are not known.
+// checkKeys is unknownKeys for keys that depend on what the document means.
 func (d *decoder) checkKeys(t *tree, what string, known []string) {
+	if d.meaning {
+		d.unknownKeys(t, what, known)
+	}
+}
+
+// unknownKeys refuses keys of a mapping that are not known.
+func (d *decoder) unknownKeys(t *tree, what string, known []string) {
 	for _, e := range t.entries {
-		if d.meaning && !slices.Contains(known, e.key) {
+		if !d.full() && !slices.Contains(known, e.key) {
 			d.unknown(e.place, what, e.key, known)
 		}
 	}

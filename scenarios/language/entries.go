@@ -19,8 +19,8 @@ var entryForms = []form{
 	{"crash", Crash{Keep: KeepRandom}},
 	{"restart", Restart{}},
 	{"pause", Pause{}},
-	{"clock", clockForm{}},
-	{"disk", diskForm{}},
+	{"clock", ClockFault{}},
+	{"disk", DiskFault{}},
 	{"slow", Slow{}},
 	{"links", LinksChange{}},
 	{"reconfigure", reconfigureForm{Reconfigure{Least: 1}}},
@@ -44,79 +44,9 @@ type reconfigureForm struct {
 	Reconfigure Reconfigure `yaml:"reconfigure" jsonschema:"required"`
 }
 
-// clockForm is a ClockJump or a ClockDrift.
-type clockForm struct {
-	// The node whose clock goes wrong, a list, or a role.
-	Node Target `yaml:"clock" jsonschema:"required" as:"each"`
-	// By how much the clock jumps.
-	Jump *time.Duration `yaml:"jump,omitempty" as:"jump"`
-	// By how much it runs too fast from now on, such as 500ppm or -1%.
-	Drift *int64 `yaml:"drift,omitempty" as:"drift"`
-}
-
-// diskForm is one of the faults of a disk.
-type diskForm struct {
-	// The node whose disk goes wrong, a list, or a role.
-	Node Target `yaml:"disk" jsonschema:"required" as:"each"`
-	// Additional time for every fsync.
-	Slow *time.Duration `yaml:"slow,omitempty"`
-	// No space is left: the next fsync fails, and the node stops.
-	Full bool `yaml:"full,omitempty"`
-	// The next fsync fails, and the node stops.
-	FailFsync bool `yaml:"fail-fsync,omitempty"`
-	// What becomes unreadable: a number of log records, `meta` or `snapshot`.
-	Rot rotForm `yaml:"rot,omitempty"`
-	// The disk breaks and is replaced: the node stops, and will boot with an
-	// empty disk.
-	Lost bool `yaml:"lost,omitempty"`
-	// The disk is replaced by an older copy of the given age, such as a backup or the
-	// snapshot of a virtual machine: the node stops, and will boot with that.
-	Older time.Duration `yaml:"older,omitempty" above0:"an age"`
-	// The node whose disk is swapped with this one's: both stop, and neither boots with
-	// the other's disk. Swapped again, each has its own back.
-	Exchanged Target `yaml:"exchanged,omitempty"`
-	// The disk is damaged or lost only if the other nodes can do without it: enough of
-	// them have recovered what their disks lost earlier.
-	Spared bool `yaml:"spared,omitempty"`
-	// How long it stays slow or full. Default: to the end.
-	For time.Duration `yaml:"for,omitempty" above0:"a length"`
-}
-
-// rotForm is a number of records or a word.
-type rotForm struct {
-	what    Rot
-	records int
-}
-
 func (f *flap) action() Action            { return Partition(*f) }
 func (f *healForm) action() Action        { return f.Heal }
 func (f *reconfigureForm) action() Action { return f.Reconfigure }
-
-func (f *clockForm) action() Action {
-	switch {
-	case f.Jump != nil:
-		return ClockJump{f.Node, *f.Jump}
-	case f.Drift != nil:
-		return ClockDrift{f.Node, *f.Drift}
-	}
-	return nil // see check
-}
-
-func (f *diskForm) action() Action {
-	switch {
-	case f.Slow != nil:
-		return DiskSlow{f.Node, *f.Slow, f.For}
-	case f.Full:
-		return DiskFull{f.Node, f.For}
-	case f.FailFsync:
-		return DiskFsyncFails{f.Node}
-	case f.Lost, f.Older > 0:
-		return DiskLost{f.Node, f.Older, f.Spared}
-	case f.Exchanged != Target{}:
-		return DisksExchanged{f.Node, f.Exchanged}
-	}
-	return DiskRot{f.Node, f.Rot.what, f.Rot.records, f.Spared}
-}
 
 // formOf returns the form in which an action is written: the inverse of action.
 func formOf(action Action) any {
@@ -129,22 +59,6 @@ func formOf(action Action) any {
 		return &healForm{a}
 	case Reconfigure:
 		return &reconfigureForm{a}
-	case ClockJump:
-		return &clockForm{Node: a.Node, Jump: &a.Jump}
-	case ClockDrift:
-		return &clockForm{Node: a.Node, Drift: &a.Drift}
-	case DiskSlow:
-		return &diskForm{Node: a.Node, Slow: &a.By, For: a.For}
-	case DiskFull:
-		return &diskForm{Node: a.Node, Full: true, For: a.For}
-	case DiskFsyncFails:
-		return &diskForm{Node: a.Node, FailFsync: true}
-	case DiskLost:
-		return &diskForm{Node: a.Node, Lost: a.Older == 0, Older: a.Older, Spared: a.Spared}
-	case DisksExchanged:
-		return &diskForm{Node: a.Node, Exchanged: a.With}
-	case DiskRot:
-		return &diskForm{Node: a.Node, Rot: rotForm{a.What, a.Records}, Spared: a.Spared}
 	}
 	return pointerTo(action)
 }
@@ -224,15 +138,15 @@ func (c *Crash) check(d *decoder, t *tree) {
 	}
 }
 
-func (f *clockForm) check(d *decoder, t *tree) {
+func (f *ClockFault) check(d *decoder, t *tree) {
 	if (f.Jump == nil) == (f.Drift == nil) {
 		d.fail(t.place, "both or neither of `jump` and `drift`", "one of them", "")
 	}
 }
 
-func (f *diskForm) check(d *decoder, t *tree) {
+func (f *DiskFault) check(d *decoder, t *tree) {
 	faults := 0
-	for _, given := range []bool{f.Slow != nil, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.Rot != rotForm{}} {
+	for _, given := range []bool{f.Slow != nil, f.Full, f.FailFsync, f.Lost, f.Older > 0, f.Exchanged != Target{}, f.Rots()} {
 		if given {
 			faults++
 		}
@@ -241,7 +155,7 @@ func (f *diskForm) check(d *decoder, t *tree) {
 		d.fail(t.place, plural(faults, "fault")+" of the disk", "exactly one of slow, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
 	} else if f.For > 0 && f.Slow == nil && !f.Full {
 		d.fail(t.at("for"), "`for`", "it only together with slow or full", "")
-	} else if f.Spared && !f.Lost && f.Older == 0 && f.Rot == (rotForm{}) {
+	} else if f.Spared && !f.Replaces() && !f.Rots() {
 		d.fail(t.at("spared"), "`spared`", "it only together with rot, lost or older", "")
 	} else if other := child(t, "exchanged"); f.Exchanged.Node != 0 && slices.ContainsFunc(d.items(child(t, "disk"), true), func(node *tree) bool { return node.text == other.text }) {
 		d.fail(other.place, "the node itself", "another node", "")
@@ -272,16 +186,16 @@ func (k *Keep) encode(encoder) *tree {
 	return number(int64(*k))
 }
 
-func (r *rotForm) decode(d *decoder, t *tree) {
+func (r *Rot) decode(d *decoder, t *tree) {
 	number, word := d.numberOrWord(t, 1, "a number of records from 1, meta or snapshot", texts(RotMeta, RotSnapshot))
-	*r = rotForm{Rot(word), int(number)}
+	*r = Rot{int(number), word}
 }
 
-func (r *rotForm) encode(encoder) *tree {
-	if r.what == RotRecords {
-		return number(int64(r.records))
+func (r *Rot) encode(encoder) *tree {
+	if r.Part == "" {
+		return number(int64(r.Records))
 	}
-	return textual(string(r.what))
+	return textual(r.Part)
 }
 
 // numberOrWord reads a whole number, or one of a few words.

@@ -159,3 +159,28 @@ func (o override) slot(t *tree, step string) (**tree, *Problem) {
 		return nil, o.place.problem("the step "+quote(step)+" into "+t.describe(), "a path that ends there", "")
 	}
 }
+
+// headings are the keys of the top level that no run has.
+func headings() []string { return []string{"name", "title", "about", "source", "runs", "expect"} }
+
+// merge lays a run's section over the top level: a section that is a mapping
+// in both merges key by key, any other is replaced as a whole. It goes no
+// deeper, because a half-replaced distribution or partition means nothing.
+func merge(base, over *tree, top bool) *tree {
+	merged := &tree{kind: kindMapping, place: over.place}
+	replaced := make(map[string]bool, len(over.entries))
+	for _, e := range over.entries {
+		if replaced[e.key] = true; top && e.value.kind == kindMapping {
+			if old := child(base, e.key); old != nil && old.kind == kindMapping {
+				e = &entry{e.key, e.place, merge(old, e.value, false)}
+			}
+		}
+		merged.entries = append(merged.entries, e)
+	}
+	for _, e := range base.entries {
+		if !replaced[e.key] && !(top && slices.Contains(headings(), e.key)) {
+			merged.entries = append(merged.entries, e)
+		}
+	}
+	return merged
+}

@@ -23,11 +23,6 @@ type Vocabulary struct {
 	// given number of each use the nodes that run a protocol.
 	Applications []string
 	Around       func(service protocols.Protocol, applications map[string]int) protocols.Protocol
-	// Programs applies where the nodes are an external program.
-	Programs Programs
-	// Machine makes what the nodes replicate. Protocols are asked to validate their own
-	// parameters only if it is set.
-	Machine func() protocols.StateMachine
 	// Properties are the names allowed in `expect`, besides those of the protocol's
 	// invariants.
 	Properties []string
@@ -69,7 +64,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 			return nil, Problems{problem}
 		}
 	}
-	s := &Scenario{Text: string(data), Canonical: root.render()}
+	s := &Scenario{Canonical: root.render()}
 	d := &decoder{notation: notation{}, vocabulary: vocabulary}
 	if s.decode(d, root); len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b *Problem) int {
@@ -78,6 +73,20 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 		return nil, d.problems
 	}
 	return s, nil
+}
+
+// Decode reads another YAML file than a scenario, such as a Translation, by the same rules. file
+// is its name for messages. The error is Problems.
+func Decode[T any](file string, data []byte) (value T, err error) {
+	root, problem := parseTree(file, string(data))
+	if problem != nil {
+		return value, Problems{problem}
+	}
+	d := &decoder{notation: notation{}, run: &Run{}}
+	if d.into(root, &value); len(d.problems) > 0 {
+		return value, d.problems
+	}
+	return value, nil
 }
 
 // runsMax bounds the runs, as each is a scenario of its own.
@@ -111,10 +120,10 @@ func (s *Scenario) decode(d *decoder, root *tree) {
 	}
 	d.meaning = true
 	if len(runs) == 0 {
-		s.Runs = []Run{d.decodeRun(MainRun, merge(root, &tree{kind: kindMapping, place: root.place}), expect)}
+		s.Runs = []Run{d.decodeRun(MainRun, merge(root, &tree{kind: kindMapping, place: root.place}, true), expect)}
 	}
 	for _, run := range runs {
-		s.Runs = append(s.Runs, d.decodeRun(run.key, merge(root, run.value), expect))
+		s.Runs = append(s.Runs, d.decodeRun(run.key, merge(root, run.value, true), expect))
 	}
 }
 

@@ -3,12 +3,12 @@ package language
 import (
 	"bytes"
 	"encoding/json"
-	"maps"
 	"path/filepath"
 	"slices"
 	"time"
 
-	"quorumlab/protocols"
+	"quorumlab/checker/workloads"
+	"quorumlab/protocols/maelstrom"
 )
 
 // Program is written in the place of a protocol's name: the nodes run a program that speaks
@@ -27,18 +27,6 @@ type Program struct {
 	Log bool `yaml:"log"`
 }
 
-// Programs is what the language has to know to accept a Program.
-type Programs struct {
-	// Protocol describes the nodes that run one.
-	Protocol protocols.Protocol
-	// Workloads has the names of the workloads; those that end with final requests map to true.
-	Workloads map[string]bool
-	// Registers is the workload of reads, writes and cas.
-	Registers string
-	// Reserved reports whether a node cannot have a name.
-	Reserved func(name string) bool
-}
-
 // FinalFor is how long before the end of a run clients make their final requests to a program.
 const FinalFor = time.Second
 
@@ -47,16 +35,17 @@ const asProtocol = "protocol"
 
 // findProgram reads the run's program. Clients that are given nothing to do get a random workload.
 func (d *decoder) findProgram(t *tree) {
-	known := &d.vocabulary.Programs
-	p := &Program{Workload: known.Registers, Topology: "grid", Settle: 10 * time.Second}
+	p := &Program{Workload: workloads.Registers, Topology: "grid", Settle: 10 * time.Second}
 	d.structure(t, p)
 	if p.Path == "" {
 		d.fail(t.place, "no `program`", "the key \"program\" with the name of a file", "")
 	}
-	if _, is := known.Workloads[p.Workload]; !is {
-		d.unknown(t.at("workload"), "workload", p.Workload, slices.Sorted(maps.Keys(known.Workloads)))
+	if known := workloads.Names(); !slices.Contains(known, p.Workload) {
+		d.unknown(t.at("workload"), "workload", p.Workload, slices.Sorted(slices.Values(known)))
+		p.Workload = workloads.Registers
 	}
-	d.run.Program, d.run.Protocol, d.protocol = p, known.Protocol.Name, known.Protocol
+	d.protocol = maelstrom.Description()
+	d.run.Program, d.run.Protocol = p, d.protocol.Name
 	for _, key := range []string{"applications", "parameters", "initial"} {
 		if given := child(d.document, key); given != nil && len(given.entries) > 0 {
 			d.fail(given.place, "`"+key+"` beside a program", "none", "")
@@ -72,7 +61,7 @@ func (d *decoder) findProgram(t *tree) {
 // or early enough for a program's nodes to agree before the final requests.
 func (d *decoder) busyUntil() time.Duration {
 	p := d.run.Program
-	if p != nil && d.vocabulary.Programs.Workloads[p.Workload] && d.run.Until > p.Settle+2*FinalFor {
+	if p != nil && workloads.Named(p.Workload).Final != nil && d.run.Until > p.Settle+2*FinalFor {
 		return d.run.Until - p.Settle - 2*FinalFor
 	}
 	return d.run.Until
@@ -82,7 +71,7 @@ func (d *decoder) busyUntil() time.Duration {
 // still in the order of the document.
 func (d *decoder) checkProgram() {
 	p := d.run.Program
-	registers := p != nil && p.Workload == d.vocabulary.Programs.Registers
+	registers := p != nil && p.Workload == workloads.Registers
 	for i, o := range d.run.Script {
 		switch where := d.workload("script").items[i].place; {
 		case p == nil && o.Kind == Request:
@@ -112,7 +101,7 @@ func (d *decoder) checkProgram() {
 	if slices.ContainsFunc(d.run.Clients, func(c Client) bool { return len(c.Nodes) > 1 }) {
 		d.fail(d.document.at("clients"), "a client that asks several nodes", "one node for each", "a program cannot tell a repeated request from a new one")
 	}
-	if at := slices.IndexFunc(d.run.Cluster.names(), d.vocabulary.Programs.Reserved); at >= 0 {
+	if at := slices.IndexFunc(d.run.Cluster.Names(), maelstrom.Reserved); at >= 0 {
 		d.fail(d.document.at("cluster", "nodes"), "the node name "+quote(d.run.Cluster.Nodes[at].Name), "a name that no client or service has", "")
 	}
 }

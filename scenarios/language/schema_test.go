@@ -183,7 +183,7 @@ func (m *schemaMaker) special(value any, syntax string) *jsonschema.Schema {
 		return anyOf(integer, arrayOf(m.scalar("text")))
 	case mix:
 		return &jsonschema.Schema{Type: "object", AdditionalProperties: integer}
-	case rotForm:
+	case Rot:
 		return anyOf(integer, enumerated(texts(RotMeta, RotSnapshot)))
 	case Keep:
 		return anyOf(integer, enumerated([]string{"all", "none", "random"}))

@@ -31,6 +31,19 @@ type Ask struct {
 	Answer string `yaml:"answer" jsonschema:"required"`
 }
 
+// Narration returns what an entry says or asks, and the answer; ok is false if it does something.
+func (e *Entry) Narration() (text, answer string, ok bool) {
+	say, says := e.Action.(Say)
+	ask, asks := e.Action.(Ask)
+	return say.Text + ask.Question, ask.Answer, says || asks
+}
+
+// Narrates reports whether an entry only says or asks something.
+func (e *Entry) Narrates() bool {
+	_, _, ok := e.Narration()
+	return ok
+}
+
 // Crash stops a node; its disk keeps a prefix of the unsynced writes.
 type Crash struct {
 	// The node that crashes, a list, `all`, `leader`, `a-follower` or `any`.
@@ -85,57 +98,50 @@ type Slow struct {
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// ClockJump moves a node's clock by Jump, which may be negative.
-type ClockJump struct {
-	Node Target
-	Jump time.Duration
+// ClockFault makes a clock jump or changes its drift (parts per million); the other is nil.
+type ClockFault struct {
+	// The node whose clock goes wrong, a list, or a role.
+	Node Target `yaml:"clock" jsonschema:"required" as:"each"`
+	// By how much the clock jumps.
+	Jump *time.Duration `yaml:"jump,omitempty" as:"jump"`
+	// By how much it runs too fast from now on, such as 500ppm or -1%.
+	Drift *int64 `yaml:"drift,omitempty" as:"drift"`
 }
 
-// ClockDrift makes a node's clock run fast by Drift from now on.
-type ClockDrift struct {
-	Node  Target
-	Drift int64 // parts per million
+// DiskFault is exactly one of the faults of a disk. Other nodes notice that an older copy has
+// forgotten something (protocols.Disk.Serial).
+type DiskFault struct {
+	// The node whose disk goes wrong, a list, or a role.
+	Node Target `yaml:"disk" jsonschema:"required" as:"each"`
+	// Additional time for every fsync.
+	Slow *time.Duration `yaml:"slow,omitempty"`
+	// No space is left: the next fsync fails, and the node stops.
+	Full bool `yaml:"full,omitempty"`
+	// The next fsync fails, and the node stops.
+	FailFsync bool `yaml:"fail-fsync,omitempty"`
+	// What becomes unreadable: a number of log records, `meta` or `snapshot`.
+	Rot Rot `yaml:"rot,omitempty"`
+	// The disk breaks and is replaced: the node stops, and will boot with an
+	// empty disk.
+	Lost bool `yaml:"lost,omitempty"`
+	// The disk is replaced by an older copy of the given age, such as a backup or the
+	// snapshot of a virtual machine: the node stops, and will boot with that.
+	Older time.Duration `yaml:"older,omitempty" above0:"an age"`
+	// The node whose disk is swapped with this one's: both stop, and neither boots with
+	// the other's disk. Swapped again, each has its own back.
+	Exchanged Target `yaml:"exchanged,omitempty"`
+	// The disk is damaged or lost only if the other nodes can do without it: enough of
+	// them have recovered what their disks lost earlier.
+	Spared bool `yaml:"spared,omitempty"`
+	// How long it stays slow or full. Default: to the end.
+	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 
-// DiskSlow makes each write of a node By slower; For 0: to the run's end.
-type DiskSlow struct {
-	Node Target
-	By   time.Duration
-	For  time.Duration
-}
+// Replaces reports whether the disk is replaced, by an empty one or an older copy.
+func (f DiskFault) Replaces() bool { return f.Lost || f.Older > 0 }
 
-// DiskFull fails every append of a node; For 0: to the run's end.
-type DiskFull struct {
-	Node Target
-	For  time.Duration
-}
-
-// DiskFsyncFails makes the next fsync of a node fail (EIO).
-type DiskFsyncFails struct{ Node Target }
-
-// DiskRot makes something on a node's disk unreadable.
-type DiskRot struct {
-	Node Target
-	What Rot
-	// Records is how many records of the log rot, drawn by the seed.
-	Records int
-	// Spared is that of DiskLost.
-	Spared bool
-}
-
-// DiskLost stops a node and replaces its disk with an empty one or, if Older is not 0, with
-// a copy of that age. Other nodes notice that such a copy has forgotten something
-// (protocols.Disk.Serial).
-type DiskLost struct {
-	Node  Target
-	Older time.Duration
-	// Spared: the loss happens only if the nodes with intact disks can tolerate it.
-	Spared bool
-}
-
-// DisksExchanged stops two nodes and swaps their disks. Neither boots with another node's
-// disk.
-type DisksExchanged struct{ Node, With Target }
+// Rots reports whether something on the disk becomes unreadable.
+func (f DiskFault) Rots() bool { return f.Rot != Rot{} }
 
 // Edit changes a node's configuration, as an operator does by hand. The node reads it at its next
 // boot, and refuses to boot if it disagrees with its cluster about a fixed setting. An edit
@@ -174,14 +180,16 @@ type Fsync struct {
 	Node Target `yaml:"fsync" jsonschema:"required" as:"each"`
 }
 
-// Rot is what rots.
-type Rot string
+// Rot is what rots: a number of records of the log, drawn by the seed, or else Part.
+type Rot struct {
+	Records int
+	Part    string
+}
 
-// What can rot.
+// The parts of a disk besides its log.
 const (
-	RotRecords  Rot = "" // of the log
-	RotMeta     Rot = "meta"
-	RotSnapshot Rot = "snapshot"
+	RotMeta     = "meta"
+	RotSnapshot = "snapshot"
 )
 
 // LinksChange changes link conditions; For 0: until the run ends. Afterwards the links
@@ -222,28 +230,22 @@ func FaultKinds() []FaultKind {
 
 func (k FaultKind) choices() []string { return texts(FaultKinds()...) }
 
-func (Say) Kind() FaultKind            { return "" }
-func (Ask) Kind() FaultKind            { return "" }
-func (Heal) Kind() FaultKind           { return "" }
-func (Restart) Kind() FaultKind        { return "" }
-func (Deliver) Kind() FaultKind        { return "" }
-func (Fire) Kind() FaultKind           { return "" }
-func (Fsync) Kind() FaultKind          { return "" }
-func (Partition) Kind() FaultKind      { return FaultPartition }
-func (Crash) Kind() FaultKind          { return FaultCrash }
-func (Pause) Kind() FaultKind          { return FaultPause }
-func (Slow) Kind() FaultKind           { return FaultSlow }
-func (ClockJump) Kind() FaultKind      { return FaultClock }
-func (ClockDrift) Kind() FaultKind     { return FaultClock }
-func (DiskSlow) Kind() FaultKind       { return FaultDisk }
-func (DiskFull) Kind() FaultKind       { return FaultDisk }
-func (DiskFsyncFails) Kind() FaultKind { return FaultDisk }
-func (DiskRot) Kind() FaultKind        { return FaultDisk }
-func (DiskLost) Kind() FaultKind       { return FaultDisk }
-func (DisksExchanged) Kind() FaultKind { return FaultDisk }
-func (LinksChange) Kind() FaultKind    { return FaultLinks }
-func (Edit) Kind() FaultKind           { return FaultEdit }
-func (Reconfigure) Kind() FaultKind    { return FaultMembership }
+func (Say) Kind() FaultKind         { return "" }
+func (Ask) Kind() FaultKind         { return "" }
+func (Heal) Kind() FaultKind        { return "" }
+func (Restart) Kind() FaultKind     { return "" }
+func (Deliver) Kind() FaultKind     { return "" }
+func (Fire) Kind() FaultKind        { return "" }
+func (Fsync) Kind() FaultKind       { return "" }
+func (Partition) Kind() FaultKind   { return FaultPartition }
+func (Crash) Kind() FaultKind       { return FaultCrash }
+func (Pause) Kind() FaultKind       { return FaultPause }
+func (Slow) Kind() FaultKind        { return FaultSlow }
+func (ClockFault) Kind() FaultKind  { return FaultClock }
+func (DiskFault) Kind() FaultKind   { return FaultDisk }
+func (LinksChange) Kind() FaultKind { return FaultLinks }
+func (Edit) Kind() FaultKind        { return FaultEdit }
+func (Reconfigure) Kind() FaultKind { return FaultMembership }
 
 // Kind returns the kind of fault that the nodes outside the core suffer.
 func (c Core) Kind() FaultKind {

@@ -9,26 +9,6 @@ import (
 // line; the title and the introduction by "title" and "about"; the title of a run by "run NAME".
 type Translation map[string]string
 
-// ParseTranslation reads a translation: a mapping from lines to lines. file is its name
-// for messages. The error is Problems.
-func ParseTranslation(file string, data []byte) (Translation, error) {
-	root, problem := parseTree(file, string(data))
-	if problem != nil {
-		return nil, Problems{problem}
-	}
-	if root.kind != kindMapping {
-		return nil, Problems{root.place.problem(root.describe(), "a translation: a mapping from lines to lines", "")}
-	}
-	t := Translation{}
-	for _, e := range root.entries {
-		if e.value.kind != kindText || e.value.text == "" {
-			return nil, Problems{e.value.place.problem(e.value.describe(), "the line in the other language", "")}
-		}
-		t[e.key] = e.value.text
-	}
-	return t, nil
-}
-
 // Line returns a line in the other language, or unchanged if there is no translation.
 func (t Translation) Line(text string) string { return cmp.Or(t[text], text) }
 

@@ -262,7 +262,7 @@ func (t *Timeline) plan() []Item {
 	l := t.at.Line
 	var items []Item
 	for i, entry := range l.Run.Timeline {
-		if narrates(entry.Action) || entry.At < l.Time(t.at.Step) || l.cancelled(i+1) || l.StepAt(entry.At) < t.at.Step {
+		if entry.Narrates() || entry.At < l.Time(t.at.Step) || l.cancelled(i+1) || l.StepAt(entry.At) < t.at.Step {
 			continue
 		}
 		items = append(items, Item{
@@ -282,7 +282,7 @@ func (l *Line) cancelled(entry int) bool {
 func (l *Line) Prevent(from int) (p Position, intervention trace.Intervention, fault int) {
 	for _, band := range slices.Backward(l.bands) {
 		for i, entry := range l.Run.Timeline {
-			if band.Step > from || entry.At != l.Time(band.Step) || narrates(entry.Action) || mends(entry.Action) || l.cancelled(i+1) {
+			if band.Step > from || entry.At != l.Time(band.Step) || entry.Narrates() || mends(entry.Action) || l.cancelled(i+1) {
 				continue
 			}
 			if before := l.StepAt(entry.At); before < band.Step {
@@ -291,15 +291,6 @@ func (l *Line) Prevent(from int) (p Position, intervention trace.Intervention, f
 		}
 	}
 	return p, intervention, 0
-}
-
-// narrates reports whether an entry of a timeline only says something.
-func narrates(action language.Action) bool {
-	switch action.(type) {
-	case language.Say, language.Ask:
-		return true
-	}
-	return false
 }
 
 // mends reports whether an entry of a timeline ends a fault.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
 )
 
 // Cue is a line of narration: it is told from Step on.
@@ -29,15 +28,11 @@ var inStepper = strings.NewReplacer("Try in `step`: ", "Try: ", "在 `step` 里�
 func (l *Line) Cues() []Cue {
 	var cues []Cue
 	for _, entry := range l.Run.Timeline {
-		cue := Cue{At: entry.At}
-		switch a := entry.Action.(type) {
-		case language.Say:
-			cue.Text = inStepper.Replace(a.Text)
-		case language.Ask:
-			cue.Text, cue.Answer = a.Question, a.Answer
-		default:
+		text, answer, ok := entry.Narration()
+		if !ok {
 			continue
 		}
+		cue := Cue{At: entry.At, Text: inStepper.Replace(text), Answer: answer}
 		// Narration at the instant of a fault describes it, so it is told once the fault has struck.
 		for cue.Step = l.StepAt(cue.At); cue.At > 0 && l.Time(min(cue.Step+1, l.Len())) == cue.At && l.BandAt(cue.Step+1).Step == cue.Step+1; {
 			cue.Step++

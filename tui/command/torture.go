@@ -187,8 +187,8 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			// that happens, and which of two nodes would refuse the other's disk. Nor does the
 			// supervisor edit configurations, or see single messages.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
-				_, exchanged := e.Action.(language.DisksExchanged)
-				return exchanged || scenarios.Awaits(e) || e.Action.Kind() == language.FaultEdit
+				disk, _ := e.Action.(language.DiskFault)
+				return disk.Exchanged != language.Target{} || scenarios.Awaits(e) || e.Action.Kind() == language.FaultEdit
 			})
 		}
 		runs = append(runs, run)
