@@ -90,7 +90,7 @@
 //   - No input makes the package panic, and none costs it more than memory
 //     and time in proportion to a file of MaxFileSize.
 //   - Equal documents give equal Scenarios, on every machine.
-//   - Parse(Scenario.Canonical) gives the same Scenario.
+//   - Parse(Scenario.Canonical) gives the same Scenario, apart from Text.
 //
 // Of this module the package knows the contract, the network and foreign programs: the
 // existing protocols and properties are passed in (Vocabulary). It opens no file.

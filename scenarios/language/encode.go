@@ -14,7 +14,8 @@ import (
 
 // Render writes a scenario as a document with nothing left to defaults, as JSON on one
 // line. It is the equivalent of Canonical for scenarios that were changed (shrunk, say) or
-// made by a program. Parse reads it back to an equal scenario, except for Canonical.
+// made by a program. Parse reads it back to an equal scenario, except for Text and
+// Canonical.
 func Render(s *Scenario) string {
 	root := encoder{notation: notation{}}.structure(&s.Heading)
 	runs, expect := object(), object()

@@ -64,7 +64,7 @@ func Parse(file string, data []byte, vocabulary Vocabulary, sets ...string) (*Sc
 			return nil, Problems{problem}
 		}
 	}
-	s := &Scenario{Canonical: root.render()}
+	s := &Scenario{Text: string(data), Canonical: root.render()}
 	d := &decoder{notation: notation{}, vocabulary: vocabulary}
 	if s.decode(d, root); len(d.problems) > 0 {
 		slices.SortStableFunc(d.problems, func(a, b *Problem) int {

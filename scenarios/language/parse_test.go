@@ -89,6 +89,9 @@ func TestDefaults(t *testing.T) {
 	if !reflect.DeepEqual(s.Runs[0], want) {
 		t.Errorf("got\n%+v\nwant\n%+v", s.Runs[0], want)
 	}
+	if s.Text != smallest {
+		t.Errorf("the text is %q", s.Text)
+	}
 }
 
 // everything uses every key of the language.

@@ -134,7 +134,7 @@ func TestBigFile(t *testing.T) {
 	} {
 		began := time.Now()
 		s := parse(t, "name: big\nprotocol: zab\n"+text)
-		t.Logf("%s: %d bytes, %v", name, len(s.Canonical), time.Since(began))
+		t.Logf("%s: %d bytes, %v", name, len(s.Text), time.Since(began))
 	}
 }
 

@@ -20,7 +20,7 @@ func same(t interface{ Fatalf(string, ...any) }, s *Scenario, document string) {
 	if err != nil {
 		t.Fatalf("%v\nin %s", err, document)
 	}
-	back.Canonical = s.Canonical
+	back.Text, back.Canonical = s.Text, s.Canonical
 	if !reflect.DeepEqual(s, back) {
 		t.Fatalf("not the same after %s:\n%+v\n%+v", document, s, back)
 	}

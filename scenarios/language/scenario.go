@@ -12,9 +12,11 @@ type Scenario struct {
 	// Runs are in the order of the file; a file without `runs` has one run,
 	// named MainRun.
 	Runs []Run
+	// Text is the file as it was read.
+	Text string
 	// Canonical is the document after all overrides, as JSON on one line.
-	// Since JSON is YAML, Parse reads it back to an equal Scenario: a trace
-	// that embeds it is replayed without the file.
+	// Since JSON is YAML, Parse reads it back to an equal Scenario (Text
+	// apart): a trace that embeds it is replayed without the file.
 	Canonical string
 }
 
