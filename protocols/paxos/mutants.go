@@ -31,7 +31,7 @@ var acceptorMutants = []protocols.Mutant{
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; missing in many descriptions of the accept step",
 		Scenario: "paxos-late-ballots", Seeds: 1000, Seed: 1,
 		Torture: "paxos-lost-prepares",
-		World:   protocols.World{Breaks: "promise", Steps: 12},
+		World:   protocols.World{Breaks: "promise", Steps: 12, Set: protocols.Settings("losses=0")},
 		Rule:    keepPromise,
 	},
 	{
@@ -86,7 +86,7 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		Error:    "a learner that lacks a slot continues with the next",
 		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: what slot_out is there to forbid",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "prefix", Steps: 14, Set: protocols.Settings("contacts=all")},
+		World: protocols.World{Breaks: "prefix", Steps: 14, Set: protocols.Settings("contacts=all losses=0")},
 		Rule:  mutant.Before(fillHoles),
 	},
 }

@@ -23,7 +23,7 @@ var leaderMutants = []protocols.Mutant{
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: after a crash the longest lease is waited for",
 		Scenario: "paxos-restarts", Seeds: 1000, Seed: 1,
 		Torture: "paxos-restarts",
-		World:   protocols.World{Breaks: "linearizable", Steps: 12, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=2 timers=1")},
+		World:   protocols.World{Breaks: "linearizable", Steps: 12, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
 		Rule:    mutant.After(forgetGrants),
 	},
 	{

@@ -37,8 +37,8 @@ func Protocol() protocols.Protocol {
 		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed},
 		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 		Milestones: milestones(),
-		// Two proposers, a command each, and a crash of any acceptor.
-		World:   protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1"),
+		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
+		World:   protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
 		Mutants: mutant.Of[zoo](),
 		Contenders: []protocols.Contender{{
 			ID: "paxos", Title: "Multi-Paxos",
