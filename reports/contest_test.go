@@ -51,7 +51,7 @@ func makeReport(t *testing.T, names []string, seeds ...uint64) made {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := made{collected.Summary("quorumlab report", "test"), files{}}
+	m := made{collected.Summary("quorumlab report", ""), files{}}
 	if err := collected.Write(context.Background(), lab, m.report, m.files.create); err != nil {
 		t.Fatal(err)
 	}

@@ -155,7 +155,7 @@ func TestRecordedHistories(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := c.Summary("quorumlab report --history h", "test")
+		r := c.Summary("quorumlab report --history h", "")
 		row := &r.Rows[0]
 		if !r.Recorded || row.Verdicts[0].Verdict != verdict.Violated || row.Verdicts[0].Witness == nil {
 			t.Errorf("the verdict is %+v", row.Verdicts[0])
@@ -190,7 +190,7 @@ func TestRecordedTransactions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	row := c.Summary("quorumlab report", "test").Rows[0]
+	row := c.Summary("quorumlab report", "").Rows[0]
 	want := map[string]verdict.Judgement{
 		"strict-serializable": verdict.Violated, "serializable": verdict.Violated, "consistent-view": verdict.Violated,
 		"read-committed": verdict.Holds, "read-uncommitted": verdict.Holds, linearizable: verdict.Unknown,

@@ -34,7 +34,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 		}
 		givenUp = append(givenUp, result.GivenUp(0))
 	}
-	report := collected.Summary("quorumlab report", "test")
+	report := collected.Summary("quorumlab report", "")
 	if err := collected.Write(context.Background(), lab, report, files{}.create); err != nil {
 		t.Fatal(err)
 	}

@@ -107,7 +107,7 @@ func verdictOn(m int, model string, phases []string, samples [][]sample) Verdict
 			case verdict.Violated:
 				v.Violated, count.Shown = v.Violated+1, count.Shown+1
 				if v.Witness == nil || v.Witness.Phase == phases[p] && len(j.Witness) < len(v.Witness.Operations) {
-					v.Witness = witnessOf(phases[p], s.seed, j)
+					v.Witness = &Witness{Phase: phases[p], Seed: s.seed, Words: j.Explanation, Key: j.Key, Operations: j.Witness.IDs()}
 				}
 			case verdict.Unknown:
 				v.Unknown, v.Why = v.Unknown+1, j.Explanation
@@ -128,11 +128,3 @@ func verdictOn(m int, model string, phases []string, samples [][]sample) Verdict
 
 // withoutFault is the collective name of the fault-free phases.
 const withoutFault = "no-fault"
-
-func witnessOf(phase string, seed uint64, j judgement) *Witness {
-	w := &Witness{Phase: phase, Seed: seed, Words: j.Explanation, Key: j.Key}
-	for i := range j.Witness {
-		w.Operations = append(w.Operations, j.Witness[i].ID)
-	}
-	return w
-}

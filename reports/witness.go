@@ -42,12 +42,7 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 		"report.md":   func(w io.Writer) error { return r.Markdown(w, plots) },
 		"report.html": func(w io.Writer) error { return r.HTML(w, plots) },
 		"junit.xml":   r.JUnit,
-		"report.json": func(w io.Writer) error {
-			encoder := json.NewEncoder(w)
-			encoder.SetEscapeHTML(false)
-			encoder.SetIndent("", "  ")
-			return encoder.Encode(r)
-		},
+		"report.json": func(w io.Writer) error { return WriteJSON(w, r) },
 	}
 	for _, plot := range plots {
 		files[plot.File] = content(string(plot.SVG))
@@ -58,6 +53,14 @@ func (c *Collected) Write(ctx context.Context, lab *scenarios.Lab, r *Report, cr
 		}
 	}
 	return nil
+}
+
+// WriteJSON writes a result as indented JSON, the form that all results have.
+func WriteJSON(w io.Writer, result any) error {
+	encoder := json.NewEncoder(w)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	return encoder.Encode(result)
 }
 
 // content returns the function that writes a text.
@@ -131,10 +134,7 @@ const stepsBefore, stepsAfter = 40, 5
 // again executes the run of a witness once more, for the stepper, and writes its trace.
 func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*timeline.Timeline, error) {
 	phase := slices.IndexFunc(row.Scenario.Runs, func(run language.Run) bool { return run.Name == w.Phase })
-	t, err := timeline.New(ctx, &timeline.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
-	if err == nil {
-		err = t.Line().Judge(ctx)
-	}
+	t, err := timeline.Judged(ctx, &timeline.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
 	if err == nil {
 		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Line(), out) })
 	}

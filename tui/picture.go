@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"html"
+	"io"
 	"regexp"
 	"strings"
 
@@ -18,19 +19,15 @@ var styled = regexp.MustCompile(`(?:\x1b\[([0-9;]*)m)?([^\x1b]*)`)
 
 var trueColour = regexp.MustCompile(`38;2;(\d+);(\d+);(\d+)`)
 
-// Picture returns the screen that the options open, 80 by 24 characters, as SVG.
-func Picture(ctx context.Context, options Options) (string, error) {
+// Picture writes the screen that the options open, 80 by 24 characters, as SVG.
+func Picture(ctx context.Context, w io.Writer, options Options) error {
 	m := NewModel(ctx, options)
-	t, err := timeline.New(ctx, options.Subject, options.Run)
-	if err == nil {
-		err = t.Line().Judge(ctx)
-	}
+	t, err := timeline.Judged(ctx, options.Subject, options.Run)
 	if err != nil {
-		return "", err
+		return err
 	}
 	m.opened(t, nil)
-	var svg strings.Builder
-	fmt.Fprintf(&svg, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="15">`+
+	fmt.Fprintf(w, `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 %d %d" font-family="DejaVu Sans Mono,Menlo,Consolas,monospace" font-size="15">`+
 		`<rect width="100%%" height="100%%" rx="8" fill="#14161a"/>`+"\n", (m.width+2)*cellWidth, (m.height+1)*cellHeight)
 	for row, line := range m.Screen() {
 		x, y := cellWidth, (row+1)*cellHeight+4
@@ -44,15 +41,16 @@ func Picture(ctx context.Context, options Options) (string, error) {
 				weight = "bold"
 			}
 			if strings.Contains(codes, ";7;") { // selected
-				fmt.Fprintf(&svg, `<rect x="%d" y="%d" width="%d" height="%d" fill="#2b4a63"/>`, x, y-14, width, cellHeight)
+				fmt.Fprintf(w, `<rect x="%d" y="%d" width="%d" height="%d" fill="#2b4a63"/>`, x, y-14, width, cellHeight)
 			}
 			if text = strings.TrimRight(text, " "); text != "" {
-				fmt.Fprintf(&svg, `<text x="%d" y="%d" textLength="%d" fill="%s" font-weight="%s">%s</text>`,
+				fmt.Fprintf(w, `<text x="%d" y="%d" textLength="%d" fill="%s" font-weight="%s">%s</text>`,
 					x, y, Columns(text)*cellWidth, colour, weight, strings.ReplaceAll(html.EscapeString(text), " ", "\u00a0"))
 			}
 			x += width
 		}
-		svg.WriteString("\n")
+		fmt.Fprintln(w)
 	}
-	return svg.String() + "</svg>\n", nil
+	_, err = fmt.Fprintln(w, "</svg>")
+	return err
 }

@@ -171,6 +171,15 @@ func (h History) Keys() []string {
 	return slices.Sorted(maps.Keys(seen))
 }
 
+// IDs returns the IDs of the operations, in their order.
+func (h History) IDs() []int {
+	ids := make([]int, len(h))
+	for i := range h {
+		ids[i] = h[i].ID
+	}
+	return ids
+}
+
 // ids returns the IDs of the operations.
 func (h History) ids() map[int]bool {
 	ids := make(map[int]bool, len(h))

@@ -71,7 +71,7 @@
 // script may have any request: `{at: 1s, client: a, request: {type: broadcast, message: 7}}`.
 //
 // All keys and their meanings are in the JSON Schema, which editors can use
-// (scenarios/scenario.schema.json, `quorumlab schema`); scenarios/library has examples.
+// (scenarios/scenario.schema.json); scenarios/library has examples.
 //
 // # How it is read
 //

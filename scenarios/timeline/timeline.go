@@ -37,6 +37,15 @@ func New(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
 	return t, nil
 }
 
+// Judged is like New, and also judges the run.
+func Judged(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
+	t, err := New(ctx, subject, run)
+	if err != nil {
+		return nil, err
+	}
+	return t, t.Line().Judge(ctx)
+}
+
 // forget keeps the total memory of all lines within its bound.
 func (t *Timeline) forget() {
 	for {

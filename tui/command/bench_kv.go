@@ -95,7 +95,7 @@ func newBenchKV(l *lab) *cobra.Command {
 			if err := b.measure(cmd.Context()); err != nil {
 				return err
 			}
-			l.show(b.cluster.asJSON, b.report, func() { l.printKV(&b.report) })
+			l.show(b.report, func() { l.printKV(&b.report) })
 			return cmd.Context().Err()
 		},
 	}
@@ -109,8 +109,7 @@ func newBenchKV(l *lab) *cobra.Command {
 	f.Uint64Var(&b.load.Requests, "requests", 0, "end after so many requests; 0: when the time is up")
 	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
 	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "how long to measure")
-	f.BoolVar(&b.cluster.asJSON, "json", false, "print one JSON object")
-	return cmd
+	return l.withJSON(cmd)
 }
 
 // measure puts the load on, and completes the report.

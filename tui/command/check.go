@@ -5,20 +5,19 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"maps"
 	"math"
-	"os"
 	"runtime"
-	"runtime/debug"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/explore/world"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
@@ -37,7 +36,6 @@ type checkFlags struct {
 	trace     string
 	scheduler string
 	coverage  bool
-	json      bool
 
 	checkpoint, resume string
 	every              time.Duration
@@ -68,7 +66,7 @@ func newCheck(l *lab) *cobra.Command {
 			"  quorumlab check register-paxos --set clients=3 --workers 2 --json\n" +
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
 			"  quorumlab check --mutant all paxos zab",
-		Args:              checkArguments(&flags),
+		Args:              flags.together,
 		ValidArgsFunction: complete(func() []string { return append(l.checkedNames(), l.Names()...) }),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutant == zooAll {
@@ -102,100 +100,15 @@ func newCheck(l *lab) *cobra.Command {
 	f.StringVar(&flags.checkpoint, "checkpoint", "", "save the search to a `file` regularly, and when it stops at a bound or is interrupted")
 	f.DurationVar(&flags.every, "every", time.Minute, "how often --checkpoint saves it")
 	f.StringVar(&flags.resume, "continue", "", "continue a search that --checkpoint saved in a `file`")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
 	choices(cmd, "por", "way", porWays)
 	completeFlag(cmd, "mutant", l.mutantNames)
 	choices(cmd, "walk", "scheduler", explore.Schedulers)
-	return cmd
-}
-
-// checked lists what there is to check: the protocols, perhaps as a mutant, and
-// the reference models.
-func (l *lab) checked(mutant string) ([]explore.Entry, error) {
-	worlds, err := l.Worlds(mutant)
-	if err != nil {
-		return nil, err
-	}
-	if mutant != "" {
-		return worlds, nil
-	}
-	return append(worlds, reference.All()...), nil
-}
-
-func (l *lab) checkedNames() []string {
-	all, err := l.checked("")
-	if err != nil {
-		return nil
-	}
-	return mapped(all, func(e explore.Entry) string { return e.Name })
-}
-
-// checkedEntry finds one by name, nil if there is none.
-func (l *lab) checkedEntry(name, mutant string) (*explore.Entry, error) {
-	all, err := l.checked(mutant)
-	if err != nil {
-		return nil, usage("", "%v", err)
-	}
-	at := slices.IndexFunc(all, func(e explore.Entry) bool { return e.Name == name })
-	switch {
-	case at >= 0 && mutant != "":
-		return &all[at], l.ofAnother(mutant, name)
-	case at >= 0:
-		return &all[at], nil
-	case mutant != "" && slices.Contains(l.checkedNames(), name):
-		return nil, usage("", "%s is not a protocol, so it has no mutants", name)
-	}
-	return nil, usage("see `quorumlab list models`", "no model %q; %s", name, hint.For(name, l.checkedNames()))
-}
-
-// subject returns what to explore: a model or, if no model has the name, the states around
-// a run of a scenario. set holds the parameters that the flags set.
-func (f *checkFlags) subject(l *lab, name string) (entry *explore.Entry, run *language.Run, set map[string]string, err error) {
-	if set, err = parameters(f.sets); err != nil {
-		return nil, nil, nil, err
-	}
-	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.Names(), name)) {
-		if f.run != "" {
-			return nil, nil, nil, usage("", "--run %s: %s is not a scenario, so it has no runs", f.run, name)
-		}
-		entry, err = l.checkedEntry(name, f.mutant)
-		return entry, nil, set, err
-	}
-	var paths []string // into the scenario
-	for _, argument := range f.sets {
-		if parameter, _, _ := strings.Cut(argument, "="); !scenarios.IsBound(parameter) {
-			paths = append(paths, argument)
-			delete(set, parameter)
-		}
-	}
-	scenario, err := l.scenario(name, paths...)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	names := runNames(scenario)
-	at, err := runIndex(scenario, f.run)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	if f.run == "" && len(names) > 1 {
-		l.hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
-	}
-	if from, given := set["from"]; given { // of the faults before it no bound is made
-		if scenario.Runs[at].Check == nil {
-			scenario.Runs[at].Check = map[string]string{}
-		}
-		scenario.Runs[at].Check["from"] = from
-	}
-	entry, err = l.Around(scenario, &scenario.Runs[at], f.mutant)
-	if err != nil {
-		return nil, nil, nil, usage("", "%v", err)
-	}
-	return entry, &scenario.Runs[at], set, nil
+	return l.withJSON(cmd)
 }
 
 // checking is a check at work.
 type checking struct {
-	lab    *scenarios.Lab
+	lab    *lab
 	name   string
 	run    *language.Run // nil: it is no scenario that is explored around
 	model  explore.Model
@@ -204,24 +117,23 @@ type checking struct {
 }
 
 func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
-	c, err := flags.parse(l, name)
-	if err != nil {
+	c := &checking{lab: l, flags: flags}
+	if err := c.prepare(name); err != nil {
 		return err
 	}
 	options := c.flags.Options
 	if flags.checkpoint != "" || flags.resume != "" {
 		options.Checkpoint = c.checkpointing()
 	}
-	line := newProgress(l.streams)
 	started := time.Now()
-	line.last = started // what is quick needs no progress
 	options.Progress = func(p explore.Progress) {
-		line.update(func() string { return exploreProgress(p, time.Since(started)) })
+		l.line.update("%s", exploreProgress(p, time.Since(started)))
 	}
 	flags.walk.Progress = func(walks int, steps uint64) {
-		line.update(func() string { return fmt.Sprintf("%s walks, %s steps", grouped(uint64(walks)), grouped(steps)) })
+		l.line.update("%s walks, %s steps", grouped(uint64(walks)), grouped(steps))
 	}
 	var result *explore.Result
+	var err error
 	switch {
 	case flags.scheduler != "":
 		flags.walk.Scheduler, flags.walk.Seed = explore.Scheduler(flags.scheduler), flags.Seed
@@ -231,11 +143,10 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 		c.flags.Workers = 1
 		result, err = explore.RunDepthFirst(ctx, c.model, options)
 	case flags.resume != "":
-		result, err = c.goOn(ctx, options)
+		result, err = read(flags.resume, func(r io.Reader) (*explore.Result, error) { return explore.Continue(ctx, c.model, options, r) })
 	default:
 		result, err = explore.Run(ctx, c.model, options)
 	}
-	line.clear()
 	switch {
 	case errors.Is(err, explore.ErrIndivisible):
 		return usage("what has steps has it", "--por: %s has no steps to put in order", name)
@@ -251,17 +162,30 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	// Write the trace first: the reader of our output may exit, which ends this process.
 	kept, err := c.keep(l, result)
 	report := c.report(result)
-	l.show(flags.json, report, func() { c.print(l, result, report) })
-	switch {
-	case err != nil:
-		return err
-	case kept && !flags.json:
-		fmt.Fprintln(l.out, commandLine("replay", flags.trace))
+	l.show(report, func() { c.print(l, result, report) })
+	if kept && err == nil {
+		l.lastLine(commandLine("replay", flags.trace))
 	}
 	if result.Bound == explore.Interrupted {
-		return ctx.Err()
+		return cmp.Or(err, ctx.Err())
 	}
-	return finished(c.code(result))
+	return cmp.Or(err, finished(c.code(result)))
+}
+
+// prepare completes the options, and makes the model.
+func (c *checking) prepare(name string) error {
+	f := &c.flags
+	f.PartialOrder, f.Awake, f.Insistent = f.por != "", f.por == porPersistent, f.por == porSleep
+	set, err := parameters(f.sets)
+	if err := cmp.Or(err, f.limitMemory(), writes(f.trace), writes(f.checkpoint)); err != nil {
+		return err
+	}
+	entry, err := c.subject(name, set)
+	if err == nil {
+		c.name = entry.Name
+		c.model, c.values, err = entry.Make(set)
+	}
+	return wrongModel("--set ", err)
 }
 
 // warnUnset warns that no timer has the name given for the timers allowed to fire.
@@ -313,76 +237,54 @@ func short(n uint64) string {
 	return fmt.Sprintf("%.0fT", x)
 }
 
-// parse checks the flags, completes the options, and makes the model.
-func (f checkFlags) parse(l *lab, name string) (*checking, error) {
-	entry, run, set, err := f.subject(l, name)
-	if err != nil {
-		return nil, err
+// keep writes the first run that breaks a property into a file, if one is wanted.
+func (c *checking) keep(l *lab, r *explore.Result) (kept bool, err error) {
+	if c.flags.trace == "" {
+		return false, nil
 	}
-	f.PartialOrder, f.Awake, f.Insistent = f.por != "", f.por == porPersistent, f.por == porSleep
-	if run != nil && f.StatesMax == 0 {
-		f.StatesMax = aroundStatesMax
-	}
-	if err := cmp.Or(f.together(), f.limitMemory(), writes(f.trace), writes(f.checkpoint)); err != nil {
-		return nil, err
-	}
-	model, values, err := entry.Make(set)
-	if err != nil {
-		return nil, wrongModel("--set", err)
-	}
-	return &checking{lab: l.Lab, name: entry.Name, run: run, model: model, values: values, flags: f}, nil
-}
-
-// aroundStatesMax bounds the states around a scenario, unless --max-states does: a
-// scenario's bounds were not chosen to make the search end soon.
-const aroundStatesMax = 5_000_000
-
-// parameters reads values in the format of --set.
-func parameters(sets []string) (map[string]string, error) {
-	set := map[string]string{}
-	for _, argument := range sets {
-		parameter, value, ok := strings.Cut(argument, "=")
-		if !ok {
-			return nil, usage("for example --set rms=3", "--set %q: expected parameter=value", argument)
+	for _, f := range r.Findings {
+		if f.Verdict != verdict.Violated {
+			continue
 		}
-		set[parameter] = value
+		t := explore.NewTrace(c.name, c.model, c.values, c.flags.mutant, f.Property.Name, f.Path)
+		return true, create(c.flags.trace, t.Write)
 	}
-	return set, nil
+	l.hint("nothing is violated, so no trace is written")
+	return false, nil
 }
 
-// limitMemory sets the memory limit, and makes the garbage collector keep to it. Tables
-// grow in place, so there is little garbage: collecting more often would take time and gain
-// next to nothing.
-func (f *checkFlags) limitMemory() (err error) {
-	if f.MemoryMax = freeMemory() / 4 * 3; f.memory != "" {
-		f.MemoryMax, err = parseSize(f.memory)
+// settings formats the values of parameters. Empty ones are left out.
+func settings(values map[string]string) string {
+	var set []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		if values[name] != "" && name != "scenario" { // whose name is there
+			set = append(set, name+"="+values[name])
+		}
 	}
-	if f.MemoryMax > 0 && os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(int64(f.MemoryMax + f.MemoryMax/3))
-	}
-	return err
+	return strings.Join(set, ", ")
 }
 
-// freeMemory returns how much memory is available, 0 if the system does not say.
-func freeMemory() uint64 {
-	text, _ := os.ReadFile("/proc/meminfo")
-	_, rest, _ := strings.Cut(string(text), "MemAvailable:")
-	var kibibytes uint64
-	fmt.Sscan(rest, &kibibytes)
-	return kibibytes << 10
-}
-
-// parseSize reads a number of bytes, with a unit of 1000 (MB, M) or 1024 (MiB) or without.
-func parseSize(text string) (uint64, error) {
-	upper := strings.ToUpper(text)
-	for power, letter := range []string{"", "K", "M", "G", "T"} {
-		for suffix, unit := range map[string]float64{letter: 1000, letter + "B": 1000, letter + "IB": 1024} {
-			number, has := strings.CutSuffix(upper, suffix)
-			n, err := strconv.ParseFloat(strings.TrimSpace(number), 64)
-			if size := n * math.Pow(unit, float64(power)); has && err == nil && size >= 1 && size < 1e18 {
-				return uint64(size), nil
+// checkpointing says how the search is saved.
+func (c *checking) checkpointing() *explore.Checkpointing {
+	last := time.Now()
+	subject := c.name + ": " + settings(c.values) + c.values["scenario"]
+	if c.flags.mutant != "" {
+		subject += "; mutant " + c.flags.mutant
+	}
+	return &explore.Checkpointing{
+		Subject: subject,
+		Due: func() bool {
+			due := c.flags.checkpoint != "" && time.Since(last) >= c.flags.every
+			if due {
+				last = time.Now()
 			}
-		}
+			return due
+		},
+		Write: func(write func(io.Writer) error) error {
+			if c.flags.checkpoint == "" {
+				return nil
+			}
+			return replace(c.flags.checkpoint, write)
+		},
 	}
-	return 0, usage("for example --memory 2GB", "--memory %q: expected a size", text)
 }

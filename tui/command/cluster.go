@@ -214,7 +214,7 @@ func (l *lab) changingVerb(cmd *cobra.Command, do func(ctx context.Context, c lo
 		if err := do(changing, c, args); err != nil {
 			return err
 		}
-		return l.tellStatus(ctx, c.dir, false)
+		return l.tellStatus(ctx, c.dir)
 	})
 }
 

@@ -39,12 +39,10 @@ type nodeStatus struct {
 
 // newClusterStatus makes `cluster status`.
 func newClusterStatus(l *lab) *cobra.Command {
-	var asJSON bool
 	cmd := clusterVerb(&cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: noArguments,
-	}, func(ctx context.Context, c located, _ []string) error { return l.tellStatus(ctx, c.dir, asJSON) })
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	return cmd
+	}, func(ctx context.Context, c located, _ []string) error { return l.tellStatus(ctx, c.dir) })
+	return l.withJSON(cmd)
 }
 
 // statusWithin is how long a node may take to report its status.
@@ -84,12 +82,12 @@ func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 }
 
 // tellStatus shows the status of a cluster.
-func (l *lab) tellStatus(ctx context.Context, dir string, asJSON bool) error {
+func (l *lab) tellStatus(ctx context.Context, dir string) error {
 	s, err := statusOf(ctx, dir)
 	if err != nil {
 		return err
 	}
-	l.show(asJSON, s, func() { s.print(l.out) })
+	l.show(s, func() { s.print(l.out) })
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/signal"
+	"regexp"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -44,6 +45,7 @@ const (
 
 // execute runs one command line and returns the code to exit with.
 func execute(ctx context.Context, args []string, s streams, own ...protocols.Protocol) int {
+	s.line = newProgress(s.err, s.live)
 	told := s
 	if len(args) > 0 && args[0] == "serve" {
 		told.err = io.Discard // its log says that it stops
@@ -53,7 +55,12 @@ func execute(ctx context.Context, args []string, s streams, own ...protocols.Pro
 	out := &sink{w: s.out}
 	s.out = out
 	return guard(s, args, func() int {
-		err := run(ctx, args, s, own)
+		root, err := newRoot(s, own...)
+		if err == nil {
+			root.SetArgs(args)
+			err = root.ExecuteContext(ctx)
+		}
+		s.line.clear()
 		if out.err != nil {
 			err = internal(fmt.Errorf("the result could not be written: %w", out.err))
 		}
@@ -88,22 +95,12 @@ func interruptible(ctx context.Context, s streams) (context.Context, context.Can
 // signalledTwice is how long after the first signal another counts as the same.
 const signalledTwice = 500 * time.Millisecond
 
-// run parses a command line and calls its verb.
-func run(ctx context.Context, args []string, s streams, own []protocols.Protocol) error {
-	root, err := newRoot(s, own...)
-	if err != nil {
-		return usage("see `go doc quorumlab/protocols.Protocol`", "%w", err)
-	}
-	root.SetArgs(args)
-	return root.ExecuteContext(ctx)
-}
-
 // tellError prints an error, unless it was already reported.
 func tellError(s streams, err error) {
 	if e, ok := errors.AsType[*exit](err); ok && e.err == nil || codeOf(err) == exitInterrupted {
 		return
 	}
-	fmt.Fprintf(s.err, "%s %v\n", s.errPaint.violated("error:"), err)
+	s.hint("%s %v", s.errPaint.violated("error:"), err)
 }
 
 // guard turns a panic into the code of an internal error, unless a protocol is to blame.
@@ -124,12 +121,7 @@ func guard(s streams, args []string, work func() int) (code int) {
 // commandLine returns a command of this program that can be copied into a
 // POSIX shell.
 func commandLine(args ...string) string {
-	words := make([]string, 0, len(args)+1)
-	words = append(words, calledAs)
-	for _, arg := range args {
-		words = append(words, quoteArgument(arg))
-	}
-	return strings.Join(words, " ")
+	return calledAs + " " + strings.Join(mapped(args, quoteArgument), " ")
 }
 
 const programName = "quorumlab"
@@ -137,12 +129,11 @@ const programName = "quorumlab"
 // calledAs begins the commands that repeat a run. A program with protocols of its own must name itself.
 var calledAs = programName
 
+var plainArgument = regexp.MustCompile(`^[-\w./:=,@%+]+$`)
+
 // quoteArgument quotes an argument that a shell would split.
 func quoteArgument(arg string) string {
-	plain := func(r rune) bool {
-		return r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("-_./:=,@%+", r)
-	}
-	if arg != "" && strings.IndexFunc(arg, func(r rune) bool { return !plain(r) }) < 0 {
+	if plainArgument.MatchString(arg) {
 		return arg
 	}
 	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"

@@ -7,8 +7,8 @@
 // the verb promises. A verb parses its arguments, calls one method of scenarios.Lab (or
 // of checker/explore, checker/linear, reports), and prints the result: whatever can be
 // computed without terminals and files is computed there, not here. Shared code: show
-// (streams.go) prints a result for people or as JSON, played (run.go) has the flags of
-// scenarios and the line that repeats a run, kindOf (replay.go) distinguishes traces.
+// (streams.go) prints a result for people or as JSON, scenario.go has the flags of
+// scenarios and the line that repeats a run, openTrace (replay.go) distinguishes traces.
 //
 // Invariants:
 //   - Results go to stdout, progress and hints to stderr; with --json stdout

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/trace"
 )
 
 // The codes that the process exits with.
@@ -93,14 +94,14 @@ func codeOf(err error) int {
 	if e, ok := errors.AsType[*exit](err); ok {
 		return e.code
 	}
-	switch {
+	switch problem, inTrace := errors.AsType[*trace.Problem](err); {
 	case err == nil:
 		return exitHeld
 	case errors.Is(err, context.Canceled):
 		return exitInterrupted
 	case errors.Is(err, context.DeadlineExceeded):
 		return exitInconclusive
-	case diverged(err):
+	case inTrace && problem.Diverged: // a valid trace was not reproduced
 		return exitInternal
 	}
 	return exitUsage

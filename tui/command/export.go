@@ -5,15 +5,14 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"math"
+	"os"
 	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 	"quorumlab/tui"
 )
@@ -48,7 +47,7 @@ func newExport(l *lab) *cobra.Command {
 	countFlag(cmd, &flags.At, "at", 0, 0, math.MaxInt, "the `step` at which a page opens; default: the first violation, or else the decisive moment")
 	countFlag(cmd, &flags.From, "from", 0, 0, math.MaxInt, "the first `step` shown")
 	countFlag(cmd, &flags.To, "to", 0, 0, math.MaxInt, "the last `step` shown")
-	languageFlag(cmd, &flags.Lang)
+	l.languageFlag(cmd)
 	choices(cmd, "format", "format", formatNames)
 	return cmd
 }
@@ -59,31 +58,21 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 		return err
 	}
 	defer file.Close()
-	data, err := io.ReadAll(file)
-	if err != nil {
-		return fileError(name, err)
-	}
-	opened, err := l.stepTrace(name, data)
+	opened, err := l.stepTrace(file)
 	if err != nil {
 		return err
 	}
-	first, all, err := chosenRuns(opened, stepFlags{run: flags.run, at: tui.AtViolation})
+	first, all, err := opened.chosenRuns(flags.run, tui.AtViolation)
 	if err != nil {
 		return err
 	}
 	if len(all) > 1 {
-		l.hint("this is %[2]s of the runs %[1]s; --run selects another", strings.Join(runNames(opened.subject.Scenario), ", "), opened.subject.Scenario.Runs[first].Name)
+		l.hint("this is %[2]s of the runs %[1]s; --run selects another", strings.Join(runNames(opened.Scenario), ", "), opened.Scenario.Runs[first].Name)
 	}
 	// It is made in memory first, so that a failure leaves no file.
 	var made bytes.Buffer
-	opened.subject.Scenario, err = scenarios.Translate(opened.subject.Scenario, flags.Lang)
-	if err != nil {
-		return err
-	}
-	t, err := timeline.New(ctx, opened.subject, first)
-	if err == nil {
-		err = t.Line().Judge(ctx)
-	}
+	flags.Lang = l.lang
+	t, err := timeline.Judged(ctx, opened.Subject, first)
 	if err == nil {
 		err = site.Formats()[slices.Index(formatNames(), flags.format)].Write(t, flags.Cut, &made)
 	}
@@ -94,10 +83,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 		_, err := l.out.Write(made.Bytes())
 		return internal(err)
 	}
-	return create(flags.out, func(w io.Writer) error {
-		_, err := w.Write(made.Bytes())
-		return err
-	})
+	return fileError(flags.out, os.WriteFile(flags.out, made.Bytes(), 0o666))
 }
 
 func formatNames() []string {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"os"
@@ -37,8 +38,9 @@ type foreignFlags struct {
 	nodes, rate                 int
 	limit                       time.Duration
 	faults                      []string
-	verb                        *cobra.Command // that has the flags; nil if none has
 }
+
+var foreignNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
 
 // noFaults is the value of --faults for none.
 const noFaults = "none"
@@ -50,7 +52,6 @@ func faultNames() []string {
 
 // add adds the flags; faults is the default of --faults.
 func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
-	f.verb = cmd
 	set := cmd.Flags()
 	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
 	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
@@ -64,44 +65,22 @@ func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
 	choices(cmd, "consistency", "isolation level", levelNames)
 }
 
-// arguments returns the flags that were given.
-func (f *foreignFlags) arguments() (args []string) {
-	for _, name := range []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"} {
-		switch {
-		case f.verb == nil || !f.verb.Flags().Changed(name):
-		case name == "faults":
-			args = append(args, "--faults", strings.Join(f.faults, ","))
-		default:
-			args = append(args, "--"+name, f.verb.Flag(name).Value.String())
-		}
-	}
-	return args
-}
-
 // or accepts --node without arguments, or else what other accepts.
 func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(cmd *cobra.Command, args []string) error {
-		switch given := f.arguments(); {
-		case f.node == "" && len(given) > 0:
-			return usage(helpHint(cmd), "%s needs --node with a program", given[0])
+		switch {
 		case f.node == "":
-			return other(cmd, args)
+			return cmp.Or(needs(cmd, "node", foreignNames...), other(cmd, args))
 		case len(args) > 0:
 			return usage("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
 				"--node takes the place of a scenario, but found %q", args[0])
+		case f.limit < 2*time.Second || f.limit > time.Hour:
+			return usage("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
+		case float64(f.rate)*f.limit.Seconds() > 200_000:
+			return usage("", "--rate %d: expected at most 200000 requests within --time-limit", f.rate)
 		}
-		return f.check()
+		return nil
 	}
-}
-
-func (f *foreignFlags) check() error {
-	switch {
-	case f.limit < 2*time.Second || f.limit > time.Hour:
-		return usage("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
-	case float64(f.rate)*f.limit.Seconds() > 200_000:
-		return usage("", "--rate %d: expected at most 200000 requests within --time-limit", f.rate)
-	}
-	return nil
 }
 
 // document returns the scenario that the flags stand for. Nodes are named as in Maelstrom, and
@@ -131,27 +110,6 @@ func (f *foreignFlags) document() string {
 		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, scenarios.Strictest())
 	}
 	return b.String()
-}
-
-// chosen returns the scenario that an argument names, or the one around --node.
-func (l *lab) chosen(argument string, p *played) (*language.Scenario, error) {
-	if p.foreign.node == "" {
-		return l.scenario(argument, p.sets...)
-	}
-	scenario, err := l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
-	if err != nil {
-		return nil, err
-	}
-	return scenario, l.admit(scenario)
-}
-
-// single is like chosen, for verbs with one seed; that seed draws the faults of --faults.
-func (l *lab) single(argument string, p *played) (*language.Scenario, error) {
-	scenario, err := l.chosen(argument, p)
-	if err == nil && p.foreign.node != "" && scenario.Swarms() {
-		scenario = l.Drawn(scenario, p.seed)
-	}
-	return scenario, err
 }
 
 // admit opens the programs of a scenario that the user has named, and warns of native ones.

@@ -28,7 +28,6 @@ type kvFlags struct {
 	dir     string
 	servers []string
 	timeout time.Duration
-	asJSON  bool
 }
 
 // newKV makes `kv` with its verbs: a client of a real cluster.
@@ -46,7 +45,7 @@ func newKV(l *lab) *cobra.Command {
 	}
 	f := flags.locating(cmd)
 	f.DurationVar(&flags.timeout, "timeout", 15*time.Second, "how long to keep trying")
-	f.BoolVar(&flags.asJSON, "json", false, "print one JSON object")
+	f.BoolVar(&l.json, "json", false, "print one JSON object")
 	return family(cmd, " of kv",
 		newKVPut(l, flags), newKVGet(l, flags), newKVDelete(l, flags), newKVCAS(l, flags), newKVWatch(l, flags), newKVTxn(l, flags), newKVLock(l, flags))
 }
@@ -219,7 +218,7 @@ func (l *lab) kv(ctx context.Context, flags *kvFlags, c machine.Command) (err er
 	if !reads {
 		answer.Done = &done
 	}
-	l.show(flags.asJSON, answer, func() {
+	l.show(answer, func() {
 		switch {
 		case done:
 		case result.Found:
@@ -290,7 +289,7 @@ func newKVWatch(l *lab, flags *kvFlags) *cobra.Command {
 				if now.Found {
 					answer.Version, text = &now.version, fmt.Sprint(text, ", version ", now.version)
 				}
-				if flags.asJSON { // one line each
+				if l.json { // one line each
 					encoder := json.NewEncoder(l.out)
 					encoder.SetEscapeHTML(false)
 					encoder.Encode(answer)

@@ -42,12 +42,12 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 			case done.Error != "":
 				return usage("", "%s", done.Error)
 			case !done.Aborted:
-				l.show(flags.asJSON, txnAnswer{Schema: 1}, func() {})
+				l.show(txnAnswer{Schema: 1}, func() {})
 				return nil
 			}
 			refused := len(done.Results) - 1
 			key, now := t.Commands[refused].Key, done.Results[refused]
-			l.show(flags.asJSON, txnAnswer{1, true, args[refused], answerOf(key, now)}, func() {
+			l.show(txnAnswer{1, true, args[refused], answerOf(key, now)}, func() {
 				fmt.Fprintf(l.out, "%s: the condition does not hold: %s\n", args[refused], holding(key, now))
 			})
 			l.hint("nothing was changed")

@@ -26,7 +26,6 @@ type linearizeFlags struct {
 	steps   int
 	timeout time.Duration
 	level   string
-	json    bool
 }
 
 // The values of --order.
@@ -35,14 +34,7 @@ const (
 	orderSession  = "session"
 )
 
-// judgedFiles is the JSON form of `linearize --json`.
-type judgedFiles struct {
-	Schema int          `json:"schema"`
-	Model  string       `json:"model"`
-	Files  []judgedFile `json:"files"`
-}
-
-// judgedFile is what became of one history.
+// judgedFile is what became of one history, as `linearize --json` lists it.
 type judgedFile struct {
 	File       string `json:"file"`
 	Format     string `json:"format"`
@@ -113,14 +105,11 @@ func newLinearize(l *lab) *cobra.Command {
 	countFlag(cmd, &flags.steps, "steps", linear.StepsDefault, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
 	choices(cmd, "model", "model", modelNames)
-	choices(cmd, "order", "order", orderNames)
+	choices(cmd, "order", "order", func() []string { return []string{orderRealTime, orderSession} })
 	completeFlag(cmd, "level", levelNames)
-	return cmd
+	return l.withJSON(cmd)
 }
-
-func orderNames() []string { return []string{orderRealTime, orderSession} }
 
 func modelNames() []string {
 	return mapped(linear.Models(), func(m linear.Model) string { return m.Name })
@@ -171,43 +160,30 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 	if err != nil {
 		return err
 	}
-	judged := judgedFiles{Schema: 1, Model: model.Name, Files: []judgedFile{}}
-	bad, verdicts := false, []verdict.Judgement{}
+	var files []judgedFile
+	var bad error
 	for _, name := range names {
 		file, err := l.judgeFile(ctx, name, model, flags)
 		if err != nil {
-			bad, file.Error = true, err.Error()
+			bad, file.Error = finished(exitUsage), err.Error()
 			tellError(l.streams, err)
-		}
-		judged.Files, verdicts = append(judged.Files, file), append(verdicts, file.Verdict)
-		if !flags.json && err == nil {
+		} else if !l.json {
 			l.printJudged(&file)
 		}
-		if ctx.Err() != nil {
+		if files = append(files, file); ctx.Err() != nil {
 			break
 		}
 	}
-	l.show(flags.json, judged, func() {}) // each was printed in its turn
-	switch {
-	case ctx.Err() != nil:
-		return ctx.Err()
-	case bad:
-		return finished(exitUsage)
-	}
-	return finished(worst(verdicts))
+	l.show(map[string]any{"schema": 1, "model": model.Name, "files": files}, func() {}) // each was printed in its turn
+	return cmp.Or(ctx.Err(), bad, finished(worst(mapped(files, func(j judgedFile) verdict.Judgement { return j.Verdict }))))
 }
 
 // judgeFile reads a history and judges it.
 func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, flags linearizeFlags) (judgedFile, error) {
 	judged := judgedFile{File: name, Order: flags.order, Unused: []linear.Unused{}, Witness: []int{}, Undecided: []string{}}
-	file, err := openFile(name)
+	history, report, err := readHistory(name, linear.Reading{Model: model, Untimed: flags.order == orderSession})
 	if err != nil {
 		return judged, err
-	}
-	defer file.Close()
-	history, report, err := linear.Decode(file, linear.Reading{Model: model, Untimed: flags.order == orderSession})
-	if err != nil {
-		return judged, inFile(name, err)
 	}
 	judged.Operations, judged.Keys, judged.Format = len(history), len(history.Keys()), report.Format
 	judged.Open, judged.Faults, judged.Shifted = report.Open, len(report.Faults), report.Shifted
@@ -245,7 +221,11 @@ func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, fl
 			result.Levels[i].Verdict = verdict.Unknown
 		}
 	}
-	judged.take(result)
+	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Verdict, result.Key, result.Offender, result.Explanation
+	judged.Undecided, judged.Witness = append(judged.Undecided, result.Undecided...), result.Witness.IDs()
+	for _, level := range result.Levels {
+		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Verdict, string(level.Anomaly), level.Witness.IDs(), level.Explanation})
+	}
 	if flags.initial == "" && strings.HasSuffix(result.Explanation, "nobody wrote that") {
 		l.hint("%s: if the value was there before the history began, give it with --initial", name)
 	}
@@ -261,71 +241,31 @@ func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, fl
 	})
 }
 
-func (j *judgedFile) take(result linear.Result) {
-	j.Verdict, j.Key, j.Offender, j.Explanation = result.Verdict, result.Key, result.Offender, result.Explanation
-	j.Undecided = append(j.Undecided, result.Undecided...)
-	j.Witness = append(j.Witness, idsOf(result.Witness)...)
-	for _, level := range result.Levels {
-		j.Levels = append(j.Levels, judgedLevel{level.Level, level.Verdict, string(level.Anomaly), idsOf(level.Witness), level.Explanation})
-	}
-}
-
-func idsOf(history linear.History) []int {
-	var ids []int
-	for i := range history {
-		ids = append(ids, history[i].ID)
-	}
-	return ids
-}
-
 // printJudged shows the verdict on one file to people.
 func (l *lab) printJudged(j *judgedFile) {
 	fmt.Fprintf(l.out, "%s: %s\n", l.paint.judged(j.Verdict, string(j.Verdict)), j.File)
-	if len(j.Levels) > 0 {
-		l.printLevels(j)
-	} else {
-		fmt.Fprintf(l.out, "    %s, %s on %s, format %s, judged in %.3f s\n", j.words(),
-			plural(j.Operations, "operation"), plural(j.Keys, "key"), j.Format, j.Seconds)
+	what := plural(j.Operations, "transaction")
+	if len(j.Levels) == 0 {
+		not := map[verdict.Judgement]string{verdict.Violated: "not ", verdict.Unknown: "not known to be "}
+		what = not[j.Verdict] + j.promise + ", " + plural(j.Operations, "operation")
+	}
+	fmt.Fprintf(l.out, "    %s on %s, format %s, judged in %.3f s\n", what, plural(j.Keys, "key"), j.Format, j.Seconds)
+	for _, level := range j.Levels {
+		if level.Anomaly != "" {
+			level.Level += " (" + level.Anomaly + ")"
+		}
+		fmt.Fprintf(l.out, "    %s: %s\n", l.paint.judged(level.Verdict, string(level.Verdict)), level.Level)
 	}
 	if j.Explanation != "" {
 		paragraph(l.out, "    ", "    ", j.Explanation)
 	}
-	for _, told := range []struct {
-		count int
-		text  string
-	}{
-		{j.Open, "were invoked and never completed"},
-		{j.Shifted, "events had a time that did not increase; their order was kept"},
-	} {
-		if told.count > 0 {
-			l.hint("%s: %d %s", j.File, told.count, told.text)
-		}
+	if j.Open > 0 {
+		l.hint("%s: %d were invoked and never completed", j.File, j.Open)
+	}
+	if j.Shifted > 0 {
+		l.hint("%s: %d events had a time that did not increase; their order was kept", j.File, j.Shifted)
 	}
 	for _, u := range j.Unused {
 		l.hint("%s: the field %s has no meaning here, %d times", j.File, u.Field, u.Count)
-	}
-}
-
-// words says what the verdict is about.
-func (j *judgedFile) words() string {
-	switch j.Verdict {
-	case verdict.Holds:
-		return j.promise
-	case verdict.Violated:
-		return "not " + j.promise
-	}
-	return "not known to be " + j.promise
-}
-
-// printLevels shows how well the transactions are isolated.
-func (l *lab) printLevels(j *judgedFile) {
-	fmt.Fprintf(l.out, "    %s on %s, format %s, judged in %.3f s\n",
-		plural(j.Operations, "transaction"), plural(j.Keys, "key"), j.Format, j.Seconds)
-	for _, level := range j.Levels {
-		because := ""
-		if level.Anomaly != "" {
-			because = " (" + level.Anomaly + ")"
-		}
-		fmt.Fprintf(l.out, "    %s: %s%s\n", l.paint.judged(level.Verdict, string(level.Verdict)), level.Level, because)
 	}
 }

@@ -94,7 +94,6 @@ func kindsListed() []string {
 
 // newList makes `list`: what the lab offers, one per line.
 func newList(l *lab) *cobra.Command {
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "list [" + strings.Join(kindsListed(), "|") + "]...",
 		Short: "Show what there is, a line each",
@@ -125,12 +124,11 @@ func newList(l *lab) *cobra.Command {
 			if slices.Equal(args, []string{"rows"}) {
 				shown = found.Rows // a table, for who goes through it run by run
 			}
-			l.show(asJSON, shown, func() { found.print(l.out, l.paint) })
+			l.show(shown, func() { found.print(l.out, l.paint) })
 			return nil
 		},
 	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object; for rows alone, an array")
-	return cmd
+	return l.withJSON(cmd)
 }
 
 func (l *lab) inventory(kinds []string) (*inventory, error) {
@@ -153,7 +151,7 @@ func (l *lab) inventory(kinds []string) (*inventory, error) {
 			for _, m := range linear.Models() {
 				found.Models = append(found.Models, listedModel{Name: m.Name, Summary: m.Summary, Verb: "linearize"})
 			}
-			entries, err := l.checked("")
+			entries, err := l.checked()
 			if err != nil {
 				return nil, err
 			}

@@ -19,7 +19,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/explore"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/reports"
 	"quorumlab/scenarios/language"
@@ -62,9 +61,7 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	if err := l.checkNewName(name, pkg); err != nil {
 		return err
 	}
-	if dir == "" {
-		dir = name
-	}
+	dir = cmp.Or(dir, name)
 	if there, _ := os.ReadDir(dir); len(there) > 0 {
 		return usage("choose another name, or another folder with --dir", "%s is not empty", dir)
 	}
@@ -75,24 +72,28 @@ func (l *lab) newProtocol(ctx context.Context, name, dir, checkout string) error
 	}
 	rename := strings.NewReplacer("quorumlab/protocols/skeleton", module+"/"+pkg,
 		"ackage skeleton", "ackage "+pkg, "skeleton.Protocol", pkg+".Protocol", "skeleton", name)
-	files["main.go"] = rename.Replace(ownMain)
+	files["main.go"] = []byte(rename.Replace(ownMain))
 	err = fs.WalkDir(skeleton.Source, ".", func(file string, entry fs.DirEntry, err error) error {
 		if err == nil && !entry.IsDir() && file != "source.go" {
 			var text []byte
 			text, err = skeleton.Source.ReadFile(file)
-			files[filepath.Join(pkg, rename.Replace(file))] = rename.Replace(string(text))
+			files[filepath.Join(pkg, rename.Replace(file))] = []byte(rename.Replace(string(text)))
 		}
 		return err
 	})
+	for file, text := range files {
+		if err == nil && filepath.Ext(file) == ".go" {
+			files[file], err = format.Source(text) // a name changes the order of imports
+		}
+	}
 	if err != nil {
 		return internal(err)
 	}
+	if err := writeFiles(dir, files); err != nil {
+		return err
+	}
 	for _, file := range slices.Sorted(maps.Keys(files)) {
-		path := filepath.Join(dir, file)
-		if err := writeSource(path, []byte(files[file])); err != nil {
-			return fileError(path, err)
-		}
-		fmt.Fprintln(l.out, path)
+		fmt.Fprintln(l.out, filepath.Join(dir, file))
 	}
 	l.hint("try:\n  cd %s\n  go test ./...\n  go run . step %s\nthen read %s", quoteArgument(dir), name, filepath.Join(pkg, "protocol.go"))
 	return nil
@@ -103,16 +104,12 @@ var newName = regexp.MustCompile(`^[a-z][a-z0-9]*(-[a-z0-9]+)*$`)
 // checkNewName refuses a name that the lab already has, or that yields no valid package name.
 func (l *lab) checkNewName(name, pkg string) error {
 	imported := strings.Fields("main init testdata internal vendor command labtest language story testing t")
-	models, err := l.checked("")
 	switch {
-	case err != nil:
-		return err
 	case !newName.MatchString(name):
 		return usage("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
 	case token.IsKeyword(pkg) || types.Universe.Lookup(pkg) != nil || slices.Contains(imported, pkg):
 		return usage("try my-"+name, "a package cannot be called %s here", pkg)
-	case name == language.Alone || slices.Contains(l.Names(), name) || slices.Contains(reports.Names(l.Lab), name) ||
-		slices.ContainsFunc(models, func(e explore.Entry) bool { return e.Name == name }):
+	case name == language.Alone || slices.Contains(slices.Concat(l.Names(), reports.Names(l.Lab), l.checkedNames()), name):
 		return usage("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
 	}
 	return nil
@@ -120,7 +117,7 @@ func (l *lab) checkNewName(name, pkg string) error {
 
 // moduleFiles returns the go.mod and go.sum of a module in dir that uses a checkout of the lab. They
 // require what the checkout requires, so that the module builds at once.
-func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]string, error) {
+func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string][]byte, error) {
 	if checkout == "" {
 		checkout = findCheckout(ctx)
 	}
@@ -141,9 +138,9 @@ func moduleFiles(ctx context.Context, module, dir, checkout string) (map[string]
 		to = ".."
 	}
 	requires = regexp.MustCompile(`(?s)\ntool \(.*?\)\n`).ReplaceAllString(requires, "")
-	return map[string]string{
-		"go.mod": fmt.Sprintf("module %s\n%s\nrequire quorumlab v0.0.0\n\nreplace quorumlab => %q\n", module, requires, filepath.ToSlash(to)),
-		"go.sum": string(sum),
+	return map[string][]byte{
+		"go.mod": fmt.Appendf(nil, "module %s\n%s\nrequire quorumlab v0.0.0\n\nreplace quorumlab => %q\n", module, requires, filepath.ToSlash(to)),
+		"go.sum": sum,
 	}, nil
 }
 
@@ -157,17 +154,4 @@ func findCheckout(ctx context.Context) string {
 		return filepath.Join(file, "..", "..", "..")
 	}
 	return ""
-}
-
-// writeSource writes a file with its folders. Go is formatted, since a name changes the order of imports.
-func writeSource(path string, text []byte) (err error) {
-	if filepath.Ext(path) == ".go" {
-		if text, err = format.Source(text); err != nil {
-			return err
-		}
-	}
-	if err := os.MkdirAll(filepath.Dir(path), 0o777); err != nil {
-		return err
-	}
-	return os.WriteFile(path, text, 0o666)
 }

@@ -3,6 +3,7 @@ package command
 import (
 	"fmt"
 	"io"
+	"sync/atomic"
 	"time"
 )
 
@@ -12,15 +13,14 @@ const (
 	progressEvery     = 10 * time.Second
 )
 
-// progress is a line on the error stream that shows how far the work has got. Its methods
-// are for one goroutine at a time.
+// progress is a line on the error stream that shows how far the work has got. One goroutine
+// at a time may show it; any may clear it.
 type progress struct {
 	w     io.Writer
-	live  bool
-	every time.Duration
+	live  bool // w is a terminal, on which a line can be overwritten
 	now   func() time.Time
 	last  time.Time
-	shown bool // on a terminal: something stands on the line
+	shown atomic.Bool // on a terminal: something stands on the line
 }
 
 // Terminal controls: a line wider than the terminal would wrap to the next row, and only
@@ -31,12 +31,8 @@ const (
 	eraseRest = "\x1b[K"
 )
 
-func newProgress(s streams) *progress {
-	p := &progress{w: s.err, live: s.live, every: progressEvery, now: time.Now}
-	if p.live {
-		p.every = progressEveryLive
-	}
-	return p
+func newProgress(w io.Writer, live bool) *progress {
+	return &progress{w: w, live: live, now: time.Now, last: time.Now()} // what is quick needs no progress
 }
 
 // show writes a line at once.
@@ -48,20 +44,19 @@ func (p *progress) show(format string, args ...any) {
 		return
 	}
 	fmt.Fprint(p.w, "\r"+wrapOff+text+eraseRest+wrapOn)
-	p.shown = true
+	p.shown.Store(true)
 }
 
-// update writes a line if one is due; only then is text called.
-func (p *progress) update(text func() string) {
-	if p.now().Sub(p.last) >= p.every {
-		p.show("%s", text())
+// update writes a line if one is due.
+func (p *progress) update(format string, args ...any) {
+	if since := p.now().Sub(p.last); since >= progressEvery || p.live && since >= progressEveryLive {
+		p.show(format, args...)
 	}
 }
 
 // clear removes the line, so that something else can be written.
 func (p *progress) clear() {
-	if p.shown {
+	if p.shown.Swap(false) {
 		fmt.Fprint(p.w, "\r"+eraseRest)
-		p.shown = false
 	}
 }

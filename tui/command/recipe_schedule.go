@@ -214,7 +214,7 @@ func newRecipeHistory(l *lab, flags *recipeFlags) *cobra.Command {
 				failed = run.Failure != ""
 				recent = recent || !failed && wallClock()-run.Ended <= within
 			}
-			l.show(flags.asJSON, h, func() {
+			l.show(h, func() {
 				for _, run := range h.Runs {
 					fmt.Fprintf(l.out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
 				}
@@ -228,7 +228,6 @@ func newRecipeHistory(l *lab, flags *recipeFlags) *cobra.Command {
 			return heldIf(recent && !failed)
 		},
 	}
-	cmd.Flags().BoolVar(&flags.asJSON, "json", false, "print one JSON object")
 	cmd.Flags().DurationVar(&within, "within", 0, "how old the last success may be (default: any age)")
-	return cmd
+	return l.withJSON(cmd)
 }

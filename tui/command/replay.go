@@ -1,26 +1,35 @@
 package command
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/world"
+	"quorumlab/checker/linear"
+	"quorumlab/checker/live"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
+	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
 // newReplay makes `replay`: a trace is executed again, compared byte by byte,
 // and its story told.
 func newReplay(l *lab) *cobra.Command {
-	var asJSON bool
-	var lang string
-	cmd := &cobra.Command{
+	return l.withJSON(&cobra.Command{
 		Use:   "replay TRACE…|DIR",
 		Short: "Replay a trace, compare every step, and tell its story",
 		Long: "Replay executes a trace again and compares every step. A file that was truncated or\n" +
@@ -39,52 +48,38 @@ func newReplay(l *lab) *cobra.Command {
 				args = traces
 			}
 			if len(args) > 1 {
-				return l.replayLives(cmd.Context(), args, asJSON)
+				return l.replayLives(cmd.Context(), args)
 			}
-			return l.replay(cmd.Context(), args[0], asJSON, lang)
+			return l.replay(cmd.Context(), args[0])
 		},
-	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object, the same as that of run")
-	languageFlag(cmd, &lang)
-	return cmd
+	})
 }
 
-func (l *lab) replay(ctx context.Context, name string, asJSON bool, lang string) error {
+func (l *lab) replay(ctx context.Context, name string) error {
 	file, err := l.openTrace(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	switch kind, err := kindOf(file); {
-	case err != nil:
-		return fileError(name, err)
-	case kind == ofCheck:
-		return l.replayCheck(name, file, asJSON)
-	case kind == ofNode:
-		return l.replayLives(ctx, []string{name}, asJSON)
+	switch file.kind {
+	case ofCheck:
+		return l.replayCheck(file)
+	case ofNode:
+		return l.replayLives(ctx, []string{name})
 	}
 	report, err := l.Replay(ctx, file)
 	if err != nil {
 		return inFile(name, err)
 	}
-	if asJSON {
-		l.show(true, report, nil)
-		return finished(reportCode(report))
-	}
-	l.phrases = scenarios.Phrases(lang)
-	if err := translate(report, lang); err != nil {
-		return err
-	}
-	fmt.Fprintf(l.out, "%s\n", l.paint.strong(report.Scenario))
-	for i := range report.Runs {
-		l.printRun(&report.Runs[i], withClients(&report.Runs[i]))
-	}
-	l.printSummary(report)
-	fmt.Fprintf(l.out, "replayed %d steps to the same hash\n", report.Steps)
 	code := reportCode(report)
-	if code != exitHeld && name != "-" {
-		fmt.Fprintln(l.out, commandLine("replay", name))
-	}
+	l.show(report, func() {
+		fmt.Fprintln(l.out, l.paint.strong(report.Scenario))
+		l.printReplayed(report)
+		fmt.Fprintf(l.out, "replayed %d steps to the same hash\n", report.Steps)
+		if code != exitHeld && name != "-" {
+			fmt.Fprintln(l.out, commandLine("replay", name))
+		}
+	})
 	return finished(code)
 }
 
@@ -92,57 +87,218 @@ func (l *lab) replay(ctx context.Context, name string, asJSON bool, lang string)
 type traceKind int
 
 const (
-	ofScenario traceKind = iota
-	ofCheck              // the run of a model
-	ofNode               // a real one
+	ofNothing traceKind = iota // it does not begin like a trace; the reader of scenarios' traces says what is wrong
+	ofScenario
+	ofCheck // the run of a model
+	ofNode  // a real one
 )
 
-// kindOf determines a file's kind of trace from its beginning. Anything unrecognized is
-// treated as a scenario's trace, whose reader says what is wrong.
-func kindOf(file io.ReadSeeker) (traceKind, error) {
-	var beginning [32]byte
-	n, err := io.ReadFull(file, beginning[:])
-	if err != nil && err != io.ErrUnexpectedEOF && err != io.EOF {
-		return ofScenario, err
+// traceFile is an open trace.
+type traceFile struct {
+	io.Reader
+	io.Closer
+	name string
+	kind traceKind
+}
+
+// openTrace opens a trace, and tells its kind from its beginning; "-" is the standard input.
+func (l *lab) openTrace(name string) (*traceFile, error) {
+	file, err := io.NopCloser(l.in), error(nil)
+	if name == "-" {
+		l.hint("reading the standard input")
+	} else if file, err = openFile(name); err != nil {
+		return nil, err
 	}
-	if _, err = file.Seek(0, io.SeekStart); err != nil || explore.IsTrace(string(beginning[:n])) {
-		return ofCheck, err
-	}
-	kind := ofScenario
-	if header, err := trace.NewReader(file).Next(); err == nil && header.Live() != nil {
+	buffered, kind := bufio.NewReaderSize(file, 64<<10), ofNothing // a node's header is much shorter
+	beginning, _ := buffered.Peek(buffered.Size())
+	switch header, err := trace.NewReader(bytes.NewReader(beginning)).Next(); {
+	case explore.IsTrace(string(beginning)):
+		kind = ofCheck
+	case err == nil && header.Live() != nil:
 		kind = ofNode
+	case bytes.HasPrefix(beginning, []byte(`{"trace"`)):
+		kind = ofScenario
 	}
-	_, err = file.Seek(0, io.SeekStart)
-	return kind, err
+	return &traceFile{buffered, file, name, kind}, nil
 }
 
-// openTrace opens a trace; "-" is the standard input.
-func (l *lab) openTrace(name string) (io.ReadSeekCloser, error) {
-	if name != "-" {
-		return openFile(name)
-	}
-	l.hint("reading the standard input")
-	data, err := io.ReadAll(io.LimitReader(l.in, pipedBytesMax+1))
+// checkReplay is the JSON form of `replay --json` of a check's trace.
+type checkReplay struct {
+	Schema     int               `json:"schema"`
+	Model      string            `json:"model"`
+	Parameters map[string]string `json:"parameters"`
+	Mutant     string            `json:"mutant,omitempty"`
+	Property   string            `json:"property"`
+	Hit        bool              `json:"hit"`
+	Run        []explore.Told    `json:"run"`
+}
+
+// replayCheck replays the run of a check; a run of a world is also replayed in the
+// simulator's world.
+func (l *lab) replayCheck(file *traceFile) error {
+	t, err := explore.ReadTrace(file)
 	if err != nil {
-		return nil, fileError(os.Stdin.Name(), err)
+		return inFile(file.name, err)
 	}
-	if len(data) > pipedBytesMax {
-		return nil, usage("write it to a file", "the trace on the standard input is longer than %d MiB", pipedBytesMax>>20)
+	model, err := l.modelOf(file.name, t)
+	if err != nil {
+		return err
 	}
-	return memoryFile{bytes.NewReader(data)}, nil
+	path, err := explore.Retrace(model, t)
+	if w, ok := model.(*world.Model); ok && err == nil {
+		err = w.Replay(path)
+	}
+	if err != nil {
+		return internal(inFile(file.name, err))
+	}
+	property := explore.PropertyNamed(model, t.Property)
+	if property < 0 {
+		names := mapped(model.Properties(), func(p explore.Property) string { return p.Name })
+		return usage("", "%s: %s has no property %q; %s", file.name, t.Model, t.Property, hint.For(t.Property, names))
+	}
+	hit, run := explore.Breaks(model, path, property), explore.Tell(model, path)
+	l.show(checkReplay{1, t.Model, t.Parameters, t.Mutant, t.Property, hit, run}, func() {
+		fmt.Fprintf(l.out, "%s: a run of %s\n", l.paint.strong(t.Model), plural(len(run), "step"))
+		l.printSteps(run, path.Loop)
+		told := l.paint.judged(verdict.Violated, t.Property+": violated")
+		if !hit {
+			told = l.paint.judged(verdict.Unknown, t.Property+": the run does not violate it")
+		}
+		fmt.Fprintf(l.out, "  %s\n", told)
+	})
+	if !hit {
+		return finished(exitInternal)
+	}
+	return finished(exitViolated)
 }
 
-// pipedBytesMax bounds a trace that is not in a file and so must be kept.
-const pipedBytesMax = 256 << 20
+// liveReplay is the JSON form of `replay --json` of real nodes' traces.
+type liveReplay struct {
+	Schema   int               `json:"schema"`
+	Lives    []liveLife        `json:"lives"`
+	Steps    uint64            `json:"steps"`
+	Verdicts []verdict.Verdict `json:"verdicts"`
+}
 
-type memoryFile struct{ *bytes.Reader }
+// liveLife is one incarnation of a real node.
+type liveLife struct {
+	Cluster  string    `json:"cluster"`
+	Node     uint64    `json:"node"`
+	Protocol string    `json:"protocol"`
+	Mutant   string    `json:"mutant,omitempty"`
+	Started  time.Time `json:"started"`
+	Steps    uint64    `json:"steps"`
+	Seconds  float64   `json:"seconds"`
+	Hash     string    `json:"hash"`
+	// Killed: the incarnation has no end: the node was killed, or still runs.
+	Killed bool `json:"killed"`
+}
 
-func (memoryFile) Close() error { return nil }
+// clusterTraces returns the traces of a cluster's nodes from its folder; none if dir is not
+// a folder.
+func clusterTraces(dir string) []string {
+	names, _ := filepath.Glob(filepath.Join(dir, "n*", nodeTraceName)) // sorted
+	return names
+}
 
-// inFile prefixes an error about a file's contents with its name.
-func inFile(name string, err error) error {
-	if problem, ok := errors.AsType[*trace.Problem](err); ok {
-		err = problem // without what it went through on its way
+// judgeLives re-executes and judges what a cluster's nodes recorded in these files. If
+// there is anything to report, a report is returned even with an error. Each watcher is
+// shown every step.
+func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run, *sim.Step)) (*live.Report, error) {
+	var sources []live.Source
+	for _, name := range names {
+		file, err := openFile(name)
+		if err != nil {
+			return nil, err
+		}
+		defer file.Close()
+		sources = append(sources, live.Source{Name: name, Reader: file})
 	}
-	return fmt.Errorf("%s: %w", name, err)
+	return live.Judge(ctx, l.Catalog, sources, watchers...)
+}
+
+// historyName is the file in a cluster's folder that holds what its clients saw.
+const historyName = "history.jsonl"
+
+// clientsOf judges what a cluster's clients saw, if that history is next to the node
+// folders, one of which holds the trace: `torture` writes it there.
+func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
+	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
+	history, _, err := readHistory(name, linear.Reading{Model: linear.KV()})
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	found, err := scenarios.Seen{History: history, Search: linear.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
+	judged := verdict.Verdict{
+		Property: scenarios.Linearizable, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements),
+	}
+	judged.Expect(string(verdict.Holds))
+	return []verdict.Verdict{judged}, err
+}
+
+// replayLives is `replay` of real nodes' traces.
+func (l *lab) replayLives(ctx context.Context, names []string) error {
+	found, err := l.judgeLives(ctx, names)
+	if err != nil {
+		return err
+	}
+	seen, err := clientsOf(ctx, names[0])
+	if err != nil {
+		return err
+	}
+	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(seen, found.Findings...)}
+	for _, life := range found.Lives {
+		report.Steps += life.Steps
+		report.Lives = append(report.Lives, liveLife{
+			Cluster: life.Cluster, Node: uint64(life.Self), Protocol: life.Protocol, Mutant: life.Mutant, Started: life.Started,
+			Steps: life.Steps, Seconds: life.Time.Seconds(), Hash: life.Hash, Killed: life.Cut,
+		})
+	}
+	l.show(report, func() { l.printLives(&report, found) })
+	if seen != nil {
+		l.hint("not judged here: the scenario's other expectations, such as availability and `happens`; `quorumlab torture` judged them at the end")
+	}
+	return finished(reportCode(&scenarios.Report{Verdicts: report.Verdicts}))
+}
+
+func (l *lab) printLives(report *liveReplay, found *live.Report) {
+	for i := range report.Lives {
+		life := &report.Lives[i]
+		mutant := ""
+		if life.Mutant != "" {
+			mutant = ", mutant " + life.Mutant
+		}
+		end := "it ended"
+		if life.Killed {
+			end = "it has no end: the node was killed, or is still running"
+		}
+		fmt.Fprintf(l.out, "node %d of %s (%s%s), started %s: %d steps in %.3f s, hash %s; %s\n", life.Node, life.Cluster,
+			life.Protocol, mutant, life.Started.Format(time.RFC3339), life.Steps, life.Seconds, life.Hash, end)
+	}
+	l.printVerdicts(report.Verdicts)
+	l.printPlaces(report.Verdicts, found)
+	lives := strings.Replace(plural(len(report.Lives), "life"), "lifes", "lives", 1)
+	fmt.Fprintf(l.out, "replayed %d steps of %s with the same effects\n", report.Steps, lives)
+	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {
+		l.hint("what clients do with their locks and watches is not in the servers' records, so the invariants about it are not tested")
+	}
+	if len(found.Absent) > 0 {
+		l.hint("judging the invariants of %s takes the traces of all nodes: %s are missing", found.Lives[0].Protocol, strings.Join(found.Absent, ", "))
+	}
+}
+
+// printPlaces prints how to look at the steps that violate something.
+func (l *lab) printPlaces(verdicts []verdict.Verdict, found *live.Report) {
+	var told []live.Place
+	for _, v := range verdicts {
+		if v.Step == 0 {
+			continue
+		}
+		if at := found.Place(v.Step); at.Step != 0 && !slices.Contains(told, at) {
+			told = append(told, at)
+			fmt.Fprintf(l.out, "step %d, after %.3f s: %s\n", v.Step, at.Time.Seconds(), commandLine("step", at.File, "--run", fmt.Sprint("life ", at.Life), "--at", fmt.Sprint(at.Step)))
+		}
+	}
 }

@@ -1,200 +1,207 @@
 package command
 
 import (
+	"cmp"
+	"context"
+	"errors"
 	"fmt"
+	"io"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
-	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"github.com/spf13/cobra"
+
+	"quorumlab/checker/linear"
+	"quorumlab/protocols/hint"
+	"quorumlab/reports"
 )
 
-// printReport shows a report to people: for each run the story, the verdicts, what was
-// answered and what was given up; then the overall figures.
-func (l *lab) printReport(scenario *language.Scenario, report *scenarios.Report) {
-	fmt.Fprintf(l.out, "%s: %s\n", l.paint.strong(scenario.Name), scenario.Title)
-	if scenario.Source != "" {
-		fmt.Fprintln(l.out, l.paint.faint(scenario.Source))
+// reportFlags are the flags of `report`.
+type reportFlags struct {
+	protocols []string
+	scenario  string
+	histories []string
+	initial   string
+	seeds     string
+	out       string
+}
+
+// newReport makes `report`: what each protocol gives up, measured.
+func newReport(l *lab) *cobra.Command {
+	var flags reportFlags
+	cmd := &cobra.Command{
+		Use:   "report",
+		Short: "Run every protocol through the same faults, and report what each gives up",
+		Long: "Report runs every protocol through the same partition, crash and slow network, with the\n" +
+			"same work and the same seeds, and measures what each gives up. With --scenario it does\n" +
+			"so with the runs of one scenario; with --history it measures recorded histories, in the\n" +
+			"formats that linearize reads, including list transactions. The folder will contain\n" +
+			"report.html (a single self-contained file), report.md with its plots, report.json and\n" +
+			"junit.xml, and for each row its scenario, a history, and for each violation its\n" +
+			"trace, a page that opens at it, and porcupine's page. The same seeds give the same bytes.\n\n" + exitCodes,
+		Example: "  quorumlab report --out /tmp/report\n" +
+			"  quorumlab report --protocols zab,2pc --seeds 1..100\n" +
+			"  quorumlab report --scenario cap-partition\n" +
+			"  quorumlab report --history jepsen/history.edn",
+		Args: noArguments,
+		RunE: func(cmd *cobra.Command, _ []string) error { return l.report(cmd.Context(), flags) },
 	}
-	for i := range report.Runs {
-		result := &report.Runs[i]
-		story := result.Story
-		if len(result.History) <= clientsToldMax {
-			story = withClients(result)
+	f := cmd.Flags()
+	f.StringSliceVar(&flags.protocols, "protocols", nil, "only these, a comma-separated list of `names`")
+	f.StringVar(&flags.scenario, "scenario", "", "report on the runs of a `scenario`, from the library or a file")
+	f.StringArrayVar(&flags.histories, "history", nil, "report on a recorded history in a `file`; may be repeated")
+	f.StringVar(&flags.initial, "initial", "", "the `value` that every key of a history had at first, or KEY=VALUE,... for each its own")
+	f.StringVar(&flags.seeds, "seeds", "1..30", "the seeds, as `A..B`, both included, or one")
+	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
+	l.languageFlag(cmd)
+	completeFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
+	completeFlag(cmd, "scenario", l.Names)
+	return l.withJSON(cmd)
+}
+
+func (l *lab) report(ctx context.Context, flags reportFlags) error {
+	if err := apart(l.verb, "scenario", ": they make different reports", "history"); err != nil {
+		return err
+	}
+	started := time.Now()
+	undo, err := writable(flags.out)
+	if err != nil {
+		return err
+	}
+	defer undo()
+	collected, err := l.collect(ctx, flags)
+	interrupted := err != nil && ctx.Err() != nil
+	if err != nil && (!interrupted || collected == nil || len(collected.Seeds()) == 0) {
+		return err
+	}
+	again := l.given("protocols", "scenario", "history", "initial", "seeds", "lang") // without the folder
+	report := collected.Summary(commandLine(append([]string{"report"}, again...)...), l.lang)
+	// An interrupted report is still written: that takes only a moment.
+	err = collected.Write(context.WithoutCancel(ctx), l.Lab, report, func(name string, write func(io.Writer) error) error {
+		name = filepath.Join(flags.out, filepath.FromSlash(name))
+		if err := os.MkdirAll(filepath.Dir(name), 0o777); err != nil {
+			return fileError(flags.out, err)
 		}
-		l.printRun(result, story)
-	}
-	l.printSummary(report)
-}
-
-func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
-	fmt.Fprintf(l.out, "\n%s", l.paint.strong(result.Run.Name))
-	if result.Run.Title != "" {
-		fmt.Fprintf(l.out, ": %s", result.Run.Title)
-	}
-	fmt.Fprintln(l.out)
-	l.printStory(story)
-	l.printVerdicts(l.ofApplications(result))
-	l.printAvailability(result)
-	l.printInDoubt(result.InDoubt)
-	if result.Maintenance != "" {
-		paragraph(l.out, "  maintenance: ", "    ", result.Maintenance)
-	}
-	if len(result.Unplayed) > 0 {
-		paragraph(l.out, "  not played: ", "    ", strings.Join(result.Unplayed, "; "))
-	}
-	paragraph(l.out, "  ", "    ", l.phrases.Say("given up: "+strings.Join(result.GivenUp(0), "; ")))
-}
-
-// judged shows a judgement as a glyph with a text, in colour.
-func (p paint) judged(judgement verdict.Judgement, text string) string {
-	return p.glyph(judgement.Glyph(), judgement.Glyph()+" "+text)
-}
-
-// glyph colours a text in the style of a verdict's glyph.
-func (p paint) glyph(glyph, text string) string {
-	switch glyph {
-	case verdict.GlyphHolds:
-		return p.holds(text)
-	case verdict.GlyphViolated, verdict.GlyphUnexpected:
-		return p.violated(text)
-	}
-	return p.unknown(text)
-}
-
-// ofApplications returns the verdicts to print. If a run has applications it is about them: the
-// unremarkable verdicts on the service that they use are only counted, on a line of their own.
-func (l *lab) ofApplications(result *scenarios.Result) []verdict.Verdict {
-	service, err := l.Catalog.Lookup(result.Run.Protocol)
-	if err != nil || len(result.Run.Applications) == 0 {
-		return result.Verdicts
-	}
-	count := map[verdict.Judgement]int{}
-	rest := slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool {
-		_, named := result.Run.Expect.Properties[v.Property]
-		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Verdict == verdict.Untested && v.AsExpected
-		if plain {
-			count[v.Verdict]++
-		}
-		return plain
+		return create(name, write)
 	})
-	if len(count) > 0 {
-		line := fmt.Sprintf("the service itself (%s): properties that hold: %d; not put to the test: %d", service.Name, count[verdict.Holds], count[verdict.Untested])
-		paragraph(l.out, "  ", "      ", l.phrases.Say(line))
+	if err != nil {
+		return err
 	}
-	return rest
+	l.show(report, func() { l.printSummaryOf(report) })
+	l.hint("%s, %.0f s", filepath.Join(flags.out, "report.html"), time.Since(started).Seconds())
+	if interrupted {
+		return ctx.Err()
+	}
+	if len(report.Bugs) > 0 {
+		return internal(errors.New(strings.Join(report.Bugs, "; ")))
+	}
+	if slices.ContainsFunc(report.Rows, func(row reports.RowReport) bool { return !row.Tested() }) {
+		return finished(exitInconclusive)
+	}
+	return nil
 }
 
-// printVerdicts prints one line per verdict. Invariants that hold as expected share one,
-// and so do those that were never tested.
-func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
-	var plain, untested []string
-	for _, v := range verdicts {
-		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Witness == "" && v.Fact == ""; {
-		case same && v.Verdict == verdict.Untested:
-			untested = append(untested, v.Property)
-		case same && v.Glyph() == verdict.GlyphHolds && v.Property != scenarios.Linearizable:
-			plain = append(plain, v.Property)
-		default:
-			l.printVerdict(v)
+func (l *lab) collect(ctx context.Context, flags reportFlags) (*reports.Collected, error) {
+	if len(flags.histories) > 0 {
+		var recordings []reports.Recording
+		for _, name := range flags.histories {
+			recording, err := readRecording(name, flags.initial)
+			if err != nil {
+				return nil, err
+			}
+			recordings = append(recordings, recording)
+		}
+		return reports.Recorded(ctx, recordings)
+	}
+	from, to, err := parseSeeds(flags.seeds, reportSeedsMax)
+	if err != nil {
+		return nil, err
+	}
+	var seeds []uint64
+	for seed := from; seed <= to; seed++ {
+		seeds = append(seeds, seed)
+	}
+	rows, err := l.reportRows(flags)
+	if err != nil {
+		return nil, err
+	}
+	l.line.show("report: %s, %s", plural(len(rows), "row"), plural(len(seeds), "seed"))
+	started := time.Now()
+	return reports.Collect(ctx, l.Lab, rows, seeds, func(done, of int) {
+		l.line.update("report: %d of %d runs (%d %%), %.0f s", done, of, 100*done/of, time.Since(started).Seconds())
+	})
+}
+
+// reportSeedsMax bounds the memory held for all runs.
+const reportSeedsMax = 10_000
+
+// reportRows returns what is to be run.
+func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
+	if flags.scenario != "" {
+		scenario, err := l.scenario(flags.scenario, &played{})
+		if err != nil {
+			return nil, err
+		}
+		rows := reports.RunsOf(scenario, flags.protocols)
+		if len(rows) == 0 {
+			return nil, usage("", "no run of %s is one of %s", scenario.Name, strings.Join(flags.protocols, ", "))
+		}
+		return rows, nil
+	}
+	for _, name := range flags.protocols {
+		if !slices.Contains(reports.Names(l.Lab), name) {
+			return nil, usage("", "no protocol %q in the report; %s", name, hint.For(name, reports.Names(l.Lab)))
 		}
 	}
-	if len(plain) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphHolds, l.phrases.Say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
-	}
-	if len(untested) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphUntested, l.phrases.Say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
-	}
+	return reports.Contest(l.Lab, flags.protocols)
 }
 
-func (l *lab) printVerdict(v verdict.Verdict) {
-	lead := v.Glyph()
-	if v.Fact == "" {
-		lead += " " + v.Property + ":"
+// readRecording reads a history of operations, transactions or both.
+func readRecording(name, initial string) (reports.Recording, error) {
+	history, report, err := readHistory(name, linear.Reading{})
+	if err != nil {
+		return reports.Recording{}, err
 	}
-	words := v.Words()
-	if l.phrases != nil { // the name and the judgement are translated together
-		lead, words, _ = strings.Cut(l.phrases.Say(v.Line()), " ")
+	if slices.ContainsFunc(history, func(op linear.Operation) bool {
+		return op.Kind == linear.Read && op.Key == "" && strings.HasPrefix(op.Out.Text, "{")
+	}) {
+		return reports.Recording{}, usage("quorumlab linearize --model bank "+quoteArgument(name), "%s: its reads return all accounts, which a report cannot judge", name)
 	}
-	paragraph(l.out, "  "+l.paint.glyph(v.Glyph(), lead)+" ", "      ", words)
-}
-
-// printAvailability prints what was answered, one line per side.
-func (l *lab) printAvailability(result *scenarios.Result) {
-	sides := result.Sides()
-	if len(sides) == 0 {
-		return
-	}
-	when := "of those due while faults lasted"
-	switch {
-	case len(result.Faults) == 0:
-		when = "there were no faults"
-	case !result.FaultsLasted():
-		when = "of those due from the first fault on"
-	}
-	if result.Run.Deadline > 0 {
-		when = fmt.Sprintf("within %v, %s", result.Run.Deadline, when)
-	}
-	fmt.Fprintf(l.out, "  answered (%s):\n", when)
-	for _, side := range sides {
-		var parts []string
-		for _, kind := range side.Kinds {
-			parts = append(parts, fmt.Sprintf("%s %s", language.OperationKind(kind.Kind).Plural(), kind.Share))
-		}
-		fmt.Fprintf(l.out, "    side %s: %s\n", side.Name, strings.Join(parts, ", "))
-	}
-}
-
-// printInDoubt prints the cost of being in doubt.
-func (l *lab) printInDoubt(d *scenarios.InDoubt) {
-	if d == nil {
-		return
-	}
-	text := fmt.Sprintf("%s, the longest %.3f s, %.3f lock-seconds in all; %s of others met such a lock",
-		plural(d.Branches, "time"), d.LongestSeconds, d.LockSeconds, plural(d.Bystanders, "request"))
-	if d.Open > 0 {
-		text += fmt.Sprintf("; %d are in doubt at the end", d.Open)
-	}
-	paragraph(l.out, "  in doubt: ", "    ", text)
-}
-
-// printSummary prints the overall figures and verdict.
-func (l *lab) printSummary(report *scenarios.Report) {
-	hash, virtual := ", hash "+report.Hash, " of virtual time"
-	if report.Hash == "" { // real nodes
-		hash, virtual = "", ""
-	}
-	fmt.Fprintf(l.out, "\nseed %d%s: %d steps, %.1f s%s, %s\n",
-		report.Seed, hash, report.Steps, report.VirtualSeconds, virtual, plural(len(report.Runs), "run"))
-	if report.Mutant != "" {
-		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
-	}
-	unexpected, undecided, untested := 0, 0, 0
-	for _, v := range report.Verdicts {
-		switch {
-		case v.AsExpected && v.Verdict == verdict.Untested:
-			untested++
-		case v.AsExpected:
-		case v.Verdict == verdict.Unknown:
-			undecided++
-		default:
-			unexpected++
+	r := reports.Recording{Name: filepath.Base(name), Registers: report.Registers, Clock: report.Clock, Faults: report.Faults}
+	r.History, r.Transactions = history.Apart()
+	if initial != "" {
+		if r.Initial, err = linear.ParseInitial(initial, linear.KV(), history); err != nil {
+			return r, usage("", "--initial: %w", err)
 		}
 	}
-	all := len(report.Verdicts)
-	switch {
-	case unexpected > 0:
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Violated,
-			l.phrases.Say(fmt.Sprintf("%d of %d verdicts are not as expected", unexpected, all))))
-	case undecided > 0:
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Unknown,
-			l.phrases.Say(fmt.Sprintf("%d of %d verdicts are unknown", undecided, all))))
-	default:
-		told := fmt.Sprintf("all %d verdicts are as expected", all)
-		if untested > 0 {
-			told += fmt.Sprintf(", %d of them not put to the test", untested)
-		}
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Holds, l.phrases.Say(told)))
+	return r, nil
+}
+
+// writable checks that a folder is writable, before minutes are spent on its contents. undo
+// removes it again if it is new and nothing was written.
+func writable(folder string) (undo func(), err error) {
+	folder = cmp.Or(folder, ".")
+	undo = func() {}
+	if _, err := os.Stat(folder); err != nil {
+		undo = func() { _ = os.Remove(folder) } // fails if there is anything in it
 	}
+	if err := os.MkdirAll(folder, 0o777); err != nil {
+		return nil, fileError(folder, err)
+	}
+	return undo, writes(filepath.Join(folder, "report.html"))
+}
+
+// printSummaryOf prints what each row gave up, a line each.
+func (l *lab) printSummaryOf(report *reports.Report) {
+	for i := range report.Rows {
+		row := &report.Rows[i]
+		paragraph(l.out, l.paint.strong(l.say(row.Title))+" ("+row.Label.Text+"): ", "    ", l.say(row.GaveUp))
+	}
+	for _, bug := range report.Bugs {
+		paragraph(l.out, l.paint.violated("✗ bug of the lab: "), "    ", bug)
+	}
+	fmt.Fprintln(l.out, report.Command)
 }

@@ -3,15 +3,16 @@ package command
 import (
 	"cmp"
 	"errors"
-	"flag"
 	"fmt"
-	"io"
 	"math"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/cobra/doc"
+	"github.com/spf13/pflag"
 
 	"quorumlab/network/program"
 	"quorumlab/protocols"
@@ -26,18 +27,21 @@ type lab struct {
 	*scenarios.Lab
 	programs *program.Host
 	// native: some program of the command is not WebAssembly.
-	native  bool
-	phrases *scenarios.Phrasebook // of --lang; nil is English
+	native bool
+	// verb is the one that runs; json and lang are its --json and --lang, if it has them.
+	verb *cobra.Command
+	json bool
+	lang string
 }
 
 // newRoot builds the tree of verbs.
 func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
 	made, err := scenarios.NewLab(append(catalog.All(), own...))
 	if err != nil {
-		return nil, err
+		return nil, usage("see `go doc quorumlab/protocols.Protocol`", "%w", err)
 	}
 	host := newHost()
-	l := &lab{streams: s, Lab: made.WithPrograms(host.Open), programs: host}
+	l := &lab{streams: s, Lab: made.WithPrograms(host.Open), programs: host, lang: scenarios.English}
 	root := &cobra.Command{
 		Use:   programName,
 		Short: "A lab for consensus protocols",
@@ -45,31 +49,20 @@ func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
 			"clocks, injects faults, and judges what their clients saw. The same seed gives the same\n" +
 			"run on every machine.\n\n" + exitCodes,
 		Version:       scenarios.CodeVersion(),
-		SilenceErrors: true, SilenceUsage: true,
+		SilenceErrors: true, SilenceUsage: true, DisableAutoGenTag: true,
+		PersistentPreRun: func(cmd *cobra.Command, _ []string) { l.verb = cmd },
 	}
 	root.SetIn(s.in)
 	root.SetOut(s.out)
 	root.SetErr(s.err)
-	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error { return flagError(root, cmd, err) })
+	root.SetFlagErrorFunc(flagError)
 	family(root, "",
 		newList(l), newRun(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l), newBench(l), newReport(l), newExport(l), newSite(l),
-		newServe(l), newCluster(l), newKV(l), newRecipe(l), newMan(l), newSchema(l),
-		newTorture(l), newNew(l),
+		newServe(l), newCluster(l), newKV(l), newRecipe(l), newMan(l), newTorture(l), newNew(l),
 	)
 	root.InitDefaultHelpCmd()
 	root.InitDefaultCompletionCmd()
 	return root, nil
-}
-
-// verbs returns the names of the verbs of a command.
-func verbs(cmd *cobra.Command) []string {
-	var names []string
-	for _, c := range cmd.Commands() {
-		if !c.Hidden {
-			names = append(names, c.Name())
-		}
-	}
-	return names
 }
 
 // family turns a command into a mere group of verbs. of, if not empty, names the group in
@@ -87,58 +80,91 @@ func family(cmd *cobra.Command, of string, members ...*cobra.Command) *cobra.Com
 }
 
 func unknownVerb(cmd *cobra.Command, of, name string) error {
-	return usage("", "no verb %q%s; %s", name, of, hint.For(name, verbs(cmd)))
+	shown := slices.DeleteFunc(slices.Clone(cmd.Commands()), func(c *cobra.Command) bool { return c.Hidden })
+	return usage("", "no verb %q%s; %s", name, of, hint.For(name, mapped(shown, (*cobra.Command).Name)))
 }
 
 // flagError reports a mistake in the flags, with the nearest existing flag. If the verb is
 // unknown, that is the mistake: its flags were taken for the root's.
-func flagError(root, cmd *cobra.Command, err error) error {
+func flagError(cmd *cobra.Command, err error) error {
 	if refused, ok := errors.AsType[*exit](err); ok {
 		return refused
 	}
-	unknown, ok := strings.CutPrefix(err.Error(), "unknown flag: --")
 	if number, wrong := errors.AsType[*strconv.NumError](err); wrong {
 		flag, _, _ := strings.Cut(err.Error(), ": strconv.")
-		return usage(helpHint(cmd), "%s: expected %s", flag, numberOf(number.Func))
+		return usage(helpHint(cmd), "%s: expected %s", flag, cmp.Or(parsedBy[number.Func], "a number"))
 	}
-	if !ok {
-		return usage(helpHint(cmd), "%v", err)
-	}
-	if cmd == root {
-		if args := root.Flags().Args(); len(args) > 0 {
-			return unknownVerb(root, "", args[0])
-		}
-	}
-	known := flagNames(cmd)
-	return usage(helpHint(cmd), "%s has no flag --%s; %s", cmd.CommandPath(), unknown, hint.For("--"+unknown, known))
-}
-
-// numberOf says in words what a function of strconv reads.
-func numberOf(function string) string {
-	switch function {
-	case "ParseUint":
-		return "a whole number from 0"
-	case "ParseInt", "Atoi":
-		return "a whole number"
-	case "ParseBool":
-		return "true or false"
-	}
-	return "a number"
-}
-
-// flagNames returns the flags of a verb as its help shows them, one per line.
-func flagNames(cmd *cobra.Command) []string {
-	var names []string
-	for line := range strings.Lines(cmd.Flags().FlagUsages()) {
-		for word := range strings.FieldsSeq(line) {
-			if strings.HasPrefix(word, "--") {
-				names = append(names, word)
-				break
+	switch unknown, ok := strings.CutPrefix(err.Error(), "unknown flag: "); {
+	case ok && !cmd.HasParent() && cmd.Flags().NArg() > 0:
+		return unknownVerb(cmd, "", cmd.Flags().Arg(0))
+	case ok:
+		var known []string
+		cmd.Flags().VisitAll(func(f *pflag.Flag) {
+			if !f.Hidden {
+				known = append(known, "--"+f.Name)
 			}
+		})
+		return usage(helpHint(cmd), "%s has no flag %s; %s", cmd.CommandPath(), unknown, hint.For(unknown, known))
+	}
+	return usage(helpHint(cmd), "%v", err)
+}
+
+// parsedBy says in words what the functions of strconv read.
+var parsedBy = map[string]string{"ParseUint": "a whole number from 0", "ParseInt": "a whole number", "ParseBool": "true or false"}
+
+// apart refuses a flag together with any of the others, and says why if there is a reason. The
+// flag's name may be followed by its value.
+func apart(cmd *cobra.Command, flag, reason string, others ...string) error {
+	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && cmd.Flags().Changed(strings.Fields(flag)[0]) {
+		return usage("", "--%s cannot be combined with --%s%s", flag, others[at], reason)
+	}
+	return nil
+}
+
+// needs refuses any of the others without a flag, since they would have no effect.
+func needs(cmd *cobra.Command, flag string, others ...string) error {
+	if at := slices.IndexFunc(others, cmd.Flags().Changed); at >= 0 && !cmd.Flags().Changed(flag) {
+		return usage(helpHint(cmd), "--%s needs --%s", others[at], flag)
+	}
+	return nil
+}
+
+// given returns the arguments that set some flags of the verb as they are now. Flags that it
+// does not have, or that have their default, are left out.
+func (l *lab) given(names ...string) (args []string) {
+	for _, name := range names {
+		switch f := l.verb.Flag(name); {
+		case f == nil || f.Value.String() == f.DefValue:
+		case f.Value.Type() == "bool":
+			args = append(args, "--"+name)
+		case f.Value.Type() == "stringArray":
+			for _, value := range f.Value.(pflag.SliceValue).GetSlice() {
+				args = append(args, "--"+name, value)
+			}
+		case f.Value.Type() == "stringSlice":
+			args = append(args, "--"+name, strings.Trim(f.Value.String(), "[]"))
+		default:
+			args = append(args, "--"+name, f.Value.String())
 		}
 	}
-	return names
+	return args
 }
+
+// withJSON gives a verb the flag --json: see show.
+func (l *lab) withJSON(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().BoolVar(&l.json, "json", false, "print one JSON object")
+	return cmd
+}
+
+// languageFlag adds the flag that says in which language a scenario tells its story.
+func (l *lab) languageFlag(cmd *cobra.Command) {
+	cmd.Flags().StringVar(&l.lang, "lang", scenarios.English,
+		"the `language` of narration, titles, verdicts and keys: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
+	choices(cmd, "lang", "language", scenarios.Languages)
+}
+
+// say translates the program's own words into that language.
+func (l *lab) say(text string) string { return scenarios.Phrases(l.lang).Say(text) }
 
 func helpHint(cmd *cobra.Command) string {
 	return fmt.Sprintf("see `%s --help`", cmd.CommandPath())
@@ -164,16 +190,6 @@ func exactlyOne(what string) cobra.PositionalArgs {
 	}
 }
 
-// apart refuses flags that do not go with another one, and says why if there is a reason.
-func apart(cmd *cobra.Command, flag, reason string, others ...string) error {
-	for _, name := range others {
-		if cmd.Flags().Changed(name) {
-			return usage("", "--%s cannot be combined with --%s%s", flag, name, reason)
-		}
-	}
-	return nil
-}
-
 // noArguments allows none.
 func noArguments(cmd *cobra.Command, args []string) error {
 	if len(args) > 0 {
@@ -182,20 +198,14 @@ func noArguments(cmd *cobra.Command, args []string) error {
 	return nil
 }
 
-// typed is the value of a flag.
-type typed interface {
-	flag.Value
-	Type() string
-}
-
 // checkedValue is a value that is checked as it is set, so no verb has to.
 type checkedValue struct {
-	typed
+	pflag.Value
 	check func(text string) error
 }
 
-// Set implements flag.Value.
-func (v checkedValue) Set(text string) error { return cmp.Or(v.typed.Set(text), v.check(text)) }
+// Set implements pflag.Value.
+func (v checkedValue) Set(text string) error { return cmp.Or(v.Value.Set(text), v.check(text)) }
 
 // choices restricts a flag to some names, and completes them; what says what they name.
 func choices(cmd *cobra.Command, name, what string, names func() []string) {
@@ -254,17 +264,22 @@ func complete(names func() []string) cobra.CompletionFunc {
 	}
 }
 
-// sink remembers the first error of a writer, so that results cannot get lost
-// unnoticed.
-type sink struct {
-	w   io.Writer
-	err error
-}
-
-func (s *sink) Write(b []byte) (int, error) {
-	n, err := s.w.Write(b)
-	if s.err == nil {
-		s.err = err
+// newMan makes `man`: the manual pages of all verbs.
+func newMan(l *lab) *cobra.Command {
+	return &cobra.Command{
+		Use:     "man FOLDER",
+		Short:   "Write the manual pages of all verbs to a folder",
+		Long:    "Man writes one page per verb. The pages are dated SOURCE_DATE_EPOCH, if it is set.",
+		Example: "  quorumlab man ~/.local/share/man/man1 && man quorumlab-run",
+		Args:    exactlyOne("a folder"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			folder := args[0]
+			header := &doc.GenManHeader{Section: "1", Source: programName, Manual: programName}
+			if err := cmp.Or(os.MkdirAll(folder, 0o777), doc.GenManTree(cmd.Root(), header, folder)); err != nil {
+				return fileError(folder, err)
+			}
+			l.hint("man -l %s", quoteArgument(folder+"/"+programName+".1"))
+			return nil
+		},
 	}
-	return n, err
 }

@@ -1,71 +1,31 @@
 package command
 
 import (
+	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/workloads"
+	"quorumlab/reports"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
 
-// played is how a scenario is played: the flags that several verbs have.
-type played struct {
-	seed    uint64
-	sets    []string
-	mutant  string
-	refine  bool
-	lang    string
-	foreign foreignFlags
-}
-
-// add adds all but --refine.
-func (p *played) add(l *lab, cmd *cobra.Command) {
-	cmd.Flags().Uint64Var(&p.seed, "seed", 1, "the `seed` of everything random")
-	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
-	cmd.Flags().StringVar(&p.mutant, "mutant", "", "run every node with a known `error`")
-	completeFlag(cmd, "mutant", l.mutantNames)
-	languageFlag(cmd, &p.lang)
-}
-
-// arguments returns the arguments that play it the same way again, except for the seed.
-func (p *played) arguments() []string {
-	args := p.foreign.arguments()
-	for _, set := range p.sets {
-		args = append(args, "--set", set)
-	}
-	if p.mutant != "" {
-		args = append(args, "--mutant", p.mutant)
-	}
-	if p.refine {
-		args = append(args, "--refine")
-	}
-	if p.lang != "" && p.lang != scenarios.English { // verbs without the flag have ""
-		args = append(args, "--lang", p.lang)
-	}
-	return args
-}
-
 // runFlags are the flags of `run`.
 type runFlags struct {
 	played
-	run     string
 	trace   string
 	history string
 	save    bool
-	json    bool
 }
 
 // newRun makes `run`: one simulation, and its verdicts against what the
@@ -83,33 +43,28 @@ func newRun(l *lab) *cobra.Command {
 			"  quorumlab run zab-partition --seed 7 --trace zab.trace.jsonl\n" +
 			"  quorumlab run my.yaml --set cluster.nodes=5 --json\n" +
 			"  quorumlab run --node node.wasm --workload broadcast --faults partition",
-		Args:              flags.foreign.or(exactlyOne("a scenario")),
-		ValidArgsFunction: complete(l.Names),
+		Args: flags.foreign.or(exactlyOne("a scenario")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.run(cmd.Context(), strings.Join(args, ""), flags)
 		},
 	}
-	flags.add(l, cmd)
+	flags.addOnce(l, cmd)
+	l.languageFlag(cmd)
 	flags.foreign.add(cmd, noFaults)
 	f := cmd.Flags()
-	f.StringVar(&flags.run, "run", "", "execute only this `run` of the scenario")
-	f.BoolVar(&flags.refine, "refine", false, "check every step of Zab against the specification, zab-spec")
+	f.BoolVar(&flags.refine, "refine", false, refineHelp)
 	f.StringVar(&flags.trace, "trace", "", "write the trace to a `file`")
 	f.StringVar(&flags.history, "history", "", "write what the clients saw to a `file`, for linearize")
 	f.BoolVar(&flags.save, "save", false, "keep trace, histories and report in runs/SCENARIO/TIME-seedN, and point the link latest to it")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	return cmd
+	return l.withJSON(cmd)
 }
 
 func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
-	scenario, err := l.single(argument, &flags.played)
+	scenario, err := l.scenario(argument, &flags.played)
 	if err != nil {
 		return err
 	}
-	if scenario, err = scenarios.Translate(scenario, flags.lang); err != nil {
-		return err
-	}
-	last, folder := again(argument, &flags.played), ""
+	last := l.again("run", argument, "--seed", fmt.Sprint(flags.seed))
 	if flags.run != "" {
 		at, err := runIndex(scenario, flags.run)
 		if err != nil {
@@ -119,16 +74,18 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		one.Runs = one.Runs[at : at+1]
 		scenario, last = &one, last+" --run "+flags.run
 	}
-	l.phrases = scenarios.Phrases(flags.lang)
 	if flags.refine {
 		if err := scenarios.Refinable(scenario); err != nil {
 			return err
 		}
 	}
+	folder := filepath.Join("runs", scenario.Name, fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed))
 	if flags.save {
-		if folder, err = saved(scenario.Name, &flags); err != nil {
-			return err
+		if err := os.MkdirAll(folder, 0o777); err != nil {
+			return fileError(folder, err)
 		}
+		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+traceExtension))
+		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyName))
 	}
 	report, err := l.record(ctx, scenario, scenarios.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
 	if err != nil && (report == nil || ctx.Err() == nil) {
@@ -142,7 +99,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 			l.hint("a history holds only the operations of lin-kv; the requests of %s are in the trace", p.Workload)
 		}
 	}
-	if folder != "" {
+	if flags.save {
 		if err := saveReport(folder, report); err != nil {
 			return err
 		}
@@ -151,30 +108,11 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 	if flags.trace != "" && ctx.Err() == nil && !l.native {
 		last = commandLine("replay", flags.trace)
 	}
-	l.show(flags.json, report, func() {
-		l.printReport(scenario, report)
-		fmt.Fprintln(l.out, last)
-	})
-	if flags.json && !report.Held() {
-		l.hint("%s", last)
+	l.show(report, func() { l.printReport(scenario, report) })
+	if !l.json || !report.Held() {
+		l.lastLine(last)
 	}
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return finished(reportCode(report))
-}
-
-// again returns the command that repeats the run.
-func again(argument string, p *played) string {
-	return commandLine(append(verbWith("run", argument, "--seed", strconv.FormatUint(p.seed, 10)), p.arguments()...)...)
-}
-
-// verbWith returns a verb with its scenario, unless --node stands for that, and some flags.
-func verbWith(verb, scenario string, flags ...string) []string {
-	if scenario == "" {
-		return append([]string{verb}, flags...)
-	}
-	return append([]string{verb, scenario}, flags...)
+	return cmp.Or(ctx.Err(), finished(reportCode(report)))
 }
 
 // record runs a scenario and writes its trace to a file, if one is named.
@@ -225,67 +163,13 @@ func writeHistory(name string, result *scenarios.Result) error {
 	return result.WriteHistory(create, name, beside(name, ".transactions"))
 }
 
-// languageFlag adds the flag that says in which language a scenario tells its story.
-func languageFlag(cmd *cobra.Command, lang *string) {
-	cmd.Flags().StringVar(lang, "lang", scenarios.English,
-		"the `language` of narration, titles, verdicts and keys: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
-	choices(cmd, "lang", "language", scenarios.Languages)
-}
-
-// translate translates a report's stories into a language.
-func translate(report *scenarios.Report, lang string) error {
-	t, err := scenarios.Translation(report.Scenario, lang)
-	if err != nil {
-		return err
-	}
-	for i := range report.Runs {
-		story := report.Runs[i].Story
-		for k := range story {
-			if line := &story[k]; line.Kind == scenarios.Says || line.Kind == scenarios.Asks {
-				line.Text, line.Answer = t.Line(line.Text), t.Line(line.Answer)
-			}
-		}
-	}
-	return nil
-}
-
-// saveRoot is the folder below which --save puts results.
-const saveRoot = "runs"
-
-// saved creates the folder runs/SCENARIO/TIME-seedN for what --save keeps, and points the
-// file flags that are still unset at files in it.
-func saved(scenario string, flags *runFlags) (folder string, err error) {
-	stamp := fmt.Sprintf("%s-seed%d", time.Now().UTC().Format("20060102T150405.000Z"), flags.seed)
-	folder = filepath.Join(saveRoot, scenario, stamp)
-	if err := os.MkdirAll(folder, 0o777); err != nil {
-		return "", fileError(folder, err)
-	}
-	if flags.trace == "" {
-		flags.trace = filepath.Join(folder, "run"+traceExtension)
-	}
-	if flags.history == "" {
-		flags.history = filepath.Join(folder, historyName)
-	}
-	return folder, nil
-}
-
-// saveReport writes the report next to the trace and the history, and points the link
-// `latest` at the folder.
+// saveReport writes the report of --save next to the trace and the history, and points the link
+// `latest` at their folder.
 func saveReport(folder string, report *scenarios.Report) error {
-	err := create(filepath.Join(folder, "report.json"), func(w io.Writer) error {
-		encoder := json.NewEncoder(w)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(report)
-	})
-	if err != nil {
+	if err := create(filepath.Join(folder, "report.json"), func(w io.Writer) error { return reports.WriteJSON(w, report) }); err != nil {
 		return err
 	}
 	link := filepath.Join(filepath.Dir(folder), "latest")
-	if err := os.Remove(link); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return fileError(link, err)
-	}
-	if err := os.Symlink(filepath.Base(folder), link); err != nil {
-		return fileError(link, err)
-	}
-	return nil
+	os.Remove(link) // if it stays, Symlink says so
+	return fileError(link, os.Symlink(filepath.Base(folder), link))
 }

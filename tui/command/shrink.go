@@ -1,15 +1,17 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"path/filepath"
 	"strings"
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
 )
 
 // shrunkReport is the JSON form of `shrink --json`.
@@ -30,7 +32,6 @@ type shrunkReport struct {
 // the same property.
 func newShrink(l *lab) *cobra.Command {
 	var out string
-	var asJSON bool
 	cmd := &cobra.Command{
 		Use:   "shrink TRACE",
 		Short: "Find a smallest set of faults and operations that still fails",
@@ -40,33 +41,31 @@ func newShrink(l *lab) *cobra.Command {
 		Example: "  quorumlab shrink failures/zab-leader-crash-three-nodes-7-durability.trace.jsonl\n" +
 			"  quorumlab shrink bad.trace.jsonl --out small.trace.jsonl",
 		Args: exactlyOne("a trace"),
-		RunE: func(cmd *cobra.Command, args []string) error { return l.shrink(cmd.Context(), args[0], out, asJSON) },
+		RunE: func(cmd *cobra.Command, args []string) error { return l.shrink(cmd.Context(), args[0], out) },
 	}
 	cmd.Flags().StringVar(&out, "out", "", "the `file` to write (default: TRACE with .shrunk before its extension)")
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	return cmd
+	return l.withJSON(cmd)
 }
 
-func (l *lab) shrink(ctx context.Context, name, out string, asJSON bool) error {
-	file, err := openFile(name)
+func (l *lab) shrink(ctx context.Context, name, out string) error {
+	file, err := l.openTrace(name)
 	if err != nil {
 		return err
 	}
 	defer file.Close()
-	if err := shrinkable(name, file); err != nil {
-		return err
+	switch file.kind {
+	case ofCheck:
+		return usage(commandLine("step", name)+" opens it", "%s is a run found by check: it has no plan to shrink; `check` without --dfs, --por and --walk finds a shortest run", name)
+	case ofNode:
+		return usage(commandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
 	}
 	failure, err := l.FailureOf(ctx, file)
 	if err != nil {
 		return inFile(name, err)
 	}
-	if out == "" {
-		out = beside(name, ".shrunk")
-	}
-	line := newProgress(l.streams)
-	line.show("shrinking seed %d of %s/%s, which fails in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property)
-	shrunk, err := l.Shrink(ctx, failure, func(text string) { line.update(func() string { return text }) })
-	line.clear()
+	out = cmp.Or(out, beside(name, ".shrunk"))
+	l.line.show("shrinking seed %d of %s/%s, which fails in %s", failure.Seed, failure.Scenario, failure.Run, failure.Property)
+	shrunk, err := l.Shrink(ctx, failure, func(text string) { l.line.update("%s", text) })
 	if err != nil {
 		return err
 	}
@@ -75,36 +74,87 @@ func (l *lab) shrink(ctx context.Context, name, out string, asJSON bool) error {
 		return err
 	}
 	f := &shrunk.Failure
-	l.show(asJSON, shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Witness, shrunk, report.Steps, out}, func() {
+	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Witness, shrunk, report.Steps, out}, func() {
 		fmt.Fprintln(l.out, shrunkInWords(shrunk))
-		for i := range report.Runs {
-			l.printRun(&report.Runs[i], withClients(&report.Runs[i]))
-		}
-		l.printSummary(report)
+		l.printReplayed(report)
 		fmt.Fprintln(l.out, commandLine("replay", out))
 	})
 	return nil
 }
 
-// shrinkable refuses traces from which nothing can be removed.
-func shrinkable(name string, file io.ReadSeeker) error {
-	kind, err := kindOf(file)
-	switch {
-	case err != nil:
-		return fileError(name, err)
-	case kind == ofCheck:
-		return usage(commandLine("step", name)+" opens it", "%s is a run found by check: it has no plan to shrink; `check` without --dfs, --por and --walk finds a shortest run", name)
-	case kind == ofNode:
-		return usage(commandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
+// keptMax is how many failures of a sweep are shrunk and kept. The others are listed: their
+// seeds reproduce them.
+const keptMax = 10
+
+// keep shrinks failures, saves their traces in a folder, and records the file names in the
+// failures. Canceling the context stops the shrinking but not the saving, so no finding is
+// lost.
+func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.Shrunk, error) {
+	kept := map[int]*scenarios.Shrunk{}
+	for _, i := range chosen(failed, keptMax) {
+		f := &failed[i]
+		document := f.Document
+		shrunk, err := l.Shrink(ctx, *f, func(text string) {
+			l.line.update("seed %d of %s/%s: %s", f.Seed, f.Scenario, f.Run, text)
+		})
+		switch {
+		case err == nil:
+			kept[i], document = shrunk, shrunk.Failure.Document
+		case ctx.Err() == nil:
+			l.hint("seed %d of %s/%s is kept unshrunk: %v", f.Seed, f.Scenario, f.Run, err)
+		}
+		name := filepath.Join(folder, traceName(f))
+		if _, err := l.saveFailure(context.WithoutCancel(ctx), f, document, name); err != nil {
+			return kept, err
+		}
+		f.Trace = name
 	}
-	return nil
+	return kept, nil
 }
 
-// beside returns a file's name with a word put before its extension.
-func beside(name, word string) string {
-	extension := filepath.Ext(name)
-	if strings.HasSuffix(name, traceExtension) {
-		extension = traceExtension
+// chosen returns the positions of failures to keep: first one of each kind,
+// then others, by seed.
+func chosen(failed []scenarios.Failure, most int) []int {
+	var first, others []int
+	type kind struct{ scenario, run, mode, property string }
+	seen := map[kind]bool{}
+	for i := range failed {
+		k := kind{failed[i].Scenario, failed[i].Run, string(failed[i].Mode), failed[i].Property}
+		if seen[k] {
+			others = append(others, i)
+		} else {
+			first = append(first, i)
+		}
+		seen[k] = true
 	}
-	return strings.TrimSuffix(name, extension) + word + extension
+	all := append(first, others...)
+	return all[:min(len(all), most)]
 }
+
+// saveFailure reruns a failure's document, writes the trace to a file, and checks that it
+// still shows the same failure.
+func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *language.Scenario, name string) (*scenarios.Report, error) {
+	report, err := l.record(ctx, document, scenarios.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.Refines()}, name)
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range report.Verdicts {
+		if v.Property == f.Property && v.Verdict != verdict.Unknown && !v.AsExpected {
+			return report, nil
+		}
+	}
+	return nil, internal(fmt.Errorf("%s: seed %d of %s/%s failed in %s, but does not fail again",
+		name, f.Seed, f.Scenario, f.Run, f.Property))
+}
+
+// traceName is the name of a failure's file.
+func traceName(f *scenarios.Failure) string {
+	words := []string{f.Scenario, f.Run, fmt.Sprint(f.Seed)}
+	if f.Mode == scenarios.Swarming {
+		words = append(words, string(f.Mode))
+	}
+	return strings.Join(append(words, f.Property), "-") + traceExtension
+}
+
+// traceExtension is the suffix of trace file names.
+const traceExtension = ".trace.jsonl"

@@ -2,10 +2,11 @@ package command
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"context"
 	"encoding/base64"
-	"io"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -36,10 +37,8 @@ func newSite(l *lab) *cobra.Command {
 }
 
 func (l *lab) site(ctx context.Context, folder string) error {
-	line := newProgress(l.streams)
-	line.show("building the simulator for browsers")
+	l.line.show("building the simulator for browsers")
 	simulator, runtime, err := buildSimulator(ctx)
-	line.clear()
 	if err != nil {
 		return err
 	}
@@ -47,18 +46,8 @@ func (l *lab) site(ctx context.Context, folder string) error {
 	if err := site.Stepper("wasm_exec.js", "simulator.js").Write(&index); err != nil {
 		return internal(err)
 	}
-	files := map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime}
-	if err := os.MkdirAll(folder, 0o777); err != nil {
-		return fileError(folder, err)
-	}
-	for name, data := range files {
-		err := create(filepath.Join(folder, name), func(w io.Writer) error {
-			_, err := w.Write(data)
-			return err
-		})
-		if err != nil {
-			return err
-		}
+	if err := writeFiles(folder, map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime}); err != nil {
+		return err
 	}
 	l.hint("open %s in a browser", filepath.Join(folder, "index.html"))
 	return nil
@@ -80,27 +69,13 @@ func buildSimulator(ctx context.Context) (simulator, runtime []byte, err error) 
 	if err != nil {
 		return nil, nil, err
 	}
-	if runtime, err = os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js")); err != nil {
-		return nil, nil, err
-	}
+	runtime, missing := os.ReadFile(filepath.Join(strings.TrimSpace(string(root)), "lib", "wasm", "wasm_exec.js"))
 	program, err := os.ReadFile(built)
-	if err != nil {
-		return nil, nil, err
-	}
-	var script bytes.Buffer
-	script.WriteString("const simulator = \"")
-	text := base64.NewEncoder(base64.StdEncoding, &script)
-	packed, err := gzip.NewWriterLevel(text, gzip.BestCompression)
-	if err == nil {
-		_, err = packed.Write(program)
-	}
-	if err != nil {
-		return nil, nil, err
-	}
-	packed.Close() // into memory
-	text.Close()
-	script.WriteString("\";\n")
-	return script.Bytes(), runtime, nil
+	var packed bytes.Buffer
+	packer, _ := gzip.NewWriterLevel(&packed, gzip.BestCompression) // a valid level, and into memory: nothing fails
+	packer.Write(program)
+	packer.Close()
+	return fmt.Appendf(nil, "const simulator = %q;\n", base64.StdEncoding.EncodeToString(packed.Bytes())), runtime, cmp.Or(err, missing)
 }
 
 // goTool runs the go command targeting a browser, and returns its output.

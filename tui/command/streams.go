@@ -1,10 +1,11 @@
 package command
 
 import (
-	"encoding/json"
 	"fmt"
 	"io"
 	"os"
+
+	"quorumlab/reports"
 )
 
 // streams is where a command reads and writes, and how it may decorate it.
@@ -15,6 +16,8 @@ type streams struct {
 	paint, errPaint paint
 	// live: err is a terminal, on which a line can be overwritten.
 	live bool
+	// line shows progress on err; execute makes it. A hint or a result removes it.
+	line *progress
 	// screen: in and out are a terminal, to draw on and to type at.
 	screen bool
 }
@@ -26,26 +29,33 @@ func processStreams() streams {
 		paint:    paint{wantsColour(os.Stdout, os.Getenv)},
 		errPaint: paint{wantsColour(os.Stderr, os.Getenv)},
 		live:     isTerminal(os.Stderr) && os.Getenv("TERM") != "dumb",
-		screen:   isTerminal(os.Stdin) && isTerminal(os.Stdout),
+		screen:   isTerminal(os.Stdin) && isTerminal(os.Stdout) && os.Getenv("TERM") != "dumb",
 	}
 }
 
 // hint writes a line for the user that is not part of the result.
 func (s streams) hint(format string, args ...any) {
+	s.line.clear()
 	fmt.Fprintf(s.err, format+"\n", args...)
 }
 
-// show writes a result: as one JSON object, or for people using print. Callers need not
-// check for write errors: see sink.
-func (s streams) show(asJSON bool, result any, print func()) {
-	if !asJSON {
+// show writes a result: with --json as one JSON object, else for people using print. Callers
+// need not check for write errors: see sink.
+func (l *lab) show(result any, print func()) {
+	if l.line.clear(); l.json {
+		_ = reports.WriteJSON(l.out, result)
+	} else {
 		print()
-		return
 	}
-	encoder := json.NewEncoder(s.out)
-	encoder.SetEscapeHTML(false)
-	encoder.SetIndent("", "  ")
-	_ = encoder.Encode(result)
+}
+
+// lastLine ends the output with a command that shows the result again. With --json it is a hint.
+func (l *lab) lastLine(command string) {
+	if l.json {
+		l.hint("%s", command)
+	} else {
+		fmt.Fprintln(l.out, command)
+	}
 }
 
 // isTerminal reports whether a file is a terminal: a character device other
@@ -88,3 +98,18 @@ func (p paint) faint(text string) string    { return p.code("2", text) }
 func (p paint) holds(text string) string    { return p.code("36", text) }   // cyan
 func (p paint) violated(text string) string { return p.code("1;33", text) } // bold yellow
 func (p paint) unknown(text string) string  { return p.code("35", text) }   // magenta
+
+// sink remembers the first error of a writer, so that results cannot get lost
+// unnoticed.
+type sink struct {
+	w   io.Writer
+	err error
+}
+
+func (s *sink) Write(b []byte) (int, error) {
+	n, err := s.w.Write(b)
+	if s.err == nil {
+		s.err = err
+	}
+	return n, err
+}

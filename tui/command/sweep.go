@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -26,11 +27,8 @@ type sweepFlags struct {
 	mode   string
 	// mutants names the mutants to hunt, "" if none.
 	mutants string
-	json    bool
 	// all: anything never reached or tested counts.
 	all bool
-	// once: each seed is run only as a swarm, if there is one.
-	once bool
 }
 
 // newSweep makes `sweep`: many seeds, on all cores; failures are shrunk and kept as traces.
@@ -56,11 +54,13 @@ func newSweep(l *lab) *cobra.Command {
 			"  quorumlab sweep --mutants all",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
-				return huntsAlone(cmd, args)
+				if len(args) > 0 {
+					return usage("", "--mutants takes no scenario: every mutant has its own")
+				}
+				return apart(cmd, "mutants", ": every mutant has its own scenario and seeds", "seeds", "shard", "keep", "mode", "mutant", "set", "refine")
 			}
 			return flags.foreign.or(atLeast(1, "a scenario"))(cmd, args)
 		},
-		ValidArgsFunction: complete(l.Names),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutants != "" {
 				return l.hunt(cmd.Context(), flags)
@@ -68,7 +68,6 @@ func newSweep(l *lab) *cobra.Command {
 			if flags.foreign.node != "" {
 				args = []string{""}
 			}
-			flags.once = flags.foreign.node != "" && !cmd.Flags().Changed("mode")
 			return l.sweep(cmd.Context(), args, flags)
 		},
 	}
@@ -78,27 +77,26 @@ func newSweep(l *lab) *cobra.Command {
 	f.StringVar(&flags.shard, "shard", "1/1", "do only part `i/n` of the seeds, i from 1")
 	f.StringVar(&flags.keep, "keep", "", "shrink the first failures and keep their traces in a `folder`")
 	f.StringVar(&flags.mode, "mode", string(scenarios.BothModes), "scripted, swarm or both")
-	f.StringVar(&flags.mutant, "mutant", "", "run every node with a known `error`")
-	f.BoolVar(&flags.refine, "refine", false, "check every step of Zab against the specification, zab-spec")
+	f.BoolVar(&flags.refine, "refine", false, refineHelp)
 	f.StringVar(&flags.mutants, "mutants", "", "look for known errors: all, or a comma-separated list of `names`")
-	f.StringArrayVar(&flags.sets, "set", nil, "set a value of every scenario, as `path=value`; may be repeated")
 	f.BoolVar(&flags.all, "reach-all", false, "exit with 3 if something was never reached or never put to the test")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
 	flags.foreign.add(cmd, string(language.FaultPartition))
-	completeFlag(cmd, "mutant", l.mutantNames)
+	flags.add(l, cmd)
 	choices(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
-	return cmd
+	return l.withJSON(cmd)
 }
 
 func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error {
-	sweep, err := flags.parse()
-	if err != nil {
+	from, to, wrongSeeds := parseSeeds(flags.seeds, seedsMax)
+	shard, wrongShard := parseShard(flags.shard)
+	if err := cmp.Or(wrongSeeds, wrongShard); err != nil {
 		return err
 	}
+	sweep := scenarios.Sweep{From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine}
 	arguments := map[string]string{}
 	for _, argument := range names {
-		scenario, err := l.chosen(argument, &flags.played)
+		scenario, err := l.scenario(argument, &flags.played)
 		if err != nil {
 			return err
 		}
@@ -108,7 +106,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*language.Scenario).Swarms) {
 		sweep.Mode = scenarios.Scripted // no other has anything to draw
 	}
-	if flags.once && sweep.Mode == scenarios.BothModes {
+	if flags.foreign.node != "" && !l.verb.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
 		sweep.Mode = scenarios.Swarming
 	}
 	if flags.keep != "" && l.native {
@@ -119,68 +117,47 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 			return fileError(flags.keep, err)
 		}
 	}
-	line := newProgress(l.streams)
-	line.show("sweep of %s: seeds %s, %d at a time", strings.Join(mapped(sweep.Scenarios, func(s *language.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
+	l.line.show("sweep of %s: seeds %s, %d at a time", strings.Join(mapped(sweep.Scenarios, func(s *language.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
 	started := time.Now()
-	sweep.Progress = func(p scenarios.Progress) {
-		line.update(func() string { return sweepProgress(p, time.Since(started)) })
-	}
-	report, err := l.Sweep(ctx, *sweep)
-	line.clear()
+	sweep.Progress = func(p scenarios.Progress) { l.line.update("%s", sweepProgress(p, time.Since(started))) }
+	report, err := l.Sweep(ctx, sweep)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
 	var kept map[int]*scenarios.Shrunk
 	var notKept error
 	if flags.keep != "" {
-		kept, notKept = l.keep(ctx, report.Failed, flags.keep, line)
+		kept, notKept = l.keep(ctx, report.Failed, flags.keep)
 	} else if len(report.Failed) > 0 {
 		l.hint("to shrink the first failures and keep their traces, use --keep FOLDER")
 	}
-	l.showSweep(report, kept, arguments, flags)
-	if notKept != nil {
-		return notKept
-	}
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
-	return finished(sweepCode(report, flags.all))
+	l.showSweep(report, kept, arguments)
+	return cmp.Or(notKept, ctx.Err(), finished(sweepCode(report, flags.all)))
 }
 
-// showSweep prints a report, and as its last line the command that shows the
-// first failure again.
-func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.Shrunk, arguments map[string]string, flags sweepFlags) {
-	l.show(flags.json, report, func() { l.printSweep(report, kept) })
+// showSweep prints a report, and as its last line the command that shows the first failure
+// again. arguments maps a scenario's name to the argument that selected it.
+func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.Shrunk, arguments map[string]string) {
+	l.show(report, func() { l.printSweep(report, kept) })
 	if len(report.Failed) == 0 {
 		return
 	}
-	first := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
-	last := reproduce(first, arguments, flags)
-	if flags.json {
-		l.hint("%s", last)
-	} else {
-		fmt.Fprintln(l.out, last)
-	}
-}
-
-// reproduce returns the command that reproduces a failure. arguments maps a scenario's name
-// to the argument that selected it.
-func reproduce(f *scenarios.Failure, arguments map[string]string, flags sweepFlags) string {
-	if f.Trace != "" {
-		return commandLine("replay", f.Trace)
-	}
+	f := &report.Failed[max(0, slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Trace != "" }))]
+	seed, mutant := fmt.Sprint(f.Seed), ""
 	argument, named := arguments[f.Scenario]
-	if !named {
-		argument = f.Scenario
+	if !named { // the shards of a merged sweep tell nothing of their flags but the mutant
+		if argument = f.Scenario; f.Mutant != "" {
+			mutant = " --mutant " + f.Mutant
+		}
 	}
-	how := flags.played
-	how.seed, how.mutant = f.Seed, f.Mutant
-	if f.Mode == scenarios.Scripted && flags.foreign.node == "" { // run would draw its --faults
-		return again(argument, &how)
+	switch {
+	case f.Trace != "":
+		l.lastLine(commandLine("replay", f.Trace))
+	case f.Mode == scenarios.Scripted && argument != "": // with --node, run would draw its --faults
+		l.lastLine(l.again("run", argument, "--seed", seed) + mutant)
+	default:
+		l.lastLine(l.again("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures") + mutant)
 	}
-	seed := strconv.FormatUint(f.Seed, 10)
-	args := verbWith("sweep", argument, "--seeds", seed+".."+seed, "--mode", string(f.Mode), "--keep", "failures")
-	return commandLine(append(args, how.arguments()...)...)
 }
 
 // sweepCode returns the code to exit with after a sweep; with all, it is
@@ -195,23 +172,8 @@ func sweepCode(report *scenarios.SweepReport, all bool) int {
 	return exitHeld
 }
 
-// parse turns the flags into a sweep without scenarios.
-func (f *sweepFlags) parse() (*scenarios.Sweep, error) {
-	from, to, err := parseSeeds(f.seeds)
-	if err != nil {
-		return nil, err
-	}
-	shard, err := parseShard(f.shard)
-	if err != nil {
-		return nil, err
-	}
-	return &scenarios.Sweep{
-		From: from, To: to, Shard: shard, Jobs: f.jobs, Mode: scenarios.Mode(f.mode), Mutant: f.mutant, Refine: f.refine,
-	}, nil
-}
-
-// parseSeeds reads A..B, or one seed.
-func parseSeeds(text string) (from, to uint64, err error) {
+// parseSeeds reads A..B, or one seed; most bounds their number.
+func parseSeeds(text string, most uint64) (from, to uint64, err error) {
 	first, last, isRange := strings.Cut(text, "..")
 	if !isRange {
 		last = first
@@ -224,8 +186,8 @@ func parseSeeds(text string) (from, to uint64, err error) {
 	if to < from {
 		return 0, 0, usage("", "--seeds %s: the last seed is before the first", text)
 	}
-	if to-from >= seedsMax {
-		return 0, 0, usage("", "--seeds %s: expected at most %d seeds", text, seedsMax)
+	if to-from >= most {
+		return 0, 0, usage("", "--seeds %s: expected at most %d seeds", text, most)
 	}
 	return from, to, nil
 }

@@ -34,7 +34,8 @@ func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.
 	fmt.Fprintln(l.out)
 	l.printFailures(verdict.Violated, report.Failed, kept)
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
-	l.printReached(report)
+	l.printNames("never reached:", report.NeverReached)
+	l.printNames("never put to the test:", report.NeverTested)
 	fmt.Fprintf(l.out, "%s, %s steps, %.1f h of virtual time in %.1f s: %.0f seeds an hour\n", plural(report.Done, "seed"),
 		grouped(report.Steps), report.VirtualSeconds/3600, report.Seconds, report.SeedsPerHour)
 	l.printSweepVerdict(report)
@@ -42,26 +43,22 @@ func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.
 
 func (l *lab) printFailures(judged verdict.Judgement, list []scenarios.Failure, kept map[int]*scenarios.Shrunk) {
 	unlisted := 0
-	for i := range list {
-		if i >= listedMax && list[i].Trace == "" {
+	for i, f := range list {
+		if i >= listedMax && f.Trace == "" {
 			unlisted++
 			continue
 		}
-		l.printFailure(&list[i], kept[i])
+		l.printVerdict(f.Verdict)
+		fmt.Fprintf(l.out, "      in %s/%s, seed %d, %s\n", f.Scenario, f.Run, f.Seed, f.Mode)
+		if kept[i] != nil {
+			fmt.Fprintf(l.out, "      %s\n", shrunkInWords(kept[i]))
+		}
+		if f.Trace != "" {
+			fmt.Fprintf(l.out, "      %s\n", f.Trace)
+		}
 	}
 	if unlisted > 0 {
 		fmt.Fprintf(l.out, "  and %d more %s\n", unlisted, judged)
-	}
-}
-
-func (l *lab) printFailure(f *scenarios.Failure, shrunk *scenarios.Shrunk) {
-	l.printVerdict(f.Verdict)
-	fmt.Fprintf(l.out, "      in %s/%s, seed %d, %s\n", f.Scenario, f.Run, f.Seed, f.Mode)
-	if shrunk != nil {
-		fmt.Fprintf(l.out, "      %s\n", shrunkInWords(shrunk))
-	}
-	if f.Trace != "" {
-		fmt.Fprintf(l.out, "      %s\n", f.Trace)
 	}
 }
 
@@ -82,17 +79,13 @@ func plural[N int | uint64](n N, noun string) string {
 	return grouped(uint64(n)) + " " + noun + "s"
 }
 
-func (l *lab) printReached(report *scenarios.SweepReport) {
-	list := func(title string, names []string) {
-		if len(names) > 0 {
-			fmt.Fprintln(l.out, "  "+title)
-		}
-		for _, name := range names {
-			paragraph(l.out, "    ", "      ", name)
-		}
+func (l *lab) printNames(title string, names []string) {
+	if len(names) > 0 {
+		fmt.Fprintln(l.out, "  "+title)
 	}
-	list("never reached:", report.NeverReached)
-	list("never put to the test:", report.NeverTested)
+	for _, name := range names {
+		paragraph(l.out, "    ", "      ", name)
+	}
 }
 
 func (l *lab) printSweepVerdict(report *scenarios.SweepReport) {
@@ -132,19 +125,16 @@ func sweepProgress(p scenarios.Progress, elapsed time.Duration) string {
 // grouped shows a number with its digits in groups of three.
 func grouped(n uint64) string {
 	digits := strconv.FormatUint(n, 10)
-	var groups []string
-	for len(digits) > 3 {
-		groups = append([]string{digits[len(digits)-3:]}, groups...)
-		digits = digits[:len(digits)-3]
+	for at := len(digits) - 3; at > 0; at -= 3 {
+		digits = digits[:at] + "," + digits[at:]
 	}
-	return strings.Join(append([]string{digits}, groups...), ",")
+	return digits
 }
 
 // newMerge makes `sweep merge`: the reports of the shards of one sweep become
 // one. All shards must be there, each once and complete.
 func newMerge(l *lab) *cobra.Command {
-	var asJSON bool
-	cmd := &cobra.Command{
+	return l.withJSON(&cobra.Command{
 		Use:   "merge FILE...",
 		Short: "Join the --json output of a sweep's shards",
 		Long: "Merge joins the reports of all shards of one sweep. They must have the same scenarios,\n" +
@@ -153,23 +143,16 @@ func newMerge(l *lab) *cobra.Command {
 			"  quorumlab sweep zab-partition --seeds 1..100 --shard 2/2 --json > 2.json\n" +
 			"  quorumlab sweep merge 1.json 2.json",
 		Args: atLeast(1, "the files with the shards' output"),
-		RunE: func(_ *cobra.Command, args []string) error { return l.merge(args, asJSON) },
-	}
-	cmd.Flags().BoolVar(&asJSON, "json", false, "print one JSON object")
-	return cmd
+		RunE: func(_ *cobra.Command, args []string) error { return l.merge(args) },
+	})
 }
 
-func (l *lab) merge(names []string, asJSON bool) error {
+func (l *lab) merge(names []string) error {
 	var shards []*scenarios.SweepReport
 	for _, name := range names {
-		file, err := openFile(name)
+		shard, err := read(name, readShard)
 		if err != nil {
 			return err
-		}
-		shard, err := readShard(file)
-		file.Close()
-		if err != nil {
-			return inFile(name, err)
 		}
 		shards = append(shards, shard)
 	}
@@ -177,12 +160,7 @@ func (l *lab) merge(names []string, asJSON bool) error {
 	if err != nil {
 		return usage("the files are numbered in the given order", "%w", err)
 	}
-	l.show(asJSON, report, func() {
-		l.printSweep(report, nil)
-		if len(report.Failed) > 0 {
-			fmt.Fprintln(l.out, reproduce(&report.Failed[0], nil, sweepFlags{}))
-		}
-	})
+	l.showSweep(report, nil, nil)
 	return finished(sweepCode(report, false))
 }
 

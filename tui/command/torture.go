@@ -15,7 +15,6 @@ import (
 	"quorumlab/checker/live"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
-	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/real"
@@ -24,15 +23,10 @@ import (
 
 // tortureFlags are the flags of `torture`.
 type tortureFlags struct {
-	dir      string
-	run      string
-	seed     uint64
-	mode     string
-	duration time.Duration
-	sets     []string
-	mutant   string
-	netns    bool
-	json     bool
+	played
+	dir, mode string
+	duration  time.Duration
+	netns     bool
 }
 
 // tortureScenario is what `torture` plays by default.
@@ -66,24 +60,19 @@ func newTorture(l *lab) *cobra.Command {
 			"  quorumlab torture zookeeper-torture --dir /tmp/z --duration 10m\n" +
 			"  quorumlab torture zab-partition --dir /tmp/p --run three-nodes\n" +
 			"  quorumlab torture --dir /tmp/m --mutant zab-ack-before-durable --seed 3",
-		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: complete(l.Names),
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return l.torture(cmd.Context(), strings.Join(args, ""), flags)
 		},
 	}
 	f := cmd.Flags()
 	f.StringVar(&flags.dir, "dir", "", "an empty or new `folder` for clusters, traces and histories")
-	f.StringVar(&flags.run, "run", "", "play only the run with this `name`")
-	f.Uint64Var(&flags.seed, "seed", 1, "the `seed` of everything random, except real time")
 	f.StringVar(&flags.mode, "mode", "", "scripted or swarm (default: swarm, if the scenario has one and its timeline has no faults)")
 	f.DurationVar(&flags.duration, "duration", 0, "play for this long instead of the scenario's own time")
-	f.StringArrayVar(&flags.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
-	f.StringVar(&flags.mutant, "mutant", "", "run the nodes as this `mutant`")
 	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
-	f.BoolVar(&flags.json, "json", false, "print one JSON object")
-	completeFlag(cmd, "mutant", l.mutantNames)
-	return cmd
+	choices(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarming)} })
+	flags.addOnce(l, cmd)
+	return l.withJSON(cmd)
 }
 
 func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) error {
@@ -91,7 +80,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		m, _ := l.Catalog.Mutant(flags.mutant) // what is wrong with the name is told below
 		argument = cmp.Or(m.Torture, mutantScenario)
 	}
-	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), flags.sets...)
+	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), &flags.played)
 	if err != nil {
 		return err
 	}
@@ -139,22 +128,19 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 			return err
 		}
 	}
-	l.show(flags.json, report, func() {
+	l.show(report, func() {
 		l.printReport(scenario, report)
 		for i := range report.Runs {
 			fmt.Fprintln(l.out, commandLine("replay", filepath.Join(flags.dir, report.Runs[i].Run.Name)))
 		}
 	})
-	if ended != nil { // in a run after those
-		return ended
-	}
-	return finished(reportCode(report))
+	return cmp.Or(ended, finished(reportCode(report))) // it may have ended in a run after those
 }
 
 // playable returns the runs that are to be played, as the flags want them.
 func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language.Run, error) {
-	if modes := []string{string(scenarios.Scripted), string(scenarios.Swarming)}; f.mode != "" && !slices.Contains(modes, f.mode) {
-		return nil, usage("", "no mode %q; %s", f.mode, hint.For(f.mode, modes))
+	if _, err := runIndex(scenario, f.run); err != nil {
+		return nil, err
 	}
 	playable := l.served()
 	if f.mutant != "" {
@@ -167,10 +153,8 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 		}
 	}
 	var runs []language.Run
-	names := runNames(scenario)
 	swarmless := false
-	for i := range scenario.Runs {
-		run := scenario.Runs[i]
+	for _, run := range scenario.Runs {
 		if f.run != "" && f.run != run.Name || !slices.Contains(playable, run.Protocol) {
 			continue
 		}
@@ -198,8 +182,6 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 		return runs, nil
 	case swarmless:
 		return nil, &exit{code: exitInconclusive, err: scenarios.ErrSwarmless}
-	case f.run != "" && !slices.Contains(names, f.run):
-		return nil, usage("", "%s has no run %q; %s", scenario.Name, f.run, hint.For(f.run, names))
 	case len(playable) == 0:
 		return nil, usage("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.served(), ", "))
 	}

@@ -116,12 +116,12 @@ func TestProgress(t *testing.T) {
 	} {
 		var w bytes.Buffer
 		now := time.Unix(0, 0)
-		p := newProgress(streams{err: &w, live: test.live})
+		p := newProgress(&w, test.live)
 		p.now = func() time.Time { return now }
 		p.show("start")
 		for i, after := range []time.Duration{200 * time.Millisecond, 300 * time.Millisecond, 9500 * time.Millisecond, 100 * time.Millisecond} {
 			now = now.Add(after)
-			p.update(func() string { return string(rune('1' + i)) })
+			p.update("%d", i+1)
 		}
 		p.clear()
 		if w.String() != test.want {

@@ -15,6 +15,64 @@ import (
 	"quorumlab/scenarios"
 )
 
+// This file has the two searches for all mutants: `sweep --mutants` and `check --mutant all`.
+
+// hunt does `sweep --mutants`.
+func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
+	wanted := l.Catalog.Mutants()
+	if flags.mutants != zooAll {
+		wanted = nil
+		for name := range strings.SplitSeq(flags.mutants, ",") {
+			m, err := l.Catalog.Mutant(strings.TrimSpace(name))
+			if err != nil {
+				return usage("quorumlab list mutants", "%v", err)
+			}
+			wanted = append(wanted, m)
+		}
+	}
+	l.line.show("looking for %s", plural(len(wanted), "mutant"))
+	report, err := l.Hunt(ctx, scenarios.Hunt{Mutants: wanted, Jobs: flags.jobs, Progress: func(text string) { l.line.update("%s", text) }})
+	if err != nil {
+		return err
+	}
+	l.show(report, func() { l.printHunt(report) })
+	return heldIf(report.Good())
+}
+
+// printHunt shows a table, and any unexpected results.
+func (l *lab) printHunt(report *scenarios.HuntReport) {
+	w := tabwriter.NewWriter(l.out, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "mutant\tbreaks\tin\tfound by seed\tshrunk to\ttwin")
+	good := 0
+	for _, c := range report.Mutants {
+		seed, size, twin := "none of "+strconv.Itoa(c.Budget), "", "sound"
+		if c.Found {
+			seed = fmt.Sprintf("%d of %d, %s", c.Seed, c.Budget, c.Mode)
+			size = plural(c.Steps(), "step")
+			if c.Steps() > scenarios.StepsMax {
+				size += fmt.Sprintf(" (more than %d)", scenarios.StepsMax)
+			}
+		}
+		if c.Twin != "" {
+			twin = "fails"
+		}
+		if c.Good() {
+			good++
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Mutant, c.Property, c.Scenario, seed, size, twin)
+	}
+	w.Flush()
+	for _, c := range report.Mutants {
+		if c.Found && c.By != c.Property {
+			paragraph(l.out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.By, c.Witness))
+		}
+		if c.Twin != "" {
+			paragraph(l.out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, c.Twin))
+		}
+	}
+	l.printFound(good, len(report.Mutants), codeOf(heldIf(report.Good())))
+}
+
 // zooAll is the value of --mutant that stands for all.
 const zooAll = "all"
 
@@ -39,8 +97,6 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	wanted := slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
 		return m.World.None != "" || len(names) > 0 && !slices.Contains(names, m.Checked())
 	})
-	line := newProgress(l.streams)
-	defer line.clear()
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
@@ -48,7 +104,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	report := zooReport{Schema: 1, Mutants: []*scenarios.Exhibit{}}
 	var judged []verdict.Judgement
 	for i := range wanted {
-		line.show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
+		l.line.show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
 		entry, err := l.Exhibit(ctx, &wanted[i], flags.Options, twins)
 		if err != nil && ctx.Err() != nil && len(report.Mutants) > 0 {
 			break // what is known is printed
@@ -61,8 +117,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 		}
 		report.Mutants, judged = append(report.Mutants, entry), append(judged, entry.Verdict())
 	}
-	line.clear()
-	l.show(flags.json, report, func() { l.printZoo(&report, worst(judged)) })
+	l.show(report, func() { l.printZoo(&report, worst(judged)) })
 	if len(report.Mutants) < len(wanted) {
 		l.hint("interrupted: %d of %d were tried", len(report.Mutants), len(wanted))
 		return ctx.Err()
@@ -74,8 +129,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 func (l *lab) printZoo(report *zooReport, code int) {
 	w := tabwriter.NewWriter(l.out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "mutant\tbreaks\tsteps\tstates\ttime\ttwin")
-	for i := range report.Mutants {
-		m := report.Mutants[i]
+	for _, m := range report.Mutants {
 		breaks, length := m.Breaks, strconv.Itoa(m.Length)
 		if breaks == "" {
 			breaks, length = "nothing", ""
@@ -86,14 +140,17 @@ func (l *lab) printZoo(report *zooReport, code int) {
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", m.Mutant, breaks, length, grouped(m.Distinct), brief(m.Seconds), twinInWords(m.Twin))
 	}
 	w.Flush()
-	told, text := verdict.Holds, fmt.Sprintf("all %d are found, their twins are sound", report.Found)
+	l.printFound(report.Found, len(report.Mutants), code)
+}
+
+// printFound ends a table of mutants with how many were found; code is the one to exit with.
+func (l *lab) printFound(found, of, code int) {
+	text := fmt.Sprintf("all %d are found, their twins are sound", found)
 	if code != exitHeld {
-		told, text = verdict.Violated, fmt.Sprintf("%d of %d are found with a sound twin", report.Found, len(report.Mutants))
-		if code == exitInconclusive {
-			told = verdict.Unknown
-		}
+		text = fmt.Sprintf("%d of %d are found with a sound twin", found, of)
 	}
-	fmt.Fprintln(l.out, l.paint.judged(told, text))
+	judged := map[int]verdict.Judgement{exitHeld: verdict.Holds, exitViolated: verdict.Violated, exitInconclusive: verdict.Unknown}
+	fmt.Fprintln(l.out, l.paint.judged(judged[code], text))
 }
 
 func brief(s float64) string {
