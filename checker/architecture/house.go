@@ -90,7 +90,7 @@ network/tcp/cluster: protocols protocols/hint network network/tcp network/tcp/pr
 # virtual ones.
 network/tcp/proxy: protocols network network/tcp
 # Load on a service, and what it comes to: it knows no service.
-network/tcp/load: github.com/prometheus/procfs
+network/tcp/load: network/tcp github.com/prometheus/procfs
 # Records are bytes by the codec for plain data. What a driver asks of a disk it need not
 # know: it is the driver that is given one.
 network/durable: protocols protocols/state

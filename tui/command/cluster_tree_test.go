@@ -61,11 +61,7 @@ func (k *keeper) exchange(packet []byte) []byte {
 
 func (k *keeper) ask(o tree.Operation) tree.Result {
 	k.t.Helper()
-	reply, err := jute.DecodeReply(k.exchange(jute.AppendCall(nil, &zookeeper.Call{Xid: 1, Operation: o})))
-	if err != nil {
-		k.t.Fatal(err)
-	}
-	answer, err := reply.Answer(o.Op)
+	answer, err := jute.DecodeAnswer(k.exchange(jute.AppendCall(nil, &zookeeper.Call{Xid: 1, Operation: o})), o.Op)
 	if err != nil {
 		k.t.Fatal(err)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/tcp"
 	door "quorumlab/network/tcp/zookeeper"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
@@ -122,7 +123,7 @@ func (u *lockUser) live(ctx context.Context, flags *recipeFlags) error {
 // work writes to what the lock protects, until the context ends or a later token has been written.
 func (u *lockUser) work(ctx context.Context, token uint64) {
 	for ctx.Err() == nil && u.admit(token) == nil {
-		pause(ctx, u.rest)
+		tcp.Rest(ctx, u.rest)
 	}
 }
 
@@ -177,12 +178,4 @@ func (zookeeperClients) Left(ctx context.Context, servers []string) (names []str
 		err = nil
 	}
 	return names, err
-}
-
-// pause waits, unless the context ends first.
-func pause(ctx context.Context, d time.Duration) {
-	select {
-	case <-time.After(d):
-	case <-ctx.Done():
-	}
 }

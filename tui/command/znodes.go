@@ -1,7 +1,6 @@
 package command
 
 import (
-	"bufio"
 	"cmp"
 	"context"
 	"errors"
@@ -46,7 +45,7 @@ func connectZnodes(ctx context.Context, servers []string, silence time.Duration,
 	open := sync.OnceFunc(func() { close(opened) })
 	conn, _, err := zk.Connect(servers, silence, zk.WithDialer(func(network, address string, timeout time.Duration) (net.Conn, error) {
 		conn, err := dial(network, address, timeout)
-		return &greeted{conn, bufio.NewReader(conn), silence / 2}, err
+		return &greeted{conn, silence / 2}, err
 	}), zk.WithLogger(mute{}), zk.WithLogInfo(false), zk.WithMaxBufferSize(16*requestMost), zk.WithMaxConnBufferSize(requestMost),
 		zk.WithEventCallback(func(event zk.Event) {
 			if event.State == zk.StateHasSession {
@@ -63,12 +62,8 @@ func connectZnodes(ctx context.Context, servers []string, silence time.Duration,
 // wait for a paused or cut-off server until the session is over.
 type greeted struct {
 	net.Conn
-	reader *bufio.Reader
 	within time.Duration
 }
-
-// Read implements net.Conn. The library reads each answer's length and its body separately.
-func (g *greeted) Read(into []byte) (int, error) { return g.reader.Read(into) }
 
 // SetReadDeadline implements net.Conn. The first one is for the greeting.
 func (g *greeted) SetReadDeadline(t time.Time) error {

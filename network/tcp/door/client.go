@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 )
@@ -184,7 +185,7 @@ func (c *Client) retry(ctx context.Context, named bool, ask func(node string) er
 		}
 		c.at++
 		round := asked%len(c.nodes) == 0
-		if ctx.Err() != nil || round && (c.once || !wait(ctx, pause)) {
+		if ctx.Err() != nil || round && (c.once || !tcp.Rest(ctx, pause)) {
 			err = fmt.Errorf("no node serves: %w", why)
 			break
 		}
@@ -200,12 +201,3 @@ func (c *Client) retry(ctx context.Context, named bool, ask func(node string) er
 
 // transient are the kinds of fault after which it is worth asking again.
 var transient = []string{protocols.NoQuorum, protocols.NotLeader, "stopped", "busy", "timeout"}
-
-func wait(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

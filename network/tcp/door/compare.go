@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 	"quorumlab/protocols/zookeeper/tree"
@@ -50,7 +51,7 @@ func (d *Door) markCommand(text string) protocols.Command {
 // carries the leader's digest at the previous mark, and a node whose digest differed raises the alarm.
 // Large copies are compared less often, so that this takes only a small share of a processor.
 func (d *Door) CompareCopies(ctx context.Context, interval time.Duration) {
-	for pause := interval; wait(ctx, pause); {
+	for pause := interval; tcp.Rest(ctx, pause); {
 		node := d.node.Load()
 		if node == nil || !d.view.now().leading {
 			continue

@@ -135,7 +135,7 @@ func (d *Door) insist(ctx context.Context, node *tcp.Driver, client protocols.Cl
 		case ctx.Err() != nil, !lost && asked == 1, a.Err == nil && a.Refusal == "":
 			return a
 		case lost:
-		case !headless || !wait(ctx, pause):
+		case !headless || !tcp.Rest(ctx, pause):
 			return tcp.Answer{Err: tcp.ErrUnknown} // the first asking may have done it
 		default:
 			pause = min(2*pause, pauseMax)

@@ -7,6 +7,5 @@
 // that stalls for a second would receive no requests during that second, and the
 // percentiles would not show it (coordinated omission).
 //
-// The package knows no service: requests are passed in. It imports nothing of this
-// module.
+// The package knows no service: requests are passed in.
 package load

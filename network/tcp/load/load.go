@@ -10,6 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"quorumlab/network/tcp"
 )
 
 // Options is what to ask, and how.
@@ -91,7 +93,7 @@ func Run(ctx context.Context, options Options) *Result {
 		all.Go(func() { r.work(ctx, client) })
 	}
 	var service, own time.Duration
-	if rest(ctx, options.Warmup) {
+	if tcp.Rest(ctx, options.Warmup) {
 		service, own = Processor(r.Processes...), Processor(os.Getpid())
 	}
 	all.Wait()
@@ -103,16 +105,6 @@ func Run(ctx context.Context, options Options) *Result {
 	slices.Sort(total.Latencies)
 	total.Done, total.Elapsed, total.Late = uint64(len(total.Latencies)), max(r.last.Sub(r.measured), time.Nanosecond), r.late()
 	return total
-}
-
-// rest waits, and reports false if the context ends first.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }
 
 // overdue is the age from which a request counts as failed if the time is up before it is answered.
@@ -169,7 +161,7 @@ func (r *run) due(ctx context.Context, n uint64) (time.Time, bool) {
 		return now, now.Before(r.end) && ctx.Err() == nil
 	}
 	due := r.begin.Add(time.Duration(float64(n) / r.Rate * float64(time.Second)))
-	return due, due.Before(r.end) && (!due.After(now) || rest(ctx, due.Sub(now))) && ctx.Err() == nil
+	return due, due.Before(r.end) && (!due.After(now) || tcp.Rest(ctx, due.Sub(now))) && ctx.Err() == nil
 }
 
 // late returns how many requests were due, and not yet sent, when the run ended.

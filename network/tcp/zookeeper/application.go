@@ -214,16 +214,13 @@ func (l *line) read(conn net.Conn, packet []byte, secret string) (protocols.Mess
 		welcome.Secret = secret
 		return welcome, err
 	}
-	reply, err := jute.DecodeReply(packet)
 	switch {
-	case err != nil:
-		return nil, err
-	case reply.IsEvent:
-		return reply.Event()
+	case jute.IsEvent(packet):
+		return jute.DecodeEvent(packet)
 	case len(l.asked) == 0:
 		return nil, jute.ErrHeader
 	}
 	op := l.asked[0]
 	l.asked = l.asked[1:]
-	return reply.Answer(op)
+	return jute.DecodeAnswer(packet, op)
 }

@@ -2,8 +2,8 @@ package zookeeper
 
 import (
 	"bufio"
+	"cmp"
 	"context"
-	"errors"
 	"net"
 	"sync"
 	"time"
@@ -75,12 +75,8 @@ func (c *Caller) try(operation tree.Operation) (tree.Result, error) {
 		<-before
 	}
 	packet, err := jute.ReadPacket(reader, 2*jute.PacketMost)
-	reply, malformed := jute.DecodeReply(packet)
-	answer, incomplete := reply.Answer(operation.Op)
-	if err == nil {
-		err = errors.Join(malformed, incomplete)
-	}
-	if err != nil {
+	answer, malformed := jute.DecodeAnswer(packet, operation.Op)
+	if err = cmp.Or(err, malformed); err != nil {
 		conn.Close()
 		c.mu.Lock()
 		defer c.mu.Unlock()

@@ -227,11 +227,7 @@ func (c *client) read() []byte {
 
 func (c *client) answer(op tree.Op) service.Answer {
 	c.t.Helper()
-	reply, err := jute.DecodeReply(c.read())
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	answer, err := reply.Answer(op)
+	answer, err := jute.DecodeAnswer(c.read(), op)
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -269,9 +265,9 @@ func TestDialogue(t *testing.T) {
 	if got := c.answer(tree.GetData); got.Xid != 1 || got.Zxid != 5 || got.Result.Data != "x" {
 		t.Errorf("%+v", got)
 	}
-	reply, err := jute.DecodeReply(c.read())
-	if event, wrong := reply.Event(); err != nil || wrong != nil || !reply.IsEvent || event.Change.Path != "/a" {
-		t.Errorf("%+v, %v, %v", event, err, wrong)
+	packet := c.read()
+	if event, err := jute.DecodeEvent(packet); err != nil || !jute.IsEvent(packet) || event.Change.Path != "/a" {
+		t.Errorf("%+v, %v", event, err)
 	}
 	if got := c.answer(tree.GetData); got.Xid != 2 {
 		t.Errorf("%+v", got)

@@ -1,6 +1,8 @@
 package jute
 
 import (
+	"encoding/binary"
+
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -11,68 +13,54 @@ const connected = 3
 // AppendAnswer appends an answer.
 func AppendAnswer(to []byte, a *zookeeper.Answer) []byte {
 	c := writer(to)
-	c.header(&a.Xid, &a.Zxid, &a.Result.Code)
-	if a.Result.Code == tree.OK {
-		c.result(&a.Result)
-	}
+	c.answer(a)
 	return c.finish(len(to))
 }
 
 // AppendEvent appends an event.
 func AppendEvent(to []byte, e zookeeper.Event) []byte {
 	c := writer(to)
-	xid, code := int32(eventXid), tree.OK
-	c.header(&xid, &e.Zxid, &code)
-	c.change(&e.Change)
+	c.event(&e)
 	return c.finish(len(to))
 }
 
-// Reply is a server packet after the Welcome, up to its call-dependent part.
-type Reply struct {
-	// Xid is that of the Call being answered. IsEvent means there is none.
-	Xid     int32
-	IsEvent bool
-
-	zxid int64
-	code tree.Code
-	rest coder
+// IsEvent reports whether a server's packet, after the Welcome, is an Event and not an Answer.
+func IsEvent(packet []byte) bool {
+	return len(packet) >= 4 && int32(binary.BigEndian.Uint32(packet)) == eventXid
 }
 
-// DecodeReply reads the beginning of a server's packet.
-func DecodeReply(packet []byte) (Reply, error) {
-	r := Reply{rest: reader(packet)}
-	r.rest.header(&r.Xid, &r.zxid, &r.code)
-	r.IsEvent = r.Xid == eventXid
-	return r, r.rest.err
+// DecodeEvent reads an event.
+func DecodeEvent(packet []byte) (e zookeeper.Event, err error) {
+	c := reader(packet)
+	c.event(&e)
+	return e, c.err
 }
 
-// Event reads the rest of an event.
-func (r Reply) Event() (zookeeper.Event, error) {
-	e := zookeeper.Event{Zxid: r.zxid}
-	r.rest.change(&e.Change)
-	return e, r.rest.err
+// DecodeAnswer reads the answer to a Call with this Op.
+func DecodeAnswer(packet []byte, op tree.Op) (a zookeeper.Answer, err error) {
+	c := reader(packet)
+	a.Result.Op = op
+	c.answer(&a)
+	return a, c.err
 }
 
-// Answer reads the rest of an answer to a Call with this Op.
-func (r Reply) Answer(op tree.Op) (zookeeper.Answer, error) {
-	a := zookeeper.Answer{Xid: r.Xid, Zxid: r.zxid, Result: tree.Result{Op: op, Code: r.code}}
-	if r.code == tree.OK {
-		r.rest.result(&a.Result)
+func (c *coder) answer(a *zookeeper.Answer) {
+	c.int(&a.Xid)
+	c.long(&a.Zxid)
+	if c.int((*int32)(&a.Result.Code)); a.Result.Code == tree.OK {
+		c.result(&a.Result)
 	}
-	return a, r.rest.err
 }
 
-func (c *coder) header(xid *int32, zxid *int64, code *tree.Code) {
-	c.int(xid)
-	c.long(zxid)
-	c.int((*int32)(code))
-}
-
-func (c *coder) change(change *tree.Change) {
-	state := int32(connected)
-	c.int((*int32)(&change.Kind))
+// event has the header of an answer.
+func (c *coder) event(e *zookeeper.Event) {
+	xid, code, state := int32(eventXid), int32(tree.OK), int32(connected)
+	c.int(&xid)
+	c.long(&e.Zxid)
+	c.int(&code)
+	c.int((*int32)(&e.Change.Kind))
 	c.int(&state)
-	c.text(&change.Path)
+	c.text(&e.Change.Path)
 }
 
 // result is what follows the header of an Answer without an error.

@@ -74,21 +74,15 @@ func TestRoundTrip(t *testing.T) {
 		}
 	}
 	for _, answer := range answers() {
-		r, err := DecodeReply(AppendAnswer(nil, &answer)[4:])
-		if err != nil || r.IsEvent {
-			t.Fatal(r, err)
-		}
-		got, err := r.Answer(answer.Result.Op)
-		if err != nil || !reflect.DeepEqual(got, answer) {
+		packet := AppendAnswer(nil, &answer)[4:]
+		got, err := DecodeAnswer(packet, answer.Result.Op)
+		if err != nil || IsEvent(packet) || !reflect.DeepEqual(got, answer) {
 			t.Errorf("%+v came as %+v, %v", answer, got, err)
 		}
 	}
 	event := zookeeper.Event{Zxid: 3, Change: tree.Change{Kind: tree.Deleted, Path: "/a"}}
-	r, err := DecodeReply(AppendEvent(nil, event)[4:])
-	if err != nil || !r.IsEvent {
-		t.Fatal(r, err)
-	}
-	if got, err := r.Event(); err != nil || !reflect.DeepEqual(got, event) {
+	packet := AppendEvent(nil, event)[4:]
+	if got, err := DecodeEvent(packet); err != nil || !IsEvent(packet) || !reflect.DeepEqual(got, event) {
 		t.Errorf("%+v came as %+v, %v", event, got, err)
 	}
 }
@@ -213,25 +207,18 @@ func FuzzReply(f *testing.F) {
 	}
 	f.Add(AppendEvent(nil, zookeeper.Event{Change: tree.Change{Kind: tree.Created, Path: "/a"}})[4:], int32(0))
 	f.Fuzz(func(t *testing.T, packet []byte, op int32) {
-		r, err := DecodeReply(packet)
-		if err != nil {
-			return
-		}
-		if event, err := r.Event(); err == nil && r.IsEvent {
+		if event, err := DecodeEvent(packet); err == nil && IsEvent(packet) {
 			if sent := AppendEvent(nil, event)[4:]; len(sent) != 28+len(surrogates(event.Change.Path)) {
 				t.Fatalf("%+v is sent as %q", event, sent)
 			}
 			return
 		}
-		answer, err := r.Answer(tree.Op(op))
+		answer, err := DecodeAnswer(packet, tree.Op(op))
 		if err != nil {
 			return
 		}
 		sent := AppendAnswer(nil, &answer)
-		if r, err = DecodeReply(sent[4:]); err != nil {
-			t.Fatal(err)
-		}
-		again, err := r.Answer(tree.Op(op))
+		again, err := DecodeAnswer(sent[4:], tree.Op(op))
 		if err != nil || !bytes.Equal(AppendAnswer(nil, &again), sent) {
 			t.Fatalf("%+v came as %+v, %v", answer, again, err)
 		}
@@ -336,18 +323,14 @@ func again(kind string, packet []byte) ([]byte, error) {
 		call, err := DecodeCall(packet)
 		return AppendCall(nil, &call), err
 	}
-	reply, err := DecodeReply(packet)
-	if err != nil {
-		return nil, err
-	}
 	if kind == "event" {
-		event, err := reply.Event()
+		event, err := DecodeEvent(packet)
 		return AppendEvent(nil, event), err
 	}
 	op, err := strconv.Atoi(kind)
 	if err != nil {
 		return nil, err
 	}
-	answer, err := reply.Answer(tree.Op(op))
+	answer, err := DecodeAnswer(packet, tree.Op(op))
 	return AppendAnswer(nil, &answer), err
 }
