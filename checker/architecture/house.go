@@ -135,7 +135,7 @@ checker/shrink pure:
 scenarios: protocols protocols/hint protocols/machine protocols/maelstrom protocols/recipes protocols/state protocols/catalog network sim sim/narrate sim/trace
 	checker/... scenarios/language
 # Scenarios on processes.
-scenarios/real: protocols protocols/machine network network/tcp/cluster network/tcp/door network/tcp/proxy sim
+scenarios/real: protocols protocols/machine network network/tcp network/tcp/cluster network/tcp/door network/tcp/proxy sim
 	checker checker/live checker/verdict scenarios scenarios/language
 scenarios/language: protocols protocols/hint protocols/machine protocols/maelstrom network checker/workloads github.com/goccy/go-yaml
 # Any run, whoever made it, as steps that can be made again, and other runs that leave it.

@@ -40,17 +40,10 @@ func (r *Replica) replaced() {
 	r.Done = nil
 }
 
-// take returns what was done since it was last called.
-func (r *Replica) take() tree.Outcomes {
-	done := r.Done
-	r.Done = nil
-	return done
-}
-
 // reusedFrom is the minimum number of outcomes whose memory is worth keeping for reuse.
 const reusedFrom = 16
 
-// recycle takes back a result of take that is no longer needed.
+// recycle takes back outcomes that were taken from Done, and are no longer needed.
 func (r *Replica) recycle(done tree.Outcomes) {
 	if clear(done); r.Done == nil && cap(done) >= reusedFrom {
 		r.Done = done[:0]

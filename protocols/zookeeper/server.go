@@ -140,7 +140,9 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 }
 
 func (s *Server) passAll(now time.Duration, out *protocols.Effects) {
-	outcomes, seen := s.replica().take(), 0
+	replica := s.replica()
+	outcomes, seen := replica.Done, 0
+	replica.Done = nil
 	for i := range outcomes {
 		if seen < len(s.Queue) && named(&s.Queue[seen], &outcomes[i]) { // be it by a batch that was given up
 			seen++

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
@@ -26,19 +27,6 @@ type Status struct {
 // followed is a Replicator that knows, while it leads, how many others are up to date.
 type followed interface {
 	Synchronized() (followers, observers int)
-}
-
-// SessionStatus is a session with its ephemeral nodes; Timeout is in milliseconds.
-type SessionStatus struct {
-	ID         int64
-	Timeout    int32
-	Ephemerals []string
-}
-
-// WatchStatus is a path that a session watches at this server.
-type WatchStatus struct {
-	Session int64
-	Path    string
 }
 
 // Status returns the server's current status.
@@ -70,24 +58,37 @@ func (s *Server) Status() Status {
 	return status
 }
 
-// SessionList returns all sessions, sorted by number.
-func (s *Server) SessionList() []SessionStatus {
-	list := make([]SessionStatus, 0, len(s.tree().Sessions))
-	for _, id := range sorted(s.tree().Sessions) {
-		list = append(list, SessionStatus{ID: id, Timeout: s.tree().Sessions[id].Timeout, Ephemerals: s.ephemerals(id)})
-	}
-	return list
+// Lists are a server's sessions and watches, for operators. They may be long.
+type Lists struct {
+	// Timeouts are those of all sessions, in milliseconds; Ephemerals the nodes of those that have any.
+	Timeouts   map[SessionID]int32
+	Ephemerals map[SessionID][]string
+	// Watched and Watchers say which sessions watch which paths at this server.
+	Watched  map[SessionID][]string
+	Watchers map[string][]SessionID
 }
 
-// WatchList returns the watches at this server, sorted by path.
-func (s *Server) WatchList() []WatchStatus {
-	var list []WatchStatus
-	for _, path := range sorted(s.Watches.Paths) {
-		for _, watch := range s.Watches.Paths[path] {
-			list = append(list, WatchStatus{Session: s.Connections[watch.Connection].Session, Path: path})
+// SessionID is a number in JSON, and hexadecimal in text.
+type SessionID int64
+
+func (s SessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
+
+// Lists returns the server's sessions and watches.
+func (s *Server) Lists() Lists {
+	l := Lists{map[SessionID]int32{}, map[SessionID][]string{}, map[SessionID][]string{}, map[string][]SessionID{}}
+	for _, id := range sorted(s.tree().Sessions) {
+		l.Timeouts[SessionID(id)] = s.tree().Sessions[id].Timeout
+		if paths := s.ephemerals(id); len(paths) > 0 {
+			l.Ephemerals[SessionID(id)] = paths
 		}
 	}
-	return list
+	for _, path := range sorted(s.Watches.Paths) {
+		for _, watch := range s.Watches.Paths[path] {
+			id := SessionID(s.Connections[watch.Connection].Session)
+			l.Watched[id], l.Watchers[path] = append(l.Watched[id], path), append(l.Watchers[path], id)
+		}
+	}
+	return l
 }
 
 // ephemerals returns the paths of a session's ephemeral nodes.

@@ -14,6 +14,7 @@ import (
 
 	"quorumlab/checker"
 	"quorumlab/checker/verdict"
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -156,7 +157,7 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 	defer cancel()
 	service := s.options.Services[s.play.Run.Protocol]
 	v := &verdict.Verdict{Property: "ephemeral", Verdict: verdict.Holds}
-	for since, epoch, most := time.Now(), s.leader.epoch, service.Silence()+outlives; ctx.Err() == nil; rest(ctx, 100*time.Millisecond) {
+	for since, epoch, most := time.Now(), s.leader.epoch, service.Silence()+outlives; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
 		late := time.Since(since) > most
 		left, err := service.Left(ctx, s.cluster.Layout().Doors())
 		if s.Leader(); s.leader.epoch != epoch {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"sync"
 
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
@@ -68,7 +69,7 @@ func (s *stage) saw(step sim.ClientStep) {
 func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 	for i := range c.Script {
 		operation := &c.Script[i]
-		if !rest(ctx, operation.At-s.now()) {
+		if !tcp.Rest(ctx, operation.At-s.now()) {
 			return
 		}
 		step := sim.ClientStep{

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -43,7 +44,7 @@ func (s *stage) introduce(id protocols.NodeID) error {
 	address := s.cluster.Layout().Admins()[id-1]
 	for {
 		status, err := door.AskStatus(ctx, address)
-		if err == nil && len(status.Connected) == s.servers()-1 || !rest(ctx, glance) {
+		if err == nil && len(status.Connected) == s.servers()-1 || !tcp.Rest(ctx, glance) {
 			return s.ctx.Err()
 		}
 	}

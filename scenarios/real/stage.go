@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/live"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/network/tcp/proxy"
@@ -143,7 +144,7 @@ func (s *stage) startNodes(ctx context.Context) error {
 				return fmt.Errorf("node %d has ended. Its output: %s", status.ID, cluster.LastLines(nodes.LogFile(status.ID), 2))
 			}
 		}
-		if err == nil || !rest(ctx, 20*time.Millisecond) {
+		if err == nil || !tcp.Rest(ctx, 20*time.Millisecond) {
 			return err
 		}
 	}
@@ -258,7 +259,7 @@ func (s *stage) refuses(id protocols.NodeID) error {
 		if time.Now().After(end) {
 			return fmt.Errorf("node %d continues with another node's disk", id)
 		}
-		if !rest(s.ctx, 10*time.Millisecond) {
+		if !tcp.Rest(s.ctx, 10*time.Millisecond) {
 			return s.ctx.Err()
 		}
 	}
@@ -351,7 +352,7 @@ func (s *stage) RunUntil(until time.Duration, stop func() bool) (stopped bool, e
 		if stop() {
 			return true, nil
 		}
-		rest(s.ctx, min(until-now, glance))
+		tcp.Rest(s.ctx, min(until-now, glance))
 	}
 	return false, s.ctx.Err()
 }
@@ -432,14 +433,4 @@ func (s *stage) relate(run *live.Run, step *sim.Step) {
 	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.Began())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
 	s.play.Ledger.Relate(&told)
 	s.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
-}
-
-// rest waits, and reports false if the context ends first.
-func rest(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
-	}
 }

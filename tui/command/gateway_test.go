@@ -2,6 +2,7 @@ package command
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"quorumlab/network/tcp/cluster"
@@ -12,12 +13,22 @@ import (
 
 // gateway returns a client of a cluster whose replicas hold keys and no znodes.
 func (c *town) gateway(options door.ClientOptions) *door.Client {
+	return door.NewClient(c.doors(), options)
+}
+
+// from returns addresses in a circle that begins with one of them.
+func from(first int, addresses []string) []string {
+	first %= len(addresses)
+	return slices.Concat(addresses[first:], addresses[:first])
+}
+
+func (c *town) doors() []string {
 	c.t.Helper()
 	layout, err := cluster.ReadLayout(c.dir)
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return door.NewClient(layout.Doors(), options)
+	return layout.Doors()
 }
 
 // do has a command executed there, within some time.

@@ -44,7 +44,7 @@ func TestRollingReplacement(t *testing.T) {
 				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
 					if now := doors.Load(); s.doors != now {
-						*s = session{door.NewClient(*now, door.ClientOptions{First: client, Attempt: time.Second}), now}
+						*s = session{door.NewClient(from(client, *now), door.ClientOptions{Attempt: time.Second}), now}
 					}
 					_, err := s.client.Do(t.Context(), machine.Command{Op: machine.Add, Key: "sum", Value: "1"})
 					if err == nil {

@@ -114,7 +114,7 @@ func (c *town) write(clients int) *writers {
 	c.t.Helper()
 	l := &writers{t: c.t, acked: make(chan struct{})}
 	for i := range clients {
-		client := c.gateway(door.ClientOptions{Attempt: 500 * time.Millisecond, First: i})
+		client := door.NewClient(from(i, c.doors()), door.ClientOptions{Attempt: 500 * time.Millisecond})
 		l.clients.Go(func() {
 			l.run(client, fmt.Sprint("k", i))
 		})

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"iter"
 	"net/http"
 	"time"
 
@@ -49,6 +50,21 @@ type backupLine struct {
 	Count  int    `json:"count,omitempty"`
 	End    bool   `json:"end,omitempty"`
 	SHA256 string `json:"sha256,omitempty"`
+}
+
+// grant is an entry of an ACL; the Value is the identity's.
+type grant struct {
+	Permissions tree.Permissions `json:"perms"`
+	Scheme      string           `json:"scheme"`
+	Value
+}
+
+func grantOf(a tree.ACL) grant {
+	return grant{a.Permissions, a.Identity.Scheme, ValueOf(a.Identity.ID)}
+}
+
+func (g grant) acl() tree.ACL {
+	return tree.ACL{Permissions: g.Permissions, Identity: tree.Identity{Scheme: g.Scheme, ID: g.text()}}
 }
 
 // partBytes is how many bytes of lines lie between checksums: one command writes that many.
@@ -151,6 +167,26 @@ func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.Stat
 		clients, _ := copied.Values.Get(sessionKey)
 		first.Revision, first.Clients = copied.Revision, json.Number(clients)
 		return first, copied
+	}
+}
+
+// linesOf returns the backup lines of a state machine.
+func linesOf(copied protocols.StateMachine) iter.Seq[backupLine] {
+	return func(yield func(backupLine) bool) {
+		switch m := copied.(type) {
+		case *machine.Journal:
+			for key, value := range m.Values.All() {
+				if !internal(key) && !yield(backupLine{Key: key, Value: ValueOf(value)}) {
+					return
+				}
+			}
+		case *tree.Tree:
+			for z := range m.Znodes() {
+				if !yield(backupLine{Znode: z, Grants: each(z.ACL, grantOf), Value: ValueOf(z.Data)}) {
+					return
+				}
+			}
+		}
 	}
 }
 

@@ -20,11 +20,8 @@ import (
 // is answered or its context ends: each command takes effect at most once, whatever breaks.
 // It runs one command at a time; several goroutines need several Clients.
 type Client struct {
-	nodes []string
-	// attempt is how long one node is given to answer.
-	attempt time.Duration
-	// once asks each node once, starting with the first.
-	once bool
+	nodes   []string
+	options ClientOptions
 
 	mu      sync.Mutex
 	at      int // the node that is asked first
@@ -36,8 +33,6 @@ type Client struct {
 type ClientOptions struct {
 	// Attempt is how long one node is given, 2s if it is 0.
 	Attempt time.Duration
-	// First is the position of the node that is asked first.
-	First int
 	// Once sends each request to each node once, in order, instead of retrying until the
 	// context ends.
 	Once bool
@@ -46,7 +41,8 @@ type ClientOptions struct {
 // NewClient returns a client of the nodes whose gateways are at these addresses
 // (host:port), at least one. Nothing is asked yet.
 func NewClient(nodes []string, options ClientOptions) *Client {
-	return &Client{nodes: nodes, attempt: cmp.Or(options.Attempt, 2*time.Second), at: options.First, once: options.Once}
+	options.Attempt = cmp.Or(options.Attempt, 2*time.Second)
+	return &Client{nodes: nodes, options: options}
 }
 
 // UnknownError means that nobody knows whether a command took, or will take, effect.
@@ -135,13 +131,13 @@ const attemptMost = 30 * time.Second
 // pose asks one node after another, and decodes the answer. Each gets more time than the one before: a
 // large value may take longer than usual, and a client with a fixed timeout would never write it.
 func (c *Client) pose(ctx context.Context, q question) error {
-	patience := c.attempt
+	patience := c.options.Attempt
 	q.method = http.MethodPost
 	return c.retry(ctx, q.name != "", func(node string) error {
 		ctx, cancel := context.WithTimeout(ctx, patience)
 		defer cancel()
-		if !c.once {
-			patience = min(patience*3/2, max(c.attempt, attemptMost))
+		if !c.options.Once {
+			patience = min(patience*3/2, max(c.options.Attempt, attemptMost))
 		}
 		err := q.ask(ctx, node)
 		if err != nil && q.name == unrepeatable {
@@ -167,7 +163,7 @@ func lastAttempt(err error) error {
 func (c *Client) retry(ctx context.Context, named bool, ask func(node string) error) (err error) {
 	pause, unknown := pauseMin, false
 	var why error // what a node said tells more than that another is gone
-	if c.once {
+	if c.options.Once {
 		c.at = 0
 	}
 	for asked := 1; ; asked++ {
@@ -185,7 +181,7 @@ func (c *Client) retry(ctx context.Context, named bool, ask func(node string) er
 		}
 		c.at++
 		round := asked%len(c.nodes) == 0
-		if ctx.Err() != nil || round && (c.once || !tcp.Rest(ctx, pause)) {
+		if ctx.Err() != nil || round && (c.options.Once || !tcp.Rest(ctx, pause)) {
 			err = fmt.Errorf("no node serves: %w", why)
 			break
 		}

@@ -87,7 +87,7 @@ func TestClientTellsWhatItKnows(t *testing.T) {
 	go c.run()
 	defer listener.Close()
 	address := listener.Addr().String()
-	client := door.NewClient([]string{address, "127.0.0.1:1", address}, door.ClientOptions{First: 1})
+	client := door.NewClient([]string{"127.0.0.1:1", address, address}, door.ClientOptions{})
 	add := machine.Command{Op: machine.Add, Key: "counter", Value: "1"}
 	if got, err := client.Do(t.Context(), add); err != nil || got != (machine.Result{Swapped: true}) || c.asked != 6 {
 		t.Errorf("%+v, %v, asked %d times", got, err, c.asked)

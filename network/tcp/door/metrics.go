@@ -9,7 +9,6 @@ import (
 
 	prometheus "github.com/VictoriaMetrics/metrics"
 
-	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -78,27 +77,10 @@ func newMetrics(node protocols.NodeID) *metrics {
 	return m
 }
 
-// observe takes note of what a step says about disk and roles.
-func (m *metrics) observe(step tcp.Step) {
-	if persisted, ok := step.Event.(protocols.Persisted); ok {
-		now := time.Now()
-		for len(m.handed) > 0 && m.handed[0].mark <= persisted.Mark {
-			m.persisted.Update(now.Sub(m.handed[0].at).Seconds())
-			m.handed = m.handed[1:]
-		}
-	}
-	for _, effect := range step.Effects {
-		switch e := effect.(type) {
-		case protocols.Persist:
-			m.handed = append(m.handed, handed{e.Mark, time.Now()})
-		case protocols.Note:
-			switch e.Kind {
-			case protocols.Role:
-				m.roles.count("role", e.Text)
-			case protocols.Leading:
-				m.led.count()
-			}
-		}
+// stored counts the time that the writes up to a mark have taken.
+func (m *metrics) stored(mark uint64) {
+	for now := time.Now(); len(m.handed) > 0 && m.handed[0].mark <= mark; m.handed = m.handed[1:] {
+		m.persisted.Update(now.Sub(m.handed[0].at).Seconds())
 	}
 }
 

@@ -138,8 +138,8 @@ func (c *Client) Reconfigure(ctx context.Context, admins []string, members []pro
 	if err := Ask(ctx, http.MethodPost, admins, "/v1/session", nil, &given); err != nil {
 		return err
 	}
-	return NewClient(admins, ClientOptions{Once: c.once}).retry(ctx, true, func(admin string) error {
-		ctx, cancel := context.WithTimeout(ctx, c.attempt)
+	return NewClient(admins, c.options).retry(ctx, true, func(admin string) error {
+		ctx, cancel := context.WithTimeout(ctx, c.options.Attempt)
 		defer cancel()
 		return question{method: http.MethodPut, path: "/members", name: given.Session + "/1", body: Members{members}}.operate(ctx, admin)
 	})

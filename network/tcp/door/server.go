@@ -78,8 +78,20 @@ func New(config Config) *Door {
 
 // Observe is to be called after every step of the node.
 func (d *Door) Observe(step tcp.Step) {
-	d.view.observe(step)
-	d.metrics.observe(step)
+	if persisted, ok := step.Event.(protocols.Persisted); ok {
+		d.metrics.stored(persisted.Mark)
+	}
+	for _, effect := range step.Effects {
+		switch e := effect.(type) {
+		case protocols.Persist:
+			d.metrics.handed = append(d.metrics.handed, handed{e.Mark, time.Now()})
+		case protocols.Note:
+			switch e.Kind { // only these cost anything
+			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed, protocols.Configured:
+				d.take(e)
+			}
+		}
+	}
 	if !d.config.Bare {
 		d.compare(held(step.Node))
 	}
@@ -90,11 +102,22 @@ func (d *Door) ObserveFsync(took time.Duration) { d.metrics.synced.Update(took.S
 
 // Began records who voted when the cluster began. It must be called before the node's first step.
 func (d *Door) Began(members []protocols.NodeID) {
-	d.view.take(protocols.Note{Kind: protocols.Configured, Value: protocols.Reconfigure{Members: members}})
+	d.take(protocols.Note{Kind: protocols.Configured, Value: protocols.Reconfigure{Members: members}})
 }
 
 // Open lets the door lead to a node.
 func (d *Door) Open(node *tcp.Driver) { d.node.Store(node) }
+
+// trees reports whether the znode tree is served.
+func (d *Door) trees() bool { return d.config.Figures != nil }
+
+// held returns the state machine that a node replicates, nil if it does not show one.
+func held(node protocols.Node) protocols.StateMachine {
+	if replica, ok := protocols.As[protocols.Replica](node); ok {
+		return replica.Replicated()
+	}
+	return nil
+}
 
 // Clients returns the gateway, to be served behind a Guard.
 func (d *Door) Clients() http.Handler {

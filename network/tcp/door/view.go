@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -27,21 +26,9 @@ type role struct {
 	members []protocols.NodeID // who vote, as far as it knows
 }
 
-// observe takes note of roles. Only steps with notes of that kind cost anything.
-func (v *view) observe(step tcp.Step) {
-	for _, effect := range step.Effects {
-		note, ok := effect.(protocols.Note)
-		if !ok {
-			continue
-		}
-		switch note.Kind {
-		case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed, protocols.Configured:
-			v.take(note)
-		}
-	}
-}
-
-func (v *view) take(note protocols.Note) {
+// take takes note of a role, an epoch, or who votes.
+func (d *Door) take(note protocols.Note) {
+	v := &d.view
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if note.Term > v.epoch && note.Kind != protocols.Configured { // whose Term is no epoch
@@ -53,8 +40,10 @@ func (v *view) take(note protocols.Note) {
 	switch note.Kind {
 	case protocols.Role:
 		v.name, v.leading = note.Text, false
+		d.metrics.roles.count("role", note.Text)
 	case protocols.Leading:
 		v.leading = true
+		d.metrics.led.count()
 	case protocols.Configured:
 		v.members = note.Value.(protocols.Reconfigure).Members
 	}

@@ -142,7 +142,7 @@ func (c *connection) audit(out []reply, unanswered []asked) {
 		return
 	}
 	c.mu.Lock()
-	a := &auditor{who: []field{{"session", sessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
+	a := &auditor{who: []field{{"session", zookeeper.SessionID(c.session).String()}, {"user", strings.Join(c.users, ",")}, {"ip", c.address}}}
 	c.mu.Unlock()
 	for _, r := range out {
 		if answer, ok := r.message.(zookeeper.Answer); ok && r.asked.audited != nil {
@@ -160,11 +160,7 @@ func (c *connection) audit(out []reply, unanswered []asked) {
 // named adds identities to those by which the audit log names the client; mu is held.
 func (c *connection) named(who []tree.Identity) {
 	for _, identity := range who {
-		name := identity.ID
-		if identity.Scheme == "digest" {
-			name, _, _ = strings.Cut(name, ":")
-		}
-		if name != "" && !slices.Contains(c.users, name) {
+		if name := identity.User(); name != "" && !slices.Contains(c.users, name) {
 			c.users = append(c.users, name)
 		}
 	}

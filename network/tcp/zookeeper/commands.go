@@ -36,16 +36,16 @@ var commands = map[string]func(inquiry) fields{
 	"connection_stat_reset": func(q inquiry) fields { q.resetConnections(); return nil },
 	"configuration":         func(q inquiry) fields { return settings(q.config.Settings) },
 	"environment":           func(inquiry) fields { return settings(environment()) },
-	"dump":                  func(q inquiry) fields { return fields{"session_id_to_ephemeral_paths": ephemerals(q.sessions())} },
-	"watches":               func(q inquiry) fields { return fields{"session_id_to_watched_paths": q.watches().bySession} },
-	"watches_by_path":       func(q inquiry) fields { return fields{"path_to_session_ids": q.watches().byPath} },
+	"dump":                  func(q inquiry) fields { return fields{"session_id_to_ephemeral_paths": q.lists().Ephemerals} },
+	"watches":               func(q inquiry) fields { return fields{"session_id_to_watched_paths": q.lists().Watched} },
+	"watches_by_path":       func(q inquiry) fields { return fields{"path_to_session_ids": q.lists().Watchers} },
 	"dirs": func(q inquiry) fields {
 		size := sizeOf(q.config.Data)
 		return fields{"datadir_size": size, "logdir_size": size}
 	},
 	"watch_summary": func(q inquiry) fields {
-		w := q.watches()
-		return fields{"num_connections": len(w.bySession), "num_paths": len(w.byPath), "num_total_watches": w.count}
+		l := q.lists()
+		return fields{"num_connections": len(l.Watched), "num_paths": len(l.Watchers), "num_total_watches": q.Watches}
 	},
 }
 

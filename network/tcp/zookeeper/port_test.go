@@ -92,12 +92,13 @@ func (p *puppet) Status() service.Status {
 
 func (p *puppet) Voters(service.MemberChange) []protocols.NodeID { return nil }
 
-func (p *puppet) SessionList() []service.SessionStatus {
-	return []service.SessionStatus{{ID: 7, Timeout: 5000, Ephemerals: []string{"/a", "/b"}}, {ID: 8, Timeout: 6000}}
-}
-
-func (p *puppet) WatchList() []service.WatchStatus {
-	return []service.WatchStatus{{Session: 8, Path: "/a"}, {Session: 7, Path: "/a"}, {Session: 7, Path: "/b"}}
+func (p *puppet) Lists() service.Lists {
+	return service.Lists{
+		Timeouts:   map[service.SessionID]int32{7: 5000, 8: 6000},
+		Ephemerals: map[service.SessionID][]string{7: {"/a", "/b"}},
+		Watched:    map[service.SessionID][]string{7: {"/a", "/b"}, 8: {"/a"}},
+		Watchers:   map[string][]service.SessionID{"/a": {8, 7}, "/b": {7}},
+	}
 }
 
 // stage is a node with its port.

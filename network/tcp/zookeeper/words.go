@@ -55,13 +55,13 @@ var words = map[string]func(inquiry) string{
 	},
 	"crst": func(q inquiry) string { q.resetConnections(); return "Connection stats reset.\n" },
 	"srst": func(q inquiry) string { q.stats.reset(); return "Server stats reset.\n" },
-	"dump": func(q inquiry) string { return sessionLines(q.sessions()) },
+	"dump": func(q inquiry) string { return sessionLines(q.lists()) },
 	"wchs": func(q inquiry) string {
-		w := q.watches()
-		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(w.bySession), len(w.byPath), w.count)
+		l := q.lists()
+		return fmt.Sprintf("%d connections watching %d paths\nTotal watches:%d\n", len(l.Watched), len(l.Watchers), q.Watches)
 	},
-	"wchc": func(q inquiry) string { return groupLines(q.watches().bySession, "%s\n") + "\n" },
-	"wchp": func(q inquiry) string { return groupLines(q.watches().byPath, "%s\n") + "\n" },
+	"wchc": func(q inquiry) string { return groupLines(q.lists().Watched, "%s\n") + "\n" },
+	"wchp": func(q inquiry) string { return groupLines(q.lists().Watchers, "%s\n") + "\n" },
 	// Nothing is traced, and copies are compared by other means (serve's /digest).
 	"gtmk": func(inquiry) string { return "306" }, // ZooKeeper's usual mask
 	"stmk": func(inquiry) string { return "0" },
@@ -95,12 +95,11 @@ func (p *Port) answerWord(c *connection, name string) {
 	}
 }
 
-// server is the part of a node that the words report on. The lists may be long.
+// server is the part of a node that the words report on.
 type server interface {
 	protocols.Node
 	Status() zookeeper.Status
-	SessionList() []zookeeper.SessionStatus
-	WatchList() []zookeeper.WatchStatus
+	Lists() zookeeper.Lists
 	Voters(zookeeper.MemberChange) []protocols.NodeID
 }
 
@@ -131,38 +130,9 @@ func (p *Port) inquire() inquiry {
 	return inquiry{p, status}
 }
 
-func (p *Port) sessions() (all []zookeeper.SessionStatus) {
-	p.look(func(s server) { all = s.SessionList() })
-	return all
-}
-
-// ephemerals returns the ephemeral nodes of those sessions that have any.
-func ephemerals(sessions []zookeeper.SessionStatus) map[sessionID][]string {
-	paths := map[sessionID][]string{}
-	for _, s := range sessions {
-		if len(s.Ephemerals) > 0 {
-			paths[sessionID(s.ID)] = s.Ephemerals
-		}
-	}
-	return paths
-}
-
-// watches say which sessions watch which paths at this server.
-type watches struct {
-	bySession map[sessionID][]string
-	byPath    map[string][]sessionID
-	count     int
-}
-
-func (p *Port) watches() watches {
-	var all []zookeeper.WatchStatus
-	p.look(func(s server) { all = s.WatchList() })
-	w := watches{map[sessionID][]string{}, map[string][]sessionID{}, len(all)}
-	for _, one := range all {
-		session := sessionID(one.Session)
-		w.bySession[session], w.byPath[one.Path] = append(w.bySession[session], one.Path), append(w.byPath[one.Path], session)
-	}
-	return w
+func (p *Port) lists() (l zookeeper.Lists) {
+	p.look(func(s server) { l = s.Lists() })
+	return l
 }
 
 func (q inquiry) figureLines() string {
@@ -180,7 +150,7 @@ func (p *Port) connectionLines(brief bool) string {
 		fmt.Fprintf(&to, " /%s[1](queued=%d,recved=%d,sent=%d", c.socket.RemoteAddr(), len(c.under), f.received, f.sent)
 		if !brief && c.session != 0 {
 			fmt.Fprintf(&to, ",sid=%s,lop=%s,est=%d,to=%d,lcxid=0x%x,lzxid=0x%x,lresp=%d,llat=%d,minlat=%d,avglat=%d,maxlat=%d",
-				sessionID(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),
+				zookeeper.SessionID(c.session), cmp.Or(operationNames[c.last.op], "NA"), c.since.UnixMilli(), c.timeout, c.last.xid, uint64(f.lastZxid),
 				f.lastAnswer.UnixMilli(), f.lastLatency.Milliseconds(), f.shortest.Milliseconds(), int64(f.average()), f.longest.Milliseconds())
 		}
 		to.WriteString(")\n")
@@ -189,13 +159,12 @@ func (p *Port) connectionLines(brief bool) string {
 }
 
 // sessionLines lists the sessions, and then those that have ephemeral nodes.
-func sessionLines(all []zookeeper.SessionStatus) string {
-	text := fmt.Appendf(nil, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(all))
-	for _, s := range all {
-		text = fmt.Appendf(text, "%#x\t%dms\n", s.ID, s.Timeout)
+func sessionLines(l zookeeper.Lists) string {
+	text := fmt.Appendf(nil, "SessionTracker dump:\nGlobal Sessions(%d):\n", len(l.Timeouts))
+	for _, id := range slices.Sorted(maps.Keys(l.Timeouts)) {
+		text = fmt.Appendf(text, "%s\t%dms\n", id, l.Timeouts[id])
 	}
-	owned := ephemerals(all)
-	return fmt.Sprintf("%sephemeral nodes dump:\nSessions with Ephemerals (%d):\n%s", text, len(owned), groupLines(owned, "%s:\n"))
+	return fmt.Sprintf("%sephemeral nodes dump:\nSessions with Ephemerals (%d):\n%s", text, len(l.Ephemerals), groupLines(l.Ephemerals, "%s:\n"))
 }
 
 // operationNames are ZooKeeper's abbreviations; other operations are NA.
@@ -205,11 +174,6 @@ var operationNames = map[tree.Op]string{
 	tree.GetChildren: "GETC", tree.GetChildrenStat: "GETC", tree.Sync: "SYNC", tree.Multi: "MULT", tree.MultiRead: "MULT",
 	zookeeper.SetWatches: "SETW", zookeeper.SetWatches2: "SETW",
 }
-
-// sessionID is a number in JSON, and hexadecimal in text.
-type sessionID int64
-
-func (s sessionID) String() string { return fmt.Sprintf("%#x", uint64(s)) }
 
 // groupLines lists groups in order, each with a head in some format and with its members.
 func groupLines[G cmp.Ordered, M any](groups map[G][]M, head string) string {

@@ -131,18 +131,12 @@ func masked(acl []ACL) []ACL {
 	return acl
 }
 
-// named returns identities as WhoAmI reports them: by user name.
-func named(who []Identity) []Identity {
-	who = slices.Clone(who)
-	for i, identity := range who {
-		switch identity.Scheme {
-		case "digest":
-			who[i].ID, _, _ = strings.Cut(identity.ID, ":")
-		case superuser:
-			who[i].ID = ""
-		}
+// User returns the name by which an identity is reported: no digest of a password is part of it.
+func (i Identity) User() string {
+	if user, _, _ := strings.Cut(i.ID, ":"); i.Scheme == "digest" {
+		return user
 	}
-	return who
+	return i.ID
 }
 
 // MaySee reports whether a watching session may be notified of a change: it must be allowed

@@ -210,14 +210,11 @@ func (t *Tree) EndSessions() {
 // CountQuotas recounts the usage of each quota, for a tree whose nodes came without it.
 func (t *Tree) CountQuotas() {
 	c := call{Tree: t}
-	var paths []string
-	for z := range t.Znodes() {
+	before := Tree{Nodes: t.Nodes.Copy()}
+	for z := range before.Znodes() {
 		if of, ok := strings.CutPrefix(z.Path, quotas); ok && strings.HasSuffix(of, usage) && of != usage {
-			paths = append(paths, strings.TrimSuffix(of, usage))
+			c.recount(strings.TrimSuffix(of, usage))
 		}
-	}
-	for _, path := range paths {
-		c.recount(path)
 	}
 }
 

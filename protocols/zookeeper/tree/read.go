@@ -1,6 +1,9 @@
 package tree
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // multiReadMost bounds the data that one MultiRead returns: a small request could name a
 // large node many thousand times. No client takes an answer that is larger.
@@ -25,7 +28,11 @@ func (t *Tree) Read(session int64, o Operation) Result {
 func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 	switch o.Op {
 	case WhoAmI:
-		return Result{Identities: named(who)}
+		named := slices.Clone(who)
+		for i := range named {
+			named[i].ID = named[i].User()
+		}
+		return Result{Identities: named}
 	case GetEphemerals:
 		return Result{Children: t.ephemerals(session, o.Path)}
 	case MultiRead:

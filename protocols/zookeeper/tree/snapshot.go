@@ -55,14 +55,12 @@ func (t *Tree) Divide(snapshot protocols.Record, size int) []protocols.Record {
 	whole := snapshot.(Snapshot)
 	head := Part{Zxid: whole.Zxid, Time: whole.Time, NodeCount: whole.Nodes.Count, OwnedCount: whole.Owned.Count, Loaded: whole.Loaded}
 	var parts []protocols.Record
-	for _, nodes := range whole.Nodes.Cut(size - partHead) {
-		part := head
-		part.Nodes = nodes
+	part := head
+	for _, part.Nodes = range whole.Nodes.Cut(size - partHead) {
 		parts = append(parts, part)
 	}
-	for _, owned := range whole.Owned.Cut(size - partHead) {
-		part := head
-		part.Owned = owned
+	part = head
+	for _, part.Owned = range whole.Owned.Cut(size - partHead) {
 		parts = append(parts, part)
 	}
 	part, room := head, 0
