@@ -14,27 +14,42 @@ import (
 
 // usage is an observer that measures how applications share a lock or a job.
 type usage struct {
-	holders map[protocols.NodeID]bool
-	taken   bool // there has been one
-	// changed is when the holders last changed, held the last instant at which there was one,
-	// and overlap the time for which there were several.
-	changed, held, overlap time.Duration
+	lock, jobs sharing
 	// runs counts, by worker, the runs of jobs that it has finished; ran holds who finished which.
 	runs map[protocols.NodeID]int
 	ran  map[recipes.Do][]protocols.NodeID
+	// repeated tells of each run that a second worker has finished.
+	repeated []Line
+}
+
+// sharing measures who holds what: a run of a job's shard or, as the zero value, the lock.
+type sharing struct {
+	holders map[protocols.NodeID]recipes.Do // nil until there has been one
+	// changed is when the holders last changed, held the last instant at which there was one,
+	// and overlap the time for which several held the same thing.
+	changed, held, overlap time.Duration
 }
 
 func newUsage() *usage {
-	return &usage{holders: map[protocols.NodeID]bool{}, runs: map[protocols.NodeID]int{}, ran: map[recipes.Do][]protocols.NodeID{}}
+	return &usage{runs: map[protocols.NodeID]int{}, ran: map[recipes.Do][]protocols.NodeID{}}
 }
 
 // Observe implements sim.Observer.
-func (u *usage) Observe(_ *sim.World, step *sim.Step) {
+func (u *usage) Observe(w *sim.World, step *sim.Step) {
 	if step.Stopped != 0 {
-		u.hold(step.Time, step.Stopped, false)
+		u.lock.hold(step.Time, step.Stopped, recipes.Do{}, false)
+		u.jobs.hold(step.Time, step.Stopped, recipes.Do{}, false)
+	} else if step.Node != 0 {
+		if worker, is := protocols.As[*recipes.Worker](w.Nodes[step.Node-1].Node); is {
+			u.jobs.hold(step.Time, step.Node, recipes.Do{Shard: worker.Shard, Instant: worker.Doing}, worker.Doing != 0)
+		}
 	}
 	e, _ := step.Event.(protocols.Received)
 	if do, is := e.Message.(recipes.Do); is && !slices.Contains(u.ran[do], e.From) {
+		if earlier := u.ran[do]; earlier != nil {
+			u.repeated = append(u.repeated, Line{At: step.Time, Kind: Shows, Text: fmt.Sprintf(
+				"%s finishes job %d, due at %v, which %s has already run", w.Setup().Name(e.From), do.Shard+1, do.Instant, w.Setup().Name(earlier[0]))})
+		}
 		u.ran[do] = append(u.ran[do], e.From)
 		u.runs[e.From]++
 	}
@@ -43,36 +58,44 @@ func (u *usage) Observe(_ *sim.World, step *sim.Step) {
 // heard implements listener.
 func (u *usage) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Acquired || note.Kind == protocols.Released {
-		u.hold(step.Time, step.Node, note.Kind == protocols.Acquired)
+		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == protocols.Acquired)
 	}
 }
 
-// hold records whether a node holds the lock from now on.
-func (u *usage) hold(now time.Duration, node protocols.NodeID, holds bool) {
-	if len(u.holders) > 0 {
-		u.held = now
+// hold records whether a node holds something from now on.
+func (s *sharing) hold(now time.Duration, node protocols.NodeID, what recipes.Do, holds bool) {
+	shared := false
+	for a, mine := range s.holders {
+		for b, theirs := range s.holders {
+			s.held, shared = now, shared || a != b && mine == theirs
+		}
 	}
-	if len(u.holders) > 1 {
-		u.overlap += now - u.changed
+	if shared {
+		s.overlap += now - s.changed
 	}
-	u.changed, u.taken = now, u.taken || holds
-	if u.holders[node] = true; !holds {
-		delete(u.holders, node)
+	s.changed = now
+	delete(s.holders, node)
+	if holds && s.holders == nil {
+		s.holders = map[protocols.NodeID]recipes.Do{node: what}
+	} else if holds {
+		s.holders[node] = what
 	}
 }
 
 // figures returns what was measured up to the end, as lines of the story.
-func (u *usage) figures(end time.Duration) (lines []Line) {
-	if u.hold(end, 0, false); u.overlap > 0 {
-		lines = append(lines, Line{At: end, Kind: Shows, Text: fmt.Sprintf("several owners held the lock at once for %v in all", rounded(u.overlap))})
+func (u *usage) figures(end time.Duration) []Line {
+	lines := slices.Clone(u.repeated)
+	tell := func(format string, args ...any) {
+		lines = append(lines, Line{At: end, Kind: Shows, Text: fmt.Sprintf(format, args...)})
+	}
+	if u.lock.hold(end, 0, recipes.Do{}, false); u.lock.overlap > 0 {
+		tell("several owners held the lock at once for %v in all", rounded(u.lock.overlap))
+	}
+	if u.jobs.hold(end, 0, recipes.Do{}, false); u.jobs.overlap > 0 {
+		tell("overlap: for %v in all, several workers each took the same run to be theirs", rounded(u.jobs.overlap))
 	}
 	if runs := slices.Sorted(maps.Values(u.runs)); len(runs) > 1 {
-		repeated := -len(u.ran)
-		for _, n := range runs {
-			repeated += n
-		}
-		lines = append(lines, Line{At: end, Kind: Shows, Text: fmt.Sprintf(
-			"of %d runs, %d were repeated by another worker; the busiest worker did %d, the least busy %d", len(u.ran), repeated, runs[len(runs)-1], runs[0])})
+		tell("of %d runs, another worker repeated %d; the busiest worker did %d, the least busy %d", len(u.ran), len(u.repeated), runs[len(runs)-1], runs[0])
 	}
 	return lines
 }
@@ -85,10 +108,10 @@ func (x *execution) lockAvailable() (verdict.Judgement, string) {
 	w, since := x.sim.World, x.phases.settled()
 	_, over, _ := x.phases.faults()
 	_, heard := x.stage.(simulated) // another stage may play applications that make no notes
-	switch x.usage.hold(w.Now, 0, false); {
-	case !w.Setup().Protocol.Promises("lock"), !x.usage.taken && !heard:
+	switch x.usage.lock.hold(w.Now, 0, recipes.Do{}, false); {
+	case !w.Setup().Protocol.Promises("lock"), x.usage.lock.holders == nil && !heard:
 		return verdict.Unknown, "no application was seen to want a lock"
-	case x.usage.held > since:
+	case x.usage.lock.held > since:
 		return verdict.Holds, ""
 	case over == sim.Forever || w.Now < since+stuckTicks*x.run.Cluster.Tick:
 		return verdict.Unknown, fmt.Sprintf("the run does not end with %d ticks without a fault", stuckTicks)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"quorumlab/scenarios/language"
 )
 
 // TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
@@ -34,6 +36,35 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 		said := slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, test.says) })
 		if !report.Held() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
 			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Story)
+		}
+	}
+}
+
+// TestStoriesOfApplications: with every seed, the story of a run shows what its narration speaks of.
+func TestStoriesOfApplications(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		scenario, run string
+		tells         []string
+	}{
+		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3s, which bob has already run", "overlap: for 3"}},
+		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},
+	} {
+		scenario, err := lab.Shipped(test.scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		scenario.Runs = slices.DeleteFunc(slices.Clone(scenario.Runs), func(r language.Run) bool { return r.Name != test.run })
+		for seed := range uint64(10) {
+			report, err := lab.Run(t.Context(), scenario, Options{Seed: seed + 1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, text := range test.tells {
+				if !slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, text) }) {
+					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Story)
+				}
+			}
 		}
 	}
 }

@@ -140,7 +140,7 @@ func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, le
 		v.Property, v.Witness = figureName(v.Property, v.Subject), cmp.Or(v.Witness, v.Fact)
 	}
 	if n, idle := x.lost(); n > 0 {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Violated, Witness: fmt.Sprint("acknowledged writes that are gone at the end: ", n)})
+		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Violated, Witness: fmt.Sprintf("%d of the acknowledged writes are gone at the end", n)})
 	} else if idle == "" {
 		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Holds, Checked: 1})
 	}

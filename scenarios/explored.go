@@ -41,7 +41,7 @@ func watched(run *language.Run) *world.Seen {
 	}
 	seen.Judge = func(history linear.History) []world.SeenVerdict {
 		single, transactions := history.Apart()
-		judged := Seen{History: single, Initial: seen.Initial}
+		judged := Seen{History: single, Initial: seen.Initial, Search: linear.Options{Clock: linear.Steps}}
 		found := make([]world.SeenVerdict, 0, len(seen.Properties))
 		add := func(judgement verdict.Judgement, why string, tested bool, err error) {
 			switch {
@@ -57,7 +57,7 @@ func watched(run *language.Run) *world.Seen {
 			add(result.Verdict, result.Explanation, result.Statements > 0, err)
 		}
 		if len(levels) > 0 {
-			result, err := linear.Check(context.Background(), transactions, linear.ListAppend(), linear.Options{})
+			result, err := linear.Check(context.Background(), transactions, linear.ListAppend(), judged.Search)
 			for _, level := range result.Levels {
 				if slices.Contains(levels, level.Level) {
 					add(level.Verdict, level.Explanation, result.Statements > 0, err)

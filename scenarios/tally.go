@@ -24,6 +24,7 @@ type tally struct {
 	kinds    map[protocols.NoteKind]bool // of the notes that some condition asks for
 	notes    []noted                     // of these kinds
 	story    []Line
+	turns    int // how many lock events in a row end it
 	narrator *narrate.Narrator
 	// milestones are the protocol's milestones; open holds the indexes of those not yet
 	// reached, by kind.
@@ -103,7 +104,18 @@ func (t *tally) heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 }
 
 func (t *tally) tell(at time.Duration, kind LineKind, format string, args ...any) {
-	t.story = append(t.story, Line{At: at, Kind: kind, Text: fmt.Sprintf(format, args...)})
+	t.story, t.turns = append(t.story, Line{At: at, Kind: kind, Text: fmt.Sprintf(format, args...)}), 0
+}
+
+// tellTurn reports that a lock is acquired or released. Of many such lines in a row, only the
+// first four and the last two are kept.
+func (t *tally) tellTurn(at time.Duration, text string) {
+	t.story = append(t.story, Line{At: at, Kind: Shows, Text: text})
+	if t.turns++; t.turns > 7 {
+		n := len(t.story)
+		t.story[n-4].Text = "… the lock is acquired and released several more times"
+		t.story = slices.Delete(t.story, n-3, n-2)
+	}
 }
 
 // tellOnce reports a recurring event, such as a node learning everything from others, only
@@ -126,12 +138,11 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	told := protocols.Note{Kind: note.Kind, Text: note.Text}
 	switch note.Kind {
 	case protocols.Synchronized:
-		if w.Setup().Protocol.Users > 0 {
-			break // the story is about the applications, not about the service that they use
+		if w.Setup().Protocol.Users == 0 { // else the story is about the applications, not about the service that they use
+			t.tellOnce(step.Time, "%s %s", name, t.narrator.Note(&told))
 		}
-		fallthrough
-	case protocols.Acquired:
-		t.tellOnce(step.Time, "%s %s", name, t.narrator.Note(&told))
+	case protocols.Acquired, protocols.Released:
+		t.tellTurn(step.Time, name+" "+t.narrator.Note(&told))
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough

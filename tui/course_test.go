@@ -120,4 +120,9 @@ func TestChinese(t *testing.T) {
 	s.golden("chinese_start")
 	s.press("v").golden("chinese_violation")
 	s.press("G").golden("chinese_end")
+	for _, wrong := range []string{"nothing", "go x", "time x", "run x", "pause x", "break N1", "diff x", "theme x"} {
+		if s.press("esc", ":"+wrong, "enter"); regexp.MustCompile(`\b(no|not|are|takes|mean)\b`).MatchString(s.say(s.message)) || s.message == "" {
+			t.Errorf(":%s is answered by %q", wrong, s.say(s.message))
+		}
+	}
 }

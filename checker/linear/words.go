@@ -18,12 +18,21 @@ const (
 	// Lines: the history has no times, only an order; a time is the number
 	// of the event's line (or form) in its file.
 	Lines
+	// Steps: the history is of an explored run, which has steps but no time; an event of step n has
+	// a time from n*PerStep on.
+	Steps
 )
+
+// PerStep is the most events that a history on the clock Steps may have.
+const PerStep = 1 << 20
 
 // at formats an instant to follow a verb.
 func (c Clock) at(t int64) string {
-	if c == Lines {
+	switch c {
+	case Lines:
 		return fmt.Sprintf("in line %d", t)
+	case Steps:
+		return fmt.Sprintf("in step %d", t/PerStep)
 	}
 	return "at " + time.Duration(t).String()
 }

@@ -67,11 +67,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 				p.Parameters = append(p.Parameters, parameter)
 			}
 		}
-		for _, i := range r.Invariants {
-			if !slices.ContainsFunc(p.Invariants, func(other protocols.Invariant) bool { return other.Name == i.Name }) {
-				p.Invariants = append(p.Invariants, i)
-			}
-		}
+		p.Invariants = append(p.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.Promises(i.Name) })...)
 		p.Rare, p.Glance = append(p.Rare, r.Notes...), append(p.Glance, r.Glance...)
 	}
 	if service.New != nil {

@@ -1,6 +1,7 @@
 package recipes
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -48,6 +49,11 @@ type Posting struct {
 	State  PostingState
 	// Change is how much the posting has changed the balance so far.
 	Change int64
+}
+
+// Deed says what a bank has done to bring the posting to its state, for narration.
+func (p Posting) Deed() string {
+	return fmt.Sprintf("%s %+d on %s for transfer %s", [...]string{Held: "reserves", Booked: "books", Void: "cancels"}[p.State], p.Amount, p.Account, p.Transfer)
 }
 
 // PostingState is a posting's progress.

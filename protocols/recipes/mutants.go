@@ -153,8 +153,7 @@ func forgetCancel(m *protocols.Mutated, now time.Duration, event protocols.Event
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)
 	order, _ := received.Message.(Order)
-	knows := func(p Posting) bool { return p.Transfer == order.Transfer && p.Account == order.Account }
-	if !ok || order.State != Void || slices.ContainsFunc(b.Postings, knows) {
+	if !ok || order.State != Void || b.find(order.Transfer, order.Account, false) >= 0 {
 		m.Inner.Step(now, event, out)
 		return
 	}

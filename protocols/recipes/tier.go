@@ -61,18 +61,15 @@ func (r *Relay) Step(_ time.Duration, event protocols.Event, out *protocols.Effe
 
 // hand hands a request on.
 func (r *Relay) hand(ask Ask, out *protocols.Effects) {
-	there := func(id protocols.NodeID) bool { return !r.Gone[id] }
-	list, at := r.Behind, int(ask.Client)+len(r.Behind)-1 // the first client asks the first node
+	gone := func(id protocols.NodeID) bool { return r.Gone[id] && len(r.Gone) < len(r.Behind) } // if all are, any may be back
+	list, at := r.Behind, int(ask.Client)+len(r.Behind)-1                                       // the first client asks the first node
 	if r.Rehash {
-		list = slices.DeleteFunc(slices.Clone(list), func(id protocols.NodeID) bool { return !there(id) })
-	}
-	if len(r.Gone) >= len(r.Behind) {
-		list, there = r.Behind, func(protocols.NodeID) bool { return true }
+		list = slices.DeleteFunc(slices.Clone(list), gone)
 	}
 	if len(list) == 0 {
 		return // nobody is known; the client will ask again
 	}
-	for !there(list[at%len(list)]) {
+	for gone(list[at%len(list)]) {
 		at++
 	}
 	put(&r.Open, ask.Client, Handed{list[at%len(list)], ask})
@@ -91,7 +88,7 @@ func balancer() Recipe {
 		Help: "whether a failed web server stays on a balancer's list, marked as down, or is removed, so that all users are redistributed",
 	}, registryParameter}
 	return Recipe{
-		Name: "balancer", Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
+		Name: "balancer", Alone: true, Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
 		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.Learned}, Invariants: []protocols.Invariant{latest()},
 		New: func(p *Place) protocols.Node {
 			relay := p.relay(p.Applications["web"])

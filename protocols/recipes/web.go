@@ -59,7 +59,7 @@ func web() Recipe {
 		registryParameter,
 	}
 	return Recipe{
-		Name: "web", Summary: "serves users on the web, who have sessions", Parameters: parameters,
+		Name: "web", Alone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
 		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, protocols.Published},
 		New: func(p *Place) protocols.Node {
 			memory := p.Machine
@@ -71,6 +71,9 @@ func web() Recipe {
 			case "replicated":
 				node.(*Web).Others = slices.DeleteFunc(slices.Clone(p.Applications["web"]), func(id protocols.NodeID) bool { return id == p.Self })
 			case "central":
+				if len(p.Servers) == 0 {
+					p.Fail("sessions", "sticky or replicated, because there is no service to keep them")
+				}
 				if node = p.relay(p.Servers); p.Znodes {
 					users := p.session(20 * p.Tick)
 					users.Follows = "/"
@@ -84,7 +87,7 @@ func web() Recipe {
 				}
 				node = gate
 			}
-			return &Desk{Service: p.registered(node), Servers: slices.Max(p.Servers)}
+			return &Desk{Service: p.registered(node), Servers: protocols.NodeID(len(p.Servers))}
 		},
 	}
 }

@@ -58,7 +58,7 @@ func (v *Vocabulary) Protocol(run *Run) (protocol protocols.Protocol, known bool
 	case run.Protocol != Alone || len(run.Applications) == 0:
 		return protocol, false
 	default:
-		protocol = protocols.Protocol{Name: Alone, Links: protocols.Datagram, Sharded: true}
+		protocol = protocols.Protocol{Name: Alone, Links: protocols.Datagram, Sharded: len(run.Applications["bank"]) > 0} // each account is at one bank
 	}
 	if len(run.Applications) == 0 {
 		return protocol, true

@@ -32,11 +32,11 @@ runs:
     title: a row in a database, whose owner crashes
     lessons:
       lock by MySQL: "The row of a crashed owner stays for ever. XXL-JOB and ShedLock let it expire, or hold a transaction open."
-    parameters: {ttl: 0}
+    parameters: {ttl: 0, rest: 3}
     timeline:
       - {at: 0s, say: "A client that inserts the row has the lock, and deletes the row when the work is done."}
-      - {at: 4s, crash: [ann, bob]}
-      - {at: 4s, say: "Both crash. One of them held the lock."}
+      - {at: 3s, crash: [ann, bob]}
+      - {at: 3s, say: "Both crash. One of them held the lock."}
       - {at: 6s, restart: [ann, bob]}
       - at: 6s
         ask: "Both are back. Who gets the lock next?"
@@ -45,9 +45,10 @@ runs:
     title: a key that expires after two seconds
     lessons:
       lock by Redis or memcached: "A key with an expiry time (SET NX PX, today Redisson's lock) is released when its owner crashes."
+    parameters: {rest: 3} # after a shorter rest the owner takes the lock again before the other one polls
     timeline:
       - {at: 0s, say: "Now the lock expires when its owner gives no sign of life for two seconds."}
-      - {at: 4s, crash: [ann, bob]}
+      - {at: 3s, crash: [ann, bob]}
       - {at: 6s, restart: [ann, bob]}
       - at: 6s
         ask: "Both have crashed again, and are back. Who gets the lock now?"
@@ -61,6 +62,7 @@ runs:
     parameters: {lock: once}
     until: 8s
     timeline:
+      - {at: 0s, say: "Bob's machine is down for the first half second, so Ann gets the lock first."}
       - {at: 0s, crash: bob}
       - {at: 500ms, restart: bob}
       - {at: 500ms, say: "Ann has set a key that expires after two seconds. She is done in time, but by then she cannot reach the database."}

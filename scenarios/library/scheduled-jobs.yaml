@@ -110,14 +110,13 @@ runs:
     check: {every: 1, ticks: 1, fires: "look,done,stale", hints: all, idle: 6, endings: 0} # no worker keeps up with a job that is due every tick
     timeline:
       - {at: 0s, say: "This time the job writes its result under its scheduled time: a second run changes nothing."}
-      - {at: 3400ms, pause: ann, for: 2500ms}
-      - {at: 6400ms, pause: bob, for: 2500ms}
-      - {at: 9400ms, pause: ann, for: 2500ms}
-      - {at: 12400ms, pause: bob, for: 2500ms}
-      - at: 15s
-        ask: "If a pause makes a job run twice, how often does it take effect?"
+      - {at: 2900ms, say: "Bob's machine pauses for a moment, so Ann takes the run that is due at 3s. In the middle of it, her machine pauses for four seconds."}
+      - {at: 2900ms, pause: bob, for: 300ms}
+      - {at: 3200ms, pause: ann, for: 4s}
+      - at: 6500ms
+        ask: "Bob has run Ann's job again. Now she wakes up, and finishes it, too. How often does it take effect?"
         answer: "Once. The job guarantees what the scheduler cannot."
-      - {at: 20s, say: "So write idempotent jobs, and schedulers that repeat a job rather than miss one."}
+      - {at: 10s, say: "So write idempotent jobs, and schedulers that repeat a job rather than miss one."}
     swarm: {faults: [partition, pause, slow], from: 1s, until: 14s, down: 2}
   clocks:
     title: a clock that is set forward

@@ -8,10 +8,10 @@ about: |
   crashes, just after a user has paid.
 source: lecture notes on distributed systems, sessions in a cluster; Apache Tomcat, Clustering and session replication
 
-protocol: primarybackup
+protocol: none
 applications: {web: 4}
-cluster: {nodes: [cache1, cache2], tick: 100ms}
-links: {delay: {uniform: [5ms, 15ms]}}
+cluster: {tick: 100ms}
+links: {kind: stream, delay: {uniform: [5ms, 15ms]}}
 clients:
   - {name: ann, at: web1, retry: all, side: users}
   - {name: bob, at: web2, retry: all, side: users}
@@ -110,6 +110,8 @@ runs:
     title: in a central cache that answers before its replica knows
     lessons:
       central session cache: "tomcat-redis-session-manager, today Spring Session or Redisson: the web servers may crash, but the cache may not, if its replica lags behind."
+    protocol: primarybackup
+    cluster: {nodes: [cache1, cache2]}
     parameters: {sessions: central, replication: async, takeover: timeout}
     check: {from: 4800ms, idle: 4, clients: 1, operations: 2, crashes: 1, cuts: 0}
     timeline:
@@ -125,6 +127,8 @@ runs:
     title: in a central cache that answers only once its replica knows
     lessons:
       central session cache: "Spring Session on a cache that waits for its replica: no session is lost, but without the cache nobody is served."
+    protocol: primarybackup
+    cluster: {nodes: [cache1, cache2]}
     parameters: {sessions: central, replication: sync}
     timeline:
       - {at: 1s, say: "Now the cache answers only once its replica has the session, too."}
@@ -149,6 +153,7 @@ expect:
   rehashed:
     linearizable: violated
     happens:
+      - {lost: 2, phrase: the two sessions of the crashed server are lost}
       - {operation: read, value: in, count: 3, phrase: three users of other servers have lost their sessions as well}
   replicated:
     linearizable: violated

@@ -2,6 +2,7 @@ package timeline
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"io"
 	"maps"
@@ -10,6 +11,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/world"
+	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/scenarios"
@@ -83,9 +85,32 @@ func (c *Checked) execute(l *Line) (*Line, error) {
 		l.frontier = l.ends[len(l.path.Steps)]
 	}
 	if l.result = c.judge(l); c.nodes != nil {
-		l.calls = c.nodes.Calls(l.path)
+		c.recordHistory(l)
 	}
 	return l, nil
+}
+
+// recordHistory gives a judged line the clients' operations, as a simulated one has them.
+func (c *Checked) recordHistory(l *Line) {
+	initial, history := c.nodes.History(l.path)
+	for _, op := range history {
+		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
+		step := int(op.Invoke / linear.PerStep)
+		moment := scenarios.Moment{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
+		if op.Return != linear.Never {
+			moment.Return = uint64(max(1, l.ends[op.Return/linear.PerStep]))
+		}
+		l.result.History, l.result.Moments = append(l.result.History, op), append(l.result.Moments, moment)
+	}
+	all, options := append(initial, history...), linear.Options{Steps: pointsSteps}
+	l.points, _ = linear.Points(context.Background(), all, linear.KV(), options) // there are none of transactions
+	if found, err := linear.Check(context.Background(), all, linear.KV(), options); err == nil {
+		for i := range l.result.Verdicts {
+			if v := &l.result.Verdicts[i]; v.Property == scenarios.Linearizable {
+				v.Operation = found.Offender
+			}
+		}
+	}
 }
 
 // make executes a model step, which may be several steps of the line. It returns the number

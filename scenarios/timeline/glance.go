@@ -20,8 +20,8 @@ type Fact struct {
 	Changed []bool
 }
 
-// keysMost is how many keys get a row, beforeKeys how many of the protocol's fields come first:
-// a small screen has room for no more.
+// keysMost is how many keys get a row (twice as many if there are no other rows), beforeKeys how many
+// of the protocol's fields come first: a small screen has room for no more.
 const (
 	keysMost   = 4
 	beforeKeys = 3
@@ -45,7 +45,7 @@ func (t *Timeline) Glance() []Fact {
 		for i := range w.Nodes {
 			value := atNode(w, i, of)
 			f.Values = append(f.Values, value)
-			f.Changed = append(f.Changed, before != nil && atNode(before, i, of) != value)
+			f.Changed = append(f.Changed, before != nil && atNode(before, i, of) != value && (value != narrate.None || before.Nodes[i].Up))
 		}
 		facts = append(facts, f)
 	}
@@ -106,8 +106,11 @@ func keysOf(w *sim.World) []string {
 			commands = append(commands, operation.Command)
 		}
 	}
-	keys := narrate.Keys(commands)
-	return keys[:min(len(keys), keysMost)]
+	keys, most := narrate.Keys(commands), keysMost
+	if len(w.Setup().Protocol.Glance) == 0 {
+		most *= 2
+	}
+	return keys[:min(len(keys), most)]
 }
 
 func atNode(w *sim.World, i int, of func(protocols.Node) string) string {

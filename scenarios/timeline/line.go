@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
 	"quorumlab/checker/linear"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
@@ -32,10 +31,9 @@ type Line struct {
 
 	subject *Subject
 
-	path  *explore.Path // of the run of a check; else nil
-	calls []world.Call  // of its clients
-	ends  []int         // of that path: how many steps of the line its first ones are
-	root  int           // place of the run in the scenario
+	path *explore.Path // of the run of a check; else nil
+	ends []int         // of that path: how many steps of the line its first ones are
+	root int           // place of the run in the scenario
 	// again replays the steps of a run not made by a simulator; else nil.
 	again     func(w *sim.World, step int, made *sim.Step)
 	steps     steps

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
 )
 
 // Cue is a line of narration: it is told from Step on.
@@ -81,6 +82,9 @@ func (t *Timeline) Happened() string {
 	}
 	if t.at.Step == 0 {
 		return ""
+	}
+	if _, boots := t.Made().Event.(protocols.Recovered); boots && l.Time(t.at.Step) > 0 {
+		return t.Row(t.at.Step).Name + ". What it had in memory is gone, and has to be rebuilt."
 	}
 	return t.Row(t.at.Step).Text
 }

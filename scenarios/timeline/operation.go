@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"quorumlab/checker/linear"
-	"quorumlab/scenarios"
 )
 
 // Operation is a client's request, as a bar from its beginning to its end.
@@ -31,9 +30,6 @@ func (l *Line) Operations(step, most int) []Operation {
 	if l.result == nil {
 		return nil
 	}
-	if l.path != nil {
-		return l.called(step, most)
-	}
 	n := sort.Search(len(l.result.Moments), func(i int) bool { return int(l.result.Moments[i].Invoke) > step })
 	var all []Operation
 	for i := max(0, n-most); i < n; i++ {
@@ -45,8 +41,11 @@ func (l *Line) Operations(step, most int) []Operation {
 			o.Offends = l.offends(op.ID)
 		}
 		if at, known := l.points[op.ID]; known {
-			point := max(o.Invoke, l.StepAt(time.Duration(at)+1))
-			if o.Return > 0 {
+			point := l.StepAt(time.Duration(at) + 1)
+			if l.path != nil {
+				point = l.ends[at/linear.PerStep]
+			}
+			if point = max(o.Invoke, point); o.Return > 0 {
 				point = min(point, o.Return)
 			}
 			if point <= step {
@@ -56,31 +55,6 @@ func (l *Line) Operations(step, most int) []Operation {
 		all = append(all, o)
 	}
 	return all
-}
-
-// called is Operations for the run of a check.
-func (l *Line) called(step, most int) []Operation {
-	// A step of the model may be several here: a call begins with the first of them, and
-	// ends with the last.
-	first := func(step int) int { return l.ends[max(step, 1)-1] + min(step, 1) }
-	var all []Operation
-	for _, c := range l.calls {
-		o := Operation{Client: c.Client, Text: c.Text, Invoke: first(c.Invoked)}
-		if o.Invoke > step {
-			continue
-		}
-		if end := max(1, l.ends[max(c.Returned, 0)]); c.Returned >= 0 && end <= step {
-			o.Return, o.Outcome, o.Failed, o.Unknown = end, c.Outcome, c.Failed, c.Unknown
-			if c.Offends {
-				o.Offends = scenarios.Linearizable
-			}
-		}
-		if c.Point >= 0 && l.ends[c.Point] <= step {
-			o.Point = max(1, l.ends[c.Point])
-		}
-		all = append(all, o)
-	}
-	return all[max(0, len(all)-most):]
 }
 
 func (l *Line) offends(id int) string {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -61,6 +62,10 @@ func (n *Narrator) Brief(s *sim.Step) string {
 		return "timer: " + protocols.TimerText(e.Timer)
 	case protocols.Persisted:
 		return fmt.Sprintf("write %d is on disk", e.Mark)
+	case protocols.Recovered:
+		if !e.Disk.Blank() {
+			return n.Node(s.Node) + " restarts from its disk"
+		}
 	case protocols.Disconnected:
 		return "disconnected from " + n.Node(e.Peer)
 	}
@@ -94,6 +99,26 @@ func (n *Narrator) Event(s *sim.Step) string {
 		return n.Change(s)
 	}
 	return n.Client(&s.Client)
+}
+
+// timeouts say what it means that a timer fires, by its name; "" if the timer only drives routine work.
+var timeouts = map[string]string{
+	"look": "", "work": "", "done": "", "due": "", "turn": "",
+	"stale":     "has seen no sign of life from the owner for too long, and takes it for dead",
+	"sessions":  "ends the sessions of clients that have been silent for too long",
+	"takeover":  "has not heard from the primary for too long",
+	"silence":   "has not heard from a backup for too long",
+	"transfer":  "has waited too long for an answer about a transfer",
+	"heuristic": "has been in doubt for too long",
+}
+
+// Timeout says what it means that a node's timer fires, for a summary; "" if that is routine.
+func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) string {
+	meaning, known := timeouts[timer.Name]
+	if known && meaning == "" {
+		return ""
+	}
+	return n.Node(node) + " " + cmp.Or(meaning, "times out ("+protocols.TimerText(timer)+")")
 }
 
 // Client describes what a client did or learned.
@@ -243,8 +268,11 @@ var verbs = map[protocols.NoteKind]string{
 	protocols.Due: "waits for", protocols.Performed: "performs", protocols.Configured: "has new members",
 }
 
-// Note describes a milestone, without the node: "leads, term 3".
+// Note describes a milestone, without the node: "leads, term 3". A value with a method Deed says that itself.
 func (n *Narrator) Note(note *protocols.Note) string {
+	if deed, ok := note.Value.(interface{ Deed() string }); ok && verbs[note.Kind] != "" {
+		return deed.Deed()
+	}
 	text := cmp.Or(verbs[note.Kind], "notes "+string(note.Kind)+":")
 	if note.Text == "" {
 		text = strings.TrimSuffix(text, ":")
@@ -262,7 +290,9 @@ func (n *Narrator) Note(note *protocols.Note) string {
 	default:
 		text += ", term " + protocols.TermText(note.Term)
 	}
-	if note.Slot != 0 {
+	if slices.Contains([]protocols.NoteKind{protocols.Begun, protocols.Voted, protocols.Decided, protocols.Heuristic}, note.Kind) {
+		text += ", transaction " + protocols.SlotText(note.Slot)
+	} else if note.Slot != 0 {
 		text += ", slot " + protocols.SlotText(note.Slot)
 	}
 	switch value := note.Value.(type) {

@@ -36,6 +36,7 @@ type checkFlags struct {
 	trace     string
 	scheduler string
 	coverage  bool
+	details   bool
 
 	checkpoint, resume string
 	every              time.Duration
@@ -58,7 +59,8 @@ func newCheck(l *lab) *cobra.Command {
 			"operations of its clients meet every order of events. The bounds are printed, and --set\n" +
 			"changes them, or the scenario. The result is judged against what the scenario expects.\n" +
 			"Convergence, lost writes, waits, availability and whatever else needs time are judged\n" +
-			"on endings: from each quiet state, the rest of the scenario is simulated and judged as a run.\n\n" +
+			"on endings: from each quiet state, the rest of the scenario is simulated and judged as a run.\n" +
+			"A violation is told in short, without its messages; --details shows every step.\n\n" +
 			"With --mutant all it looks for every mutant, or for those of the named protocols, each\n" +
 			"in its own world, and also explores that world without the mutant.\n\n" + exitCodes,
 		Example: "  quorumlab check twophase --set rms=7\n" +
@@ -91,6 +93,7 @@ func newCheck(l *lab) *cobra.Command {
 	countFlag(cmd, &flags.DepthMax, "max-depth", 0, 0, math.MaxInt, "maximum depth; 0: unlimited")
 	f.StringVar(&flags.memory, "memory", "", "maximum memory, a `size` such as 512MB or 4GB; without it, most of what is free")
 	f.Uint64Var(&flags.Seed, "seed", 0, "selects the fingerprint function")
+	f.BoolVar(&flags.details, "details", false, "around a scenario, too, list every property, and every step of a violation with what it changes")
 	f.BoolVar(&flags.coverage, "coverage", false, "report how often each kind of step was taken, and which never")
 	f.StringVar(&flags.scheduler, "walk", "", "take random walks instead, with a `scheduler`: "+strings.Join(explore.Schedulers(), ", "))
 	countFlag(cmd, &flags.walk.Walks, "walks", 1000, 1, math.MaxInt, "number of walks")

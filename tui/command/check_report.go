@@ -70,7 +70,7 @@ type checkVerdict struct {
 	// Reason says what the nodes' steps violate at the end of the run, or why the property was never tested.
 	Reason string         `json:"reason,omitempty"`
 	Run    []explore.Told `json:"run,omitempty"`
-	// Outline has the steps of a long run that matter to the property.
+	// Outline has the events of the run that matter to the property.
 	Outline []string `json:"outline,omitempty"`
 }
 
@@ -154,7 +154,11 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 
 // print tells the result to people.
 func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
-	fmt.Fprintln(l.out, strings.TrimSuffix(l.paint.strong(c.name)+": "+settings(c.values), ": "))
+	if c.run == nil {
+		fmt.Fprintln(l.out, strings.TrimSuffix(l.paint.strong(c.name)+": "+settings(c.values), ": "))
+	} else {
+		paragraph(l.out, l.paint.strong(c.name)+": ", "      ", settings(c.values))
+	}
 	if report.Bounds != nil {
 		paragraph(l.out, "  bounds: ", "      ", strings.Join(report.Bounds, "; "))
 	}
@@ -166,8 +170,19 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	} else {
 		c.printSearch(l, r, report)
 	}
-	for i := range r.Findings {
-		c.printFinding(l, r, i, &report.Verdicts[i])
+	if c.brief() {
+		fmt.Fprintln(l.out)
+	}
+	judged, minor := c.judge(r), []verdict.Verdict(nil)
+	for i, f := range r.Findings {
+		if c.brief() && f.Verdict != verdict.Violated && !f.Property.AtEnd && c.run.Expect.Properties[f.Property.Name] == "" {
+			minor = append(minor, judged[i])
+		} else {
+			c.printFinding(l, r, i, &report.Verdicts[i])
+		}
+	}
+	if minor != nil {
+		l.printVerdicts(l.ofApplications(c.run, minor))
 	}
 	for _, v := range report.Verdicts[len(r.Findings):] {
 		judged := verdict.Judgement(v.Verdict)
@@ -176,10 +191,16 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	if c.flags.coverage {
 		report.printCoverage(l)
 	}
+	if c.run != nil {
+		l.printOutcome(judged)
+	}
 	if report.Unplayed != nil { // last, since it may be why the exit code is not 0
-		paragraph(l.out, "not explored: ", "    ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
+		paragraph(l.out, "? not explored: ", "    ", strings.Join(report.Unplayed, "; ")+"; `quorumlab run` plays it")
 	}
 }
+
+// brief reports whether the result is for a student: what the scenario is about, and violations in short.
+func (c *checking) brief() bool { return c.run != nil && !c.flags.details }
 
 // printWalks prints how far a model was walked.
 func (c *checking) printWalks(l *lab, r *explore.Result) {
@@ -269,9 +290,6 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	told, glyph := verdict.Judgement(v.Verdict).Words(), verdict.Judgement(v.Verdict).Glyph()
 	if f.Path != nil {
 		told += " in " + plural(v.Length, "step")
-		if w, ok := c.model.(*world.Model); ok && f.Verdict == verdict.Violated && v.Length > 0 {
-			told += " (" + w.Tally(f.Path) + ")"
-		}
 	}
 	if v.Verdict == string(verdict.Unknown) && f.Property.AtEnd {
 		told += fmt.Sprintf(" (not in the %s played on)", plural(r.Endings, "run"))
@@ -293,19 +311,20 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	if f.Verdict != verdict.Violated {
 		return
 	}
-	if shown := sameRun(r.Findings[:number], f); shown != "" {
+	shown := sameRun(r.Findings[:number], f)
+	if shown != "" && v.Length > 0 {
 		fmt.Fprintf(l.out, "      by the run shown for %s\n", shown)
-	} else {
-		l.printSteps(v.Run, f.Path.Loop)
-	}
-	if v.Outline != nil {
-		fmt.Fprintln(l.out, "      in short:")
-	}
-	for _, line := range v.Outline {
-		fmt.Fprintf(l.out, "      %s\n", clip(line, lineMax))
+	} else if len(v.Outline) > 0 {
+		fmt.Fprintln(l.out, "      in short"+map[bool]string{true: " (--details shows every step)"}[c.brief()]+":")
+		for _, line := range v.Outline {
+			paragraph(l.out, "      "+line[:5], "           ", line[5:])
+		}
 	}
 	if v.Reason != "" {
-		paragraph(l.out, "      ", "      ", v.Reason)
+		paragraph(l.out, "      what is wrong: ", "      ", v.Reason)
+	}
+	if shown == "" && (!c.brief() || f.Path.Loop > 0) {
+		l.printSteps(v.Run, f.Path.Loop)
 	}
 }
 

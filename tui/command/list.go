@@ -15,11 +15,11 @@ import (
 	"quorumlab/checker/linear"
 	"quorumlab/checker/live"
 	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
 )
 
 // inventory is what the lab offers. Its JSON form is that of `list --json`; what was not
@@ -99,7 +99,7 @@ func newList(l *lab) *cobra.Command {
 		Short: "Show what there is, a line each",
 		Long: "Show what there is, a line each. Rows are the systems and claims of the lecture notes that this\n" +
 			"project started from, with the runs that demonstrate them and their expected verdicts: ✓ holds,\n" +
-			"✗ is violated. The row \"locks, fail-over\" is played by `quorumlab run locks --run fail-over`.",
+			"✗ is violated. Each run is shown as the command that plays it; step, sweep and check take it, too.",
 		Example: "  quorumlab list\n" +
 			"  quorumlab list protocols --json\n" +
 			"  quorumlab list rows",
@@ -283,14 +283,17 @@ func modelText(m listedModel) string {
 // print shows a section a kind.
 func (i *inventory) print(w io.Writer, paint paint) {
 	sections := 0
-	section := func(title string, rows [][2]string) {
-		if len(rows) == 0 {
-			return
-		}
+	heading := func(title string) {
 		if sections++; sections > 1 {
 			fmt.Fprintln(w)
 		}
 		fmt.Fprintln(w, paint.strong(title))
+	}
+	section := func(title string, rows [][2]string) {
+		if len(rows) == 0 {
+			return
+		}
+		heading(title)
 		widest := 0
 		for _, row := range rows {
 			widest = max(widest, len(row[0]))
@@ -309,20 +312,18 @@ func (i *inventory) print(w io.Writer, paint paint) {
 	}))
 	section("invariants", mapped(i.Invariants, func(d listedInvariant) [2]string { return [2]string{d.Name, d.Sentence} }))
 	section("where invariants are judged", mapped(i.Invariants, func(d listedInvariant) [2]string { return [2]string{d.Name, stagesText(d.Stages)} }))
-	for _, name := range language.Rows() {
-		runs := slices.DeleteFunc(slices.Clone(i.Rows), func(r scenarios.Row) bool { return r.Row != name })
-		section(name, mapped(runs, func(r scenarios.Row) [2]string {
-			return [2]string{r.Scenario + ", " + r.Run, r.Lesson + "\n    " + expectedText(r)}
-		}))
+	for at, r := range i.Rows {
+		if at == 0 || r.Row != i.Rows[at-1].Row {
+			heading(r.Row)
+		}
+		fmt.Fprintln(w, "  "+commandLine("run", r.Scenario, "--run", r.Run))
+		paragraph(w, "      ", "      ", r.Lesson)
+		for _, expected := range []verdict.Judgement{verdict.Violated, verdict.Holds} {
+			names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
+			slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
+			if len(names) > 0 {
+				paragraph(w, "      "+paint.judged(expected, ""), "        ", strings.Join(names, "; "))
+			}
+		}
 	}
-}
-
-// expectedText is what a list says about the expected verdicts.
-func expectedText(r scenarios.Row) string {
-	var marks []string
-	judged := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return slices.Contains(r.Story, of) })
-	for _, of := range append(judged, r.Story...) {
-		marks = append(marks, map[bool]string{true: "✓ ", false: "✗ "}[r.Expected[of] == string(language.Holds)]+of)
-	}
-	return strings.Join(marks, "  ")
 }

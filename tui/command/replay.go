@@ -165,6 +165,9 @@ func (l *lab) replayCheck(file *traceFile) error {
 			told = l.paint.judged(verdict.Unknown, t.Property+": the run does not violate it")
 		}
 		fmt.Fprintf(l.out, "  %s\n", told)
+		if w, ok := model.(*world.Model); ok && hit {
+			paragraph(l.out, "      ", "      ", w.Reason(path, t.Property))
+		}
 	})
 	if !hit {
 		return finished(exitInternal)

@@ -124,7 +124,7 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	}
 	fmt.Fprintln(l.out)
 	l.printStory(story)
-	l.printVerdicts(l.ofApplications(result))
+	l.printVerdicts(l.ofApplications(&result.Run, result.Verdicts))
 	l.printAvailability(result)
 	l.printInDoubt(result.InDoubt)
 	if result.Maintenance != "" {
@@ -154,14 +154,14 @@ func (p paint) glyph(glyph, text string) string {
 
 // ofApplications returns the verdicts to print. If a run has applications it is about them: the
 // unremarkable verdicts on the service that they use are only counted, on a line of their own.
-func (l *lab) ofApplications(result *scenarios.Result) []verdict.Verdict {
-	service, err := l.Catalog.Lookup(result.Run.Protocol)
-	if err != nil || len(result.Run.Applications) == 0 {
-		return result.Verdicts
+func (l *lab) ofApplications(run *language.Run, verdicts []verdict.Verdict) []verdict.Verdict {
+	service, err := l.Catalog.Lookup(run.Protocol)
+	if err != nil || len(run.Applications) == 0 {
+		return verdicts
 	}
 	count := map[verdict.Judgement]int{}
-	rest := slices.DeleteFunc(slices.Clone(result.Verdicts), func(v verdict.Verdict) bool {
-		_, named := result.Run.Expect.Properties[v.Property]
+	rest := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict.Verdict) bool {
+		_, named := run.Expect.Properties[v.Property]
 		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Verdict == verdict.Untested && v.AsExpected
 		if plain {
 			count[v.Verdict]++
@@ -176,13 +176,15 @@ func (l *lab) ofApplications(result *scenarios.Result) []verdict.Verdict {
 }
 
 // printVerdicts prints one line per verdict. Invariants that hold as expected share one,
-// and so do those that were never tested.
+// and so do those that were never tested, and those that are unknown without a reason.
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
-	var plain, untested []string
+	var plain, untested, unknown []string
 	for _, v := range verdicts {
 		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Witness == "" && v.Fact == ""; {
 		case same && v.Verdict == verdict.Untested:
 			untested = append(untested, v.Property)
+		case v.Verdict == verdict.Unknown && v.Witness == "" && v.Fact == "":
+			unknown = append(unknown, v.Property)
 		case same && v.Glyph() == verdict.GlyphHolds && v.Property != scenarios.Linearizable:
 			plain = append(plain, v.Property)
 		default:
@@ -194,6 +196,9 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	}
 	if len(untested) > 0 {
 		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphUntested, l.say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
+	}
+	if len(unknown) > 0 {
+		paragraph(l.out, "  "+l.paint.judged(verdict.Unknown, "unknown:")+" ", "      ", strings.Join(unknown, ", "))
 	}
 }
 
@@ -259,8 +264,13 @@ func (l *lab) printSummary(report *scenarios.Report) {
 	if report.Mutant != "" {
 		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
 	}
+	l.printOutcome(report.Verdicts)
+}
+
+// printOutcome says in one line whether the verdicts are as expected.
+func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	unexpected, undecided, untested := 0, 0, 0
-	for _, v := range report.Verdicts {
+	for _, v := range verdicts {
 		switch {
 		case v.AsExpected && v.Verdict == verdict.Untested:
 			untested++
@@ -271,7 +281,7 @@ func (l *lab) printSummary(report *scenarios.Report) {
 			unexpected++
 		}
 	}
-	all := len(report.Verdicts)
+	all := len(verdicts)
 	switch {
 	case unexpected > 0:
 		fmt.Fprintln(l.out, l.paint.judged(verdict.Violated,

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/linear"
+	"quorumlab/protocols"
 	"quorumlab/sim"
 )
 
@@ -33,7 +34,6 @@ var outcomeNames = [...]linear.Outcome{okOutcome: linear.OK, failOutcome: linear
 type judged struct {
 	entries []entry
 	hits    uint64
-	reason  string
 }
 
 // append interns a history with one more entry. Invocations with no return between them
@@ -75,7 +75,7 @@ func (m *Model) judge(entries []entry) *judged {
 			m.tested.Or(m.hitsSeen() << i)
 		}
 		if found.Broken != "" {
-			j.hits, j.reason = j.hits|m.hitsSeen()<<i, cmp.Or(j.reason, found.Broken)
+			j.hits |= m.hitsSeen() << i
 		}
 	}
 	return j
@@ -94,7 +94,7 @@ func (m *Model) operations(entries []entry) linear.History {
 				ID: len(history) + 1, Session: uint64(e.client) + 1, Client: client.Name,
 				Invoke: int64(i), Return: linear.Never, Outcome: linear.Info,
 			}
-			m.config.Seen.Record(&op, client.Commands[begun[e.client]], nil)
+			m.record(&op, client.Commands[begun[e.client]], nil)
 			open[e.client] = len(history)
 			begun[e.client]++
 			history = append(history, op)
@@ -103,10 +103,50 @@ func (m *Model) operations(entries []entry) linear.History {
 		op := &history[open[e.client]]
 		op.Return, op.Outcome = int64(i), outcomeNames[e.outcome]
 		if e.outcome == okOutcome {
-			m.config.Seen.Record(op, client.Commands[begun[e.client]-1], m.results.At(e.result).Result)
+			m.record(op, client.Commands[begun[e.client]-1], m.results.At(e.result).Result)
 		}
 	}
 	return history
+}
+
+// History returns what the clients saw in a run, in the order of invocation and on the clock linear.Steps,
+// and the writes that stand for the keys' initial values.
+func (m *Model) History(path *explore.Path) (initial, history linear.History) {
+	var entries []entry
+	steps := make([][]int64, len(m.config.Clients)) // of each client's entries
+	for step, state := range path.States {
+		entries = m.histories.At(*(&situation{m: m, words: state}).history()).entries
+		count := make([]int, len(steps))
+		for _, e := range entries {
+			if count[e.client]++; count[e.client] > len(steps[e.client]) {
+				steps[e.client] = append(steps[e.client], int64(step))
+			}
+		}
+	}
+	history = m.operations(entries)
+	for i := range history {
+		op := &history[i]
+		own := &steps[op.Session-1]
+		op.Invoke += (*own)[0] * linear.PerStep
+		if op.Return != linear.Never {
+			op.Return, *own = op.Return+(*own)[1]*linear.PerStep, (*own)[2:]
+		}
+	}
+	slices.SortFunc(history, func(a, b linear.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
+	if m.config.Seen != nil {
+		initial = linear.Initial(m.config.Seen.Initial, nil)
+	}
+	return initial, history
+}
+
+// record fills in what an operation asks and answers: only in words, if nothing judges it.
+func (m *Model) record(op *linear.Operation, command protocols.Command, result protocols.Result) {
+	if m.config.Seen != nil {
+		m.config.Seen.Record(op, command, result)
+		return
+	}
+	answer := m.narrator.Answer(&sim.ClientStep{Outcome: sim.OK, Command: command, Result: result})
+	op.Kind, op.In, op.Out = linear.Request, linear.Some(m.narrator.Value(command)), linear.Some(answer)
 }
 
 // tellHistory describes what the clients saw.
@@ -124,9 +164,6 @@ func (m *Model) tellHistory(id uint32) string {
 		default:
 			told += fmt.Sprintf("%s: %s; ", name, outcomeNames[e.outcome])
 		}
-	}
-	if reason := m.histories.At(id).reason; reason != "" {
-		told += reason
 	}
 	return told
 }

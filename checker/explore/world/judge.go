@@ -289,7 +289,13 @@ func (s *situation) acknowledge(client int, request uint8) {
 // exploration began counts as step 0, with a note on where it happened.
 func (m *Model) Reason(path *explore.Path, property string) string {
 	if !m.stateHits(path, property) {
-		return "from there the run is played on in virtual time: " + explore.Ended(m, path, property)
+		return "when the rest of the scenario is simulated from there, " + explore.Ended(m, path, property)
+	}
+	if seen := m.config.Seen; seen != nil {
+		if at := slices.IndexFunc(seen.Properties, func(p explore.Property) bool { return p.Name == property }); at >= 0 {
+			_, history := m.History(path)
+			return seen.Judge(history)[at].Broken
+		}
 	}
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits

@@ -38,8 +38,6 @@ const (
 // kind is what is known of the steps of a kind.
 type kind struct {
 	name string
-	// tally is what a step counts as in the tally of a run.
-	tally string
 	// ordinary steps are not faults, restarts or timer steps.
 	ordinary bool
 	// words describe a step, with placeholders that Explain fills in.
@@ -47,27 +45,27 @@ type kind struct {
 }
 
 var kinds = [kindCount]kind{
-	kindDeliver:   {"deliver", "message", true, "$peer receives from $node: $message"},
-	kindLearn:     {"learn of a break", "hang-up", true, "$peer: disconnected from $node"},
-	kindFire:      {"fire", "timer", false, "$node's timer fires: $timer"},
-	kindSync:      {"sync", "force", true, "$node's fsync completes"},
-	kindCrash:     {"crash", "crash", false, "$node crashes; of its unforced writes $kept are on the disk$losses"},
-	kindRestart:   {"restart", "restart", false, "$node restarts$disk"},
-	kindInvoke:    {"invoke", "request", true, "$client asks: $command"},
-	kindRequest:   {"request", "request", true, "$peer receives the request of $client"},
-	kindAnswer:    {"answer", "answer", true, "$client receives the answer of $peer"},
-	kindExpire:    {"expire", "give-up", false, "$client gives up on $peer"},
-	kindLate:      {"late request", "request", true, "$peer receives a request that $client has given up"},
-	kindDrop:      {"drop", "lost message", false, "a message is lost: $node→$peer: $message"},
-	kindDuplicate: {"duplicate", "duplicate", false, "a message is duplicated: $node→$peer: $message"},
-	kindBreak:     {"break", "break", false, "the connection breaks: $node↔$peer; $arriving packets still arrive"},
-	kindCut:       {"cut", "cut", false, "$node is cut off from all others"},
-	kindHeal:      {"heal", "heal", false, "the cut of $node is healed"},
-	kindLost:      {"lose to a cut", "lost message", true, "a message is lost to the cut: $node→$peer: $message"},
-	kindMiss:      {"lose to a crash", "lost message", true, "a message is lost, for $peer is down: $node→$peer: $message"},
-	kindAnew:      {"ask anew", "request", false, "$client asks again"},
-	kindTurn:      {"tick", "timer", false, "the clock of $node ticks"},
-	kindPass:      {"pass of time", "tick", false, "$time"},
+	kindDeliver:   {"deliver", true, "$peer receives from $node: $message"},
+	kindLearn:     {"learn of a break", true, "$peer: disconnected from $node"},
+	kindFire:      {"fire", false, "$node's timer fires: $timer"},
+	kindSync:      {"sync", true, "$node's fsync completes"},
+	kindCrash:     {"crash", false, "$node crashes; of its unforced writes $kept are on the disk$losses"},
+	kindRestart:   {"restart", false, "$node restarts$disk"},
+	kindInvoke:    {"invoke", true, "$client asks: $command"},
+	kindRequest:   {"request", true, "$peer receives the request of $client"},
+	kindAnswer:    {"answer", true, "$client receives the answer of $peer"},
+	kindExpire:    {"expire", false, "$client gives up on $peer"},
+	kindLate:      {"late request", true, "$peer receives a request that $client has given up"},
+	kindDrop:      {"drop", false, "a message is lost: $node→$peer: $message"},
+	kindDuplicate: {"duplicate", false, "a message is duplicated: $node→$peer: $message"},
+	kindBreak:     {"break", false, "the connection breaks: $node↔$peer; $arriving packets still arrive"},
+	kindCut:       {"cut", false, "$node is cut off from all others"},
+	kindHeal:      {"heal", false, "the cut of $node is healed"},
+	kindLost:      {"lose to a cut", true, "a message is lost to the cut: $node→$peer: $message"},
+	kindMiss:      {"lose to a crash", true, "a message is lost, for $peer is down: $node→$peer: $message"},
+	kindAnew:      {"ask anew", false, "$client asks again"},
+	kindTurn:      {"tick", false, "the clock of $node ticks"},
+	kindPass:      {"pass of time", false, "$time"},
 }
 
 // parts returns what a label was made of, beside the kind.

@@ -97,5 +97,5 @@ func (m *Model) tellLosses(lost losses) string {
 	if words == nil {
 		return ""
 	}
-	return "; never left it: " + strings.Join(words, ", ")
+	return "; not sent any more: " + strings.Join(words, ", ")
 }

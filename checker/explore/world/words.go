@@ -23,7 +23,9 @@ func (m *Model) Describe(words []uint32) []string {
 		}
 		lines = append(lines, fmt.Sprintf("%s's disk: %s, unforced writes: %d", m.name(id), m.narrator.Value(c.Disk.Durable), c.Disk.Unforced()))
 		for j := range i {
-			lines = append(lines, m.describePair(s, protocols.NodeID(j+1), id))
+			for _, change := range m.pairDifferences(&pair{}, m.pairOf(words[m.pairAt(m.ids[j], id)]), m.ids[j], id) {
+				lines = append(lines, change.After)
+			}
 		}
 	}
 	for client := range m.config.Clients {
@@ -59,13 +61,13 @@ func (m *Model) Differences(before, after []uint32) []explore.Change {
 			changes = append(changes, explore.Change{Before: before, After: after})
 		}
 	}
-	changes = append(changes, m.notedBetween(*was.monitor(), *is.monitor())...)
 	for i, id := range m.ids {
 		if was.cell(id) != is.cell(id) {
 			changes = append(changes, m.nodeDifferences(m.cellOf(was.cell(id)), m.cellOf(is.cell(id)))...)
 		}
 		for j := range i {
-			changes = append(changes, m.pairDifferences(was, is, protocols.NodeID(j+1), id)...)
+			at := m.pairAt(m.ids[j], id)
+			changes = append(changes, m.pairDifferences(m.pairOf(before[at]), m.pairOf(after[at]), m.ids[j], id)...)
 		}
 	}
 	if *was.history() != *is.history() {
@@ -96,7 +98,7 @@ func (m *Model) nodeDifferences(was, is *content) []explore.Change {
 		})
 	}
 	add := func(where string, diffs []state.Change) {
-		for _, d := range gathered(diffs) {
+		for _, d := range diffs {
 			c := explore.Change{}
 			if d.Before != "" {
 				c.Before = where + d.Path + ": " + narrate.Plain(d.Before)
@@ -124,17 +126,27 @@ func (m *Model) nodeDifferences(was, is *content) []explore.Change {
 	return changes
 }
 
-func (m *Model) describePair(s *situation, a, b protocols.NodeID) string {
-	p := m.pairOf(s.words[m.pairAt(a, b)])
-	var under [2][]string
-	for direction, queue := range p.queues {
-		for _, item := range queue {
-			if item == 0 {
-				under[direction] = append(under[direction], "(broken)")
+// pairDifferences lists messages newly or no longer in flight between two nodes.
+func (m *Model) pairDifferences(before, after *pair, a, b protocols.NodeID) (changes []explore.Change) {
+	for direction, from := range []protocols.NodeID{a, b} {
+		tell := func(item uint32) string {
+			what := "(the stream broke)"
+			if item != 0 {
+				what = m.narrator.Value(m.messages.At(item - 1))
+			}
+			return fmt.Sprintf("%s → %s: %s", m.name(from), m.name(a+b-from), what)
+		}
+		left := after.queues[direction]
+		for _, item := range before.queues[direction] { // what is new is behind what was
+			if len(left) > 0 && left[0] == item {
+				left = left[1:]
 			} else {
-				under[direction] = append(under[direction], m.narrator.Value(m.messages.At(item-1)))
+				changes = append(changes, explore.Change{Before: tell(item)})
 			}
 		}
+		for _, item := range left {
+			changes = append(changes, explore.Change{After: tell(item)})
+		}
 	}
-	return fmt.Sprintf("%s → %s: [%s]; back: [%s]", m.name(a), m.name(b), strings.Join(under[0], ", "), strings.Join(under[1], ", "))
+	return changes
 }

@@ -46,3 +46,5 @@ run fail-over: "数据库发生故障转移"
   "什么作用也没有，因为键已经不是她的了。如果直接用 DEL，就会在 Bob 工作时释放他的锁。"
 "To see that happen, run this with --mutant delete-without-owner-check.":
   "想看到那种情形，请加上 --mutant delete-without-owner-check 再运行一次。"
+"Bob's machine is down for the first half second, so Ann gets the lock first.":
+  "Bob 的机器在最初半秒处于宕机状态，所以 Ann 先拿到锁。"

@@ -41,10 +41,12 @@ run clocks: "时钟被拨快"
   "调度器要么漏做，要么重做，不可能两样都避免。"
 "This time the job writes its result under its scheduled time: a second run changes nothing.":
   "这一次，任务按自己的时刻编号写结果，重做一遍什么也不会改变。"
-"If a pause makes a job run twice, how often does it take effect?":
-  "如果暂停使一个任务执行了两次，它会生效几次？"
+"Bob's machine pauses for a moment, so Ann takes the run that is due at 3s. In the middle of it, her machine pauses for four seconds.":
+  "Bob 的机器停顿了片刻，于是 Ann 领到了第 3 秒到期的那次任务。做到一半，她的机器停顿了四秒。"
+"Bob has run Ann's job again. Now she wakes up, and finishes it, too. How often does it take effect?":
+  "Bob 已经把 Ann 的任务重做了一遍。现在她醒来，也把它做完了。任务会生效几次？"
 "Once. The job guarantees what the scheduler cannot.":
-  "都只生效一次。调度器保证不了的事，任务自己可以保证。"
+  "只生效一次。调度器保证不了的事，任务自己可以保证。"
 "So write idempotent jobs, and schedulers that repeat a job rather than miss one.":
   "所以，任务要写成可以重做的，调度器则宁可重做也不要漏做。"
 "The machine that runs a job writes the time into the row. The others compare it with their own clocks.":
