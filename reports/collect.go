@@ -27,7 +27,7 @@ type Collected struct {
 // are done, by one goroutine at a time. Equal rows and seeds give equal results, whatever
 // the number of cores.
 func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64, progress func(done, of int)) (*Collected, error) {
-	c := &Collected{rows: slices.Clone(rows), models: ladderOf(transact(rows))}
+	c := &Collected{rows: slices.Clone(rows), models: ladderOf(slices.ContainsFunc(rows, Row.transacts))}
 	type job struct {
 		row   *Row
 		phase int

@@ -11,25 +11,23 @@ import (
 type section struct {
 	Level       int // of the heading
 	Title, Text string
-	Table       Table // its title is not used
-	Plot        *Plot
-	Note        string
-	Items       []string
-	Code        string
-	Links       []link
+	// Columns and Rows are a table; Note then says what the columns are.
+	Columns []string
+	Rows    [][]string
+	Plot    *Plot
+	Note    string
+	Items   []string
+	Code    string
+	Links   []link
 	// Class is violation, bug, ladder or detail; detail marks long tables omitted in print.
 	Class string
 }
 
 type link struct{ Text, To string }
 
-func tableSection(level int, t Table, class string) section {
-	return section{Level: level, Title: t.Title, Table: t, Note: t.Note, Class: class}
-}
-
 // sections returns the report in its language: the answer first, then the evidence, then the details.
 func (r *Report) sections(plots []Plot) []section {
-	all := []section{{Level: 1, Title: r.title(), Note: r.subtitle()}}
+	all := []section{r.heading()}
 	for _, bug := range r.Bugs {
 		all = append(all, section{Text: "✗ Bug in the lab: " + bug + ".", Class: "bug"})
 	}
@@ -40,7 +38,7 @@ func (r *Report) sections(plots []Plot) []section {
 		sentences.Items = append(sentences.Items, fmt.Sprintf("%s (%s): %s", row.Title, row.Label.Text, row.GaveUp))
 		why = append(why, section{Level: 3, Title: row.Title, Text: row.About, Items: append([]string{row.Label.Text + ": " + row.Label.Why + "."}, row.Why...)})
 	}
-	all = append(all, tableSection(2, r.headline(), ""), section{Note: legend}, sentences)
+	all = append(all, r.headline(), section{Note: legend}, sentences)
 	all = append(append(all, r.violations()...), why...)
 	if len(plots) > 0 {
 		all = append(all, section{Level: 2, Title: "Plots"})
@@ -48,22 +46,18 @@ func (r *Report) sections(plots []Plot) []section {
 	for i, p := range plots {
 		all = append(all, section{Level: 3, Title: p.Title, Plot: &plots[i], Note: p.Note})
 	}
-	ladder := tableSection(2, r.ladder(), "ladder")
-	for _, m := range r.Models {
-		ladder.Items = append(ladder.Items, m.Name+": "+m.Meaning)
-	}
-	all = append(all, ladder, section{Level: 2, Title: "Phase by phase", Note: "These tables are not printed; report.html and report.md have them."})
+	all = append(all, r.ladder(), section{Level: 2, Title: "Phase by phase", Note: "These tables are not printed; report.html and report.md have them."})
 	again := section{Level: 2, Title: "How to reproduce it", Text: "Version of the program: " + r.Code + ".", Code: r.Command}
 	if !r.Recorded {
-		all = append(all, tableSection(3, r.struck(), "detail"))
 		again.Note = fmt.Sprintf("%d steps were simulated. The same seeds give the same bytes. Run the `quorumlab step` commands in the folder of this report.", r.Steps)
-		again.Table = Table{Columns: []string{"row", "protocol", "parameters", "scenario"}}
+		again.Columns = []string{"row", "protocol", "parameters", "scenario"}
 		for i := range r.Rows {
-			again.Table.Rows = append(again.Table.Rows, []string{r.Rows[i].Title, r.Rows[i].Protocol, r.Rows[i].Parameters, r.Rows[i].File})
+			again.Rows = append(again.Rows, []string{r.Rows[i].Title, r.Rows[i].Protocol, r.Rows[i].Parameters, r.Rows[i].File})
 		}
 	}
 	for _, t := range r.tables() {
-		all = append(all, tableSection(3, t, "detail"))
+		t.Level, t.Class = 3, "detail"
+		all = append(all, t)
 	}
 	all = append(all, again, section{Level: 2, Title: "Limits", Items: r.limits()})
 	for i := range all {
@@ -106,7 +100,7 @@ func (r *Report) violations() (all []section) {
 
 func (s *section) translate(say func(string) string) {
 	s.Title, s.Text, s.Note = say(s.Title), say(s.Text), say(s.Note)
-	for _, texts := range append([][]string{s.Items, s.Table.Columns}, s.Table.Rows...) {
+	for _, texts := range append([][]string{s.Items, s.Columns}, s.Rows...) {
 		for i := range texts {
 			texts[i] = say(texts[i])
 		}
@@ -116,36 +110,29 @@ func (s *section) translate(say func(string) string) {
 	}
 }
 
-func (r *Report) title() string {
+func (r *Report) heading() section {
 	if r.Recorded {
-		return "What recorded histories show"
+		return section{Level: 1, Title: "What recorded histories show", Note: "Recorded histories. What only an observer of all nodes would know (copies, faults, costs) is not known here."}
 	}
-	return "What each protocol gives up under the same faults"
-}
-
-func (r *Report) subtitle() string {
-	if r.Recorded {
-		return "Recorded histories. What only an observer of all nodes would know (copies, faults, costs) is not known here."
-	}
-	return fmt.Sprintf("%d runs with the seeds %d to %d, %d of each phase. Unless stated otherwise, a figure is the median of the runs.",
-		r.Runs, r.Seeds.First, r.Seeds.Last, r.Seeds.N)
+	note := fmt.Sprintf("%d runs with the seeds %d to %d, %d of each phase. Unless stated otherwise, a figure is the median of the runs.", r.Runs, r.Seeds.First, r.Seeds.Last, r.Seeds.N)
+	return section{Level: 1, Title: "What each protocol gives up under the same faults", Note: note}
 }
 
 // ladder is the table of verdicts.
-func (r *Report) ladder() Table {
-	t := Table{
+func (r *Report) ladder() section {
+	t := section{
+		Level: 2, Class: "ladder",
 		Title:   "The ladder of verdicts",
 		Note:    "For all runs together, the strongest model first. ✓ means that no run violates it, which is not a proof (chances: operations, or statements that could have been untrue); each ✗ has a witness under Violations. Weaker models are judged on all keys except those of transfers.",
 		Columns: []string{"protocol"},
 	}
 	for _, m := range r.Models {
-		t.Columns = append(t.Columns, m.Name)
+		t.Columns, t.Items = append(t.Columns, m.Name), append(t.Items, m.Name+": "+m.Meaning)
 	}
 	for i := range r.Rows {
 		cells := []string{r.Rows[i].Title}
-		for v := range r.Rows[i].Verdicts {
-			verdict := &r.Rows[i].Verdicts[v]
-			cells = append(cells, verdict.Verdict.Glyph()+" "+verdict.words())
+		for _, v := range r.Rows[i].Verdicts {
+			cells = append(cells, v.Verdict.Glyph()+" "+v.words())
 		}
 		t.Rows = append(t.Rows, cells)
 	}
@@ -154,10 +141,7 @@ func (r *Report) ladder() Table {
 
 // limits says what the report cannot show.
 func (r *Report) limits() []string {
-	tested := 0
-	for i := range r.Rows {
-		tested += r.Rows[i].Verdicts[0].Tested
-	}
+	tested := total(r.Rows, func(row RowReport) int { return row.Verdicts[0].Tested })
 	limits := []string{
 		fmt.Sprintf("Finding no violation in %d operations does not prove that there is none: a ✓ says what was examined. For proofs within bounds use `quorumlab check`.", tested),
 		fmt.Sprintf("A search stops after %d steps (linearizable) or %d (sequential), and the verdict is then unknown.", linearSteps, sequentialSteps),

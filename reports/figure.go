@@ -1,6 +1,7 @@
 package reports
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -20,8 +21,15 @@ type Figure struct {
 	Missing int `json:"missing,omitempty"`
 }
 
-// figureOf summarizes the values of some runs, out of a total; nil if there are none.
-func figureOf(values []float64, unit string, of int) *Figure {
+// over summarizes a number, or nil, from each of some runs; it returns nil if none has one. If
+// some runs should have given a number, of counts them.
+func over[Run any](runs []Run, unit string, of int, number func(*Run) *float64) *Figure {
+	var values []float64
+	for i := range runs {
+		if value := number(&runs[i]); value != nil {
+			values = append(values, *value)
+		}
+	}
 	spread, ok := measure.SpreadOf(values)
 	if !ok {
 		return nil
@@ -29,16 +37,28 @@ func figureOf(values []float64, unit string, of int) *Figure {
 	return &Figure{Spread: spread, Unit: unit, Missing: max(0, of-spread.N)}
 }
 
-// over summarizes a number, or nil, from each of some runs, out of a total that could give
-// one: at least as many as did.
-func over(samples []sample, unit string, of int, number func(*sample) *float64) *Figure {
-	var values []float64
-	for i := range samples {
-		if value := number(&samples[i]); value != nil {
-			values = append(values, *value)
-		}
+// median is 0 if there is no figure.
+func (f *Figure) median() float64 { return cmp.Or(f, &Figure{}).Median }
+
+// known returns a number, or nil if it is not known.
+func known(number float64, is bool) *float64 {
+	if !is {
+		return nil
 	}
-	return figureOf(values, unit, of)
+	return &number
+}
+
+// knownMillis is known for a time in nanoseconds, and returns milliseconds.
+func knownMillis(ns int64, is bool) *float64 { return known(millis(ns), is) }
+
+// quotient returns sum/n, or nil if n is 0.
+func quotient[N int | int64](sum, n N) *float64 { return known(float64(sum)/float64(n), n != 0) }
+
+func total[T any, N int | int64](all []T, of func(T) N) (sum N) {
+	for _, one := range all {
+		sum += of(one)
+	}
+	return sum
 }
 
 // Available is the share answered over all runs, and its spread.
@@ -48,16 +68,15 @@ type Available struct {
 	Percent *Figure `json:"percent"`
 }
 
-func availableOf(shares []measure.Share) Available {
-	var a Available
-	var ratios []float64
-	for _, s := range shares {
-		a.Add(s)
-		if ratio, ok := s.Ratio(); ok {
-			ratios = append(ratios, 100*ratio)
-		}
+// availableOf sums up a share of each run.
+func availableOf(samples []sample, share func(*sample) measure.Share) (a Available) {
+	for i := range samples {
+		a.Add(share(&samples[i]))
 	}
-	a.Percent = figureOf(ratios, "%", 0)
+	a.Percent = over(samples, "%", 0, func(s *sample) *float64 {
+		ratio, ok := share(s).Ratio()
+		return known(100*ratio, ok)
+	})
 	return a
 }
 
@@ -73,17 +92,10 @@ type Timing struct {
 
 // timingOf summarizes the latencies of some runs, each sorted ascending.
 func timingOf(runs [][]int64) Timing {
-	var medians []float64
-	for _, sorted := range runs {
-		if median := percentile(sorted, 500); median != nil {
-			medians = append(medians, *median)
-		}
-	}
-	all := slices.Concat(runs...)
-	slices.Sort(all)
+	all := slices.Sorted(slices.Values(slices.Concat(runs...)))
 	return Timing{
 		N: len(all), P50: percentile(all, 500), P99: percentile(all, 990), P999: percentile(all, 999),
-		Median: figureOf(medians, "ms", 0),
+		Median: over(runs, "ms", 0, func(sorted *[]int64) *float64 { return percentile(*sorted, 500) }),
 	}
 }
 
@@ -91,11 +103,7 @@ func millis(ns int64) float64 { return float64(ns) / 1e6 }
 
 // percentile returns a percentile of sorted times in milliseconds, or nil if there are too few.
 func percentile(sorted []int64, thousandths int) *float64 {
-	ns, known := measure.Percentile(sorted, thousandths)
-	if !known {
-		return nil
-	}
-	return new(millis(ns))
+	return knownMillis(measure.Percentile(sorted, thousandths))
 }
 
 // none is shown where there is no figure.

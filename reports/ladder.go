@@ -119,12 +119,10 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 		return unknown("transactions on lists are judged by levels of isolation", true)
 	case m.Name == linearizable:
 		return h.inOrder(ctx)
+	case m.Name == scenarios.Sequential && h.linearizable != nil && h.linearizable.Verdict == verdict.Holds: // and so this, too
+		return *h.linearizable
 	case m.Name == scenarios.Sequential:
-		if h.linearizable != nil && h.linearizable.Verdict == verdict.Holds { // and so this, too
-			return judgement{Result: linear.Result{Verdict: verdict.Holds, Statements: h.linearizable.Statements}}
-		}
 		seen.Search.Steps = sequentialSteps
-		return judge(ctx, seen, m.Name)
 	case m.Name == scenarios.Eventual:
 		if seen.Search.Clock == linear.Lines {
 			return unknown("the history has no times, and eventual is a matter of time", true)
@@ -221,15 +219,7 @@ func plainOf(history linear.History) linear.History {
 	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return moved[op.Key] })
 }
 
-// transact reports whether any run's clients do transactions on lists.
-func transact(rows []Row) bool {
-	for _, row := range rows {
-		for i := range row.Scenario.Runs {
-			run := &row.Scenario.Runs[i]
-			if slices.Contains(row.Phases, run.Name) && scenarios.Transacts(run) {
-				return true
-			}
-		}
-	}
-	return false
+// transacts reports whether a row's clients do transactions on lists.
+func (r Row) transacts() bool {
+	return slices.ContainsFunc(r.Phases, func(phase string) bool { return scenarios.Transacts(r.run(phase)) })
 }

@@ -33,62 +33,39 @@ var svgText = regexp.MustCompile(`>[^<]*</text>`)
 
 // Plots draws the plots of what was collected.
 func (c *Collected) Plots(r *Report) (plots []Plot) {
-	for _, p := range []struct {
-		file, title, note string
-		panels            []charts.Panel
-	}{
-		{
-			"availability.svg", "Availability over time",
-			"Share of operations answered within the deadline, by the second of their intended start, all seeds together; phase " + c.shown() + ". The band marks the fault. Solid: the majority side; dashed: the other.",
-			c.timelines(),
-		},
-		{
-			"latency.svg", "Latency of each operation",
-			"One run (the first seed), phase " + c.shown() + ": each operation at its intended start. ● answered, ✕ failed (certainly not done), ▲ unknown. The scale is logarithmic.",
-			c.scatters(),
-		},
-		{
-			"tradeoff.svg", "Latency against consistency",
-			"Each row by the median latency of its writes before any fault, and the strongest model of single operations without a violation in any run, in the order of the ladder of verdicts. Further left is faster, further up stronger.",
-			r.tradeoff(),
-		},
-		{
-			"staleness.svg", "How old answers are",
-			"Share of reads that were at most this stale, phase " + c.shown() + ", all seeds. Rows not shown had no stale reads. A curve that begins at 0.8 means that 80 % of reads were fresh.",
-			c.staleness(),
-		},
-		{
-			"visibility.svg", "When a write becomes visible",
-			"Probability that a read which starts this long after a write's acknowledgement sees it or something newer (t-visibility), phase " + c.shown() + ", all seeds.",
-			r.visibility(c.shown()),
-		},
-		{
-			"convergence.svg", "How far copies diverge",
-			"Number of different values of a key among its copies, minus one, for the key with the most; one run (the first seed), phase " + c.shown() + ".",
-			c.divergence(),
-		},
-		{
-			"cost.svg", "Messages per operation",
-			"Messages between nodes per answered operation, without faults (median of the seeds), including batching but not upkeep. ● read, ✕ write or transfer.",
-			r.messages(),
-		},
-	} {
-		if len(p.panels) == 0 {
-			continue
+	add := func(file, title string, panels []charts.Panel, note string) {
+		if len(panels) > 0 {
+			plots = append(plots, Plot{Title: title, Note: note, File: file, SVG: r.draw(panels)})
 		}
-		width, height := float64(largeWidth), float64(largeHeight)
-		if len(p.panels) > 1 {
-			width, height = smallWidth, smallHeight
-		}
-		if names := p.panels[0].Names; names != nil {
-			height = float64(lineHeight * (len(names) + 3))
-		}
-		svg := svgText.ReplaceAllFunc(charts.Draw(p.panels, smallColumns, width, height), func(text []byte) []byte {
-			return []byte(">" + scenarios.Phrases(r.Lang).Say(string(text[1:len(text)-len("</text>")])) + "</text>")
-		})
-		plots = append(plots, Plot{Title: p.title, Note: p.note, File: p.file, SVG: svg})
 	}
+	add("availability.svg", "Availability over time", c.overTime(charts.Panel{Y: "answered, %", Low: -4, High: 104}, answered),
+		"Share of operations answered within the deadline, by the second of their intended start, all seeds together; phase "+c.shown()+". The band marks the fault. Solid: the majority side; dashed: the other.")
+	add("latency.svg", "Latency of each operation", c.overTime(charts.Panel{Y: "ms", LogY: true}, latencies),
+		"One run (the first seed), phase "+c.shown()+": each operation at its intended start. ● answered, ✕ failed (certainly not done), ▲ unknown. The scale is logarithmic.")
+	add("tradeoff.svg", "Latency against consistency", r.tradeoff(),
+		"Each row by the median latency of its writes before any fault, and the strongest model of single operations without a violation in any run, in the order of the ladder of verdicts. Further left is faster, further up stronger.")
+	add("staleness.svg", "How old answers are", c.staleness(),
+		"Share of reads that were at most this stale, phase "+c.shown()+", all seeds. Rows not shown had no stale reads. A curve that begins at 0.8 means that 80 % of reads were fresh.")
+	add("visibility.svg", "When a write becomes visible", r.visibility(c.shown()),
+		"Probability that a read which starts this long after a write's acknowledgement sees it or something newer (t-visibility), phase "+c.shown()+", all seeds.")
+	add("convergence.svg", "How far copies diverge", c.overTime(charts.Panel{Y: "values − 1", Low: -0.1, High: 4.1}, divergence),
+		"Number of different values of a key among its copies, minus one, for the key with the most; one run (the first seed), phase "+c.shown()+".")
+	add("cost.svg", "Messages per operation", r.messages(),
+		"Messages between nodes per answered operation, without faults (median of the seeds), including batching but not upkeep. ● read, ✕ write or transfer.")
 	return plots
+}
+
+// draw returns panels as SVG, in the language of the report.
+func (r *Report) draw(panels []charts.Panel) []byte {
+	width, height := float64(largeWidth), float64(largeHeight)
+	if len(panels) > 1 {
+		width, height = smallWidth, smallHeight
+	} else if names := panels[0].Names; names != nil {
+		height = float64(lineHeight * (len(names) + 3))
+	}
+	return svgText.ReplaceAllFunc(charts.Draw(panels, smallColumns, width, height), func(text []byte) []byte {
+		return []byte(">" + scenarios.Phrases(r.Lang).Say(string(text[1:len(text)-len("</text>")])) + "</text>")
+	})
 }
 
 // shown is the phase that is plotted: the partition, or the first.
@@ -104,81 +81,73 @@ func (c *Collected) of(row int) []sample {
 	return c.rows[row].samples[max(0, slices.Index(c.rows[row].Phases, c.shown()))]
 }
 
-// bands returns the faults of the first run of a row, in seconds.
-func (c *Collected) bands(row int) []charts.Band {
-	var bands []charts.Band
-	for _, f := range c.of(row)[0].faults {
-		bands = append(bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds()})
+// overTime draws a panel for each row, with the faults of its first run as bands. The panel of a
+// row without series is left out.
+func (c *Collected) overTime(panel charts.Panel, series func([]sample) []charts.Series) (panels []charts.Panel) {
+	for i, row := range c.rows {
+		panel.Title, panel.X, panel.Series, panel.Bands = row.Title, "s", series(c.of(i)), nil
+		for _, f := range c.of(i)[0].faults {
+			panel.Bands = append(panel.Bands, charts.Band{From: f.From.Seconds(), To: f.To.Seconds()})
+		}
+		if panel.Series != nil {
+			panels = append(panels, panel)
+		}
 	}
-	return bands
+	return panels
 }
 
-// Styles of sides and outcomes.
-const (
-	styleStands = 0
-	styleOther  = 1
-	styleThird  = 2
-)
+// sideStyles are the styles of the sides, from 1; those that a scenario names have the third.
+var sideStyles = map[string]int{SideMajority: 1, SideOthers: 1, SideAll: 1, SideMinority: 2, SideStruck: 2}
 
-func styleOfSide(side string) int {
-	switch side {
-	case SideMinority, SideStruck:
-		return styleOther
-	case SideMajority, SideOthers, SideAll:
-		return styleStands
-	}
-	return styleThird
-}
-
-// timelines draws availability over time, one panel per row.
-func (c *Collected) timelines() []charts.Panel {
-	var panels []charts.Panel
-	for i := range c.rows {
-		panel := charts.Panel{Title: c.rows[i].Title, X: "s", Y: "answered, %", Low: -4, High: 104, Bands: c.bands(i)}
-		sums := map[string][]measure.Share{}
-		for s := range c.of(i) {
-			for _, t := range c.of(i)[s].timeline {
-				for len(sums[t.Side]) < len(t.Shares) {
+// answered is the availability of each side, second by second, in all runs together.
+func answered(samples []sample) []charts.Series {
+	sums, all := map[string][]measure.Share{}, []charts.Series{}
+	for i := range samples {
+		for _, t := range samples[i].timeline {
+			for second, share := range t.Shares {
+				if second == len(sums[t.Side]) {
 					sums[t.Side] = append(sums[t.Side], measure.Share{})
 				}
-				for second, share := range t.Shares {
-					sums[t.Side][second].Add(share)
-				}
+				sums[t.Side][second].Add(share)
 			}
 		}
-		for _, side := range slices.Sorted(maps.Keys(sums)) {
-			series := charts.Series{Name: side, Style: styleOfSide(side)}
-			for second, share := range sums[side] {
-				if ratio, ok := share.Ratio(); ok {
-					series.Points = append(series.Points, charts.Point{X: float64(second) + 0.5, Y: 100 * ratio})
-				}
-			}
-			panel.Series = append(panel.Series, series)
-		}
-		panels = append(panels, panel)
 	}
-	return panels
+	for _, side := range slices.Sorted(maps.Keys(sums)) {
+		series := charts.Series{Name: side, Style: cmp.Or(sideStyles[side], 3) - 1}
+		for second, share := range sums[side] {
+			if ratio, ok := share.Ratio(); ok {
+				series.Points = append(series.Points, charts.Point{X: float64(second) + 0.5, Y: 100 * ratio})
+			}
+		}
+		all = append(all, series)
+	}
+	return all
 }
 
-// scatters draws every operation of the first run, one panel per row.
-func (c *Collected) scatters() []charts.Panel {
-	var panels []charts.Panel
-	for i := range c.rows {
-		first := &c.of(i)[0]
-		panel := charts.Panel{Title: c.rows[i].Title, X: "s", Y: "ms", LogY: true, Bands: c.bands(i)}
-		panel.Series = []charts.Series{{Style: styleStands, Dots: true}, {Style: styleOther, Dots: true}, {Style: styleThird, Dots: true}}
-		for k := range first.ops {
-			op := &first.ops[k]
-			if !op.Begun || op.Return == linear.Never {
-				continue
+// latencies is every operation of the first run, by its outcome.
+func latencies(samples []sample) (all []charts.Series) {
+	for style, outcome := range []linear.Outcome{linear.OK, linear.Fail, linear.Info} {
+		series := charts.Series{Style: style, Dots: true}
+		for _, op := range samples[0].ops {
+			if op.Begun && op.Return != linear.Never && op.Outcome == outcome {
+				series.Points = append(series.Points, charts.Point{X: float64(op.Intended) / 1e9, Y: max(millis(op.Return-op.Intended), 0.05)})
 			}
-			at := charts.Point{X: float64(op.Intended) / 1e9, Y: max(millis(op.Return-op.Intended), 0.05)}
-			of := &panel.Series[slices.Index([]linear.Outcome{linear.OK, linear.Fail, linear.Info}, op.Outcome)]
-			of.Points = append(of.Points, at)
 		}
-		panels = append(panels, panel)
+		all = append(all, series)
 	}
-	return panels
+	return all
+}
+
+// divergence is how far apart the copies of the first run are; nil if there are no copies.
+func divergence(samples []sample) []charts.Series {
+	if samples[0].diverged == nil {
+		return nil
+	}
+	points := []charts.Point{{}}
+	for _, l := range samples[0].levels {
+		points = append(points, charts.Point{X: float64(l.At) / 1e9, Y: float64(l.Extra)})
+	}
+	return []charts.Series{{Step: true, Points: append(points, charts.Point{X: float64(samples[0].end) / 1e9, Y: points[len(points)-1].Y})}}
 }
 
 // tradeoff draws latency against consistency: a line for each row, in the order of the ladder of
@@ -259,26 +228,6 @@ func (r *Report) visibility(phase string) []charts.Panel {
 		panel.Series = append(panel.Series, series)
 	}
 	return []charts.Panel{panel}
-}
-
-// divergence draws how far apart copies are over time, one panel per row that has copies.
-func (c *Collected) divergence() []charts.Panel {
-	var panels []charts.Panel
-	for i := range c.rows {
-		first := &c.of(i)[0]
-		if first.diverged == nil {
-			continue
-		}
-		series := charts.Series{Style: styleStands, Step: true, Points: []charts.Point{{}}}
-		for _, l := range first.levels {
-			series.Points = append(series.Points, charts.Point{X: float64(l.At) / 1e9, Y: float64(l.Extra)})
-		}
-		series.Points = append(series.Points, charts.Point{X: float64(first.end) / 1e9, Y: series.Points[len(series.Points)-1].Y})
-		panels = append(panels, charts.Panel{
-			Title: c.rows[i].Title, X: "s", Y: "values − 1", Low: -0.1, High: 4.1, Bands: c.bands(i), Series: []charts.Series{series},
-		})
-	}
-	return panels
 }
 
 // messages draws the messages that an operation costs, a line for each row.

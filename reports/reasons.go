@@ -100,7 +100,7 @@ func (s *SideReport) full() bool { return s != nil && s.All.All() }
 // explain derives a row's label and commentary from the figures.
 func (r *Report) explain(row *RowReport) {
 	row.Label, row.GaveUp = r.label(row), r.gaveUp(row)
-	row.Why = append(row.Why, r.reasons(row)...)
+	r.explainFigures(row)
 	r.Bugs = append(r.Bugs, r.impossible(row)...)
 }
 
@@ -136,10 +136,8 @@ func (r *Report) elseLabel(row *RowReport) (label, why string) {
 			return "L", fmt.Sprintf("without faults, half of all %ss are answered before any other node has replied (%.2f message delays)", s.Kind, s.Slope.Median)
 		}
 	}
-	for _, c := range row.Verdicts[0].Where {
-		if c.Phase == withoutFault {
-			return "L", fmt.Sprintf("even without faults, %d of %d runs are not linearizable", c.Shown, c.Runs)
-		}
+	if c := find(row.Verdicts[0].Where, func(c *PhaseCount) bool { return c.Phase == withoutFault }); c != nil {
+		return "L", fmt.Sprintf("even without faults, %d of %d runs are not linearizable", c.Shown, c.Runs)
 	}
 	return "C", "without faults, answers wait for other nodes, and no violation was found"
 }
@@ -193,14 +191,13 @@ func (r *Report) gaveUp(row *RowReport) string {
 		gave = append(gave, fmt.Sprintf("%s %s (%s)", what, cmp.Or(places[side.Side], "on side "+side.Side), kindsInWords(&side)))
 	}
 	for _, p := range row.Phases {
-		if d := p.InDoubt; d != nil && d.Longest != nil && d.Longest.Median >= 1000*scenarios.DoubtLong {
+		if d := p.InDoubt; d != nil && d.Longest.Median >= 1000*scenarios.DoubtLong {
 			gave = append(gave, fmt.Sprintf("time, in the %s phase: locks stay in doubt for %.1f s (median of the longest)", p.Name, d.Longest.Median/1000))
 		}
 	}
 	for _, level := range linear.Levels() { // the weakest first: violating it violates all stronger ones
-		at := slices.IndexFunc(row.Verdicts, func(v VerdictReport) bool { return v.Model == level.Name && v.Verdict == verdict.Violated })
-		if at >= 0 {
-			gave = append(gave, "isolation: its transactions are not "+level.Name+row.Verdicts[at].where())
+		if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Model == level.Name && v.Verdict == verdict.Violated }); v != nil {
+			gave = append(gave, "isolation: its transactions are not "+level.Name+v.where())
 			break
 		}
 	}
@@ -242,7 +239,7 @@ func kindsInWords(s *SideReport) string {
 // own invariants.
 func (r *Report) impossible(row *RowReport) []string {
 	var bugs []string
-	if cut := row.cut(); cut != nil && cut.Struck == cut.Runs && fullyWritable(cut) {
+	if cut := row.cut(); cut != nil && cut.Struck == cut.Runs && cut.side(SideMinority).fullyWritable() && cut.side(SideMajority).fullyWritable() {
 		for i, m := range r.Models {
 			if !m.Sticky && cut.Verdicts[i] == verdict.Holds {
 				bugs = append(bugs, fmt.Sprintf("%s comes out as %s although both sides of the partition answered everything: a model stronger than sticky available cannot be fully available under a partition, so the lab is wrong (or asked too little to notice)", row.ID, m.Name))
@@ -255,13 +252,8 @@ func (r *Report) impossible(row *RowReport) []string {
 	return bugs
 }
 
-// fullyWritable reports whether both sides answered everything, reads and writes.
-func fullyWritable(cut *PhaseReport) bool {
-	for _, name := range []string{SideMinority, SideMajority} {
-		side := cut.side(name)
-		if writes := side.of(linear.Write); !side.full() || writes == nil || writes.Available.Answered == 0 {
-			return false
-		}
-	}
-	return true
+// fullyWritable reports whether a side answered everything, and writes among it.
+func (s *SideReport) fullyWritable() bool {
+	writes, _ := s.ratio(linear.Write)
+	return s.full() && writes > 0
 }

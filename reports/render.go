@@ -64,9 +64,9 @@ func (r *Report) Markdown(w io.Writer, plots []Plot) error {
 	for _, s := range r.sections(plots) {
 		paragraph(strings.Repeat("#", s.Level)+" %s", s.Title)
 		paragraph("%s", s.Text)
-		if columns := s.Table.Columns; columns != nil {
+		if columns := s.Columns; columns != nil {
 			fmt.Fprintf(&b, "%s\n%s|\n", row(columns), strings.Repeat("|---", len(columns)))
-			for _, cells := range s.Table.Rows {
+			for _, cells := range s.Rows {
 				fmt.Fprintln(&b, row(cells))
 			}
 			b.WriteString("\n")

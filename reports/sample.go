@@ -178,13 +178,9 @@ func (s *sample) windows(ops []measure.Operation) {
 func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	s.shares = measure.Availability(slices.Values(ops), s.lasting, deadline, s.end)
 	s.errors = measure.Errors(ops, s.during)
-	rate := func(w measure.Window) *float64 {
-		if perSecond, known := measure.Goodput(ops, w); known {
-			return &perSecond
-		}
-		return nil
+	for i, part := range []measure.Window{s.before, s.during, {From: min(s.during.To+1, s.works), To: s.works}} {
+		s.rates[i] = known(measure.Goodput(ops, part))
 	}
-	s.rates = [3]*float64{rate(s.before), rate(s.during), rate(measure.Window{From: min(s.during.To+1, s.works), To: s.works})}
 	s.takeLatencies(ops)
 	offered := slices.DeleteFunc(slices.Clone(ops), func(op measure.Operation) bool {
 		unsupported := op.Error == measure.Unsupported
@@ -215,12 +211,10 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	s.broken = slices.ContainsFunc(s.faults, func(f scenarios.FaultSpan) bool {
 		return f.Kind == language.FaultPartition || f.Kind == language.FaultCrash
 	})
-	if after, ok := measure.Failover(ops, s.during, stands); ok && s.broken {
-		s.failover = new(millis(after))
+	if s.broken {
+		s.failover = knownMillis(measure.Failover(ops, s.during, stands))
 	}
-	if after, ok := measure.Recovery(offered, s.before, s.during, s.works, deadline); ok {
-		s.recovery = new(millis(after))
-	}
+	s.recovery = knownMillis(measure.Recovery(offered, s.before, s.during, s.works, deadline))
 }
 
 func (s *sample) takeLatencies(ops []measure.Operation) {
@@ -259,8 +253,5 @@ func (s *sample) onlooker(result *scenarios.Result, deadline int64) {
 	quiet := measure.Quiet(result.History, s.during.To)
 	kept := maps.Clone(truth.Keepers)
 	maps.DeleteFunc(kept, func(key string, _ []string) bool { return !quiet[key] })
-	settled := measure.Divergence(holdings, kept)
-	if after, ok := measure.Convergence(settled, s.during.To); ok {
-		s.convergence = new(millis(after))
-	}
+	s.convergence = knownMillis(measure.Convergence(measure.Divergence(holdings, kept), s.during.To))
 }

@@ -2,10 +2,9 @@ package reports
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"quorumlab/checker/linear"
 	"quorumlab/checker/measure"
@@ -65,7 +64,6 @@ func (r *Row) phase(phase int, models []Model) PhaseReport {
 		p.Title = cmp.Or(r.run(p.Name).Title, p.Name)
 		p.Faults = faultsWords(samples[0].faults)
 	}
-	var caps []measure.Share
 	for i := range samples {
 		s := &samples[i]
 		if s.struck {
@@ -74,22 +72,26 @@ func (r *Row) phase(phase int, models []Model) PhaseReport {
 		if s.broken {
 			p.Broken++
 		}
-		caps = append(caps, s.cap)
 		for _, e := range s.errors {
 			sum := entry(&p.Errors, func(sum *measure.ErrorCount) bool { return sum.Error == e.Error }, measure.ErrorCount{Error: e.Error})
 			sum.Fail, sum.Info = sum.Fail+e.Fail, sum.Info+e.Info
 		}
 		p.Decided, p.Mixed = p.Decided+s.decided, p.Mixed+s.mixed
+		l := &p.Lost
+		l.Acknowledged, l.Lost, l.Outrun = l.Acknowledged+s.lost.Acknowledged, l.Lost+s.lost.Lost, l.Outrun+s.lost.Outrun
+		l.Runs, l.ByReads, l.ByReadsOf = l.Runs+s.lost.Runs, l.ByReads+s.lost.ByReads, l.ByReadsOf+s.lost.ByReadsOf
 	}
 	measure.SortErrors(p.Errors)
-	p.CAP = availableOf(caps)
+	p.CAP = availableOf(samples, func(s *sample) measure.Share { return s.cap })
 	p.Failover = over(samples, "ms", p.Broken, func(s *sample) *float64 { return s.failover })
 	p.Recovery = over(samples, "ms", p.Struck, func(s *sample) *float64 { return s.recovery })
 	for part := range p.Goodput {
 		p.Goodput[part] = over(samples, "ok/s", 0, func(s *sample) *float64 { return s.rates[part] })
 	}
-	p.Sides = sidesReport(samples, r.offered())
-	p.Stale, p.Copies, p.Lost, p.InDoubt = staleReport(samples), copiesReport(samples), lostReport(samples), inDoubtReport(samples)
+	p.Sides, p.Stale, p.InDoubt = sidesReport(samples, r.offered()), staleReport(samples), inDoubtReport(samples)
+	if diverged := over(samples, "values beyond the first", 0, func(s *sample) *float64 { return s.diverged }); diverged != nil {
+		p.Copies = &CopiesReport{diverged, over(samples, "ms", diverged.N, func(s *sample) *float64 { return s.convergence })}
+	}
 	for m := range models {
 		p.Verdicts = append(p.Verdicts, verdictOn(m, "", r.Phases[phase:], r.samples[phase:phase+1]).Verdict)
 	}
@@ -107,15 +109,14 @@ func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
 	sides := []SideReport{}
 	for name, asked := range kinds {
 		available := func(counts func(linear.Kind) bool) Available {
-			shares := make([]measure.Share, len(samples))
-			for i := range samples {
-				for _, s := range samples[i].shares {
+			return availableOf(samples, func(run *sample) (sum measure.Share) {
+				for _, s := range run.shares {
 					if s.Side == name && counts(s.Kind) {
-						shares[i].Add(s.Share)
+						sum.Add(s.Share)
 					}
 				}
-			}
-			return availableOf(shares)
+				return sum
+			})
 		}
 		side := SideReport{Side: name, All: available(func(k linear.Kind) bool { return offered[k] })}
 		for _, kind := range slices.Compact(slices.Sorted(slices.Values(asked))) {
@@ -148,96 +149,49 @@ func latenciesOf(samples []sample, part, side string, kind linear.Kind) [][]int6
 }
 
 // visibleFrom holds the bounds, in milliseconds, of the spans of t-visibility.
-var visibleFrom = [...]int64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
+var visibleFrom = []float64{0, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10000}
 
-func staleReport(samples []sample) StaleReport {
-	r := StaleReport{Visible: []VisibleReport{}}
+func staleReport(samples []sample) (r StaleReport) {
+	for i, to := range append(visibleFrom[1:], -1) { // the last span has no end
+		r.Visible = append(r.Visible, VisibleReport{FromMillis: visibleFrom[i], ToMillis: to})
+	}
 	var ages []int64
-	var percents []float64
-	seen, reads := make([]int, len(visibleFrom)), make([]int, len(visibleFrom))
-	for i := range samples {
-		s := &samples[i]
-		stale := 0
+	r.Percent = over(samples, "%", 0, func(s *sample) *float64 {
+		before := r.Stale
 		for _, read := range s.reads {
 			if read.K > 0 {
-				stale++
-				r.KMax = max(r.KMax, read.K)
-				if read.Age > 0 {
-					ages = append(ages, read.Age)
+				r.Stale, r.KMax = r.Stale+1, max(r.KMax, read.K)
+			}
+			if read.K > 0 && read.Age > 0 {
+				ages = append(ages, read.Age)
+			}
+			if span := find(r.Visible, func(v *VisibleReport) bool { return millis(read.Since) < v.ToMillis || v.ToMillis < 0 }); read.Since >= 0 {
+				if span.Reads++; read.Seen {
+					span.Seen++
 				}
 			}
-			if read.Since < 0 {
-				continue
-			}
-			span, found := slices.BinarySearch(visibleFrom[:], read.Since/int64(time.Millisecond))
-			if !found {
-				span--
-			}
-			reads[span]++
-			if read.Seen {
-				seen[span]++
-			}
 		}
-		r.Reads, r.Stale = r.Reads+len(s.reads), r.Stale+stale
-		r.ByVersion, r.ByVersionOf = r.ByVersion+s.staleVersions, r.ByVersionOf+s.of
-		if len(s.reads) > 0 {
-			percents = append(percents, 100*float64(stale)/float64(len(s.reads)))
-		}
-	}
-	r.Percent = figureOf(percents, "%", len(percents))
+		r.Reads, r.ByVersion, r.ByVersionOf = r.Reads+len(s.reads), r.ByVersion+s.staleVersions, r.ByVersionOf+s.of
+		return quotient(100*(r.Stale-before), len(s.reads))
+	})
 	slices.Sort(ages)
 	r.AgeP50, r.AgeP99, r.AgeMax = percentile(ages, 500), percentile(ages, 990), percentile(ages, 1000)
-	for i, from := range visibleFrom {
-		if reads[i] > 0 {
-			to := float64(-1)
-			if i+1 < len(visibleFrom) {
-				to = float64(visibleFrom[i+1])
-			}
-			r.Visible = append(r.Visible, VisibleReport{float64(from), to, reads[i], seen[i]})
-		}
-	}
+	r.Visible = slices.DeleteFunc(r.Visible, func(v VisibleReport) bool { return v.Reads == 0 })
 	return r
-}
-
-func copiesReport(samples []sample) *CopiesReport {
-	diverged := over(samples, "values beyond the first", 0, func(s *sample) *float64 { return s.diverged })
-	if diverged == nil {
-		return nil
-	}
-	return &CopiesReport{diverged, over(samples, "ms", diverged.N, func(s *sample) *float64 { return s.convergence })}
-}
-
-func lostReport(samples []sample) (sum LostReport) {
-	for i := range samples {
-		l := &samples[i].lost
-		sum.Acknowledged, sum.Lost, sum.Outrun = sum.Acknowledged+l.Acknowledged, sum.Lost+l.Lost, sum.Outrun+l.Outrun
-		sum.Runs, sum.ByReads, sum.ByReadsOf = sum.Runs+l.Runs, sum.ByReads+l.ByReads, sum.ByReadsOf+l.ByReadsOf
-	}
-	return sum
 }
 
 func inDoubtReport(samples []sample) *InDoubtReport {
-	figure := func(unit string, of func(*scenarios.InDoubt) float64) *Figure {
-		return over(samples, unit, 0, func(s *sample) *float64 {
-			if s.inDoubt == nil {
-				return nil
-			}
-			return new(of(s.inDoubt))
-		})
-	}
-	r := &InDoubtReport{
-		Longest:     figure("ms", func(d *scenarios.InDoubt) float64 { return 1000 * d.LongestSeconds }),
-		LockSeconds: figure("lock-seconds", func(d *scenarios.InDoubt) float64 { return d.LockSeconds }),
-		Bystanders:  figure("requests", func(d *scenarios.InDoubt) float64 { return float64(d.Bystanders) }),
-	}
-	if r.Longest == nil {
+	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.inDoubt == nil })
+	if len(samples) == 0 {
 		return nil
 	}
-	r.Branches = figure("branches", func(d *scenarios.InDoubt) float64 {
-		r.Open += d.Open
-		return float64(d.Branches)
-	})
-	return r
+	return &InDoubtReport{
+		Branches:    over(samples, "branches", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Branches)) }),
+		Longest:     over(samples, "ms", 0, func(s *sample) *float64 { return new(1000 * s.inDoubt.LongestSeconds) }),
+		LockSeconds: over(samples, "lock-seconds", 0, func(s *sample) *float64 { return &s.inDoubt.LockSeconds }),
+		Bystanders:  over(samples, "requests", 0, func(s *sample) *float64 { return new(float64(s.inDoubt.Bystanders)) }),
+		Open:        total(samples, func(s sample) int { return s.inDoubt.Open }),
+	}
 }
 
 // offered returns the kinds of operation that the protocol supports: those it did not
@@ -256,11 +210,7 @@ func (r *Row) offered() map[linear.Kind]bool {
 }
 
 // delayOf returns the one-way delay of a steady phase.
-func delayOf(phase string) (int, bool) {
-	text, steady := strings.CutPrefix(phase, phaseSteady)
-	if !steady {
-		return 0, false
-	}
-	ms, err := strconv.Atoi(strings.TrimSuffix(text, "ms"))
+func delayOf(phase string) (ms int, steady bool) {
+	_, err := fmt.Sscanf(phase, phaseSteady+"%dms", &ms)
 	return ms, err == nil
 }

@@ -28,13 +28,7 @@ func (r *Row) steady() []SteadyReport {
 			}
 			steady.Delays = append(steady.Delays, DelayReport{Millis: delay, Latency: timingOf(took)})
 		}
-		var slopes []float64
-		for _, of := range points {
-			if slope, ok := measure.Slope(of); ok {
-				slopes = append(slopes, slope)
-			}
-		}
-		steady.Slope = figureOf(slopes, "ms/ms", len(slopes))
+		steady.Slope = over(points, "ms/ms", 0, func(of *[]measure.Point) *float64 { return known(measure.Slope(*of)) })
 		if steady.Slope != nil { // of one delay only there is nothing to compare
 			reports = append(reports, steady)
 		}
@@ -52,38 +46,25 @@ func (r *RowReport) addCosts(samples []sample) {
 		return new(float64(s.cost.Upkeep.Sent()) / (float64(s.end) / 1e9))
 	})
 	for _, kind := range costKinds {
-		var messages, bytes, forces, delays []float64 // per operation, of each run
 		var answered int64
+		means := make([][4]*float64, len(samples)) // per operation, of each run
 		for i := range samples {
 			o := samples[i].cost.Of(kind)
 			answered += o.Answered
-			messages = appendMean(messages, o.Sent(), o.Answered)
-			bytes = appendMean(bytes, total(o.Messages, func(m cost.Messages) int64 { return m.Bytes }), o.Answered)
-			forces = appendMean(forces, total(o.Forces, func(f cost.Forces) int64 { return f.Count }), o.Answered)
-			delays = appendMean(delays, total(o.Delays, func(d cost.Delays) int64 { return int64(d.Delays) * d.Operations }),
-				total(o.Delays, func(d cost.Delays) int64 { return d.Operations }))
+			means[i] = [...]*float64{
+				quotient(o.Sent(), o.Answered),
+				quotient(total(o.Messages, func(m cost.Messages) int64 { return m.Bytes }), o.Answered),
+				quotient(total(o.Forces, func(f cost.Forces) int64 { return f.Count }), o.Answered),
+				quotient(total(o.Delays, func(d cost.Delays) int64 { return int64(d.Delays) * d.Operations }), total(o.Delays, func(d cost.Delays) int64 { return d.Operations })),
+			}
+		}
+		figure := func(i int, unit string) *Figure {
+			return over(means, unit, 0, func(of *[4]*float64) *float64 { return of[i] })
 		}
 		if answered > 0 {
-			r.Cost = append(r.Cost, CostReport{
-				kind, answered, figureOf(messages, "messages", 0), figureOf(bytes, "bytes", 0), figureOf(forces, "forced writes", 0), figureOf(delays, "message delays", 0),
-			})
+			r.Cost = append(r.Cost, CostReport{kind, answered, figure(0, "messages"), figure(1, "bytes"), figure(2, "forced writes"), figure(3, "message delays")})
 		}
 	}
-}
-
-func total[T any](all []T, of func(T) int64) (sum int64) {
-	for _, one := range all {
-		sum += of(one)
-	}
-	return sum
-}
-
-// appendMean appends sum/n, unless n is 0.
-func appendMean(means []float64, sum, n int64) []float64 {
-	if n == 0 {
-		return means
-	}
-	return append(means, float64(sum)/float64(n))
 }
 
 // verdictOn summarizes the verdicts on the m'th model in some phases, and finds the smallest

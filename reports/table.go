@@ -11,22 +11,14 @@ import (
 	"quorumlab/checker/measure"
 )
 
-// Table is a table of a report, as Markdown and HTML show it.
-type Table struct {
-	Title   string
-	Note    string // what the columns are
-	Columns []string
-	Rows    [][]string
-}
-
 // headline is the table that answers the question of the report.
-func (r *Report) headline() Table {
+func (r *Report) headline() section {
 	if r.Recorded {
 		return r.headlineRecorded()
 	}
-	t := Table{
-		Title: "At a glance",
-		Note:  "Sides: the share of operations that succeeded within the deadline, among those due during the fault, over all runs. Latency: p50 / p99 from the intended start, before any fault. Fail-over: from the cut to the first write that succeeds. Recovery: from the heal until throughput is back at 95 %.",
+	t := section{
+		Level: 2, Title: "At a glance",
+		Note: "Sides: the share of operations that succeeded within the deadline, among those due during the fault, over all runs. Latency: p50 / p99 from the intended start, before any fault. Fail-over: from the cut to the first write that succeeds. Recovery: from the heal until throughput is back at 95 %.",
 		Columns: []string{
 			"protocol", "linearizable", "minority side", "majority side", "others, while an owner of data is down", "read p50 / p99, ms", "write p50 / p99, ms",
 			"fail-over, ms", "recovery, ms", "in doubt after a crash, lock-seconds", "PACELC",
@@ -34,23 +26,19 @@ func (r *Report) headline() Table {
 	}
 	for i := range r.Rows {
 		row := &r.Rows[i]
-		v := &row.Verdicts[0]
-		cells := []string{row.Title, v.short()}
 		cut := row.foremost()
-		cells = append(cells, kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)), kindsShort(row.named(PhaseOwner).side(SideOthers)))
-		cells = append(cells, row.normal(linear.Read), row.normal(linear.Write), cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck))
-		locks := none
-		if p := row.named(PhaseCrash); p != nil && p.InDoubt != nil {
-			locks = p.InDoubt.LockSeconds.short()
-		}
-		t.Rows = append(t.Rows, append(cells, locks, row.Label.Text))
+		t.Rows = append(t.Rows, []string{
+			row.Title, row.Verdicts[0].short(), kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)),
+			kindsShort(row.named(PhaseOwner).side(SideOthers)), row.normal(linear.Read), row.normal(linear.Write),
+			cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck), row.crashDoubt().LockSeconds.short(), row.Label.Text,
+		})
 	}
 	return t
 }
 
 // struck lists the faults of each row.
-func (r *Report) struck() Table {
-	t := Table{
+func (r *Report) struck() section {
+	t := section{
 		Title:   "Where the faults were",
 		Note:    "The faults hit each protocol where it hurts: its leader or, if it has none, a coordinator is cut off together with another node, and crashes; so does another node that holds data. There is data on both sides of the partition.",
 		Columns: []string{"protocol", "leader or coordinator", "data"},
@@ -71,9 +59,9 @@ func (r *Report) struck() Table {
 }
 
 // headlineRecorded is the headline for histories from elsewhere.
-func (r *Report) headlineRecorded() Table {
-	t := Table{
-		Title:   "What the histories show",
+func (r *Report) headlineRecorded() section {
+	t := section{
+		Level: 2, Title: "What the histories show",
 		Note:    "Answered: share of operations that succeeded, within a second if the history has times. Latency: p50 / p99 in ms, n operations. Stale reads: those that missed a write acknowledged before they began; k: how many at most.",
 		Columns: []string{"history", "linearizable", "strongest that is not violated", "answered", "read p50 / p99, ms", "write p50 / p99, ms", "stale reads", "k, at most"},
 	}
@@ -124,23 +112,26 @@ func kindsShort(s *SideReport) string {
 
 // normal shows the latency of a kind before any fault, in the first phase.
 func (r *RowReport) normal(kind linear.Kind) string {
-	t, known := r.Normal[kind]
-	if !known || t.N == 0 {
+	t := r.Normal[kind]
+	if t.N == 0 {
 		return none
 	}
 	return fmt.Sprintf("%s / %s\nn=%d", millisWords(t.P50), millisWords(t.P99), t.N)
 }
 
-// tables returns the phase, latency and cost tables.
-func (r *Report) tables() []Table {
-	var tables []Table
+// tables returns the tables of details: faults, phases, latency and cost.
+func (r *Report) tables() []section {
+	var tables []section
+	if !r.Recorded {
+		tables = append(tables, r.struck())
+	}
 	seen := map[string]bool{}
 	for i := range r.Rows {
 		for _, p := range r.Rows[i].Phases {
 			if !seen[p.Name] {
 				seen[p.Name] = true
 				answered, data := r.phaseTable(p.Name), r.dataTable(p.Name)
-				if len(tables) > 0 { // what the columns are is said once
+				if len(seen) > 1 { // what the columns are is said once
 					answered.Note, data.Note = "", ""
 				}
 				if p.Title != "" {
@@ -150,12 +141,12 @@ func (r *Report) tables() []Table {
 			}
 		}
 	}
-	return slices.DeleteFunc(append(tables, r.latencyTable(), r.doubtTable(), r.costTable()), func(t Table) bool { return len(t.Rows) == 0 })
+	return slices.DeleteFunc(append(tables, r.latencyTable(), r.doubtTable(), r.costTable()), func(t section) bool { return len(t.Rows) == 0 })
 }
 
 // phaseTable shows what was answered in a phase, and how soon.
-func (r *Report) phaseTable(name string) Table {
-	t := Table{
+func (r *Report) phaseTable(name string) section {
+	t := section{
 		Title: "Phase " + name + ": what was answered",
 		Note:  "Answered: succeeded within the deadline, among the operations due during the fault [quartiles over the runs, in %]. Latency: p50 / p99 / p99.9 in ms from the intended start, of all that succeeded, however late [quartiles of the runs' medians]; p99.9 needs 1000 operations. CAP availability (Gilbert and Lynch): requests that reached a node which did not crash and eventually got an answer that is not an error.",
 		Columns: []string{
@@ -168,20 +159,15 @@ func (r *Report) phaseTable(name string) Table {
 		if p == nil {
 			continue
 		}
-		first := true
+		ofPhase := []string{p.CAP.words(), fmt.Sprintf("%s → %s → %s", p.Goodput[0].short(), p.Goodput[1].short(), p.Goodput[2].short()), errorsShort(p)}
 		for _, side := range p.Sides {
 			for _, k := range side.Kinds {
-				cells := []string{r.Rows[i].Title, side.Side, string(k.Kind), k.Available.words(), k.Latency.words(), "", "", ""}
+				cells := []string{r.Rows[i].Title, side.Side, string(k.Kind), k.Available.words(), k.Latency.words()}
 				if !k.Offered {
 					cells[3], cells[4] = "not offered", none
 				}
-				if first {
-					cells[5] = p.CAP.words()
-					cells[6] = fmt.Sprintf("%s → %s → %s", p.Goodput[0].short(), p.Goodput[1].short(), p.Goodput[2].short())
-					cells[7] = errorsShort(p)
-					first = false
-				}
-				t.Rows = append(t.Rows, cells)
+				t.Rows = append(t.Rows, append(cells, ofPhase...))
+				clear(ofPhase) // they stand in its first line only
 			}
 		}
 	}
@@ -197,8 +183,8 @@ func errorsShort(p *PhaseReport) string {
 }
 
 // dataTable shows what became of the data in a phase.
-func (r *Report) dataTable(name string) Table {
-	t := Table{
+func (r *Report) dataTable(name string) section {
+	t := section{
 		Title: "Phase " + name + ": what happened to the data",
 		Note:  "Fail-over: from the cut or crash to the first write or transfer answered on the majority side. Stale reads: according to the clients' history (in brackets: to the true order of versions). k: the most acknowledged versions that a read missed; t: how long ago the oldest of them was acknowledged. Divergence: the most distinct values of one key during the fault, minus one. Convergence: from the heal to the last instant at which copies differ, for keys that are no longer written. Lost: acknowledged, never overwritten, and gone at the end (outrun: a concurrent write won).",
 		Columns: []string{
@@ -250,8 +236,8 @@ func lostShort(l LostReport) string {
 }
 
 // latencyTable shows how latency grows with the delay.
-func (r *Report) latencyTable() Table {
-	t := Table{
+func (r *Report) latencyTable() section {
+	t := section{
 		Title:   "Without a fault: latency and the delay of the network",
 		Note:    "p50 / p99 / p99.9 in ms [quartiles of the runs' medians]. Sensitivity: by how much the median grows for each millisecond of one-way delay: the number of successive messages that half of the operations wait for.",
 		Columns: []string{"protocol", "kind", "sensitivity, ms/ms"},
@@ -274,8 +260,8 @@ func (r *Report) latencyTable() Table {
 }
 
 // doubtTable shows the cost of being in doubt.
-func (r *Report) doubtTable() Table {
-	t := Table{
+func (r *Report) doubtTable() section {
+	t := section{
 		Title:   "Blocking: the cost of having voted YES without knowing the outcome",
 		Note:    "A run's figures, median [quartiles] over the runs. Longest: from a YES to the decision, of the branch that waited longest. Bystanders: requests of others that ran into a lock in doubt.",
 		Columns: []string{"protocol", "phase", "longest, ms", "lock-seconds", "bystanders", "in doubt at the end, all runs"},
@@ -293,8 +279,8 @@ func (r *Report) doubtTable() Table {
 }
 
 // costTable shows what an operation costs.
-func (r *Report) costTable() Table {
-	t := Table{
+func (r *Report) costTable() section {
+	t := section{
 		Title:   "Cost of an operation",
 		Note:    "Per answered operation, without faults, median [quartiles] over the runs; writes and transfers together. Upkeep: messages per second that belong to no request, in the whole cluster.",
 		Columns: []string{"protocol", "kind", "n", "messages", "bytes", "forced writes", "message delays", "upkeep, messages/s"},
