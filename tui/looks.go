@@ -2,6 +2,9 @@ package tui
 
 import (
 	"context"
+	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	tea "charm.land/bubbletea/v2"
@@ -30,6 +33,15 @@ func (m *Model) cancel() tea.Cmd {
 	m.stop()
 	m.message = "stopped"
 	return nil
+}
+
+// askMark lists the marks, and asks for the letter of one.
+func (m *Model) askMark(title string, then func(name string) tea.Cmd) *reader {
+	r := &reader{title: title, then: then}
+	for _, mark := range slices.Sorted(maps.Keys(m.t.Marks)) {
+		r.text += m.say(fmt.Sprintf("  %s  step %d of %s", mark, m.t.Marks[mark].Step, m.t.Marks[mark].Line.Name)) + "\n"
+	}
+	return r
 }
 
 func (m *Model) mark(name string) tea.Cmd {

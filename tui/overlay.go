@@ -2,7 +2,6 @@ package tui
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -159,17 +158,21 @@ func (m *Model) line(text string, selected, impossible bool, width int) string {
 	return text
 }
 
-// reader is a text to read.
+// reader is a text to read. If it asks for a letter, that is given to then.
 type reader struct {
 	title, text string
 	top         int
+	then        func(letter string) tea.Cmd
 }
 
 func (r *reader) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
-	switch msg.String() {
-	case "j", "down":
+	switch key := msg.String(); {
+	case r.then != nil && len(key) == 1:
+		m.overlay = nil
+		return r.then(key)
+	case key == "j" || key == "down":
 		r.top++
-	case "k", "up":
+	case key == "k" || key == "up":
 		r.top = max(0, r.top-1)
 	default:
 		m.overlay = nil
@@ -183,32 +186,12 @@ func (r *reader) lines(m *Model, width, height int) []string {
 	return append([]string{m.theme.strong.Render(m.say(r.title))}, all[r.top:]...)
 }
 
-func (r *reader) hint() string { return "j k scroll  any other key: back" }
-
-// letter waits for the name of a mark.
-type letter struct {
-	title string
-	then  func(m *Model, name string) tea.Cmd
-}
-
-func (l *letter) press(m *Model, msg tea.KeyPressMsg) tea.Cmd {
-	m.overlay = nil
-	if key := msg.String(); len(key) == 1 {
-		return l.then(m, key)
+func (r *reader) hint() string {
+	if r.then != nil {
+		return "a letter  esc close"
 	}
-	return nil
+	return "j k scroll  any other key: back"
 }
-
-func (l *letter) lines(m *Model, _, _ int) []string {
-	lines := []string{m.theme.strong.Render(m.say(l.title))}
-	for _, mark := range slices.Sorted(maps.Keys(m.t.Marks)) {
-		p := m.t.Marks[mark]
-		lines = append(lines, m.say(fmt.Sprintf("  %s  step %d of %s", mark, p.Step, p.Line.Name)))
-	}
-	return lines
-}
-
-func (l *letter) hint() string { return "a letter  esc close" }
 
 // prompt is a line to type. It takes the footer; the screen stays as it is.
 type prompt struct {
