@@ -114,3 +114,42 @@ func (Append) isWrite()       {}
 func (SetMeta) isWrite()      {}
 func (CutTail) isWrite()      {}
 func (SaveSnapshot) isWrite() {}
+
+// GroupCommit lets a node have one Persist in progress at a time: whatever it writes
+// meanwhile shares the next. Writes are numbered from 1 in the order in which they are queued.
+type GroupCommit struct {
+	// Mark is that of the last Persist; Writing says that it is in progress.
+	Mark    uint64
+	Writing bool
+	// Waiting are the writes for the next Persist.
+	Waiting []Write
+	// Queued, Handed and Durable are the numbers of the last write that was queued, given
+	// to the disk, and finished.
+	Queued, Handed, Durable uint64
+}
+
+// Queue adds a write to the next Persist, and returns its number.
+func (g *GroupCommit) Queue(write Write) uint64 {
+	g.Waiting = append(g.Waiting, write)
+	g.Queued++
+	return g.Queued
+}
+
+// Due reports whether writes are waiting and the disk is idle.
+func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
+
+// Flush gives the disk the waiting writes, which must be Due.
+func (g *GroupCommit) Flush(out *Effects) {
+	g.Mark++
+	out.Persist(g.Mark, g.Waiting...)
+	g.Writing, g.Handed, g.Waiting = true, g.Queued, nil
+}
+
+// Done takes the mark of Persisted, and reports whether it is that of the Persist in progress.
+func (g *GroupCommit) Done(mark uint64) bool {
+	if !g.Writing || mark != g.Mark {
+		return false
+	}
+	g.Writing, g.Durable = false, g.Handed
+	return true
+}

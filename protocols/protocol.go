@@ -102,12 +102,7 @@ func (p Protocol) Leads() bool { return slices.Contains(p.Notes(), Leading) }
 // with less than a majority, even if some requests are served; with fewer than it needs
 // it waits by design, which is not a failure.
 func (p Protocol) Progresses(parameters map[string]string, members, nodes []NodeID) bool {
-	var whole []NodeID
-	for _, id := range members {
-		if slices.Contains(nodes, id) {
-			whole = append(whole, id)
-		}
-	}
+	whole := among(members, nodes)
 	switch {
 	case p.Sharded:
 		return len(whole) == len(members)
@@ -117,6 +112,11 @@ func (p Protocol) Progresses(parameters map[string]string, members, nodes []Node
 	return p.Suffices == nil || p.Suffices(parameters, members, whole)
 }
 
+// among returns the members that are among some nodes.
+func among(members, nodes []NodeID) []NodeID {
+	return slices.DeleteFunc(slices.Clone(members), func(id NodeID) bool { return !slices.Contains(nodes, id) })
+}
+
 // Repairs reports whether the protocol guarantees, with given parameters, that some
 // members which are up and connected recover completely (Repairable), if only some of
 // them are whole now.
@@ -124,8 +124,7 @@ func (p Protocol) Repairs(parameters map[string]string, members, nodes, whole []
 	if p.Restores == nil {
 		return p.Progresses(parameters, members, whole)
 	}
-	outside := func(id NodeID) bool { return !slices.Contains(members, id) }
-	return p.Restores(parameters, members, slices.DeleteFunc(slices.Clone(nodes), outside), slices.DeleteFunc(slices.Clone(whole), outside))
+	return p.Restores(parameters, members, among(members, nodes), among(members, whole))
 }
 
 // Milestone matches the notes of a kind with a text; "" matches any.
@@ -237,16 +236,16 @@ func (c Config) Voters() []NodeID {
 	return c.Members
 }
 
-// Growing reports whether nodes are in increasing order, without duplicates.
-func Growing(nodes []NodeID) bool {
+// ValidMembers reports whether members are at least one of the nodes, in increasing order.
+func ValidMembers(members, nodes []NodeID) bool {
 	last := NodeID(0)
-	for _, node := range nodes {
-		if node <= last {
+	for _, id := range members {
+		if id <= last || !slices.Contains(nodes, id) {
 			return false
 		}
-		last = node
+		last = id
 	}
-	return true
+	return last != 0
 }
 
 // ParameterError reports that a parameter has an invalid value.
@@ -262,11 +261,6 @@ func (e *ParameterError) Error() string {
 	return fmt.Sprintf("parameter %s is %q, must be %s", e.Name, e.Value, e.Must)
 }
 
-// Wrong returns a ParameterError about the value of a parameter.
-func (c Config) Wrong(name, must string, with ...string) error {
-	return &ParameterError{Name: name, Value: c.Parameters[name], Must: must, With: with}
-}
-
 // Reader reads parameters. Err describes the first invalid one.
 type Reader struct {
 	Config
@@ -277,14 +271,9 @@ type Reader struct {
 // parameters with choices have one of them.
 func (c Config) Read(parameters []Parameter) *Reader {
 	r := &Reader{Config: c}
-	switch {
-	case !slices.Contains(c.Nodes, c.Self):
-		r.Err = fmt.Errorf("node %d is not among the nodes %v", c.Self, c.Nodes)
-	case !Growing(c.Nodes):
-		r.Err = fmt.Errorf("the nodes %v are not in increasing order from 1", c.Nodes)
-	case c.Tick <= 0:
-		r.Err = fmt.Errorf("tick is %v, must be more than 0", c.Tick)
-	}
+	r.Require(slices.Contains(c.Nodes, c.Self), "node %d is not among the nodes %v", c.Self, c.Nodes)
+	r.Require(ValidMembers(c.Nodes, c.Nodes), "the nodes %v are not in increasing order from 1", c.Nodes)
+	r.Require(c.Tick > 0, "tick is %v, must be more than 0", c.Tick)
 	for _, p := range parameters {
 		if p.Choices != nil && !slices.Contains(p.Choices, c.Parameters[p.Name]) {
 			r.Fail(p.Name, fmt.Sprintf("one of %v", p.Choices))
@@ -293,10 +282,17 @@ func (c Config) Read(parameters []Parameter) *Reader {
 	return r
 }
 
-// Fail says what a parameter must be but is not; see Wrong.
+// Require records an error in the configuration, unless ok.
+func (r *Reader) Require(ok bool, format string, about ...any) {
+	if !ok && r.Err == nil {
+		r.Err = fmt.Errorf(format, about...)
+	}
+}
+
+// Fail records a ParameterError: what a parameter must be but is not.
 func (r *Reader) Fail(name, must string, with ...string) {
 	if r.Err == nil {
-		r.Err = r.Wrong(name, must, with...)
+		r.Err = &ParameterError{Name: name, Value: r.Parameters[name], Must: must, With: with}
 	}
 }
 
@@ -321,4 +317,19 @@ func (r *Reader) Between(name string, least, most uint64) uint64 {
 // Ticks reads a time that is given as a number of ticks.
 func (r *Reader) Ticks(name string, lowest uint64) time.Duration {
 	return time.Duration(r.Number(name, lowest)) * r.Tick
+}
+
+// Percent reads a share below 100%, such as 1%, 0.02% or 200ppm, in percent.
+func (r *Reader) Percent(name string) float64 {
+	text, unit := strings.CutSuffix(r.Parameters[name], "%")
+	per := 1.0
+	if number, ppm := strings.CutSuffix(r.Parameters[name], "ppm"); ppm {
+		text, unit, per = number, true, 10_000
+	}
+	share, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+	if err != nil || !unit || !(share >= 0 && share < 100*per) {
+		r.Fail(name, "a share below 100% such as 1% or 200ppm")
+		return 0
+	}
+	return share / per
 }

@@ -13,10 +13,7 @@ import (
 // A client is told only what is surely so.
 func TestErrandTells(t *testing.T) {
 	nodes := []protocols.NodeID{1, 2}
-	ownership, err := resource.NewOwnership("h", nodes)
-	if err != nil {
-		t.Fatal(err)
-	}
+	ownership := resource.Ownership{Nodes: nodes, Bounds: []string{"h"}}
 	done, earlier := commitment.Answer{Results: []machine.Result{{Swapped: true}}}, commitment.Answer{Earlier: true, Results: []machine.Result{{Value: "then"}}}
 	for name, c := range map[string]struct {
 		answers  []commitment.Answer // of n1, n2
@@ -139,7 +136,7 @@ func TestSortedByTransaction(t *testing.T) {
 }
 
 func TestBallotsGrowAndAreTheirLeaders(t *testing.T) {
-	first := commitment.NewBallot(1, 3)
+	first := protocols.NewBallot(1, 3)
 	next := first.After(2)
 	if next <= first || next.Leader() != 2 || next.String() != "2.2" || next.After(3) == next.After(2) {
 		t.Errorf("%v, %v", first, next)

@@ -15,7 +15,7 @@
 // The node that a client asks is the coordinator: an [Errand] is the client's request,
 // and what the coordinator has heard from the participants so far. Each participant has a
 // [Share] in it until it has decided. A [Lead] is a transaction as seen by a node that
-// tries to finish it, in a [Ballot] if several nodes may try. A [Pending] holds back
+// tries to finish it, in a ballot if several nodes may try. A [Pending] holds back
 // messages that may be sent only once something is on disk.
 //
 // A sole participant commits a transaction without a vote; a read-only participant

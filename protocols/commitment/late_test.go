@@ -3,6 +3,7 @@ package commitment_test
 import (
 	"testing"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
 )
 
@@ -26,7 +27,7 @@ func TestPatienceGrowsWithAnswersThatCameTooLate(t *testing.T) {
 	late.Hear(8)
 	late.Hear(8)
 	expect("two answers to the one that was given up", 10)
-	for ballot := range commitment.Ballot(100) {
+	for ballot := range protocols.Ballot(100) {
 		late.GiveUp(9 + ballot)
 		late.Hear(9 + ballot)
 	}

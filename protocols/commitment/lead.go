@@ -1,7 +1,6 @@
 package commitment
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
 	"time"
@@ -28,7 +27,7 @@ const (
 type Lead struct {
 	Transaction resource.ID
 	Phase       Phase
-	Ballot      Ballot
+	Ballot      protocols.Ballot
 	// Awaited are those that have not answered in this phase; Rounds counts how
 	// often they were asked again.
 	Awaited  []protocols.NodeID
@@ -97,17 +96,17 @@ type Late struct {
 	Count int
 	// GaveUp is the ballot that was given up last because too few had answered. One
 	// that gave way to a higher ballot says nothing of how long answers take.
-	GaveUp Ballot
+	GaveUp protocols.Ballot
 }
 
 // lateMost bounds how often patience doubles.
 const lateMost = 6
 
 // GiveUp notes that a ballot is given up because too few have answered.
-func (l *Late) GiveUp(b Ballot) { l.GaveUp = b }
+func (l *Late) GiveUp(b protocols.Ballot) { l.GaveUp = b }
 
 // Hear takes an answer to a ballot that the node no longer leads.
-func (l *Late) Hear(b Ballot) {
+func (l *Late) Hear(b protocols.Ballot) {
 	if b != 0 && b == l.GaveUp {
 		l.Count, l.GaveUp = min(l.Count+1, lateMost), 0
 	}
@@ -136,21 +135,3 @@ func (l *Lead) AskLater(p Patience, out *protocols.Effects) {
 	}
 	out.SetTimer(TimerOf(TimerLead, l.Transaction), interval, interval)
 }
-
-// Ballot numbers the attempts to finish a transaction: a count, and in the lower bits the
-// node making the attempt. 0 precedes all others.
-type Ballot uint64
-
-// NewBallot puts a ballot together.
-func NewBallot(count uint64, leader protocols.NodeID) Ballot {
-	return Ballot(count<<16 | uint64(leader))
-}
-
-// String shows the two parts, as in 2.3.
-func (b Ballot) String() string { return fmt.Sprintf("%d.%d", b>>16, b&0xffff) }
-
-// Leader returns whose ballot it is.
-func (b Ballot) Leader() protocols.NodeID { return protocols.NodeID(b & 0xffff) }
-
-// After returns a node's own lowest ballot above this one.
-func (b Ballot) After(leader protocols.NodeID) Ballot { return NewBallot(uint64(b>>16)+1, leader) }

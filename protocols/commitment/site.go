@@ -1,7 +1,6 @@
 package commitment
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
@@ -68,21 +67,14 @@ func Milestones() []protocols.Milestone {
 	)
 }
 
-// NewSite makes the site of a node that has yet to be given Recovered. Reader is what
-// the protocol has read its own parameters with.
-func NewSite(r *protocols.Reader) (Site, error) {
-	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0)}
-	if r.Members != nil && !slices.Equal(r.Members, r.Nodes) {
-		return s, fmt.Errorf("the members are %v, must be all nodes: each owns keys", r.Members)
+// NewSite makes the site of a node that has yet to be given Recovered. Errors go to the reader.
+func NewSite(r *protocols.Reader) Site {
+	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, must be all nodes: each owns keys", r.Members)
+	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
+	if r.Err == nil {
+		s.Store, r.Err = resource.NewStore(r.Self, s.Ownership, r.Machine)
 	}
-	err := r.Err
-	if err == nil {
-		s.Ownership, err = resource.NewOwnership(r.Parameters["ranges"], r.Nodes)
-	}
-	if err == nil {
-		s.Store, err = resource.NewStore(r.Self, s.Ownership, r.Machine)
-	}
-	return s, err
+	return s
 }
 
 // Resource implements protocols.Participant. It shows nothing from a damaged disk.

@@ -51,10 +51,7 @@ type Divisible interface {
 // size canonical bytes, as far as their smallest pieces allow: a session's
 // result, and what a Divisible says. Equal snapshots give equal chunks.
 func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
-	whole, ok := snapshot.(SessionsSnapshot)
-	if !ok {
-		panic(fmt.Sprintf("machine: snapshot of sessions is a %T", snapshot))
-	}
+	whole := snapshot.(SessionsSnapshot)
 	var encoder state.Encoder
 	var series uint64
 	length := SizeOf(whole)
@@ -173,14 +170,10 @@ func (s *Sessions) Join(a Assembly) (protocols.Record, error) {
 	if a.Total == 0 || a.Next() <= a.Total {
 		return nil, fmt.Errorf("machine: %d of %d chunks of a snapshot", len(a.Parts), a.Total)
 	}
-	whole, ok := a.Parts[0].(SessionsSnapshot)
-	if !ok || len(a.Parts) > 1 {
-		var err error
-		if whole, err = s.unite(a.Parts); err != nil {
-			return nil, err
-		}
+	if whole, ok := a.Parts[0].(SessionsSnapshot); ok && len(a.Parts) == 1 {
+		return whole, nil
 	}
-	return whole, nil
+	return s.unite(a.Parts)
 }
 
 func (s *Sessions) unite(parts []protocols.Record) (whole SessionsSnapshot, err error) {

@@ -46,15 +46,23 @@ type JournalPagesPart struct {
 	Values   pages.Part
 }
 
-// paged are the values of a Journal.
-type paged struct{ pages *pages.Map }
-
-func (p paged) get(key string) Result {
-	value, found := p.pages.Get(key)
+func (j *Journal) get(key string) Result {
+	value, found := j.Values.Get(key)
 	return Result{Value: strings.Clone(value), Found: found} // the answer may be kept for long
 }
-func (p paged) set(key, value string)  { p.pages.Set(key, value) }
-func (p paged) remove(key string) bool { return p.pages.Remove(key) }
+
+func (j *Journal) set(key, value string) {
+	j.Values.Set(key, value)
+	j.Revision++
+}
+
+func (j *Journal) remove(key string) bool {
+	found := j.Values.Remove(key)
+	if found {
+		j.Revision++
+	}
+	return found
+}
 
 // NewJournal returns a Journal without keys.
 func NewJournal() *Journal { return &Journal{} }
@@ -65,9 +73,11 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 		j.Marked = Marked{Name: c.Value, Revision: j.Revision, Values: j.Values.Copy()}
 		return nothing
 	}
-	result := apply(paged{&j.Values}, command)
-	if changed(command, result) {
-		j.Revision++
+	before := j.Revision
+	result := apply(j, command)
+	j.Revision = min(j.Revision, before+1) // however many keys it changed
+	if done, ok := result.(TransactionResult); ok && done.Aborted {
+		j.Revision = before
 	}
 	if j.Marked.Name != "" {
 		j.Marked.Bytes += SizeOf(command)
@@ -78,38 +88,9 @@ func (j *Journal) Apply(command protocols.Command) protocols.Result {
 	return result
 }
 
-// changed tells from its result whether a command changed something.
-func changed(command protocols.Command, result protocols.Result) bool {
-	switch c := command.(type) {
-	case Command:
-		return c.changed(result.(Result))
-	case Transaction:
-		done := result.(TransactionResult)
-		for i, part := range c.Commands {
-			if !done.Aborted && part.changed(done.Results[i]) {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// changed tells from its result whether a command that took effect changed its key.
-func (c Command) changed(result Result) bool {
-	switch {
-	case result.Error != "":
-		return false
-	case c.Op == Put || c.Op == Append:
-		return true
-	case c.Op == Delete:
-		return result.Found
-	}
-	return result.Swapped
-}
-
 // Query implements protocols.StateMachine.
 func (j *Journal) Query(command protocols.Command) (protocols.Result, bool) {
-	return query(paged{&j.Values}, command)
+	return query(j, command)
 }
 
 // Snapshot implements protocols.StateMachine.
@@ -121,10 +102,7 @@ func (j *Journal) Snapshot() protocols.Record {
 func (j *Journal) Restore(snapshot protocols.Record) {
 	var restored JournalPages
 	if snapshot != nil {
-		var ok bool
-		if restored, ok = snapshot.(JournalPages); !ok {
-			panic(fmt.Sprintf("machine: snapshot of a Journal is a %T", snapshot))
-		}
+		restored = snapshot.(JournalPages)
 	}
 	*j = Journal{Values: restored.Values.Copy(), Revision: restored.Revision}
 }

@@ -134,7 +134,12 @@ func execute(m values, c Command) Result {
 		m.set(c.Key, c.Value)
 		return Result{}
 	case CAS:
-		return compareAndSwap(m, c)
+		result := m.get(c.Key)
+		result.Swapped = c.Absent && !result.Found || !c.Absent && result.Found && result.Value == c.Expect
+		if result.Swapped {
+			m.set(c.Key, c.Value)
+		}
+		return result
 	case Delete:
 		return Result{Found: m.remove(c.Key)}
 	case Add:
@@ -171,14 +176,9 @@ func (m *KV) Snapshot() protocols.Record {
 // Restore replaces all values by those of a KVSnapshot, or by none if the
 // snapshot is nil. A record of any other type is the caller's error and panics.
 func (m *KV) Restore(snapshot protocols.Record) {
-	switch snapshot := snapshot.(type) {
-	case nil:
-		m.Values = map[string]string{}
-	case KVSnapshot:
-		m.Values = make(map[string]string, len(snapshot.Values))
-		maps.Copy(m.Values, snapshot.Values)
-	default:
-		panic(fmt.Sprintf("machine: snapshot of a KV is a %T", snapshot))
+	m.Values = map[string]string{}
+	if snapshot != nil {
+		maps.Copy(m.Values, snapshot.(KVSnapshot).Values)
 	}
 }
 
@@ -188,7 +188,7 @@ func (m *KV) get(key string) Result {
 }
 
 func (m *KV) set(key, value string) {
-	if m.Values == nil { // a decoded or cloned empty map may be nil
+	if m.Values == nil { // the zero KV is empty
 		m.Values = map[string]string{}
 	}
 	m.Values[key] = value
@@ -198,19 +198,6 @@ func (m *KV) remove(key string) bool {
 	_, found := m.Values[key]
 	delete(m.Values, key)
 	return found
-}
-
-func compareAndSwap(m values, c Command) Result {
-	result := m.get(c.Key)
-	if c.Absent {
-		result.Swapped = !result.Found
-	} else {
-		result.Swapped = result.Found && result.Value == c.Expect
-	}
-	if result.Swapped {
-		m.set(c.Key, c.Value)
-	}
-	return result
 }
 
 // Siblings separates the values of a Result that holds several: those of mutually
@@ -339,15 +326,11 @@ const resultsMost = 1 << 20
 // transact executes a transaction. If a condition does not hold, it rolls back its changes
 // so far.
 func transact(m values, t Transaction) TransactionResult {
-	type image struct {
-		key    string
-		before Result
-	}
-	var undo []image
+	var undo []Result // what each command found
 	var done TransactionResult
 	bytes := 0
 	for i, c := range t.Commands {
-		undo = append(undo, image{c.Key, m.get(c.Key)})
+		undo = append(undo, m.get(c.Key))
 		result := execute(m, c)
 		if bytes += result.Size(); bytes > resultsMost {
 			result = Result{Error: fmt.Sprintf("the results have more than %d bytes; ask for fewer keys at once", resultsMost)}
@@ -360,11 +343,11 @@ func transact(m values, t Transaction) TransactionResult {
 			done.Error = fmt.Sprintf("command %d: %s", i+1, result.Error)
 		}
 		done.Aborted = true
-		for j := len(undo) - 1; j >= 0; j-- {
-			if undo[j].before.Found {
-				m.set(undo[j].key, undo[j].before.Value)
+		for j, before := range slices.Backward(undo) {
+			if key := t.Commands[j].Key; before.Found {
+				m.set(key, before.Value)
 			} else {
-				m.remove(undo[j].key)
+				m.remove(key)
 			}
 		}
 		break

@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"maps"
 	"reflect"
 	"strings"
@@ -171,7 +172,7 @@ func TestRestoreRejectsForeignRecords(t *testing.T) {
 	for _, restore := range []func(protocols.Record){NewKV().Restore, New(NewKV()).Restore} {
 		func() {
 			defer func() {
-				if text, _ := recover().(string); !strings.Contains(text, "int") {
+				if text := fmt.Sprint(recover()); !strings.Contains(text, "int") {
 					t.Errorf("panic %q does not name the type", text)
 				}
 			}()

@@ -2,7 +2,6 @@ package machine
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 
@@ -11,16 +10,15 @@ import (
 
 // Sessions is a state machine with the last answer of each of its clients. A
 // client has one request under way at a time, so one answer suffices (Ongaro,
-// "Consensus: Bridging Theory and Practice", section 6.3).
+// "Consensus: Bridging Theory and Practice", section 6.3). A node that embeds it
+// is a protocols.Answerer.
 type Sessions struct {
 	// Limit is the number of sessions that are open at once, at least 1, and the same on
 	// all replicas. In addition, the numbers of at most EndedPerSession times as many ended
 	// sessions are kept.
 	Limit int
-	// Open holds the sessions. They are chained by their use, from Oldest,
-	// whose last command was applied longest ago, to Newest; 0 is the end.
-	Open           map[protocols.ClientID]Session
-	Oldest, Newest protocols.ClientID
+	// Open holds the sessions, first the one whose last command was applied longest ago.
+	Open []Kept
 	// Ended holds what is left of sessions that ended, sorted by client.
 	Ended []Ended
 	// Forgotten is the highest client whose ended session has left no trace.
@@ -37,12 +35,11 @@ const (
 	EndedPerSession = 8
 )
 
-// Session is what is kept of a client: the result of its last request.
-type Session struct {
+// Kept is an open session: the result of a client's last request.
+type Kept struct {
+	Client  protocols.ClientID
 	Request uint64
 	Result  protocols.Result
-	// Older and Newer are its neighbours in the order of use.
-	Older, Newer protocols.ClientID
 }
 
 // Ended is what is left of a session that ended: no request of the client up
@@ -55,10 +52,29 @@ type Ended struct {
 // New wraps a state machine, which the Sessions owns from then on. A log must be
 // applied with one limit throughout, by all replicas and in all their lives.
 func New(machine protocols.StateMachine) *Sessions {
-	return &Sessions{
-		Limit: SessionLimit, Open: map[protocols.ClientID]Session{},
-		Machine: machine, Origin: machine.Snapshot(),
+	return &Sessions{Limit: SessionLimit, Machine: machine, Origin: machine.Snapshot()}
+}
+
+// Read wraps the state machine of a configuration, as New does, and requires valid members.
+func Read(r *protocols.Reader) Sessions {
+	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
+	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
+		return Sessions{}
 	}
+	return *New(r.Machine)
+}
+
+// Replicated returns the state machine, as protocols.Replica asks.
+func (s *Sessions) Replicated() protocols.StateMachine { return s.Machine }
+
+// find returns the index of a client's open session, -1 if it has none. Active clients are
+// near the end.
+func (s *Sessions) find(client protocols.ClientID) int {
+	at := len(s.Open) - 1
+	for at >= 0 && s.Open[at].Client != client {
+		at--
+	}
+	return at
 }
 
 // Apply executes a client's command unless its request may have been executed before, and
@@ -73,15 +89,9 @@ func New(machine protocols.StateMachine) *Sessions {
 func (s *Sessions) Apply(
 	client protocols.ClientID, request uint64, command protocols.Command,
 ) (result protocols.Result, fresh bool) {
-	if client == 0 {
-		if expire, ok := command.(Expire); ok {
-			s.expire(expire)
-			return nil, true
-		}
-		if _, ok := command.(protocols.Reconfigure); ok {
-			return nil, true
-		}
-		return s.Machine.Apply(command), true
+	if expire, ok := command.(Expire); ok && client == 0 {
+		s.expire(expire)
+		return nil, true
 	}
 	if result, answered, over := s.Answered(client, request); answered || over {
 		return result, false
@@ -89,9 +99,11 @@ func (s *Sessions) Apply(
 	if _, ok := command.(protocols.Reconfigure); !ok {
 		result = s.Machine.Apply(command)
 	}
-	if SizeOf(result) > answerMost {
+	switch {
+	case client == 0:
+	case SizeOf(result) > answerMost:
 		s.keep(client, request, Result{Error: Unkept})
-	} else {
+	default:
 		s.keep(client, request, result)
 	}
 	return result, true
@@ -120,7 +132,11 @@ func (s *Sessions) Remember(client protocols.ClientID, request uint64, result pr
 func (s *Sessions) Answered(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, answered, over bool) {
-	if session, open := s.Open[client]; open {
+	if client == 0 {
+		return nil, false, false
+	}
+	if at := s.find(client); at >= 0 {
+		session := &s.Open[at]
 		if request == session.Request {
 			return session.Result, true, false
 		}
@@ -129,7 +145,7 @@ func (s *Sessions) Answered(
 	if at, ended := FindEnded(s.Ended, client); ended {
 		return nil, false, request <= s.Ended[at].Request
 	}
-	return nil, false, client != 0 && client <= s.Forgotten
+	return nil, false, client <= s.Forgotten
 }
 
 // Gone reports whether a request is over because the client's session is. A node that
@@ -137,9 +153,8 @@ func (s *Sessions) Answered(
 // of it. It may say so only then: if it or another node has already passed the request on,
 // an earlier copy may have been executed.
 func (s *Sessions) Gone(client protocols.ClientID, request uint64) bool {
-	_, open := s.Open[client]
 	_, _, over := s.Answered(client, request)
-	return over && !open
+	return over && s.find(client) < 0
 }
 
 // Query answers a read-only command; for any other command it reports false and changes
@@ -150,59 +165,25 @@ func (s *Sessions) Query(command protocols.Command) (protocols.Result, bool) {
 
 // keep makes an answer the client's last, and the client's session the newest.
 func (s *Sessions) keep(client protocols.ClientID, request uint64, result protocols.Result) {
-	session, open := s.Open[client]
-	switch {
-	case open && session.Newer == 0: // the newest already
-		s.Open[client] = Session{Request: request, Result: result, Older: session.Older}
-		return
-	case open:
-		s.unlink(session)
-	case len(s.Open) >= max(s.Limit, 1):
-		s.end(s.Oldest)
+	if at := s.find(client); at >= 0 {
+		s.Open = slices.Delete(s.Open, at, at+1)
+	} else if len(s.Open) >= max(s.Limit, 1) {
+		s.end(0)
 	}
 	if at, ended := FindEnded(s.Ended, client); ended {
 		s.Ended = slices.Delete(s.Ended, at, at+1)
 	}
-	if s.Open == nil { // a decoded or cloned empty map may be nil
-		s.Open = map[protocols.ClientID]Session{}
-	}
-	s.Open[client] = Session{Request: request, Result: result, Older: s.Newest}
-	s.setNewer(s.Newest, client)
-	s.Newest = client
+	s.Open = append(s.Open, Kept{Client: client, Request: request, Result: result})
 }
 
-// unlink takes a session out of the chain.
-func (s *Sessions) unlink(session Session) {
-	s.setNewer(session.Older, session.Newer)
-	if session.Newer == 0 {
-		s.Newest = session.Older
-		return
-	}
-	newer := s.Open[session.Newer]
-	newer.Older = session.Older
-	s.Open[session.Newer] = newer
-}
-
-// setNewer sets a client's successor; 0 stands for the chain's beginning.
-func (s *Sessions) setNewer(client, newer protocols.ClientID) {
-	if client == 0 {
-		s.Oldest = newer
-		return
-	}
-	session := s.Open[client]
-	session.Newer = newer
-	s.Open[client] = session
-}
-
-// end closes a client's session, and keeps its number. If there are too many numbers, the
+// end closes the session Open[index], and keeps its number. If there are too many numbers, the
 // lowest client's is dropped: clients are numbered as they come, so it is the least likely
 // to return.
-func (s *Sessions) end(client protocols.ClientID) {
-	session := s.Open[client]
-	s.unlink(session)
-	delete(s.Open, client)
-	at, _ := FindEnded(s.Ended, client)
-	s.Ended = slices.Insert(s.Ended, at, Ended{Client: client, Request: session.Request})
+func (s *Sessions) end(index int) {
+	session := s.Open[index]
+	s.Open = slices.Delete(s.Open, index, index+1)
+	at, _ := FindEnded(s.Ended, session.Client)
+	s.Ended = slices.Insert(s.Ended, at, Ended{Client: session.Client, Request: session.Request})
 	if len(s.Ended) > EndedPerSession*max(s.Limit, 1) {
 		s.Forgotten = max(s.Forgotten, s.Ended[0].Client)
 		s.Ended = s.Ended[1:] // the next Insert that does not fit moves it to an array of its own
@@ -226,29 +207,11 @@ type SessionsSnapshot struct {
 	Machine protocols.Record
 }
 
-// Kept is an open session in a snapshot.
-type Kept struct {
-	Client  protocols.ClientID
-	Request uint64
-	Result  protocols.Result
-}
-
-// Kept returns the open sessions, the oldest first.
-func (s *Sessions) Kept() []Kept {
-	open := make([]Kept, 0, len(s.Open))
-	for client := s.Oldest; client != 0; {
-		session := s.Open[client]
-		open = append(open, Kept{Client: client, Request: session.Request, Result: session.Result})
-		client = session.Newer
-	}
-	return open
-}
-
 // Snapshot returns the machine's state and the sessions, as a SessionsSnapshot
 // that later changes do not touch.
 func (s *Sessions) Snapshot() protocols.Record {
 	return SessionsSnapshot{
-		Open: s.Kept(), Ended: slices.Clone(s.Ended), Forgotten: s.Forgotten, Machine: s.Machine.Snapshot(),
+		Open: append([]Kept{}, s.Open...), Ended: slices.Clone(s.Ended), Forgotten: s.Forgotten, Machine: s.Machine.Snapshot(),
 	}
 }
 
@@ -258,14 +221,9 @@ func (s *Sessions) Snapshot() protocols.Record {
 func (s *Sessions) Restore(snapshot protocols.Record) {
 	kept := SessionsSnapshot{Machine: s.Origin}
 	if snapshot != nil {
-		var ok bool
-		if kept, ok = snapshot.(SessionsSnapshot); !ok {
-			panic(fmt.Sprintf("machine: snapshot of sessions is a %T", snapshot))
-		}
+		kept = snapshot.(SessionsSnapshot)
 	}
-	s.Open = make(map[protocols.ClientID]Session, len(kept.Open))
-	s.Oldest, s.Newest = 0, 0
-	s.Ended, s.Forgotten = slices.Clone(kept.Ended), kept.Forgotten
+	s.Open, s.Ended, s.Forgotten = nil, slices.Clone(kept.Ended), kept.Forgotten
 	for _, k := range kept.Open {
 		s.keep(k.Client, k.Request, k.Result)
 	}
@@ -295,8 +253,8 @@ const expireMost = 256
 // expire executes an Expire.
 func (s *Sessions) expire(e Expire) {
 	for _, idle := range e.Clients {
-		if session, open := s.Open[idle.Client]; open && session.Request == idle.Request {
-			s.end(idle.Client)
+		if at := s.find(idle.Client); at >= 0 && s.Open[at].Request == idle.Request {
+			s.end(at)
 		}
 	}
 }
@@ -313,7 +271,7 @@ type Activity struct {
 
 // Hear takes note of a client's sign of life.
 func (a *Activity) Hear(sessions *Sessions, client protocols.ClientID) {
-	if _, open := sessions.Open[client]; open {
+	if sessions.find(client) >= 0 {
 		a.hear(client)
 	}
 }
@@ -332,22 +290,22 @@ func (a *Activity) hear(client protocols.ClientID) {
 func (a *Activity) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
 	a.Now++
 	var expire Expire
-	for client := sessions.Oldest; client != 0 && len(expire.Clients) < expireMost; {
-		session := sessions.Open[client]
-		heard, known := a.Heard[client]
-		switch {
-		case !known:
-			a.hear(client)
-		case a.Now-heard > limit:
-			a.hear(client)
-			expire.Clients = append(expire.Clients, Idle{Client: client, Request: session.Request})
+	for _, session := range sessions.Open {
+		heard, known := a.Heard[session.Client]
+		if known && a.Now-heard <= limit {
+			continue
 		}
-		client = session.Newer
+		a.hear(session.Client)
+		if known {
+			expire.Clients = append(expire.Clients, Idle{Client: session.Client, Request: session.Request})
+		}
+		if len(expire.Clients) == expireMost {
+			break
+		}
 	}
-	maps.DeleteFunc(a.Heard, func(client protocols.ClientID, _ uint64) bool {
-		_, open := sessions.Open[client]
-		return !open
-	})
+	if len(a.Heard) > len(sessions.Open) || len(expire.Clients) == expireMost { // some may have ended
+		maps.DeleteFunc(a.Heard, func(client protocols.ClientID, _ uint64) bool { return sessions.find(client) < 0 })
+	}
 	return expire, len(expire.Clients) > 0
 }
 

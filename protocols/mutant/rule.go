@@ -7,17 +7,41 @@ import (
 	"quorumlab/protocols"
 )
 
-// Before changes a node of type N, or its input, before each step: the node gets the event
-// that change returns, or none if that is nil.
-func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.Rule {
+// Step is a step that a mutant is asked to make.
+type Step struct {
+	*protocols.Mutated
+	Now   time.Duration
+	Event protocols.Event
+	Out   *protocols.Effects
+}
+
+// Take has the correct node make the step. It returns the new effects, to be changed in place.
+func (s Step) Take() protocols.Effects {
+	first := len(*s.Out)
+	s.Inner.Step(s.Now, s.Event, s.Out)
+	return (*s.Out)[first:]
+}
+
+// Around leaves each step of a node of type N to rule, which usually calls Take. Other nodes,
+// such as the applications of a scenario, do not err.
+func Around[N protocols.Node](rule func(n N, s Step)) protocols.Rule {
 	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
-			event = change(n, event)
-		}
-		if event != nil {
+			rule(n, Step{m, now, event, out})
+		} else {
 			m.Inner.Step(now, event, out)
 		}
 	}
+}
+
+// Before changes a node of type N, or its input, before each step: the node gets the event
+// that change returns, or none if that is nil.
+func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.Rule {
+	return Around(func(n N, s Step) {
+		if s.Event = change(n, s.Event); s.Event != nil {
+			s.Take()
+		}
+	})
 }
 
 // Alters changes a node of type N before each step: its settings.
@@ -30,15 +54,12 @@ func Alters[N protocols.Node](change func(n N)) protocols.Rule {
 
 // After changes a node of type N after each step, or the effects of that step.
 func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.Rule {
-	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-		first := len(*out)
-		m.Inner.Step(now, event, out)
-		if n, ok := m.Inner.(N); ok {
-			effects := (*out)[first:]
-			change(n, event, &effects)
-			*out = append((*out)[:first], effects...)
-		}
-	}
+	return Around(func(n N, s Step) {
+		first := len(*s.Out)
+		effects := s.Take()
+		change(n, s.Event, &effects)
+		*s.Out = append((*s.Out)[:first], effects...)
+	})
 }
 
 // TakesDiskForNew treats every disk as the one that the cluster started with.
@@ -52,13 +73,22 @@ var TakesDiskForNew = Before(func(_ protocols.Node, event protocols.Event) proto
 
 // Hears forges the messages of type M that a node gets.
 func Hears[M any](change func(message *M)) protocols.Rule {
-	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event {
-		if received, ok := event.(protocols.Received); ok {
-			Forge(&received.Message, change)
-			return received
-		}
-		return event
-	})
+	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, change) })
+}
+
+// ForgeReceived returns an event with its message changed, if it delivers one of type M.
+func ForgeReceived[M any](event protocols.Event, change func(*M)) protocols.Event {
+	if received, ok := event.(protocols.Received); ok && Forge(&received.Message, change) {
+		return received
+	}
+	return event
+}
+
+// Gets returns the message that an event delivers, if it is of type M.
+func Gets[M any](event protocols.Event) (message M, ok bool) {
+	received, _ := event.(protocols.Received)
+	message, ok = received.Message.(M)
+	return message, ok
 }
 
 // Says forges the messages of type M that a node sends.
@@ -128,25 +158,20 @@ func Omits[W protocols.Write](writes []protocols.Write) []protocols.Write {
 // Unless counts is nil, only forces that write something it matches are counted.
 func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.Rule {
 	const every = 7
-	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-		first := len(*out)
-		m.Inner.Step(now, event, out)
-		if _, ok := m.Inner.(N); !ok {
-			return
-		}
-		Rewrite((*out)[first:], func(writes []protocols.Write) []protocols.Write {
+	return Around(func(_ N, s Step) {
+		Rewrite(s.Take(), func(writes []protocols.Write) []protocols.Write {
 			if counts != nil && !slices.ContainsFunc(writes, counts) {
 				return writes
 			}
-			m.Numbers[0]++ // counts the forces
+			s.Numbers[0]++ // counts the forces
 			for i := range writes {
-				if m.Numbers[0]%every == 0 && IsAppend(writes[i]) {
+				if s.Numbers[0]%every == 0 && IsAppend(writes[i]) {
 					writes[i] = protocols.Append{Record: lost}
 				}
 			}
 			return writes
 		})
-	}
+	})
 }
 
 // Hasty tells a node at once that the writes which early selects are durable, unless it

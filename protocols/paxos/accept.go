@@ -221,11 +221,9 @@ func (n *Node) noteVow(message protocols.Message, values []protocols.Record, out
 
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Stable
-	if !s.Writing || mark != s.Mark {
-		return // of no Persist that is under way
+	if !s.Done(mark) {
+		return
 	}
-	s.Writing = false
-	s.Durable = s.Handed
 	for len(s.Held) > 0 && s.Held[0].Write <= s.Durable {
 		held := s.Held[0]
 		s.Held = s.Held[1:]

@@ -61,7 +61,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	case answered && !change:
 		out.Reply(e.Client, e.Request, result)
 		return
-	case change && n.fits(e.Command.(protocols.Reconfigure).Members) != "":
+	case change && !n.fits(e.Command.(protocols.Reconfigure).Members):
 		out.Refuse(e.Client, e.Request, protocols.Aborted)
 		return
 	case n.outOfSlots():

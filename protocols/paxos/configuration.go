@@ -107,22 +107,14 @@ func (n *Node) Repaired() bool {
 // member reports whether a node is among those who vote on a slot, with whatever disk.
 func (n *Node) member(position int, slot uint64) bool { return n.at(slot).Voters&bit(position) != 0 }
 
-// fits says what is wrong with a set of members, or "".
-func (n *Node) fits(members []protocols.NodeID) string {
-	if len(members) == 0 {
-		return "there are no voters left"
-	}
-	for i, id := range members {
-		if _, known := n.lookup(id); !known || i > 0 && members[i-1] >= id {
-			return "the members are not nodes in increasing order"
-		}
-	}
-	return quorumsFit(n.Options.Q1, n.Options.Q2, len(members))
+// fits reports whether some nodes can be the members.
+func (n *Node) fits(members []protocols.NodeID) bool {
+	return protocols.ValidMembers(members, n.Nodes) && n.Options.quorumsFit(len(members)) == ""
 }
 
-// quorumsFit says why two quorums of these sizes might not intersect, or "".
-func quorumsFit(q1, q2, members int) string {
-	first, second := quorumOf(q1, members), quorumOf(q2, members)
+// quorumsFit says why two quorums among so many members might not intersect, or "".
+func (o *Options) quorumsFit(members int) string {
+	first, second := quorumOf(o.Q1, members), quorumOf(o.Q2, members)
 	switch {
 	case first > members || second > members:
 		return "a quorum is larger than the number of members"
@@ -159,7 +151,7 @@ type Readmission struct {
 
 // reconfigure sets the members, starting Alpha slots after the one just applied.
 func (n *Node) reconfigure(members []protocols.NodeID, out *protocols.Effects) {
-	if n.voters(members, out) == 0 || n.fits(members) != "" {
+	if n.voters(members, out) == 0 || !n.fits(members) {
 		return // no leader proposes what does not fit
 	}
 	c := n.configuration(n.Chosen+n.Options.Alpha, n.Chosen, members)

@@ -213,7 +213,7 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 		return
 	}
 	n.Leading = Leading{
-		Stage: Canvassing, Ballot: ballotOf(max(n.Seen, n.Promised).Number()+1, n.Self),
+		Stage: Canvassing, Ballot: max(n.Seen, n.Promised).After(n.Self),
 		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
 		Patience: n.endurance(), Resuming: n.Options.Resume,
 	}

@@ -2,7 +2,6 @@ package paxos
 
 import (
 	"slices"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
@@ -23,7 +22,7 @@ var acceptorMutants = []protocols.Mutant{
 		Source:   "Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1 (disks that forget)",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 2,
 		World: protocols.World{Breaks: "force-order", Steps: 2, Set: protocols.Settings("crashes=0")},
-		Rule:  forgetPromises,
+		Rule:  mutant.Around(forgetPromises),
 	},
 	{
 		Name: "paxos-accept-keeps-promise", Property: "promise",
@@ -32,7 +31,7 @@ var acceptorMutants = []protocols.Mutant{
 		Scenario: "paxos-late-ballots", Seeds: 1000, Seed: 1,
 		Torture: "paxos-lost-prepares",
 		World:   protocols.World{Breaks: "promise", Steps: 12, Set: protocols.Settings("losses=0")},
-		Rule:    keepPromise,
+		Rule:    mutant.Around(keepPromise),
 	},
 	{
 		Name: "paxos-failed-fsync-believed", Property: "force-order",
@@ -132,7 +131,7 @@ check: {from: 6s, clients: 2, operations: 2}
 		Source:   "Lamport: The Part-Time Parliament (TOCS 1998), condition B1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 8,
 		World: protocols.World{Breaks: "one-value-a-ballot", Steps: 6, Set: protocols.Settings("crashes=0")},
-		Rule:  shareBallots,
+		Rule:  mutant.Around(shareBallots),
 	},
 	{
 		Name: "paxos-reconfigure-unprepared", Property: "p2c",
@@ -145,21 +144,76 @@ check: {from: 6s, clients: 2, operations: 2}
 	},
 }
 
+// leaderMutants err in what a leader may do by itself: with reads, leases and sessions.
+var leaderMutants = []protocols.Mutant{
+	{
+		Name: "paxos-lease-without-drift", Property: "lease",
+		Error:    "a leader relies on its lease for as long as it was granted, ignoring clock drift",
+		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 5: clock drift",
+		Scenario: "paxos-leader-lease-skew", Seeds: 1000, Seed: 2,
+		Torture: "paxos-drifting-clocks",
+		// The clocks are no worse than the lease allows for.
+		World: protocols.World{Breaks: "linearizable", Steps: 10, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
+		Rule:  mutant.Alters(func(n *Node) { n.Options.LeaseHeld = n.Options.Lease }),
+	},
+	{
+		Name: "paxos-lease-forgotten", Property: "lease",
+		Error:    "a restarted node has forgotten that it granted a lease, and helps to elect another leader",
+		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: after a crash the longest lease is waited for",
+		Scenario: "paxos-restarts", Seeds: 1000, Seed: 1,
+		Torture: "paxos-restarts",
+		World:   protocols.World{Breaks: "linearizable", Steps: 12, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
+		Rule:    mutant.After(forgetGrants),
+	},
+	{
+		Name: "paxos-lease-overridden", Property: "lease",
+		Error:    "a candidate counts its own promise, although the lease it granted the leader has not expired",
+		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: who grants a lease is bound by it",
+		Scenario: "paxos-granted-lease", Seeds: 1000, Seed: 1,
+		Torture: "paxos-granted-lease",
+		// n3 has granted n1 a lease once more; what n2 granted is over.
+		World: protocols.World{Breaks: "linearizable", Steps: 9, Scenario: `
+parameters: {proposers: all, reads: lease}
+links: {kind: stream}
+clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
+workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
+timeline:
+  - {at: 5s, clock: all, jump: 200ms}
+  - {at: 5s, fire: n1, timer: tick}
+  - {at: 5s, deliver: [n1 -> n3, n3 -> n1]}
+  - {at: 5s, clock: all, jump: 200ms}
+check: {from: 5s, clients: 2, timers: 1}
+`},
+		Rule: mutant.Before(overrideGrant),
+	},
+	{
+		Name: "paxos-read-index-reused", Property: "linearizable",
+		Error:    "a read index is also used for reads that arrived after it was requested",
+		Source:   "etcd #20418: a read index reused across retries",
+		Scenario: "paxos-reads", Seeds: 1000, Seed: 1,
+		Torture: "paxos-slow-replica",
+		World:   protocols.World{Breaks: "linearizable", Steps: 11, Set: protocols.Settings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
+		Rule:    mutant.Before(reuseIndex),
+	},
+	{
+		Name: "paxos-leader-ends-sessions", Property: "linearizable",
+		Error:    "a leader, deposed or not, ends sessions on its own instead of through the log",
+		Source:   "etcd #12528, #15247: a deposed leader still revokes leases",
+		Scenario: "paxos-reads", Seeds: 1000, Seed: 1,
+		World: protocols.World{Breaks: "linearizable", Steps: 14, Set: protocols.Settings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
+		Rule:  mutant.After(endSession),
+	},
+}
+
 // forgetPromises keeps promises made to others off the disk.
-func forgetPromises(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	first := len(*out)
-	m.Inner.Step(now, event, out)
-	n, ok := m.Inner.(*Node)
-	if !ok {
-		return
-	}
-	own := &m.Numbers[0] // the last ballot of its own that the node has on its disk
-	if e, boots := event.(protocols.Recovered); boots {
+func forgetPromises(n *Node, s mutant.Step) {
+	own := &s.Numbers[0] // the last ballot of its own that the node has on its disk
+	if e, boots := s.Event.(protocols.Recovered); boots {
 		meta, _ := e.Disk.Meta.(Meta)
 		*own = uint64(meta.Promised)
 	}
-	mutant.RewriteMeta((*out)[first:], func(meta *Meta) {
-		if meta.Promised.Node() == n.Self {
+	mutant.RewriteMeta(s.Take(), func(meta *Meta) {
+		if meta.Promised.Leader() == n.Self {
 			*own = uint64(meta.Promised)
 		}
 		meta.Promised = Ballot(*own)
@@ -167,36 +221,25 @@ func forgetPromises(m *protocols.Mutated, now time.Duration, event protocols.Eve
 }
 
 // keepPromise undoes what an Accept does to the promise.
-func keepPromise(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	n, ok := m.Inner.(*Node)
-	if !ok {
-		m.Inner.Step(now, event, out)
-		return
-	}
-	first, promised := len(*out), n.Promised
-	m.Inner.Step(now, event, out)
-	received, _ := event.(protocols.Received)
-	if _, accepts := received.Message.(Accept); accepts {
+func keepPromise(n *Node, s mutant.Step) {
+	promised := n.Promised
+	effects := s.Take()
+	if _, accepts := mutant.Gets[Accept](s.Event); accepts {
 		n.Promised = min(n.Promised, promised)
 	}
-	mutant.RewriteMeta((*out)[first:], func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
+	mutant.RewriteMeta(effects, func(meta *Meta) { meta.Promised = min(meta.Promised, n.Promised) })
 }
 
 // fillHoles treats the chosen slots that a node lacks as no-ops.
 func fillHoles(n *Node, event protocols.Event) protocols.Event {
-	e, _ := event.(protocols.Received)
-	var ballot Ballot
-	var chosen uint64
-	switch x := e.Message.(type) {
-	case Commit:
-		ballot, chosen = x.Ballot, x.Chosen
-	case Heartbeat:
-		ballot, chosen = x.Ballot, x.Chosen
+	told, _ := mutant.Gets[Commit](event)
+	if beat, ok := mutant.Gets[Heartbeat](event); ok {
+		told = Commit{Ballot: beat.Ballot, Chosen: beat.Chosen}
 	}
 	l := &n.Log
-	for slot := max(n.Chosen+1, l.First); slot <= chosen && slot < l.First+uint64(len(l.Entries)); slot++ {
-		if entry := &l.Entries[slot-l.First]; entry.Ballot != ballot {
-			*entry = Entry{Ballot: ballot, Value: Noop{}, Index: n.Stable.Next}
+	for slot := max(n.Chosen+1, l.First); slot <= told.Chosen && slot < l.next(); slot++ {
+		if entry := &l.Entries[slot-l.First]; entry.Ballot != told.Ballot {
+			*entry = Entry{Ballot: told.Ballot, Value: Noop{}, Index: n.Stable.Next}
 		}
 	}
 	return event
@@ -218,27 +261,17 @@ func countBadly(n *Node) {
 
 // shareBallots omits the node from the ballots that are sent and reported, and treats an
 // answer to any ballot with the same number as an answer to the node's own.
-func shareBallots(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	n, ok := m.Inner.(*Node)
-	if !ok {
-		m.Inner.Step(now, event, out)
-		return
-	}
-	if e, ok := event.(protocols.Received); ok {
-		own := func(b *Ballot) {
-			if *b == nameless(n.Leading.Ballot) {
-				*b = n.Leading.Ballot
-			}
+func shareBallots(n *Node, s mutant.Step) {
+	own := func(b *Ballot) {
+		if *b == nameless(n.Leading.Ballot) {
+			*b = n.Leading.Ballot
 		}
-		mutant.Forge(&e.Message, func(x *Promise) { own(&x.Ballot) })
-		mutant.Forge(&e.Message, func(x *Accepted) { own(&x.Ballot) })
-		mutant.Forge(&e.Message, func(x *HeartbeatReply) { own(&x.Ballot) })
-		mutant.Forge(&e.Message, func(x *Reject) { own(&x.Ballot) })
-		event = e
 	}
-	first := len(*out)
-	m.Inner.Step(now, event, out)
-	effects := (*out)[first:]
+	s.Event = mutant.ForgeReceived(s.Event, func(x *Promise) { own(&x.Ballot) })
+	s.Event = mutant.ForgeReceived(s.Event, func(x *Accepted) { own(&x.Ballot) })
+	s.Event = mutant.ForgeReceived(s.Event, func(x *HeartbeatReply) { own(&x.Ballot) })
+	s.Event = mutant.ForgeReceived(s.Event, func(x *Reject) { own(&x.Ballot) })
+	effects := s.Take()
 	mutant.ForgeSent(effects, func(x *Prepare) { x.Ballot = nameless(x.Ballot) })
 	mutant.ForgeSent(effects, func(x *Accept) { x.Ballot = nameless(x.Ballot) })
 	mutant.ForgeSent(effects, func(x *Commit) { x.Ballot = nameless(x.Ballot) })
@@ -267,9 +300,37 @@ func assumePromises(n *Node, _ protocols.Event, effects *protocols.Effects) {
 			(*effects)[i] = protocols.CancelTimer{} // of no timer
 		}
 	}
-	latest := n.Configurations[len(n.Configurations)-1]
+	latest := n.latest()
 	g.Answered |= latest.Voters
 	for _, member := range latest.Members {
 		g.Disks[slices.Index(n.Nodes, member.Node)] = member.Disk
+	}
+}
+
+// forgetGrants lets a node that restarts promise a ballot to anybody at once.
+func forgetGrants(n *Node, event protocols.Event, _ *protocols.Effects) {
+	if _, recovered := event.(protocols.Recovered); recovered {
+		n.Lease = Grant{}
+	}
+}
+
+// overrideGrant makes a candidate treat a lease it has granted as granted to itself.
+func overrideGrant(n *Node, event protocols.Event) protocols.Event {
+	e, _ := event.(protocols.TimerFired)
+	if e.Timer.Name == timerElection || n.Leading.Stage == Canvassing {
+		n.Lease.To = n.Self
+	}
+	return event
+}
+
+// reuseIndex also gives an index to reads that arrived after it was requested.
+func reuseIndex(n *Node, event protocols.Event) protocols.Event {
+	return mutant.ForgeReceived(event, func(reply *ReadIndexReply) { reply.Number = n.ReadsAsked })
+}
+
+// endSession has a leader end the oldest session on every tick, by itself.
+func endSession(n *Node, event protocols.Event, _ *protocols.Effects) {
+	if e, _ := event.(protocols.TimerFired); e.Timer.Name == timerTick && n.leads() && len(n.Sessions.Open) > 0 {
+		n.Sessions.Open = n.Sessions.Open[1:]
 	}
 }

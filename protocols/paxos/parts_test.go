@@ -105,7 +105,7 @@ func TestPartsThatCount(t *testing.T) {
 		"another acceptor's from the first on": {parts{
 			{First: 1, Next: 5}, {First: 5, Disk: 2}, {First: 1, Next: 3, Disk: 2}, {First: 3, Disk: 2},
 		}, true},
-		"of another ballot": {parts{{First: 1, Next: 5}, {First: 5, Ballot: ballotOf(3, 1)}}, false},
+		"of another ballot": {parts{{First: 1, Next: 5}, {First: 5, Ballot: protocols.NewBallot(3, 1)}}, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newSoup(t, 1)
@@ -184,11 +184,11 @@ func newSoup(t *testing.T, seed uint64) *soup {
 	large := strings.Repeat("v", 200<<10)
 	for id := protocols.NodeID(1); id <= 5; id++ {
 		s.apply(id, protocols.SetMeta{Meta: Meta{
-			Promised: ballotOf(4, 5), Boots: 1,
+			Promised: protocols.NewBallot(4, 5), Boots: 1,
 		}})
 		for slot := uint64(1); slot <= 12; slot++ {
-			if ballot := ballotOf(1+s.random.Uint64N(4), 5); s.random.IntN(4) > 0 {
-				command := machine.Command{Op: machine.Put, Key: fmt.Sprint(slot, " in ", ballot), Value: large[int(slot+ballot.Number())%2*len(large):]}
+			if ballot := protocols.NewBallot(1+s.random.Uint64N(4), 5); s.random.IntN(4) > 0 {
+				command := machine.Command{Op: machine.Put, Key: fmt.Sprint(slot, " in ", ballot), Value: large[int(slot+ballot.Count())%2*len(large):]}
 				s.apply(id, protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: Command{Command: command}}})
 			}
 		}

@@ -28,11 +28,11 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 		n.arm(out)
 		return
 	}
-	number, resuming := max(n.Seen, n.Promised).Number()+1, n.stranded(n.at(n.Chosen+1))
+	number, resuming := max(n.Seen, n.Promised).Count()+1, n.stranded(n.at(n.Chosen+1))
 	if resuming {
 		number += protocols.ResumeLeap
 	}
-	ballot := ballotOf(number, n.Self)
+	ballot := protocols.NewBallot(number, n.Self)
 	n.Leading = Leading{
 		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
 		Fill: n.unsure().Slot, Resuming: resuming,

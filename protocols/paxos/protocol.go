@@ -2,9 +2,9 @@ package paxos
 
 import (
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -103,34 +103,24 @@ func suffices(parameters map[string]string, members, whole []protocols.NodeID) b
 const nodesMost = 64
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	options, err := optionsOf(config)
-	switch {
-	case err != nil:
-		return nil, err
-	case config.Tick < 2:
-		return nil, fmt.Errorf("tick is %v, which cannot be halved", config.Tick)
-	case len(config.Nodes) > nodesMost:
-		return nil, fmt.Errorf("%d nodes are more than %d", len(config.Nodes), nodesMost)
-	case config.Machine == nil:
-		return nil, fmt.Errorf("a state machine is needed")
-	}
+	r := config.Read(parameters())
+	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
+	r.Require(len(r.Nodes) <= nodesMost, "%d nodes are more than %d", len(r.Nodes), nodesMost)
 	n := &Node{
-		Self: config.Self, Nodes: slices.Clone(config.Nodes), Position: slices.Index(config.Nodes, config.Self), Options: options,
-		Disks: make([]uint64, len(config.Nodes)), Sessions: *machine.New(config.Machine),
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r),
+		Disks: make([]uint64, len(r.Nodes)), Sessions: machine.Read(r),
 	}
-	members := config.Voters()
-	if wrong := n.fits(members); wrong != "" {
-		if wrong != quorumsFit(options.Q1, options.Q2, len(members)) {
-			return nil, fmt.Errorf("members %v: %s", members, wrong)
-		}
+	if wrong := n.Options.quorumsFit(len(r.Voters())); wrong != "" {
 		name, other := "q1", "q2"
-		if options.Q1 == 0 { // a majority alone fits
+		if n.Options.Q1 == 0 { // a majority alone fits
 			name, other = other, name
 		}
-		return nil, config.Wrong(name, fmt.Sprintf("a size that fits %s=%s and the members %v: %s",
-			other, config.Parameters[other], members, wrong), other)
+		r.Fail(name, fmt.Sprintf("a size that fits %s=%s and the members %v: %s", other, r.Parameters[other], r.Voters(), wrong), other)
 	}
-	n.Configurations = []Configuration{n.configuration(1, 0, members)}
+	if r.Err != nil {
+		return nil, r.Err
+	}
+	n.Configurations = []Configuration{n.configuration(1, 0, r.Voters())}
 	return n, nil
 }
 
@@ -146,27 +136,11 @@ func quorum(r *protocols.Reader, name string) int {
 	return int(value)
 }
 
-// drift reads a fraction, in parts per million.
-func drift(r *protocols.Reader, name string) time.Duration {
-	text, unit := r.Parameters[name], int64(0)
-	if number, ok := strings.CutSuffix(text, "%"); ok {
-		text, unit = number, 10_000
-	} else if number, ok := strings.CutSuffix(text, "ppm"); ok {
-		text, unit = number, 1
-	}
-	value, err := strconv.ParseUint(strings.TrimSpace(text), 10, 32)
-	if err != nil || unit == 0 || int64(value)*unit >= 1_000_000 {
-		r.Fail(name, "a share below 100% such as 1% or 200ppm")
-	}
-	return time.Duration(int64(value) * unit)
-}
-
-func optionsOf(config protocols.Config) (Options, error) {
-	r := config.Read(parameters())
-	value := config.Parameters
+func optionsOf(r *protocols.Reader) Options {
+	value := r.Parameters
 	const many = 1 << 30
 	o := Options{
-		Tick:       config.Tick,
+		Tick:       r.Tick,
 		Election:   2 * r.Between("electionTimeout", 1, 65535),
 		Canvass:    value["prevote"] == "on",
 		Backoff:    value["backoff"] == "on",
@@ -179,14 +153,14 @@ func optionsOf(config protocols.Config) (Options, error) {
 		Q1:         quorum(r, "q1"),
 		Q2:         quorum(r, "q2"),
 		Reads:      map[string]ReadMode{"log": ReadLog, "index": ReadRound, "lease": ReadLease, "local": ReadLocal}[value["reads"]],
-		Lease:      config.Tick * time.Duration(r.Between("lease", 1, 65535)),
+		Lease:      r.Tick * time.Duration(r.Between("lease", 1, 65535)),
 		Compact:    r.Between("snapshot", 1, many),
 		Retain:     r.Between("retain", 0, many),
 		Part:       int(r.Between("part", 64, many)),
 		Session:    2 * r.Between("session", 0, many),
 	}
 	const million = 1_000_000
-	wrong := drift(r, "drift")
+	wrong := time.Duration(math.Round(float64(r.Percent("drift") * 10_000)))
 	o.LeaseHeld = o.Lease / (million + wrong) * (million - wrong)
-	return o, r.Err
+	return o
 }

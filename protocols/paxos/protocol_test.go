@@ -26,8 +26,8 @@ func TestParametersThatCannotWork(t *testing.T) {
 		{"flexible quorums", map[string]string{"q1": "4", "q2": "2"}, nil, ""},
 		{"a quorum of too many", map[string]string{"q1": "6"}, nil, "a quorum is larger than the number of members"},
 		{"no number", map[string]string{"q1": "most"}, nil, `q1 is "most", must be majority or a number`},
-		{"members that are no nodes", nil, []protocols.NodeID{1, 7}, "the members are not nodes in increasing order"},
-		{"no members", nil, []protocols.NodeID{}, "there are no voters left"},
+		{"members that are no nodes", nil, []protocols.NodeID{1, 7}, "the members [1 7] are not some of the nodes"},
+		{"no members", nil, []protocols.NodeID{}, "the members [] are not some of the nodes"},
 		{"a drift without a unit", map[string]string{"drift": "3"}, nil, `drift is "3", must be a share`},
 		{"no window", map[string]string{"alpha": "0"}, nil, `alpha is "0", must be a number from 1`},
 	} {

@@ -44,7 +44,7 @@ type Node struct {
 	// one. Disks are the disks that nodes vote with in future configurations.
 	Configurations []Configuration
 	Disks          []uint64
-	Sessions       machine.Sessions
+	machine.Sessions
 	// Snapshot is the one on disk, a Snapshot; nil if there is none.
 	Snapshot  protocols.Record
 	Serving   Serving
@@ -69,14 +69,6 @@ type Node struct {
 	Reads      []Read
 	ReadsAsked uint64
 	ReadAsked  uint64 // the last one that the leader was asked about
-}
-
-// Replicated implements protocols.Replica.
-func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
-
-// Answered implements protocols.Answerer.
-func (n *Node) Answered(client protocols.ClientID, request uint64) (result protocols.Result, answered, over bool) {
-	return n.Sessions.Answered(client, request)
 }
 
 // LedBy implements protocols.Replicator.

@@ -58,17 +58,9 @@ func (l *Log) put(slot uint64, e Entry) {
 	l.Entries[slot-l.First] = e
 }
 
-// Stable is what the node knows of its disk. Writes are numbered from 1 in the order they
-// were requested.
+// Stable is what the node knows of its disk.
 type Stable struct {
-	// Mark is that of the last Persist; Writing says that it is under way.
-	Mark    uint64
-	Writing bool
-	// Waiting are the writes for the next Persist.
-	Waiting []protocols.Write
-	// Queued, Handed and Durable are the numbers of the last write that was requested,
-	// given to the disk, and finished.
-	Queued, Handed, Durable uint64
+	protocols.GroupCommit
 	// First and Next are the first and the next index of the disk's log, when
 	// all of that is done.
 	First, Next uint64
@@ -89,15 +81,10 @@ type Held struct {
 	Values []protocols.Record
 }
 
-func (n *Node) queue(write protocols.Write) {
-	n.Stable.Waiting = append(n.Stable.Waiting, write)
-	n.Stable.Queued++
-}
-
 // writeMeta puts the promise and the rest of the metadata on disk.
 func (n *Node) writeMeta() {
 	n.Stable.Limit = n.Limit
-	n.queue(protocols.SetMeta{Meta: Meta{
+	n.Stable.Queue(protocols.SetMeta{Meta: Meta{
 		Promised: n.Promised, Disk: n.Life.Disk, Boots: n.Life.Boots, Limit: n.Limit, Unsure: n.Unsure, Settled: n.Stable.Settled,
 	}})
 }
@@ -106,7 +93,7 @@ func (n *Node) writeMeta() {
 // sure that the slot is neither gone nor too far ahead.
 func (n *Node) record(slot uint64, ballot Ballot, value protocols.Record) {
 	n.Log.put(slot, Entry{Ballot: ballot, Value: value, Index: n.Stable.Next})
-	n.queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, Before: n.Limit}})
+	n.Stable.Queue(protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: value, Chosen: n.Chosen, Before: n.Limit}})
 	n.Stable.Next++
 	n.Limit = n.Limit.and(Bound{slot, ballot})
 }
@@ -116,21 +103,14 @@ func (n *Node) hold(to int, message protocols.Message, values []protocols.Record
 	n.Stable.Held = append(n.Stable.Held, Held{Write: n.Stable.Queued, To: to, Message: message, Values: values})
 }
 
-// flush gives the disk all that waits, unless it is still busy. This is group
-// commit: whatever gathers during one write goes into the next.
+// flush gives the disk all waiting writes, unless it is still busy.
 func (n *Node) flush(out *protocols.Effects) {
-	s := &n.Stable
-	if s.Writing || len(s.Waiting) == 0 {
-		return
+	if s := &n.Stable; s.Due() {
+		if s.Limit != n.Limit {
+			n.writeMeta()
+		}
+		s.Flush(out)
 	}
-	if s.Limit != n.Limit {
-		n.writeMeta()
-	}
-	s.Mark++
-	s.Writing = true
-	s.Handed = s.Queued
-	out.Persist(s.Mark, s.Waiting...)
-	s.Waiting = nil // the effect has it now
 }
 
 // Memory and disk must stay bounded: every Compact slots a snapshot replaces the log,
@@ -242,7 +222,7 @@ func (n *Node) save(s Snapshot, first uint64, redundant bool) {
 		n.Stable.Settled = settled
 		n.writeMeta()
 	}
-	n.queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
+	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: s, Before: before, Redundant: redundant})
 }
 
 // serve sends the first part of a snapshot to a node that lacks the slots from first on.

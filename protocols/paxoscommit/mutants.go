@@ -1,8 +1,6 @@
 package paxoscommit
 
 import (
-	"time"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
 )
@@ -20,23 +18,18 @@ var mutants = []protocols.Mutant{
 		Source:   "the presumed abort of two-phase commit, taken over into Paxos Commit against Gray and Lamport (2006), section 4.2",
 		Scenario: "paxoscommit-coordinator-cut", Seeds: 100, Seed: 1,
 		World: protocols.World{Breaks: "p2c", Steps: 7, Set: protocols.Settings("ranges=hash idle=1 timers=1 contacts=own")},
-		Rule:  abortUnasked,
+		Rule:  mutant.Around(abortUnasked),
 	},
 }
 
 // abortUnasked makes a Paxos Commit leader ignore what the acceptors tell it in phase 1.
-func abortUnasked(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if received, ok := event.(protocols.Received); ok {
-		mutant.Forge(&received.Message, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
-		event = received
-	}
-	m.Inner.Step(now, event, out)
-	if n, ok := m.Inner.(*Node); ok {
-		// It also ignores what it has accepted itself.
-		for i := range n.Leads {
-			if l := &n.Leads[i]; l.Phase == Promising {
-				l.Values, l.Latest = nil, 0
-			}
+func abortUnasked(n *Node, s mutant.Step) {
+	s.Event = mutant.ForgeReceived(s.Event, func(promise *Phase1b) { promise.Accepted, promise.Values = 0, nil })
+	s.Take()
+	// It also ignores what it has accepted itself.
+	for i := range n.Leads {
+		if l := &n.Leads[i]; l.Phase == Promising {
+			l.Values, l.Latest = nil, 0
 		}
 	}
 }

@@ -78,12 +78,8 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if acceptors := 2*settings.Faults + 1; settings.Faults > 0 && acceptors > nodes {
 		r.Fail("faults", fmt.Sprintf("at most %d: so many faults take %d acceptors, and there are %d nodes", (nodes-1)/2, acceptors, nodes))
 	}
-	site, err := commitment.NewSite(r)
-	if err != nil {
-		return nil, err
+	for _, id := range r.Nodes {
+		r.Require(id <= highest, "node %d: nodes have numbers up to %d", id, highest)
 	}
-	if last := config.Nodes[nodes-1]; last > highest {
-		return nil, fmt.Errorf("node %d: nodes have numbers up to %d", last, highest)
-	}
-	return &Node{Site: site, Settings: settings}, nil
+	return &Node{Site: commitment.NewSite(r), Settings: settings}, r.Err
 }

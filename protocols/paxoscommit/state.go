@@ -74,7 +74,7 @@ func (s *Settings) quorum() int { return s.Faults + 1 }
 
 // Ballot numbers the attempts to decide. In ballot 0 the resource managers themselves
 // propose.
-type Ballot = commitment.Ballot
+type Ballot = protocols.Ballot
 
 // Value is what an instance of Paxos chooses: what one resource manager does.
 type Value string

@@ -35,11 +35,7 @@ var mutants = []protocols.Mutant{
 		Scenario: "primarybackup-late-answers", Seeds: 10, Seed: 1,
 		World: protocols.World{None: "two take-overs and a link that is slower than both are too many steps together"},
 		Rule: mutant.Before(func(n *Node, event protocols.Event) protocols.Event {
-			if received, ok := event.(protocols.Received); ok {
-				mutant.Forge(&received.Message, func(ack *Ack) { ack.Term = max(ack.Term, n.Term) })
-				return received
-			}
-			return event
+			return mutant.ForgeReceived(event, func(ack *Ack) { ack.Term = max(ack.Term, n.Term) })
 		}),
 	},
 }

@@ -140,11 +140,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
 		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never gets as far", readsLocal), "replication")
 	}
-	switch {
-	case r.Err != nil:
-		return nil, r.Err
-	case config.Machine == nil:
-		return nil, fmt.Errorf("what is replicated goes into a state machine, none is given")
-	}
-	return &Node{Settings: settings, Sessions: *machine.New(config.Machine)}, nil
+	return &Node{Settings: settings, Sessions: machine.Read(r)}, r.Err
 }

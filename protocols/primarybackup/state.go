@@ -31,7 +31,7 @@ type Node struct {
 	// Commit is the highest index known to be committed; Applied, at most
 	// Commit, the highest in the state machine.
 	Commit, Applied uint64
-	Sessions        machine.Sessions
+	machine.Sessions
 
 	// The disk. DiskNext is the index that the next record will have there;
 	// it differs from the entry's index once a snapshot was received.
@@ -235,18 +235,10 @@ func (n *Node) take(role Role, out *protocols.Effects) {
 	n.note(out, protocols.Role, 0, string(role))
 }
 
-// Replicated implements protocols.Replica.
-func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
-
 // LedBy implements protocols.Replicator.
 func (n *Node) LedBy() protocols.NodeID {
 	if n.Role == RolePrimary || n.Following {
 		return n.Settings.owner(n.Term)
 	}
 	return 0
-}
-
-// Answered implements protocols.Answerer.
-func (n *Node) Answered(client protocols.ClientID, request uint64) (result protocols.Result, answered, over bool) {
-	return n.Sessions.Answered(client, request)
 }

@@ -91,25 +91,19 @@ func parameters() []protocols.Parameter {
 }
 
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
-	settings, err := settingsOf(config, slices.Clone(config.Voters()))
-	if err != nil {
-		return nil, err
+	r := config.Read(parameters())
+	settings := settingsOf(r, slices.Clone(r.Voters()))
+	kv, ok := r.Machine.(*machine.KV)
+	if r.Require(ok, "versions of keys are kept: the state machine must be a machine.KV, not a %T", r.Machine); r.Err != nil {
+		return nil, r.Err
 	}
-	given, keeps := machine.KVSnapshot{}, false
-	if config.Machine != nil {
-		given, keeps = config.Machine.Snapshot().(machine.KVSnapshot)
-	}
-	if !keeps {
-		return nil, fmt.Errorf("versions of keys are kept: the state machine must be a machine.KV, not a %T", config.Machine)
-	}
-	return &Node{Settings: settings, Initial: maps.Clone(given.Values)}, nil
+	return &Node{Settings: settings, Initial: maps.Clone(kv.Values)}, nil
 }
 
-func settingsOf(config protocols.Config, members []protocols.NodeID) (Settings, error) {
-	r := config.Read(parameters())
-	value := config.Parameters
+func settingsOf(r *protocols.Reader, members []protocols.NodeID) Settings {
+	value := r.Parameters
 	s := Settings{
-		Self: config.Self, Members: members, Ring: newRing(members), Tick: config.Tick,
+		Self: r.Self, Members: members, Ring: newRing(members), Tick: r.Tick,
 		N: int(r.Number("n", 1)), R: int(r.Number("r", 1)), W: int(r.Number("w", 1)),
 		Conflicts: value["conflicts"], WriteBack: value["writeback"] == on, ReadRepair: value["read_repair"] == on, Sloppy: value["sloppy"] == on,
 		HandoffAfter: r.Number("handoff_after", 1), Patience: r.Number("timeout", 1), HandoffEvery: r.Ticks("handoff_every", 1),
@@ -125,7 +119,7 @@ func settingsOf(config protocols.Config, members []protocols.NodeID) (Settings, 
 	case s.Patience <= s.HandoffAfter:
 		r.Fail("timeout", fmt.Sprintf("more than handoff_after, which is %d", s.HandoffAfter), "handoff_after")
 	}
-	return s, r.Err
+	return s
 }
 
 // suffices reports whether every key has enough owners among the intact nodes. Under the

@@ -40,7 +40,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 		n.onTransferRequested(e, command.To, out)
 		return
 	case protocols.Reconfigure:
-		if !n.validMembers(command.Members) {
+		if !protocols.ValidMembers(command.Members, n.Nodes) {
 			out.Refuse(e.Client, e.Request, protocols.Aborted)
 			return
 		}

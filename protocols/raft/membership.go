@@ -101,16 +101,10 @@ func (n *Node) caughtUp(p *Peer) bool {
 	return n.responsive(p) && p.Match > 0 && p.Match >= n.configuration().Index && p.Match+window >= n.Commit
 }
 
-// validMembers reports whether some nodes can be the voters.
-func (n *Node) validMembers(ids []protocols.NodeID) bool {
-	unknown := func(id protocols.NodeID) bool { return !slices.Contains(n.Nodes, id) }
-	return len(ids) > 0 && protocols.Growing(ids) && !slices.ContainsFunc(ids, unknown)
-}
-
 // reconfigure starts the change that a client asks for, and reports whether it could.
 func (n *Node) reconfigure(asked Command, ids []protocols.NodeID, out *protocols.Effects) bool {
 	current := n.configuration()
-	if !n.mayChange() || current.joint() || !n.validMembers(ids) {
+	if !n.mayChange() || current.joint() || !protocols.ValidMembers(ids, n.Nodes) {
 		return false
 	}
 	var voters []Server
@@ -187,7 +181,7 @@ func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.E
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
 	now := members(voters)
 	out.Note(protocols.Note{Kind: protocols.Configured, Slot: index, Value: now})
-	if !n.validMembers(now.Members) {
+	if !protocols.ValidMembers(now.Members, n.Nodes) {
 		n.halt(fmt.Sprintf("the members are %v, but this node does not know all their addresses: add them to the peers", now.Members), out)
 	}
 }

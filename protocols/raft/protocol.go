@@ -1,11 +1,7 @@
 package raft
 
 import (
-	"errors"
-	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 	"time"
 
 	"quorumlab/protocols"
@@ -87,41 +83,28 @@ type Options struct {
 
 func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
 
-func readOptions(config protocols.Config) (Options, error) {
-	r, value := config.Read(parameters()), config.Parameters
+func optionsOf(r *protocols.Reader) Options {
+	value := r.Parameters
 	o := Options{
-		Tick: config.Tick, Election: r.Between("electionTimeout", 2, 65535),
+		Tick: r.Tick, Election: r.Between("electionTimeout", 2, 65535),
 		PreVote: value["prevote"] == "on", SingleChanges: value["membership"] == "single", LocalReads: value["reads"] == "local",
 		Batch: int(r.Between("batch", 1, 1<<15)), Pipeline: int(r.Between("pipeline", 1, 1<<15)), Chunk: int(r.Number("chunk", 64)),
 		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0), Resume: value["resume"] == "on",
 	}
-	number, percent := strings.CutSuffix(value["drift"], "%")
-	drift, err := strconv.ParseFloat(number, 64)
-	if !percent || err != nil || !(drift >= 0 && drift < 100) {
-		r.Fail("drift", "a percentage below 100, such as 1% or 0.02%")
-	} else if value["reads"] == "lease" {
+	if drift := r.Percent("drift"); value["reads"] == "lease" {
 		o.Lease = time.Duration(float64(o.timeout()) * (100 - drift) / (100 + drift))
 	}
-	return o, r.Err
+	return o
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	options, err := readOptions(config)
-	if err != nil {
-		return nil, err
-	}
-	if config.Machine == nil {
-		return nil, errors.New("a state machine is needed")
-	}
+	r := config.Read(parameters())
 	n := &Node{
-		Self: Server{Node: config.Self}, Nodes: slices.Clone(config.Nodes), Options: options,
-		Sessions: *machine.New(config.Machine), Configurations: make([]Configuration, 1),
+		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: optionsOf(r),
+		Sessions: machine.Read(r), Configurations: make([]Configuration, 1),
 	}
-	if !n.validMembers(config.Voters()) {
-		return nil, fmt.Errorf("the members %v are not some of the nodes %v in increasing order", config.Voters(), config.Nodes)
-	}
-	for _, id := range config.Voters() {
+	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})
 	}
-	return n, nil
+	return n, r.Err
 }

@@ -30,8 +30,8 @@ type Node struct {
 
 	// Commit is the last index known to be committed. Entries are applied as soon as they
 	// are committed, so it is also the last index applied to Sessions.
-	Commit   uint64
-	Sessions machine.Sessions
+	Commit uint64
+	machine.Sessions
 	// Configurations holds the configuration as of Commit, then those later in the log.
 	Configurations []Configuration
 
@@ -134,16 +134,8 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return nil
 }
 
-// Replicated implements protocols.Replica.
-func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
-
 // LedBy implements protocols.Replicator.
 func (n *Node) LedBy() protocols.NodeID { return n.Leader }
-
-// Answered implements protocols.Answerer.
-func (n *Node) Answered(client protocols.ClientID, request uint64) (result protocols.Result, answered, over bool) {
-	return n.Sessions.Answered(client, request)
-}
 
 // Rest implements protocols.Unsettled.
 func (n *Node) Rest() (log []protocols.Record, term uint64) {

@@ -21,7 +21,7 @@ type Ownership struct {
 // RangesHash is the value of the parameter that spreads keys by their hash.
 const RangesHash = "hash"
 
-// RangesParameter describes the parameter that NewOwnership takes.
+// RangesParameter describes the parameter that ReadOwnership reads.
 func RangesParameter() protocols.Parameter {
 	return protocols.Parameter{
 		Name: "ranges", Default: RangesHash, Fixed: true,
@@ -29,11 +29,11 @@ func RangesParameter() protocols.Parameter {
 	}
 }
 
-// NewOwnership reads the parameter.
-func NewOwnership(ranges string, nodes []protocols.NodeID) (Ownership, error) {
-	o := Ownership{Nodes: slices.Clone(nodes)}
+// ReadOwnership reads the parameter.
+func ReadOwnership(r *protocols.Reader) Ownership {
+	o, ranges := Ownership{Nodes: slices.Clone(r.Nodes)}, r.Parameters["ranges"]
 	if ranges == RangesHash {
-		return o, nil
+		return o
 	}
 	o.Bounds = []string{}
 	if ranges != "" {
@@ -41,18 +41,13 @@ func NewOwnership(ranges string, nodes []protocols.NodeID) (Ownership, error) {
 	}
 	for i, bound := range o.Bounds {
 		if bound == "" || i > 0 && bound <= o.Bounds[i-1] {
-			return o, wrongRanges(ranges, fmt.Sprintf("%q, or first keys in increasing order, such as h,p", RangesHash))
+			r.Fail("ranges", fmt.Sprintf("%q, or first keys in increasing order, such as h,p", RangesHash))
 		}
 	}
-	if len(o.Bounds) != len(nodes)-1 {
-		return o, wrongRanges(ranges, fmt.Sprintf("%q, or %d first keys for %d nodes (one for each node but the first)",
-			RangesHash, len(nodes)-1, len(nodes)))
+	if nodes := len(o.Nodes); len(o.Bounds) != nodes-1 {
+		r.Fail("ranges", fmt.Sprintf("%q, or %d first keys for %d nodes (one for each node but the first)", RangesHash, nodes-1, nodes))
 	}
-	return o, nil
-}
-
-func wrongRanges(ranges, must string) error {
-	return &protocols.ParameterError{Name: RangesParameter().Name, Value: ranges, Must: must}
+	return o
 }
 
 // Owner returns the node that owns a key.

@@ -15,9 +15,14 @@ import (
 
 var three = []protocols.NodeID{1, 2, 3}
 
+func readOwnership(ranges string, nodes []protocols.NodeID) (resource.Ownership, error) {
+	r := &protocols.Reader{Config: protocols.Config{Nodes: nodes, Parameters: map[string]string{"ranges": ranges}}}
+	return resource.ReadOwnership(r), r.Err
+}
+
 func owns(t testing.TB, ranges string) resource.Ownership {
 	t.Helper()
-	o, err := resource.NewOwnership(ranges, three)
+	o, err := readOwnership(ranges, three)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,11 +46,11 @@ func TestRanges(t *testing.T) {
 		}
 	}
 	for _, wrong := range []string{"", "h", "h,p,z", "p,h", "h,h", ",h"} {
-		if _, err := resource.NewOwnership(wrong, three); err == nil || !strings.Contains(err.Error(), "ranges is") {
+		if _, err := readOwnership(wrong, three); err == nil || !strings.Contains(err.Error(), "ranges is") {
 			t.Errorf("%q: %v", wrong, err)
 		}
 	}
-	if one, err := resource.NewOwnership("", three[:1]); err != nil || one.Owner("x") != 1 {
+	if one, err := readOwnership("", three[:1]); err != nil || one.Owner("x") != 1 {
 		t.Error("one node owns all", err)
 	}
 }

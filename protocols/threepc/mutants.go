@@ -1,9 +1,8 @@
 package threepc
 
 import (
-	"time"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
 )
 
 // zoo has the known bugs of this package (see package mutant).
@@ -21,34 +20,20 @@ var mutants = []protocols.Mutant{
 		World: protocols.World{
 			Breaks: "ac1", Steps: 14, Set: protocols.Settings("termination=e3pc timers=3 cuts=0 idle=0 contacts=own"),
 		},
-		Rule: obeyDeposed,
+		Rule: mutant.Around(obeyDeposed),
 	},
 }
 
 // obeyDeposed has a process forget, when it is told to precommit, that it takes part in
 // a higher ballot.
-func obeyDeposed(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	received, _ := event.(protocols.Received)
-	order, precommit := received.Message.(PreCommit)
-	node, ok := m.Inner.(*Node)
-	if !precommit || !ok {
-		m.Inner.Step(now, event, out)
-		return
-	}
+func obeyDeposed(n *Node, s mutant.Step) {
+	order, _ := mutant.Gets[PreCommit](s.Event)
 	elected := Ballot(0)
-	find := func() *Process {
-		for i := range node.Processes {
-			if p := &node.Processes[i]; p.Transaction == order.Transaction {
-				return p
-			}
-		}
-		return nil
-	}
-	if p := find(); p != nil && order.Ballot < p.Elected {
+	if p := n.Processes.Find(order.Transaction); p != nil && order.Ballot < p.Elected {
 		elected, p.Elected = p.Elected, order.Ballot
 	}
-	m.Inner.Step(now, event, out)
-	if p := find(); p != nil {
+	s.Take()
+	if p := n.Processes.Find(order.Transaction); p != nil {
 		p.Elected = max(p.Elected, elected)
 	}
 }

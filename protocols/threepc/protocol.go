@@ -77,9 +77,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
 		r.Fail("commit_quorum", "0: only termination="+terminationQuorum+" has quorums to choose", "termination")
 	}
-	site, err := commitment.NewSite(r)
-	if err != nil {
-		return nil, err
-	}
-	return &Node{Settings: settings, Site: site}, nil
+	return &Node{Settings: settings, Site: commitment.NewSite(r)}, r.Err
 }

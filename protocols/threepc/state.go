@@ -50,10 +50,10 @@ const (
 
 // Ballot numbers the attempts to finish a transaction. The coordinator's own is the first.
 // 0 is only a question, not an attempt.
-type Ballot = commitment.Ballot
+type Ballot = protocols.Ballot
 
 // first is the ballot of a transaction's coordinator.
-func first(id resource.ID) Ballot { return commitment.NewBallot(1, id.Coordinator()) }
+func first(id resource.ID) Ballot { return protocols.NewBallot(1, id.Coordinator()) }
 
 // Process is a node's part in one transaction that is not yet decided.
 type Process struct {

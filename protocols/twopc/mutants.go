@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commitment"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/resource"
 )
@@ -110,7 +111,7 @@ func hastyWith[R any](like func(R) bool) protocols.Rule {
 // is in doubt about, act as if it were told to abort.
 func abortInDoubt(_ protocols.Node, event protocols.Event) protocols.Event {
 	fired, _ := event.(protocols.TimerFired)
-	if fired.Timer.Name != "doubt" {
+	if fired.Timer.Name != timerDoubt {
 		return event
 	}
 	id := resource.ID(fired.Timer.Key)
@@ -128,29 +129,13 @@ func forgetOwnBranch(_ protocols.Node, event protocols.Event) protocols.Event {
 	}
 	log := slices.Clone(recovered.Disk.Log)
 	for i, record := range log {
-		if p, ok := record.(resource.Prepared); ok && decidedOnly(log, p.Branch.Transaction) {
+		p, ok := record.(resource.Prepared)
+		if id := p.Branch.Transaction; ok && decidedOn(protocols.Disk{Log: log}, id, resource.Commit) && commitment.Resolved(log, id) == resource.Undecided {
 			log[i] = End{} // of no transaction: it says nothing
 		}
 	}
 	recovered.Disk.Log = log
 	return recovered
-}
-
-// decidedOnly reports whether a log has a commit decision but no record that it was carried
-// out.
-func decidedOnly(log []protocols.Record, id resource.ID) bool {
-	decided := false
-	for _, record := range log {
-		switch r := record.(type) {
-		case Decision:
-			decided = decided || r.Transaction == id && r.Decision == resource.Commit
-		case resource.Resolved:
-			if r.Transaction == id {
-				return false
-			}
-		}
-	}
-	return decided
 }
 
 // voteBeforeLocks has a coordinator ask for votes where it should first ask all to

@@ -96,16 +96,12 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	if value := config.Parameters["heuristic"]; value != heuristicOff {
 		settings.Heuristic = resource.Decision(value)
 	}
-	site, err := commitment.NewSite(r)
-	if err != nil {
-		return nil, err
-	}
 	return &Node{
-		Settings: settings, Site: site,
+		Settings: settings, Site: commitment.NewSite(r),
 		Transactions: map[resource.ID]Transaction{},
 		Asked:        map[protocols.ClientID]Asked{}, Outcomes: machine.Sessions{Limit: machine.SessionLimit}, Doubts: map[resource.ID]Doubt{},
 		Denied: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
 		Parked: map[resource.ID]protocols.Received{}, Refusing: map[resource.ID]resource.Finished{},
 		Inquirers: map[resource.ID][]protocols.NodeID{},
-	}, nil
+	}, r.Err
 }

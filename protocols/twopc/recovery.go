@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
+	"quorumlab/protocols/machine"
 	"quorumlab/protocols/resource"
 )
 
@@ -87,7 +88,7 @@ func ballots(nodes []protocols.NodeID) []Ballot {
 
 // Table implements commitment.Protocol.
 func (n *Node) Table() protocols.Record {
-	table := Table{Outcomes: n.Outcomes.Kept()}
+	table := Table{Outcomes: append([]machine.Kept{}, n.Outcomes.Open...)}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		table.Heuristics = append(table.Heuristics, n.Heuristics[id])
 	}

@@ -41,7 +41,7 @@ func (n *Node) sendLearners(votersOnly bool, message protocols.Message, out *pro
 
 func (m Propose) atLearner(n *Node, out *protocols.Effects) {
 	transaction, ok := m.Transaction.(Transaction)
-	if !ok || n.Following.Stage < Receiving || !transaction.Zxid.follows(n.History.last()) {
+	if !ok || n.Following.Stage < Receiving || !transaction.Zxid.follows(n.History.Last()) {
 		n.look("a proposal does not fit", out)
 		return
 	}
@@ -80,7 +80,7 @@ func (n *Node) leaderOnDurable(out *protocols.Effects) {
 
 func (m Ack) atLeader(n *Node, position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
-	if l.Stage != Serving || m.Zxid > n.History.last() {
+	if l.Stage != Serving || m.Zxid > n.History.Last() {
 		n.reject(position, out)
 		return
 	}
@@ -172,7 +172,7 @@ func (n *Node) tellCommitted(activates bool, out *protocols.Effects) {
 func (m Inform) atLearner(n *Node, out *protocols.Effects) {
 	transaction, ok := m.Transaction.(Transaction)
 	f := &n.Following
-	if !ok || f.Stage < Recording || !transaction.Zxid.follows(n.History.last()) {
+	if !ok || f.Stage < Recording || !transaction.Zxid.follows(n.History.Last()) {
 		n.look("INFORM does not fit", out)
 		return
 	}
@@ -186,7 +186,7 @@ func (m CommitAndActivate) atLearner(n *Node, out *protocols.Effects) { Commit(m
 
 func (m Commit) atLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage < Recording || m.Zxid > n.History.last() {
+	if f.Stage < Recording || m.Zxid > n.History.Last() {
 		n.look("COMMIT does not fit", out)
 		return
 	}

@@ -153,7 +153,7 @@ func (n *Node) accept(out *protocols.Effects) {
 	f.Stage = Promised
 	out.Send(f.Leader, AckEpoch{
 		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted && !n.Disks[n.Position].Damaged(),
-		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.last(), Had: n.Had, Diverged: n.Diverged,
+		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(), Had: n.Had, Diverged: n.Diverged,
 	})
 }
 
@@ -169,7 +169,7 @@ func (m AckEpoch) atLeader(n *Node, position int, out *protocols.Effects) {
 		return
 	}
 	if m.CurrentEpoch > n.CurrentEpoch ||
-		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.Had) > n.History.last() {
+		m.CurrentEpoch == n.CurrentEpoch && max(m.LastZxid, m.Had) > n.History.Last() {
 		// The epoch must form without this learner. ZooKeeper closes its connection, and it
 		// reconnects as fast as the network allows until the epoch has formed; here it waits.
 		l.Stage = Ahead

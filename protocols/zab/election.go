@@ -75,7 +75,7 @@ func (n *Node) ownVote() Vote {
 	vote := Vote{Zxid: n.Had, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
 	case n.eligible():
-		vote.Leader, vote.Zxid = n.Self, n.History.last()
+		vote.Leader, vote.Zxid = n.Self, n.History.Last()
 	case vote.Zxid == 0: // with another disk it has nothing that a leader must have
 		vote.PeerEpoch = 0
 	}

@@ -253,7 +253,7 @@ func TestDivergedHistory(t *testing.T) {
 				p.receive(3, SnapPart{Attempt: asked.Attempt, Epoch: 3, Chunk: chunk})
 			}
 			p.finish()
-			if nonce, found := p.node.History.find(zxidOf(1, 1)); nonce != 8 || !found || p.node.History.last() != zxidOf(1, 1) || p.node.Diverged {
+			if nonce, found := p.node.History.find(zxidOf(1, 1)); nonce != 8 || !found || p.node.History.Last() != zxidOf(1, 1) || p.node.Diverged {
 				t.Fatalf("it has %+v after the snapshot", p.node.History)
 			}
 		})

@@ -69,17 +69,9 @@ type Entry struct {
 	Transaction protocols.Record
 }
 
-// Stable is what the node knows about its disk. Writes are numbered from 1 in the order
-// requested.
+// Stable is what the node knows about its disk.
 type Stable struct {
-	// Mark is that of the last Persist; Writing says that it is under way.
-	Mark    uint64
-	Writing bool
-	// Waiting are the writes for the next Persist.
-	Waiting []protocols.Write
-	// Queued, Handed and Durable are the numbers of the last write requested, given to the
-	// disk, and finished.
-	Queued, Handed, Durable uint64
+	protocols.GroupCommit
 	// MetaWrite and LogWrite are the numbers of the last write of each kind.
 	MetaWrite, LogWrite uint64
 	// IndexHanded and IndexDurable are the disk indices up to which History's log was given
@@ -87,16 +79,13 @@ type Stable struct {
 	IndexHanded, IndexDurable, IndexFirst uint64
 }
 
-// last returns the zxid at the log's end.
-func (h *History) last() Zxid {
+// Last returns the zxid at the log's end.
+func (h *History) Last() Zxid {
 	if len(h.Entries) == 0 {
 		return h.Base
 	}
 	return h.Entries[len(h.Entries)-1].Zxid
 }
-
-// Last returns the zxid of the last transaction in the log, for people (Protocol.Glance).
-func (h *History) Last() Zxid { return h.last() }
 
 // Committed returns the zxid of the last transaction that was applied.
 func (h *History) Committed() Zxid { return h.zxidAt(h.Applied) }
@@ -137,18 +126,11 @@ func (h *History) between(after, to Zxid) []Entry {
 	return h.Entries[h.upTo(after):h.upTo(to)]
 }
 
-// queue adds a write for the next Persist.
-func (n *Node) queue(write protocols.Write) {
-	n.Stable.Waiting = append(n.Stable.Waiting, write)
-	n.Stable.Queued++
-}
-
 // appendLog adds a transaction, passed in two forms, to the log.
 func (n *Node) appendLog(transaction *Transaction, record protocols.Record) {
 	n.History.Entries = append(n.History.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
 	n.configure(transaction.Zxid, transaction)
-	n.queue(protocols.Append{Record: record})
-	n.Stable.LogWrite = n.Stable.Queued
+	n.Stable.LogWrite = n.Stable.Queue(protocols.Append{Record: record})
 }
 
 // cut keeps the first count entries of the log. What was delivered is
@@ -160,50 +142,38 @@ func (n *Node) cut(count int) {
 	}
 	clear(n.History.Entries[count:])
 	n.History.Entries = n.History.Entries[:count]
-	n.forget(n.History.last())
+	n.forget(n.History.Last())
 	n.cutDisk(from)
 }
 
 // cutDisk cuts the log on disk from an index on.
 func (n *Node) cutDisk(from uint64) {
-	n.queue(protocols.CutTail{From: from})
-	n.Stable.LogWrite = n.Stable.Queued
+	n.Stable.LogWrite = n.Stable.Queue(protocols.CutTail{From: from})
 	n.Stable.IndexHanded = min(n.Stable.IndexHanded, from-1)
 	n.Stable.IndexDurable = min(n.Stable.IndexDurable, from-1)
 }
 
 // writeMeta puts the node's epochs on disk.
 func (n *Node) writeMeta() {
-	n.queue(protocols.SetMeta{Meta: Meta{
+	n.Stable.MetaWrite = n.Stable.Queue(protocols.SetMeta{Meta: Meta{
 		AcceptedEpoch: n.AcceptedEpoch, CurrentEpoch: n.CurrentEpoch, Life: n.Life, Had: n.Had,
 		Configured: n.Active.Configuration.Version,
 	}})
-	n.Stable.MetaWrite = n.Stable.Queued
 }
 
-// flush gives the disk all waiting writes, unless it is still busy. This is group commit:
-// whatever accumulates during one write goes into the next.
+// flush gives the disk all waiting writes, unless it is still busy.
 func (n *Node) flush(out *protocols.Effects) {
-	s := &n.Stable
-	if s.Writing || len(s.Waiting) == 0 {
-		return
+	if s := &n.Stable; s.Due() {
+		s.IndexHanded = n.History.next() - 1
+		s.Flush(out)
 	}
-	s.Mark++
-	s.Writing = true
-	s.Handed = s.Queued
-	s.IndexHanded = n.History.next() - 1
-	out.Persist(s.Mark, s.Waiting...)
-	s.Waiting = nil // the effect has it now
 }
 
 func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
-	s := &n.Stable
-	if !s.Writing || mark != s.Mark {
-		return // of no Persist that is under way
+	if !n.Stable.Done(mark) {
+		return
 	}
-	s.Writing = false
-	s.Durable = s.Handed
-	s.IndexDurable = s.IndexHanded
+	n.Stable.IndexDurable = n.Stable.IndexHanded
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		n.followerOnDurable(out)
@@ -254,7 +224,7 @@ func (n *Node) snapshot() {
 	}
 	n.Saved = n.present()
 	h.Weight.Begin(n.Saved.State)
-	n.queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: h.First, Redundant: true})
+	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: h.First, Redundant: true})
 	n.Saved.State = nil
 	h.Snapshot, n.Stable.IndexFirst = h.Applied, h.First
 }
@@ -301,7 +271,7 @@ func (n *Node) install(s Snapshot, out *protocols.Effects) {
 	n.letGo()
 	n.Diverged = false
 	n.Saved = s
-	n.queue(protocols.SaveSnapshot{Snapshot: s})
+	n.Stable.Queue(protocols.SaveSnapshot{Snapshot: s})
 	n.History.First, n.History.Entries = n.Stable.IndexFirst, nil
 	n.cutDisk(n.History.First)
 	n.restore(out)

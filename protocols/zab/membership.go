@@ -218,7 +218,7 @@ func (n *Node) activate(c Configuration, out *protocols.Effects) {
 func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocols.Effects) (refusal string) {
 	g := &n.Leading
 	switch {
-	case wrongMembers(command.Members, n.Nodes) != "":
+	case !protocols.ValidMembers(command.Members, n.Nodes):
 		return protocols.Aborted
 	case n.Pending.Quorum > 0:
 		return protocols.Conflict
@@ -247,7 +247,7 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 // from now on.
 func (n *Node) enlist(position int, out *protocols.Effects) {
 	g := &n.Leading
-	for _, entry := range n.History.between(g.Learners[position].Sent, n.History.last()) {
+	for _, entry := range n.History.between(g.Learners[position].Sent, n.History.Last()) {
 		out.Send(n.Nodes[position], Propose{Epoch: g.Epoch, Transaction: entry.Transaction})
 	}
 }
@@ -308,7 +308,7 @@ func (n *Node) commitPending(out *protocols.Effects) {
 	g.Committed, g.Resuming = n.Pending.Configuration.Version, false
 	for p := range g.Learners {
 		if n.voter(p) { // who is an observer from now on has got all proposals
-			g.Learners[p].Sent = n.History.last()
+			g.Learners[p].Sent = n.History.Last()
 		}
 	}
 	n.tellCommitted(true, out)

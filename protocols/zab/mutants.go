@@ -2,7 +2,6 @@ package zab
 
 import (
 	"slices"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
@@ -52,7 +51,7 @@ check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 84,
 		World: protocols.World{Breaks: "prefix", Steps: 28, Scenario: orphan + "1}"},
-		Rule:  writeAfterTruncating,
+		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
 		Name: "zab-snap-in-memory", Property: "force-order",
@@ -103,26 +102,16 @@ check: {from: 10500ms}
 		Source:   "ZOOKEEPER-261",
 		Scenario: "zab-lost-disk", Seeds: 1000, Seed: 1,
 		Torture: "zab-lost-disk",
-		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: `
-clients: [{at: n3, retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
-check: {from: 9s, losses: 1, idle: 2, fires: finalize}
-`},
-		Rule: mutant.TakesDiskForNew,
+		World:   protocols.World{Breaks: "durability", Steps: 15, Scenario: missedWrite},
+		Rule:    mutant.TakesDiskForNew,
 	},
 	{
 		Name: "zab-older-copy-votes", Property: "linearizable",
 		Error:    "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
 		Scenario: "zab-observer", Seeds: 1000, Seed: 42,
-		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: `
-clients: [{at: n3, retry: all}]
-workload: {script: [{at: 6s, write: x, value: a}]}
-timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
-check: {from: 9s, losses: 1, idle: 2, fires: finalize}
-`},
-		Rule: mutant.Before(takeCopyForWhole),
+		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: missedWrite},
+		Rule:  mutant.Before(takeCopyForWhole),
 	},
 }
 
@@ -150,18 +139,15 @@ func truncateMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 
 // writeAfterTruncating leaves the log writer running when the next role cuts the log: it
 // writes the old role's last transaction after the cut.
-func writeAfterTruncating(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	received, _ := event.(protocols.Received)
-	trunc, truncates := received.Message.(Trunc)
-	n, ok := m.Inner.(*Node)
-	if !ok || !truncates || lastZxid(n) <= trunc.Zxid || len(n.History.Entries) == 0 {
-		m.Inner.Step(now, event, out)
+func writeAfterTruncating(n *Node, s mutant.Step) {
+	trunc, truncates := mutant.Gets[Trunc](s.Event)
+	if !truncates || n.History.Last() <= trunc.Zxid || len(n.History.Entries) == 0 {
+		s.Take()
 		return
 	}
 	late := protocols.Append{Record: n.History.Entries[len(n.History.Entries)-1].Transaction}
-	first, done := len(*out), false
-	m.Inner.Step(now, event, out)
-	mutant.Rewrite((*out)[first:], func(writes []protocols.Write) []protocols.Write {
+	done := false
+	mutant.Rewrite(s.Take(), func(writes []protocols.Write) []protocols.Write {
 		done = true
 		return append(writes, late)
 	})
@@ -211,3 +197,188 @@ clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 11s, write: x, value: b}]}
 timeline: [{at: 5s, partition: {isolate: n3}}, {at: 7s, crash: n3}, {at: 8s, heal: all}]
 check: {from: 12s, crashes: `
+
+// missedWrite is a scenario in which n1 has missed a write, all nodes are down, and a disk may be lost.
+const missedWrite = `
+clients: [{at: n3, retry: all}]
+workload: {script: [{at: 6s, write: x, value: a}]}
+timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n2}, {at: 8s, crash: n3}]
+check: {from: 9s, losses: 1, idle: 2, fires: finalize}
+`
+
+// learnerMutants are errors that a learner of Zab makes.
+var learnerMutants = []protocols.Mutant{
+	{
+		Name: "zab-newleader-before-durable", Property: "force-order",
+		Error:    "a follower acknowledges NEWLEADER before the history is on its disk",
+		Source:   "ZOOKEEPER-3911, ZOOKEEPER-4646",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		World: protocols.World{Breaks: "force-order", Steps: 12, Scenario: `
+clients: [{retry: all}]
+workload: {script: [{at: 6s, write: x, value: a}]}
+timeline: [{at: 5s, crash: n1}]
+check: {from: 7s, disks: any}
+`},
+		Rule: mutant.After(ackNewLeaderEarly),
+	},
+	{
+		Name: "zab-ackepoch-before-durable", Property: "force-order",
+		Error:    "a follower promises an epoch, and so votes for its leader, before that is on its disk",
+		Source:   "Medeiros (2012), section 3: acceptedEpoch is written before ACKEPOCH",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		World: protocols.World{Breaks: "force-order", Steps: 8, Set: protocols.Settings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Rule:  mutant.After(ackEpochEarly),
+	},
+	{
+		Name: "zab-proposal-before-newleader", Property: "termination",
+		Error:    "a follower acknowledges the proposals of its history before NEWLEADER",
+		Source:   "ZOOKEEPER-4685",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		// Only progress suffers: the leader refuses the early acknowledgement, and the
+		// follower starts over, each time under a new number. The step itself is wrong.
+		World: protocols.World{Breaks: "refines-zab-spec", Steps: 11, Scenario: `
+clients: [{retry: all}]
+workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
+timeline: [{at: 5s, crash: n1}]
+check: {from: 7s, refine: "on"}
+`},
+		Rule: mutant.After(ackProposalEarly),
+	},
+	{
+		Name: "zab-uptodate-before-applied", Property: "linearizable",
+		Error:    "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
+		Source:   "ZOOKEEPER-3023",
+		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 3,
+		World: protocols.World{Breaks: "linearizable", Steps: 18, Scenario: `
+workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
+timeline: [{at: 5s, crash: n2}]
+check: {from: 7s}
+`},
+		Rule: mutant.Around(serveUnapplied),
+	},
+	{
+		Name: "zab-commit-unmatched", Property: "linearizable",
+		Error:    "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
+		Source:   "ZOOKEEPER-4394",
+		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 4,
+		World: protocols.World{Breaks: "linearizable", Steps: 22, Scenario: `
+workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
+timeline: [{at: 5s, crash: n2}, {at: 6s, deliver: n1 -> n3}]
+check: {from: 6s}
+`},
+		Rule: mutant.Around(overlookCommits),
+	},
+	{
+		Name: "zab-memory-kept", Property: "prefix",
+		Error:    "a node keeps its state across an election, and does not apply the end of its log",
+		Source:   "ZOOKEEPER-2845",
+		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
+		World: protocols.World{Breaks: "prefix", Steps: 16, Scenario: `
+clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
+workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
+timeline: [{at: 5s, deliver: [n1 -> n3, n3 -> n2]}]
+check: {from: 5s, breaks: 1}
+`},
+		Rule: mutant.Around(keepMemory),
+	},
+	{
+		Name: "zab-snapshot-without-members", Property: "linearizable",
+		Error:    "a node that receives a snapshot keeps the members it knew before",
+		Source:   "Shraer, Reed, Malkhi and Junqueira, Dynamic Reconfiguration of Primary/Backup Clusters (2012), section 3.3",
+		Scenario: "zab-replaced-members", Seeds: 100, Seed: 1,
+		World: protocols.World{None: "a change of members, a snapshot and an election are too many steps together"},
+		Rule:  mutant.Hears(func(s *Snap) { s.Configuration = Configuration{} }),
+	},
+}
+
+// ackNewLeaderEarly has a follower acknowledge NEWLEADER as soon as it has got the
+// history, while the disk is still busy with it.
+func ackNewLeaderEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	f := &n.Following
+	if f.Stage != Recording {
+		return
+	}
+	f.Stage, f.Acked = Adopted, n.History.Last()
+	n.CurrentEpoch = f.Epoch
+	n.Stable.MetaWrite = n.Stable.Queue(currentEpoch(n, f.Epoch))
+	effects.Send(f.Leader, AckNewLeader{Attempt: f.Attempt, Epoch: f.Epoch, Zxid: f.Acked})
+}
+
+// ackEpochEarly has a follower promise an epoch before the promise is on its disk.
+func ackEpochEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	f := &n.Following
+	if f.Stage != Accepting {
+		return
+	}
+	f.Stage = Promised
+	effects.Send(f.Leader, AckEpoch{
+		Attempt: f.Attempt, Epoch: f.Epoch, Counted: f.Counted,
+		CurrentEpoch: n.CurrentEpoch, LastZxid: n.History.Last(),
+	})
+}
+
+// ackProposalEarly has a follower acknowledge proposals that came with its history before
+// it acknowledges NEWLEADER.
+func ackProposalEarly(n *Node, _ protocols.Event, effects *protocols.Effects) {
+	for i, effect := range *effects {
+		send, _ := effect.(protocols.Send)
+		if ack, ok := send.Message.(AckNewLeader); ok && ack.Zxid > n.Saved.Zxid {
+			early := protocols.Send{To: send.To, Message: Ack{Epoch: ack.Epoch, Zxid: ack.Zxid}}
+			*effects = slices.Insert(*effects, i, protocols.Effect(early))
+			return
+		}
+	}
+}
+
+// serveUnapplied has a follower serve as soon as UPTODATE comes, and apply what is
+// committed only with the next COMMIT.
+func serveUnapplied(n *Node, s mutant.Step) {
+	committed := Zxid(0)
+	received, _ := s.Event.(protocols.Received)
+	s.Event = mutant.ForgeReceived(s.Event, func(told *UpToDate) { committed, told.Committed = told.Committed, 0 })
+	s.Take()
+	if n.Phase == Broadcast && n.Following.Leader == received.From {
+		n.Following.Committed = max(n.Following.Committed, committed)
+	}
+}
+
+// overlookCommits makes a follower treat the transactions of its history as past once
+// NEWLEADER has arrived: a COMMIT before UPTODATE finds no matching transaction, and is
+// only counted. They are applied when the next COMMIT covers them.
+func overlookCommits(n *Node, s mutant.Step) {
+	// In this attempt to follow a leader, lost is the first zxid of a COMMIT that was overlooked, or 0.
+	f, attempt, lost, counted := &n.Following, &s.Numbers[0], &s.Numbers[1], Zxid(0)
+	if received, _ := s.Event.(protocols.Received); f.Stage >= Recording && received.From == f.Leader {
+		if *attempt != f.Attempt {
+			*attempt, *lost = f.Attempt, 0
+		}
+		if commit, ok := received.Message.(Commit); ok && n.Phase != Broadcast && *lost == 0 && commit.Epoch == f.Epoch {
+			*lost = uint64(commit.Zxid)
+		}
+		s.Event = mutant.ForgeReceived(s.Event, func(told *UpToDate) {
+			if *lost != 0 && told.Attempt == *attempt && told.Committed >= Zxid(*lost) {
+				counted, told.Committed = told.Committed, Zxid(*lost)-1
+			}
+		})
+	}
+	s.Take()
+	if counted != 0 && n.Phase == Broadcast && f.Attempt == *attempt {
+		f.Committed = counted
+	}
+}
+
+// keepMemory makes a node keep its state when it looks for a leader, and treat the
+// unapplied tail of its log as part of that state.
+func keepMemory(n *Node, s mutant.Step) {
+	h := &n.History
+	if trunc, ok := mutant.Gets[Trunc](s.Event); ok {
+		for h.Applied >= h.First && h.zxidAt(h.Applied) > trunc.Zxid {
+			h.Applied-- // of this it does take notice
+		}
+	}
+	led := n.Role != 0 && n.Role != Looking
+	s.Take()
+	if led && n.Role == Looking {
+		h.Applied = h.next() - 1
+	}
+}

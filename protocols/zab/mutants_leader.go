@@ -3,7 +3,6 @@ package zab
 import (
 	"math"
 	"slices"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
@@ -63,7 +62,7 @@ workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, 
 timeline: [{at: 6s, crash: n1}]
 check: {from: 8s, refine: "on"}
 `},
-		Rule: proposeEarly,
+		Rule: mutant.Around(proposeEarly),
 	},
 	{
 		Name: "zab-counter-runs-over", Property: "zab-total-order",
@@ -78,7 +77,7 @@ clients: [{at: n3}, {at: n3}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
 check: {from: 4s}
 `},
-		Rule: runOver,
+		Rule: mutant.Around(runOver),
 	},
 	{
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
@@ -169,8 +168,8 @@ func leaveHole(_ *Node, _ protocols.Event, effects *protocols.Effects) {
 // proposed, not the last that is committed.
 func commitTooFar(n *Node, _ protocols.Event, effects *protocols.Effects) {
 	if len(n.History.Entries) > 0 {
-		mutant.ForgeSent(*effects, func(told *UpToDate) { told.Committed = lastZxid(n) })
-		mutant.ForgeSent(*effects, func(told *Commit) { told.Zxid = lastZxid(n) })
+		mutant.ForgeSent(*effects, func(told *UpToDate) { told.Committed = n.History.Last() })
+		mutant.ForgeSent(*effects, func(told *Commit) { told.Zxid = n.History.Last() })
 	}
 }
 
@@ -211,15 +210,10 @@ func readByOldRound(n *Node, _ protocols.Event, _ *protocols.Effects) {
 
 // runOver has a leader go on when the counter of its epoch is used up: the next zxid is
 // one of the next epoch.
-func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	n, ok := m.Inner.(*Node)
-	if !ok {
-		m.Inner.Step(now, event, out)
-		return
-	}
-	first, most := len(*out), n.Options.CounterMax
+func runOver(n *Node, s mutant.Step) {
+	most := n.Options.CounterMax
 	n.Options.CounterMax = math.MaxUint32
-	m.Inner.Step(now, event, out)
+	effects := s.Take()
 	n.Options.CounterMax = most
 	if n.Role != LeadingFollowers || n.Leading.Counter <= most {
 		return
@@ -227,14 +221,11 @@ func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out
 	// move gives a transaction whose counter is too high the zxid that further counting
 	// would reach.
 	move := func(record protocols.Record) protocols.Record {
-		t, ok := record.(Transaction)
-		if !ok {
-			return record
-		}
-		if t.Zxid.Counter() > most {
+		if t, ok := record.(Transaction); ok && t.Zxid.Counter() > most {
 			t.Zxid += 1<<32 - Zxid(most)
+			return t
 		}
-		return t
+		return record
 	}
 	moveWrites := func(writes []protocols.Write) []protocols.Write {
 		for i := range writes {
@@ -251,7 +242,6 @@ func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out
 		}
 	}
 	moveWrites(n.Stable.Waiting)
-	effects := (*out)[first:]
 	mutant.Rewrite(effects, moveWrites)
 	mutant.ForgeSent(effects, func(propose *Propose) { propose.Transaction = move(propose.Transaction) })
 	for i := range effects {
@@ -268,25 +258,16 @@ func runOver(m *protocols.Mutated, now time.Duration, event protocols.Event, out
 // accepting the epoch. The follower then acknowledges the epoch with a log whose end the
 // leader knows but whose middle is missing: the leader mistakes it for a prefix of its own
 // log and sends the rest.
-func proposeEarly(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	n, ok := m.Inner.(*Node)
-	received, _ := event.(protocols.Received)
-	if propose, proposes := received.Message.(Propose); ok && proposes && logEarly(n, received.From, propose) {
+func proposeEarly(n *Node, s mutant.Step) {
+	received, _ := s.Event.(protocols.Received)
+	if propose, ok := received.Message.(Propose); ok && logEarly(n, received.From, propose) {
 		return
 	}
-	first := len(*out)
-	m.Inner.Step(now, event, out)
-	if !ok || n.Phase != Broadcast {
-		return
-	}
-	for _, effect := range (*out)[first:] {
+	for _, effect := range s.Take() {
 		note, _ := effect.(protocols.Note)
-		if note.Kind != protocols.Broadcast {
-			continue
-		}
 		for at, learner := range n.Leading.Learners {
-			if learner.Stage == Joined || learner.Stage == Invited {
-				out.Send(n.Nodes[at], Propose{Epoch: n.Leading.Epoch, Transaction: note.Value})
+			if note.Kind == protocols.Broadcast && n.Phase == Broadcast && (learner.Stage == Joined || learner.Stage == Invited) {
+				s.Out.Send(n.Nodes[at], Propose{Epoch: n.Leading.Epoch, Transaction: note.Value})
 			}
 		}
 	}
@@ -305,8 +286,7 @@ func logEarly(n *Node, from protocols.NodeID, propose Propose) bool {
 		return true
 	}
 	h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: propose.Transaction})
-	n.Stable.Waiting = append(n.Stable.Waiting, protocols.Append{Record: propose.Transaction})
-	n.Stable.Queued++
-	n.Stable.LogWrite, f.Await = n.Stable.Queued, n.Stable.Queued
+	n.Stable.LogWrite = n.Stable.Queue(protocols.Append{Record: propose.Transaction})
+	f.Await = n.Stable.LogWrite
 	return true
 }

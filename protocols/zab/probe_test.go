@@ -96,7 +96,7 @@ func (p *probe) lead(epoch Epoch) {
 	p.finish()
 	p.receive(1, AckEpoch{Attempt: 7, Epoch: epoch, Counted: true})
 	p.finish()
-	p.receive(1, AckNewLeader{Attempt: 7, Epoch: epoch, Zxid: p.node.History.last()})
+	p.receive(1, AckNewLeader{Attempt: 7, Epoch: epoch, Zxid: p.node.History.Last()})
 	if !p.node.serving() {
 		p.t.Fatal("the epoch is not established")
 	}
@@ -108,7 +108,7 @@ func (p *probe) join(epoch Epoch) {
 	p.t.Helper()
 	p.settle(3)
 	attempt := p.node.Following.Attempt
-	last := p.node.History.last()
+	last := p.node.History.Last()
 	p.receive(3, LeaderInfo{Attempt: attempt, Epoch: epoch})
 	p.finish()
 	p.receive(3, Diff{Attempt: attempt, Epoch: epoch, Zxid: last})

@@ -1,10 +1,8 @@
 package zab
 
 import (
-	"fmt"
 	"math"
 	"slices"
-	"strconv"
 	"time"
 
 	"quorumlab/protocols"
@@ -89,51 +87,25 @@ func parameters() []protocols.Parameter {
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	options, err := optionsOf(config)
-	switch {
-	case err != nil:
-		return nil, err
-	case config.Tick < 2:
-		return nil, fmt.Errorf("tick is %v, which cannot be halved", config.Tick)
-	case config.Machine == nil:
-		return nil, fmt.Errorf("a state machine is needed")
-	}
-	members := config.Voters()
-	if why := wrongMembers(members, config.Nodes); why != "" {
-		return nil, fmt.Errorf("the members %v %s", members, why)
-	}
-	n := &Node{
-		Self: config.Self, Nodes: slices.Clone(config.Nodes), Position: slices.Index(config.Nodes, config.Self), Options: options,
-		Disks: slices.Repeat([]Disk{unknownDisk}, len(config.Nodes)), Parked: make([]FollowerInfo, len(config.Nodes)),
-		Sessions: *machine.New(config.Machine),
-	}
-	n.Active = n.electorate(Configuration{Members: slices.Clone(members)})
-	return n, nil
-}
-
-// wrongMembers returns what is wrong with the members of a configuration, or "".
-func wrongMembers(members, nodes []protocols.NodeID) string {
-	switch {
-	case len(members) == 0:
-		return "are none"
-	case !protocols.Growing(members):
-		return "are not in increasing order"
-	case slices.ContainsFunc(members, func(id protocols.NodeID) bool { return !slices.Contains(nodes, id) }):
-		return "are not all among the nodes"
-	}
-	return ""
-}
-
-func optionsOf(config protocols.Config) (Options, error) {
-	const most = 1 << 30
 	r := config.Read(parameters())
+	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
+	n := &Node{
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: machine.Read(r),
+		Disks: slices.Repeat([]Disk{unknownDisk}, len(r.Nodes)), Parked: make([]FollowerInfo, len(r.Nodes)),
+	}
+	n.Active = n.electorate(Configuration{Members: slices.Clone(r.Voters())})
+	return n, r.Err
+}
+
+func optionsOf(r *protocols.Reader) Options {
+	const most = 1 << 30
 	options := Options{
-		Tick:           config.Tick,
-		SyncLimit:      ticksOf(r, "syncLimit"),
-		InitLimit:      ticksOf(r, "initLimit"),
-		FinalizeWait:   config.Tick,
-		LocalReads:     config.Parameters["reads"] == "local",
-		Resume:         config.Parameters["resume"] == "on",
+		Tick:           r.Tick,
+		SyncLimit:      r.Between("syncLimit", 1, math.MaxUint16),
+		InitLimit:      r.Between("initLimit", 1, math.MaxUint16),
+		FinalizeWait:   r.Tick,
+		LocalReads:     r.Parameters["reads"] == "local",
+		Resume:         r.Parameters["resume"] == "on",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
 		SnapCount:      r.Between("snapCount", 0, most),
 		CommitLogCount: r.Between("commitLogCount", 0, most),
@@ -141,20 +113,12 @@ func optionsOf(config protocols.Config) (Options, error) {
 		SnapWindow:     snapWindow,
 		SessionTimeout: r.Between("sessionTimeout", 0, most),
 	}
-	if wait := config.Parameters["finalizeWait"]; wait != "tick" {
+	if wait := r.Parameters["finalizeWait"]; wait != "tick" {
 		var err error
 		options.FinalizeWait, err = time.ParseDuration(wait)
 		if err != nil || options.FinalizeWait < 0 {
 			r.Fail("finalizeWait", "tick or a duration such as 20ms")
 		}
 	}
-	return options, r.Err
-}
-
-func ticksOf(r *protocols.Reader, name string) uint64 {
-	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
-	if err != nil || ticks == 0 {
-		r.Fail(name, "a number of ticks from 1 to 65535")
-	}
-	return ticks
+	return options
 }

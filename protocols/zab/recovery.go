@@ -63,7 +63,7 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 	}
 	n.writeMeta()
 	if n.Saved.Base != base || cutHead != 0 {
-		n.queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: n.History.First})
+		n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved, Before: n.History.First})
 	}
 	n.Saved.State = nil
 	return why
@@ -125,7 +125,7 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 	h.Entries = make([]Entry, 0, len(records))
 	for _, record := range records {
 		transaction := record.(Transaction)
-		if !transaction.Zxid.follows(h.last()) {
+		if !transaction.Zxid.follows(h.Last()) {
 			return "the log has a hole"
 		}
 		h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
@@ -138,9 +138,9 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 	switch {
 	case n.CurrentEpoch > n.AcceptedEpoch:
 		return "the epochs on disk contradict one another"
-	case h.last().Epoch() > n.AcceptedEpoch:
+	case h.Last().Epoch() > n.AcceptedEpoch:
 		return "the log is ahead of the accepted epoch"
-	case h.last() < n.Saved.Zxid:
+	case h.Last() < n.Saved.Zxid:
 		return "the log does not reach the snapshot"
 	}
 	n.restore(out)

@@ -121,7 +121,7 @@ func zxidOfRecord(record protocols.Record) Zxid {
 // askForRest requests the log's tail from a node whose log is damaged and went further than
 // this one's in the same epoch; this node may then lead.
 func (n *Node) askForRest(position int, had Vote, out *protocols.Effects) {
-	last := n.History.last()
+	last := n.History.Last()
 	if had.PeerEpoch != n.CurrentEpoch || had.Zxid.Epoch() != n.CurrentEpoch || had.Zxid <= last {
 		return
 	}
@@ -138,7 +138,7 @@ func (n *Node) takeRest(records []protocols.Record, out *protocols.Effects) {
 	taken := false
 	for _, record := range records {
 		transaction, ok := record.(Transaction)
-		last := n.History.last()
+		last := n.History.Last()
 		nonce, _ := n.History.find(last)
 		another := last.Epoch() == n.CurrentEpoch && transaction.Nonce != nonce
 		if !ok || transaction.Zxid.Epoch() != n.CurrentEpoch || !transaction.Zxid.follows(last) || another {
@@ -175,14 +175,14 @@ func (n *Node) knit(out *protocols.Effects) {
 	records := n.Torn.Records
 	n.letGo()
 	for _, record := range records {
-		if transaction := record.(Transaction); transaction.Zxid > n.History.last() { // else the snapshot has it
+		if transaction := record.(Transaction); transaction.Zxid > n.History.Last() { // else the snapshot has it
 			n.appendLog(&transaction, record)
 		}
 	}
 	n.regain()
 	n.writeMeta()
 	n.identify()
-	out.Note(protocols.Note{Kind: Mended, Slot: uint64(n.History.last())})
+	out.Note(protocols.Note{Kind: Mended, Slot: uint64(n.History.Last())})
 }
 
 // letGo cuts the torn part off the log on disk, since a leader has all of it that matters.
@@ -193,7 +193,7 @@ func (n *Node) letGo() {
 	n.writeMeta()
 	n.cutDisk(n.Torn.From)
 	if n.Torn.Snapshot {
-		n.queue(protocols.SaveSnapshot{Snapshot: n.Saved}) // one of nothing
+		n.Stable.Queue(protocols.SaveSnapshot{Snapshot: n.Saved}) // one of nothing
 	}
 	n.Torn = Torn{}
 	n.identify()
@@ -220,7 +220,7 @@ func (n *Node) end() Zxid {
 
 // regain records that the log again has everything it had.
 func (n *Node) regain() {
-	if n.Torn.Records == nil && n.Had <= n.History.last() {
+	if n.Torn.Records == nil && n.Had <= n.History.Last() {
 		n.Had = 0
 	}
 }

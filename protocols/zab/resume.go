@@ -45,7 +45,7 @@ func (m RollCall) pass(n *Node, out *protocols.Effects) {
 	}
 	own := Vote{Zxid: n.Had, PeerEpoch: n.CurrentEpoch}
 	if n.Had == 0 {
-		own.Leader, own.Zxid = n.Self, n.History.last()
+		own.Leader, own.Zxid = n.Self, n.History.Last()
 	}
 	if own.better(m.Best) {
 		m.Best = own

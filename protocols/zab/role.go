@@ -181,7 +181,7 @@ func (n *Node) late(position int, tick uint64) bool {
 	case !n.voter(position):
 		return false // an observer acknowledges nothing
 	case l.Acked >= l.Due:
-		l.Due = n.History.last()
+		l.Due = n.History.Last()
 		l.DueTick = tick + n.Options.SyncLimit
 		return false
 	}
@@ -225,7 +225,7 @@ func (n *Node) closing() bool {
 // handOverIfDue hands over when the leader is closing and all is committed.
 func (n *Node) handOverIfDue(out *protocols.Effects) {
 	g := &n.Leading
-	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.closing() || g.Committed != n.History.last() {
+	if n.Role != LeadingFollowers || n.Phase != Broadcast || !n.closing() || g.Committed != n.History.Last() {
 		return
 	}
 	why, successor := "the epoch's zxids are used up", n.Self
@@ -310,7 +310,7 @@ func (n *Node) succeed(epoch Epoch, leader protocols.NodeID, out *protocols.Effe
 	n.Following = Following{}
 	n.Leading = Leading{}
 	n.Election.Vote = Vote{
-		Leader: leader, Zxid: n.History.last(), Round: n.Election.Round, PeerEpoch: epoch,
+		Leader: leader, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
 	}
 	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(leader), Text: "by hand-over"})
 	if leader == n.Self {

@@ -32,8 +32,8 @@ func TestSnapshotBoundsLog(t *testing.T) {
 		if want := int(n.Saved.Zxid.Counter()); n.Sessions.Machine.(*tally).Count != want || want < 80 {
 			t.Fatalf("node %d restores %d transactions of the snapshot's %d", id, n.Sessions.Machine.(*tally).Count, want)
 		}
-		if n.History.last() != zxidOf(1, 100) {
-			t.Fatalf("node %d has a log up to %v", id, n.History.last())
+		if n.History.Last() != zxidOf(1, 100) {
+			t.Fatalf("node %d has a log up to %v", id, n.History.Last())
 		}
 	}
 	if !w.until(5*time.Second, w.allServe) {
@@ -87,8 +87,8 @@ func TestSnapshotCrashes(t *testing.T) {
 		again := newProbe(t, 3, disk, set)
 		again.finish()
 		h := &again.node.History
-		if h.last() != zxidOf(1, 4) || h.Base != []Zxid{0, zxidOf(1, 2)}[keep] {
-			t.Fatalf("with %d writes the log goes from %v to %v", keep, h.Base, h.last())
+		if h.Last() != zxidOf(1, 4) || h.Base != []Zxid{0, zxidOf(1, 2)}[keep] {
+			t.Fatalf("with %d writes the log goes from %v to %v", keep, h.Base, h.Last())
 		}
 		if again.disk.First != h.First || len(again.disk.Log) != len(h.Entries) {
 			t.Fatalf("with %d writes the disk has %d records from %d on, the log %v", keep, len(again.disk.Log), again.disk.First, h)
@@ -125,7 +125,7 @@ func TestSnap(t *testing.T) {
 	}
 	p.receive(3, Snap{Attempt: attempt, Epoch: 3, Zxid: zxidOf(2, 40)})
 	for _, chunk := range chunks {
-		if p.node.History.last() != zxidOf(1, 2) {
+		if p.node.History.Last() != zxidOf(1, 2) {
 			t.Fatal("half a snapshot has an effect")
 		}
 		p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunk})
@@ -142,9 +142,9 @@ func TestSnap(t *testing.T) {
 		if keep > 0 {
 			want, count = zxidOf(2, 40), 40
 		}
-		if n := again.node; n.History.last() != want || n.Sessions.Machine.(*tally).Count != count || n.CurrentEpoch != 1 {
+		if n := again.node; n.History.Last() != want || n.Sessions.Machine.(*tally).Count != count || n.CurrentEpoch != 1 {
 			t.Fatalf("after %d writes the log ends at %v, the state counts %d, the epoch is %d",
-				keep, n.History.last(), n.Sessions.Machine.(*tally).Count, n.CurrentEpoch)
+				keep, n.History.Last(), n.Sessions.Machine.(*tally).Count, n.CurrentEpoch)
 		}
 	}
 	for p.node.Following.Stage != Adopted {
@@ -185,7 +185,7 @@ func TestInterruptedSnap(t *testing.T) {
 			p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunks[0]})
 			interrupt(p, chunks, attempt)
 			n := p.node
-			if n.Role != Looking || n.History.last() != zxidOf(1, 1) || n.Saved.State != nil ||
+			if n.Role != Looking || n.History.Last() != zxidOf(1, 1) || n.Saved.State != nil ||
 				len(n.Following.Parts.Parts) != 0 || n.Sessions.Machine.(*tally).Count != 0 {
 				t.Fatalf("there is left %v %+v %+v", n.Role, n.History, n.Following)
 			}
@@ -259,8 +259,8 @@ func TestDamagedLog(t *testing.T) {
 			p := newProbe(t, 1, copyDisk(disk), nil)
 			p.disk = disk
 			vote := sent[Notification](p)[0]
-			if (vote.Vote.Leader == 0) != (c.had != 0) || vote.Disk != 0 || p.node.Had != c.had || (sent[Mend](p) != nil) != (c.had != 0) || p.node.History.last() != c.last {
-				t.Fatalf("it votes %+v, with a log up to %v", vote, p.node.History.last())
+			if (vote.Vote.Leader == 0) != (c.had != 0) || vote.Disk != 0 || p.node.Had != c.had || (sent[Mend](p) != nil) != (c.had != 0) || p.node.History.Last() != c.last {
+				t.Fatalf("it votes %+v, with a log up to %v", vote, p.node.History.Last())
 			}
 			for keep := range len(p.persist.Writes) + 1 {
 				part := disk
@@ -269,8 +269,8 @@ func TestDamagedLog(t *testing.T) {
 					applyWrite(&part, write)
 				}
 				again := newProbe(t, 1, copyDisk(part), nil)
-				if n := again.node; n.Had != c.had || n.History.last() != c.last || n.Halted {
-					t.Fatalf("after %d of its writes a log up to %v, which had %v", keep, n.History.last(), n.Had)
+				if n := again.node; n.Had != c.had || n.History.Last() != c.last || n.Halted {
+					t.Fatalf("after %d of its writes a log up to %v, which had %v", keep, n.History.Last(), n.Had)
 				}
 			}
 			p.finish()
@@ -312,8 +312,8 @@ func TestMending(t *testing.T) {
 				p.finish()
 			}
 			whole := c.lacks == nil
-			if n := p.node; (n.Had == 0) != whole || n.History.last() != c.last || (metaOf(p.disk).Had == 0) != whole || !slices.Equal(p.disk.Damaged, c.lacks) {
-				t.Errorf("it had %v, has %v; on disk %+v", n.Had, n.History.last(), p.disk)
+			if n := p.node; (n.Had == 0) != whole || n.History.Last() != c.last || (metaOf(p.disk).Had == 0) != whole || !slices.Equal(p.disk.Damaged, c.lacks) {
+				t.Errorf("it had %v, has %v; on disk %+v", n.Had, n.History.Last(), p.disk)
 			}
 		})
 	}
@@ -334,8 +334,8 @@ func TestDamagedSnapshot(t *testing.T) {
 			applyWrite(&part, write)
 		}
 		p := newProbe(t, 1, part, nil)
-		if n := p.node; n.Had != zxidOf(1, 5) || n.Halted || n.History.last() != 0 {
-			t.Fatalf("after %d writes it had %v, with a log up to %v", keep, n.Had, n.History.last())
+		if n := p.node; n.Had != zxidOf(1, 5) || n.Halted || n.History.Last() != 0 {
+			t.Fatalf("after %d writes it had %v, with a log up to %v", keep, n.Had, n.History.Last())
 		}
 		p.disk = part
 		p.finish()

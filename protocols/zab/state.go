@@ -71,7 +71,7 @@ type Node struct {
 	// leads; Attempt 0 marks an empty entry.
 	Parked []FollowerInfo
 
-	Sessions machine.Sessions
+	machine.Sessions
 	// Writes are the commands that this node proposed or handed to its
 	// leader, or will when a handover is over; Reads those whose read index
 	// it waits for; both in the order asked.
@@ -82,14 +82,6 @@ type Node struct {
 	// Touched are the clients heard since the last ping that no other message reports to
 	// the leader.
 	Touched []protocols.ClientID
-}
-
-// Replicated implements protocols.Replica.
-func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
-
-// Answered implements protocols.Answerer.
-func (n *Node) Answered(client protocols.ClientID, request uint64) (result protocols.Result, answered, over bool) {
-	return n.Sessions.Answered(client, request)
 }
 
 // Rest implements protocols.Unsettled. After a restart, and until it has a leader, that is all

@@ -70,9 +70,9 @@ func (n *Node) sendHistory(position int, common Zxid, out *protocols.Effects) {
 	for _, entry := range h.Entries[h.upTo(common):] {
 		out.Send(id, Propose{Epoch: g.Epoch, Transaction: entry.Transaction})
 	}
-	out.Send(id, NewLeader{Attempt: l.Attempt, Epoch: g.Epoch, Zxid: h.last()})
+	out.Send(id, NewLeader{Attempt: l.Attempt, Epoch: g.Epoch, Zxid: h.Last()})
 	l.Stage = Syncing
-	l.Sent = h.last()
+	l.Sent = h.Last()
 }
 
 // snapWindow is the SnapWindow of a node: with parts of 64 KiB, 2 MiB are on their way.
@@ -129,7 +129,7 @@ func (m SnapNext) atLeader(n *Node, position int, out *protocols.Effects) {
 }
 
 func (m Diff) atLearner(n *Node, out *protocols.Effects) {
-	if n.Following.Stage != Promised || m.Zxid != n.History.last() {
+	if n.Following.Stage != Promised || m.Zxid != n.History.Last() {
 		n.look("DIFF does not fit", out)
 		return
 	}
@@ -155,7 +155,7 @@ func (m Trunc) atLearner(n *Node, out *protocols.Effects) {
 
 func (m Snap) atLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Promised || m.Zxid <= n.History.last() && !n.Diverged {
+	if f.Stage != Promised || m.Zxid <= n.History.Last() && !n.Diverged {
 		n.look("SNAP does not fit", out)
 		return
 	}
@@ -209,7 +209,7 @@ func (n *Node) receiveHistory(how string) {
 
 func (m NewLeader) atLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Receiving || m.Zxid != n.History.last() {
+	if f.Stage != Receiving || m.Zxid != n.History.Last() {
 		n.look("NEWLEADER does not fit", out)
 		return
 	}
@@ -295,7 +295,7 @@ func (n *Node) establish(out *protocols.Effects) {
 	}
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = g.Epoch
-	g.Committed = n.History.last()
+	g.Committed = n.History.Last()
 	if g.Resuming {
 		out.Note(protocols.Note{Kind: protocols.Resumed, Term: uint64(g.Epoch), Slot: uint64(g.Committed)})
 	}
@@ -321,14 +321,14 @@ func (n *Node) welcome(position int, out *protocols.Effects) {
 
 func (m UpToDate) atLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Adopted || n.Phase != Synchronization || m.Committed > n.History.last() {
+	if f.Stage != Adopted || n.Phase != Synchronization || m.Committed > n.History.Last() {
 		n.look("UPTODATE does not fit", out)
 		return
 	}
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = f.Epoch
 	out.Note(protocols.Note{
-		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.last()), Text: f.How,
+		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.Last()), Text: f.How,
 	})
 	f.Committed = m.Committed
 	n.deliver(f.Committed, out)

@@ -39,7 +39,7 @@ func TestLogShorterThanTheStateIsKept(t *testing.T) {
 	e.nodes[3].Sessions.Machine = machine.NewJournal() // its snapshots know their size
 	h := &e.nodes[3].History
 	put("large", strings.Repeat("v", 1<<20), 40) // enough for a snapshot
-	before := h.last()
+	before := h.Last()
 	if put("small", "v", 2000); h.Base > before {
 		t.Errorf("of 2000 transactions the log has %d", len(h.Entries))
 	}
