@@ -90,6 +90,15 @@ func (e *Effects) Send(to NodeID, message Message) {
 	*e = append(*e, Send{To: to, Message: message})
 }
 
+// SendOthers appends a Send for each of the nodes but self.
+func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
+	for _, to := range nodes {
+		if to != self {
+			e.Send(to, message)
+		}
+	}
+}
+
 // SetTimer appends a SetTimer.
 func (e *Effects) SetTimer(timer Timer, shortest, longest time.Duration) {
 	*e = append(*e, SetTimer{Timer: timer, Min: shortest, Max: longest})

@@ -282,6 +282,14 @@ func (c Config) Read(parameters []Parameter) *Reader {
 	return r
 }
 
+// Result returns what Protocol.New does: the node, unless something was invalid.
+func (r *Reader) Result(node Node) (Node, error) {
+	if r.Err != nil {
+		return nil, r.Err
+	}
+	return node, nil
+}
+
 // Require records an error in the configuration, unless ok.
 func (r *Reader) Require(ok bool, format string, about ...any) {
 	if !ok && r.Err == nil {

@@ -114,7 +114,7 @@ func TestPendingHoldsBack(t *testing.T) {
 func TestSortedByTransaction(t *testing.T) {
 	var list commitment.Sorted[commitment.Share]
 	for _, count := range []uint64{5, 2, 9} {
-		list.Add(commitment.NewShare(resource.NewID(1, count), commitment.TaskVote))
+		list.Add(commitment.Share{Transaction: resource.NewID(1, count)})
 	}
 	for i := 1; i < len(list); i++ {
 		if list[i-1].Transaction >= list[i].Transaction {

@@ -19,8 +19,8 @@
 // messages that may be sent only once something is on disk.
 //
 // A sole participant commits a transaction without a vote; a read-only participant
-// releases its locks when it votes, once all have executed. Both are the same in all
-// protocols (see share.go).
+// releases its locks when it votes, once all have executed. [Participant] does that, and all
+// else up to the vote, for the protocols in which others may finish a transaction.
 //
 // # A lost disk
 //

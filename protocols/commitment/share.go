@@ -22,13 +22,10 @@ type Share struct {
 	Finished resource.Finished
 }
 
-// NewShare is a node's part in a transaction it was asked to join.
-func NewShare(id resource.ID, task Task) Share {
-	return Share{Transaction: id, State: Working, Task: task}
-}
-
 // About implements About.
 func (s Share) About() resource.ID { return s.Transaction }
+
+func (s *Share) share() *Share { return s }
 
 // ToKeep is the share as a snapshot has it.
 func (s Share) ToKeep() Share {
@@ -50,23 +47,6 @@ func (s *Site) Watch(share *Share, among []protocols.NodeID, p Patience, out *pr
 	half := p.After(share.Late).Timeout() / 2
 	shortest := time.Duration(4+rank+min(share.Tries, patienceMost)) * half
 	out.SetTimer(TimerOf(TimerShare, share.Transaction), shortest, shortest+half)
-}
-
-// Again returns the answer to a request about a transaction that is over here, and whether
-// it is over: Vote is "" if there is nothing to say.
-func (s *Site) Again(task Task, r *resource.Request) (answer Reported, over bool) {
-	answer.Transaction = r.Transaction
-	decision, over := s.Store.IsOver(r.Transaction)
-	switch {
-	case !over:
-	case task == TaskPerform:
-		answer = s.performedAgain(r, decision)
-	case decision == resource.Abort:
-		answer.Vote, answer.Answer.Refusal = resource.No, protocols.Aborted
-	case task == TaskVote && len(r.Commands) > 0 && r.ReadsOnly():
-		answer.Vote = resource.ReadOnly
-	}
-	return answer, over
 }
 
 // Resolved returns how a transaction was decided, according to a log. The store forgets
@@ -161,6 +141,15 @@ func (s *Site) Force(p *Pending, id resource.ID, record protocols.Record, what s
 	p.Mark = s.Journal.Mark
 }
 
+// Decide makes a decision the node's own, and forces it (WhatResolved).
+func (s *Site) Decide(share *Share, decision resource.Decision, out *protocols.Effects) {
+	if share.State == Working {
+		panic("commitment: a process decides that has not voted")
+	}
+	share.State = StateOf(decision)
+	s.Force(&share.Pending, share.Transaction, resource.Resolved{Transaction: share.Transaction, Decision: decision}, WhatResolved, out)
+}
+
 // Say sends a message that is true only once everything being forced is on disk.
 func (s *Site) Say(p *Pending, to protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	if p.Mark <= s.Written {
@@ -178,75 +167,6 @@ func (s *Site) Release(p *Pending, out *protocols.Effects) {
 		done++
 	}
 	p.Held = slices.Delete(p.Held, 0, done)
-}
-
-// Cases that no vote decides: a transaction's only participant commits it, or refuses it
-// for good, by itself; and a read-only participant is finished once it has voted.
-
-// Execute executes a request for the first time, or again after it had to wait for locks.
-// It returns the answer for the coordinator, if known. It is not yet known if the request
-// is waiting, or if there is no other participant and the final outcome is being forced;
-// the Journal is then given what.
-func (s *Site) Execute(share *Share, r *resource.Request, what string, out *protocols.Effects) (answer Reported, known bool) {
-	o := s.Store.Execute(*r)
-	NoteBlocked(r, o, out)
-	answer = Reported{Transaction: r.Transaction, Vote: o.Vote, Answer: Answer{
-		Results: o.Results, Refusal: o.Refusal, Earlier: o.Earlier, Superseded: o.Superseded,
-	}}
-	switch {
-	case o.Wait:
-		return answer, false
-	case share.Task != TaskPerform || o.Earlier || o.Superseded || o.Vote == resource.ReadOnly:
-		return answer, true
-	case o.Vote == resource.No:
-		share.State, share.Finished = Aborted, resource.RefuseAlone(r, o.Refusal)
-	default:
-		share.State, share.Finished = Committed, s.Store.Alone(r.Transaction)
-	}
-	s.Force(&share.Pending, r.Transaction, share.Finished, what, out)
-	return answer, false
-}
-
-// Finished carries out what is on disk now. It returns what the coordinator is to
-// be told, and the requests that may get their locks.
-func (s *Site) Finished(record resource.Finished, out *protocols.Effects) (Reported, []resource.Request) {
-	id := record.Branch.Transaction
-	done := Reported{Transaction: id, Vote: resource.Yes, Answer: Answer{Results: record.Branch.Results}}
-	decision := resource.Commit
-	var free []resource.Request
-	if record.Refusal == "" {
-		free = s.Store.Resolve(id, resource.Commit)
-	} else {
-		free = s.Store.Refused(record)
-		done.Vote, done.Answer, decision = resource.No, Answer{Refusal: record.Refusal}, resource.Abort
-	}
-	NoteVote(id, done.Vote, out)
-	NoteDecision(id, decision, out)
-	return done, free
-}
-
-// performedAgain repeats the outcome of a transaction that only this node took part in. If
-// the client has asked for something else since, nobody waits for it.
-func (s *Site) performedAgain(r *resource.Request, decision resource.Decision) Reported {
-	done := Reported{Transaction: r.Transaction, Vote: resource.No, Answer: Answer{Superseded: true}}
-	if session := s.Store.Sessions[r.Client]; session.Transaction == r.Transaction {
-		done.Answer = Answer{Results: session.Results, Refusal: session.Refusal}
-		if decision == resource.Commit {
-			done.Vote = resource.Yes
-		}
-	}
-	return done
-}
-
-// ReadOnly releases a read-only participant's locks when it votes: the transaction has
-// taken all its locks by now. Its outcome does not concern this node. It returns the
-// requests that may get their locks.
-func (s *Site) ReadOnly(id resource.ID, task Task, out *protocols.Effects) []resource.Request {
-	if task == TaskPerform {
-		return s.Store.Release(id)
-	}
-	NoteVote(id, resource.ReadOnly, out)
-	return s.Store.Leave(id)
 }
 
 // About is an item that concerns one transaction.

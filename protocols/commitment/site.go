@@ -57,8 +57,7 @@ func Parameters() []protocols.Parameter {
 	}
 }
 
-// Milestones are the milestones of votes and decisions. They omit the vote of a read-only
-// participant: no scenario has such a transaction.
+// Milestones are the milestones of votes and decisions.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
 		protocols.Milestones(protocols.Begun),

@@ -172,7 +172,7 @@ func TestRestoreRejectsForeignRecords(t *testing.T) {
 	for _, restore := range []func(protocols.Record){NewKV().Restore, New(NewKV()).Restore} {
 		func() {
 			defer func() {
-				if text := fmt.Sprint(recover()); !strings.Contains(text, "int") {
+				if text := fmt.Sprint(recover()); !strings.Contains(text, "is int,") {
 					t.Errorf("panic %q does not name the type", text)
 				}
 			}()

@@ -56,8 +56,7 @@ func (n *Node) lastOf(c *Configuration) uint64 {
 func (n *Node) fill(last uint64) []protocols.Record {
 	g := &n.Leading
 	var values []protocols.Record
-	var bytes weight
-	for slot := g.Next; slot <= last && len(values) < n.Options.Batch && !bytes.full(values); slot++ {
+	for slot, bytes := g.Next, 0; slot <= last && len(values) < n.Options.Batch && bytes < batchBytes; slot++ {
 		switch {
 		case len(g.Inherited) > 0 && g.Inherited[0].Slot == slot:
 			values = append(values, g.Inherited[0].Value)
@@ -77,6 +76,7 @@ func (n *Node) fill(last uint64) []protocols.Record {
 		default:
 			return values
 		}
+		bytes += sizeOf(values[len(values)-1])
 	}
 	return values
 }
@@ -84,17 +84,6 @@ func (n *Node) fill(last uint64) []protocols.Record {
 // batchBytes is the number of command bytes at which a message takes no more commands: it
 // must fit in a driver's frame.
 const batchBytes = 256 << 10
-
-// weight sums up the sizes of a growing list of values.
-type weight struct{ counted, bytes int }
-
-// full reports whether the values have enough bytes to fill a message.
-func (w *weight) full(values []protocols.Record) bool {
-	for ; w.counted < len(values); w.counted++ {
-		w.bytes += sizeOf(values[w.counted])
-	}
-	return w.bytes >= batchBytes
-}
 
 // sizeOf returns the size of a value, to within a few bytes.
 func sizeOf(value protocols.Record) int {
@@ -299,14 +288,13 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 		g.Batches = g.Batches[1:]
 	}
 	n.afterApply(out)
+	n.teach(first, out)
 	if !n.member(n.Position, n.Chosen+1) {
-		n.teach(first, out)
 		n.tellChosen(out)
 		n.handOver(0, out)
 		n.depose("is no longer a member", out)
 		return
 	}
-	n.teach(first, out)
 	if !n.propose(out) {
 		n.tellChosen(out)
 	}
@@ -315,16 +303,8 @@ func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 
 // teach sends the values chosen from a slot on to the nodes that did not vote.
 func (n *Node) teach(first uint64, out *protocols.Effects) {
-	voters := n.at(first).Voters
-	var learn protocols.Message
-	for p, id := range n.Nodes {
-		if p == n.Position || voters&bit(p) != 0 || first < n.Log.First {
-			continue
-		}
-		if learn == nil {
-			learn = n.learn(first)
-		}
-		out.Send(id, learn)
+	if learners := (bit(len(n.Nodes)) - 1) &^ n.at(first).Voters &^ bit(n.Position); learners != 0 && first >= n.Log.First {
+		n.tell(learners, n.learn(first), out)
 	}
 }
 
@@ -358,10 +338,10 @@ func (n *Node) repeat(out *protocols.Effects) {
 		for i := 0; i < len(g.Open); i++ {
 			first := i
 			var values []protocols.Record
-			var bytes weight
-			for ; i < len(g.Open) && len(values) < n.Options.Batch && !bytes.full(values) &&
+			for bytes := 0; i < len(g.Open) && len(values) < n.Options.Batch && bytes < batchBytes &&
 				n.lacks(p, &g.Open[i], n.Chosen+1+uint64(i)); i++ {
 				values = append(values, n.Log.at(n.Chosen+1+uint64(i)).Value)
+				bytes += sizeOf(values[len(values)-1])
 			}
 			if len(values) > 0 {
 				i--

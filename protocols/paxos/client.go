@@ -195,12 +195,9 @@ func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *
 		return
 	}
 	n.Waits = slices.Delete(n.Waits, at, at+1)
-	if !fresh {
-		if _, answered, _ := n.Sessions.Answered(c.Client, c.Request); !answered {
-			return // a later request of the client was executed before
-		}
+	if _, answered, _ := n.Sessions.Answered(c.Client, c.Request); fresh || answered { // else a later request was executed before
+		out.Reply(c.Client, c.Request, result)
 	}
-	out.Reply(c.Client, c.Request, result)
 }
 
 // answerForced answers membership changes that are in force, and refuses commands for which
@@ -241,12 +238,9 @@ func (n *Node) clientsOnTick(now time.Duration, out *protocols.Effects) {
 	n.readsOnTick(now, out)
 	if n.leads() && n.Options.Session > 0 {
 		if expire, some := n.Leading.Activity.Tick(&n.Sessions, n.Options.Session); some {
+			// Through the log: a deposed leader must decide nothing (etcd #12528, #15247).
 			n.enqueue(Command{Command: expire})
 		}
 	}
 	n.proposeQueue(out)
 }
-
-// The session layer's Expire is a command without a client, and goes through the log: a
-// deposed leader decides nothing (etcd #12528, #15247).
-var _ protocols.Command = machine.Expire{}

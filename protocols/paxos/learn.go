@@ -90,11 +90,11 @@ const learnLeast = 64
 func (n *Node) learn(first uint64) Learn {
 	m := Learn{First: first, Chosen: n.Chosen, Lineage: n.lineage(first - 1)}
 	most := max(n.Options.Batch, learnLeast)
-	var bytes weight
-	for slot := first; slot <= n.Chosen && len(m.Values) < most && !bytes.full(m.Values); slot++ {
+	for slot, bytes := first, 0; slot <= n.Chosen && len(m.Values) < most && bytes < batchBytes; slot++ {
 		e := n.Log.at(slot)
 		m.Ballots = append(m.Ballots, e.Ballot)
 		m.Values = append(m.Values, e.Value)
+		bytes += sizeOf(e.Value)
 	}
 	return m
 }
@@ -157,7 +157,7 @@ func (n *Node) apply(out *protocols.Effects) {
 func (n *Node) execute(c *Command, out *protocols.Effects) {
 	members, change := c.Command.(protocols.Reconfigure)
 	result, fresh := n.Sessions.Apply(c.Client, c.Request, c.Command)
-	if n.Leading.Pending != nil && n.Leading.Pending[c.Client] == c.Request {
+	if n.Leading.Pending[c.Client] == c.Request {
 		delete(n.Leading.Pending, c.Client)
 	}
 	if change && fresh {

@@ -54,9 +54,6 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 func (n *Node) invite(out *protocols.Effects) {
 	g := &n.Leading
 	missing := n.invited() &^ g.Answered
-	if missing == 0 {
-		return
-	}
 	for p, id := range n.Nodes {
 		if p != n.Position && missing&bit(p) != 0 && !n.continues(p, out) {
 			out.Send(id, Prepare{Ballot: g.Ballot, From: n.Chosen + 1})

@@ -163,9 +163,6 @@ func (n *Node) index(m ReadIndexReply, out *protocols.Effects) {
 
 // answerReads answers the reads whose index is applied.
 func (n *Node) answerReads(out *protocols.Effects) {
-	if len(n.Reads) == 0 {
-		return
-	}
 	n.Reads = slices.DeleteFunc(n.Reads, func(r Read) bool {
 		if !r.Indexed || r.Index > n.Chosen {
 			return false

@@ -136,11 +136,8 @@ type Snapshot struct {
 // Serving is a snapshot that others fetch. It stays the same as long as someone
 // does, though newer ones are made.
 type Serving struct {
-	Slot           uint64 // 0: none
-	Lineage        protocols.Nonce
-	Chunks         []machine.Chunk
-	Configurations []Configuration
-	Disks          []Member
+	Snapshot // its Slot is 0 if there is none; its Sessions are in Chunks
+	Chunks   []machine.Chunk
 	// Idle counts the half ticks since a part was asked for.
 	Idle uint64
 }
@@ -230,10 +227,8 @@ func (n *Node) serve(from int, first uint64, out *protocols.Effects) {
 	v := &n.Serving
 	// One that is being fetched is not taken away for a newer one.
 	if s, ok := n.Snapshot.(Snapshot); ok && (v.Slot == 0 || v.Slot+1 < n.Log.First && v.Idle > 1) {
-		*v = Serving{
-			Slot: s.Slot, Lineage: s.Lineage, Chunks: n.Sessions.Split(s.Sessions, n.Options.Part),
-			Configurations: s.Configurations, Disks: s.Disks,
-		}
+		*v = Serving{Snapshot: s, Chunks: n.Sessions.Split(s.Sessions, n.Options.Part)}
+		v.Sessions = nil
 	}
 	if v.Slot >= first { // if not, who asks waits for a newer one, and does not keep this one from going
 		n.sendPart(from, 0, out)

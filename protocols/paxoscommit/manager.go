@@ -10,76 +10,39 @@ import (
 // prepared, in ballot 0, once that is on its disk; or that it never will be, which it may
 // say only if no restart can make it forget.
 
-// leave aborts what the manager has not voted YES for.
-func (n *Node) leave(id resource.ID, out *protocols.Effects) {
-	n.Processes.Drop(id, commitment.TimerShare, out)
-	n.resume(n.Store.Resolve(id, resource.Abort), out)
+// participant does for the node what the commit protocols have in common.
+func (n *Node) participant() commitment.Participant[Process] {
+	return commitment.Participant[Process]{Site: &n.Site, Processes: &n.Processes, Voter: n}
 }
 
 func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	if n.takePart(from, commitment.TaskPerform, commitment.Order(m), false, out) != nil {
-		n.execute(m.Request, out)
-	}
+	n.participant().Obey(from, commitment.TaskPerform, commitment.Order(m), out)
 }
 
 func (m Execute) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	if n.takePart(from, commitment.TaskExecute, commitment.Order(m), false, out) != nil {
-		n.execute(m.Request, out)
-	}
-}
-
-// takePart returns the node's part in a transaction, as requested by its coordinator, or
-// nil if the part is over or was lost after the node executed it.
-func (n *Node) takePart(from protocols.NodeID, task commitment.Task, m commitment.Order, executed bool, out *protocols.Effects) *Process {
-	n.Store.Advance(from, m.Watermark)
-	id := m.Request.Transaction
-	if from != id.Coordinator() || n.answeredAgain(task, &m.Request, out) {
-		return nil
-	}
-	p := n.Processes.Find(id)
-	switch {
-	case p == nil && executed:
-		// It has failed since, and its locks are lost.
-		n.refuse(task, id, commitment.Answer{Refusal: protocols.Conflict}, out)
-	case p == nil:
-		p = n.Processes.Add(Process{Share: commitment.NewShare(id, task)})
-	}
-	return p
+	n.participant().Obey(from, commitment.TaskExecute, commitment.Order(m), out)
 }
 
 // arrive: the participant executes its part, if that is not done yet, and votes.
 func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	n.forgetBelow(from, m.Watermark, m.Born, out)
-	p := n.takePart(from, commitment.TaskVote, commitment.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
+	p := n.participant().Join(from, commitment.TaskVote, commitment.Order{Request: m.Request, Watermark: m.Watermark}, m.Executed, out)
 	if p == nil {
 		return
 	}
 	p.Task, p.Managers, p.Watermark, p.Born = commitment.TaskVote, m.Managers, m.Watermark, m.Born
-	n.execute(m.Request, out)
+	n.participant().Execute(m.Request, out)
 }
 
-// answeredAgain repeats an earlier answer, and reports whether it did so or there is
-// nothing to say (yet).
-func (n *Node) answeredAgain(task commitment.Task, r *resource.Request, out *protocols.Effects) bool {
-	id := r.Transaction
-	if p := n.Processes.Find(id); p != nil {
-		if p.State == Ready && task == commitment.TaskVote && p.Mark <= n.Written {
-			n.offer(p, n.Settings.acceptors(id), out) // those asked first may have failed
-		}
-		return p.State != commitment.Working
+// VoteAgain implements commitment.Voter: the acceptors that were asked first may have failed.
+func (n *Node) VoteAgain(p *Process, out *protocols.Effects) {
+	if p.State == Ready && p.Mark <= n.Written {
+		n.offer(p, n.Settings.acceptors(p.Transaction), out)
 	}
-	answer, over := n.Again(task, r)
-	switch {
-	case answer.Vote == resource.No && task != commitment.TaskPerform:
-		n.refuse(task, id, answer.Answer, out)
-	case answer.Vote != "":
-		n.Send(id.Coordinator(), answerTo(task, answer), out)
-	}
-	return over
 }
 
-// answerTo returns the message that answers a task. The answer to commitment.TaskVote is not a YES.
-func answerTo(task commitment.Task, answer commitment.Reported) protocols.Message {
+// Answer implements commitment.Voter.
+func (*Node) Answer(task commitment.Task, answer commitment.Reported) protocols.Message {
 	switch task {
 	case commitment.TaskPerform:
 		return Performed(answer)
@@ -89,83 +52,39 @@ func answerTo(task commitment.Task, answer commitment.Reported) protocols.Messag
 	return Voted{Transaction: answer.Transaction, Vote: answer.Vote, Answer: answer.Answer}
 }
 
-// execute executes a request for the first time, or again after it had to wait
-// for locks, and goes on to what the coordinator has asked for.
-func (n *Node) execute(r resource.Request, out *protocols.Effects) {
-	p := n.Processes.Find(r.Transaction)
-	if p == nil || p.State != commitment.Working {
-		return
-	}
-	answer, known := n.Execute(&p.Share, &r, whatFinished, out)
-	if p.Task != commitment.TaskPerform {
-		n.watch(p, out)
-	}
-	switch l := n.Leads.Find(r.Transaction); {
-	case !known:
-	case answer.Vote == resource.No:
-		n.refuse(p.Task, r.Transaction, answer.Answer, out)
-	case p.Task == commitment.TaskExecute:
-		n.Send(r.Transaction.Coordinator(), Executed(answer), out)
+// Vote implements commitment.Voter.
+func (n *Node) Vote(p *Process, answer commitment.Reported, out *protocols.Effects) {
+	switch l := n.Leads.Find(p.Transaction); {
 	case answer.Vote == resource.ReadOnly:
-		n.voteReadOnly(p.Task, answer, out)
+		n.participant().ReadOnly(p.Task, answer, out)
 	case l != nil && l.Ballot > 0:
 		// It waited for locks too long: as the coordinator the node has asked
 		// the acceptors for a ballot, and ballot 0 is past.
-		n.refuse(p.Task, r.Transaction, commitment.Answer{Refusal: protocols.Aborted}, out)
+		n.Refuse(p.Task, p.Transaction, commitment.Answer{Refusal: protocols.Aborted}, out)
 	default: // the manager is bound by its YES
 		p.State = Ready
-		n.watch(p, out)
+		n.Await(p, out)
 		n.Journal.Keep(Enrolled{Transaction: p.Transaction, Managers: p.Managers})
 		n.Force(&p.Pending, p.Transaction, n.Store.Prepare(p.Transaction), whatPrepared, out)
 	}
 }
 
-// refuse answers NO, and is done with the transaction.
-func (n *Node) refuse(task commitment.Task, id resource.ID, why commitment.Answer, out *protocols.Effects) {
+// Refuse implements commitment.Voter.
+func (n *Node) Refuse(task commitment.Task, id resource.ID, why commitment.Answer, out *protocols.Effects) {
 	first := n.Processes.Find(id) != nil
-	answer := answerTo(task, commitment.Reported{Transaction: id, Vote: resource.No, Answer: why})
+	answer := n.Answer(task, commitment.Reported{Transaction: id, Vote: resource.No, Answer: why})
 	no, votes := answer.(Voted)
 	if votes && n.Settings.Faults > 0 {
 		no.Forced = true
-		n.cancel(id, id.Coordinator(), no, out).Unwilling = first // it has voted when that is on disk
+		n.participant().Cancel(id, id.Coordinator(), no, out).Unwilling = first // it has voted when that is on disk
 		return
 	}
 	// The coordinator, the only acceptor, sees to it that nothing comes of a late YES.
-	n.leave(id, out)
+	n.participant().Leave(id, out)
 	if votes && first {
 		commitment.NoteVote(id, resource.No, out)
 	}
 	n.Send(id.Coordinator(), answer, out)
-}
-
-// cancel unilaterally aborts a transaction that the node has not voted YES for, or whose
-// abort may not be on its disk, and says so. After that, no late copy of Prepare may make
-// it vote YES: the coordinator, or acceptors that forget, rely on this.
-func (n *Node) cancel(id resource.ID, to protocols.NodeID, message protocols.Message, out *protocols.Effects) *Process {
-	n.leave(id, out)
-	// A process in name only, until the record is on disk.
-	p := n.Processes.Add(Process{Share: commitment.Share{Transaction: id, State: commitment.Aborted}})
-	n.Force(&p.Pending, id, resource.Resolved{Transaction: id, Decision: resource.Abort}, whatResolved, out)
-	n.Say(&p.Pending, to, message, out)
-	return p
-}
-
-// voteReadOnly is done with the transaction too.
-func (n *Node) voteReadOnly(task commitment.Task, answer commitment.Reported, out *protocols.Effects) {
-	id := answer.Transaction
-	n.Processes.Drop(id, commitment.TimerShare, out)
-	free := n.ReadOnly(id, task, out)
-	n.Send(id.Coordinator(), answerTo(task, answer), out)
-	n.resume(free, out)
-}
-
-// onFinished: a single-participant transaction is on disk.
-func (n *Node) onFinished(p *Process, out *protocols.Effects) {
-	record := p.Finished
-	n.Processes.Drop(p.Transaction, commitment.TimerShare, out)
-	performed, free := n.Finished(record, out)
-	n.Send(performed.Transaction.Coordinator(), Performed(performed), out)
-	n.resume(free, out)
 }
 
 // onPrepared proposes, in the manager's own instance, that it is prepared.
@@ -184,7 +103,8 @@ func (n *Node) offer(p *Process, acceptors []protocols.NodeID, out *protocols.Ef
 	}
 }
 
-func (n *Node) watch(p *Process, out *protocols.Effects) {
+// Await implements commitment.Voter.
+func (n *Node) Await(p *Process, out *protocols.Effects) {
 	n.Watch(&p.Share, p.Managers, n.Settings.Patience, out)
 }
 
@@ -196,21 +116,14 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 	}
 	switch {
 	case n.Leads.Find(id) != nil:
-		n.watch(p, out) // it leads itself
+		n.Await(p, out) // it leads itself
 	case p.State == commitment.Working:
 		// It has promised nothing.
-		n.leave(id, out)
+		n.participant().Leave(id, out)
 	default:
 		p.Tries++
-		n.watch(p, out)
+		n.Await(p, out)
 		n.recover(n.Leads.Add(Lead{Lead: commitment.Lead{Transaction: id, Late: p.Late}, Managers: p.Managers}), out)
-	}
-}
-
-// resume executes requests that waited for locks.
-func (n *Node) resume(free []resource.Request, out *protocols.Effects) {
-	for _, r := range free {
-		n.execute(r, out)
 	}
 }
 
@@ -229,7 +142,7 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	case p.Task == commitment.TaskPerform:
 		return
 	case p.State == commitment.Working && m.Decision == resource.Abort && m.Answer:
-		n.cancel(id, from, done, out)
+		n.participant().Cancel(id, from, done, out)
 		return
 	case !p.State.Decided() && m.Decision == resource.Abort && !m.Answer:
 		// It need not be on disk: if the node forgets it, it will hear it again.
@@ -239,7 +152,7 @@ func (m Decide) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 		n.carryOut(p, resource.Abort, out)
 		return
 	case p.State == Ready:
-		n.decide(p, m.Decision, out)
+		n.Decide(&p.Share, m.Decision, out)
 	}
 	if m.Answer && p.State.Decided() {
 		n.Say(&p.Pending, from, done, out)
@@ -254,14 +167,8 @@ func (n *Node) decidedBefore(from protocols.NodeID, m Decide, done Done, out *pr
 	case over && known != resource.Abort && m.Decision == resource.Commit:
 		n.Send(from, done, out)
 	case m.Decision == resource.Abort:
-		n.cancel(m.Transaction, from, done, out)
+		n.participant().Cancel(m.Transaction, from, done, out)
 	}
-}
-
-// decide makes a decision the manager's own.
-func (n *Node) decide(p *Process, decision resource.Decision, out *protocols.Effects) {
-	p.State = commitment.StateOf(decision)
-	n.Force(&p.Pending, p.Transaction, resource.Resolved{Transaction: p.Transaction, Decision: decision}, whatResolved, out)
 }
 
 // onResolved: what is decided is on disk.
@@ -279,7 +186,7 @@ func (n *Node) carryOut(p *Process, decision resource.Decision, out *protocols.E
 	free := n.Store.Resolve(id, decision)
 	commitment.NoteDecision(id, decision, out)
 	n.Release(&pending, out)
-	n.resume(free, out)
+	n.participant().Resume(free, out)
 	if l := n.Leads.Find(id); l != nil && !n.Coordinates(id) {
 		n.Leads.Drop(id, commitment.TimerLead, out)
 	}
@@ -296,6 +203,6 @@ func (m Forgettable) arrive(n *Node, from protocols.NodeID, out *protocols.Effec
 	if !m.Manager || over && decision != resource.Abort {
 		n.Send(from, Settled{Transaction: id}, out)
 	} else {
-		n.cancel(id, from, Settled{Transaction: id}, out)
+		n.participant().Cancel(id, from, Settled{Transaction: id}, out)
 	}
 }

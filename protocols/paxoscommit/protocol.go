@@ -81,5 +81,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	for _, id := range r.Nodes {
 		r.Require(id <= highest, "node %d: nodes have numbers up to %d", id, highest)
 	}
-	return &Node{Site: commitment.NewSite(r), Settings: settings}, r.Err
+	return r.Result(&Node{Site: commitment.NewSite(r), Settings: settings})
 }

@@ -181,7 +181,7 @@ func (n *Node) learnFaster(from protocols.NodeID, m Phase2b, out *protocols.Effe
 	}
 	p.Heard = append(p.Heard, from)
 	if len(p.Heard) >= n.Settings.quorum() {
-		n.decide(p, n.chosen(m.Transaction, p.Managers, m, out), out)
+		n.Decide(&p.Share, n.chosen(m.Transaction, p.Managers, m, out), out)
 		n.Say(&p.Pending, m.Transaction.Coordinator(), Done{Transaction: m.Transaction, Decision: p.State.Decision()}, out)
 	}
 }
@@ -205,7 +205,7 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 	}
 	for i := range n.Processes {
 		p := &n.Processes[i]
-		n.watch(p, out)
+		n.Await(p, out)
 		n.onPrepared(p, n.Settings.acceptors(p.Transaction), out)
 	}
 }

@@ -188,8 +188,6 @@ const timerSettle = "settle"
 // The reasons for waiting for the disk, as given to the Journal.
 const (
 	whatPrepared = "prepared"
-	whatResolved = "resolved"
-	whatFinished = "finished"
 	whatLed      = "led"
 	whatPromised = "promised"
 	whatAccepted = "accepted"
@@ -235,11 +233,11 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 		return
 	}
 	switch what {
-	case whatResolved:
+	case commitment.WhatResolved:
 		n.onResolved(p, out)
 		return
-	case whatFinished:
-		n.onFinished(p, out)
+	case commitment.WhatFinished:
+		n.participant().Finished(p.Finished, out)
 		return
 	case whatPrepared:
 		if p.State == Ready {

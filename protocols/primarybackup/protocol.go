@@ -140,5 +140,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
 		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never gets as far", readsLocal), "replication")
 	}
-	return &Node{Settings: settings, Sessions: machine.Read(r)}, r.Err
+	return r.Result(&Node{Settings: settings, Sessions: machine.Read(r)})
 }

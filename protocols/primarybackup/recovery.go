@@ -135,11 +135,7 @@ func (n *Node) nextOwn(term uint64) uint64 {
 // askBereft asks all others whether their logs are whole.
 func (n *Node) askBereft(out *protocols.Effects) {
 	n.Bereft = map[protocols.NodeID]End{}
-	for _, node := range n.Settings.Nodes {
-		if node != n.Settings.Self {
-			out.Send(node, Bereft{Term: n.Term, End: n.last(), Ask: true})
-		}
-	}
+	out.SendOthers(n.Settings.Self, n.Settings.Nodes, Bereft{Term: n.Term, End: n.last(), Ask: true})
 }
 
 // arrive: if all nodes have lost something, the one with the best log leads; the first wins a tie.

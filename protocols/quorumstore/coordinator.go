@@ -73,26 +73,26 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	case r.Request < last.Request:
 		return // the client has moved on
 	case r.Request == last.Request:
-		if last.Answered {
-			n.say(r.Client, r.Request, last, out)
+		if last.Result != nil || last.Refusal != "" {
+			*out = append(*out, last)
 		}
 		return
 	case !n.Ready:
 		n.Waiting = append(n.Waiting, r)
 		return
 	}
-	n.Clients[r.Client] = Session{Request: r.Request}
+	n.Clients[r.Client] = protocols.Reply{Client: r.Client, Request: r.Request}
 	n.Operations = append(n.Operations, Operation{
 		Number: n.next(), Client: r.Client, Request: r.Request, Command: command,
 		Phase: PhaseFetch, Order: n.Settings.preference(command.Key),
 	})
-	at := len(n.Operations) - 1
-	n.wakeLater(n.Operations[at].Number, out)
+	o := &n.Operations[len(n.Operations)-1]
+	n.wakeLater(o.Number, out)
 	if command.Op != machine.Get && n.Settings.Conflicts == conflictsLWW {
-		n.write(now, at, nil, out)
+		n.write(now, o, nil, out)
 		return
 	}
-	n.fetchAll(now, n.Operations[at].Number, n.Operations[at].Order[:n.Settings.N], out)
+	n.fetchAll(now, o, o.Order[:n.Settings.N], out)
 }
 
 func (n *Node) wakeLater(number uint64, out *protocols.Effects) {
@@ -101,40 +101,39 @@ func (n *Node) wakeLater(number uint64, out *protocols.Effects) {
 
 // fetchAll asks the nodes that have not yet answered, possibly including this one, what
 // they hold. The others are asked first: the node's own answer may end the operation.
-func (n *Node) fetchAll(now time.Duration, number uint64, nodes []protocols.NodeID, out *protocols.Effects) {
-	at, _ := n.operation(number)
-	o := &n.Operations[at]
+func (n *Node) fetchAll(now time.Duration, o *Operation, nodes []protocols.NodeID, out *protocols.Effects) {
 	self := false
 	for _, node := range nodes {
 		switch {
-		case slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Node == node }):
+		case o.heard(node):
 		case node == n.Settings.Self:
 			self = true
 		default:
-			out.Send(node, Fetch{Number: number, Key: o.Command.Key})
+			out.Send(node, Fetch{Number: o.Number, Key: o.Command.Key})
 		}
 	}
 	if self && !n.Damaged {
-		n.answered(now, n.Settings.Self, number, n.held(o.Command.Key), out)
+		n.answered(now, n.Settings.Self, o.Number, n.held(o.Command.Key), out)
 	}
+}
+
+// heard reports whether a node has said what it holds.
+func (o *Operation) heard(node protocols.NodeID) bool {
+	return slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Node == node })
 }
 
 // answered records what a replica holds.
 func (n *Node) answered(
 	now time.Duration, from protocols.NodeID, number uint64, versions []Version, out *protocols.Effects,
 ) {
-	at, found := n.operation(number)
-	if !found {
-		return
-	}
-	o := &n.Operations[at]
-	if slices.ContainsFunc(o.Answers, func(a Answer) bool { return a.Node == from }) {
+	o := n.operation(number)
+	if o == nil || o.heard(from) {
 		return
 	}
 	o.Answers = append(o.Answers, Answer{Node: from, Versions: versions})
 	switch {
 	case o.Phase == PhaseTidy:
-		n.tidy(at, out)
+		n.tidy(o, out)
 	case o.Phase == PhaseStore:
 		if n.isOwner(o, from) && coversAll(versions, o.Versions) {
 			n.stored(from, number, 0, out)
@@ -145,9 +144,9 @@ func (n *Node) answered(
 			merged = merge(merged, answer.Versions)
 		}
 		if o.Command.Op == machine.Get {
-			n.read(at, merged, out)
+			n.read(o, merged, out)
 		} else {
-			n.write(now, at, merged, out)
+			n.write(now, o, merged, out)
 		}
 	}
 }
@@ -157,8 +156,7 @@ func (n *Node) answered(
 // replica that has an unfinished write while the second does not. With write-back (Attiya,
 // Bar-Noy, Dolev 1995) a value is returned only when W replicas hold it, so every later
 // reader sees it or a newer one.
-func (n *Node) read(at int, merged []Version, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) read(o *Operation, merged []Version, out *protocols.Effects) {
 	o.Versions, o.Stored = merged, nil
 	for _, answer := range o.Answers {
 		if n.isOwner(o, answer.Node) && coversAll(answer.Versions, merged) {
@@ -168,28 +166,26 @@ func (n *Node) read(at int, merged []Version, out *protocols.Effects) {
 		}
 	}
 	if !n.Settings.WriteBack || len(merged) == 0 || n.enough(o) {
-		n.replyRead(at, out)
+		n.replyRead(o, out)
 		return
 	}
 	o.Phase = PhaseStore
-	n.storeAll(at, out)
+	n.storeAll(o, out)
 }
 
 // replyRead answers a read, and then sends replicas what they lack.
-func (n *Node) replyRead(at int, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) replyRead(o *Operation, out *protocols.Effects) {
 	answer, values := result(o.Versions)
 	if values > 1 {
 		out.Note(protocols.Note{Kind: SiblingsRead, Text: "siblings, none of which has seen the other"})
 	}
-	n.reply(at, Session{Answered: true, Result: answer}, out)
+	n.reply(o, protocols.Reply{Result: answer}, out)
 	o.Phase = PhaseTidy
-	n.tidy(at, out)
+	n.tidy(o, out)
 }
 
 // write creates the new version and has it stored.
-func (n *Node) write(now time.Duration, at int, merged []Version, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) write(now time.Duration, o *Operation, merged []Version, out *protocols.Effects) {
 	o.Phase = PhaseStore
 	version := Version{
 		Stamp: Stamp{Client: o.Client, Request: o.Request}, Value: o.Command.Value,
@@ -214,7 +210,7 @@ func (n *Node) write(now time.Duration, at int, merged []Version, out *protocols
 	if n.Settings.Conflicts == conflictsSiblings && seen(version.Context, version.Stamp) {
 		o.Versions = merged // the same request was carried out before, by way of another node
 	}
-	n.storeAll(at, out)
+	n.storeAll(o, out)
 }
 
 // enough reports whether as many nodes as W requires store the versions. Under the strict
@@ -222,11 +218,9 @@ func (n *Node) write(now time.Duration, at int, merged []Version, out *protocols
 // not intersect.
 func (n *Node) enough(o *Operation) bool {
 	keep := slices.Clone(o.Stored)
-	if n.Settings.Sloppy {
-		for _, h := range o.Hinted {
-			if !slices.Contains(keep, h.Node) {
-				keep = append(keep, h.Node)
-			}
+	for _, h := range o.Hinted {
+		if n.Settings.Sloppy && !slices.Contains(keep, h.Node) {
+			keep = append(keep, h.Node)
 		}
 	}
 	keep = slices.DeleteFunc(keep, func(node protocols.NodeID) bool { return slices.Contains(o.Forgetful, node) })
@@ -238,9 +232,9 @@ func (n *Node) isOwner(o *Operation, node protocols.NodeID) bool {
 }
 
 // storeAll sends the versions to all owners not known to store them.
-func (n *Node) storeAll(at int, out *protocols.Effects) {
-	n.Operations[at].Sent = true
-	o := n.Operations[at] // a copy: with an answer of this node's own it may be over
+func (n *Node) storeAll(operation *Operation, out *protocols.Effects) {
+	operation.Sent = true
+	o := *operation // a copy: with an answer of this node's own it may be over
 	for _, owner := range o.Order[:n.Settings.N] {
 		if !slices.Contains(o.Stored, owner) {
 			n.store(owner, o.Number, o.Command.Key, o.Versions, 0, out)
@@ -263,11 +257,10 @@ func (n *Node) store(
 // stored records that a node has stored an operation's versions, for an owner or, if that
 // is 0, as an owner.
 func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.NodeID, out *protocols.Effects) {
-	at, found := n.operation(number)
-	if !found || n.Operations[at].Phase == PhaseFetch {
+	o := n.operation(number)
+	if o == nil || o.Phase == PhaseFetch {
 		return
 	}
-	o := &n.Operations[at]
 	hinted := HintedAt{Node: from, Owner: owner}
 	switch {
 	case owner == 0 && !slices.Contains(o.Stored, from):
@@ -277,18 +270,17 @@ func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.Node
 	}
 	if o.Phase == PhaseStore && !o.Replied && n.enough(o) {
 		if o.Command.Op == machine.Get {
-			n.replyRead(at, out)
+			n.replyRead(o, out)
 			return
 		}
-		n.reply(at, Session{Answered: true, Result: machine.Result{Found: o.Found}}, out)
+		n.reply(o, protocols.Reply{Result: machine.Result{Found: o.Found}}, out)
 	}
-	n.finish(at, out)
+	n.finish(o, out)
 }
 
 // tidy sends the missing versions to owners that replied with less than was read (read
 // repair), and ends the operation when all have replied.
-func (n *Node) tidy(at int, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) tidy(o *Operation, out *protocols.Effects) {
 	for i := range o.Answers {
 		if !coversAll(o.Versions, o.Answers[i].Versions) { // newer than what was answered
 			o.Versions, o.Stored, o.Sent = merge(o.Versions, o.Answers[i].Versions), nil, false
@@ -311,14 +303,13 @@ func (n *Node) tidy(at int, out *protocols.Effects) {
 		out.Note(protocols.Note{Kind: ReadRepaired, Slot: uint64(node), Text: "a replica lacked what was read"})
 		n.store(node, number, key, versions, 0, out)
 	}
-	if at, found := n.operation(number); found {
-		n.finish(at, out)
+	if o := n.operation(number); o != nil {
+		n.finish(o, out)
 	}
 }
 
 // finish ends an operation that was answered and that all owners have answered.
-func (n *Node) finish(at int, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) finish(o *Operation, out *protocols.Effects) {
 	answered := len(o.Stored)
 	if o.Phase == PhaseTidy {
 		answered = 0
@@ -329,31 +320,31 @@ func (n *Node) finish(at int, out *protocols.Effects) {
 		}
 	}
 	if o.Replied && answered >= n.Settings.N {
-		n.end(at, out)
+		n.end(o, out)
 	}
 }
 
-func (n *Node) end(at int, out *protocols.Effects) {
-	out.CancelTimer(protocols.Timer{Name: timerResend, Key: n.Operations[at].Number})
-	n.Operations = slices.Delete(n.Operations, at, at+1)
+func (n *Node) end(o *Operation, out *protocols.Effects) {
+	number := o.Number
+	out.CancelTimer(protocols.Timer{Name: timerResend, Key: number})
+	n.Operations = slices.DeleteFunc(n.Operations, func(o Operation) bool { return o.Number == number })
 }
 
 // onResendDue resends to nodes that have not answered: messages get lost. After a while it
 // asks stand-ins instead of owners, and in the end it gives up.
 func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effects) {
-	at, found := n.operation(number)
-	if !found {
+	o := n.operation(number)
+	if o == nil {
 		return
 	}
-	o := &n.Operations[at]
 	o.Ticks++
 	if o.Ticks >= n.Settings.Patience {
-		n.giveUp(at, out)
+		n.giveUp(o, out)
 		return
 	}
 	n.wakeLater(number, out)
 	if o.Phase == PhaseStore {
-		n.storeAll(at, out)
+		n.storeAll(o, out)
 		n.hint(number, out)
 		return
 	}
@@ -361,36 +352,25 @@ func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effe
 	if n.Settings.Sloppy && o.Ticks >= n.Settings.HandoffAfter && o.Phase == PhaseFetch {
 		asked = o.Order
 	}
-	n.fetchAll(now, number, asked, out)
+	n.fetchAll(now, o, asked, out)
 }
 
 // giveUp ends an operation that has timed out. If it has only fetched, it has changed
 // nothing and is refused. Once it has asked any node to store, its write may surface at any
 // time; the outcome is unknown, so there is no answer.
-func (n *Node) giveUp(at int, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) giveUp(o *Operation, out *protocols.Effects) {
 	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == machine.Get) {
-		n.reply(at, Session{Answered: true, Refusal: protocols.NoQuorum}, out)
+		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)
 	}
-	n.end(at, out)
+	n.end(o, out)
 }
 
 // reply answers the client, if it still waits for this request.
-func (n *Node) reply(at int, answer Session, out *protocols.Effects) {
-	o := &n.Operations[at]
+func (n *Node) reply(o *Operation, reply protocols.Reply, out *protocols.Effects) {
 	o.Replied = true
-	if n.Clients[o.Client].Request != o.Request {
-		return
-	}
-	answer.Request = o.Request
-	n.Clients[o.Client] = answer
-	n.say(o.Client, o.Request, answer, out)
-}
-
-func (n *Node) say(client protocols.ClientID, request uint64, answer Session, out *protocols.Effects) {
-	if answer.Refusal != "" {
-		out.Refuse(client, request, answer.Refusal)
-	} else {
-		out.Reply(client, request, answer.Result)
+	if n.Clients[o.Client].Request == o.Request {
+		reply.Client, reply.Request = o.Client, o.Request
+		n.Clients[o.Client] = reply
+		*out = append(*out, reply)
 	}
 }

@@ -15,7 +15,7 @@ import (
 
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.Next(), max(1, disk.First)
-	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]Session{}
+	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
 	meta, _ := disk.Meta.(Meta)
 	n.Damaged = meta.Damaged || len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.Disk != disk.Serial
 	n.recoverSnapshot(disk)
@@ -60,14 +60,10 @@ func (n *Node) recoverRecord(record protocols.Record, index uint64) {
 			n.Cells[r.Key] = Cell{Versions: versions, At: index}
 			return
 		}
-		if at := n.hintFor(r.For, r.Key); at >= 0 {
-			n.Hints = slices.Delete(n.Hints, at, at+1)
-		}
+		n.dropHint(r.For, r.Key)
 		n.Hints = append(n.Hints, Hint{Owner: r.For, Key: r.Key, Versions: versions, At: index})
 	case Handed:
-		if at := n.hintFor(r.For, r.Key); at >= 0 {
-			n.Hints = slices.Delete(n.Hints, at, at+1)
-		}
+		n.dropHint(r.For, r.Key)
 	}
 }
 

@@ -63,14 +63,16 @@ func (n *Node) keptFor(owner protocols.NodeID, key string) ([]Version, uint64) {
 		cell := n.Cells[key]
 		return cell.Versions, cell.At
 	}
-	if at := n.hintFor(owner, key); at >= 0 {
-		return n.Hints[at].Versions, n.Hints[at].At
+	for _, h := range n.Hints {
+		if h.Owner == owner && h.Key == key {
+			return h.Versions, h.At
+		}
 	}
 	return nil, 0
 }
 
-func (n *Node) hintFor(owner protocols.NodeID, key string) int {
-	return slices.IndexFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
+func (n *Node) dropHint(owner protocols.NodeID, key string) {
+	n.Hints = slices.DeleteFunc(n.Hints, func(h Hint) bool { return h.Owner == owner && h.Key == key })
 }
 
 // keep writes a record with all that is then held of a key.
@@ -109,9 +111,6 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	n.DiskApplied = n.DiskNext
 	if at := slices.IndexFunc(n.Writing, func(w Writing) bool { return w.At != 0 }); at >= 0 {
 		n.DiskApplied = n.Writing[at].At // the first record that is under way
-	}
-	if len(n.Writing) == 0 {
-		n.Writing = nil
 	}
 	if !n.Ready {
 		n.begin(now, out)
@@ -191,15 +190,11 @@ const (
 // hint has stand-ins store what owners have not acknowledged. Each tick it asks a different
 // stand-in, so that an unavailable one is skipped.
 func (n *Node) hint(number uint64, out *protocols.Effects) {
-	at, found := n.operation(number)
-	if !found {
+	o := n.operation(number)
+	if o == nil || o.Ticks < n.Settings.HandoffAfter || len(o.Order) == n.Settings.N {
 		return
 	}
-	o := &n.Operations[at]
 	standIns := o.Order[n.Settings.N:]
-	if o.Ticks < n.Settings.HandoffAfter || len(standIns) == 0 {
-		return
-	}
 	key, versions, turn := o.Command.Key, o.Versions, int(o.Ticks-n.Settings.HandoffAfter)
 	var missing []protocols.NodeID
 	for _, owner := range o.Order[:n.Settings.N] {
@@ -216,11 +211,8 @@ func (n *Node) hint(number uint64, out *protocols.Effects) {
 // takeHint applies a hint that is now on disk.
 func (n *Node) takeHint(owner protocols.NodeID, key string, versions []Version, record uint64, out *protocols.Effects) {
 	out.Note(protocols.Note{Kind: HintKept, Slot: uint64(owner), Text: "a write is kept for an owner"})
-	hint := Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, At: record}
-	if at := n.hintFor(owner, key); at >= 0 {
-		n.Hints = slices.Delete(n.Hints, at, at+1) // what is under way of it no longer counts
-	}
-	n.Hints = append(n.Hints, hint)
+	n.dropHint(owner, key) // what is under way of it no longer counts
+	n.Hints = append(n.Hints, Hint{Number: n.next(), Owner: owner, Key: key, Versions: versions, At: record})
 	if len(n.Hints) == 1 {
 		n.handoffLater(out)
 	}

@@ -49,8 +49,9 @@ type Node struct {
 	// Waiting are requests that came before it was ready.
 	Operations []Operation
 	Waiting    []protocols.Requested
-	// Clients holds the last request of each client.
-	Clients map[protocols.ClientID]Session
+	// Clients holds the reply to each client's last request; it has neither result nor refusal
+	// until it is sent.
+	Clients map[protocols.ClientID]protocols.Reply
 }
 
 // Settings are a node's configuration, the same in every life.
@@ -100,14 +101,6 @@ type Writing struct {
 	At       uint64    // the record; 0: the Persist holds none of a key
 	To       protocols.NodeID
 	Number   uint64
-}
-
-// Session is the last request that a client made of this node.
-type Session struct {
-	Request  uint64
-	Answered bool
-	Result   machine.Result
-	Refusal  string
 }
 
 // The records on disk.
@@ -189,11 +182,15 @@ func (n *Node) next() uint64 {
 	return mixed(n.Disk)>>1 + n.Life*perLife + n.Numbered
 }
 
-// operation returns the place of an operation, false if it is over.
-func (n *Node) operation(number uint64) (int, bool) {
-	return slices.BinarySearchFunc(n.Operations, number, func(o Operation, number uint64) int {
+// operation returns an operation, nil if it is over. The pointer is valid until one ends.
+func (n *Node) operation(number uint64) *Operation {
+	at, found := slices.BinarySearchFunc(n.Operations, number, func(o Operation, number uint64) int {
 		return cmp.Compare(o.Number, number)
 	})
+	if !found {
+		return nil
+	}
+	return &n.Operations[at]
 }
 
 // Keeps implements protocols.Partial.

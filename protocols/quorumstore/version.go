@@ -153,19 +153,9 @@ func absorb(all []Version) {
 
 // join returns the version vector that covers both given ones.
 func join(a, b []Seen) []Seen {
-	joined := make([]Seen, 0, len(a)+len(b))
-	for len(a) > 0 && len(b) > 0 {
-		switch {
-		case a[0].Client < b[0].Client:
-			joined, a = append(joined, a[0]), a[1:]
-		case a[0].Client > b[0].Client:
-			joined, b = append(joined, b[0]), b[1:]
-		default:
-			joined = append(joined, Seen{a[0].Client, max(a[0].Request, b[0].Request)})
-			a, b = a[1:], b[1:]
-		}
-	}
-	return append(append(joined, a...), b...)
+	all := append(append([]Seen{}, a...), b...)
+	slices.SortFunc(all, func(x, y Seen) int { return cmp.Or(cmp.Compare(x.Client, y.Client), cmp.Compare(y.Request, x.Request)) })
+	return slices.CompactFunc(all, func(x, y Seen) bool { return x.Client == y.Client }) // the latest request is first
 }
 
 // context returns the version vector that covers all versions held.

@@ -62,9 +62,7 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	case !n.eligible() && (!n.Stranded || n.damaged()) || n.boundByLease(now):
 	case n.Options.PreVote || n.Stranded:
 		n.become(PreCandidate, out)
-		for id := range n.others {
-			out.Send(id, PreVote{Term: n.Meta.Term, Last: n.Log.last(), Stranded: n.Stranded && n.Options.Resume})
-		}
+		out.SendOthers(n.Self.Node, n.Nodes, PreVote{Term: n.Meta.Term, Last: n.Log.last(), Stranded: n.Stranded && n.Options.Resume})
 		n.onBallot(now, PreCandidate, n.Self, true, out)
 	default:
 		n.campaign(false, out)

@@ -36,38 +36,29 @@ func invariants() []protocols.Invariant {
 	return []protocols.Invariant{
 		{
 			Name: "election-safety", Source: source, Sentence: "At most one leader is elected in a term.",
-			Notes: []protocols.NoteKind{Elected}, Watch: func() protocols.Watcher { return &ElectionSafety{} },
+			Notes: []protocols.NoteKind{Elected}, Watch: func() protocols.Watcher { return &ElectionSafety{map[uint64]string{}} },
 		},
 		{
 			Name: "log-matching", Source: source, Sentence: "If two logs have an entry with the same index and term, they are identical up to it.",
-			Notes: []protocols.NoteKind{Appended}, Watch: func() protocols.Watcher { return &LogMatching{} },
+			Notes: []protocols.NoteKind{Appended}, Watch: func() protocols.Watcher { return &LogMatching{map[Position]Entry{}} },
 		},
 		{
 			Name: "leader-completeness", Source: source, Sentence: "An entry committed in a term is in the log of the leader of every later term.",
-			Notes: []protocols.NoteKind{Elected, Committed}, Watch: func() protocols.Watcher { return &LeaderCompleteness{} },
+			Notes: []protocols.NoteKind{Elected, Committed}, Watch: func() protocols.Watcher { return &LeaderCompleteness{map[uint64]Position{}, map[uint64]Position{}} },
 		},
 		{
 			Name: "state-machine-safety", Source: source, Sentence: "No two nodes apply different entries at the same index.",
-			Notes: []protocols.NoteKind{protocols.Delivered}, Watch: func() protocols.Watcher { return &StateMachineSafety{} },
+			Notes: []protocols.NoteKind{protocols.Delivered}, Watch: func() protocols.Watcher { return &StateMachineSafety{map[uint64]uint64{}} },
 		},
 	}
 }
 
 // remember returns the first value that was stored under a key, and whether that was earlier.
-func remember[K comparable, V any](m *map[K]V, key K, value V) (first V, earlier bool) {
-	if first, earlier = (*m)[key]; earlier {
-		return first, true
+func remember[K comparable, V any](m map[K]V, key K, value V) (first V, earlier bool) {
+	if _, earlier = m[key]; !earlier {
+		m[key] = value
 	}
-	put(m, key, value)
-	return value, false
-}
-
-// put stores a value in a map that may be nil, as an empty one is after it has been copied.
-func put[K comparable, V any](m *map[K]V, key K, value V) {
-	if *m == nil {
-		*m = map[K]V{}
-	}
-	(*m)[key] = value
+	return m[key], earlier
 }
 
 // ElectionSafety remembers the leader of each term.
@@ -75,7 +66,7 @@ type ElectionSafety struct{ Leaders map[uint64]string }
 
 // Hear implements protocols.Watcher.
 func (w *ElectionSafety) Hear(said protocols.Said) (tested bool, violation string) {
-	first, earlier := remember(&w.Leaders, said.Term, said.Name)
+	first, earlier := remember(w.Leaders, said.Term, said.Name)
 	return true, protocols.Unless(!earlier, "%s is elected in term %d, in which %s was elected before", said.Name, said.Term, first)
 }
 
@@ -86,7 +77,7 @@ type LogMatching struct{ Entries map[Position]Entry }
 // Hear implements protocols.Watcher.
 func (w *LogMatching) Hear(said protocols.Said) (tested bool, violation string) {
 	e := said.Value.(Entry)
-	first, earlier := remember(&w.Entries, e.At, e)
+	first, earlier := remember(w.Entries, e.At, e)
 	if earlier && !reflect.DeepEqual(first, e) {
 		violation = fmt.Sprintf("%s appends %+v after %v as entry %v, but another log has %+v after %v there",
 			said.Name, e.Value, e.previous(), e.At, first.Value, first.previous())
@@ -103,10 +94,10 @@ type LeaderCompleteness struct{ Elected, Committed map[uint64]Position }
 func (w *LeaderCompleteness) Hear(said protocols.Said) (tested bool, violation string) {
 	leaders, commits := []uint64{said.Term}, []uint64{said.Term}
 	if said.Kind == Elected {
-		put(&w.Elected, said.Term, said.Value.(Position))
+		w.Elected[said.Term] = said.Value.(Position)
 		commits = slices.Sorted(maps.Keys(w.Committed))
 	} else {
-		put(&w.Committed, said.Term, said.Value.(Position))
+		w.Committed[said.Term] = said.Value.(Position)
 		leaders = slices.Sorted(maps.Keys(w.Elected))
 	}
 	for _, led := range leaders {
@@ -139,7 +130,7 @@ type StateMachineSafety struct{ Terms map[uint64]uint64 }
 
 // Hear implements protocols.Watcher.
 func (w *StateMachineSafety) Hear(said protocols.Said) (tested bool, violation string) {
-	first, earlier := remember(&w.Terms, said.Slot, said.Term)
+	first, earlier := remember(w.Terms, said.Slot, said.Term)
 	if first != said.Term {
 		violation = fmt.Sprintf("%s applies entry %v, but entry %v was applied before", said.Name, Position{said.Term, said.Slot}, Position{first, said.Slot})
 	}

@@ -106,5 +106,5 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})
 	}
-	return n, r.Err
+	return r.Result(n)
 }

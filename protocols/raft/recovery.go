@@ -109,9 +109,7 @@ func (n *Node) mend(out *protocols.Effects) {
 	for at.Index > last.Index {
 		e, ok := n.Storage.Salvaged[at]
 		if !ok {
-			for id := range n.others {
-				out.Send(id, Fetch{At: at})
-			}
+			out.SendOthers(n.Self.Node, n.Nodes, Fetch{At: at})
 			return
 		}
 		entries, at = append(entries, e), e.previous()

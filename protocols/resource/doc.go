@@ -12,7 +12,7 @@
 //	Resolve ── the record Resolved; locks released, waiting requests returned
 //
 // A sole participant decides alone: Execute, then Alone gives the one record to be forced
-// (Finished), then Resolve. A participant that only reads needs no record at all (vote
+// (Finished), then Finish. A participant that only reads needs no record at all (vote
 // ReadOnly, then Release). The records are handed to a [Journal], which holds back those
 // that need not be forced until one that must be is written.
 //

@@ -69,12 +69,7 @@ func (s *Store) replay(record protocols.Record, found *Recovered) {
 			found.Heuristics = append(found.Heuristics, r)
 		}
 	case Finished:
-		if r.Refusal != "" {
-			s.Refused(r)
-			return
-		}
-		s.Branches[r.Branch.Transaction] = r.Branch
-		s.Resolve(r.Branch.Transaction, Commit)
+		s.Finish(r)
 	case Reservation:
 		found.Reserved = max(found.Reserved, r.UpTo)
 	default:
@@ -94,29 +89,27 @@ func (s *Store) Snapshot(through, reserved uint64, protocol protocols.Record) Sn
 
 // IsPrepared reports whether a disk says that a branch is prepared, or was.
 func IsPrepared(disk protocols.Disk, id ID) bool {
-	if snapshot, ok := disk.Snapshot.(Snapshot); ok &&
-		slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) {
-		return true
-	}
-	return slices.ContainsFunc(disk.Log, func(record protocols.Record) bool {
-		prepared, ok := record.(Prepared)
-		return ok && prepared.Branch.Transaction == id
-	}) || IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
+	snapshot, _ := disk.Snapshot.(Snapshot)
+	return slices.ContainsFunc(snapshot.Branches, func(b Branch) bool { return b.Transaction == id }) ||
+		Logged(disk, func(r Prepared) bool { return r.Branch.Transaction == id }) ||
+		IsResolved(disk, id, Commit) || IsResolved(disk, id, Abort)
 }
 
 // IsResolved reports whether a disk says that a transaction had this decision.
 func IsResolved(disk protocols.Disk, id ID, decision Decision) bool {
-	if snapshot, ok := disk.Snapshot.(Snapshot); ok &&
-		(snapshot.Over[id] == decision || id.Count() < snapshot.Watermarks[id.Coordinator()]) {
-		return true
-	}
-	return slices.ContainsFunc(disk.Log, func(record protocols.Record) bool {
-		switch r := record.(type) {
-		case Resolved:
-			return r.Transaction == id && r.Decision == decision
-		case Finished:
-			return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit)
+	snapshot, saved := disk.Snapshot.(Snapshot)
+	return saved && (snapshot.Over[id] == decision || id.Count() < snapshot.Watermarks[id.Coordinator()]) ||
+		Logged(disk, func(r Resolved) bool { return r.Transaction == id && r.Decision == decision }) ||
+		Logged(disk, func(r Finished) bool { return r.Branch.Transaction == id && (r.Refusal == "") == (decision == Commit) })
+}
+
+// Logged reports whether a disk's log has a record of type R that matches. It looks at the
+// latest records first.
+func Logged[R any](disk protocols.Disk, matches func(R) bool) bool {
+	for _, record := range slices.Backward(disk.Log) {
+		if r, ok := record.(R); ok && matches(r) {
+			return true
 		}
-		return false
-	})
+	}
+	return false
 }

@@ -76,7 +76,7 @@ func TestRefusedForAGoneSession(t *testing.T) {
 		if outcome.Vote != resource.No || outcome.Refusal != protocols.SessionGone {
 			t.Fatalf("%+v", outcome)
 		}
-		s.Refused(resource.RefuseAlone(&r, outcome.Refusal))
+		s.Finish(resource.RefuseAlone(&r, outcome.Refusal))
 	}
 	if len(s.Sessions) != 0 {
 		t.Errorf("%+v", s.Sessions)

@@ -218,10 +218,15 @@ func (s *Store) write(branch *Branch) {
 	}
 }
 
-// Refused carries out a refusal that Finished put on disk.
-func (s *Store) Refused(record Finished) []Request {
-	s.remember(&record.Branch, record.Refusal)
-	return s.Resolve(record.Branch.Transaction, Abort)
+// Finish carries out the commit or the refusal that a record has put on disk.
+func (s *Store) Finish(record Finished) []Request {
+	id := record.Branch.Transaction
+	if record.Refusal != "" {
+		s.remember(&record.Branch, record.Refusal)
+		return s.Resolve(id, Abort)
+	}
+	s.Branches[id] = record.Branch // it is not there yet in recovery
+	return s.Resolve(id, Commit)
 }
 
 // Release ends a branch without recording an outcome, and returns the requests that may now

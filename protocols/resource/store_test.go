@@ -186,7 +186,7 @@ func TestRetriesAreExecutedOnce(t *testing.T) {
 	old.Transaction = resource.NewID(3, 10)
 	expectVote(t, s.Execute(old), resource.ReadOnly, "")
 	refused := request(3, 7, alone, add("a", "x"))
-	s.Refused(resource.RefuseAlone(&refused, protocols.Aborted))
+	s.Finish(resource.RefuseAlone(&refused, protocols.Aborted))
 	refused.Transaction = resource.NewID(3, 11)
 	if o := s.Execute(refused); !o.Earlier || o.Refusal != protocols.Aborted {
 		t.Errorf("retry of what was refused: %+v", o)

@@ -207,10 +207,10 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 	p := n.Processes.Find(id)
 	switch {
 	case p != nil && p.State == Working:
-		n.leave(id, out)
+		n.participant().Leave(id, out)
 		n.decideBare(id, decision, out)
 	case p != nil && !p.State.Decided():
-		n.decide(p, decision, out)
+		n.Decide(&p.Share, decision, out)
 	case p == nil:
 		n.decideBare(id, decision, out)
 	}
@@ -222,7 +222,7 @@ func (n *Node) decideBare(id resource.ID, decision resource.Decision, out *proto
 	if decision != resource.Abort {
 		panic("threepc: a coordinator commits that has not voted YES")
 	}
-	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, whatResolved, out)
+	n.Journal.Force(resource.Resolved{Transaction: id, Decision: decision}, id, commitment.WhatResolved, out)
 }
 
 // tell makes a decision known, if the node leads the transaction.

@@ -31,8 +31,8 @@ type Executed commitment.Reported
 // Vote answers CanCommit.
 type Vote commitment.Reported
 
-// answerTo returns the message that answers a task.
-func answerTo(task commitment.Task, answer commitment.Reported) protocols.Message {
+// Answer implements commitment.Voter.
+func (*Node) Answer(task commitment.Task, answer commitment.Reported) protocols.Message {
 	switch task {
 	case commitment.TaskPerform:
 		return Performed(answer)

@@ -77,5 +77,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.CommitQuorum > 0 && settings.Termination != terminationQuorum {
 		r.Fail("commit_quorum", "0: only termination="+terminationQuorum+" has quorums to choose", "termination")
 	}
-	return &Node{Settings: settings, Site: commitment.NewSite(r)}, r.Err
+	return r.Result(&Node{Settings: settings, Site: commitment.NewSite(r)})
 }

@@ -137,7 +137,7 @@ func (n *Node) takeUp(out *protocols.Effects) {
 	for i := range n.Processes {
 		p := &n.Processes[i]
 		p.Recovered = true
-		n.watch(p, out)
+		n.Await(p, out)
 		n.poll(p, 0, out)
 	}
 }

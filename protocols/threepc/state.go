@@ -114,8 +114,6 @@ const (
 	whatPrecommit = "precommit"
 	whatPreabort  = "preabort"
 	whatElected   = "elected"
-	whatResolved  = "resolved"
-	whatFinished  = "finished"
 )
 
 // The kinds of note that the protocol adds, for people.
@@ -159,7 +157,7 @@ func (n *Node) Fire(timer protocols.Timer, out *protocols.Effects) {
 
 // Forced implements commitment.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
-	if what == whatResolved {
+	if what == commitment.WhatResolved {
 		n.onResolved(id, out)
 		return
 	}
@@ -168,8 +166,8 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 		return
 	}
 	switch what {
-	case whatFinished:
-		n.onFinished(p, out)
+	case commitment.WhatFinished:
+		n.participant().Finished(p.Finished, out)
 		return
 	case whatVote:
 		if !p.Bare {

@@ -20,16 +20,16 @@ func (n *Node) onProcessDue(id resource.ID, out *protocols.Effects) {
 		return
 	}
 	if l := n.Leads.Find(id); l != nil && l.Phase != Deposed {
-		n.watch(p, out) // it leads itself
+		n.Await(p, out) // it leads itself
 		return
 	}
 	if p.State == Working {
 		// It has promised nothing.
-		n.leave(id, out)
+		n.participant().Leave(id, out)
 		return
 	}
 	p.Tries++
-	n.watch(p, out)
+	n.Await(p, out)
 	ballot := Ballot(0)
 	if n.Settings.Termination != terminationSimple || !p.Recovered {
 		ballot = p.Elected.After(n.Self)
@@ -59,7 +59,7 @@ func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	case p.Task == commitment.TaskPerform:
 		return // nobody else takes part
 	case p.State == Working:
-		n.leave(m.Transaction, out)
+		n.participant().Leave(m.Transaction, out)
 		n.reportGone(from, m, out)
 		return
 	case m.Ballot != 0 && m.Ballot < p.Elected:
@@ -81,7 +81,7 @@ func (m Poll) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 // elect takes part in a higher ballot, and in no lower one any more.
 func (n *Node) elect(p *Process, leader protocols.NodeID, ballot Ballot, out *protocols.Effects) {
 	p.Elected = ballot
-	n.watch(p, out)
+	n.Await(p, out)
 	if n.Settings.Termination == terminationE3PC {
 		n.Force(&p.Pending, p.Transaction, p.shift(), whatElected, out)
 	}
@@ -106,11 +106,7 @@ func (n *Node) reportGone(to protocols.NodeID, m Poll, out *protocols.Effects) {
 		report.State = Committed
 		n.Send(to, report, out)
 	default:
-		n.resume(n.Store.Resolve(id, resource.Abort), out)
-		// A process in name only, until the record is on disk.
-		p := n.Processes.Add(Process{Share: commitment.Share{Transaction: id, State: Aborted}})
-		n.Force(&p.Pending, id, resource.Resolved{Transaction: id, Decision: resource.Abort}, whatResolved, out)
-		n.Say(&p.Pending, to, report, out)
+		n.participant().Cancel(id, to, report, out)
 	}
 }
 
@@ -119,7 +115,7 @@ func (m Report) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if p := n.Processes.Find(m.Transaction); m.State.Decided() && p != nil {
 		switch {
 		case !p.State.Decided():
-			n.decide(p, m.State.Decision(), out)
+			n.Decide(&p.Share, m.State.Decision(), out)
 		case p.State != m.State:
 			noteSplit(m.Transaction, m.State.Decision(), out)
 		}

@@ -28,7 +28,7 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 	case r.Request <= asked.Number:
 		return true // the answer will come
 	default:
-		if n.Transactions[asked.Transaction].Stage == StagePerforming {
+		if t := n.Transactions.Find(asked.Transaction); t != nil && t.Stage == StagePerforming {
 			n.forget(asked.Transaction, out)
 		}
 	}
@@ -41,69 +41,62 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 
 // Begin implements commitment.Protocol.
 func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
-	n.Open = append(n.Open, id)
 	n.Asked[errand.Client] = Asked{Number: errand.Request, Transaction: id}
+	t := n.Transactions.Add(Transaction{ID: id, Stage: StagePerforming, Errand: errand})
 	if len(errand.Parts) == 1 {
-		n.Transactions[id] = Transaction{Stage: StagePerforming, Errand: errand}
-		n.perform(id, &errand, out)
+		n.perform(t, out)
 		return
 	}
-	t := Transaction{Errand: errand, Stage: StageVoting}
 	for i := range errand.Parts {
 		t.Ballots = append(t.Ballots, Ballot{Node: errand.Parts[i].Node})
 	}
 	if n.Settings.Presume == presumeCommit && len(resource.Voters(errand.Parts)) > 0 {
-		record := Collecting{Transaction: id, Participants: resource.Nodes(errand.Parts)}
 		t.Stage = StageCollecting
-		n.Transactions[id] = t
-		n.Journal.Force(record, id, awaitCollecting, out)
+		n.Journal.Force(Collecting{Transaction: id, Participants: resource.Nodes(errand.Parts)}, id, awaitCollecting, out)
 		return
 	}
-	n.Transactions[id] = t
-	n.ask(id, out)
+	n.ask(t, out)
 }
 
 // ask begins to ask the participants.
-func (n *Node) ask(id resource.ID, out *protocols.Effects) {
-	t := n.Transactions[id]
+func (n *Node) ask(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageVoting
 	if t.Errand.Mixed() {
 		t.Stage = StageWorking
 	}
-	n.Transactions[id] = t
-	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(id), Value: t.Errand.Undertaking()})
-	n.setTimer(timerVote, id, n.Settings.VoteTimeout, out)
-	n.askAgain(id, &t, out)
+	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(t.ID), Value: t.Errand.Undertaking()})
+	n.setTimer(timerVote, t.ID, n.Settings.VoteTimeout, out)
+	n.askAgain(t, out)
 }
 
 // askAgain asks those who have not answered.
-func (n *Node) askAgain(id resource.ID, t *Transaction, out *protocols.Effects) {
+func (n *Node) askAgain(t *Transaction, out *protocols.Effects) {
 	executed := t.Errand.Mixed()
 	for i := range t.Ballots {
 		b := &t.Ballots[i]
 		switch {
 		case t.Stage == StageWorking && !b.Executed:
-			n.Send(b.Node, Work{Request: requestTo(id, &t.Errand, b.Node), Oldest: n.oldest()}, out)
+			n.Send(b.Node, Work{Request: t.requestTo(b.Node), Oldest: n.oldest()}, out)
 		case t.Stage == StageVoting && b.Vote == "":
-			n.Send(b.Node, Prepare{Request: requestTo(id, &t.Errand, b.Node), Executed: executed, Oldest: n.oldest()}, out)
+			n.Send(b.Node, Prepare{Request: t.requestTo(b.Node), Executed: executed, Oldest: n.oldest()}, out)
 		}
 	}
-	n.setTimer(timerRetry, id, n.Settings.Retry, out)
+	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 }
 
 // requestTo returns what a participant is to do, and whom it can ask when in doubt.
-func requestTo(id resource.ID, errand *commitment.Errand, node protocols.NodeID) resource.Request {
-	r := errand.RequestTo(id, node)
-	r.Voters = resource.Voters(errand.Parts)
+func (t *Transaction) requestTo(node protocols.NodeID) resource.Request {
+	r := t.Errand.RequestTo(t.ID, node)
+	r.Voters = resource.Voters(t.Errand.Parts)
 	return r
 }
 
 // oldest returns the lowest count that is not forgotten.
 func (n *Node) oldest() uint64 {
-	if len(n.Open) == 0 {
+	if len(n.Transactions) == 0 {
 		return n.Numbers.Next
 	}
-	return n.Open[0].Count()
+	return n.Transactions[0].ID.Count()
 }
 
 // setTimer sets a timer to fire after one to two times a span.
@@ -111,59 +104,55 @@ func (n *Node) setTimer(name string, id resource.ID, span time.Duration, out *pr
 	out.SetTimer(commitment.TimerOf(name, id), span, 2*span)
 }
 
-// ballot returns a participant's ballot, nil if it does not take part.
-func (t *Transaction) ballot(node protocols.NodeID) *Ballot {
-	for i := range t.Ballots {
+// ballot returns a transaction and a participant's ballot in it, nil if there is none.
+func (n *Node) ballot(id resource.ID, node protocols.NodeID) (*Transaction, *Ballot) {
+	t := n.Transactions.Find(id)
+	for i := 0; t != nil && i < len(t.Ballots); i++ {
 		if t.Ballots[i].Node == node {
-			return &t.Ballots[i]
+			return t, &t.Ballots[i]
 		}
 	}
-	return nil
+	return nil, nil
 }
 
 func (m Worked) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	t, known := n.Transactions[m.Transaction]
-	b := t.ballot(from)
-	if !known || t.Stage != StageWorking || b == nil || b.Executed {
+	t, b := n.ballot(m.Transaction, from)
+	if b == nil || t.Stage != StageWorking || b.Executed {
 		return
 	}
 	if m.Refusal != "" || m.Earlier || m.Superseded { // who only reads never answers so
-		n.refused(m.Transaction, &t, b, m.Answer(), out)
+		n.refused(t, b, m.Answer(), out)
 		return
 	}
 	b.Executed = true
 	t.Errand.Keep(from, m.Answer())
 	if slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return !b.Executed }) {
-		n.Transactions[m.Transaction] = t
 		return
 	}
 	t.Stage = StageVoting
-	n.askAgain(m.Transaction, &t, out)
-	n.Transactions[m.Transaction] = t
+	n.askAgain(t, out)
 }
 
 func (m Ballotted) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	t, known := n.Transactions[m.Transaction]
-	b := t.ballot(from)
-	if !known || b == nil || b.Vote != "" || t.Stage != StageVoting && t.Stage != StageWorking {
+	t, b := n.ballot(m.Transaction, from)
+	if b == nil || b.Vote != "" || t.Stage != StageVoting && t.Stage != StageWorking {
 		return
 	}
 	switch {
 	case m.Vote == resource.No && (!m.Earlier || t.Errand.Mixed()):
-		n.refused(m.Transaction, &t, b, m.Answer(), out)
+		n.refused(t, b, m.Answer(), out)
 		return
 	case t.Stage == StageWorking:
 		return
 	}
 	b.Vote = m.Vote
 	t.Errand.Keep(from, m.Answer())
-	n.Transactions[m.Transaction] = t
-	n.count(m.Transaction, &t, out)
+	n.count(t, out)
 }
 
 // count decides when all have voted. It also waits for participants that have already
 // carried out the client's request: if all say so, the client gets the earlier answer.
-func (n *Node) count(id resource.ID, t *Transaction, out *protocols.Effects) {
+func (n *Node) count(t *Transaction, out *protocols.Effects) {
 	yes, no := 0, 0
 	for i := range t.Ballots {
 		switch t.Ballots[i].Vote {
@@ -177,27 +166,26 @@ func (n *Node) count(id resource.ID, t *Transaction, out *protocols.Effects) {
 	}
 	switch {
 	case no > 0:
-		n.decide(id, t, resource.Abort, out)
+		n.decide(t, resource.Abort, out)
 	case yes > 0:
-		n.decide(id, t, resource.Commit, out)
+		n.decide(t, resource.Commit, out)
 	default: // all have read, and nobody waits for a word
 		n.answer(t, resource.Commit, out)
-		n.forget(id, out)
+		n.forget(t.ID, out)
 	}
 }
 
 // refused aborts a transaction to which a participant says NO.
-func (n *Node) refused(id resource.ID, t *Transaction, b *Ballot, why commitment.Answer, out *protocols.Effects) {
+func (n *Node) refused(t *Transaction, b *Ballot, why commitment.Answer, out *protocols.Effects) {
 	b.Vote = resource.No
 	t.Errand.Keep(b.Node, why)
-	n.decide(id, t, resource.Abort, out)
+	n.decide(t, resource.Abort, out)
 }
 
 // onVotesLate: a participant that has not answered in time is presumed dead.
 func (n *Node) onVotesLate(id resource.ID, out *protocols.Effects) {
-	t, known := n.Transactions[id]
-	if known && (t.Stage == StageVoting || t.Stage == StageWorking) {
-		n.decide(id, &t, resource.Abort, out)
+	if t := n.Transactions.Find(id); t != nil && (t.Stage == StageVoting || t.Stage == StageWorking) {
+		n.decide(t, resource.Abort, out)
 	}
 }
 
@@ -215,7 +203,7 @@ func (s *Settings) logs(decision resource.Decision) bool {
 
 // decide makes a decision, which is announced once it is on disk. Even a presumed commit
 // must be on disk: until then the record Collecting counts.
-func (n *Node) decide(id resource.ID, t *Transaction, decision resource.Decision, out *protocols.Effects) {
+func (n *Node) decide(t *Transaction, decision resource.Decision, out *protocols.Effects) {
 	t.Decision, t.Stage = decision, StageDeciding
 	var tell []protocols.NodeID
 	for i := range t.Ballots {
@@ -224,18 +212,17 @@ func (n *Node) decide(id resource.ID, t *Transaction, decision resource.Decision
 			tell = append(tell, b.Node)
 		}
 	}
-	out.CancelTimer(commitment.TimerOf(timerVote, id))
-	n.Transactions[id] = *t
+	out.CancelTimer(commitment.TimerOf(timerVote, t.ID))
 	if decision == resource.Abort && (n.Settings.Presume == presumeAbort || len(tell) == 0) {
-		n.tell(id, out)
+		n.tell(t, out)
 		return
 	}
-	record := Decision{Transaction: id, Decision: decision, Tell: tell}
+	record := Decision{Transaction: t.ID, Decision: decision, Tell: tell}
 	if decision == resource.Commit {
 		e := &t.Errand
 		record.Client, record.Request, record.Result = e.Client, e.Request, e.Result()
 	}
-	n.Journal.Force(record, id, awaitDecision, out)
+	n.Journal.Force(record, t.ID, awaitDecision, out)
 }
 
 // mustKnow reports whether a participant is told a decision. One that voted NO need not be,
@@ -252,35 +239,34 @@ func (n *Node) mustKnow(b *Ballot) bool {
 }
 
 // tell announces a decision to the client and the participants.
-func (n *Node) tell(id resource.ID, out *protocols.Effects) {
-	t, known := n.Transactions[id]
-	if !known {
-		return
-	}
+func (n *Node) tell(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageTelling
-	commitment.Note(protocols.Decided, id, string(t.Decision), out)
+	commitment.Note(protocols.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {
 		if result := t.Errand.Result(); result != nil {
 			n.Outcomes.Remember(t.Errand.Client, t.Errand.Request, result)
 		}
 	}
-	n.answer(&t, t.Decision, out)
-	n.Transactions[id] = t
-	n.tellAgain(id, &t, out)
+	n.answer(t, t.Decision, out)
+	n.tellAgain(t, out)
 	if !n.Settings.logs(t.Decision) || !slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return b.Tell }) {
-		n.forget(id, out)
+		n.forget(t.ID, out)
 	}
 }
 
 // tellAgain tells those who have not acknowledged the decision.
-func (n *Node) tellAgain(id resource.ID, t *Transaction, out *protocols.Effects) {
-	logged := n.Settings.logs(t.Decision) || t.Decision == resource.Commit
+func (n *Node) tellAgain(t *Transaction, out *protocols.Effects) {
 	for i := range t.Ballots {
 		if b := &t.Ballots[i]; b.Tell && !b.Acked {
-			n.Send(b.Node, Decide{Transaction: id, Decision: t.Decision, Logged: logged}, out)
+			n.Send(b.Node, n.decision(t), out)
 		}
 	}
-	n.setTimer(timerRetry, id, n.Settings.Retry, out)
+	n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
+}
+
+// decision is the message that announces a transaction's decision.
+func (n *Node) decision(t *Transaction) Decide {
+	return Decide{Transaction: t.ID, Decision: t.Decision, Logged: n.Settings.logs(t.Decision) || t.Decision == resource.Commit}
 }
 
 // answer tells the client, if it waits here.
@@ -297,13 +283,11 @@ func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if m.Told != resource.Undecided && m.Told != m.Decision {
 		commitment.Note(protocols.Damage, m.Transaction, string(m.Told), out)
 	}
-	t, known := n.Transactions[m.Transaction]
-	b := t.ballot(from)
-	if !known || t.Stage != StageTelling || b == nil || b.Acked {
+	t, b := n.ballot(m.Transaction, from)
+	if b == nil || t.Stage != StageTelling || b.Acked {
 		return
 	}
 	b.Acked = true
-	n.Transactions[m.Transaction] = t
 	if slices.ContainsFunc(t.Ballots, func(b Ballot) bool { return b.Tell && !b.Acked }) {
 		return
 	}
@@ -312,24 +296,20 @@ func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 }
 
 func (n *Node) onRetryDue(id resource.ID, out *protocols.Effects) {
-	t, known := n.Transactions[id]
-	switch {
-	case !known || t.Stage == StageDeciding || t.Stage == StageCollecting:
+	switch t := n.Transactions.Find(id); {
+	case t == nil || t.Stage == StageDeciding || t.Stage == StageCollecting:
 	case t.Stage == StagePerforming:
-		n.perform(id, &t.Errand, out)
+		n.perform(t, out)
 	case t.Stage == StageTelling:
-		n.tellAgain(id, &t, out)
+		n.tellAgain(t, out)
 	default:
-		n.askAgain(id, &t, out)
+		n.askAgain(t, out)
 	}
 }
 
 // forget strikes a transaction off.
 func (n *Node) forget(id resource.ID, out *protocols.Effects) {
-	delete(n.Transactions, id)
-	if at, found := slices.BinarySearch(n.Open, id); found {
-		n.Open = slices.Delete(n.Open, at, at+1)
-	}
+	n.Transactions.Remove(id)
 	out.CancelTimer(commitment.TimerOf(timerRetry, id))
 	out.CancelTimer(commitment.TimerOf(timerVote, id))
 }

@@ -170,13 +170,7 @@ type Table struct {
 // decidedOn reports whether a disk has a decision.
 func decidedOn(disk protocols.Disk, id resource.ID, decision resource.Decision) bool {
 	is := func(d Decision) bool { return d.Transaction == id && d.Decision == decision }
-	if snapshot, ok := disk.Snapshot.(resource.Snapshot); ok {
-		if table, ok := snapshot.Protocol.(Table); ok && slices.ContainsFunc(table.Decisions, is) {
-			return true
-		}
-	}
-	return slices.ContainsFunc(disk.Log, func(record protocols.Record) bool {
-		d, ok := record.(Decision)
-		return ok && is(d)
-	})
+	snapshot, _ := disk.Snapshot.(resource.Snapshot)
+	table, _ := snapshot.Protocol.(Table)
+	return slices.ContainsFunc(table.Decisions, is) || resource.Logged(disk, is)
 }

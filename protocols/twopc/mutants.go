@@ -1,7 +1,6 @@
 package twopc
 
 import (
-	"maps"
 	"slices"
 
 	"quorumlab/protocols"
@@ -147,10 +146,9 @@ func voteBeforeLocks(n *Node, _ protocols.Event, effects *protocols.Effects) {
 			(*effects)[i] = protocols.Send{To: send.To, Message: Prepare{Request: work.Request, Oldest: work.Oldest}}
 		}
 	}
-	for _, id := range slices.Sorted(maps.Keys(n.Transactions)) {
-		if t := n.Transactions[id]; t.Stage == StageWorking {
+	for i := range n.Transactions {
+		if t := &n.Transactions[i]; t.Stage == StageWorking {
 			t.Stage = StageVoting
-			n.Transactions[id] = t
 		}
 	}
 }

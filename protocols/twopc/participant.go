@@ -39,12 +39,11 @@ func (n *Node) wake(free []resource.Request) {
 // advance takes note of what a coordinator has forgotten.
 func (n *Node) advance(coordinator protocols.NodeID, oldest uint64) {
 	n.Store.Advance(coordinator, oldest)
-	n.forgetHeuristics(coordinator, oldest)
-	if len(n.Denied) > 0 {
-		maps.DeleteFunc(n.Denied, func(id resource.ID, _ bool) bool {
-			return id.Coordinator() == coordinator && id.Count() < oldest
-		})
-	}
+	forgotten := func(id resource.ID) bool { return id.Coordinator() == coordinator && id.Count() < oldest }
+	maps.DeleteFunc(n.Denied, func(id resource.ID, _ bool) bool { return forgotten(id) })
+	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool { // once the real outcome is on disk
+		return forgotten(id) && h.Decided != resource.Undecided && !n.awaits(id, awaitSettled)
+	})
 }
 
 // drop forgets a request that waits.
@@ -228,22 +227,22 @@ func (n *Node) onResolved(id resource.ID, out *protocols.Effects) {
 // One-phase commit: the sole participant decides on its own. The coordinator only relays
 // the request and the answer, and must not answer in its place.
 
-func (n *Node) perform(id resource.ID, e *commitment.Errand, out *protocols.Effects) {
-	node := e.Parts[0].Node
-	request := e.RequestTo(id, node)
+func (n *Node) perform(t *Transaction, out *protocols.Effects) {
+	node := t.Errand.Parts[0].Node
+	request := t.Errand.RequestTo(t.ID, node)
 	request.Voters = request.Participants
 	n.Send(node, Perform{Request: request, Oldest: n.oldest()}, out)
 	if node != n.Self { // it cannot get lost on the way to itself
-		n.setTimer(timerRetry, id, n.Settings.Retry, out)
+		n.setTimer(timerRetry, t.ID, n.Settings.Retry, out)
 	}
 }
 
 func (m Performed) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
-	t := n.Transactions[m.Transaction]
-	if t.Stage != StagePerforming {
+	t := n.Transactions.Find(m.Transaction)
+	if t == nil || t.Stage != StagePerforming {
 		return
 	}
-	e := &t.Errand
+	e := t.Errand
 	n.forget(m.Transaction, out)
 	if n.Asked[e.Client].Transaction == m.Transaction {
 		delete(n.Asked, e.Client)
@@ -256,7 +255,7 @@ func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	id := m.Request.Transaction
 	n.advance(id.Coordinator(), m.Oldest)
 	_, executed := n.Store.Branches[id]
-	if _, refusing := n.Refusing[id]; executed || refusing {
+	if _, finishing := n.Finishing[id]; executed || finishing {
 		return // its record is being forced
 	}
 	outcome := n.execute(from, m, &m.Request, out)
@@ -267,28 +266,21 @@ func (m Perform) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case outcome.Earlier:
 		n.Send(from, Performed{Transaction: id, Results: outcome.Results, Refusal: outcome.Refusal}, out)
 	case outcome.Vote == resource.No:
-		record := resource.RefuseAlone(&m.Request, outcome.Refusal)
-		n.Refusing[id] = record
-		n.Journal.Force(record, id, awaitRefused, out)
+		n.Finishing[id] = resource.RefuseAlone(&m.Request, outcome.Refusal)
+		n.Journal.Force(n.Finishing[id], id, awaitFinished, out)
 	case outcome.Vote == resource.ReadOnly:
 		n.Send(from, Performed{Transaction: id, Results: outcome.Results}, out)
 		n.wake(n.Store.Release(id))
 	default:
-		n.Journal.Force(n.Store.Alone(id), id, awaitFinished, out)
+		n.Finishing[id] = n.Store.Alone(id)
+		n.Journal.Force(n.Finishing[id], id, awaitFinished, out)
 	}
 }
 
-// onFinished: the commit is on disk.
+// onFinished: the commit or the refusal is on disk. Till then a retry might have had another outcome.
 func (n *Node) onFinished(id resource.ID, out *protocols.Effects) {
-	results := n.Store.Branches[id].Results
-	n.wake(n.Store.Resolve(id, resource.Commit))
-	n.Send(id.Coordinator(), Performed{Transaction: id, Results: results, Logged: true}, out)
-}
-
-// onRefused: the refusal is on disk. Till then a retry might have been executed.
-func (n *Node) onRefused(id resource.ID, out *protocols.Effects) {
-	record := n.Refusing[id]
-	delete(n.Refusing, id)
-	n.wake(n.Store.Refused(record))
-	n.Send(id.Coordinator(), Performed{Transaction: id, Refusal: record.Refusal, Logged: true}, out)
+	record := n.Finishing[id]
+	delete(n.Finishing, id)
+	n.wake(n.Store.Finish(record))
+	n.Send(id.Coordinator(), Performed{Transaction: id, Results: record.Branch.Results, Refusal: record.Refusal, Logged: true}, out)
 }

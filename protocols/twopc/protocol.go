@@ -96,12 +96,11 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	if value := config.Parameters["heuristic"]; value != heuristicOff {
 		settings.Heuristic = resource.Decision(value)
 	}
-	return &Node{
+	return r.Result(&Node{
 		Settings: settings, Site: commitment.NewSite(r),
-		Transactions: map[resource.ID]Transaction{},
-		Asked:        map[protocols.ClientID]Asked{}, Outcomes: machine.Sessions{Limit: machine.SessionLimit}, Doubts: map[resource.ID]Doubt{},
+		Asked: map[protocols.ClientID]Asked{}, Outcomes: machine.Sessions{Limit: machine.SessionLimit}, Doubts: map[resource.ID]Doubt{},
 		Denied: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
-		Parked: map[resource.ID]protocols.Received{}, Refusing: map[resource.ID]resource.Finished{},
+		Parked: map[resource.ID]protocols.Received{}, Finishing: map[resource.ID]resource.Finished{},
 		Inquirers: map[resource.ID][]protocols.NodeID{},
-	}, r.Err
+	})
 }

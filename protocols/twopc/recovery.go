@@ -28,62 +28,49 @@ func (n *Node) Recover(found resource.Recovered, _ protocols.Disk, out *protocol
 
 // redrive resumes the work that the coordinator had on disk.
 func (n *Node) redrive(found resource.Recovered, out *protocols.Effects) {
-	collecting, decisions := map[resource.ID]Collecting{}, map[resource.ID]Decision{}
-	table, ok := found.Protocol.(Table)
-	if ok {
-		for _, c := range table.Collecting {
-			collecting[c.Transaction] = c
-		}
-		for _, d := range table.Decisions {
-			decisions[d.Transaction] = d
-		}
-		for _, kept := range table.Outcomes {
-			n.Outcomes.Remember(kept.Client, kept.Request, kept.Result)
-		}
+	table, _ := found.Protocol.(Table)
+	for _, kept := range table.Outcomes {
+		n.Outcomes.Remember(kept.Client, kept.Request, kept.Result)
+	}
+	for _, c := range table.Collecting {
+		n.recall(c.Transaction, resource.Undecided, c.Participants)
+	}
+	for _, d := range table.Decisions {
+		n.recall(d.Transaction, d.Decision, d.Tell)
 	}
 	for _, record := range found.Records {
 		switch r := record.(type) {
 		case Collecting:
-			collecting[r.Transaction] = r
+			n.recall(r.Transaction, resource.Undecided, r.Participants)
 		case Decision:
-			decisions[r.Transaction] = r
-			delete(collecting, r.Transaction)
+			n.recall(r.Transaction, r.Decision, r.Tell)
 			if r.Result != nil {
 				n.Outcomes.Remember(r.Client, r.Request, r.Result)
 			}
 		case End:
-			delete(decisions, r.Transaction)
+			n.Transactions.Remove(r.Transaction)
 		}
 	}
 	n.recallHeuristics(found, table, out)
-	for _, id := range slices.Sorted(maps.Keys(decisions)) {
-		if d := decisions[id]; n.Settings.logs(d.Decision) {
-			n.Open = append(n.Open, id)
-			n.Transactions[id] = Transaction{Stage: StageTelling, Decision: d.Decision, Ballots: ballots(d.Tell)}
-		}
-	}
-	for _, id := range slices.Sorted(maps.Keys(collecting)) {
-		n.Open = append(n.Open, id)
-		n.Transactions[id] = Transaction{Ballots: ballots(collecting[id].Participants)}
-	}
-	slices.Sort(n.Open)
-	for _, id := range n.Open {
-		t := n.Transactions[id]
-		if t.Stage == StageTelling {
-			n.tell(id, out)
+	for _, open := range slices.Clone(n.Transactions) {
+		if t := n.Transactions.Find(open.ID); t.Decision == resource.Undecided {
+			n.decide(t, resource.Abort, out)
 		} else {
-			n.decide(id, &t, resource.Abort, out)
+			n.tell(t, out)
 		}
 	}
 }
 
-// ballots makes ballots for participants of which nothing else is known.
-func ballots(nodes []protocols.NodeID) []Ballot {
-	made := make([]Ballot, len(nodes))
-	for i, node := range nodes {
-		made[i] = Ballot{Node: node, Tell: true}
+// recall restores a transaction of which only the participants to tell are known. One with
+// the presumed decision is over.
+func (n *Node) recall(id resource.ID, decision resource.Decision, tell []protocols.NodeID) {
+	n.Transactions.Remove(id)
+	if decision == resource.Undecided || n.Settings.logs(decision) {
+		t := n.Transactions.Add(Transaction{ID: id, Decision: decision})
+		for _, node := range tell {
+			t.Ballots = append(t.Ballots, Ballot{Node: node, Tell: true})
+		}
 	}
-	return made
 }
 
 // Table implements commitment.Protocol.
@@ -92,8 +79,7 @@ func (n *Node) Table() protocols.Record {
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		table.Heuristics = append(table.Heuristics, n.Heuristics[id])
 	}
-	for _, id := range n.Open {
-		t := n.Transactions[id]
+	for _, t := range n.Transactions {
 		if t.Stage == StagePerforming {
 			continue
 		}
@@ -107,9 +93,9 @@ func (n *Node) Table() protocols.Record {
 		}
 		switch {
 		case t.Decision != resource.Undecided && n.Settings.logs(t.Decision):
-			table.Decisions = append(table.Decisions, Decision{Transaction: id, Decision: t.Decision, Tell: tell})
+			table.Decisions = append(table.Decisions, Decision{Transaction: t.ID, Decision: t.Decision, Tell: tell})
 		case t.Decision == resource.Undecided && n.Settings.Presume == presumeCommit:
-			table.Collecting = append(table.Collecting, Collecting{Transaction: id, Participants: all})
+			table.Collecting = append(table.Collecting, Collecting{Transaction: t.ID, Participants: all})
 		}
 	}
 	return table
@@ -140,22 +126,13 @@ func (n *Node) onDoubtful(id resource.ID, out *protocols.Effects) {
 }
 
 func (m Inquire) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
-	if m.Transaction.Coordinator() == n.Self {
-		n.inquiredCoordinator(from, m.Transaction, out)
-		return
-	}
-	n.inquiredPeer(from, m.Transaction, out)
-}
-
-func (n *Node) inquiredCoordinator(from protocols.NodeID, id resource.ID, out *protocols.Effects) {
-	t, known := n.Transactions[id]
-	switch {
-	case known && t.Stage == StageTelling:
-		logged := n.Settings.logs(t.Decision) || t.Decision == resource.Commit
-		n.Send(from, Decide{Transaction: id, Decision: t.Decision, Logged: logged}, out)
-	case known: // not decided
-	default:
-		n.Send(from, Decide{Transaction: id, Decision: n.Settings.presumed()}, out)
+	switch t := n.Transactions.Find(m.Transaction); {
+	case !n.Coordinates(m.Transaction):
+		n.inquiredPeer(from, m.Transaction, out)
+	case t == nil:
+		n.Send(from, Decide{Transaction: m.Transaction, Decision: n.Settings.presumed()}, out)
+	case t.Stage == StageTelling:
+		n.Send(from, n.decision(t), out)
 	}
 }
 
@@ -299,16 +276,4 @@ func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *prot
 			n.onSettled(id, out)
 		}
 	}
-}
-
-// forgetHeuristics drops the decisions below a count that a coordinator has forgotten, if
-// their real outcome is known.
-func (n *Node) forgetHeuristics(coordinator protocols.NodeID, oldest uint64) {
-	if len(n.Heuristics) == 0 {
-		return
-	}
-	maps.DeleteFunc(n.Heuristics, func(id resource.ID, h Heuristic) bool {
-		return id.Coordinator() == coordinator && id.Count() < oldest &&
-			h.Decided != resource.Undecided && !n.awaits(id, awaitSettled)
-	})
 }

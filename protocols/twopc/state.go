@@ -16,10 +16,8 @@ type Node struct {
 	commitment.Site
 
 	// As a coordinator.
-	// Transactions holds those that are not yet forgotten; Open lists them in the order in
-	// which they began.
-	Transactions map[resource.ID]Transaction
-	Open         []resource.ID
+	// Transactions holds those that are not yet forgotten.
+	Transactions commitment.Sorted[Transaction]
 	// Asked is what each client waits for here, Outcomes what it was answered.
 	Asked    map[protocols.ClientID]Asked
 	Outcomes machine.Sessions
@@ -34,8 +32,8 @@ type Node struct {
 	Heuristics map[resource.ID]Heuristic
 	// Parked holds the messages whose requests wait for locks.
 	Parked map[resource.ID]protocols.Received
-	// Refusing holds the refusals of Perform that are being forced.
-	Refusing map[resource.ID]resource.Finished
+	// Finishing holds the outcomes of Perform that are being forced.
+	Finishing map[resource.ID]resource.Finished
 	// Inquirers holds the nodes to notify of an abort once it is on disk.
 	Inquirers map[resource.ID][]protocols.NodeID
 }
@@ -82,6 +80,7 @@ const (
 
 // Transaction is a coordinator's state for a transaction not yet forgotten.
 type Transaction struct {
+	ID    resource.ID
 	Stage Stage
 	// Errand is the client's. After a restart it is empty: only the participants are still
 	// known.
@@ -89,6 +88,9 @@ type Transaction struct {
 	Ballots  []Ballot // in growing order of Node
 	Decision resource.Decision
 }
+
+// About implements commitment.About.
+func (t Transaction) About() resource.ID { return t.ID }
 
 // Ballot is a coordinator's view of one participant.
 type Ballot struct {
@@ -157,16 +159,17 @@ const (
 	awaitAlone      = "alone"
 	awaitSettled    = "settled"
 	awaitFinished   = "finished"
-	awaitRefused    = "refused"
 )
 
 // Forced implements commitment.Protocol.
 func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	switch what {
 	case awaitCollecting:
-		n.ask(id, out)
+		n.ask(n.Transactions.Find(id), out)
 	case awaitDecision:
-		n.tell(id, out)
+		if t := n.Transactions.Find(id); t != nil {
+			n.tell(t, out)
+		}
 	case awaitPrepared:
 		n.onPrepared(id, out)
 	case awaitResolved:
@@ -177,8 +180,6 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 		n.onSettled(id, out)
 	case awaitFinished:
 		n.onFinished(id, out)
-	case awaitRefused:
-		n.onRefused(id, out)
 	}
 }
 

@@ -100,12 +100,9 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 		return
 	}
 	n.Writes = behind(n.Writes)
-	if !fresh {
-		if _, _, over := n.Sessions.Answered(t.Client, t.Request); over {
-			return // its result, if it has one, is lost
-		}
+	if _, _, over := n.Sessions.Answered(t.Client, t.Request); fresh || !over { // else its result is lost
+		out.Reply(t.Client, t.Request, result)
 	}
-	out.Reply(t.Client, t.Request, result)
 }
 
 // behind returns a queue without its head. An empty queue keeps its capacity: usually one

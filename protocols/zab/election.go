@@ -1,6 +1,7 @@
 package zab
 
 import (
+	"cmp"
 	"time"
 
 	"quorumlab/protocols"
@@ -35,13 +36,7 @@ const notificationWaitMax = 8
 
 // better reports whether v is to be preferred to w: the total order of votes.
 func (v Vote) better(w Vote) bool {
-	if v.PeerEpoch != w.PeerEpoch {
-		return v.PeerEpoch > w.PeerEpoch
-	}
-	if v.Zxid != w.Zxid {
-		return v.Zxid > w.Zxid
-	}
-	return v.Leader > w.Leader
+	return cmp.Or(cmp.Compare(v.PeerEpoch, w.PeerEpoch), cmp.Compare(v.Zxid, w.Zxid), cmp.Compare(v.Leader, w.Leader)) > 0
 }
 
 // agrees reports whether two votes are for the same outcome. Among nodes that
@@ -92,7 +87,11 @@ func (n *Node) propose(vote Vote, out *protocols.Effects) {
 		e.Finalizing = false
 		out.CancelTimer(protocols.Timer{Name: timerFinalize})
 	}
-	n.notify(n.member, out)
+	for p := range n.Nodes {
+		if p != n.Position && n.member(p) {
+			n.answer(p, out)
+		}
+	}
 }
 
 func (n *Node) notification() Notification {
@@ -101,16 +100,6 @@ func (n *Node) notification() Notification {
 		m.Configuration = n.Active.Configuration
 	}
 	return m
-}
-
-// notify sends the vote to some of the nodes.
-func (n *Node) notify(whom func(position int) bool, out *protocols.Effects) {
-	var message protocols.Message = n.notification()
-	for p, id := range n.Nodes {
-		if p != n.Position && whom(p) {
-			out.Send(id, message)
-		}
-	}
 }
 
 func (n *Node) answer(position int, out *protocols.Effects) {
@@ -130,7 +119,7 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 		e.Wait = min(2*e.Wait, notificationWaitMax*n.Options.Tick)
 	}
 	// Send to all: none of the voters this node knows of may be left.
-	n.notify(func(int) bool { return true }, out)
+	out.SendOthers(n.Self, n.Nodes, n.notification())
 	n.tellLost(out)
 	n.armNotification(out)
 	n.askToMend(out)
@@ -302,9 +291,5 @@ func (n *Node) settle(vote Vote, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerNotification})
 	out.CancelTimer(protocols.Timer{Name: timerFinalize})
 	out.Note(protocols.Note{Kind: Elected, Term: uint64(vote.PeerEpoch), Slot: uint64(vote.Leader)})
-	if vote.Leader == n.Self {
-		n.lead(out)
-	} else {
-		n.follow(vote.Leader, out)
-	}
+	n.follow(vote.Leader, out)
 }

@@ -94,7 +94,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 		Disks: slices.Repeat([]Disk{unknownDisk}, len(r.Nodes)), Parked: make([]FollowerInfo, len(r.Nodes)),
 	}
 	n.Active = n.electorate(Configuration{Members: slices.Clone(r.Voters())})
-	return n, r.Err
+	return r.Result(n)
 }
 
 func optionsOf(r *protocols.Reader) Options {

@@ -72,14 +72,8 @@ func (n *Node) gap() (from, to int, before Zxid) {
 
 // askToMend asks all others to fill the first gap.
 func (n *Node) askToMend(out *protocols.Effects) {
-	from, to, before := n.gap()
-	if from == to || before == 0 {
-		return
-	}
-	for p, id := range n.Nodes {
-		if p != n.Position {
-			out.Send(id, Mend{Before: before, Count: to - from})
-		}
+	if from, to, before := n.gap(); from != to && before != 0 {
+		out.SendOthers(n.Self, n.Nodes, Mend{Before: before, Count: to - from})
 	}
 }
 

@@ -55,11 +55,7 @@ func (m RollCall) pass(n *Node, out *protocols.Effects) {
 	case len(m.Left) > 0:
 		out.Send(m.Left[0], m)
 	case m.Best.Leader != 0:
-		for _, id := range n.Nodes {
-			if id != n.Self {
-				out.Send(id, m)
-			}
-		}
+		out.SendOthers(n.Self, n.Nodes, m)
 		n.settle(m.Best, out)
 	}
 }

@@ -34,8 +34,12 @@ func (n *Node) look(why string, out *protocols.Effects) {
 	n.elect(out)
 }
 
-// follow takes up the role of a follower, or of an observer.
+// follow takes up the role of a follower or an observer; a node that is to follow itself leads.
 func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
+	if leader == n.Self {
+		n.lead(out)
+		return
+	}
 	n.Role = n.learnerRole()
 	n.Phase = Discovery
 	n.Following = Following{Leader: leader, Stage: Connecting}
@@ -313,11 +317,7 @@ func (n *Node) succeed(epoch Epoch, leader protocols.NodeID, out *protocols.Effe
 		Leader: leader, Zxid: n.History.Last(), Round: n.Election.Round, PeerEpoch: epoch,
 	}
 	out.Note(protocols.Note{Kind: Elected, Term: uint64(epoch), Slot: uint64(leader), Text: "by hand-over"})
-	if leader == n.Self {
-		n.lead(out)
-	} else {
-		n.follow(leader, out)
-	}
+	n.follow(leader, out)
 }
 
 // resume resubmits earlier client requests once the epoch after a handover is established.
