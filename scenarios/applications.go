@@ -55,8 +55,8 @@ func (u *usage) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-// heard implements listener.
-func (u *usage) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+// Heard implements listener.
+func (u *usage) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Acquired || note.Kind == protocols.Released {
 		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == protocols.Acquired)
 	}

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"embed"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -48,22 +49,11 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 
 // In reports whether a text uses the term: one of its names appears as a word. The text is in lower case.
 func (t *Term) In(text string) bool {
-	letter := func(b byte) bool { return b >= 'a' && b <= 'z' || b == '-' }
 	if own, _, chinese := strings.Cut(t.Meaning, "："); chinese && strings.Contains(text, own) { // a Chinese meaning begins with the Chinese term
 		return true
 	}
 	return slices.ContainsFunc(t.Names, func(name string) bool {
 		name = strings.ToLower(name)
-		for from := 0; ; {
-			at := strings.Index(text[from:], name)
-			if at < 0 {
-				return false
-			}
-			first, end := from+at, from+at+len(name)
-			if (first == 0 || !letter(text[first-1])) && (end == len(text) || !letter(text[end])) {
-				return true
-			}
-			from = end
-		}
+		return strings.Contains(text, name) && regexp.MustCompile(`(^|[^a-z-])`+regexp.QuoteMeta(name)+`($|[^a-z-])`).MatchString(text)
 	})
 }

@@ -1,10 +1,7 @@
 package scenarios
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -60,7 +57,7 @@ func newDoubts() *doubts {
 	return &doubts{begun: map[branch]doubt{}, delayed: map[bystander]bool{}}
 }
 
-func (d *doubts) heard(w *sim.World, step *sim.Step, note *protocols.Note) {
+func (d *doubts) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	b := branch{step.Node, note.Slot}
 	switch note.Kind {
 	case protocols.Voted:
@@ -102,17 +99,10 @@ func (d *doubts) end(begun doubt, at time.Duration) {
 // total returns the totals at the end of the run.
 func (d *doubts) total(now time.Duration) (longest, locks time.Duration) {
 	all := *d
-	for _, b := range d.open() {
-		all.end(d.begun[b], now)
+	for _, open := range d.begun {
+		all.end(open, now)
 	}
 	return all.longest, all.locks
-}
-
-// open returns the branches that are in doubt.
-func (d *doubts) open() []branch {
-	return slices.SortedFunc(maps.Keys(d.begun), func(a, b branch) int {
-		return cmp.Or(cmp.Compare(a.transaction, b.transaction), cmp.Compare(a.node, b.node))
-	})
 }
 
 // measured returns the figures of a run, nil if nothing was ever in doubt.

@@ -136,7 +136,7 @@ type execution struct {
 	conclusion Conclusion         // of another
 	programs   *maelstrom.Cluster // nil if the nodes run none
 	agenda     *agenda
-	leaders    leaders
+	leaders    Leaders
 	members    members
 	phases     phases
 	clients    *recorder

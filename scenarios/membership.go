@@ -33,7 +33,7 @@ func (m *members) begin(run *language.Run) {
 	}
 }
 
-func (m *members) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+func (m *members) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
 		m.delivered[step.Node-1] = note.Slot

@@ -180,7 +180,7 @@ func TestMembersInForce(t *testing.T) {
 		t.Errorf("at the start %v", got)
 	}
 	note := func(node protocols.NodeID, slot uint64, who ...protocols.NodeID) {
-		m.heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Configured, Slot: slot, Value: protocols.Reconfigure{Members: who}})
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Configured, Slot: slot, Value: protocols.Reconfigure{Members: who}})
 	}
 	note(3, 7, 3, 4, 5)
 	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {
@@ -192,7 +192,7 @@ func TestMembersInForce(t *testing.T) {
 		t.Errorf("before the slot from which on the new vote: %v", got)
 	}
 	for _, node := range id(3, 4, 5) {
-		m.heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Delivered, Slot: 6})
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Delivered, Slot: 6})
 	}
 	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5)}) {
 		t.Errorf("nodes that left count: %v", got)

@@ -7,7 +7,7 @@ import (
 
 // listener hears every note of a run. It must not keep the note.
 type listener interface {
-	heard(w *sim.World, step *sim.Step, note *protocols.Note)
+	Heard(w *sim.World, step *sim.Step, note *protocols.Note)
 }
 
 // notes is an observer that scans each step for notes once, on behalf of all listeners: few
@@ -26,7 +26,7 @@ func (n *notes) Observe(w *sim.World, step *sim.Step) {
 		}
 		n.said = note // they get it by reference: it is to cost no memory
 		for _, l := range n.listeners {
-			l.heard(w, step, &n.said)
+			l.Heard(w, step, &n.said)
 		}
 	}
 }

@@ -79,9 +79,9 @@ func (l *loss) observe(w *sim.World, now time.Duration) {
 	}
 }
 
-// heard implements listener. A node that halts is down until it is restarted, as its
+// Heard implements listener. A node that halts is down until it is restarted, as its
 // process would be: its disk may have lost data that no other node has.
-func (p *phases) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+func (p *phases) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
 		p.begin(language.FaultCrash, place{fault: sim.CrashNode, node: step.Node}, step.Time)
 	}

@@ -10,20 +10,21 @@ import (
 	"quorumlab/sim"
 )
 
-// leaders tracks the leader, based on the nodes' notes.
-type leaders struct {
+// Leaders is an observer that tracks the leader, if it is told the nodes' notes.
+type Leaders struct {
 	node protocols.NodeID
 	term uint64
 }
 
 // Observe implements sim.Observer.
-func (l *leaders) Observe(_ *sim.World, step *sim.Step) {
+func (l *Leaders) Observe(_ *sim.World, step *sim.Step) {
 	if step.Stopped != 0 && step.Stopped == l.node {
 		l.node = 0
 	}
 }
 
-func (l *leaders) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+// Heard takes a note that a step has made.
+func (l *Leaders) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Leading && note.Term >= l.term {
 		l.node, l.term = step.Node, note.Term
 	}
@@ -31,7 +32,7 @@ func (l *leaders) heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 
 // Leader returns the node that last noted that it leads in the highest term, unless it has
 // crashed since; 0 if there is none.
-func (l *leaders) Leader() protocols.NodeID { return l.node }
+func (l *Leaders) Leader() protocols.NodeID { return l.node }
 
 // needsLeader reports whether an action, or part of one, refers to the leader and so cannot
 // be carried out without one.

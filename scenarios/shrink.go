@@ -73,7 +73,7 @@ func (l *Lab) Shrink(ctx context.Context, failure Failure, progress func(string)
 	// What is needed in a long run may be of no use in a short one.
 	last := s.minimize(first.Items)
 	smallest := assemble(s.run, last.Items)
-	witness := s.witness(&smallest)
+	witness := s.witness(smallest)
 	if ctx.Err() != nil {
 		return nil, ctx.Err()
 	}
@@ -95,10 +95,7 @@ type shrinking struct {
 	struck *bool
 }
 
-func (s *shrinking) fails(items []planned) bool {
-	smaller := assemble(s.run, items)
-	return s.witness(&smaller) != nil
-}
+func (s *shrinking) fails(items []planned) bool { return s.witness(assemble(s.run, items)) != nil }
 
 func (s *shrinking) minimize(items []planned) shrink.Outcome[planned] {
 	s.options.Budget = max(1, shrinkBudget-s.tests)
@@ -124,12 +121,9 @@ func (s *shrinking) shorten(items []planned) {
 
 // witness executes a run and returns the verdict that shows the failure, nil if
 // there is none.
-func (s *shrinking) witness(run *language.Run) *verdict.Verdict {
+func (s *shrinking) witness(run language.Run) *verdict.Verdict {
 	options := Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, Hashless: true, Refine: s.failure.Refines()}
-	if s.ctx.Err() != nil {
-		return nil
-	}
-	result, err := s.lab.Execute(s.ctx, s.failure.Document, run, options)
+	result, err := s.lab.Execute(s.ctx, s.failure.Document, &run, options)
 	if err != nil {
 		return nil
 	}
@@ -181,17 +175,20 @@ func assemble(run language.Run, items []planned) language.Run {
 
 // FailureOf reads a trace and returns the failure that it ends in, by rerunning its first
 // failing section.
-func (l *Lab) FailureOf(ctx context.Context, r io.Reader) (Failure, error) {
-	reports, err := l.replay(ctx, r)
-	if err != nil {
-		return Failure{}, err
-	}
-	for _, section := range reports {
-		for _, v := range section.result.Verdicts {
-			if v.Fails() {
-				return failureOf(section.scenario, section.result, &v, Scripted, Options{Seed: section.header.Seed, Mutant: section.header.Mutant}), nil
-			}
+func (l *Lab) FailureOf(ctx context.Context, r io.Reader) (first Failure, err error) {
+	reader := trace.NewReader(r)
+	err = reader.Sections(func(h trace.Header) error {
+		scenario, result, err := l.replay(ctx, reader, h)
+		if err != nil || first.Document != nil {
+			return err
 		}
+		if at := slices.IndexFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Fails() }); at >= 0 {
+			first = failureOf(scenario, result, &result.Verdicts[at], Scripted, Options{Seed: h.Seed, Mutant: h.Mutant})
+		}
+		return nil
+	})
+	if err == nil && first.Document == nil {
+		err = &trace.Problem{Line: 1, What: "nothing fails in this trace", Hint: "shrink takes the trace of a run whose verdicts are not as expected"}
 	}
-	return Failure{}, &trace.Problem{Line: 1, What: "nothing fails in this trace", Hint: "shrink takes the trace of a run whose verdicts are not as expected"}
+	return first, err
 }

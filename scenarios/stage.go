@@ -57,7 +57,7 @@ type Play struct {
 // simulated is the simulator as a Stage.
 type simulated struct {
 	*sim.Simulator
-	*leaders
+	*Leaders
 }
 
 // Reconfigure implements Stage.

@@ -42,8 +42,6 @@ type Sweep struct {
 	Mode      Mode   // "": BothModes
 	Mutant    string
 	Refine    bool // as in Options
-	// SearchSteps is as in Options.
-	SearchSteps int
 	// Progress, if not nil, is called for each finished seed. It must be quick; it is
 	// called by one goroutine at a time.
 	Progress func(Progress)
@@ -126,9 +124,25 @@ func (l *Lab) Sweep(ctx context.Context, sweep Sweep) (*SweepReport, error) {
 		report.Scenarios = append(report.Scenarios, scenario.Name)
 	}
 	started := time.Now()
-	if err := l.sweepSeeds(ctx, &sweep, report); err != nil {
+	first, count := sweep.seeds()
+	var lock sync.Mutex // of the report, which is sorted at the end: how the jobs share the seeds does not matter
+	err := Each(ctx, sweep.Jobs, count, func(ctx context.Context, i uint64) error {
+		found, err := l.sweepSeed(ctx, &sweep, first+i*uint64(sweep.Shard.Of))
+		if err != nil {
+			return err
+		}
+		lock.Lock()
+		defer lock.Unlock()
+		report.merge(found)
+		if sweep.Progress != nil {
+			sweep.Progress(Progress{Done: report.Done, Total: count, Failed: len(report.Failed), Steps: report.Steps})
+		}
+		return nil
+	})
+	if err != nil && ctx.Err() == nil {
 		return nil, err
 	}
+	report.Complete = report.Done == count
 	report.finish(time.Since(started))
 	return report, nil
 }
@@ -167,37 +181,11 @@ func (s *Sweep) seeds() (first, count uint64) {
 	return first, (s.To-first)/of + 1
 }
 
-// sweepSeeds spreads the seeds over Jobs goroutines. The result does not depend on how they
-// share the work: the report is sorted at the end. The first error stops them all; the end
-// of the context is not an error.
-func (l *Lab) sweepSeeds(ctx context.Context, sweep *Sweep, report *SweepReport) error {
-	first, count := sweep.seeds()
-	var lock sync.Mutex // of the report
-	err := Each(ctx, sweep.Jobs, count, func(ctx context.Context, i uint64) error {
-		found, err := l.sweepSeed(ctx, sweep, first+i*uint64(sweep.Shard.Of))
-		if err != nil {
-			return err
-		}
-		lock.Lock()
-		defer lock.Unlock()
-		report.merge(found)
-		if sweep.Progress != nil {
-			sweep.Progress(Progress{Done: report.Done, Total: count, Failed: len(report.Failed), Steps: report.Steps})
-		}
-		return nil
-	})
-	report.Complete = report.Done == count
-	if ctx.Err() != nil {
-		return nil
-	}
-	return err
-}
-
 // sweepSeed does one seed: all runs of all scenarios, in the modes asked for.
 func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepReport, error) {
 	found := &SweepReport{Done: 1, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 	for _, scenario := range sweep.Scenarios {
-		options := Options{Seed: seed, Mutant: sweep.Mutant, Hashless: true, Refine: sweep.Refine, SearchSteps: sweep.SearchSteps}
+		options := Options{Seed: seed, Mutant: sweep.Mutant, Hashless: true, Refine: sweep.Refine}
 		ran, err := l.each(ctx, scenario, sweep.Mode, options, func(result *Result, mode Mode) {
 			found.take(scenario, result, mode, options)
 		})

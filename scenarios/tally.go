@@ -93,7 +93,7 @@ func (t *tally) Observe(w *sim.World, step *sim.Step) {
 	}
 }
 
-func (t *tally) heard(w *sim.World, step *sim.Step, note *protocols.Note) {
+func (t *tally) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	if len(t.open) > 0 {
 		t.reach(note)
 	}
@@ -246,7 +246,7 @@ func (t *tally) countOperations(c language.Condition, history linear.History) in
 		case c.Operation != language.AnyOperation && c.Operation != kindOf(op),
 			c.Side != "" && c.Side != op.Side,
 			c.Client != 0 && uint64(c.Client) != op.Session,
-			c.Outcome != "" && string(c.Outcome) != string(op.Outcome),
+			c.Outcome != "" && c.Outcome != string(op.Outcome),
 			c.Value != nil && !touches(op, linear.Some(*c.Value)),
 			!t.phases.in(c.During, time.Duration(op.Invoke)):
 		default:

@@ -268,31 +268,23 @@ func (x *execution) spansOf() []FaultSpan {
 
 // groups returns the nodes that reach each other both ways despite cut links, possibly via
 // other nodes, largest group first.
-func groups(setup *sim.Setup, cut []network.Pair) [][]string {
-	n := len(setup.Names)
-	group := make([]int, n)
-	var found [][]string
-	for i := range n {
-		if group[i] != 0 {
-			continue
-		}
-		found = append(found, nil)
-		reached := []int{i}
-		group[i] = len(found)
-		for len(reached) > 0 {
-			at := reached[0]
-			reached = reached[1:]
-			found[len(found)-1] = append(found[len(found)-1], setup.Names[at])
-			for next := range n {
-				there := network.Pair{From: protocols.NodeID(at + 1), To: protocols.NodeID(next + 1)}
-				back := network.Pair{From: there.To, To: there.From}
-				if group[next] == 0 && !slices.Contains(cut, there) && !slices.Contains(cut, back) {
-					group[next] = len(found)
-					reached = append(reached, next)
-				}
+func groups(setup *sim.Setup, cut []network.Pair) (found [][]string) {
+	seen := map[protocols.NodeID]bool{}
+	var reach func(from protocols.NodeID) []string
+	reach = func(from protocols.NodeID) []string {
+		names := []string{setup.Name(from)}
+		seen[from] = true
+		for to := protocols.NodeID(1); int(to) <= len(setup.Names); to++ {
+			if !seen[to] && !slices.Contains(cut, network.Pair{From: from, To: to}) && !slices.Contains(cut, network.Pair{From: to, To: from}) {
+				names = append(names, reach(to)...)
 			}
 		}
-		slices.Sort(found[len(found)-1])
+		return names
+	}
+	for id := protocols.NodeID(1); int(id) <= len(setup.Names); id++ {
+		if !seen[id] {
+			found = append(found, slices.Sorted(slices.Values(reach(id))))
+		}
 	}
 	slices.SortStableFunc(found, func(a, b []string) int { return len(b) - len(a) })
 	return found

@@ -86,7 +86,7 @@ func conditionInWords(c language.Condition, run *language.Run) string {
 		words = append(words, "of value "+strconv.Quote(*c.Value))
 	}
 	if c.Outcome != "" {
-		words = append(words, "with outcome "+string(c.Outcome))
+		words = append(words, "with outcome "+c.Outcome)
 	}
 	if c.During != language.Always {
 		words = append(words, "during "+string(c.During))

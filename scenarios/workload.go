@@ -54,23 +54,14 @@ const expectedMax = 1 << 16
 // byStart sorts operations by start time, keeping the order of ties. It sorts indexes:
 // moving whole operations takes far longer.
 func byStart(operations []language.Operation) []language.Operation {
-	type start struct {
-		at    time.Duration
-		place int
+	places := make([]int, len(operations))
+	for i := range places {
+		places[i] = i
 	}
-	starts := make([]start, len(operations))
-	for i := range operations {
-		starts[i] = start{operations[i].At, i}
-	}
-	slices.SortFunc(starts, func(a, b start) int {
-		if a.at != b.at {
-			return cmp.Compare(a.at, b.at)
-		}
-		return a.place - b.place
-	})
+	slices.SortFunc(places, func(a, b int) int { return cmp.Or(cmp.Compare(operations[a].At, operations[b].At), a-b) })
 	sorted := make([]language.Operation, len(operations))
-	for i := range starts {
-		sorted[i] = operations[starts[i].place]
+	for i, place := range places {
+		sorted[i] = operations[place]
 	}
 	return sorted
 }

@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/checker/linear"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
@@ -140,7 +141,7 @@ func (c *checks) one(t *rapid.T) {
 	}
 	c.struck += len(report.Runs[0].Faults)
 	for _, op := range report.Runs[0].History {
-		if string(op.Outcome) == string(language.OutcomeOK) {
+		if op.Outcome == linear.OK {
 			c.succeeded++
 		}
 	}

@@ -95,7 +95,7 @@ type Condition struct {
 	Node      protocols.NodeID
 	Side      string
 	Client    protocols.ClientID
-	Outcome   Outcome
+	Outcome   string
 	Value     *string
 	During    Phase
 	Count     Bound
@@ -133,7 +133,7 @@ type outcomeForm struct {
 	// Name of the client.
 	Client protocols.ClientID `yaml:"client,omitempty"`
 	// How it ended: ok, fail (certainly not executed) or info (unknown).
-	Outcome Outcome `yaml:"outcome,omitempty"`
+	Outcome string `yaml:"outcome,omitempty" as:"ok|fail|info"`
 	// What it read or wrote.
 	Value *string `yaml:"value,omitempty"`
 	// When it began.
@@ -152,18 +152,6 @@ type lostForm struct {
 	// How many acknowledged writes are gone at the end, such as 0 or ">= 1".
 	Count Bound `yaml:"lost" jsonschema:"required" as:"whole"`
 }
-
-// Outcome of an operation.
-type Outcome string
-
-// The outcomes: answered; surely not executed; unknown.
-const (
-	OutcomeOK   Outcome = "ok"
-	OutcomeFail Outcome = "fail"
-	OutcomeInfo Outcome = "info"
-)
-
-func (o Outcome) choices() []string { return texts(OutcomeOK, OutcomeFail, OutcomeInfo) }
 
 // Phase is a part of a run's time.
 type Phase string

@@ -1,7 +1,6 @@
 package language
 
 import (
-	"cmp"
 	"slices"
 	"time"
 
@@ -81,9 +80,7 @@ func (l *Links) decode(d *decoder, t *tree) {
 		}
 		seen[b.Pair] = true
 	}
-	slices.SortFunc(l.Between, func(a, b LinkConditions) int {
-		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
-	})
+	slices.SortFunc(l.Between, func(a, b LinkConditions) int { return byEnds(a.Pair, b.Pair) })
 }
 
 func (l *Links) encode(e encoder) *tree {

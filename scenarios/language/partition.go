@@ -311,8 +311,10 @@ func ResolvePairs(pairs []TargetPair, resolve func(Target) protocols.NodeID) []n
 			out = append(out, pair)
 		}
 	}
-	slices.SortFunc(out, func(a, b network.Pair) int {
-		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
-	})
+	slices.SortFunc(out, byEnds)
 	return slices.Compact(out)
+}
+
+func byEnds(a, b network.Pair) int {
+	return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
 }

@@ -53,14 +53,8 @@ func (ps Problems) Error() string {
 	return strings.Join(parts, "\n")
 }
 
-// Unwrap lets errors.As find a Problem.
-func (ps Problems) Unwrap() []error {
-	errs := make([]error, len(ps))
-	for i, p := range ps {
-		errs[i] = p
-	}
-	return errs
-}
+// Unwrap lets errors.As find the first Problem.
+func (ps Problems) Unwrap() error { return ps[0] }
 
 // source is a text that places point into.
 type source struct {

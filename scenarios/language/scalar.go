@@ -169,23 +169,12 @@ func parseSpeed(t *tree) (int64, bool) {
 	if t.text == "0" {
 		return 0, true
 	}
-	number, ok := strings.CutSuffix(t.text, "/s")
-	units := []struct {
-		name  string
-		bytes int64
-	}{{"KiB", 1 << 10}, {"MiB", 1 << 20}, {"GiB", 1 << 30}, {"kB", 1e3}, {"KB", 1e3}, {"MB", 1e6}, {"GB", 1e9}, {"B", 1}}
-	for _, unit := range units {
-		count, found := strings.CutSuffix(number, unit.name)
-		if !found {
-			continue
-		}
-		n, err := strconv.ParseInt(strings.TrimSpace(count), 10, 64)
-		if err != nil || n < 1 || n > math.MaxInt64/unit.bytes {
-			return 0, false
-		}
-		return n * unit.bytes, ok
-	}
-	return 0, false
+	count := strings.TrimRight(t.text, "kKMGiB/s")
+	unit := map[string]int64{
+		"B/s": 1, "kB/s": 1e3, "KB/s": 1e3, "MB/s": 1e6, "GB/s": 1e9, "KiB/s": 1 << 10, "MiB/s": 1 << 20, "GiB/s": 1 << 30,
+	}[t.text[len(count):]]
+	n, err := strconv.ParseInt(strings.TrimSpace(count), 10, 64)
+	return n * unit, err == nil && unit > 0 && n > 0 && n <= math.MaxInt64/unit
 }
 
 func speed(bytes int64) *tree {

@@ -21,10 +21,10 @@
 // The world after any step is a copy of the last snapshot before it, in which the steps
 // since are repeated (sim.World.Redo): no node can tell the difference. A line keeps at
 // most SnapshotsMax worlds, SpacingMin steps apart; if it has more steps, the spacing
-// doubles as often as necessary. All lines together keep at most SnapshotsAll; beyond
-// that, the lines not viewed for longest lose theirs, and get new ones when they are
-// viewed again. So the memory needed is that of SnapshotsAll worlds and 64 bytes per step
-// of each line: a line of 112,538 steps of Zab, viewed to the end, takes 42 MiB.
+// doubles as often as necessary. Only the three lines viewed last keep theirs; the others
+// keep their start, and get new ones when they are viewed again. So the memory needed is that
+// of three times SnapshotsMax worlds, and for each line one world and 64 bytes per
+// step: a line of 112,538 steps of Zab, viewed to the end, takes 42 MiB.
 //
 // # What holds
 //

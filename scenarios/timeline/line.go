@@ -47,8 +47,6 @@ type Line struct {
 	running        *scenarios.Running // until it is judged
 	result         *scenarios.Result  // nil until it is judged
 	points         map[int]int64      // linearization points of the clients' operations, by number
-	// used orders lines by when they were last viewed.
-	used int
 }
 
 // Len returns the number of steps.
@@ -109,11 +107,8 @@ func (l *Line) Result() *scenarios.Result { return l.result }
 
 // recording is the observer that writes a line down.
 type recording struct {
-	line *Line
-	// leader is the last node to note that it leads in the highest term, unless it has stopped
-	// since. Scenarios use the same rule.
-	leader protocols.NodeID
-	term   uint64
+	line    *Line
+	leaders scenarios.Leaders
 }
 
 // Observe implements sim.Observer.
@@ -129,20 +124,16 @@ func (r *recording) Observe(w *sim.World, step *sim.Step) {
 	if step.Choice.Kind == sim.Arrive && step.Node == 0 {
 		e.asked = step.Client.Node
 	}
-	if step.Stopped == r.leader {
-		r.leader = 0
-	}
+	r.leaders.Observe(w, step)
 	for _, effect := range step.Effects {
 		switch effect := effect.(type) {
 		case protocols.Reply:
 			e.replies = true
 		case protocols.Note:
-			if effect.Kind == protocols.Leading && effect.Term >= r.term {
-				r.leader, r.term = step.Node, effect.Term
-			}
+			r.leaders.Heard(w, step, &effect)
 		}
 	}
-	e.leader = r.leader
+	e.leader = r.leaders.Leader()
 	r.line.steps = append(r.line.steps, e)
 	r.band(w, step)
 	r.line.snapshots.offer(int(step.Number), w)

@@ -9,7 +9,7 @@ import (
 // Limits on what is kept: see the package documentation.
 const (
 	SnapshotsMax = 64
-	SnapshotsAll = 3 * SnapshotsMax
+	linesKept    = 3
 	SpacingMin   = 256
 )
 
@@ -49,9 +49,4 @@ func (s *snapshots) before(step int) (*sim.World, int) {
 		i--
 	}
 	return s.kept[i], i * s.spacing
-}
-
-// count returns how many worlds are kept.
-func (s *snapshots) count() int {
-	return len(slices.DeleteFunc(slices.Clone(s.kept), func(w *sim.World) bool { return w == nil }))
 }

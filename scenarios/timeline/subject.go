@@ -128,7 +128,12 @@ func (s *Subject) Save(ctx context.Context, l *Line, w io.Writer) error {
 // FromTrace returns the subject of a trace: its sections must be runs of one
 // scenario with one seed, each run at most once.
 func FromTrace(lab *scenarios.Lab, r io.Reader) (*Subject, []string, error) {
-	headers, err := lab.Sections(r)
+	var headers []trace.Header
+	reader := trace.NewReader(r)
+	err := reader.Sections(func(h trace.Header) error {
+		headers = append(headers, h)
+		return reader.Skip(h)
+	})
 	if err != nil {
 		return nil, nil, err
 	}

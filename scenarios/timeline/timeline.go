@@ -21,7 +21,7 @@ type Timeline struct {
 	// back and forth are the positions for undo and redo.
 	back, forth []Position
 	roots       []*Line // by the run's place; nil if it was not executed yet
-	visits      int
+	viewed      []*Line // that have their snapshots, the current one last
 	view        view
 	rows        map[Position]Row
 }
@@ -44,24 +44,6 @@ func Judged(ctx context.Context, subject *Subject, run int) (*Timeline, error) {
 		return nil, err
 	}
 	return t, t.Line().Judge(ctx)
-}
-
-// forget keeps the total memory of all lines within its bound.
-func (t *Timeline) forget() {
-	for {
-		kept := 0
-		var oldest *Line
-		for _, l := range t.lines {
-			kept += l.snapshots.count()
-			if l != t.at.Line && l.snapshots.count() > 1 && (oldest == nil || l.used < oldest.used) {
-				oldest = l
-			}
-		}
-		if kept <= SnapshotsAll || oldest == nil {
-			return
-		}
-		clear(oldest.snapshots.kept[1:])
-	}
 }
 
 // DraftRun executes a run of the scenario as planned, with the interventions that the

@@ -29,14 +29,17 @@ func (t *Timeline) Violations() []Property { return t.at.Line.Violations() }
 // Go moves to a step of the line, or to the nearest one that exists.
 func (t *Timeline) Go(step int) {
 	t.at.Step = max(0, min(step, t.at.Line.Len()))
-	t.visits++
-	t.at.Line.seen, t.at.Line.used = max(t.at.Line.seen, t.at.Step), t.visits
-	t.forget()
+	t.at.Line.seen = max(t.at.Line.seen, t.at.Step)
 }
 
 // GoTo moves to any place.
 func (t *Timeline) GoTo(p Position) {
 	t.at.Line = p.Line
+	t.viewed = append(slices.DeleteFunc(t.viewed, func(l *Line) bool { return l == p.Line }), p.Line)
+	if len(t.viewed) > linesKept {
+		clear(t.viewed[0].snapshots.kept[1:])
+		t.viewed = t.viewed[1:]
+	}
 	t.Go(p.Step)
 }
 

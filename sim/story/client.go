@@ -85,12 +85,17 @@ func (p *player) commandOf(words []string) protocols.Command {
 	return transaction
 }
 
-// simple reads one command of a machine.KV.
+// forms are the commands of a machine.KV, with the words that follow each.
+var forms = map[string]struct {
+	op    machine.Op
+	words string
+}{
+	"get": {machine.Get, "KEY"}, "put": {machine.Put, "KEY VALUE"}, "cas": {machine.CAS, "KEY OLD VALUE"},
+	"create": {machine.CAS, "KEY VALUE"}, "delete": {machine.Delete, "KEY"}, "add": {machine.Add, "KEY VALUE"},
+}
+
+// simple reads one of them.
 func simple(words []string) machine.Command {
-	forms := map[string]string{
-		"get": "KEY", "put": "KEY VALUE", "cas": "KEY OLD NEW",
-		"create": "KEY VALUE", "delete": "KEY", "add": "KEY AMOUNT",
-	}
 	if len(words) == 0 {
 		fail("an empty command")
 	}
@@ -99,23 +104,12 @@ func simple(words []string) machine.Command {
 		verbs := append(slices.Sorted(maps.Keys(forms)), "reconfigure", "transfer")
 		fail("a client cannot ask to %q: %s", words[0], hint.For(words[0], verbs))
 	}
-	if len(words) != 1+len(strings.Fields(form)) {
-		fail("write \"%s %s\"", words[0], form)
+	names, given := strings.Fields(form.words), map[string]string{}
+	if len(words) != 1+len(names) {
+		fail("write \"%s %s\"", words[0], form.words)
 	}
-	c := machine.Command{Key: words[1], Value: words[len(words)-1]}
-	switch words[0] {
-	case "get":
-		c.Op, c.Value = machine.Get, ""
-	case "put":
-		c.Op = machine.Put
-	case "cas":
-		c.Op, c.Expect = machine.CAS, words[2]
-	case "create":
-		c.Op, c.Absent = machine.CAS, true
-	case "delete":
-		c.Op, c.Value = machine.Delete, ""
-	case "add":
-		c.Op = machine.Add
+	for i, name := range names {
+		given[name] = words[i+1]
 	}
-	return c
+	return machine.Command{Op: form.op, Key: given["KEY"], Expect: given["OLD"], Value: given["VALUE"], Absent: words[0] == "create"}
 }

@@ -76,12 +76,7 @@ func isLinks(words []string) bool {
 func (p *player) links(words []string) (pairs []network.Pair) {
 	n := len(p.sim.World.Nodes)
 	if len(words) == 0 {
-		for i := range n * n {
-			if from, to := protocols.NodeID(i/n+1), protocols.NodeID(i%n+1); from != to {
-				pairs = append(pairs, network.Pair{From: from, To: to})
-			}
-		}
-		return pairs
+		return network.All(n)
 	}
 	if len(words) == 2 && isLinks(words) {
 		id := p.node(words[1])

@@ -118,18 +118,10 @@ func (p *player) condition(words []string) func() bool {
 
 // quiet reports whether nothing moves but timers.
 func (p *player) quiet() bool {
-	for i := range p.sim.World.Network.Links {
-		link := &p.sim.World.Network.Links[i]
-		if len(link.Queue) > 0 && !p.sim.Held(link.From, link.To) {
-			return false
-		}
-	}
-	for i := range p.sim.World.Nodes {
-		if cell := &p.sim.World.Nodes[i]; cell.Up && cell.Disk.Syncing > 0 {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(p.sim.World.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
+	w := p.sim.World
+	return !slices.ContainsFunc(p.flying(p.links(nil)), func(q packet) bool { return !p.sim.Held(q.from, q.to) }) &&
+		!slices.ContainsFunc(w.Nodes, func(c sim.Cell) bool { return c.Up && c.Disk.Syncing > 0 }) &&
+		!slices.ContainsFunc(w.Calls, func(c sim.Call) bool { return !c.Waiting || c.Answered })
 }
 
 // countNotes counts the notes that match a kind, a quoted text, or both (the text then

@@ -81,6 +81,23 @@ func (r *Reader) Next() (Header, error) {
 	return header, nil
 }
 
+// Sections calls read with the header of each section, and stops at the first error. read must
+// go to the section's end.
+func (r *Reader) Sections(read func(Header) error) error {
+	for {
+		header, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil {
+			err = read(header)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
 // Skip goes to the end of the section whose header was read last. It does not interpret the
 // lines, but checks that the steps are as written: one that does not match its own hash is
 // a *Problem.
