@@ -12,9 +12,10 @@ import (
 
 // Replay re-executes a trace and compares the result with it, line by line. The error is a
 // *trace.Problem if the file is not a valid trace or the runs diverge.
-func (l *Lab) Replay(ctx context.Context, r io.Reader) (report *Report, err error) {
+func (l *Lab) Replay(ctx context.Context, r io.Reader) (*Report, error) {
+	var report *Report
 	reader := trace.NewReader(r)
-	err = reader.Sections(func(h trace.Header) error {
+	err := reader.Sections(func(h trace.Header) error {
 		if report == nil {
 			report = &Report{Schema: ReportVersion, Scenario: h.Scenario, Seed: h.Seed, Mutant: h.Mutant}
 		}
@@ -24,7 +25,10 @@ func (l *Lab) Replay(ctx context.Context, r io.Reader) (report *Report, err erro
 		}
 		return err
 	})
-	return report, err
+	if err != nil {
+		return nil, err
+	}
+	return report, nil
 }
 
 // replay executes the section whose header was read last.
