@@ -85,7 +85,7 @@ network/tcp/door: protocols protocols/machine protocols/zookeeper/tree network/t
 network/tcp/zookeeper: protocols protocols/zookeeper protocols/zookeeper/tree protocols/zookeeper/jute network/tcp
 # Nodes as processes: their configuration, and who starts and strikes them. The faults are
 # those of the simulator, by the same names.
-network/tcp/cluster: protocols protocols/hint network network/tcp network/tcp/proxy sim github.com/goccy/go-yaml
+network/tcp/cluster: protocols protocols/hint network network/durable network/tcp network/tcp/proxy sim github.com/goccy/go-yaml
 # The faults between real nodes: bytes, whatever they mean, on links with the conditions of
 # virtual ones.
 network/tcp/proxy: protocols network network/tcp

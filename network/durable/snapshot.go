@@ -74,7 +74,6 @@ func (s *Store) settle() error {
 		return v.err
 	}
 	s.bounds.take(v.SaveSnapshot)
-	s.bytes += int(v.pointer.bytes)
 	s.snapshots = append(s.snapshots, v.pointer.file)
 	s.snapshot, s.snapshotLost = v.pointer.encode(), false
 	return s.put(snapshot, s.snapshot)

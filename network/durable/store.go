@@ -2,6 +2,7 @@ package durable
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -36,8 +37,8 @@ type Options struct {
 	// SegmentBytes is how large a file of the log grows; 0 stands for 4 MiB.
 	SegmentBytes int
 	// Forced, if not nil, is told how long each batch took from its first byte
-	// to the end of its fsync, and what was in it. It must not block.
-	Forced func(took time.Duration, writes, bytes int)
+	// to the end of its fsync. It must not block.
+	Forced func(took time.Duration)
 	// Damaged, if not nil, is called by Recover for each file that differs from what was
 	// written. The Disk shows what the node lacks as a result.
 	Damaged func(file, what string)
@@ -72,7 +73,6 @@ type Store struct {
 	meta, snapshot         []byte
 	metaLost, snapshotLost bool
 	payload                []byte // used again and again
-	bytes                  int    // written since the last force
 	saving                 *saving
 	removing               sync.Mutex // held while files are removed
 
@@ -96,10 +96,7 @@ const queueMax = 4096
 // New returns the store in a folder, which need not exist. Nothing is touched
 // before Recover.
 func New(dir string, options Options) *Store {
-	s := &Store{dir: dir, options: options, fs: options.FS, stopped: make(chan struct{})}
-	if s.fs == nil {
-		s.fs = OS{}
-	}
+	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
 	s.wake.L, s.space.L = &s.mu, &s.mu
 	return s
 }
@@ -310,24 +307,21 @@ func (s *Store) failed() error {
 // unless the store has failed. What is queued is dropped, as in a crash.
 func (s *Store) Close() error {
 	s.mu.Lock()
-	if s.closing || !s.recovered {
-		defer s.mu.Unlock()
-		if s.closing = true; s.recovered || s.lock == nil {
-			return nil
-		}
-		return s.release()
-	}
-	s.closing = true
-	s.queue = nil
+	again, recovered := s.closing, s.recovered
+	s.closing, s.queue = true, nil
 	s.wake.Signal()
 	s.space.Broadcast()
 	s.mu.Unlock()
-	<-s.stopped
-	err := s.release()
-	if s.failed() != nil { // which was told
+	if again && recovered || s.lock == nil {
 		return nil
 	}
-	return s.named(err)
+	if recovered {
+		<-s.stopped
+	}
+	if err := s.release(); s.failed() == nil { // a failure was told already
+		return s.named(err)
+	}
+	return nil
 }
 
 // named prefixes an error with the folder, and appends advice if it is a system error.

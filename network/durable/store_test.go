@@ -208,7 +208,7 @@ func TestGroupCommit(t *testing.T) {
 	hold, release := held()
 	options := durable.Options{
 		Codec: codec(t), Identity: "1", FS: inMemory{vfs.NewMem()}, BeforeForce: hold,
-		Forced: func(_ time.Duration, writes, bytes int) { forces.Add(1) },
+		Forced: func(time.Duration) { forces.Add(1) },
 	}
 	store, l, _ := recoverStore(t, "/node", options)
 	for mark := uint64(1); mark <= 1000; mark++ {

@@ -36,16 +36,10 @@ type segment struct {
 // write takes what is queued, batch by batch, until the store is closed or has failed.
 func (s *Store) write() {
 	defer close(s.stopped)
-	for {
-		batch, saved := s.take()
-		if batch == nil && !saved {
-			break
-		}
+	for batch, saved := s.take(); batch != nil || saved; batch, saved = s.take() {
 		if err := s.persist(batch, saved); err != nil {
 			s.fail(err)
-			break
-		}
-		if batch != nil {
+		} else if batch != nil {
 			s.told(batch[len(batch)-1].Mark)
 		}
 	}
@@ -91,8 +85,7 @@ func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 			return err
 		}
 	}
-	started, writes := time.Now(), 0
-	s.bytes = 0
+	started := time.Now()
 	if s.size >= cmp.Or(s.options.SegmentBytes, segmentBytes) {
 		if err := s.begin(); err != nil {
 			return err
@@ -104,7 +97,6 @@ func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 		}
 	}
 	for _, persist := range batch {
-		writes += len(persist.Writes)
 		for _, write := range persist.Writes {
 			if err := s.add(write); err != nil {
 				return err
@@ -116,7 +108,7 @@ func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 	}
 	s.forced.Store(s.stable)
 	if s.options.Forced != nil {
-		s.options.Forced(time.Since(started), writes, s.bytes)
+		s.options.Forced(time.Since(started))
 	}
 	return nil
 }
@@ -169,13 +161,13 @@ func (s *Store) put(k kind, payload []byte) error {
 
 // flush gives what was gathered to the file system.
 func (s *Store) flush() error {
-	at, frames := s.size, len(s.buffer)
-	if s.size += frames; s.size > s.length {
+	at := s.size
+	if s.size += len(s.buffer); s.size > s.length {
 		s.buffer = append(s.buffer, make([]byte, min(at, aheadBytes))...)
 		s.length = at + len(s.buffer)
 	}
 	_, err := s.segment.WriteAt(s.buffer, int64(at))
-	s.bytes, s.buffer = s.bytes+frames, s.buffer[:0]
+	s.buffer = s.buffer[:0]
 	return err
 }
 

@@ -43,7 +43,7 @@ type reception struct {
 func (r *reception) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
-	for pause := time.Duration(0); Rest(ctx, pause); {
+	for pause := time.Duration(0); r.config.Listener != nil && Rest(ctx, pause); {
 		switch conn, err := r.config.Listener.Accept(); {
 		case err == nil:
 			pause = 0
@@ -63,7 +63,7 @@ func (r *reception) meet(ctx context.Context, conn net.Conn, place *list.Element
 	r.accepted.Add(1)
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	conn.SetDeadline(time.Now().Add(r.config.Limits.Handshake))
-	secured, h, err := r.config.identify(ctx, conn, r.census)
+	secured, h, err := r.config.identify(conn, r.census)
 	if err == nil {
 		conn.SetDeadline(time.Now().Add(r.config.Limits.Handshake))
 		err = r.take(secured, h)
@@ -142,13 +142,9 @@ var errAsked = errors.New("the peer asked how the cluster began")
 
 // identify learns who is connecting, and answers a census. An error that is a refusal must
 // be sent back. founding returns the answer for the node that sent a hello.
-func (c *Config) identify(ctx context.Context, conn net.Conn, founding func(hello) Founding) (net.Conn, hello, error) {
+func (c *Config) identify(conn net.Conn, founding func(hello) Founding) (net.Conn, hello, error) {
 	if c.TLS != nil {
-		secured := tls.Server(conn, c.TLS.Server())
-		if err := secured.HandshakeContext(ctx); err != nil {
-			return conn, hello{}, err
-		}
-		conn = secured
+		conn = tls.Server(conn, c.TLS.Server()) // its handshake comes with the first read
 	}
 	said, err := readHandshake(conn)
 	if err != nil {

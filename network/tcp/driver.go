@@ -129,18 +129,8 @@ func (d *Driver) told(mark uint64, err error) {
 // Done is closed when the driver has stopped.
 func (d *Driver) Done() <-chan struct{} { return d.done }
 
-// Err returns, when Done is closed, why the driver stopped: nil if it was closed, a
-// HaltedError, or what the disk said.
-func (d *Driver) Err() error {
-	select {
-	case <-d.done:
-		return d.err
-	default:
-		return nil
-	}
-}
-
-// Close stops the driver and waits until it has stopped. It returns what Err does.
+// Close stops the driver, if it still runs, and waits until it has stopped. It returns why it
+// stopped: nil if it was closed, a HaltedError, or what the disk said.
 func (d *Driver) Close() error {
 	d.cancel()
 	<-d.done
@@ -172,9 +162,7 @@ func (d *Driver) Look(ctx context.Context, look func(node protocols.Node, now ti
 
 // run is the life of the node.
 func (d *Driver) run(content protocols.Disk) {
-	if d.config.Listener != nil {
-		d.all.Go(func() { d.reception.run(d.ctx) })
-	}
+	d.all.Go(func() { d.reception.run(d.ctx) })
 	if d.config.Label != nil {
 		d.all.Go(d.remember)
 	}
@@ -305,9 +293,8 @@ func (d *Driver) readClock() { d.at, d.now = time.Now(), d.config.Clock() }
 
 // wait returns when there may be something to do.
 func (d *Driver) wait(alarm *time.Timer) {
-	_, first := d.timers.first()
-	if first != never {
-		alarm.Reset(max(0, first-d.config.Clock()))
+	if _, first := d.timers.first(); first != never {
+		alarm.Reset(first - d.config.Clock())
 	} else {
 		alarm.Stop()
 	}
@@ -400,9 +387,9 @@ func (d *Driver) dropped(from protocols.NodeID, tag uint64) {
 
 // wakeWriters notifies the writers of messages sent since the last call.
 func (d *Driver) wakeWriters() {
-	for i, p := range d.dirty {
+	for _, p := range d.dirty {
 		p.Ring()
-		d.dirty[i] = nil
 	}
+	clear(d.dirty)
 	d.dirty = d.dirty[:0]
 }

@@ -187,7 +187,7 @@ func TestDiskTellsTheNodeAndStopsIt(t *testing.T) {
 	why := errors.New("no space left on device")
 	disk.tell(0, why)
 	<-d.Done()
-	if err := d.Err(); !errors.Is(err, why) {
+	if err := d.Close(); !errors.Is(err, why) {
 		t.Errorf("stopped because of %v", err)
 	}
 	if a := ask(d, 3); !errors.Is(a.Err, tcp.ErrStopped) {
@@ -202,8 +202,8 @@ func TestHaltedNodeStopsTheDriver(t *testing.T) {
 	d := alone(t, newPuppet(), &disk{}, nil)
 	ask(d, 1, protocols.Note{Kind: protocols.Halted, Text: "the metadata is damaged"})
 	<-d.Done()
-	if halted, ok := errors.AsType[*tcp.HaltedError](d.Err()); !ok || halted.Why != "the metadata is damaged" {
-		t.Errorf("stopped because of %v", d.Err())
+	if halted, ok := errors.AsType[*tcp.HaltedError](d.Close()); !ok || halted.Why != "the metadata is damaged" {
+		t.Errorf("stopped because of %v", d.Close())
 	}
 }
 

@@ -214,44 +214,37 @@ type founder struct {
 
 // decide does what follows from the answers to one round of questions.
 func (f *founder) decide(answers map[protocols.NodeID]Founding) error {
-	next := f.now()
+	return f.change(func(known *Founding) bool { return f.advance(known, answers) })
+}
+
+// advance takes the next step towards a beginning, and reports whether there is one.
+func (f *founder) advance(known *Founding, answers map[protocols.NodeID]Founding) bool {
+	for _, id := range slices.Sorted(maps.Keys(answers)) {
+		if a := answers[id]; a.Begun {
+			known.Founders, known.Begun = a.Founders, true
+			return true
+		}
+	}
+	if !slices.Contains(f.members, f.config.Self) {
+		return false // a node that does not vote has no part in it
+	}
 	same, proposal := true, map[protocols.NodeID]uint64{}
 	for _, id := range f.members {
 		answer, heard := answers[id]
 		if id == f.config.Self {
-			answer, heard = next, true
-		}
-		if !heard {
-			proposal = nil
-			break
+			answer = *known
+		} else if !heard {
+			return false
 		}
 		proposal[id] = answer.Disk
-		same = same && maps.Equal(answer.Founders, next.Founders)
+		same = same && maps.Equal(answer.Founders, known.Founders)
 	}
-	for _, id := range slices.Sorted(maps.Keys(answers)) {
-		if a := answers[id]; a.Begun {
-			next.Founders, next.Begun = a.Founders, true
-			return f.set(next)
-		}
-	}
-	switch {
-	case proposal == nil || !slices.Contains(f.members, f.config.Self):
-		return nil // who does not vote has no part in it
-	case !maps.Equal(proposal, next.Founders):
-		next.Founders = proposal
-	case same:
-		next.Begun = true
-	default:
-		return nil
-	}
-	return f.set(next)
-}
-
-func (f *founder) set(next Founding) error {
-	return f.change(func(known *Founding) bool {
-		known.Founders, known.Begun = next.Founders, next.Begun
+	if !maps.Equal(proposal, known.Founders) {
+		known.Founders = proposal
 		return true
-	})
+	}
+	known.Begun = same
+	return same
 }
 
 // learn records which nodes the others were told about.
@@ -300,13 +293,14 @@ func (f *founder) reply(h hello) Founding {
 
 // tell logs which peers the node waits for, if that changed.
 func (f *founder) tell(missing []error) {
-	text, level := "", slog.LevelInfo
+	var all []string
+	level := slog.LevelInfo
 	for _, why := range missing {
-		text += "; " + why.Error()
-		level = max(level, levelOf(why))
+		all, level = append(all, why.Error()), max(level, levelOf(why))
 	}
+	text := strings.Join(slices.Sorted(slices.Values(all)), "; ")
 	if text != f.told && text != "" {
-		f.config.Log.Log(context.Background(), level, "a new cluster begins when all its members have been up", "missing", text[2:])
+		f.config.Log.Log(context.Background(), level, "a new cluster begins when all its members have been up", "missing", text)
 	}
 	f.told = text
 }
@@ -336,7 +330,6 @@ func (f *founder) askAll(ctx context.Context, within time.Duration) (answers map
 		})
 	}
 	all.Wait()
-	slices.SortFunc(missing, func(a, b error) int { return strings.Compare(a.Error(), b.Error()) })
 	return answers, missing
 }
 
@@ -355,23 +348,18 @@ func (f *founder) ask(ctx context.Context, id protocols.NodeID, address string) 
 
 // answer answers peers until stop is called.
 func (f *founder) answer() (stop func()) {
-	listener := f.config.Listener
-	if listener == nil {
-		return func() {}
-	}
 	ctx, cancel := context.WithCancel(context.Background())
 	r := reception{config: &f.config, census: f.reply, take: func(net.Conn, hello) error {
 		return &refusal{refuseOther, "its cluster has not begun"}
 	}}
 	var all sync.WaitGroup
 	all.Go(func() { r.run(ctx) })
-	deadline, _ := listener.(interface{ SetDeadline(time.Time) error })
 	return func() {
 		cancel()
-		if deadline != nil {
-			deadline.SetDeadline(time.Unix(1, 0))
+		if listener, ok := f.config.Listener.(interface{ SetDeadline(time.Time) error }); ok {
+			listener.SetDeadline(time.Unix(1, 0))
 			all.Wait()
-			deadline.SetDeadline(time.Time{})
+			listener.SetDeadline(time.Time{})
 		}
 	}
 }

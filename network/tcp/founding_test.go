@@ -122,7 +122,7 @@ func TestFound(t *testing.T) {
 		go func() {
 			defer close(over)
 			for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
-				(&Config{Cluster: "test", Format: "none", Self: id, Peers: map[protocols.NodeID]string{1: "", 2: "", 3: ""}}).identify(t.Context(), conn, func(hello) Founding { return begun })
+				(&Config{Cluster: "test", Format: "none", Self: id, Peers: map[protocols.NodeID]string{1: "", 2: "", 3: ""}}).identify(conn, func(hello) Founding { return begun })
 				conn.Close()
 			}
 		}()

@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/binary"
@@ -285,28 +286,19 @@ func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, 
 	}
 	// The context's end makes whatever is under way on the connection fail.
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	agreed, answer, err := c.greet(ctx, conn, id, h)
-	if !stop() && err == nil {
-		err = context.Cause(ctx)
-	}
-	if err != nil {
+	agreed, answer, err := c.greet(conn, id, h)
+	if !stop() {
+		return nil, nil, fmt.Errorf("no handshake in time: %w", cmp.Or(err, ctx.Err()))
+	} else if err != nil {
 		conn.Close()
-		if ctx.Err() != nil {
-			err = fmt.Errorf("no handshake in time: %w", err)
-		}
-		return nil, nil, err
 	}
-	return agreed, answer, nil
+	return agreed, answer, err
 }
 
 // greet is the dialer's part of the handshake.
-func (c *Config) greet(ctx context.Context, conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
+func (c *Config) greet(conn net.Conn, id protocols.NodeID, h hello) (net.Conn, any, error) {
 	if c.TLS != nil {
-		secured := tls.Client(conn, c.TLS.client(id, c.Cluster))
-		if err := secured.HandshakeContext(ctx); err != nil {
-			return nil, nil, err
-		}
-		conn = secured
+		conn = tls.Client(conn, c.TLS.client(id, c.Cluster)) // its handshake comes with the first write
 	}
 	h.VersionLow, h.VersionHigh, h.From, h.To = ProtocolVersion, ProtocolVersion, c.Self, id
 	h.Cluster, h.Format = c.Cluster, c.Format

@@ -130,11 +130,8 @@ func (p *past) change(change func(*Founding) bool) error {
 		return nil
 	}
 	if p.label != nil {
-		b, err := json.Marshal(next)
-		if err == nil {
-			err = p.label.SetLabel(b)
-		}
-		if err != nil {
+		b, _ := json.Marshal(next) // it is plain data
+		if err := p.label.SetLabel(b); err != nil {
 			return err
 		}
 	}

@@ -57,8 +57,7 @@ type peer struct {
 	// posted, so the next break is reported.
 	markers int
 	fresh   bool
-	// attempt numbers this node's dials; callOff ends the one under way.
-	attempt uint64
+	// callOff ends this node's latest dial.
 	callOff context.CancelFunc
 	// heard is the life in which the peer was last connected, with how many writes it says
 	// its disk holds durably.
@@ -120,10 +119,9 @@ func (p *peer) overflow(why error) {
 // Ring implements Client: it wakes the writer.
 func (p *peer) Ring() {
 	p.mu.Lock()
-	s := p.stream
-	p.mu.Unlock()
-	if s != nil {
-		ring(s.wake)
+	defer p.mu.Unlock()
+	if p.stream != nil {
+		ring(p.stream.wake)
 	}
 }
 
@@ -131,7 +129,6 @@ func (p *peer) Ring() {
 func (p *peer) reset() {
 	if p.callOff != nil {
 		p.callOff()
-		p.callOff = nil
 	}
 	p.phase = idle
 }
@@ -186,61 +183,38 @@ func (p *peer) last() met {
 
 // dial begins to connect.
 func (p *peer) dial() {
-	d := p.driver
-	ctx, callOff := context.WithCancel(d.ctx)
-	p.attempt++
+	ctx, callOff := context.WithCancel(p.driver.ctx)
 	p.phase, p.callOff = resting, callOff
-	attempt, delay := p.attempt, jitter(p.retry)
-	d.all.Go(func() {
+	delay := jitter(p.retry)
+	p.driver.all.Go(func() {
 		defer callOff()
-		if Rest(ctx, delay) && p.rested(ctx) {
-			conn, now, err := p.connect(ctx)
-			p.dialed(ctx, attempt, conn, now, err)
+		if !Rest(ctx, delay) || !p.proceed(ctx, func() { p.phase = dialing }) {
+			return
+		}
+		conn, now, err := p.connect(ctx)
+		if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseDialing {
+			p.proceed(ctx, func() { p.phase = waiting })
+			Rest(ctx, p.driver.config.Limits.Handshake) // the peer's dial calls this one off
+			err = errNoDial
+		}
+		if err != nil {
+			p.proceed(ctx, func() { p.unreachable(err) })
+		} else if !p.proceed(ctx, func() { p.begin(conn, now, true) }) {
+			conn.Close()
 		}
 	})
 }
 
-// rested begins to dial in earnest, unless that was called off.
-func (p *peer) rested(ctx context.Context) bool {
+// proceed takes the next step of a dial, and reports false if that has been called off. Whatever
+// else changes the phase meanwhile calls it off: see reset.
+func (p *peer) proceed(ctx context.Context, step func()) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if ctx.Err() != nil {
 		return false
 	}
-	p.phase = dialing
+	step()
 	return true
-}
-
-// dialed takes the result of a dial, if it is still wanted.
-func (p *peer) dialed(ctx context.Context, attempt uint64, conn net.Conn, now met, err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.closed || p.phase != dialing || p.attempt != attempt || ctx.Err() != nil {
-		if conn != nil {
-			conn.Close()
-		}
-		return
-	}
-	switch refusal, refused := errors.AsType[*refusal](err); {
-	case err == nil:
-		p.callOff = nil
-		p.begin(conn, now, true)
-	case refused && refusal.Code == refuseDialing:
-		p.phase = waiting
-		p.driver.all.Go(func() { p.awaitDial(attempt) })
-	default:
-		p.unreachable(err)
-	}
-}
-
-// awaitDial waits for the peer's dial, but not for ever.
-func (p *peer) awaitDial(attempt uint64) {
-	late := Rest(p.driver.ctx, p.driver.config.Limits.Handshake)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if late && p.phase == waiting && p.attempt == attempt {
-		p.unreachable(errNoDial)
-	}
 }
 
 // unreachable ends an attempt to connect that failed. What waited for it is lost.
@@ -289,16 +263,14 @@ func (p *peer) broken(s *stream, why error) {
 	close(s.done)
 }
 
-// shut ends all dealings with the peer.
+// shut ends all dealings with the peer. Dials end with the driver's context.
 func (p *peer) shut() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.closed = true
 	if p.stream != nil {
 		p.stream.fail(errStopping)
-		return
 	}
-	p.reset()
 }
 
 // take answers a handshake of the peer: it accepts or refuses the connection.

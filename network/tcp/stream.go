@@ -2,6 +2,7 @@ package tcp
 
 import (
 	"bufio"
+	"context"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -33,18 +34,16 @@ type stream struct {
 	said, learnt uint64
 
 	wake chan struct{}
-	over chan struct{} // closed when it failed
 	done chan struct{} // closed when the peer knows
-
-	once sync.Once
-	why  error // of the first failure; to be read when over is closed
+	// ctx ends with the first failure, which is its cause.
+	ctx    context.Context
+	cancel context.CancelCauseFunc
 }
 
 func newStream(p *peer, conn net.Conn, life uint64, dialed bool) *stream {
-	return &stream{
-		peer: p, conn: conn, life: life, began: time.Now(), dialed: dialed,
-		wake: make(chan struct{}, 1), over: make(chan struct{}), done: make(chan struct{}),
-	}
+	s := &stream{peer: p, conn: conn, life: life, began: time.Now(), dialed: dialed, wake: make(chan struct{}, 1), done: make(chan struct{})}
+	s.ctx, s.cancel = context.WithCancelCause(context.Background())
+	return s
 }
 
 // isAlive reports whether the peer still sends signs of life: an idle peer sends one at
@@ -56,11 +55,8 @@ func (s *stream) isAlive() bool {
 
 // fail ends the stream, if nothing has yet.
 func (s *stream) fail(why error) {
-	s.once.Do(func() {
-		s.why = why
-		close(s.over)
-		s.conn.Close()
-	})
+	s.cancel(why)
+	s.conn.Close()
 }
 
 // run reads until the stream ends, and then notifies the peer, after the messages read.
@@ -69,7 +65,7 @@ func (s *stream) run() {
 	writer.Go(func() { s.fail(s.write()) })
 	s.fail(s.read())
 	writer.Wait()
-	s.peer.broken(s, s.why)
+	s.peer.broken(s, context.Cause(s.ctx))
 }
 
 // write sends what waits for the peer, and a sign of life when nothing does.
@@ -78,29 +74,26 @@ func (s *stream) write() error {
 	idle := time.NewTicker(limits.KeepAlive)
 	defer idle.Stop()
 	var frames [][]byte
-	confirms := s.dialed
-	if confirms {
-		frames = append(frames, make([]byte, network.FrameHeader))
+	if s.dialed {
+		s.conn.SetWriteDeadline(time.Now().Add(limits.Silence))
+		if err := writeHandshake(s.conn, nil); err != nil { // the confirmation
+			return err
+		}
 	}
-	wrote := true
-	for {
-		for i, frame := range frames {
-			if !confirms {
-				frame = s.count(frame)
-				frames[i] = frame
-			}
-			confirms = false
-			network.SealFrame(frame)
+	for wrote := true; ; {
+		for i := range frames {
+			frames[i] = s.count(frames[i])
+			network.SealFrame(frames[i])
 			if err := s.conn.SetWriteDeadline(time.Now().Add(limits.Silence)); err != nil {
 				return err
 			}
-			if _, err := s.conn.Write(frame); err != nil {
+			if _, err := s.conn.Write(frames[i]); err != nil {
 				return err
 			}
 			wrote = true
 		}
 		select {
-		case <-s.over:
+		case <-s.ctx.Done():
 			return nil
 		case <-s.wake:
 			frames = s.next(frames)

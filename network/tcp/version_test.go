@@ -72,7 +72,7 @@ func TestCommandOfALaterVersionStopsTheNode(t *testing.T) {
 	l, newLetter, novelty, _ := versions(t)
 	l.send(1, 2, newLetter("a", novelty))
 	<-l.drivers[2].Done()
-	err := l.drivers[2].Err()
+	err := l.drivers[2].Close()
 	if err == nil || !strings.Contains(err.Error(), "node 1 runs a newer version: run that here, too") {
 		t.Errorf("it stopped because of %v", err)
 	}

@@ -11,7 +11,6 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
@@ -45,25 +44,20 @@ func newCluster(l *lab) *cobra.Command {
 
 // clusterFlags are the flags for starting a cluster.
 type clusterFlags struct {
-	dir        string
-	nodes      int
-	protocol   string
+	cluster.Options
 	parameters []string
-	tick       time.Duration
-	secure     bool
 	trace      bool
-	direct     bool
 }
 
 func (f *clusterFlags) add(cmd *cobra.Command) {
-	dirFlag(cmd, &f.dir)
-	cmd.Flags().IntVar(&f.nodes, "nodes", 3, "`number` of nodes")
-	cmd.Flags().StringVar(&f.protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
+	dirFlag(cmd, &f.Dir)
+	cmd.Flags().IntVar(&f.Nodes, "nodes", 3, "`number` of nodes")
+	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
-	cmd.Flags().DurationVar(&f.tick, "tick", cluster.DefaultTick, "the unit of the protocol's timeouts")
+	cmd.Flags().DurationVar(&f.Tick, "tick", cluster.DefaultTick, "the unit of the protocol's timeouts")
 	cmd.Flags().BoolVar(&f.trace, "trace", false, "have each node write its trace to DIR/nN/"+nodeTraceName)
-	cmd.Flags().BoolVar(&f.direct, "direct", false, "connect the nodes directly: faster, but without partitions")
-	cmd.Flags().BoolVar(&f.secure, "tls", false, "use TLS between the nodes")
+	cmd.Flags().BoolVar(&f.Direct, "direct", false, "connect the nodes directly: faster, but without partitions")
+	cmd.Flags().BoolVar(&f.Secure, "tls", false, "use TLS between the nodes")
 }
 
 func dirFlag(cmd *cobra.Command, dir *string) {
@@ -73,9 +67,9 @@ func dirFlag(cmd *cobra.Command, dir *string) {
 // arguments returns the flags as they were given, for the supervisor.
 func (f *clusterFlags) arguments() []string {
 	arguments := []string{
-		"--dir", f.dir, "--nodes", strconv.Itoa(f.nodes), "--protocol", f.protocol, "--tick", f.tick.String(),
-		"--tls=" + strconv.FormatBool(f.secure), "--trace=" + strconv.FormatBool(f.trace),
-		"--direct=" + strconv.FormatBool(f.direct),
+		"--dir", f.Dir, "--nodes", strconv.Itoa(f.Nodes), "--protocol", f.Protocol, "--tick", f.Tick.String(),
+		"--tls=" + strconv.FormatBool(f.Secure), "--trace=" + strconv.FormatBool(f.trace),
+		"--direct=" + strconv.FormatBool(f.Direct),
 	}
 	for _, parameter := range f.parameters {
 		arguments = append(arguments, "--set", parameter)
@@ -85,15 +79,13 @@ func (f *clusterFlags) arguments() []string {
 
 // options returns what the supervisor is to run, or what is wrong with the flags.
 func (f *clusterFlags) options(l *lab) (cluster.Options, error) {
-	o := cluster.Options{
-		Dir: f.dir, Program: filepath.Join(f.dir, programName), Arguments: []string{"serve", "--follow-stdin"}, Nodes: f.nodes,
-		Protocol: f.protocol, Parameters: map[string]string{}, Tick: f.tick, Secure: f.secure, Direct: f.direct,
-	}
+	o := f.Options
+	o.Program, o.Arguments, o.Parameters = filepath.Join(o.Dir, programName), []string{"serve", "--follow-stdin"}, map[string]string{}
 	o.Extra = func(id protocols.NodeID) []string {
 		if !f.trace {
 			return nil
 		}
-		return traced(f.dir, id)
+		return traced(f.Dir, id)
 	}
 	for _, parameter := range f.parameters {
 		name, value, ok := strings.Cut(parameter, "=")
@@ -102,11 +94,11 @@ func (f *clusterFlags) options(l *lab) (cluster.Options, error) {
 		}
 		o.Parameters[name] = value
 	}
-	if f.nodes < 1 || f.nodes > cluster.NodesMost {
-		return o, usage("", "--nodes %d: use 1 to %d", f.nodes, cluster.NodesMost)
+	if f.Nodes < 1 || f.Nodes > cluster.NodesMost {
+		return o, usage("", "--nodes %d: use 1 to %d", f.Nodes, cluster.NodesMost)
 	}
-	if f.tick < cluster.TickLeast || f.tick > cluster.TickMost {
-		return o, usage("", "--tick %v: use 1ms to 1m", f.tick)
+	if f.Tick < cluster.TickLeast || f.Tick > cluster.TickMost {
+		return o, usage("", "--tick %v: use 1ms to 1m", f.Tick)
 	}
 	// Report here what a node would refuse, before any node is started.
 	protocol, _, err := l.serveProtocol(&cluster.Config{Protocol: o.Protocol, Parameters: o.Parameters})

@@ -29,17 +29,17 @@ func newClusterUp(l *lab) *cobra.Command {
 		Example: "  quorumlab cluster up --dir /tmp/q\n  quorumlab cluster up --dir /tmp/p --protocol paxos --nodes 5 --tls",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
-			if flags.dir == "" {
+			if flags.Dir == "" {
 				return usage("quorumlab cluster up --dir /tmp/q", "cluster up needs --dir DIR")
 			}
-			if flags.dir, err = filepath.Abs(flags.dir); err != nil {
+			if flags.Dir, err = filepath.Abs(flags.Dir); err != nil {
 				return err
 			}
 			if err := l.clusterUp(cmd.Context(), &flags, cmd.Flags().Changed); err != nil {
 				return err
 			}
-			rememberCluster(flags.dir)
-			return l.tellCluster(flags.dir)
+			rememberCluster(flags.Dir)
+			return l.tellCluster(flags.Dir)
 		},
 	}
 	flags.add(cmd)
@@ -48,16 +48,16 @@ func newClusterUp(l *lab) *cobra.Command {
 
 // clusterUp returns when the cluster serves. The flags that were not given are as its folder says.
 func (l *lab) clusterUp(ctx context.Context, flags *clusterFlags, given func(flag string) bool) error {
-	dir := flags.dir
+	dir := flags.Dir
 	layout, err := cluster.ReadLayout(dir)
 	if err == nil && !given("nodes") {
-		flags.nodes = len(layout.Nodes)
+		flags.Nodes = len(layout.Nodes)
 	}
 	if err == nil && !given("protocol") {
-		flags.protocol = layout.Protocol
+		flags.Protocol = layout.Protocol
 	}
 	if _, err := cluster.Send(ctx, dir, cluster.Order{}); err == nil {
-		if flags.nodes != len(layout.Nodes) || flags.protocol != layout.Protocol {
+		if flags.Nodes != len(layout.Nodes) || flags.Protocol != layout.Protocol {
 			return usage("use another folder, or take that cluster down and delete its data",
 				"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
 		}
@@ -107,7 +107,7 @@ func copyProgram(from, to string) error {
 
 // background starts the supervisor as a process that outlives this one.
 func background(program string, flags *clusterFlags) (<-chan error, error) {
-	log, err := os.Create(filepath.Join(flags.dir, "log"))
+	log, err := os.Create(filepath.Join(flags.Dir, "log"))
 	if err != nil {
 		return nil, err
 	}

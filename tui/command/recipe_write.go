@@ -6,10 +6,9 @@ import (
 	"io"
 	"os"
 	"strconv"
+	"syscall"
 
 	"github.com/spf13/cobra"
-
-	"quorumlab/network/tcp/cluster"
 )
 
 // newRecipeWrite makes `recipe write`: the simplest thing that a lock can protect.
@@ -38,12 +37,15 @@ func newRecipeWrite(l *lab) *cobra.Command {
 // replaceFenced replaces a file, unless a higher token has written. As in recipes.Resource, the
 // token is on the disk before the write takes effect.
 func replaceFenced(name string, token uint64, content []byte) error {
-	lock, err := cluster.LockFile(name+".token", true)
+	file, err := os.OpenFile(name+".token", os.O_CREATE|os.O_RDWR, 0o600)
+	if err == nil {
+		defer file.Close()
+		err = syscall.Flock(int(file.Fd()), syscall.LOCK_EX)
+	}
 	if err != nil {
 		return fileError(name+".token", err)
 	}
-	defer lock.Close()
-	file, highest := lock.(*os.File), uint64(0)
+	highest := uint64(0)
 	if _, err := fmt.Fscan(file, &highest); err != nil && !errors.Is(err, io.EOF) {
 		return usage("", "%s does not hold a token: %v", file.Name(), err)
 	}

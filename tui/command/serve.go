@@ -138,7 +138,7 @@ func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOp
 			log.Info("stopped", "error", err)
 			return failure(err)
 		case <-s.driver.Done():
-			err := s.driver.Err()
+			err := s.driver.Close()
 			if errors.Is(err, tcp.ErrOlderCopy) {
 				log.Warn("the node restarts", "reason", err)
 				closeAll(s.life)

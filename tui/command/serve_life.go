@@ -38,7 +38,7 @@ func (s *server) live(ctx context.Context) error {
 	format := strings.TrimSpace(protocol.Name + " " + protocol.Terms(c.Tick, parameters))
 	disk := durable.Options{
 		Codec: codec, Identity: fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, format),
-		Forced:  func(took time.Duration, _, _ int) { s.door.ObserveFsync(took) },
+		Forced:  s.door.ObserveFsync,
 		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{

@@ -56,9 +56,9 @@ func (o *serveOptions) suffer(driver *tcp.Config, disk *durable.Options) {
 	driver.Observe = append(driver.Observe, func(tcp.Step) { o.injector.Step() })
 	disk.BeforeForce = o.injector.BeforeForce
 	forced := disk.Forced
-	disk.Forced = func(took time.Duration, writes, bytes int) {
+	disk.Forced = func(took time.Duration) {
 		o.injector.AfterForce()
-		forced(took, writes, bytes)
+		forced(took)
 	}
 }
 

@@ -125,10 +125,9 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if cut := f.Kind == sim.CutLinks; cut || f.Kind == sim.HealLinks {
-		f.Pairs = slices.DeleteFunc(pairs, func(p network.Pair) bool { return slices.Contains(s.cuts, p) == cut })
-		s.cuts = slices.DeleteFunc(s.cuts, func(p network.Pair) bool { return slices.Contains(f.Pairs, p) })
-		if cut {
-			s.cuts = append(s.cuts, f.Pairs...)
+		f.Pairs = slices.DeleteFunc(pairs, func(p network.Pair) bool { return s.cuts[p] == cut })
+		for _, pair := range f.Pairs {
+			s.cuts[pair] = cut
 		}
 	}
 	switch {

@@ -33,14 +33,10 @@ func NewInjector() *Injector { return &Injector{began: time.Now()} }
 // Follow reads faults, one JSON object each, until there are no more.
 func (i *Injector) Follow(r io.Reader) {
 	decoder := json.NewDecoder(r)
-	for {
-		var f sim.Fault
-		if decoder.Decode(&f) != nil {
-			io.Copy(io.Discard, r)
-			return
-		}
-		i.injectFault(f)
+	for f := new(sim.Fault); decoder.Decode(f) == nil; f = new(sim.Fault) {
+		i.injectFault(*f)
 	}
+	io.Copy(io.Discard, r)
 }
 
 func (i *Injector) injectFault(f sim.Fault) {

@@ -38,47 +38,29 @@ func (c *Config) DriverLimits() tcp.Limits {
 func (c *Config) limits() (tcp.Limits, error) {
 	var l tcp.Limits
 	for _, field := range []struct {
-		name, text  string
-		into        *int
-		least, most int
-		bytes       bool
+		name, text string
+		into       *int
+		least      int // bytes; 0 for a count
 	}{
-		{"frame", c.Limits.Frame, &l.Frame, frameLeast, bytesMost, true},
-		{"queue", c.Limits.Queue, &l.Queue, bytesLeast, bytesMost, true},
-		{"mailbox", c.Limits.Mailbox, &l.Mailbox, bytesLeast, bytesMost, true},
-		{"requests", c.Limits.Requests, &l.Requests, 1, countMost, false},
-		{"requestBytes", c.Limits.RequestBytes, &l.RequestBytes, bytesLeast, bytesMost, true},
-		{"strangers", c.Limits.Strangers, &l.Strangers, 1, countMost, false},
+		{"frame", c.Limits.Frame, &l.Frame, frameLeast},
+		{"queue", c.Limits.Queue, &l.Queue, bytesLeast},
+		{"mailbox", c.Limits.Mailbox, &l.Mailbox, bytesLeast},
+		{"requests", c.Limits.Requests, &l.Requests, 0},
+		{"requestBytes", c.Limits.RequestBytes, &l.RequestBytes, bytesLeast},
+		{"strangers", c.Limits.Strangers, &l.Strangers, 0},
 	} {
-		if field.text == "" {
-			continue
+		digits := strings.TrimRight(field.text, " KMGiB")
+		number, err := strconv.ParseUint(digits, 10, 31)
+		unit := map[string]int{"": 1, "KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30}[strings.TrimSpace(field.text[len(digits):])]
+		value := int(number) * unit
+		fits, allowed := unit == 1 && value >= 1 && value <= countMost, fmt.Sprintf("1 to %d", countMost)
+		if field.least > 0 {
+			fits, allowed = value >= field.least && value <= bytesMost, fmt.Sprintf("%dMiB to %dMiB", field.least>>20, bytesMost>>20)
 		}
-		value, ok := numberOf(field.text, field.bytes)
-		if !ok || value < field.least || value > field.most {
-			from, to := strconv.Itoa(field.least), strconv.Itoa(field.most)
-			if field.bytes {
-				from, to = mebibytes(field.least), mebibytes(field.most)
-			}
-			return l, c.Wrong("$.limits."+field.name, fmt.Sprintf("%s: use %s to %s", field.name, from, to), "limits.%s is %q", field.name, field.text)
+		if field.text != "" && (err != nil || !fits) {
+			return l, c.Wrong("$.limits."+field.name, field.name+": use "+allowed, "limits.%s is %q", field.name, field.text)
 		}
 		*field.into = value
 	}
 	return l, nil
-}
-
-func mebibytes(bytes int) string { return fmt.Sprintf("%dMiB", bytes>>20) }
-
-// numberOf reads a whole number, with a unit if it is a byte count.
-func numberOf(text string, bytes bool) (int, bool) {
-	unit := 1
-	if bytes {
-		for suffix, factor := range map[string]int{"KiB": 1 << 10, "MiB": 1 << 20, "GiB": 1 << 30} {
-			if number, has := strings.CutSuffix(text, suffix); has {
-				text, unit = strings.TrimSpace(number), factor
-				break
-			}
-		}
-	}
-	value, err := strconv.ParseUint(text, 10, 31)
-	return int(value) * unit, err == nil
 }

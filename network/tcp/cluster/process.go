@@ -120,20 +120,3 @@ func (p *process) signal(signal syscall.Signal) {
 		p.state = cmp.Or(map[syscall.Signal]string{syscall.SIGKILL: "killed", syscall.SIGSTOP: "paused"}[signal], "running")
 	}
 }
-
-// LockFile takes a lock that ends with the process. If another process holds it, LockFile waits or fails.
-func LockFile(name string, wait bool) (io.Closer, error) {
-	file, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	how := syscall.LOCK_EX | syscall.LOCK_NB
-	if wait {
-		how = syscall.LOCK_EX
-	}
-	if err := syscall.Flock(int(file.Fd()), how); err != nil {
-		file.Close()
-		return nil, err
-	}
-	return file, nil
-}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
@@ -71,7 +72,7 @@ type Supervisor struct {
 
 	mu      sync.Mutex
 	nodes   map[protocols.NodeID]*process
-	cuts    []network.Pair
+	cuts    map[network.Pair]bool
 	lasting []sim.Fault // that nodes are told of when they start
 	closed  bool
 }
@@ -85,11 +86,11 @@ func Start(options Options) (*Supervisor, error) {
 	if err := os.MkdirAll(options.Dir, 0o755); err != nil {
 		return nil, err
 	}
-	lock, err := LockFile(filepath.Join(options.Dir, "lock"), false)
+	lock, err := durable.OS{}.Lock(filepath.Join(options.Dir, "lock"))
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}
-	s := &Supervisor{options: options, lock: lock, nodes: map[protocols.NodeID]*process{}}
+	s := &Supervisor{options: options, lock: lock, nodes: map[protocols.NodeID]*process{}, cuts: map[network.Pair]bool{}}
 	if err := s.begin(); err != nil {
 		s.Close()
 		return nil, err
@@ -284,9 +285,7 @@ func (s *Supervisor) Status() []ProcessStatus {
 func (s *Supervisor) Cuts() []network.Pair {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return slices.SortedFunc(slices.Values(s.cuts), func(a, b network.Pair) int {
-		return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.To, b.To))
-	})
+	return slices.DeleteFunc(network.All(len(s.layout.Nodes)), func(p network.Pair) bool { return !s.cuts[p] })
 }
 
 // stopWithin is how long nodes are given to stop gracefully.
