@@ -4,7 +4,7 @@ import (
 	"time"
 )
 
-// DelayMax bounds every delay: parameters above it are refused, and what a
+// DelayMax bounds every delay: a scenario may name no longer one, and what a
 // log-normal distribution or a spike draws beyond it is cut down to it.
 const DelayMax = 24 * time.Hour
 
@@ -61,9 +61,9 @@ func LogNormalDelay(median time.Duration, sigma uint32) Distribution {
 // Typical returns a delay that a distribution often gives.
 func (d Distribution) Typical() time.Duration { return max(d.Median, d.Min, (d.Min+d.Max)/2) }
 
-// Draw draws a delay, 0 to DelayMax, from a valid distribution. Constant takes
-// no draw, the others one; a spike with a chance takes one more to decide and
-// one more if it happens.
+// Draw draws a delay, 0 to DelayMax, from a distribution within the bounds above.
+// Constant takes no draw, the others one; a spike with a chance takes one more to
+// decide and one more if it happens.
 func (d *Distribution) Draw(s Source) time.Duration {
 	delay := d.Min
 	switch d.Kind {

@@ -126,16 +126,6 @@ func TestDrawWithoutSpread(t *testing.T) {
 	}
 }
 
-func expectError(t *testing.T, what string, err error, want string) {
-	t.Helper()
-	switch {
-	case want == "" && err != nil:
-		t.Errorf("%s: unexpected error %v", what, err)
-	case want != "" && (err == nil || !strings.Contains(err.Error(), want)):
-		t.Errorf("%s: error %v, want one with %q", what, err, want)
-	}
-}
-
 func TestFateOfStream(t *testing.T) {
 	c := Conditions{
 		Delay: ConstantDelay(7), ReorderDelay: ConstantDelay(100),
