@@ -33,7 +33,7 @@ type Application struct {
 	mu     sync.Mutex // held while the node runs
 	done   bool
 	timers map[protocols.Timer]time.Time // when each is due
-	alarm  *time.Timer                   // rings when the first is due
+	alarm  *time.Timer                   // rings when the first is due, and has locked fire it
 	lines  map[protocols.NodeID]*line
 }
 
@@ -50,16 +50,15 @@ const farewell = 2 * time.Second
 
 // NewApplication makes an Application that has yet to run.
 func NewApplication(node protocols.Node, servers map[protocols.NodeID]string) *Application {
-	return &Application{Node: node, Servers: servers, Clock: tcp.BootTime, timers: map[protocols.Timer]time.Time{}, lines: map[protocols.NodeID]*line{}}
+	a := &Application{Node: node, Servers: servers, Clock: tcp.BootTime, timers: map[protocols.Timer]time.Time{}, lines: map[protocols.NodeID]*line{}}
+	a.alarm = time.AfterFunc(time.Hour, func() { a.locked(func() {}) })
+	return a
 }
 
 // Run runs the node until the context ends, and then closes the session, so that nobody has to wait
 // for its end. It is called once.
 func (a *Application) Run(ctx context.Context) {
-	a.locked(func() {
-		a.alarm = time.AfterFunc(time.Hour, func() { a.locked(func() {}) })
-		a.step(protocols.Recovered{})
-	})
+	a.locked(func() { a.step(protocols.Recovered{}) })
 	<-ctx.Done()
 	a.locked(func() {
 		a.done = true
