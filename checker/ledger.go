@@ -1,6 +1,7 @@
 package checker
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 
@@ -157,12 +158,7 @@ func (l *ledger) configure(s *Set, node protocols.NodeID, note *protocols.Note) 
 
 // find returns the place of the configuration that begins at a slot.
 func (l *ledger) find(from uint64) (at int, known bool) {
-	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int {
-		if c.from < from {
-			return -1
-		}
-		return int(min(c.from-from, 1))
-	})
+	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int { return cmp.Compare(c.from, from) })
 }
 
 // members returns a slot's voters. If none were reported, these are all nodes, or the first

@@ -22,10 +22,6 @@ func (m clocks) Kinds() []string        { return []string{"tick", "never"} }
 func (m clocks) Bytes() uint64          { return 0 }
 func (m clocks) Actor(l Label) int      { return int(l >> 8) }
 func (m clocks) Explain(l Label) string { return fmt.Sprintf("tick %d", l>>8) }
-func (m clocks) Describe(state []uint32) []string {
-	return []string{fmt.Sprint(state)}
-}
-
 func (m clocks) Properties() []Property {
 	return []Property{
 		{Name: "sum below half"},

@@ -231,7 +231,7 @@ func checkRun(t *testing.T, m explore.Model, f explore.Finding) {
 
 // local returns what takes down the local states and histories that are visited.
 func local(m explore.Model, parts map[string]bool) func([]uint32) {
-	if _, ok := m.(*world.Model); !ok {
+	if m, ok := m.(explore.Abstract); ok {
 		return func(state []uint32) {
 			for _, line := range m.Describe(state) {
 				if !strings.HasPrefix(line, "under way") && !strings.HasPrefix(line, "msgs") {

@@ -22,14 +22,12 @@ type places struct {
 // fault.
 type road struct{ from, to, class int }
 
-func (m places) Width() int                   { return 1 }
-func (m places) Expander() Expander           { return m }
-func (m places) Kinds() []string              { return []string{"go"} }
-func (m places) Bytes() uint64                { return 0 }
-func (m places) Actor(Label) int              { return 0 }
-func (m places) Explain(l Label) string       { return fmt.Sprintf("step %d", l>>8) }
-func (m places) Describe(s []uint32) []string { return []string{fmt.Sprint(s)} }
-
+func (m places) Width() int             { return 1 }
+func (m places) Expander() Expander     { return m }
+func (m places) Kinds() []string        { return []string{"go"} }
+func (m places) Bytes() uint64          { return 0 }
+func (m places) Actor(Label) int        { return 0 }
+func (m places) Explain(l Label) string { return fmt.Sprintf("step %d", l>>8) }
 func (m places) Properties() []Property {
 	return []Property{{Name: "goal", Expectation: Again}, {Name: "goal seen", Expectation: Sometimes}}
 }

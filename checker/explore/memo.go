@@ -88,6 +88,16 @@ func (m *Memo) Put(a, b, value uint32) {
 	}
 }
 
+// Of returns what is remembered for a pair; if nothing is, it is computed and remembered.
+func (m *Memo) Of(a, b uint32, compute func() uint32) uint32 {
+	value, known := m.Get(a, b)
+	if !known {
+		value = compute()
+		m.Put(a, b, value)
+	}
+	return value
+}
+
 func (t *memoTable) grown() *memoTable {
 	if t == nil {
 		next := make(memoTable, memoMin)

@@ -14,9 +14,6 @@ type Model interface {
 	Properties() []Property
 	// Kinds names the kinds of step, at most 256 of them.
 	Kinds() []string
-	// Describe renders a state as text, one line per part: "name: value". The lines of two
-	// states correspond.
-	Describe(state []uint32) []string
 	// Explain describes the step that a label stands for.
 	Explain(label Label) string
 	// Actor returns the number, from 0, of whoever makes the step.
@@ -58,33 +55,14 @@ type Differ interface {
 	Differences(before, after []uint32) []Change
 }
 
-// Differences tells what a step changes.
-func Differences(m Model, before, after []uint32) []Change {
-	if d, ok := m.(Differ); ok {
-		return d.Differences(before, after)
-	}
-	var changes []Change
-	was, is := m.Describe(before), m.Describe(after)
-	for i := range max(len(was), len(is)) {
-		var c Change
-		if i < len(was) {
-			c.Before = was[i]
-		}
-		if i < len(is) {
-			c.After = is[i]
-		}
-		if c.Before != c.After {
-			changes = append(changes, c)
-		}
-	}
-	return changes
-}
-
-// Peopled is a model whose actors are processes.
-type Peopled interface {
+// Abstract is a model of processes whose states are small enough to describe in full.
+type Abstract interface {
 	Model
-	// Processes names them, in the order of their numbers.
+	// Processes names the actors, in the order of their numbers.
 	Processes() []string
+	// Describe renders a state as text, one line per part: "name: value". All states have the
+	// same parts.
+	Describe(state []uint32) []string
 }
 
 // Label tells apart the steps of a model: the lowest byte is the kind of the

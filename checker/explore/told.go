@@ -10,7 +10,18 @@ type Told struct {
 func Tell(m Model, path *Path) []Told {
 	steps := []Told{}
 	for i, label := range path.Steps {
-		changes := append([]Change{}, Differences(m, path.States[i], path.States[i+1])...)
+		changes := []Change{}
+		switch m := m.(type) {
+		case Differ:
+			changes = append(changes, m.Differences(path.States[i], path.States[i+1])...)
+		case Abstract:
+			before := m.Describe(path.States[i])
+			for part, after := range m.Describe(path.States[i+1]) {
+				if after != before[part] {
+					changes = append(changes, Change{before[part], after})
+				}
+			}
+		}
 		steps = append(steps, Told{m.Explain(label), changes})
 	}
 	return steps

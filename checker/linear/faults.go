@@ -58,20 +58,10 @@ var onlyEnds = regexp.MustCompile("^(stop|heal|resume|reset)")
 // endOf returns the action that ends a fault, using Jepsen's names; "" if the fault is over
 // at once.
 func endOf(fault string) string {
-	switch fault {
-	case "kill":
-		return "start"
-	case "pause":
-		return "resume"
-	case "bump-clock":
-		return "reset-clock"
-	case "partition":
-		return "heal"
-	}
 	if kind, starts := strings.CutPrefix(fault, "start"); starts {
 		return "stop" + kind
 	}
-	return ""
+	return map[string]string{"kill": "start", "pause": "resume", "bump-clock": "reset-clock", "partition": "heal"}[fault]
 }
 
 // all returns the faults; one that was never ended lasts until the end of the history.

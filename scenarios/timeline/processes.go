@@ -25,15 +25,11 @@ func (c *Checked) boot() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.Boot()
 	}
-	names := []string{c.trace.Model}
-	if peopled, ok := c.model.(explore.Peopled); ok {
-		names = peopled.Processes()
-	}
 	codec, err := state.NewCodec(append(sim.Types(), (*Processes)(nil))...)
 	if err != nil {
 		return nil, err
 	}
-	w, err := sim.NewWorld(&sim.Setup{Names: names, Codec: codec, Protocol: protocols.Protocol{
+	w, err := sim.NewWorld(&sim.Setup{Names: c.model.(explore.Abstract).Processes(), Codec: codec, Protocol: protocols.Protocol{
 		Name: c.trace.Model, Links: protocols.Datagram,
 		New: func(protocols.Config) (protocols.Node, error) { return &Processes{}, nil },
 	}})
@@ -50,7 +46,7 @@ func (c *Checked) boot() (*sim.World, error) {
 // show makes a world show a state of the model.
 func (c *Checked) show(w *sim.World, words []uint32) {
 	all := map[string]string{}
-	for _, line := range c.model.Describe(words) {
+	for _, line := range c.model.(explore.Abstract).Describe(words) {
 		place, value, _ := strings.Cut(line, ": ")
 		all[place] = value
 	}
@@ -60,10 +56,8 @@ func (c *Checked) show(w *sim.World, words []uint32) {
 // again returns a function that replays a run's steps in its world.
 func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, made *sim.Step) {
-		label, node := path.Steps[number-1], protocols.NodeID(1)
-		if peopled, ok := c.model.(explore.Peopled); ok {
-			node += protocols.NodeID(peopled.Actor(label))
-		}
+		label := path.Steps[number-1]
+		node := protocols.NodeID(1 + c.model.Actor(label))
 		*made = sim.Step{
 			Number: uint64(number), Choice: sim.Choice{Kind: sim.Deliver, Peer: node}, Done: true, Node: node, Words: c.model.Explain(label),
 		}

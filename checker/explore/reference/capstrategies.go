@@ -147,7 +147,7 @@ func (m *CapStrategies) follow(strategy []uint32, r capRun) (linearizable, avail
 	return linearizable, available
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *CapStrategies) Describe(strategy []uint32) []string {
 	var lines []string
 	for i, decision := range strategy {
@@ -160,6 +160,9 @@ func (m *CapStrategies) Describe(strategy []uint32) []string {
 	}
 	return lines
 }
+
+// Processes implements explore.Abstract.
+func (*CapStrategies) Processes() []string { return []string{"cap-strategies"} }
 
 // Actor implements explore.Model.
 func (*CapStrategies) Actor(explore.Label) int { return 0 }

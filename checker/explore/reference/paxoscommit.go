@@ -258,7 +258,7 @@ func (m *PaxosCommit) Canonical(state []uint32) {
 	copy(state, best[:])
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *PaxosCommit) Describe(state []uint32) (lines []string) {
 	for i, s := range m.synods {
 		lines = append(lines, fmt.Sprintf("r%d: %s", i+1, managerStates[state[m.manager(i)]>>pcState&3]))

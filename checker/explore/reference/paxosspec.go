@@ -127,7 +127,7 @@ func (m *PaxosSpec) renamed(into, state []uint32, order []int) {
 	into[m.acceptors] = leaders
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *PaxosSpec) Describe(state []uint32) (lines []string) {
 	for a := range m.acceptors {
 		lines = append(lines, fmt.Sprintf("a%d: %s", a+1, m.tellAcceptor(state, a)))

@@ -276,16 +276,12 @@ func (m *Register) history(h history) uint32 {
 
 // record returns the history extended by an event.
 func (m *Register) record(id, event uint32) uint32 {
-	if known, ok := m.recorded.Get(id, event); ok {
-		return known
-	}
-	h := m.histories.Key(id)
-	client := int(event & 0xff)
-	h.answer(client, uint8(event>>8))
-	if event&invokesRead != 0 {
-		h.invoke(client, true)
-	}
-	after := m.history(h)
-	m.recorded.Put(id, event, after)
-	return after
+	return m.recorded.Of(id, event, func() uint32 {
+		h, client := m.histories.Key(id), int(event&0xff)
+		h.answer(client, uint8(event>>8))
+		if event&invokesRead != 0 {
+			h.invoke(client, true)
+		}
+		return m.history(h)
+	})
 }

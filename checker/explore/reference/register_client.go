@@ -77,7 +77,7 @@ func (m *Register) tellEnvelope(e envelope) string {
 	return m.protocol.tellMessage(e)
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *Register) Describe(state []uint32) []string {
 	actors := m.servers + m.clients
 	var lines []string

@@ -90,7 +90,7 @@ func (m *TCommit) Canonical(state []uint32) {
 	}
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *TCommit) Describe(state []uint32) []string { return describeManagers(state, m.managers) }
 
 func describeManagers(state []uint32, managers int) (lines []string) {

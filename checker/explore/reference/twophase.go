@@ -149,7 +149,7 @@ func (m *TwoPhase) Canonical(state []uint32) {
 	state[0], state[1] = first, second
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *TwoPhase) Describe(state []uint32) []string {
 	s, t := state[0], state[1]
 	lines := append(describeManagers(state, m.managers),

@@ -2,8 +2,6 @@ package reference
 
 import (
 	"slices"
-
-	"quorumlab/checker/explore"
 )
 
 // Canonical implements explore.Symmetric: the servers are interchangeable, because nothing
@@ -53,18 +51,8 @@ func (m *ZabSpec) permuteName(k int, name uint8) uint8 {
 	return uint8(1 + m.permutations[k][name-1])
 }
 
-// renamed returns what a content becomes under a permutation; results are cached.
-func renamed(known *explore.Memo, k int, id uint32, rename func() uint32) uint32 {
-	if after, ok := known.Get(id, uint32(k)); ok {
-		return after
-	}
-	after := rename()
-	known.Put(id, uint32(k), after)
-	return after
-}
-
 func (m *ZabSpec) renamedHistory(k int, id uint32) uint32 {
-	return renamed(&m.renamedHistories, k, id, func() uint32 {
+	return m.renamedHistories.Of(id, uint32(k), func() uint32 {
 		h := slices.Clone(m.histories.At(id))
 		for i := range h {
 			h[i].acks = m.permuteMask(k, h[i].acks)
@@ -74,7 +62,7 @@ func (m *ZabSpec) renamedHistory(k int, id uint32) uint32 {
 }
 
 func (m *ZabSpec) renamedChannel(k int, id uint32) uint32 {
-	return renamed(&m.renamedChannels, k, id, func() uint32 {
+	return m.renamedChannels.Of(id, uint32(k), func() uint32 {
 		c := slices.Clone(m.channels.At(id))
 		for i := range c {
 			c[i].history = m.renamedHistory(k, c[i].history)
@@ -84,7 +72,7 @@ func (m *ZabSpec) renamedChannel(k int, id uint32) uint32 {
 }
 
 func (m *ZabSpec) renamedServer(k int, id uint32) uint32 {
-	return renamed(&m.renamedServers, k, id, func() uint32 {
+	return m.renamedServers.Of(id, uint32(k), func() uint32 {
 		s := m.servers.At(id)
 		s.history = m.renamedHistory(k, s.history)
 		s.learners = m.permuteMask(k, s.learners)
@@ -102,7 +90,7 @@ func (m *ZabSpec) renamedServer(k int, id uint32) uint32 {
 }
 
 func (m *ZabSpec) renamedGlobal(k int, id uint32) uint32 {
-	return renamed(&m.renamedGlobals, k, id, func() uint32 {
+	return m.renamedGlobals.Of(id, uint32(k), func() uint32 {
 		g := m.globals.At(id)
 		g.oracle = m.permuteName(k, g.oracle)
 		g.pc[1], g.pc[2] = m.permuteName(k, g.pc[1]), m.permuteName(k, g.pc[2])

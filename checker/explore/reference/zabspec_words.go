@@ -46,7 +46,7 @@ func (m *ZabSpec) tellMessage(msg zbMessage) string {
 	}
 }
 
-// Describe implements explore.Model.
+// Describe implements explore.Abstract.
 func (m *ZabSpec) Describe(words []uint32) []string {
 	var s zbState
 	m.decode(words, &s)

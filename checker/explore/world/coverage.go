@@ -2,19 +2,18 @@ package world
 
 import (
 	"cmp"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
-	gosync "sync"
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 )
 
 // covered counts what nodes did in the steps that were computed: each in a
-// distinct situation of a node.
+// distinct situation of a node. Model.adding guards it.
 type covered struct {
-	mutex gosync.Mutex
 	taken map[branch]uint64
 	types map[string]bool // that were sent, written or received
 }
@@ -22,13 +21,6 @@ type covered struct {
 // branch has a two-part name, joined only for display: joining it at each step took as long
 // as the step.
 type branch struct{ of, does, name string }
-
-func (b branch) String() string {
-	if b.does == "" {
-		return b.name
-	}
-	return b.does + " " + b.name
-}
 
 // What nodes do with something that has a name.
 const (
@@ -66,8 +58,6 @@ func (m *Model) cover(o *outcome) {
 
 // step records a step: its event and what the node did.
 func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effects) {
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
 	if c.taken == nil {
 		c.taken, c.types = map[branch]uint64{}, map[string]bool{}
 	}
@@ -148,8 +138,6 @@ func typeName(value any) string {
 // types were neither under way nor on a disk.
 func (m *Model) Coverage() []explore.Branch {
 	c := &m.coverage
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
 	all := map[branch]uint64{}
 	for _, event := range []protocols.Event{
 		protocols.Recovered{}, protocols.Requested{}, protocols.Persisted{}, protocols.Disconnected{},
@@ -168,12 +156,10 @@ func (m *Model) Coverage() []explore.Branch {
 			all[branch{ofType, "", name}] = 0
 		}
 	}
-	for b, taken := range c.taken {
-		all[b] = taken
-	}
+	maps.Copy(all, c.taken)
 	var branches []explore.Branch
 	for b, taken := range all {
-		branches = append(branches, explore.Branch{Of: b.of, Name: b.String(), Taken: taken})
+		branches = append(branches, explore.Branch{Of: b.of, Name: strings.TrimSpace(b.does + " " + b.name), Taken: taken})
 	}
 	slices.SortFunc(branches, func(a, b explore.Branch) int {
 		return cmp.Or(cmp.Compare(a.Of, b.Of), cmp.Compare(a.Name, b.Name))
@@ -181,13 +167,9 @@ func (m *Model) Coverage() []explore.Branch {
 	return branches
 }
 
-// Timers lists the names of the timers that were set so far.
-func (m *Model) Timers() []string {
-	c := &m.coverage
-	c.mutex.Lock()
-	defer c.mutex.Unlock()
-	var names []string
-	for b := range c.taken {
+// Timers lists the names of the timers that were set. Call it only while no worker is running.
+func (m *Model) Timers() (names []string) {
+	for b := range m.coverage.taken {
 		if b.does == fired {
 			names = append(names, b.name)
 		}

@@ -138,19 +138,13 @@ func (x *expander) Aside(words []uint32, actor int) {
 // blur reduces the messages in flight from a peer to a node to whether there are any.
 func (x *expander) blur(words []uint32, id, peer protocols.NodeID) {
 	at, direction := x.pairAt(min(id, peer), max(id, peer)), towards(id, peer)
-	known, ok := x.blurred.Get(words[at], uint32(direction))
-	if !ok {
-		p := x.pairOf(words[at])
-		known = words[at]
-		if len(p.queues[direction]) > 0 {
-			blurred := &pair{established: p.established}
-			blurred.queues[1-direction] = p.queues[1-direction]
+	words[at] = x.blurred.Of(words[at], uint32(direction), func() uint32 {
+		blurred := *x.pairOf(words[at])
+		if len(blurred.queues[direction]) > 0 {
 			blurred.queues[direction] = []uint32{1}
-			known = x.pairWord(blurred)
 		}
-		x.blurred.Put(words[at], uint32(direction), known)
-	}
-	words[at] = known
+		return x.pairWord(&blurred)
+	})
 }
 
 // Meanwhile implements explore.Divided.

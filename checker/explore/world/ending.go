@@ -51,11 +51,10 @@ func (m *Model) End(ctx context.Context, path *explore.Path) ([]verdict.Verdict,
 		if m.prologue == nil {
 			m.settle(w, path.States[0], do)
 		}
-		for i := 0; m.prologue != nil && i < len(m.prologue.Steps) && err == nil; i++ {
-			err = m.makeStarting(w, m.prologue.Steps[i], m.prologue.States[i], nil, do)
-		}
-		for i := 0; i < len(path.Steps) && err == nil; i++ {
-			err = m.Make(w, path.Steps[i], path.States[i], path.States[i+1], do)
+		for _, run := range []*explore.Path{m.prologue, path} {
+			for i := 0; run != nil && i < len(run.Steps) && err == nil; i++ {
+				err = m.makeStep(w, run, i, do)
+			}
 		}
 		return err
 	})

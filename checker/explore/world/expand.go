@@ -71,13 +71,8 @@ func (s *situation) record(e entry) {
 		return
 	}
 	s.hindered = s.hindered || s.m.config.Limits.PromptCalls && s.m.clientCount() > 1
-	what := s.m.entries.Number(e)
-	known, ok := s.m.recording.Get(*s.history(), what)
-	if !ok {
-		known = s.m.append(*s.history(), e)
-		s.m.recording.Put(*s.history(), what, known)
-	}
-	*s.history() = known
+	before := *s.history()
+	*s.history() = s.m.recording.Of(before, s.m.entries.Number(e), func() uint32 { return s.m.append(before, e) })
 }
 
 // up returns which nodes of a pair are up.

@@ -41,15 +41,12 @@ func (m *Model) aged(cell uint32, lags bool) uint32 {
 	if lags {
 		how = 1
 	}
-	known, ok := m.aging.Get(cell, how)
-	if !ok {
+	return m.aging.Of(cell, how, func() uint32 {
 		older := *m.cellOf(cell)
 		older.Ticks++
 		older.Lags += how
-		known = m.cellWord(&older)
-		m.aging.Put(cell, how, known)
-	}
-	return known
+		return m.cellWord(&older)
+	})
 }
 
 // passes reports whether more time can pass.

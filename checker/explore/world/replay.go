@@ -27,10 +27,7 @@ func (m *Model) play(path *explore.Path, show func(*sim.World, *sim.Step)) error
 	if err != nil {
 		return err
 	}
-	return m.follow(w, path, m.Make, func(i int, w *sim.World, step *sim.Step) {
-		step.Number = uint64(i + 1)
-		show(w, step)
-	})
+	return m.follow(w, path, show)
 }
 
 // Boot returns the simulator's world where a run begins.
@@ -50,7 +47,7 @@ func (m *Model) boot(show func(*sim.World, *sim.Step)) (*sim.World, error) {
 		m.settle(w, explore.NewStepper(m).Initial()[0], do)
 		return w, nil
 	}
-	if err := m.follow(w, m.prologue, m.makeStarting, func(_ int, w *sim.World, step *sim.Step) { show(w, step) }); err != nil {
+	if err := m.follow(w, m.prologue, show); err != nil {
 		return nil, fmt.Errorf("before it begins: %w", err)
 	}
 	return w, nil
@@ -58,31 +55,24 @@ func (m *Model) boot(show func(*sim.World, *sim.Step)) (*sim.World, error) {
 
 // Make calls do to carry out a step in the simulator's world, choice by choice or as a
 // fault; whatever the model folds into the step follows it. before and after are the
-// model's states.
+// model's states; after is nil for a step of the prologue, in which disks take their time.
 func (m *Model) Make(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error {
 	if err := m.makeFirst(w, label, before, do); err != nil {
 		return err
 	}
-	m.ask(w, label, before, do)
+	if label.Kind() == kindInvoke && m.meets(before[len(before)-1]) {
+		do(sim.Choice{Kind: sim.Arrive, ID: w.Clients[label>>8&0xff].Call}, nil)
+	}
 	m.settle(w, after, do)
 	return nil
 }
 
-// makeStarting is Make for a step of the prologue, in which disks take their time.
-func (m *Model) makeStarting(w *sim.World, label explore.Label, before, _ []uint32, do func(sim.Choice, *sim.Fault)) error {
-	if err := m.makeFirst(w, label, before, do); err != nil {
-		return err
+// makeStep is Make for a step of a run, which may be the prologue.
+func (m *Model) makeStep(w *sim.World, path *explore.Path, i int, do func(sim.Choice, *sim.Fault)) error {
+	if path == m.prologue {
+		return m.Make(w, path.Steps[i], path.States[i], nil, do)
 	}
-	m.ask(w, label, before, do)
-	m.settleCalls(w, do)
-	return nil
-}
-
-// ask calls do to deliver a request to its node, if that is part of a step.
-func (m *Model) ask(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) {
-	if label.Kind() == kindInvoke && m.meets(before[len(before)-1]) {
-		do(sim.Choice{Kind: sim.Arrive, ID: w.Clients[label>>8&0xff].Call}, nil)
-	}
+	return m.Make(w, path.Steps[i], path.States[i], path.States[i+1], do)
 }
 
 func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do func(sim.Choice, *sim.Fault)) error {
@@ -115,20 +105,16 @@ func (m *Model) makeFirst(w *sim.World, label explore.Label, before []uint32, do
 	return err
 }
 
-// settle calls do to carry out what the model folds into the previous step.
+// settle calls do to carry out what the model folds into the previous step: forces, and the
+// answers in flight to clients.
 func (m *Model) settle(w *sim.World, words []uint32, do func(sim.Choice, *sim.Fault)) {
-	if m.config.Limits.PromptDisks && used(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
+	if words != nil && m.config.Limits.PromptDisks && used(words[len(words)-1], usedCrashes) >= m.config.Budgets.Crashes {
 		for i := range w.Nodes {
 			for w.Nodes[i].Up && w.Nodes[i].Disk.Syncing > 0 {
 				do(sim.Choice{Kind: sim.Sync, Node: protocols.NodeID(i + 1)}, nil)
 			}
 		}
 	}
-	m.settleCalls(w, do)
-}
-
-// settleCalls calls do to deliver the answers in flight to their clients.
-func (m *Model) settleCalls(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 	for m.config.Limits.PromptCalls {
 		at := slices.IndexFunc(w.Calls, func(c sim.Call) bool { return c.Answered })
 		if at < 0 {
@@ -139,11 +125,7 @@ func (m *Model) settleCalls(w *sim.World, do func(sim.Choice, *sim.Fault)) {
 }
 
 // follow replays a run in a simulator world that is in the run's start state.
-func (m *Model) follow(
-	w *sim.World, path *explore.Path,
-	makes func(w *sim.World, label explore.Label, before, after []uint32, do func(sim.Choice, *sim.Fault)) error,
-	show func(i int, w *sim.World, step *sim.Step),
-) error {
+func (m *Model) follow(w *sim.World, path *explore.Path, show func(*sim.World, *sim.Step)) error {
 	if err := m.same(w, path.States[0]); err != nil {
 		return fmt.Errorf("world: at the beginning %w", err)
 	}
@@ -152,10 +134,13 @@ func (m *Model) follow(
 		var undone bool
 		var err error
 		panicked := panics(func() {
-			err = makes(w, label, path.States[i], path.States[i+1], func(c sim.Choice, f *sim.Fault) {
+			err = m.makeStep(w, path, i, func(c sim.Choice, f *sim.Fault) {
 				w.Redo(0, c, f, &step)
 				undone = undone || !step.Done
-				show(i, w, &step)
+				if path != m.prologue {
+					step.Number = uint64(i + 1)
+				}
+				show(w, &step)
 			})
 		})
 		switch expected := m.panicked(path.States[i+1]); {

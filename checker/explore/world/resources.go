@@ -37,17 +37,13 @@ func (m *Model) owned(cell uint32) protocols.Resource {
 // held returns what a node's resource reports about a transaction, or about itself if that
 // is 0, cached or by asking.
 func (m *Model) held(cell uint32, question uint32, transaction uint64, ask func(protocols.Resource) int64) int64 {
-	number := m.transactions.Number(transaction)
-	key := number<<2 | question
-	if known, ok := m.holding.Get(cell, key); ok {
-		return int64(int32(known))
-	}
-	value := ask(m.owned(cell))
-	if value != int64(int32(value)) {
-		panic("world: a balance beyond what a world can count")
-	}
-	m.holding.Put(cell, key, uint32(int32(value)))
-	return value
+	return int64(int32(m.holding.Of(cell, m.transactions.Number(transaction)<<2|question, func() uint32 {
+		value := ask(m.owned(cell))
+		if value != int64(int32(value)) {
+			panic("world: a balance beyond what a world can count")
+		}
+		return uint32(value)
+	})))
 }
 
 // The questions of held.

@@ -138,28 +138,17 @@ func (m *Model) tellAct(a Act) string {
 		return m.name(id)
 	}
 	switch a.Kind {
-	case Settle:
-		return "all arrives"
-	case Elect:
-		return "a leader is elected"
-	case Heal:
-		return "the cut heals"
-	case Tick:
-		return "a tick passes"
 	case Invoke:
 		return m.config.Clients[a.Client].Name + " asks"
-	case Isolate:
-		return node(a.Node) + " is cut off"
 	case Fire:
 		return fmt.Sprintf("timer %s of %s runs out", a.Timer, node(a.Node))
 	case Deliver:
 		return fmt.Sprintf("a message of %s arrives at %s", node(a.Node), node(a.Peer))
-	case Sync:
-		return node(a.Node) + " has forced its writes"
-	case Crash:
-		return node(a.Node) + " crashes"
 	}
-	return node(a.Node) + " restarts"
+	return strings.ReplaceAll(map[ActKind]string{
+		Settle: "all arrives", Elect: "a leader is elected", Heal: "the cut heals", Tick: "a tick passes",
+		Isolate: "$node is cut off", Sync: "$node has forced its writes", Crash: "$node crashes", Restart: "$node restarts",
+	}[a.Kind], "$node", node(a.Node))
 }
 
 // leader returns the leader of the highest term, 0 if there is none.

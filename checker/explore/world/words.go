@@ -10,33 +10,6 @@ import (
 	"quorumlab/sim/narrate"
 )
 
-// Describe implements explore.Model.
-func (m *Model) Describe(words []uint32) []string {
-	s := &situation{m: m, words: words}
-	var lines []string
-	for i, id := range m.ids {
-		c := m.cellOf(s.cell(id))
-		if !c.Up {
-			lines = append(lines, m.name(id)+": down")
-		} else {
-			lines = append(lines, m.name(id)+": "+m.narrator.Value(c.Node))
-		}
-		lines = append(lines, fmt.Sprintf("%s's disk: %s, unforced writes: %d", m.name(id), m.narrator.Value(c.Disk.Durable), c.Disk.Unforced()))
-		for j := range i {
-			for _, change := range m.pairDifferences(&pair{}, m.pairOf(words[m.pairAt(m.ids[j], id)]), m.ids[j], id) {
-				lines = append(lines, change.After)
-			}
-		}
-	}
-	for client := range m.config.Clients {
-		c := m.clients.At(s.client(client))
-		lines = append(lines, fmt.Sprintf("%s: %d of %d begun, open %t", m.config.Clients[client].Name,
-			c.next, len(m.config.Clients[client].Commands), c.open))
-	}
-	lines = append(lines, "history: "+m.tellHistory(*s.history()))
-	return append(lines, "broken: "+m.broken(*s.monitor()))
-}
-
 // broken names the violated invariants and any forbidden action of a node.
 func (m *Model) broken(id uint32) string {
 	o := m.monitors.At(id)
