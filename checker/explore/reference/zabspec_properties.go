@@ -30,21 +30,38 @@ func (x *zbExpander) Hits(words []uint32) (hits uint64) {
 	s := &x.now
 	x.decode(words, s)
 	v := zbView{servers: s.servers[:x.n], proposals: x.proposals.At(s.zbGlobal.proposals)}
-	committed := false
 	for i := range v.servers {
 		history, count := x.histories.At(s.servers[i].history), s.servers[i].committedIndex
 		if int(count) > len(history) {
 			return 1 // what is committed is not in the history: nothing more can be told
 		}
-		v.delivered[i], committed = history[:count], committed || v.follows(i) && count > x.settled
+		v.delivered[i] = history[:count]
 	}
-	oneLeader := !slices.ContainsFunc(s.epochLeader[:], func(set uint8) bool { return bits.OnesCount8(set) > 1 })
-	for bit, holds := range [...]bool{
-		s.violated == 0, oneLeader && v.pairs(v.leadership), v.pairs(v.prefixes), v.each(v.integrity), v.pairs(v.agreement),
-		v.pairs(v.totalOrder), v.each(v.localOrder), v.each(v.globalOrder), v.pairs(v.primaryIntegrity), !committed,
-	} {
+	// The places in Properties.
+	const triggered, leaders, prefixes, integrity, agreement, total, local, global, primary, commits = 0, 1, 2, 3, 4, 5, 6, 7, 8, 9
+	demand := func(property int, holds bool) {
 		if !holds {
-			hits |= 1 << bit
+			hits |= 1 << property
+		}
+	}
+	demand(triggered, s.violated == 0)
+	demand(leaders, !slices.ContainsFunc(s.epochLeader[:], func(set uint8) bool { return bits.OnesCount8(set) > 1 }))
+	for i := range v.servers {
+		for j := range i {
+			demand(leaders, v.leadership(i, j))
+		}
+		if len(v.delivered[i]) == 0 {
+			continue // all else is about what it has delivered
+		}
+		demand(integrity, v.integrity(i))
+		demand(local, v.localOrder(i))
+		demand(global, v.globalOrder(i))
+		demand(commits, !v.follows(i) || s.servers[i].committedIndex <= x.settled)
+		for j := range v.servers {
+			demand(prefixes, v.prefixes(i, j))
+			demand(agreement, v.agreement(i, j))
+			demand(total, v.totalOrder(i, j))
+			demand(primary, v.primaryIntegrity(j, i))
 		}
 	}
 	return hits
@@ -55,21 +72,6 @@ type zbView struct {
 	servers   []zbServer
 	delivered [zbServersMax][]txn // the committed part of each history
 	proposals []zbProposal
-}
-
-// each reports whether a statement is true of all servers.
-func (v *zbView) each(holds func(i int) bool) bool {
-	for i := range v.servers {
-		if !holds(i) {
-			return false
-		}
-	}
-	return true
-}
-
-// pairs reports whether a statement is true of all pairs of servers, equal ones included.
-func (v *zbView) pairs(holds func(i, j int) bool) bool {
-	return v.each(func(i int) bool { return v.each(func(j int) bool { return holds(i, j) }) })
 }
 
 func (v *zbView) follows(i int) bool { return v.servers[i].state == zbFollowing }
@@ -88,7 +90,7 @@ func (v *zbView) inOrder(i int, a, b txn) bool {
 }
 
 func (v *zbView) leadership(i, j int) bool {
-	return i == j || !v.leads(i, zbSynchronization) || !v.leads(j, zbSynchronization) || v.servers[i].current != v.servers[j].current
+	return !v.leads(i, zbSynchronization) || !v.leads(j, zbSynchronization) || v.servers[i].current != v.servers[j].current
 }
 
 func (v *zbView) prefixes(i, j int) bool {
