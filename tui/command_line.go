@@ -28,12 +28,9 @@ func commands() []spoken {
 	return []spoken{
 		{"go", "STEP", "go to a step", (*Model).sayGo},
 		{"time", "DURATION", "go to an instant, such as 5s", (*Model).sayTime},
-		{"run", "NAME", "go to a run of the scenario", (*Model).sayRun},
 		{"pause", "NODE", "pause a node: what reaches it waits", sayPause(true)},
 		{"resume", "NODE", "resume a node", sayPause(false)},
-		{"cut", "NODES | NODES", "separate groups of nodes", (*Model).sayCut},
 		{"break", "NODE NODE", "break the stream between two nodes", (*Model).sayBreak},
-		{"diff", "step | MARK | BRANCH", "compare with the previous step, a mark or a branch", (*Model).sayDiff},
 		{"theme", "light | dark", "use colours for this background", (*Model).sayTheme},
 		{"help", "", "these commands", (*Model).sayHelp},
 	}
@@ -95,18 +92,6 @@ func (m *Model) sayTime(args []string) (tea.Cmd, error) {
 	return nil, nil
 }
 
-func (m *Model) sayRun(args []string) (tea.Cmd, error) {
-	var names []string
-	for _, run := range m.t.Scenario.Runs {
-		names = append(names, run.Name)
-	}
-	run, err := pick("run", args[0], names)
-	if err != nil {
-		return nil, err
-	}
-	return m.showRun(run), nil
-}
-
 func sayPause(on bool) func(*Model, []string) (tea.Cmd, error) {
 	return func(m *Model, args []string) (tea.Cmd, error) {
 		at, err := pick("node", args[0], m.t.Nodes())
@@ -115,20 +100,6 @@ func sayPause(on bool) func(*Model, []string) (tea.Cmd, error) {
 		}
 		return m.do(m.t.Pause(protocols.NodeID(at+1), on)), nil
 	}
-}
-
-func (m *Model) sayCut(args []string) (tea.Cmd, error) {
-	groups := make([]int, len(m.t.Nodes()))
-	for i, group := range strings.Split(strings.Join(args, " "), "|") {
-		for name := range strings.FieldsSeq(group) {
-			at, err := pick("node", name, m.t.Nodes())
-			if err != nil {
-				return nil, err
-			}
-			groups[at] = i + 1
-		}
-	}
-	return m.do(m.t.Split(groups)), nil
 }
 
 func (m *Model) sayBreak(args []string) (tea.Cmd, error) {
@@ -141,13 +112,6 @@ func (m *Model) sayBreak(args []string) (tea.Cmd, error) {
 		return nil, err
 	}
 	return m.do(trace.Intervention{Choose: &sim.Choice{Kind: sim.Break, Node: protocols.NodeID(min(a, b) + 1), Peer: protocols.NodeID(max(a, b) + 1)}}, ""), nil
-}
-
-func (m *Model) sayDiff(args []string) (tea.Cmd, error) {
-	at, err := pick("mark or branch", strings.Join(args, " "), append([]string{"step"}, m.bases()[1:]...))
-	m.base = m.bases()[at]
-	m.attend(panelDifference)
-	return nil, err
 }
 
 func (m *Model) sayTheme(args []string) (tea.Cmd, error) {

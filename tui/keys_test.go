@@ -274,19 +274,18 @@ func TestCommandLine(t *testing.T) {
 		{"go 100", "100/"},
 		{"120", "120/"},
 		{"time 3s", "2.9"},
-		{"cut n1 | n2 n3", "leaves"},
+		{"break n1 n2", "leaves"},
 		{"pause n9", `no node "n9"`},
 		{"pause n2", "branch 1"},
 		{"pause n2", "not possible: n2 is already paused"},
 		{"resume n2", "branch 1"},
-		{"diff three", "difference with three"},
 		{"go", "usage: go STEP"},
 		{"nonsense", `no command "nonsense"`},
 		{"theme light", "branch"},
-		{"help", ":cut NODES | NODES"},
+		{"help", ":pause NODE"},
 	} {
 		s.press("esc", ":", test.line, "enter")
-		if got := s.text(); !strings.Contains(got, test.want) && !(test.want == "difference with three") {
+		if got := s.text(); !strings.Contains(got, test.want) {
 			t.Errorf(":%s does not show %q:\n%s", test.line, test.want, got)
 		}
 	}

@@ -279,7 +279,10 @@ func TestLessonForks(t *testing.T) {
 	for _, f := range forks {
 		t.Run(f.lesson+"/"+f.run, func(t *testing.T) {
 			s := student{show(t, f.lesson, 0, 80, 24)}
-			if s.press(":run "+f.run, "enter"); s.t.Line().Name != f.run {
+			for i := 1; i < len(s.t.Runs()) && s.t.Line().Name != f.run; i++ {
+				s.press("R")
+			}
+			if s.t.Line().Name != f.run {
 				t.Fatalf("this is %s: %s", s.t.Line().Name, s.message)
 			}
 			before := f.told(s)

@@ -13,7 +13,7 @@ import (
 func TestAnyKeys(t *testing.T) {
 	t.Chdir(t.TempDir()) // some keys save a branch
 	keys := slices.DeleteFunc(Keys(), func(key string) bool { return key == "ctrl+c" || key == "q" || key == "e" })
-	keys = append(keys, "enter", "enter", "esc", "j", "k", "y", "2", "5", ":cut n1 | n2", ":go 77", ":pause n2", "node:n1", "backspace")
+	keys = append(keys, "enter", "enter", "esc", "j", "k", "y", "2", "5", ":break n1 n2", ":go 77", ":pause n2", "node:n1", "backspace")
 	rapid.Check(t, func(t *rapid.T) {
 		scenario := rapid.SampledFrom([]string{"cap-partition", "quorum-rw", "2pc-coordinator-crash", "paxos-reads"}).Draw(t, "scenario")
 		s := show(t, scenario, 0, 80, 24)

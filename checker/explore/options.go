@@ -92,28 +92,29 @@ type Path struct {
 type Result struct {
 	// Endings counts the runs that were played on to their end (Ending). EndingsLeft: a bound
 	// left others out.
-	Endings     int
-	EndingsLeft bool
-	Generated   uint64 // initial states and duplicates included
-	Distinct    uint64
-	Depth       int // levels that have states
+	Endings     int    `json:"endings,omitempty"`
+	EndingsLeft bool   `json:"-"`
+	Generated   uint64 `json:"generated"` // initial states and duplicates included
+	Distinct    uint64 `json:"distinct"`
+	Depth       int    `json:"depth"` // levels that have states
 	// Bound is what ended the search early; it is Unbounded if every
 	// reachable state was explored.
-	Bound    Bound
-	Frontier uint64 // states that were reached and not expanded
-	Findings []Finding
+	Bound    Bound     `json:"bound,omitempty"`
+	Frontier uint64    `json:"frontier"` // states that were reached and not expanded
+	Findings []Finding `json:"-"`
 	// Kinds counts the steps of each kind.
-	Kinds []uint64
+	Kinds []uint64 `json:"-"`
 	// Terminal counts the states without a successor.
-	Terminal uint64
+	Terminal uint64 `json:"terminal"`
 	// CollisionBound is an upper bound on the probability that two distinct states shared a
 	// fingerprint, so that one was mistaken for the other.
-	CollisionBound float64
+	CollisionBound float64 `json:"collision_bound"`
 	// Bytes is the peak memory used by states, with traces.
-	Bytes   uint64
-	Elapsed time.Duration
+	Bytes   uint64        `json:"bytes"`
+	Elapsed time.Duration `json:"-"`
 	// Walks counts the walks that Walk made, Actors the PCT actors that took a step in one.
-	Walks, Actors int
+	Walks  int `json:"walks,omitempty"`
+	Actors int `json:"-"`
 }
 
 // Complete reports whether every reachable state was explored.

@@ -20,37 +20,28 @@ type checkReport struct {
 	Model      string            `json:"model"`
 	Parameters map[string]string `json:"parameters"`
 	// Bounds says in words which of a world's runs are explored.
-	Bounds        []string `json:"bounds,omitempty"`
-	Generated     uint64   `json:"generated"`
-	Distinct      uint64   `json:"distinct"`
-	Depth         int      `json:"depth"`
-	Terminal      uint64   `json:"terminal"` // states without a successor
-	Seconds       float64  `json:"seconds"`
-	PerSecond     float64  `json:"generated_per_second"`
-	Bytes         uint64   `json:"bytes"`
-	BytesPerState float64  `json:"bytes_per_state"`
-	Workers       int      `json:"workers"`
-	Mutant        string   `json:"mutant,omitempty"`
-	Symmetry      bool     `json:"symmetry"`
+	Bounds []string `json:"bounds,omitempty"`
+	*explore.Result
+	Seconds       float64 `json:"seconds"`
+	PerSecond     float64 `json:"generated_per_second"`
+	BytesPerState float64 `json:"bytes_per_state"`
+	Workers       int     `json:"workers"`
+	Mutant        string  `json:"mutant,omitempty"`
+	Symmetry      bool    `json:"symmetry"`
 	// POR: partial-order reduction.
 	POR    bool   `json:"por"`
 	PORWay string `json:"por_way,omitempty"` // both, persistent or sleep
 	// PORNothing says why the reduction prunes nothing in this model, if so.
-	PORNothing     string           `json:"por_nothing,omitempty"`
-	Search         string           `json:"search"` // breadth, depth or walk
-	Walk           string           `json:"walk,omitempty"`
-	Walks          int              `json:"walks,omitempty"`
-	Complete       bool             `json:"complete"`
-	Bound          string           `json:"bound,omitempty"`
-	Frontier       uint64           `json:"frontier"` // states that were not expanded
-	CollisionBound float64          `json:"collision_bound"`
-	Seed           uint64           `json:"seed"`
-	Verdicts       []checkVerdict   `json:"verdicts"`
-	Coverage       []explore.Taken  `json:"coverage"`
-	Branches       []explore.Branch `json:"branches,omitempty"` // of a protocol
-	// Endings counts the runs that were played on to their end, to judge the properties in Ended.
-	Endings int      `json:"endings,omitempty"`
-	Ended   []string `json:"ended,omitempty"`
+	PORNothing string           `json:"por_nothing,omitempty"`
+	Search     string           `json:"search"` // breadth, depth or walk
+	Walk       string           `json:"walk,omitempty"`
+	Complete   bool             `json:"complete"`
+	Seed       uint64           `json:"seed"`
+	Verdicts   []checkVerdict   `json:"verdicts"`
+	Coverage   []explore.Taken  `json:"coverage"`
+	Branches   []explore.Branch `json:"branches,omitempty"` // of a protocol
+	// Ended are the properties that were judged on endings.
+	Ended []string `json:"ended,omitempty"`
 	// Unplayed are faults of the scenario that are not explored.
 	Unplayed []string `json:"unplayed,omitempty"`
 	// NeverTaken names the kinds of step and the branches that were never taken.
@@ -78,12 +69,10 @@ var expectations = [...]string{explore.Never: "always", explore.Sometimes: "some
 
 func (c *checking) report(r *explore.Result) *checkReport {
 	report := &checkReport{
-		Schema: 1, Model: c.name, Parameters: c.values, Generated: r.Generated, Distinct: r.Distinct,
-		Depth: r.Depth, Terminal: r.Terminal, Seconds: r.Elapsed.Seconds(),
+		Schema: 1, Model: c.name, Parameters: c.values, Result: r, Seconds: r.Elapsed.Seconds(),
 		PerSecond: float64(r.Generated) / max(r.Elapsed.Seconds(), 1e-9),
-		Bytes:     r.Bytes, Workers: c.flags.Workers, Mutant: c.flags.mutant, Symmetry: c.flags.Symmetry, POR: c.flags.por != "", PORWay: c.flags.por,
-		Search: "breadth", Walk: c.flags.scheduler, Walks: r.Walks, Complete: r.Complete(), Bound: string(r.Bound),
-		Frontier: r.Frontier, CollisionBound: r.CollisionBound, Seed: c.flags.Seed, Verdicts: []checkVerdict{},
+		Workers:   c.flags.Workers, Mutant: c.flags.mutant, Symmetry: c.flags.Symmetry, POR: c.flags.por != "", PORWay: c.flags.por,
+		Search: "breadth", Walk: c.flags.scheduler, Complete: r.Complete(), Seed: c.flags.Seed, Verdicts: []checkVerdict{},
 	}
 	if r.Distinct > 0 { // walks keep none
 		report.BytesPerState = float64(r.Bytes) / float64(r.Distinct)
@@ -107,7 +96,7 @@ func (c *checking) report(r *explore.Result) *checkReport {
 	for i, f := range r.Findings {
 		v := c.verdict(f)
 		if f.Property.AtEnd {
-			report.Endings, report.Ended = r.Endings, append(report.Ended, v.Property)
+			report.Ended = append(report.Ended, v.Property)
 		}
 		if f.Verdict == verdict.Holds && judged[i].Verdict == verdict.Unknown {
 			v.Verdict = string(verdict.Unknown) // for a violation is expected, which may lie beyond the bounds

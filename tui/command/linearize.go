@@ -174,7 +174,7 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 			break
 		}
 	}
-	l.show(map[string]any{"schema": 1, "model": model.Name, "files": files}, func() {}) // each was printed in its turn
+	l.show(object{"schema": 1, "model": model.Name, "files": files}, func() {}) // each was printed in its turn
 	return cmp.Or(ctx.Err(), bad, finished(worst(mapped(files, func(j judgedFile) verdict.Judgement { return j.Verdict }))))
 }
 

@@ -2,7 +2,6 @@ package command
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -22,62 +21,10 @@ import (
 	"quorumlab/scenarios"
 )
 
-// inventory is what the lab offers. Its JSON form is that of `list --json`; what was not
-// asked for is left out.
-type inventory struct {
-	Schema       int                 `json:"schema"`
-	Protocols    []listedProtocol    `json:"protocols,omitempty"`
-	Applications []listedApplication `json:"applications,omitempty"`
-	Scenarios    []scenarios.Entry   `json:"scenarios,omitempty"`
-	Models       []listedModel       `json:"models,omitempty"`
-	Mutants      []listedMutant      `json:"mutants,omitempty"`
-	Invariants   []listedInvariant   `json:"invariants,omitempty"`
-	Rows         []scenarios.Row     `json:"rows,omitempty"`
-}
-
-type listedProtocol struct {
-	Name    string `json:"name"`
-	Summary string `json:"summary"`
-	Links   string `json:"links"`
-	// Learners: nodes need not all vote. Reconfigures: the voters can change.
-	Learners     bool                  `json:"learners"`
-	Reconfigures bool                  `json:"reconfigures"`
-	Parameters   []protocols.Parameter `json:"parameters"`
-	Invariants   []string              `json:"invariants"`
-	Milestones   []string              `json:"milestones"`
-}
-
-type listedApplication struct {
-	Name       string                `json:"name"`
-	Summary    string                `json:"summary"`
-	Parameters []protocols.Parameter `json:"parameters"`
-}
-
-// listedModel is a model of histories, for `linearize`, or of a system, for
-// `check`; only the latter have parameters.
-type listedModel struct {
-	Name       string                `json:"name"`
-	Summary    string                `json:"summary"`
-	Verb       string                `json:"verb"`
-	Parameters []protocols.Parameter `json:"parameters,omitempty"`
-}
-
-type listedMutant struct {
-	Name     string `json:"name"`
-	Error    string `json:"error"`
-	Source   string `json:"source"`
-	Property string `json:"property"`
-	Protocol string `json:"protocol,omitempty"`
-	Scenario string `json:"scenario"`
-	Seeds    int    `json:"seeds"`
-}
-
-type listedInvariant struct {
-	Name     string `json:"name"`
-	Sentence string `json:"sentence"`
-	Source   string `json:"source"`
-	// Stages is nil for a whole-run property, as opposed to an invariant.
-	Stages []listedStage `json:"stages,omitempty"`
+// listed is an entry of a list: its line for people, and its JSON form.
+type listed struct {
+	name, text string
+	json       any
 }
 
 // listedStage says whether an invariant is judged in a verb's runs, or why not.
@@ -94,7 +41,7 @@ func kindsListed() []string {
 
 // newList makes `list`: what the lab offers, one per line.
 func newList(l *lab) *cobra.Command {
-	cmd := &cobra.Command{
+	return l.withJSON(&cobra.Command{
 		Use:   "list [" + strings.Join(kindsListed(), "|") + "]...",
 		Short: "Show what there is, a line each",
 		Long: "Show what there is, a line each. Rows are the systems and claims of the lecture notes that this\n" +
@@ -112,70 +59,122 @@ func newList(l *lab) *cobra.Command {
 			}
 			return nil
 		},
-		RunE: func(_ *cobra.Command, args []string) error {
-			if len(args) == 0 {
-				args = kindsListed()
-			}
-			found, err := l.inventory(args)
-			if err != nil {
-				return internal(err)
-			}
-			var shown any = found
-			if slices.Equal(args, []string{"rows"}) {
-				shown = found.Rows // a table, for who goes through it run by run
-			}
-			l.show(shown, func() { found.print(l.out, l.paint) })
-			return nil
-		},
-	}
-	return l.withJSON(cmd)
+		RunE: func(_ *cobra.Command, args []string) error { return l.list(args) },
+	})
 }
 
-func (l *lab) inventory(kinds []string) (*inventory, error) {
-	found := &inventory{Schema: 1}
-	for _, kind := range kinds {
-		switch kind {
-		case "protocols":
-			found.Protocols = l.listProtocols()
-		case "applications":
-			for _, r := range recipes.All() {
-				found.Applications = append(found.Applications, listedApplication{r.Name, r.Summary, append([]protocols.Parameter{}, r.Parameters...)})
-			}
-		case "scenarios":
-			entries, err := l.Library()
-			if err != nil {
-				return nil, err
-			}
-			found.Scenarios = entries
-		case "models":
-			for _, m := range linear.Models() {
-				found.Models = append(found.Models, listedModel{Name: m.Name, Summary: m.Summary, Verb: "linearize"})
-			}
-			entries, err := l.checked()
-			if err != nil {
-				return nil, err
-			}
-			for _, entry := range entries {
-				found.Models = append(found.Models, listChecked(entry))
-			}
-		case "mutants":
-			for _, m := range l.Catalog.Mutants() {
-				found.Mutants = append(found.Mutants,
-					listedMutant{m.Name, m.Error, m.Source, m.Property, m.Protocol, m.Scenario, m.Seeds})
-			}
-		case "invariants":
-			for _, d := range slices.Concat(checker.All(l.promising()...), []checker.Description{refine.Description()}, scenarios.Properties()) {
-				found.Invariants = append(found.Invariants, listedInvariant{d.Name, d.Sentence, d.Source, l.stages(d.Name)})
-			}
-		case "rows":
-			rows, err := l.Rows()
-			if err != nil {
-				return nil, err
-			}
-			found.Rows = rows
+// list prints the lists of some kinds; of all, if none is named.
+func (l *lab) list(kinds []string) error {
+	all, sections := object{"schema": 1}, []string{}
+	for _, kind := range kindsListed() {
+		if len(kinds) > 0 && !slices.Contains(kinds, kind) {
+			continue
+		}
+		entries, err := l.entries(kind)
+		if err != nil {
+			return internal(err)
+		}
+		all[kind] = mapped(entries, func(e listed) any { return e.json })
+		sections = append(sections, l.sections(kind, entries)...)
+	}
+	var shown any = all
+	if slices.Equal(kinds, []string{"rows"}) {
+		shown = all["rows"] // a table, for who goes through it run by run
+	}
+	l.show(shown, func() { fmt.Fprint(l.out, strings.Join(sections, "\n")) })
+	return nil
+}
+
+// entries returns what there is of a kind.
+func (l *lab) entries(kind string) ([]listed, error) {
+	switch kind {
+	case "protocols":
+		return mapped(l.Catalog, func(p protocols.Protocol) listed {
+			return listed{p.Name, p.Summary, object{
+				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.Learners, "reconfigures": p.Reconfigures,
+				"parameters": append([]protocols.Parameter{}, p.Parameters...),
+				"invariants": mapped(p.Invariants, func(i protocols.Invariant) string { return i.Name }),
+				"milestones": mapped(p.Milestones, protocols.Milestone.String),
+			}}
+		}), nil
+	case "applications":
+		return mapped(recipes.All(), func(r recipes.Recipe) listed {
+			return listed{r.Name, r.Summary, object{"name": r.Name, "summary": r.Summary, "parameters": append([]protocols.Parameter{}, r.Parameters...)}}
+		}), nil
+	case "scenarios":
+		library, err := l.Library()
+		return mapped(library, func(e scenarios.Entry) listed { return listed{e.Name, e.Title, e} }), err
+	case "models":
+		checked, err := l.checked()
+		return append(mapped(linear.Models(), func(m linear.Model) listed {
+			return listed{m.Name, m.Summary + " (linearize)", object{"name": m.Name, "summary": m.Summary, "verb": "linearize"}}
+		}), mapped(checked, listChecked)...), err
+	case "mutants":
+		return mapped(l.Catalog.Mutants(), func(m protocols.Mutant) listed {
+			text := fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s", m.Error, m.Property, m.Scenario, plural(m.Seeds, "seed"), m.Source)
+			return listed{m.Name, text, object{
+				"name": m.Name, "error": m.Error, "source": m.Source, "property": m.Property, "protocol": m.Protocol, "scenario": m.Scenario, "seeds": m.Seeds,
+			}}
+		}), nil
+	case "invariants":
+		all := slices.Concat(checker.All(l.promising()...), []checker.Description{refine.Description()}, scenarios.Properties())
+		return mapped(all, func(d checker.Description) listed {
+			return listed{d.Name, d.Sentence, object{"name": d.Name, "sentence": d.Sentence, "source": d.Source, "stages": l.stages(d.Name)}}
+		}), nil
+	}
+	rows, err := l.Rows()
+	return mapped(rows, func(r scenarios.Row) listed { return listed{r.Row, l.rowText(r), r} }), err
+}
+
+func listChecked(entry explore.Entry) listed {
+	text, parameters := entry.Summary+" (check", []protocols.Parameter{}
+	for _, p := range entry.Parameters {
+		if p.Choices == nil && !p.Free {
+			p.Help += fmt.Sprintf(" (%d to %d)", p.Min, p.Max)
+		}
+		text += " " + p.Name + "=" + p.Default
+		parameters = append(parameters, protocols.Parameter{Name: p.Name, Default: p.Default, Help: p.Help, Choices: p.Choices})
+	}
+	return listed{entry.Name, text + ")", object{"name": entry.Name, "summary": entry.Summary, "verb": "check", "parameters": parameters}}
+}
+
+// rowText shows a run of a row: its command, its lesson, and the verdicts that it expects.
+func (l *lab) rowText(r scenarios.Row) string {
+	var w strings.Builder
+	fmt.Fprintln(&w, "  "+commandLine("run", r.Scenario, "--run", r.Run))
+	paragraph(&w, "      ", "      ", r.Lesson)
+	for _, expected := range []verdict.Judgement{verdict.Violated, verdict.Holds} {
+		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
+		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
+		if len(names) > 0 {
+			paragraph(&w, "      "+l.paint.judged(expected, ""), "        ", strings.Join(names, "; "))
 		}
 	}
-	return found, nil
+	return w.String()
+}
+
+// sections shows the entries of a kind below its title. Each row has a section of its own.
+func (l *lab) sections(kind string, entries []listed) (all []string) {
+	table := func(title string, text func(listed) string) string {
+		lines, widest := l.paint.strong(title)+"\n", slices.Max(mapped(entries, func(e listed) int { return len(e.name) }))
+		for _, e := range entries {
+			lines += fmt.Sprintf("  %-*s  %s\n", widest, e.name, text(e))
+		}
+		return lines
+	}
+	if kind != "rows" {
+		if all = append(all, table(kind, func(e listed) string { return e.text })); kind == "invariants" {
+			all = append(all, table("where invariants are judged", func(e listed) string { return stagesText(l.stages(e.name)) }))
+		}
+		return all
+	}
+	for i, e := range entries {
+		if i == 0 || e.name != entries[i-1].name {
+			all = append(all, l.paint.strong(e.name)+"\n")
+		}
+		all[len(all)-1] += e.text
+	}
+	return all
 }
 
 // promising returns all protocols, followed by an entry for the applications around them.
@@ -245,85 +244,4 @@ func stagesText(stages []listedStage) string {
 		before = s.Why
 	}
 	return strings.Join(append(marks, reasons...), "  ")
-}
-
-func (l *lab) listProtocols() []listedProtocol {
-	return mapped(l.Catalog, func(p protocols.Protocol) listedProtocol {
-		return listedProtocol{
-			Name: p.Name, Summary: p.Summary, Links: string(p.Links), Learners: p.Learners, Reconfigures: p.Reconfigures,
-			Parameters: append([]protocols.Parameter{}, p.Parameters...),
-			Invariants: mapped(p.Invariants, func(i protocols.Invariant) string { return i.Name }),
-			Milestones: mapped(p.Milestones, protocols.Milestone.String),
-		}
-	})
-}
-
-func listChecked(entry explore.Entry) listedModel {
-	listed := listedModel{Name: entry.Name, Summary: entry.Summary, Verb: "check"}
-	for _, p := range entry.Parameters {
-		help := p.Help
-		if p.Choices == nil && !p.Free {
-			help = fmt.Sprintf("%s (%d to %d)", p.Help, p.Min, p.Max)
-		}
-		listed.Parameters = append(listed.Parameters,
-			protocols.Parameter{Name: p.Name, Default: p.Default, Help: help, Choices: p.Choices})
-	}
-	return listed
-}
-
-// modelText is what the list says of a model.
-func modelText(m listedModel) string {
-	text := m.Summary + " (" + m.Verb
-	for _, p := range m.Parameters {
-		text += fmt.Sprintf(" %s=%s", p.Name, p.Default)
-	}
-	return text + ")"
-}
-
-// print shows a section a kind.
-func (i *inventory) print(w io.Writer, paint paint) {
-	sections := 0
-	heading := func(title string) {
-		if sections++; sections > 1 {
-			fmt.Fprintln(w)
-		}
-		fmt.Fprintln(w, paint.strong(title))
-	}
-	section := func(title string, rows [][2]string) {
-		if len(rows) == 0 {
-			return
-		}
-		heading(title)
-		widest := 0
-		for _, row := range rows {
-			widest = max(widest, len(row[0]))
-		}
-		for _, row := range rows {
-			fmt.Fprintf(w, "  %-*s  %s\n", widest, row[0], row[1])
-		}
-	}
-	section("protocols", mapped(i.Protocols, func(p listedProtocol) [2]string { return [2]string{p.Name, p.Summary} }))
-	section("applications", mapped(i.Applications, func(a listedApplication) [2]string { return [2]string{a.Name, a.Summary} }))
-	section("scenarios", mapped(i.Scenarios, func(e scenarios.Entry) [2]string { return [2]string{e.Name, e.Title} }))
-	section("models", mapped(i.Models, func(m listedModel) [2]string { return [2]string{m.Name, modelText(m)} }))
-	section("mutants", mapped(i.Mutants, func(m listedMutant) [2]string {
-		return [2]string{m.Name, fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s",
-			m.Error, m.Property, m.Scenario, plural(m.Seeds, "seed"), m.Source)}
-	}))
-	section("invariants", mapped(i.Invariants, func(d listedInvariant) [2]string { return [2]string{d.Name, d.Sentence} }))
-	section("where invariants are judged", mapped(i.Invariants, func(d listedInvariant) [2]string { return [2]string{d.Name, stagesText(d.Stages)} }))
-	for at, r := range i.Rows {
-		if at == 0 || r.Row != i.Rows[at-1].Row {
-			heading(r.Row)
-		}
-		fmt.Fprintln(w, "  "+commandLine("run", r.Scenario, "--run", r.Run))
-		paragraph(w, "      ", "      ", r.Lesson)
-		for _, expected := range []verdict.Judgement{verdict.Violated, verdict.Holds} {
-			names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
-			slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
-			if len(names) > 0 {
-				paragraph(w, "      "+paint.judged(expected, ""), "        ", strings.Join(names, "; "))
-			}
-		}
-	}
 }

@@ -148,7 +148,7 @@ func (l *lab) printCourse() error {
 	if err != nil {
 		return err
 	}
-	l.show(map[string]any{"schema": 1, "chapters": course}, func() {
+	l.show(object{"schema": 1, "chapters": course}, func() {
 		for _, chapter := range course {
 			fmt.Fprintln(l.out, chapter.Title)
 			for _, lesson := range chapter.Lessons {

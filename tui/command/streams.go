@@ -113,3 +113,6 @@ func (s *sink) Write(b []byte) (int, error) {
 	}
 	return n, err
 }
+
+// object is a JSON object that is only written.
+type object = map[string]any
