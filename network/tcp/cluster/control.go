@@ -23,9 +23,8 @@ import (
 
 // Order is what a supervisor is told to do; the zero value asks for its status.
 type Order struct {
-	// Dir is the folder of the cluster that is meant, Token that of its Layout; Send fills them in.
-	Dir   string `json:"dir"`
-	Token string `json:"token"`
+	// Dir is the folder of the cluster that is meant; Send fills it in.
+	Dir string `json:"dir"`
 	// Fault is to strike, or end.
 	Fault *sim.Fault `json:"fault,omitempty"`
 	// Named are the explicitly named nodes between which links are cut: if one of them does
@@ -82,7 +81,8 @@ func (s *Supervisor) Serve(ctx context.Context) error {
 	server := &http.Server{ReadHeaderTimeout: 5 * time.Second, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var order Order
 		err := json.NewDecoder(io.LimitReader(r.Body, 1<<16)).Decode(&order)
-		if err != nil || subtle.ConstantTimeCompare([]byte(order.Token), []byte(token)) != 1 || !sameFile(order.Dir, s.options.Dir) {
+		allowed := subtle.ConstantTimeCompare([]byte(r.Header.Get("Authorization")), []byte("Bearer "+token)) == 1
+		if err != nil || !allowed || !sameFile(order.Dir, s.options.Dir) {
 			http.Error(w, "it supervises another folder, of which that one may be a copy", http.StatusForbidden)
 			return
 		}
@@ -130,9 +130,8 @@ func Send(ctx context.Context, dir string, order Order) (Report, error) {
 	if order.Dir, err = filepath.Abs(dir); err != nil {
 		return report, err
 	}
-	order.Token = layout.Token
 	body, _ := json.Marshal(order) // it is plain data
-	said, err := fetch(ctx, http.MethodPost, layout.Control, body)
+	said, err := fetch(ctx, http.MethodPost, layout.Control, layout.Token, body)
 	if err != nil && ctx.Err() == nil {
 		err = fmt.Errorf("%w (its supervisor does not answer: %w)", ErrDown, err)
 	}

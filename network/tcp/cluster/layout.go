@@ -112,16 +112,19 @@ func (l Layout) Ready(ctx context.Context, but ...protocols.NodeID) error {
 
 // Ready returns why the node at this operator address is not serving, nil if it is.
 func Ready(ctx context.Context, admin string) error {
-	_, err := fetch(ctx, http.MethodGet, admin+"/readyz", nil)
+	_, err := fetch(ctx, http.MethodGet, admin+"/readyz", "", nil)
 	return err
 }
 
 // fetch returns the body of the answer to an HTTP request. If its status is not OK, the error is
 // the first line of that body.
-func fetch(ctx context.Context, method, where string, body []byte) ([]byte, error) {
+func fetch(ctx context.Context, method, where, token string, body []byte) ([]byte, error) {
 	request, err := http.NewRequestWithContext(ctx, method, "http://"+where, bytes.NewReader(body))
 	if err != nil {
 		return nil, err
+	}
+	if token != "" {
+		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	response, err := http.DefaultClient.Do(request)
 	if err != nil {
