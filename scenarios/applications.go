@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -12,7 +13,8 @@ import (
 	"quorumlab/sim"
 )
 
-// usage is an observer that measures how applications share a lock or a job.
+// usage is an observer that measures how applications share a lock or a job, follow a configuration
+// and complete transfers.
 type usage struct {
 	lock, jobs sharing
 	// runs counts, by worker, the runs of jobs that it has finished; ran holds who finished which.
@@ -20,6 +22,12 @@ type usage struct {
 	ran  map[recipes.Do][]protocols.NodeID
 	// repeated tells of each run that a second worker has finished.
 	repeated []Line
+	// known is the version that each subscriber uses; missed counts the versions that they have skipped.
+	known  map[protocols.NodeID]uint64
+	missed uint64
+	// booked is when the first half of each transfer was booked, apart the longest time until a later booking.
+	booked map[recipes.TransferID]time.Duration
+	apart  time.Duration
 }
 
 // sharing measures who holds what: a run of a job's shard or, as the zero value, the lock.
@@ -31,7 +39,10 @@ type sharing struct {
 }
 
 func newUsage() *usage {
-	return &usage{runs: map[protocols.NodeID]int{}, ran: map[recipes.Do][]protocols.NodeID{}}
+	return &usage{
+		runs: map[protocols.NodeID]int{}, ran: map[recipes.Do][]protocols.NodeID{},
+		known: map[protocols.NodeID]uint64{}, booked: map[recipes.TransferID]time.Duration{},
+	}
 }
 
 // Observe implements sim.Observer.
@@ -56,9 +67,19 @@ func (u *usage) Observe(w *sim.World, step *sim.Step) {
 }
 
 // Heard implements listener.
-func (u *usage) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
-	if note.Kind == protocols.Acquired || note.Kind == protocols.Released {
+func (u *usage) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
+	_, again := step.Event.(protocols.Recovered) // a bank repeats the last line of its journal
+	switch posting, _ := note.Value.(recipes.Posting); {
+	case note.Kind == protocols.Acquired || note.Kind == protocols.Released:
 		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == protocols.Acquired)
+	case note.Kind == protocols.Learned && w.Setup().Protocol.Promises("versions-all"):
+		if known := u.known[step.Node]; known > 0 && note.Slot > known {
+			u.missed += note.Slot - known - 1
+		}
+		u.known[step.Node] = note.Slot
+	case note.Kind == protocols.Decided && posting.State == recipes.Booked && !again:
+		u.booked[posting.Transfer] = cmp.Or(u.booked[posting.Transfer], step.Time)
+		u.apart = max(u.apart, step.Time-u.booked[posting.Transfer])
 	}
 }
 
@@ -93,6 +114,12 @@ func (u *usage) figures(end time.Duration) []Line {
 	}
 	if u.jobs.hold(end, 0, recipes.Do{}, false); u.jobs.overlap > 0 {
 		tell("overlap: for %v in all, several workers each took the same run to be theirs", rounded(u.jobs.overlap))
+	}
+	if u.missed > 0 {
+		tell("the %d subscribers skipped %d versions in all", len(u.known), u.missed)
+	}
+	if u.apart >= time.Second {
+		tell("the last booking of a transfer came up to %v after its first", rounded(u.apart))
 	}
 	if runs := slices.Sorted(maps.Values(u.runs)); len(runs) > 1 {
 		tell("of %d runs, another worker repeated %d; the busiest worker did %d, the least busy %d", len(u.ran), len(u.repeated), runs[len(runs)-1], runs[0])

@@ -48,6 +48,9 @@ func TestStoriesOfApplications(t *testing.T) {
 		tells         []string
 	}{
 		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3s, which bob has already run", "overlap: for 3"}},
+		{"locks", "mutex", []string{"at once for 8"}}, // half of half of 32 s
+		{"audit", "main", []string{"half of transfer 1.3 is missing", "came up to 3."}},
+		{"configuration", "disconf", []string{"subscribers skipped"}},
 		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},
 	} {
 		scenario, err := lab.Shipped(test.scenario)

@@ -88,7 +88,9 @@ func (t *tally) reached() map[string]int64 {
 // Observe implements sim.Observer.
 func (t *tally) Observe(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
-	if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
+	if step.Stopped != 0 && step.Time == 0 && step.Refusal == "" {
+		t.tell(0, Strikes, "%s is down from the start", t.narrator.Node(step.Stopped))
+	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
 		t.tell(step.Time, Strikes, "%s", t.narrator.Change(step))
 	}
 }
@@ -152,6 +154,8 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 		t.tell(step.Time, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, protocols.SlotText(note.Slot))
 	case recipes.Refused:
 		t.tell(step.Time, Shows, "%s refuses token %d", name, note.Term)
+	case recipes.Found:
+		t.tell(step.Time, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, protocols.SlotText(note.Slot))
 	case recipes.Alerted:
 		t.tell(step.Time, Shows, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
 	case recipes.Operated:

@@ -32,6 +32,9 @@ func (c Clock) at(t int64) string {
 	case Lines:
 		return fmt.Sprintf("in line %d", t)
 	case Steps:
+		if t < PerStep {
+			return "before step 1"
+		}
 		return fmt.Sprintf("in step %d", t/PerStep)
 	}
 	return "at " + time.Duration(t).String()

@@ -307,6 +307,10 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 		if err != nil {
 			return err.Error()
 		}
+		if apart[property] == hitsConserved && set.Findings()[0].Step == 0 { // that witness is of a transfer before exploration begins
+			sum, _ := m.sum(path.States[len(path.Steps)])
+			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
+		}
 		_, missing := set.Owed(0)
 		why, hits = cmp.Or(set.Findings()[0].Witness, missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
 	}

@@ -3,6 +3,7 @@ package world
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"quorumlab/checker"
 	"quorumlab/checker/explore"
@@ -12,7 +13,7 @@ import (
 
 // Outline tells a run that violates a property without its messages: faults, timeouts, what clients
 // ask and learn, and the notes that tell the story or that the property is judged by. Each line has
-// the number of its step; the last events before exploration begins have the number 0.
+// the number of its step; if the Reason refers to step 0, the last notes before exploration begins have that number.
 func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 	var judged []protocols.Invariant
 	if at := protocols.Named(m.judged, property); at >= 0 {
@@ -27,20 +28,24 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 			*said = append(*said, m.narrator.Client(&step.Client))
 		}
 		_, boots := step.Event.(protocols.Recovered) // then a node repeats what it finds on its disk
+		cause := ""
+		if e, ok := step.Event.(protocols.Received); ok {
+			cause = " (message from " + m.name(e.From) + ")"
+		}
 		for _, effect := range step.Effects {
 			note, ok := effect.(protocols.Note)
 			if ok && note.Kind != protocols.Begun && (set.Heeds(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
-				*said = append(*said, m.name(step.Node)+" "+m.narrator.Note(&note))
+				*said = append(*said, m.name(step.Node)+" "+m.narrator.Note(&note)+cause)
 			}
 		}
 	}) != nil {
 		return nil
 	}
 	for number, said := range told {
-		if number == 0 {
-			said = said[max(len(said)-2, 0):]
-		} else if event := m.outlined(path.Steps[number-1]); event != "" {
-			said = append([]string{event}, said...)
+		if number > 0 {
+			said = slices.DeleteFunc(append([]string{m.outlined(path.Steps[number-1])}, said...), func(line string) bool { return line == "" })
+		} else if said = said[max(len(said)-2, 0):]; len(said) > 0 && !strings.Contains(m.Reason(path, property), "step 0") {
+			continue
 		}
 		for _, line := range said {
 			lines = append(lines, fmt.Sprintf("%3d  %s", number, line))

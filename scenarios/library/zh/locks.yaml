@@ -12,8 +12,8 @@ run fail-over: "数据库发生故障转移"
   "什么故障也没有。他们能互斥吗？"
 "No. Each has its own lock, and both locks are free.":
   "不能。两人各有一把锁，两把锁都空着。"
-"Both keep writing to the account, and neither ever notices the other.":
-  "两人都在不停地写账户，谁也不知道对方的存在。"
+"Each works half of the time, at its own pace. So for about a quarter of the time both write to the account, and neither ever notices.":
+  "两人各按自己的节奏工作一半时间。所以大约有四分之一的时间两人同时写账户，而且谁也察觉不到。"
 "A client that inserts the row has the lock, and deletes the row when the work is done.":
   "谁插入了那一行，谁就拿到锁；干完活再把那一行删掉。"
 "Both crash. One of them held the lock.":
