@@ -116,7 +116,7 @@ func (u *usage) figures(end time.Duration) []Line {
 		tell("overlap: for %v in all, several workers each took the same run to be theirs", rounded(u.jobs.overlap))
 	}
 	if u.missed > 0 {
-		tell("the %d subscribers skipped %d versions in all", len(u.known), u.missed)
+		tell("versions that subscribers skipped, in all: %d", u.missed)
 	}
 	if u.apart >= time.Second {
 		tell("the last booking of a transfer came up to %v after its first", rounded(u.apart))

@@ -68,7 +68,7 @@
 ". What it had in memory is gone, and has to be rebuilt.": "。内存里的内容已经丢失，需要重建。"
 "the lock is acquired and released several more times": "锁又被获取和释放了若干次"
 "{} is down from the start": "{} 一开始就处于宕机状态"
-"the {} subscribers skipped {} versions in all": "{} 个订阅者一共跳过了 {} 个版本"
+"versions that subscribers skipped, in all: {}": "订阅者一共跳过了 {} 个版本"
 "the last booking of a transfer came up to {} after its first": "一笔转账的最后一次记账比第一次最多晚 {}"
 "{} finds that half of transfer {} is missing, and has it booked": "{} 发现转账 {} 少了一半，并让它补记入账"
 "{} restarts from its disk": "{} 从磁盘重启"

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	tea "charm.land/bubbletea/v2"
 
@@ -123,6 +124,18 @@ func TestChinese(t *testing.T) {
 	for _, wrong := range []string{"nothing", "go x", "time x", "run x", "pause x", "break N1", "diff x", "theme x"} {
 		if s.press("esc", ":"+wrong, "enter"); regexp.MustCompile(`\b(no|not|are|takes|mean)\b`).MatchString(s.say(s.message)) || s.message == "" {
 			t.Errorf(":%s is answered by %q", wrong, s.say(s.message))
+		}
+	}
+}
+
+// TestRestartInTheFirstLesson: a newcomer is told of it in plain words, and what is not yet rebuilt is not marked as a change.
+func TestRestartInTheFirstLesson(t *testing.T) {
+	s := show(t, "one-application", 0, 80, 24)
+	s.to(s.t.Line().StepAt(14*time.Second) + 1)
+	s.shows("n1 restarts from its disk. What it had in memory is gone")
+	for _, fact := range s.t.Glance() {
+		if fact.Changed[0] {
+			t.Errorf("%s is marked: %q", fact.Name, fact.Values[0])
 		}
 	}
 }
