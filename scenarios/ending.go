@@ -123,11 +123,10 @@ func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, le
 	if err != nil {
 		return nil, fmt.Errorf("a run cannot be played on to its end (endings=0 does without): %w", err)
 	}
-	running := &Running{x: x, run: *run}
-	if err := running.CarryOut(ctx); err != nil {
+	if err := x.CarryOut(ctx); err != nil {
 		return nil, err
 	}
-	result, err := running.Judge(ctx)
+	result, err := x.Judge(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +150,7 @@ func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, le
 
 // follow makes the explored steps. They take no time, so the history gets their numbers as
 // its first nanoseconds: the judges need to know what came first.
-func (x *execution) follow(lead world.Lead) (failed error) {
+func (x *Running) follow(lead world.Lead) (failed error) {
 	clients := x.sim.World.Clients
 	placed := slices.Clone(clients)
 	for i := range clients {

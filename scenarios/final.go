@@ -26,7 +26,7 @@ type replica struct {
 func (r *replica) mustHold(key string) bool { return r.keeps == nil || r.keeps(key) }
 
 // replicas returns the nodes that run at the end, and did not halt, with what they hold.
-func (x *execution) replicas() []replica {
+func (x *Running) replicas() []replica {
 	var running []replica
 	w := x.sim.World
 	for i := range w.Nodes {
@@ -46,7 +46,7 @@ func (x *execution) replicas() []replica {
 // converged judges whether all running nodes hold the same data at the end or, if each
 // keeps only some keys, whether the keepers of each key agree on it. Nodes still cut off or
 // impaired do not count, as long as a majority is not.
-func (x *execution) converged() (verdict.Judgement, string) {
+func (x *Running) converged() (verdict.Judgement, string) {
 	if x.sim.World.Setup().Protocol.Sharded {
 		return verdict.Unknown, "no key has more than one copy"
 	}
@@ -75,7 +75,7 @@ const quietFor = 3
 
 // restless returns a change near the given nodes that began too late for the run to end
 // quietly, or nil if there is none.
-func (x *execution) restless(nodes []protocols.NodeID) *linear.Operation {
+func (x *Running) restless(nodes []protocols.NodeID) *linear.Operation {
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
 		late := time.Duration(op.Invoke) > x.sim.World.Now-quietFor*x.run.Deadline
@@ -88,7 +88,7 @@ func (x *execution) restless(nodes []protocols.NodeID) *linear.Operation {
 
 // whole returns the nodes running at the end that belong to a fully connected group: a
 // majority, or all running nodes.
-func (x *execution) whole() []protocols.NodeID {
+func (x *Running) whole() []protocols.NodeID {
 	w := x.sim.World
 	var running []protocols.NodeID
 	for i := range w.Nodes {
@@ -104,7 +104,7 @@ func (x *execution) whole() []protocols.NodeID {
 }
 
 // equal judges whether replicas hold the same.
-func (x *execution) equal(running []replica) (verdict.Judgement, string) {
+func (x *Running) equal(running []replica) (verdict.Judgement, string) {
 	if running[0].keeps != nil {
 		return keysEqual(running)
 	}
@@ -158,12 +158,12 @@ func valueAt(r *replica, key string) linear.Value {
 // value, and no other write can have replaced it, because all were certainly over before it
 // began. List elements are never replaced, and balances do not reveal lost transfers. idle
 // says why no loss could have been detected, or is "" if one could.
-func (x *execution) lost() (n int64, idle string) {
+func (x *Running) lost() (n int64, idle string) {
 	running, written, transferred := x.replicas(), false, false
 	if len(running) == 0 {
 		return 0, "no node runs at the end"
 	}
-	last := lastWrites(x.clients.history)
+	writes := writesOf(x.clients.history)
 	idle = "no write was acknowledged"
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
@@ -181,7 +181,7 @@ func (x *execution) lost() (n int64, idle string) {
 				})
 			})
 		default:
-			gone = last[op.Key].but(op) < op.Invoke && !present(running, op.Key, op.In)
+			gone = writes.last(op) && !present(running, op.Key, op.In)
 		}
 		if gone && x.awayWithAll() {
 			return n, "a node is down, and no other node has its data"
@@ -205,12 +205,12 @@ func (x *execution) lost() (n int64, idle string) {
 
 // stalled reports whether the leader is gone, and the others are too few to go on: then they
 // do not apply what they have logged.
-func (x *execution) stalled() bool {
+func (x *Running) stalled() bool {
 	return x.leaders.term > 0 && x.leaders.Leader() == 0 && len(x.core(x.phases.settled())) == 0
 }
 
 // awayWithAll reports whether the sole keeper of some keys is down.
-func (x *execution) awayWithAll() bool {
+func (x *Running) awayWithAll() bool {
 	w := x.sim.World
 	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(c sim.Cell) bool { return !c.Up })
 }
@@ -226,46 +226,28 @@ func written(op *linear.Operation) []string {
 	return nil
 }
 
-// latest records how late a key's writes may have taken effect: for the latest one, and for
-// the others.
-type latest struct {
-	id           int
-	that, others int64
-}
+// writes are the operations that may have changed each key, in the order in which they began.
+type writes map[string][]*linear.Operation
 
-// but returns how late a write other than op may have taken effect.
-func (l latest) but(op *linear.Operation) int64 {
-	if op.ID == l.id {
-		return l.others
-	}
-	return l.that
-}
-
-// lastWrites returns how late each key may have been written. A write with an unknown
-// outcome may take effect at any time.
-func lastWrites(history linear.History) map[string]latest {
-	const before = -1 // anything begins
-	last := map[string]latest{}
+func writesOf(history linear.History) writes {
+	all := writes{}
 	for i := range history {
-		op := &history[i]
-		until := op.Return
-		if op.Outcome == linear.Info {
-			until = linear.Never
-		}
-		for _, key := range written(op) {
-			l, seen := last[key]
-			switch {
-			case !seen:
-				l = latest{op.ID, until, before}
-			case until > l.that:
-				l = latest{op.ID, until, l.that}
-			default:
-				l.others = max(l.others, until)
-			}
-			last[key] = l
+		for _, key := range written(&history[i]) {
+			all[key] = append(all[key], &history[i])
 		}
 	}
-	return last
+	return all
+}
+
+// last reports whether all other writes of a write's key were certainly over before it began. One
+// with an unknown outcome may take effect at any time.
+func (w writes) last(op *linear.Operation) bool {
+	for _, other := range slices.Backward(w[op.Key]) { // the latest nearly always decides
+		if other.ID != op.ID && (other.Outcome == linear.Info || other.Return >= op.Invoke) {
+			return false
+		}
+	}
+	return true
 }
 
 // present reports whether some node holds a value of a key, alone or beside

@@ -37,7 +37,7 @@ const LinearSteps = 20_000_000
 
 // judge adds all verdicts to a result, and the availability. The verdict that
 // says most comes first: a sweep reports the first that is not as expected.
-func (x *execution) judge(ctx context.Context, result *Result) {
+func (x *Running) judge(ctx context.Context, result *Result) {
 	j := judgement{x: x, result: result}
 	j.refinement()
 	j.failure()
@@ -92,7 +92,7 @@ func historyModels(run *language.Run) []string {
 
 // judgement collects verdicts.
 type judgement struct {
-	x      *execution
+	x      *Running
 	result *Result
 	seen   Seen
 	// linearizable: what clients saw is.

@@ -128,8 +128,9 @@ func (r *Report) add(result Result) {
 	}
 }
 
-// execution is one run under way.
-type execution struct {
+// Running is a run under way. It is executed in stages, so that callers can inspect it in
+// between: Begin, Watch, CarryOut, Judge.
+type Running struct {
 	run        *language.Run
 	stage      Stage
 	sim        *sim.Simulator     // the stage itself, or the ledger of another
@@ -149,6 +150,7 @@ type execution struct {
 	truth      *omniscientObserver // nil: likewise
 	refinement *refine.Watch       // nil: likewise, or there is no specification
 	explored   bool                // it is an ending: exploration has judged what clients see
+	failure    error               // of a node
 	search     linear.Options      // for an order of what clients saw
 }
 
@@ -168,7 +170,7 @@ func (l *Lab) Execute(ctx context.Context, scenario *language.Scenario, run *lan
 }
 
 // prepare makes a simulator and all that watches it.
-func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Options) (*execution, error) {
+func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Options) (*Running, error) {
 	wrap, err := l.wrapper(options.Mutant, run.Protocol)
 	if err != nil {
 		return nil, err
@@ -181,7 +183,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 		m, _ := l.mutant(options.Mutant)
 		setup.Trusting = m.Trusting
 	}
-	x := &execution{
+	x := &Running{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
 		search: linear.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},
 	}

@@ -50,11 +50,7 @@ func (l *Lab) replay(ctx context.Context, reader *trace.Reader, read trace.Heade
 	if !reflect.DeepEqual(read, made) {
 		return nil, nil, reader.Damaged(errors.New("its names are not those of the scenario that it holds"))
 	}
-	comparer, err := trace.NewComparer(reader, read)
-	if err != nil {
-		return nil, nil, err
-	}
-	options.Trace = comparer
+	options.Trace = reader.Comparer()
 	result, err := l.Execute(ctx, scenario, run, options)
 	if _, parted := errors.AsType[*trace.Problem](err); err != nil && !parted && ctx.Err() == nil {
 		err = reader.Damaged(err) // a mutant that there is not, say

@@ -8,52 +8,41 @@ import (
 	"quorumlab/sim"
 )
 
-// Running is a run executed in stages, so that callers can inspect it in between: Begin,
-// Watch, CarryOut, Judge.
-type Running struct {
-	x       *execution
-	run     language.Run
-	failure error // of a node
-}
-
 // Begin prepares the run that Execute would execute. The error is a usage error or comes
 // from the Trace's writer.
 func (l *Lab) Begin(scenario *language.Scenario, run *language.Run, options Options) (*Running, error) {
-	r := &Running{run: Concrete(*run, options.Seed)}
-	var err error
-	r.x, err = l.prepare(scenario, &r.run, options)
-	return r, err
+	return l.prepare(scenario, new(Concrete(*run, options.Seed)), options)
 }
 
 // Run returns the run, its random operations drawn.
-func (r *Running) Run() *language.Run { return &r.run }
+func (x *Running) Run() *language.Run { return x.run }
 
 // World returns the current world. It belongs to the run: clone it to keep or change it.
-func (r *Running) World() *sim.World { return r.x.sim.World }
+func (x *Running) World() *sim.World { return x.sim.World }
 
 // Watch adds an observer.
-func (r *Running) Watch(o sim.Observer) { r.x.sim.Watch(o) }
+func (x *Running) Watch(o sim.Observer) { x.sim.Watch(o) }
 
 // CarryOut executes the run to its end. A node failure ends it early but is not an error:
 // Judge reports it.
-func (r *Running) CarryOut(ctx context.Context) error {
-	err := r.x.agenda.carryOut(ctx, r.run.Until)
+func (x *Running) CarryOut(ctx context.Context) error {
+	err := x.agenda.carryOut(ctx, x.run.Until)
 	if _, failed := errors.AsType[*sim.Failure](err); failed {
-		r.failure, err = err, nil
+		x.failure, err = err, nil
 	}
-	if r.x.programs != nil {
-		r.x.programs.Stop()
+	if x.programs != nil {
+		x.programs.Stop()
 	}
 	var ended error
-	r.x.conclusion, ended = r.x.stage.Conclude(ctx)
+	x.conclusion, ended = x.stage.Conclude(ctx)
 	return errors.Join(err, ended)
 }
 
 // Unseen returns the changes to the world that no step records, in order.
-func (r *Running) Unseen() []sim.Unseen { return r.x.sim.Unseen() }
+func (x *Running) Unseen() []sim.Unseen { return x.sim.Unseen() }
 
 // Interventions returns the outcome of each intervention that was reached, in order.
-func (r *Running) Interventions() []Done { return r.x.agenda.interventionsDone }
+func (x *Running) Interventions() []Done { return x.agenda.interventionsDone }
 
 // Done is what became of an intervention.
 type Done struct {
@@ -64,10 +53,9 @@ type Done struct {
 }
 
 // Judge judges what was carried out.
-func (r *Running) Judge(ctx context.Context) (*Result, error) {
-	x := r.x
+func (x *Running) Judge(ctx context.Context) (*Result, error) {
 	result := &Result{
-		Run: r.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: r.failure,
+		Run: *x.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: x.failure,
 		History: x.clients.history, Moments: x.clients.moments, Story: x.story(), Milestones: x.tally.reached(),
 		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
 	}

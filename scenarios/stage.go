@@ -69,7 +69,7 @@ func (s simulated) Reconfigure(client protocols.ClientID, contacts []protocols.N
 func (simulated) Conclude(context.Context) (Conclusion, error) { return Conclusion{}, nil }
 
 // takeStage makes the run's world, and what it is played on.
-func (x *execution) takeStage(setup *sim.Setup, service protocols.Protocol, options Options) error {
+func (x *Running) takeStage(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	scripts := setup.Clients
 	if options.Stage != nil {
 		setup.Clients = slices.Clone(scripts)

@@ -90,7 +90,7 @@ func (s *swarm) size() {
 	if s.run.Swarm.Nodes <= few || len(s.run.Applications) > 0 {
 		return
 	}
-	if s.known && s.protocol.Learners && cluster.Members == nil && s.below(2) == 0 {
+	if s.protocol.Learners && cluster.Members == nil && s.below(2) == 0 {
 		cluster.Members = s.shuffled()
 		slices.Sort(cluster.Members)
 	}
@@ -111,18 +111,12 @@ func (s *swarm) size() {
 // server maps any node to one of the servers: the disks and clocks of nodes that use the
 // servers do not matter.
 func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
-	if s.known {
-		return (id-1)%protocols.NodeID(s.nodes-s.protocol.Users) + 1
-	}
-	return id // a protocol of a test
+	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Users) + 1
 }
 
 // parameters draws the protocol parameters that the scenario leaves open and that do not
 // affect the guarantees.
 func (s *swarm) parameters() {
-	if !s.known {
-		return // a protocol of a test
-	}
 	drawn := map[string]string{}
 	for _, p := range s.protocol.Parameters {
 		if len(p.Varied) > 0 && s.below(2) == 0 {
@@ -169,9 +163,6 @@ func (s *swarm) repairs(node protocols.NodeID) bool {
 
 // asks asks the protocol about all nodes but one.
 func (s *swarm) asks(node protocols.NodeID, promises func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool) bool {
-	if !s.known {
-		return true // a protocol of a test
-	}
 	others := slices.DeleteFunc(s.run.Cluster.IDs(), func(id protocols.NodeID) bool { return id == node })
 	parameters, err := catalog.Parameters(s.protocol, s.run.Parameters)
 	return err == nil && promises(s.protocol, parameters, s.run.Cluster.Voters(), others)

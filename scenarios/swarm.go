@@ -26,7 +26,7 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s.aims = network.Below(&s.cuts, 4) == 0
 	s.workload()
 	run = Concrete(run, seed)
-	s.protocol, s.known = l.vocabulary.Protocol(&run)
+	s.protocol, _ = l.vocabulary.Protocol(&run)
 	s.size()
 	if s.wide = s.below(2) == 0; s.wide {
 		s.parameters()
@@ -58,10 +58,8 @@ func HasFaults(run *language.Run) bool {
 
 // swarm draws a timeline.
 type swarm struct {
-	run *language.Run
-	// protocol is the nodes' protocol; known is false for a test protocol.
+	run      *language.Run
 	protocol protocols.Protocol
-	known    bool
 	random   sim.Random
 	mounts   sim.Random // draws which disks are exchanged
 	extras   sim.Random // see sometimes
@@ -125,7 +123,7 @@ func (s *swarm) part(at time.Duration, long bool) {
 	s.rotten = s.server(s.node())
 	s.kinds = s.subset(w.Faults)
 	// Whoever may restart a node may also edit its configuration, or upgrade it.
-	if s.known && s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
+	if s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
 		s.kinds = append(s.kinds, language.FaultEdit)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row

@@ -165,7 +165,7 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 
 // story returns the narration and the events in time order; within an instant, narration
 // precedes the event it describes.
-func (x *execution) story() []Line {
+func (x *Running) story() []Line {
 	var lines []Line
 	for _, entry := range x.run.Timeline {
 		switch a := entry.Action.(type) {
@@ -182,7 +182,7 @@ func (x *execution) story() []Line {
 
 // count returns how often a condition's event has happened. If it never has, idle says why
 // it could not have happened, "" if it could.
-func (x *execution) count(c language.Condition) (n int64, idle string) {
+func (x *Running) count(c language.Condition) (n int64, idle string) {
 	switch {
 	case c.Note != "":
 		n = x.tally.countNotes(c)

@@ -68,13 +68,9 @@ func TestTransferReplaces(t *testing.T) {
 	move := operation("A", linear.Transfer, 2000, 1, ok)
 	write.ID, move.ID = 1, 2
 	move.In, move.Key, move.To, move.Amount = linear.Value{}, "other", write.Key, 5
-	for _, c := range []struct {
-		swapped bool
-		until   int64
-	}{{true, move.Return}, {false, write.Return}} {
-		move.Swapped = c.swapped
-		if l := lastWrites(linear.History{write, move})[write.Key]; l.that != c.until {
-			t.Errorf("swapped %v: %+v", c.swapped, l)
+	for _, move.Swapped = range []bool{true, false} {
+		if last := writesOf(linear.History{write, move}).last(&write); last == move.Swapped {
+			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
 		}
 	}
 }

@@ -200,9 +200,9 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 }
 
 // concluded returns the truth of a run that is over.
-func (t *omniscientObserver) concluded(x *execution) *Truth {
+func (t *omniscientObserver) concluded(x *Running) *Truth {
 	running := x.replicas()
-	last := lastWrites(x.clients.history)
+	writes := writesOf(x.clients.history)
 	t.truth.LostKnown = len(running) > 0
 	if !x.sim.World.Setup().Protocol.Sharded {
 		t.truth.Keepers = t.keepers(running)
@@ -213,9 +213,9 @@ func (t *omniscientObserver) concluded(x *execution) *Truth {
 			continue
 		}
 		switch {
-		case last[op.Key].but(op) < op.Invoke:
+		case writes.last(op):
 			t.truth.Lost = append(t.truth.Lost, op.ID)
-		case !followed(x.clients.history, op):
+		case !slices.ContainsFunc(writes[op.Key], func(o *linear.Operation) bool { return o.Writes() && o.Invoke > op.Return }):
 			t.truth.Outrun = append(t.truth.Outrun, op.ID)
 		}
 	}
@@ -240,15 +240,8 @@ func (t *omniscientObserver) keepers(running []replica) map[string][]string {
 	return found
 }
 
-// followed reports whether some write of the key was invoked after op returned.
-func followed(history linear.History, op *linear.Operation) bool {
-	return slices.ContainsFunc(history, func(o linear.Operation) bool {
-		return o.ID != op.ID && o.Key == op.Key && o.Writes() && o.Invoke > op.Return
-	})
-}
-
 // spansOf returns the faults of a run that is over.
-func (x *execution) spansOf() []FaultSpan {
+func (x *Running) spansOf() []FaultSpan {
 	var spans []FaultSpan
 	for _, s := range x.phases.spans {
 		span := FaultSpan{Kind: s.kind, From: s.from, To: s.to}

@@ -132,7 +132,7 @@ func FromTrace(lab *scenarios.Lab, r io.Reader) (*Subject, []string, error) {
 	reader := trace.NewReader(r)
 	err := reader.Sections(func(h trace.Header) error {
 		headers = append(headers, h)
-		return reader.Skip(h)
+		return reader.Skip()
 	})
 	if err != nil {
 		return nil, nil, err

@@ -38,7 +38,8 @@ const LineBytesMax = 64 << 20
 // Reader reads a trace section by section.
 type Reader struct {
 	lines  *bufio.Reader
-	number int // of the line read last
+	number int    // of the line read last
+	hash   uint64 // rolling hash of the section's header, and of the records that were checked
 	// again is a line that was pushed back to be reread. torn: the file ends within the
 	// last line read.
 	again []byte
@@ -78,7 +79,8 @@ func (r *Reader) Next() (Header, error) {
 	if err := decoder.Decode(&header); err != nil {
 		return Header{}, r.problem(0, "the header is damaged: "+err.Error(), "")
 	}
-	return header, nil
+	r.hash, err = header.identity()
+	return header, err
 }
 
 // Sections calls read with the header of each section, and stops at the first error. read must
@@ -101,11 +103,7 @@ func (r *Reader) Sections(read func(Header) error) error {
 // Skip goes to the end of the section whose header was read last. It does not interpret the
 // lines, but checks that the steps are as written: one that does not match its own hash is
 // a *Problem.
-func (r *Reader) Skip(header Header) error {
-	hash, err := header.identity()
-	if err != nil {
-		return err
-	}
+func (r *Reader) Skip() error {
 	for {
 		line, err := r.line()
 		if errors.Is(err, io.EOF) {
@@ -118,13 +116,13 @@ func (r *Reader) Skip(header Header) error {
 			continue
 		}
 		at, end := bytes.LastIndex(line, hashKey), bytes.HasPrefix(line, endKey)
-		if at < 0 || !fits(hash, line, at, end) {
+		if at < 0 || !r.fits(line, at, end) {
 			return r.problem(0, "this is not the line that was written here", unfit)
 		}
 		if end {
 			return nil
 		}
-		hash = sum(hash, line[:at])
+		r.hash = sum(r.hash, line[:at])
 	}
 }
 
@@ -161,25 +159,17 @@ func (r *Reader) problem(column int, what, hint string) *Problem {
 	return &Problem{Line: r.number, Column: column, What: what, Hint: hint}
 }
 
-// Comparer is an io.Writer that compares a recorder's new output with a Reader's current
-// section. Its Write returns a *Problem at the first line that differs.
-type Comparer struct {
+// Comparer returns a writer that compares a recorder's new output with the section whose header
+// was read last. Its Write returns a *Problem at the first line that differs.
+func (r *Reader) Comparer() io.Writer { return &comparer{reader: r} }
+
+type comparer struct {
 	reader  *Reader
-	hash    uint64 // rolling hash of the records read
 	started bool
 }
 
-// NewComparer returns a comparer for the section whose header was read last.
-func NewComparer(reader *Reader, header Header) (*Comparer, error) {
-	hash, err := header.identity()
-	if err != nil {
-		return nil, err
-	}
-	return &Comparer{reader: reader, hash: hash}, nil
-}
-
 // Write compares one line; the recorder writes each with one call.
-func (c *Comparer) Write(line []byte) (int, error) {
+func (c *comparer) Write(line []byte) (int, error) {
 	if !c.started { // the header: the reader has read it
 		c.started = true
 		return len(line), nil
@@ -194,16 +184,16 @@ func (c *Comparer) Write(line []byte) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	return len(line), c.compare(found, want)
+	return len(line), c.reader.compare(found, want)
 }
 
 // compare compares a line of the section with the newly written one.
-func (c *Comparer) compare(found, want []byte) error {
+func (r *Reader) compare(found, want []byte) error {
 	if !bytes.Equal(found, want) {
-		return c.difference(found, want)
+		return r.difference(found, want)
 	}
 	if i := bytes.LastIndex(found, hashKey); i >= 0 {
-		c.hash = sum(c.hash, found[:i])
+		r.hash = sum(r.hash, found[:i])
 	}
 	return nil
 }
@@ -223,17 +213,17 @@ func sum(before uint64, record []byte) uint64 {
 }
 
 // difference distinguishes a damaged line from one that a rerun does not reproduce.
-func (c *Comparer) difference(found, want []byte) error {
+func (r *Reader) difference(found, want []byte) error {
 	column := 0
 	for column < min(len(found), len(want)) && found[column] == want[column] {
 		column++
 	}
 	from := max(0, column-24)
 	what := fmt.Sprintf("found %s, expected %s", excerpt(found[min(from, len(found)):]), excerpt(want[min(from, len(want)):]))
-	p := c.reader.problem(column+1, what, unfit)
+	p := r.problem(column+1, what, unfit)
 	at, end := bytes.LastIndex(found, hashKey), bytes.HasPrefix(found, endKey)
 	switch {
-	case at >= 0 && !(end && bytes.HasPrefix(want, endKey)) && fits(c.hash, found, at, end):
+	case at >= 0 && !(end && bytes.HasPrefix(want, endKey)) && r.fits(found, at, end):
 		p.Diverged = true
 		p.Hint = "the file is sound: this program does something else than the one that wrote it"
 	case bytes.HasPrefix(found, verdictKey):
@@ -243,13 +233,13 @@ func (c *Comparer) difference(found, want []byte) error {
 }
 
 // fits reports whether a line, whose hash is at the given offset, is the one written after
-// the lines with the given hash. The end line carries the last step's hash.
-func fits(hash uint64, line []byte, at int, end bool) bool {
+// those that were checked. The end line carries the last step's hash.
+func (r *Reader) fits(line []byte, at int, end bool) bool {
 	stored := line[at+len(hashKey):]
 	if end {
-		return string(stored) == string(appendHash(nil, hash))+`"}}`
+		return string(stored) == string(appendHash(nil, r.hash))+`"}}`
 	}
-	return string(stored) == string(appendHash(nil, sum(hash, line[:at])))+`"}`
+	return string(stored) == string(appendHash(nil, sum(r.hash, line[:at])))+`"}`
 }
 
 // excerpt returns the beginning of a line, quoted.

@@ -106,11 +106,11 @@ func TestSkipSeesWhatWasChanged(t *testing.T) {
 	file := short(t, 20)
 	skip := func(file []byte) error {
 		reader := trace.NewReader(bytes.NewReader(file))
-		h, err := reader.Next()
+		_, err := reader.Next()
 		if err != nil {
 			return err
 		}
-		return reader.Skip(h)
+		return reader.Skip()
 	}
 	if err := skip(file); err != nil {
 		t.Fatal(err)
@@ -138,10 +138,7 @@ func replay(t *testing.T, file []byte) error {
 	if err != nil {
 		return err
 	}
-	c, err := trace.NewComparer(reader, h)
-	if err != nil {
-		return err
-	}
+	c := reader.Comparer()
 	s := newRun(t, 1)
 	h.Code = "another version"
 	r, err := trace.NewRecorder(c, s.World.Setup().Codec, h)
@@ -256,14 +253,11 @@ func TestEndlessLine(t *testing.T) {
 	}
 	file := written(t, 1)
 	reader := trace.NewReader(io.MultiReader(bytes.NewReader(file[:bytes.IndexByte(file, '\n')+1]), io.LimitReader(&endless{}, 70<<20)))
-	h, err := reader.Next()
+	_, err = reader.Next()
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := trace.NewComparer(reader, h)
-	if err != nil {
-		t.Fatal(err)
-	}
+	c := reader.Comparer()
 	if _, err = c.Write(nil); err != nil {
 		t.Fatal(err)
 	}
@@ -303,14 +297,11 @@ func TestSectionsFollowEachOther(t *testing.T) {
 	file := written(t, 1)
 	reader := trace.NewReader(bytes.NewReader(append(bytes.Clone(file), file...)))
 	for range 2 {
-		h, err := reader.Next()
+		_, err := reader.Next()
 		if err != nil {
 			t.Fatal(err)
 		}
-		c, err := trace.NewComparer(reader, h)
-		if err != nil {
-			t.Fatal(err)
-		}
+		c := reader.Comparer()
 		for _, line := range newRewriter(file).lines {
 			if len(line) > 0 {
 				if _, err := c.Write(line); err != nil {

@@ -68,7 +68,7 @@
 // The header has everything needed to run again: the whole scenario, the run's name, the
 // seed, the mutant, and the Interventions made by hand. Nothing is read back from the
 // step records: replay executes the run again, writes it again, and compares line by line
-// (Comparer).
+// (Reader.Comparer).
 //
 // # Real nodes
 //

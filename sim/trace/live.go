@@ -103,7 +103,6 @@ type Player struct {
 	// Step is the step that was executed last.
 	Step sim.Step
 
-	comparer *Comparer
 	reader   *Reader
 	recorder *Recorder
 	codec    *state.Codec
@@ -119,13 +118,8 @@ type Player struct {
 func NewPlayer(reader *Reader, header Header, codec *state.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
-	if p.comparer, err = NewComparer(reader, header); err != nil {
-		return nil, err
-	}
-	if p.recorder, err = NewRecorder(&p.want, codec, header); err != nil {
-		return nil, err
-	}
-	return p, nil
+	p.recorder, err = NewRecorder(&p.want, codec, header)
+	return p, err
 }
 
 // liveLine is the part of a record from which the step is executed again.
@@ -220,7 +214,7 @@ func (p *Player) execute() (err error) {
 
 // compare compares a line with the newly written one.
 func (p *Player) compare(line []byte) error {
-	return p.comparer.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
+	return p.reader.compare(line, bytes.TrimSuffix(p.want.Bytes(), []byte("\n")))
 }
 
 // Steps returns how many steps were executed, and Hash the rolling hash.

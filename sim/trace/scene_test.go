@@ -107,14 +107,11 @@ func newRewriter(file []byte) rewriter { return rewriter{bytes.SplitAfter(file, 
 // against compares with the file's only section.
 func (w rewriter) against(file []byte) error {
 	reader := trace.NewReader(bytes.NewReader(file))
-	h, err := reader.Next()
+	_, err := reader.Next()
 	if err != nil {
 		return err
 	}
-	c, err := trace.NewComparer(reader, h)
-	if err != nil {
-		return err
-	}
+	c := reader.Comparer()
 	for _, line := range w.lines {
 		if len(line) == 0 {
 			continue
