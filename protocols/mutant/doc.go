@@ -15,7 +15,7 @@
 //		}),
 //	}}
 //
-// and its Protocol has Mutants: mutant.Of[zoo]().
+// and its Protocol has Mutants: mutant.Of[zoo](). [Around] makes any other rule.
 //
 // Invariants:
 //   - Apart from its one bug a wrapper passes on everything, unchanged and in order.

@@ -78,8 +78,9 @@ func Hears[M any](change func(message *M)) protocols.Rule {
 
 // ForgeReceived returns an event with its message changed, if it delivers one of type M.
 func ForgeReceived[M any](event protocols.Event, change func(*M)) protocols.Event {
-	if received, ok := event.(protocols.Received); ok && Forge(&received.Message, change) {
-		return received
+	if message, ok := Gets[M](event); ok {
+		change(&message)
+		return protocols.Received{From: event.(protocols.Received).From, Message: message}
 	}
 	return event
 }
@@ -96,21 +97,13 @@ func Says[M any](change func(message *M)) protocols.Rule {
 	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
 }
 
-// Forge changes a message if it is of type M, and reports whether it is.
-func Forge[M any](message *protocols.Message, change func(*M)) bool {
-	forged, ok := (*message).(M)
-	if ok {
-		change(&forged)
-		*message = forged
-	}
-	return ok
-}
-
 // ForgeSent changes the messages of type M among effects.
 func ForgeSent[M any](effects protocols.Effects, change func(*M)) {
 	for i := range effects {
-		if send, ok := effects[i].(protocols.Send); ok && Forge(&send.Message, change) {
-			effects[i] = send
+		send, _ := effects[i].(protocols.Send)
+		if message, ok := send.Message.(M); ok {
+			change(&message)
+			effects[i] = protocols.Send{To: send.To, Message: message}
 		}
 	}
 }

@@ -40,11 +40,8 @@ func (n *Node) propose(out *protocols.Effects) (sent bool) {
 // lastOf returns the last slot that may be proposed in a configuration now.
 func (n *Node) lastOf(c *Configuration) uint64 {
 	last := n.Chosen + n.Options.Alpha
-	for i := range n.Configurations {
-		if from := n.Configurations[i].From; from > c.From {
-			last = min(last, from-1)
-			break
-		}
+	if later := n.from(c.From)[1:]; len(later) > 0 {
+		last = min(last, later[0].From-1)
 	}
 	if n.Options.Slots > 0 {
 		last = min(last, n.Options.Slots)

@@ -54,28 +54,27 @@ func (c *Configuration) has(id protocols.NodeID, disk uint64) bool {
 	return slices.Contains(c.Members, Member{id, disk})
 }
 
-// at returns the configuration that votes on a slot. It is known for all slots
-// up to Chosen+Alpha; beyond that it is a guess.
-func (n *Node) at(slot uint64) *Configuration {
-	for i := len(n.Configurations) - 1; i > 0; i-- {
-		if n.Configurations[i].From <= slot {
-			return &n.Configurations[i]
-		}
+// from returns the configuration that votes on a slot, and the later ones. It is known for
+// all slots up to Chosen+Alpha; beyond that it is a guess.
+func (n *Node) from(slot uint64) []Configuration {
+	i := len(n.Configurations) - 1
+	for i > 0 && n.Configurations[i].From > slot {
+		i--
 	}
-	return &n.Configurations[0]
+	return n.Configurations[i:]
 }
+
+// at returns the first of them.
+func (n *Node) at(slot uint64) *Configuration { return &n.from(slot)[0] }
 
 // latest returns the last configuration that the node knows of.
 func (n *Node) latest() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
 // electorate returns the positions of all who vote on any slot that is open.
 func (n *Node) electorate() uint64 {
-	current := n.at(n.Chosen + 1)
-	voters := current.Voters
-	for i := range n.Configurations {
-		if n.Configurations[i].From > current.From {
-			voters |= n.Configurations[i].Voters
-		}
+	var voters uint64
+	for _, c := range n.from(n.Chosen + 1) {
+		voters |= c.Voters
 	}
 	return voters
 }
@@ -122,17 +121,6 @@ func (o *Options) quorumsFit(members int) string {
 		return "q1 + q2 must be more than the number of members, or two quorums may miss each other"
 	}
 	return ""
-}
-
-// forget drops the configurations that no slot from first on belongs to.
-func (n *Node) forget(first uint64) {
-	keep := 0
-	for i := range n.Configurations {
-		if n.Configurations[i].From <= first {
-			keep = i
-		}
-	}
-	n.Configurations = slices.Delete(n.Configurations, 0, keep)
 }
 
 // The voters for a slot must be known before anything is proposed in it. A membership

@@ -232,9 +232,8 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 	if g.Stage != Recovering || n.Chosen < g.Known || len(g.Inherited) > 0 || g.Next != n.Chosen+1 {
 		return
 	}
-	current := n.at(n.Chosen + 1)
-	for i := range n.Configurations {
-		if c := &n.Configurations[i]; c.From >= current.From && !n.promised(c) {
+	for _, c := range n.from(n.Chosen + 1) {
+		if !n.promised(&c) {
 			return
 		}
 	}

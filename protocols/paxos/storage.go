@@ -203,7 +203,7 @@ func (n *Node) save(s Snapshot, first uint64, redundant bool) {
 		l.First += gone
 	}
 	l.First = max(l.First, first)
-	n.forget(min(l.First, n.Chosen+1))
+	n.Configurations = n.from(min(l.First, n.Chosen+1))
 	before := n.Stable.Next
 	for i := range l.Entries {
 		if l.Entries[i].Ballot != 0 {

@@ -178,8 +178,6 @@ func (n *Node) serveReads(out *protocols.Effects) {
 // the end of the new primary's log, and the read would wait for it.
 func (n *Node) forgetReadIndices() {
 	for _, client := range slices.Sorted(maps.Keys(n.Reads)) {
-		read := n.Reads[client]
-		read.Known, read.Index = false, 0
-		n.Reads[client] = read
+		n.Reads[client] = Read{Request: n.Reads[client].Request, Command: n.Reads[client].Command}
 	}
 }

@@ -12,20 +12,11 @@ import (
 // crash between any two writes.
 
 // last returns the log's end.
-func (n *Node) last() End {
-	if len(n.Log) == 0 {
-		return n.Snapshot.End
-	}
-	entry := n.Log[len(n.Log)-1]
-	return End{Index: entry.Index, Term: entry.Term}
-}
+func (n *Node) last() End { return n.endAt(n.Snapshot.End.Index + uint64(len(n.Log))) }
 
 // has reports whether the named entry is in the log or is its snapshot's end.
 func (n *Node) has(end End) bool {
-	if end.Index < n.Snapshot.End.Index || end.Index > n.last().Index {
-		return false
-	}
-	return n.endAt(end.Index) == end
+	return end.Index >= n.Snapshot.End.Index && end.Index <= n.last().Index && n.endAt(end.Index) == end
 }
 
 // endAt returns the entry's name. The index lies between the snapshot's and

@@ -1,6 +1,8 @@
 package primarybackup
 
 import (
+	"cmp"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 )
@@ -100,10 +102,7 @@ type Bereft struct {
 
 // Kept reports whether the sender's disk supports the acknowledgement.
 func (m Ack) Kept(durable protocols.Disk) string {
-	if why := keptTerm(durable, m.Term); why != "" {
-		return why
-	}
-	return protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term)
+	return cmp.Or(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term))
 }
 
 // Kept reports whether the sender's claim to the term is on its disk.
@@ -128,16 +127,13 @@ func keptTerm(disk protocols.Disk, term uint64) string {
 }
 
 func keptCommit(disk protocols.Disk, term, commit uint64) string {
-	if why := keptTerm(disk, term); why != "" {
-		return why
-	}
 	last := snapshotOf(disk).End.Index
 	if len(disk.Log) > 0 {
 		if entry, readable := disk.Log[len(disk.Log)-1].(Entry); readable {
 			last = max(last, entry.Index)
 		}
 	}
-	return protocols.Unless(last >= commit, "entry %d is said to be committed, the disk has %d", commit, last)
+	return cmp.Or(keptTerm(disk, term), protocols.Unless(last >= commit, "entry %d is said to be committed, the disk has %d", commit, last))
 }
 
 // holds reports whether an entry is on disk, by itself or in the snapshot.

@@ -50,22 +50,19 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 // recoverLog reads the chain of entries that continues the snapshot, and truncates the rest
 // from the disk: whatever follows damage.
 func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
-	var writes []protocols.Write
 	for i, record := range disk.Log {
 		entry, readable := record.(Entry)
 		if end := n.last(); !readable || entry.Index != end.Index+1 || entry.Prev != end.Term {
+			var writes []protocols.Write
 			if len(disk.Damaged) > 0 {
 				n.Lost = max(n.Lost, end.Index+uint64(len(disk.Log)-i))
 				writes = append(writes, protocols.SetMeta{Meta: n.meta()})
 			}
 			n.DiskNext = disk.First + uint64(i)
-			writes = append(writes, protocols.CutTail{From: n.DiskNext})
-			break
+			n.persist(out, append(writes, protocols.CutTail{From: n.DiskNext})...)
+			return
 		}
 		n.Log = append(n.Log, entry)
-	}
-	if len(writes) > 0 {
-		n.persist(out, writes...)
 	}
 }
 

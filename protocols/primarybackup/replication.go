@@ -41,16 +41,13 @@ func (n *Node) onReceived(from protocols.NodeID, received protocols.Message, out
 // onOutdated handles a message from an earlier term: its sender does not know the current
 // one. Follow is accepted, because Sync will inform the sender.
 func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effects) {
-	_, following := m.(Follow)
-	switch {
+	switch _, following := m.(Follow); {
 	case following && n.leads():
 		n.heard(from, out)
 		m.arrive(n, from, out)
-	case n.Role == RoleClaiming: // a claim that is not yet on disk is not told
-		if following {
-			m.arrive(n, from, out)
-		}
-	default:
+	case following && n.Role == RoleClaiming:
+		m.arrive(n, from, out)
+	case n.Role != RoleClaiming: // a claim that is not yet on disk is not told
 		out.Send(from, Newer{Term: n.Term})
 	}
 }
@@ -93,11 +90,10 @@ func (sync Sync) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	if n.Role != RoleBackup {
 		return
 	}
-	how := ""
 	switch {
 	case sync.Replace && (!n.Synced || sync.Snapshot.End.Index > n.last().Index):
 		n.replace(sync.Snapshot, out)
-		how = "SNAP"
+		n.note(out, protocols.Synchronized, n.last().Index, "SNAP")
 	case n.Synced:
 		// Once it is a prefix it stays one for the rest of the term. A second answer, to a
 		// Follow sent twice, must not remove entries acknowledged since.
@@ -105,13 +101,10 @@ func (sync Sync) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 		n.follow(out)
 		return
 	case sync.Match == n.last():
-		how = "DIFF"
+		n.note(out, protocols.Synchronized, n.last().Index, "DIFF")
 	default:
 		n.truncate(sync.Match.Index, out)
-		how = "TRUNC"
-	}
-	if how != "" {
-		n.note(out, protocols.Synchronized, n.last().Index, how)
+		n.note(out, protocols.Synchronized, n.last().Index, "TRUNC")
 	}
 	n.Synced = true
 	n.Asked, n.Following = false, true
@@ -215,9 +208,6 @@ const shipMax = 256
 // write at once; with async only those on the primary's disk, so that no backup ever has
 // more than a restarted primary.
 func (n *Node) ship(out *protocols.Effects) {
-	if n.Settings.Replication == replicationNone {
-		return
-	}
 	limit := n.Durable
 	if n.Settings.Replication == replicationSync {
 		limit = n.last().Index
@@ -246,22 +236,18 @@ func (n *Node) advance(out *protocols.Effects) {
 	if !n.leads() {
 		return
 	}
-	commit := n.Durable
-	if n.Settings.Replication == replicationSync {
-		for _, backup := range n.Backups {
-			if !backup.Silent {
-				commit = min(commit, backup.Acked)
-			}
+	commit, sync := n.Durable, n.Settings.Replication == replicationSync
+	for _, backup := range n.Backups {
+		if sync && !backup.Silent {
+			commit = min(commit, backup.Acked)
 		}
 	}
 	if commit > n.Commit {
 		n.Commit = commit
 		n.apply(out)
-		if n.Settings.Replication == replicationSync {
-			for _, backup := range n.Backups {
-				if backup.Following {
-					n.beat(backup, out)
-				}
+		for _, backup := range n.Backups {
+			if sync && backup.Following {
+				n.beat(backup, out)
 			}
 		}
 	}

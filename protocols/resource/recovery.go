@@ -33,7 +33,6 @@ func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
 		return Recovered{}, errors.New("the disk was replaced")
 	}
 	var found Recovered
-	s.clear()
 	if snapshot, ok := disk.Snapshot.(Snapshot); ok {
 		s.restore(snapshot)
 		found.Reserved, found.Protocol = snapshot.Reserved, snapshot.Protocol

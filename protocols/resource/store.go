@@ -46,21 +46,16 @@ func NewStore(self protocols.NodeID, ownership Ownership, initial protocols.Stat
 	if !ok {
 		return Store{}, fmt.Errorf("a participant owns a part of a *machine.KV, given is a %T", initial)
 	}
-	s := Store{Committed: *machine.NewKV()}
+	s := Store{
+		Committed: *machine.NewKV(), Locks: map[string]Lock{}, Branches: map[ID]Branch{},
+		Sessions: map[protocols.ClientID]Session{}, Over: map[ID]Decision{}, Watermarks: map[protocols.NodeID]uint64{},
+	}
 	for _, key := range slices.Sorted(maps.Keys(kv.Values)) {
 		if ownership.Owner(key) == self {
 			s.Committed.Values[key] = kv.Values[key]
 		}
 	}
-	s.clear()
 	return s, nil
-}
-
-func (s *Store) clear() {
-	s.Locks, s.Branches = map[string]Lock{}, map[ID]Branch{}
-	s.Sessions, s.Over = map[protocols.ClientID]Session{}, map[ID]Decision{}
-	s.Ended, s.Forgotten = nil, 0
-	s.Watermarks = map[protocols.NodeID]uint64{}
 }
 
 // Outcome is the result of executing a request.
@@ -93,17 +88,16 @@ func (s *Store) Execute(r Request) Outcome {
 	}
 	shared, exclusive := keysOf(r.Commands)
 	waits, blocked, blocker := s.judge(&r, shared, exclusive)
-	if blocked {
-		outcome := Outcome{Wait: waits, Blocker: blocker}
-		if !waits {
-			s.Forget(r.Transaction)
-			outcome.Vote, outcome.Refusal = No, protocols.Conflict
-		} else if !s.Waits(r.Transaction) {
+	if blocked && waits {
+		if !s.Waits(r.Transaction) {
 			s.Waiting = append(s.Waiting, r)
 		}
-		return outcome
+		return Outcome{Wait: true, Blocker: blocker}
 	}
 	s.Forget(r.Transaction)
+	if blocked {
+		return Outcome{Vote: No, Refusal: protocols.Conflict, Blocker: blocker}
+	}
 	branch := Branch{
 		Transaction: r.Transaction, Begun: r.Begun, Client: r.Client, Number: r.Number,
 		Participants: r.Participants, Voters: r.Voters, Shared: shared, Exclusive: exclusive,
@@ -129,11 +123,9 @@ func (s *Store) voteOf(b *Branch) Vote {
 // if a failed condition aborts the transaction.
 func (s *Store) perform(r *Request, branch *Branch) bool {
 	tried := machine.KV{Values: map[string]string{}}
-	for _, keys := range [][]string{branch.Shared, branch.Exclusive} {
-		for _, key := range keys {
-			if value, found := s.Committed.Values[key]; found {
-				tried.Values[key] = value
-			}
+	for _, c := range r.Commands {
+		if value, found := s.Committed.Values[c.Key]; found {
+			tried.Values[c.Key] = value
 		}
 	}
 	for _, c := range r.Commands {
@@ -190,18 +182,10 @@ func (s *Store) Resolve(id ID, decision Decision) []Request {
 	if decision != Commit && decision != Abort {
 		panic(fmt.Sprintf("resource: transaction %v is resolved to %q", id, decision))
 	}
-	s.Forget(id)
-	if id.Count() >= s.Watermarks[id.Coordinator()] {
-		s.Over[id] = decision
-	}
-	branch, executed := s.Branches[id]
-	if !executed {
-		return nil
-	}
-	if decision == Commit {
+	if branch, executed := s.Branches[id]; executed && decision == Commit {
 		s.write(&branch)
 	}
-	return s.Release(id)
+	return s.end(id, decision)
 }
 
 // write makes the images the committed values, and remembers the answer.
@@ -238,30 +222,27 @@ func (s *Store) Release(id ID) []Request {
 	}
 	s.unlock(&branch)
 	delete(s.Branches, id)
+	freed := func(c machine.Command) bool {
+		return slices.Contains(branch.Exclusive, c.Key) || slices.Contains(branch.Shared, c.Key)
+	}
 	var free []Request
 	for _, r := range s.Waiting {
-		shared, exclusive := keysOf(r.Commands)
-		if touches(&branch, shared) || touches(&branch, exclusive) {
+		if slices.ContainsFunc(r.Commands, freed) {
 			free = append(free, r)
 		}
 	}
 	return free
 }
 
-// touches reports whether a branch had locks on one of the keys.
-func touches(branch *Branch, keys []string) bool {
-	return slices.ContainsFunc(keys, func(key string) bool {
-		return slices.Contains(branch.Exclusive, key) || slices.Contains(branch.Shared, key)
-	})
-}
-
 // Leave ends the branch of a participant that has only read, and so need not know
 // how the transaction is decided: it is over here, and undecided. It returns the
 // requests that may now get their locks.
-func (s *Store) Leave(id ID) []Request {
+func (s *Store) Leave(id ID) []Request { return s.end(id, Undecided) }
+
+func (s *Store) end(id ID, decision Decision) []Request {
 	s.Forget(id)
 	if id.Count() >= s.Watermarks[id.Coordinator()] {
-		s.Over[id] = Undecided
+		s.Over[id] = decision
 	}
 	return s.Release(id)
 }

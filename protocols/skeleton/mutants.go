@@ -1,9 +1,8 @@
 package skeleton
 
 import (
-	"time"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/mutant"
 )
 
 // A mutant is a bug on purpose. If `sweep --mutants NAME` does not find it, the scenario would
@@ -18,13 +17,12 @@ var mutants = []protocols.Mutant{{
 	Source:   "etcd before 2.0 and Consul; Kingsbury: Jepsen: etcd and Consul, 2014",
 	Scenario: "skeleton", Seeds: 100,
 	World: protocols.World{Breaks: "linearizable", Set: protocols.Settings("clients=2 operations=1 crashes=0")},
-	Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-		if r, ok := event.(protocols.Requested); ok {
-			if result, reads := m.Inner.(*Node).Sessions.Query(r.Command); reads {
-				out.Reply(r.Client, r.Request, result)
-				return
-			}
+	Rule: mutant.Around(func(n *Node, s mutant.Step) {
+		r, _ := s.Event.(protocols.Requested)
+		if result, reads := n.Sessions.Query(r.Command); reads {
+			s.Out.Reply(r.Client, r.Request, result)
+		} else {
+			s.Take()
 		}
-		m.Inner.Step(now, event, out)
-	},
+	}),
 }}

@@ -48,7 +48,7 @@ func Protocol() protocols.Protocol {
 			Sentence: "All nodes apply the same request at the same index of the log.",
 			Source:   "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
 			Notes:    []protocols.NoteKind{protocols.Delivered},
-			Watch:    func() protocols.Watcher { return &SameOrder{} },
+			Watch:    func() protocols.Watcher { return &SameOrder{First: map[uint64]protocols.Asker{}} },
 		}),
 		// Progress is due whenever a majority is well, unless this says that more is needed.
 		Suffices: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
@@ -69,10 +69,10 @@ var parameters = []protocols.Parameter{
 
 func newNode(config protocols.Config) (protocols.Node, error) {
 	read := config.Read(parameters)
-	return &Node{
+	return read.Result(&Node{
 		Self: config.Self, Nodes: config.Nodes, Tick: config.Tick, Batch: read.Number("batch", 1),
-		Acked: map[protocols.NodeID]uint64{}, Sessions: *machine.New(config.Machine),
-	}, read.Err
+		Acked: map[protocols.NodeID]uint64{}, Sessions: machine.Read(read),
+	})
 }
 
 // SameOrder watches the notes of all nodes. Like a node it is exported plain data.
@@ -86,8 +86,6 @@ func (w *SameOrder) Hear(said protocols.Said) (tested bool, violation string) {
 	now.Client, now.Request = said.Value.(Entry).Origin()
 	first, known := w.First[said.Slot]
 	switch {
-	case w.First == nil:
-		w.First = map[uint64]protocols.Asker{said.Slot: now}
 	case !known:
 		w.First[said.Slot] = now
 	case first != now:

@@ -1,6 +1,8 @@
 package threepc
 
 import (
+	"cmp"
+
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
 	"quorumlab/protocols/resource"
@@ -142,12 +144,9 @@ func (m Report) Kept(durable protocols.Disk) string {
 	if m.Over {
 		return ""
 	}
-	if why := keptState(durable, m.Transaction, m.State); why != "" {
-		return why
-	}
 	_, _, elected := kept(durable, m.Transaction, m.State)
-	return protocols.Unless(m.Elected <= first(m.Transaction) || m.Elected <= elected,
-		"that it takes part in ballot %d of transaction %v is not on disk", m.Elected, m.Transaction)
+	return cmp.Or(keptState(durable, m.Transaction, m.State), protocols.Unless(m.Elected <= max(first(m.Transaction), elected),
+		"that it takes part in ballot %d of transaction %v is not on disk", m.Elected, m.Transaction))
 }
 
 // keptYes reports whether a process's YES is on its disk.

@@ -67,11 +67,8 @@ func (n *Node) Recover(found resource.Recovered, disk protocols.Disk, out *proto
 
 // recall restores a process as it was on disk.
 func (n *Node) recall(p Process) {
-	if known := n.Processes.Find(p.Transaction); known != nil {
-		*known = p
-	} else {
-		n.Processes.Add(p)
-	}
+	n.Processes.Remove(p.Transaction)
+	n.Processes.Add(p)
 	n.own(p.Transaction, p.Cohort)
 }
 

@@ -271,7 +271,7 @@ func (m AckEpoch) Kept(durable protocols.Disk) string {
 
 // Kept implements protocols.Vow.
 func (m AckNewLeader) Kept(durable protocols.Disk) string {
-	if lastZxidOf(durable) < m.Zxid || !continues(durable) {
+	if !holds(durable, m.Zxid) {
 		return "the history is not on disk"
 	}
 	return protocols.Unless(metaOf(durable).CurrentEpoch >= m.Epoch, "currentEpoch is not on disk")
@@ -279,7 +279,7 @@ func (m AckNewLeader) Kept(durable protocols.Disk) string {
 
 // Kept implements protocols.Vow.
 func (m Ack) Kept(durable protocols.Disk) string {
-	return protocols.Unless(lastZxidOf(durable) >= m.Zxid && continues(durable), "the transaction is not on disk")
+	return protocols.Unless(holds(durable, m.Zxid), "the transaction is not on disk")
 }
 
 func metaOf(disk protocols.Disk) Meta {
@@ -287,24 +287,15 @@ func metaOf(disk protocols.Disk) Meta {
 	return meta
 }
 
-// continues reports whether the log on disk continues from where the snapshot says. A crash
-// may have left earlier records there.
-func continues(disk protocols.Disk) bool {
+// holds reports whether a disk has the history up to a zxid. Its log must continue from where
+// the snapshot says; a crash may have left earlier records there.
+func holds(disk protocols.Disk, zxid Zxid) bool {
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	if len(disk.Log) == 0 {
-		return true
+		return snapshot.Zxid >= zxid
 	}
-	first, _ := disk.Log[0].(Transaction)
-	return first.Zxid <= snapshot.Base || first.Zxid.follows(snapshot.Base)
-}
-
-func lastZxidOf(disk protocols.Disk) Zxid {
-	snapshot, _ := disk.Snapshot.(Snapshot)
-	if len(disk.Log) == 0 {
-		return snapshot.Zxid
-	}
-	last, _ := disk.Log[len(disk.Log)-1].(Transaction)
-	return max(last.Zxid, snapshot.Zxid)
+	first, last := zxidOfRecord(disk.Log[0]), zxidOfRecord(disk.Log[len(disk.Log)-1])
+	return max(last, snapshot.Zxid) >= zxid && (first <= snapshot.Base || first.follows(snapshot.Base))
 }
 
 // Epoch numbers the reign of one leader. The first is 1.

@@ -27,22 +27,16 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 		// Nobody can tell it which epochs it accepted or how often it booted.
 		return disk.Unreadable()
 	}
-	if disk.Meta != nil {
-		meta, ok := disk.Meta.(Meta)
-		if !ok {
-			return "the metadata is not Zab's"
-		}
-		n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
-		n.Life, n.Had = meta.Life, meta.Had
+	meta, ok := disk.Meta.(Meta)
+	if !ok && disk.Meta != nil {
+		return "the metadata is not Zab's"
 	}
-	if disk.Snapshot != nil {
-		snapshot, ok := disk.Snapshot.(Snapshot)
-		if !ok {
-			return "the snapshot is not Zab's"
-		}
-		n.Saved = snapshot
-		n.activate(snapshot.Configuration, out)
+	n.AcceptedEpoch, n.CurrentEpoch = meta.AcceptedEpoch, meta.CurrentEpoch
+	n.Life, n.Had = meta.Life, meta.Had
+	if n.Saved, ok = disk.Snapshot.(Snapshot); !ok && disk.Snapshot != nil {
+		return "the snapshot is not Zab's"
 	}
+	n.activate(n.Saved.Configuration, out)
 	base := n.Saved.Base
 	records, cutHead, ok := n.readable(disk)
 	if !ok {
@@ -53,7 +47,7 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 		n.Had = n.end()
 	}
 	n.regain() // if it crashed before it could say so
-	if n.Pending.Quorum > 0 && n.Pending.Configuration.Version == metaOf(disk).Configured {
+	if n.Pending.Quorum > 0 && n.Pending.Configuration.Version == meta.Configured {
 		n.activate(n.Pending.Configuration, out)
 	}
 	n.Life++

@@ -167,12 +167,8 @@ func (m Snap) atLearner(n *Node, out *protocols.Effects) {
 // are kept in Following, which ends with the attempt, until all are there.
 func (m SnapPart) atLearner(n *Node, out *protocols.Effects) {
 	f := &n.Following
-	if f.Stage != Loading {
-		n.look("a part of a snapshot does not fit", out)
-		return
-	}
 	complete, err := f.Parts.Add(m.Chunk)
-	if err != nil {
+	if f.Stage != Loading || err != nil {
 		n.look("a part of a snapshot does not fit", out)
 		return
 	}

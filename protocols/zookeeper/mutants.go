@@ -84,7 +84,7 @@ clients: [{name: a, at: u1}]
 workload: {script: [{at: 9s, client: a, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 `},
-		Rule: stampByOwnClock,
+		Rule: mutant.Around(stampByOwnClock),
 	},
 	{
 		Name: "zookeeper-children-counted", Property: "sequence",
@@ -116,8 +116,7 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
 		World: protocols.World{None: noTrueTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
-			received, _ := event.(protocols.Received)
-			if _, alive := received.Message.(Alive); alive {
+			if _, alive := mutant.Gets[Alive](event); alive {
 				return nil
 			}
 			return event
@@ -129,12 +128,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit is over, whatever the sessions' time is",
 		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
 		World: protocols.World{None: noTrueTime},
-		Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-			if s, ok := m.Inner.(*Server); ok {
-				s.Confirmed = now
-			}
-			m.Inner.Step(now, event, out)
-		},
+		Rule: mutant.Around(func(s *Server, step mutant.Step) {
+			s.Confirmed = step.Now
+			step.Take()
+		}),
 	},
 	{
 		Name: "zookeeper-ephemeral-stays", Property: "ephemeral",
@@ -217,27 +214,22 @@ func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, 
 }
 
 // stampByOwnClock sets a replica's time.
-func stampByOwnClock(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
-	if s, ok := m.Inner.(*Server); ok {
-		s.tree().Time = max(s.tree().Time, now.Milliseconds())
-	}
-	m.Inner.Step(now, event, out)
+func stampByOwnClock(s *Server, step mutant.Step) {
+	own := s.Replicator.Replicated().(*Replica)
+	own.Time = max(own.Time, step.Now.Milliseconds())
+	step.Take()
 }
 
 // countChildren has a server number a node itself.
 func countChildren(s *Server, event protocols.Event) protocols.Event {
-	received, ok := event.(protocols.Received)
-	if !ok || !mutant.Forge(&received.Message, func(c *Call) {
+	return mutant.ForgeReceived(event, func(c *Call) {
 		if c.Operation.Flags != tree.EphemeralSequential {
 			return
 		}
 		path := c.Operation.Path
 		above, _ := s.tree().Stat(parent(path))
 		c.Operation.Flags, c.Operation.Path = tree.Ephemeral, fmt.Sprintf("%s%010d", path, above.NumChildren)
-	}) {
-		return event
-	}
-	return received
+	})
 }
 
 // takeUpAtOnce makes a server resume any session it knows, without asking for it.
