@@ -169,22 +169,18 @@ func pages(ctx context.Context, folder, run, key string, result *scenarios.Resul
 func faultsWords(faults []scenarios.FaultSpan) string {
 	var list []string
 	for _, f := range faults {
-		if words := faultWords(f); !slices.Contains(list, words) {
+		words := string(f.Kind)
+		switch {
+		case f.Node != "":
+			words += " of " + f.Node
+		case isCut(f):
+			words = "cut: " + f.GroupsInWords()
+		case f.Kind == language.FaultLinks:
+			words = "the links change"
+		}
+		if !slices.Contains(list, words) {
 			list = append(list, words)
 		}
 	}
 	return cmp.Or(strings.Join(list, ", "), "none")
-}
-
-// faultWords names a fault.
-func faultWords(f scenarios.FaultSpan) string {
-	switch {
-	case f.Node != "":
-		return string(f.Kind) + " of " + f.Node
-	case len(f.Groups) > 1 && f.Kind == language.FaultPartition:
-		return "cut: " + f.GroupsInWords()
-	case f.Kind == language.FaultLinks:
-		return "the links change"
-	}
-	return string(f.Kind)
 }

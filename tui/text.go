@@ -6,7 +6,6 @@ import (
 	"io"
 	"strings"
 	"time"
-	"unicode/utf8"
 
 	"quorumlab/scenarios/timeline"
 )
@@ -26,10 +25,7 @@ func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
 	}
 	fmt.Fprintln(out, title)
 	event := func(number string, at time.Duration, sign, text string) {
-		if utf8.RuneCountInString(text) > textMax {
-			text = string([]rune(text)[:textMax]) + "…"
-		}
-		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, timeline.Seconds(at), sign, strings.ReplaceAll(text, "\n", " "))
+		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, timeline.Seconds(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
 	}
 	cues, violations := l.Cues(), l.Violations()
 	tell := func(step int) {

@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/language"
+	"quorumlab/tui"
 )
 
 // checkReport is the JSON form of `check --json`.
@@ -320,13 +321,13 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 // printSteps prints a run step by step.
 func (l *lab) printSteps(run []explore.Told, loop int) {
 	for i, step := range run {
-		fmt.Fprintf(l.out, "    %3d  %s\n", i+1, clip(step.Step, lineMax))
+		fmt.Fprintf(l.out, "    %3d  %s\n", i+1, tui.Clip(step.Step, lineMax))
 		for _, change := range step.Changes {
 			if change.After == "" && change.Before == step.Step {
 				continue // what arrives is no longer under way
 			}
 			for _, line := range changeLines(change) {
-				fmt.Fprintf(l.out, "           %s\n", clip(line, lineMax))
+				fmt.Fprintf(l.out, "           %s\n", tui.Clip(line, lineMax))
 			}
 		}
 	}
@@ -337,14 +338,6 @@ func (l *lab) printSteps(run []explore.Told, loop int) {
 
 // lineMax is how much of a line of a story is printed; --json has all of it.
 const lineMax = 200
-
-// clip shortens what would fill the screen.
-func clip(text string, most int) string {
-	if runes := []rune(text); len(runes) > most {
-		return string(runes[:most]) + "…"
-	}
-	return text
-}
 
 // changeShort is the maximum length at which both values fit on one line.
 const changeShort = 30

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -74,7 +75,7 @@ func (l *lab) replay(ctx context.Context, name string) error {
 	code := reportCode(report)
 	l.show(report, func() {
 		fmt.Fprintln(l.out, l.paint.strong(report.Scenario))
-		l.printReplayed(report)
+		l.printRuns(report, math.MaxInt)
 		fmt.Fprintf(l.out, "replayed %d steps to the same hash\n", report.Steps)
 		if code != exitHeld && name != "-" {
 			fmt.Fprintln(l.out, commandLine("replay", name))

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"path/filepath"
 	"strings"
 
@@ -76,7 +77,7 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	f := &shrunk.Failure
 	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Witness, shrunk, report.Steps, out}, func() {
 		fmt.Fprintln(l.out, shrunkInWords(shrunk))
-		l.printReplayed(report)
+		l.printRuns(report, math.MaxInt)
 		fmt.Fprintln(l.out, commandLine("replay", out))
 	})
 	return nil

@@ -14,7 +14,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/timeline"
 	"quorumlab/sim/trace"
@@ -186,7 +185,7 @@ func (l *lab) stepPrint(ctx context.Context, subject *timeline.Subject, runs []i
 		result := t.Line().Result()
 		report.Runs, report.Verdicts = append(report.Runs, *result), append(report.Verdicts, result.Verdicts...)
 		if l.json {
-			printed.add(t)
+			printed.Runs = append(printed.Runs, object{"run": t.Line().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
 		} else if err := tui.Text(l.out, t, t.Line()); err != nil {
 			return internal(err)
 		}
@@ -197,17 +196,11 @@ func (l *lab) stepPrint(ctx context.Context, subject *timeline.Subject, runs []i
 
 // stepJSON is the JSON form of `step`.
 type stepJSON struct {
-	Schema   int       `json:"schema"`
-	Scenario string    `json:"scenario"`
-	Seed     uint64    `json:"seed"`
-	Mutant   string    `json:"mutant,omitempty"`
-	Runs     []runJSON `json:"runs"`
-}
-
-type runJSON struct {
-	Run      string            `json:"run"`
-	Steps    []eventJSON       `json:"steps"`
-	Verdicts []verdict.Verdict `json:"verdicts"`
+	Schema   int      `json:"schema"`
+	Scenario string   `json:"scenario"`
+	Seed     uint64   `json:"seed"`
+	Mutant   string   `json:"mutant,omitempty"`
+	Runs     []object `json:"runs"`
 }
 
 type eventJSON struct {
@@ -220,15 +213,11 @@ type eventJSON struct {
 	Text  string `json:"text"`
 }
 
-// add adds the timeline's current line.
-func (s *stepJSON) add(t *timeline.Timeline) {
-	line := t.Line()
-	run := runJSON{Run: line.Run.Name, Verdicts: line.Result().Verdicts}
-	name := t.World().Setup().Name
+// eventsOf returns the steps of the timeline's current line.
+func eventsOf(t *timeline.Timeline) (events []eventJSON) {
+	line, name := t.Line(), t.World().Setup().Name
 	for row := range line.All() {
-		run.Steps = append(run.Steps, eventJSON{
-			row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text,
-		})
+		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text})
 	}
-	s.Runs = append(s.Runs, run)
+	return events
 }

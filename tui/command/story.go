@@ -98,26 +98,23 @@ func (l *lab) printReport(scenario *language.Scenario, report *scenarios.Report)
 	if scenario.Source != "" {
 		fmt.Fprintln(l.out, l.paint.faint(scenario.Source))
 	}
+	l.printRuns(report, clientsToldMax)
+}
+
+// printRuns prints all runs and their summary. The story of a run with at most the given number
+// of operations includes what its clients did.
+func (l *lab) printRuns(report *scenarios.Report, operations int) {
 	for i := range report.Runs {
-		result := &report.Runs[i]
-		story := result.Story
-		if len(result.History) <= clientsToldMax {
-			story = withClients(result)
-		}
-		l.printRun(result, story)
+		l.printRun(&report.Runs[i], operations)
 	}
 	l.printSummary(report)
 }
 
-// printReplayed is printReport for a trace: it shows all that the clients did.
-func (l *lab) printReplayed(report *scenarios.Report) {
-	for i := range report.Runs {
-		l.printRun(&report.Runs[i], withClients(&report.Runs[i]))
+func (l *lab) printRun(result *scenarios.Result, operations int) {
+	story := result.Story
+	if len(result.History) <= operations {
+		story = withClients(result)
 	}
-	l.printSummary(report)
-}
-
-func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	fmt.Fprintf(l.out, "\n%s", l.paint.strong(result.Run.Name))
 	if result.Run.Title != "" {
 		fmt.Fprintf(l.out, ": %s", result.Run.Title)
@@ -126,7 +123,14 @@ func (l *lab) printRun(result *scenarios.Result, story []scenarios.Line) {
 	l.printStory(story)
 	l.printVerdicts(l.ofApplications(&result.Run, result.Verdicts))
 	l.printAvailability(result)
-	l.printInDoubt(result.InDoubt)
+	if d := result.InDoubt; d != nil {
+		text := fmt.Sprintf("%s, the longest %.3f s, %.3f lock-seconds in all; %s of others met such a lock",
+			plural(d.Branches, "time"), d.LongestSeconds, d.LockSeconds, plural(d.Bystanders, "request"))
+		if d.Open > 0 {
+			text += fmt.Sprintf("; %d are in doubt at the end", d.Open)
+		}
+		paragraph(l.out, "  in doubt: ", "    ", text)
+	}
 	if result.Maintenance != "" {
 		paragraph(l.out, "  maintenance: ", "    ", result.Maintenance)
 	}
@@ -240,19 +244,6 @@ func (l *lab) printAvailability(result *scenarios.Result) {
 	}
 }
 
-// printInDoubt prints the cost of being in doubt.
-func (l *lab) printInDoubt(d *scenarios.InDoubt) {
-	if d == nil {
-		return
-	}
-	text := fmt.Sprintf("%s, the longest %.3f s, %.3f lock-seconds in all; %s of others met such a lock",
-		plural(d.Branches, "time"), d.LongestSeconds, d.LockSeconds, plural(d.Bystanders, "request"))
-	if d.Open > 0 {
-		text += fmt.Sprintf("; %d are in doubt at the end", d.Open)
-	}
-	paragraph(l.out, "  in doubt: ", "    ", text)
-}
-
 // printSummary prints the overall figures and verdict.
 func (l *lab) printSummary(report *scenarios.Report) {
 	hash, virtual := ", hash "+report.Hash, " of virtual time"
@@ -281,19 +272,14 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 			unexpected++
 		}
 	}
-	all := len(verdicts)
+	judged, text := verdict.Holds, fmt.Sprintf("all %d verdicts are as expected", len(verdicts))
 	switch {
 	case unexpected > 0:
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Violated,
-			l.say(fmt.Sprintf("%d of %d verdicts are not as expected", unexpected, all))))
+		judged, text = verdict.Violated, fmt.Sprintf("%d of %d verdicts are not as expected", unexpected, len(verdicts))
 	case undecided > 0:
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Unknown,
-			l.say(fmt.Sprintf("%d of %d verdicts are unknown", undecided, all))))
-	default:
-		told := fmt.Sprintf("all %d verdicts are as expected", all)
-		if untested > 0 {
-			told += fmt.Sprintf(", %d of them not put to the test", untested)
-		}
-		fmt.Fprintln(l.out, l.paint.judged(verdict.Holds, l.say(told)))
+		judged, text = verdict.Unknown, fmt.Sprintf("%d of %d verdicts are unknown", undecided, len(verdicts))
+	case untested > 0:
+		text += fmt.Sprintf(", %d of them not put to the test", untested)
 	}
+	fmt.Fprintln(l.out, l.paint.judged(judged, l.say(text)))
 }
