@@ -32,7 +32,7 @@ type usage struct {
 
 // sharing measures who holds what: a run of a job's shard or, as the zero value, the lock.
 type sharing struct {
-	holders map[protocols.NodeID]recipes.Do // nil until there has been one
+	holders map[protocols.NodeID]recipes.Do
 	// changed is when the holders last changed, held the last instant at which there was one,
 	// and overlap the time for which several held the same thing.
 	changed, held, overlap time.Duration
@@ -40,6 +40,7 @@ type sharing struct {
 
 func newUsage() *usage {
 	return &usage{
+		lock: sharing{holders: map[protocols.NodeID]recipes.Do{}}, jobs: sharing{holders: map[protocols.NodeID]recipes.Do{}},
 		runs: map[protocols.NodeID]int{}, ran: map[recipes.Do][]protocols.NodeID{},
 		known: map[protocols.NodeID]uint64{}, booked: map[recipes.TransferID]time.Duration{},
 	}
@@ -96,9 +97,7 @@ func (s *sharing) hold(now time.Duration, node protocols.NodeID, what recipes.Do
 	}
 	s.changed = now
 	delete(s.holders, node)
-	if holds && s.holders == nil {
-		s.holders = map[protocols.NodeID]recipes.Do{node: what}
-	} else if holds {
+	if holds {
 		s.holders[node] = what
 	}
 }
@@ -136,7 +135,7 @@ func (x *Running) lockAvailable() (verdict.Judgement, string) {
 	_, over, _ := x.phases.faults()
 	_, heard := x.stage.(simulated) // another stage may play applications that make no notes
 	switch x.usage.lock.hold(w.Now, 0, recipes.Do{}, false); {
-	case !w.Setup().Protocol.Promises("lock"), x.usage.lock.holders == nil && !heard:
+	case !w.Setup().Protocol.Promises("lock"), x.usage.lock.held == 0 && !heard:
 		return verdict.Unknown, "no application was seen to want a lock"
 	case x.usage.lock.held > since:
 		return verdict.Holds, ""

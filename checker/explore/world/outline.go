@@ -15,10 +15,7 @@ import (
 // ask and learn, and the notes that tell the story or that the property is judged by. Each line has
 // the number of its step; if the Reason refers to step 0, the last notes before exploration begins have that number.
 func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
-	var judged []protocols.Invariant
-	if at := protocols.Named(m.judged, property); at >= 0 {
-		judged = m.judged[at : at+1]
-	}
+	judged := slices.DeleteFunc(slices.Clone(m.judged), func(i protocols.Invariant) bool { return i.Name != property })
 	set, _ := checker.NewSet(judged...)         // prepareJudge has made one of them all
 	told := make([][]string, len(path.Steps)+1) // by step
 	if m.play(path, func(w *sim.World, step *sim.Step) {
