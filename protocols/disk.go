@@ -48,19 +48,12 @@ func (d Disk) Blank() bool {
 }
 
 // Next returns the index that the next record appended will have.
-func (d Disk) Next() uint64 {
-	if d.First == 0 {
-		return 1
-	}
-	return d.First + uint64(len(d.Log))
-}
+func (d Disk) Next() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
 
 // Apply makes one write. Indices outside the log are an error of the node, not of the
 // disk, and panic. It works in place: slices of Log taken earlier may change.
 func (d *Disk) Apply(write Write) {
-	if d.First == 0 {
-		d.First = 1
-	}
+	d.First = max(d.First, 1)
 	switch w := write.(type) {
 	case Append:
 		d.Log = append(d.Log, w.Record)

@@ -1,6 +1,7 @@
 package protocols
 
 import (
+	"cmp"
 	"strings"
 	"time"
 )
@@ -69,12 +70,7 @@ type World struct {
 }
 
 // Checked names the protocol in whose world the mutant is shown.
-func (m *Mutant) Checked() string {
-	if m.Protocol == "" {
-		return m.World.Protocol
-	}
-	return m.Protocol
-}
+func (m *Mutant) Checked() string { return cmp.Or(m.Protocol, m.World.Protocol) }
 
 // Settings reads values as --set takes them, with spaces between: "crashes=1 idle=2".
 func Settings(text string) map[string]string {

@@ -189,6 +189,13 @@ func (s *Site) Others(nodes []protocols.NodeID) []protocols.NodeID {
 	return slices.DeleteFunc(slices.Clone(nodes), func(node protocols.NodeID) bool { return node == s.Self })
 }
 
+// Union returns some nodes and some more, each once, in increasing order.
+func Union(nodes []protocols.NodeID, more ...protocols.NodeID) []protocols.NodeID {
+	all := slices.Concat(nodes, more)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
 // TimerOf names a timer about a transaction.
 func TimerOf(name string, id resource.ID) protocols.Timer {
 	return protocols.Timer{Name: name, Key: uint64(id)}

@@ -118,14 +118,11 @@ const digestPiece = 64 << 10
 // digest returns the digest of a snapshot's canonical bytes, and their number.
 func digest(encoder *state.Encoder, whole SessionsSnapshot) (sum uint64, length int) {
 	hash := fnv.New64a()
-	err := encoder.Pieces(whole, digestPiece, func(piece []byte) error {
+	_ = encoder.Pieces(whole, digestPiece, func(piece []byte) error { // writing to a hash cannot fail
 		length += len(piece)
 		_, err := hash.Write(piece)
 		return err
 	})
-	if err != nil {
-		panic(err) // a hash takes everything
-	}
 	return hash.Sum64(), length
 }
 

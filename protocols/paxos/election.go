@@ -133,7 +133,7 @@ func (n *Node) again(out *protocols.Effects) {
 // electionOnTick counts the silence, and the time that an attempt takes.
 func (n *Node) electionOnTick(out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage >= Recovering && g.Stage != Established || g.Stage == Canvassing || g.Stage == Preparing {
+	if g.Stage != 0 && g.Stage != Established {
 		if g.Age++; g.Age > n.attempt() {
 			n.tellLost(out)
 			n.depose("no quorum answered in time", out)
@@ -146,10 +146,7 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	if g.Stage != 0 {
 		return
 	}
-	if n.Silence < n.Options.Election {
-		n.Silence++
-	}
-	if n.Silence < n.Options.Election {
+	if n.Silence = min(n.Silence+1, n.Options.Election); n.Silence < n.Options.Election {
 		return
 	}
 	n.Leader = 0

@@ -12,10 +12,8 @@ type zoo struct{}
 
 func (zoo) Mutants() []protocols.Mutant { return mutants }
 
-var mutants = slices.Concat(acceptorMutants, proposerMutants, leaderMutants)
-
-// acceptorMutants err in what was promised, accepted and learned.
-var acceptorMutants = []protocols.Mutant{
+var mutants = []protocols.Mutant{
+	// These err in what was promised, accepted and learned.
 	{
 		Name: "paxos-promise-not-persisted", Property: "promise",
 		Error:    "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
@@ -88,10 +86,8 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 		World: protocols.World{Breaks: "prefix", Steps: 14, Set: protocols.Settings("contacts=all losses=0")},
 		Rule:  mutant.Before(fillHoles),
 	},
-}
 
-// proposerMutants err in what is proposed.
-var proposerMutants = []protocols.Mutant{
+	// These err in what is proposed.
 	{
 		Name: "paxos-own-value-proposed", Property: "agreement",
 		Error:    "a candidate proposes its own value, ignoring what the promises report",
@@ -142,10 +138,8 @@ check: {from: 6s, clients: 2, operations: 2}
 		World:   protocols.World{Breaks: "p2c", Steps: 2, Set: protocols.Settings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
 		Rule:    mutant.After(assumePromises),
 	},
-}
 
-// leaderMutants err in what a leader may do by itself: with reads, leases and sessions.
-var leaderMutants = []protocols.Mutant{
+	// These err in what a leader may do by itself: with reads, leases and sessions.
 	{
 		Name: "paxos-lease-without-drift", Property: "lease",
 		Error:    "a leader relies on its lease for as long as it was granted, ignoring clock drift",

@@ -60,8 +60,7 @@ func (m Offered) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case a.Values != nil:
 		n.tellAccepted(a, out)
 		return
-	}
-	if slices.ContainsFunc(a.Offers, func(o Offer) bool { return o.Manager == from }) {
+	case slices.ContainsFunc(a.Offers, func(o Offer) bool { return o.Manager == from }):
 		return
 	}
 	a.Offers = append(a.Offers, Offer{Manager: from, Answer: m.Answer})
@@ -247,12 +246,7 @@ func (n *Node) onSettleDue(id resource.ID, out *protocols.Effects) {
 // concerned returns the nodes that may still ask for the transaction's outcome: the
 // managers, and the coordinator, which may have been paused and may yet lead it.
 func (a *Acceptance) concerned() []protocols.NodeID {
-	coordinator := a.Transaction.Coordinator()
-	at, found := slices.BinarySearch(a.Managers, coordinator)
-	if found {
-		return a.Managers
-	}
-	return slices.Insert(slices.Clone(a.Managers), at, coordinator)
+	return commitment.Union(a.Managers, a.Transaction.Coordinator())
 }
 
 func (m Settled) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {

@@ -171,8 +171,8 @@ func (n *Node) conclude(l *Lead, decision resource.Decision, out *protocols.Effe
 		if decision == resource.Abort {
 			told = append(l.readers(), told...) // who have only read hold locks, perhaps
 		}
-	} else if at, found := slices.BinarySearch(told, id.Coordinator()); !found {
-		told = slices.Insert(slices.Clone(told), at, id.Coordinator())
+	} else {
+		told = commitment.Union(told, id.Coordinator())
 	}
 	faster := n.Settings.Faster && l.Phase == Preparing
 	l.Enter(Telling, told)

@@ -310,16 +310,11 @@ func (n *Node) tidy(o *Operation, out *protocols.Effects) {
 
 // finish ends an operation that was answered and that all owners have answered.
 func (n *Node) finish(o *Operation, out *protocols.Effects) {
-	answered := len(o.Stored)
+	all := len(o.Stored) >= n.Settings.N
 	if o.Phase == PhaseTidy {
-		answered = 0
-		for _, answer := range o.Answers {
-			if n.isOwner(o, answer.Node) {
-				answered++
-			}
-		}
+		all = !slices.ContainsFunc(o.Order[:n.Settings.N], func(owner protocols.NodeID) bool { return !o.heard(owner) })
 	}
-	if o.Replied && answered >= n.Settings.N {
+	if o.Replied && all {
 		n.end(o, out)
 	}
 }

@@ -2,7 +2,6 @@ package threepc
 
 import (
 	"cmp"
-	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commitment"
@@ -26,9 +25,8 @@ func (n *Node) watermark() uint64 {
 // Begin implements commitment.Protocol.
 func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
 	l := Lead{Lead: commitment.Lead{Transaction: id, Ballot: first(id), Errand: errand}}
-	l.Cohort = resource.Voters(errand.Parts)
-	if at, found := slices.BinarySearch(l.Cohort, n.Self); !found && len(l.Cohort) > 0 {
-		l.Cohort = slices.Insert(l.Cohort, at, n.Self)
+	if voters := resource.Voters(errand.Parts); len(voters) > 0 {
+		l.Cohort = commitment.Union(voters, n.Self)
 	}
 	undertaking := errand.Undertaking()
 	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(id), Value: undertaking})
@@ -139,15 +137,8 @@ func (m Executed) arrive(n *Node, from protocols.NodeID, out *protocols.Effects)
 	case l.Errand.Earlier > 0:
 		n.conclude(l, resource.Abort, out)
 	default:
-		n.enter(l, Voting, l.everybody(), out)
+		n.enter(l, Voting, commitment.Union(resource.Nodes(l.Errand.Parts), l.Cohort...), out)
 	}
-}
-
-// everybody returns the participants and the cohort, in increasing order.
-func (l *Lead) everybody() []protocols.NodeID {
-	nodes := append(resource.Nodes(l.Errand.Parts), l.Cohort...)
-	slices.Sort(nodes)
-	return slices.Compact(nodes)
 }
 
 // arrive: the coordinator precommits when all have voted, and aborts when one has voted NO.
@@ -234,7 +225,7 @@ func (n *Node) tell(id resource.ID, decision resource.Decision, out *protocols.E
 	l.Decision = decision
 	others := l.Cohort
 	if decision == resource.Abort {
-		others = l.everybody() // those who have only read hold locks, perhaps
+		others = commitment.Union(resource.Nodes(l.Errand.Parts), l.Cohort...) // those who have only read hold locks, perhaps
 	}
 	others = n.Others(others)
 	if n.Coordinates(id) {

@@ -180,10 +180,8 @@ func (n *Node) judgeSimply(l *Lead, out *protocols.Effects) {
 		n.conclude(l, resource.Abort, out)
 		return
 	}
-	group := append(l.in(Waiting), l.in(Precommitted)...)
-	slices.Sort(group)
-	l.Target, l.Group = Precommitted, group
-	n.enter(l, Moving, group, out)
+	l.Target, l.Group = Precommitted, commitment.Union(l.in(Waiting), l.in(Precommitted)...)
+	n.enter(l, Moving, l.Group, out)
 }
 
 // judgeByQuorums decides only when enough processes are ready to make the opposite

@@ -1,7 +1,6 @@
 package twopc
 
 import (
-	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
@@ -74,10 +73,8 @@ type Decide struct {
 // Kept implements protocols.Vow.
 func (m Decide) Kept(durable protocols.Disk) string {
 	aborted := m.Decision == resource.Abort && resource.IsResolved(durable, m.Transaction, resource.Abort)
-	if !m.Logged || aborted || decidedOn(durable, m.Transaction, m.Decision) {
-		return ""
-	}
-	return fmt.Sprintf("the decision to %s transaction %v is not on its disk", m.Decision, m.Transaction)
+	return protocols.Unless(!m.Logged || aborted || decidedOn(durable, m.Transaction, m.Decision),
+		"the decision to %s transaction %v is not on its disk", m.Decision, m.Transaction)
 }
 
 // Ack tells the coordinator that the participant will never ask again. Decision
@@ -121,10 +118,8 @@ func (m Performed) Kept(durable protocols.Disk) string {
 	if m.Refusal != "" {
 		decision = resource.Abort
 	}
-	if !m.Logged || resource.IsResolved(durable, m.Transaction, decision) {
-		return ""
-	}
-	return fmt.Sprintf("the %s of transaction %v is not on its disk", decision, m.Transaction)
+	return protocols.Unless(!m.Logged || resource.IsResolved(durable, m.Transaction, decision),
+		"the %s of transaction %v is not on its disk", decision, m.Transaction)
 }
 
 // Collecting is the record that a coordinator that presumes commit forces before

@@ -156,18 +156,15 @@ func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {
 		}
 		n.askForRest(position, m.Vote, out)
 	}
-	switch counts := n.voter(position); m.State {
-	case Looking:
-		switch {
-		case m.Configuration.Version < known || n.eligible() && !names:
-			n.answer(position, out)
-		case n.eligible() && counts || names && (!n.eligible() || n.member(position)):
-			n.onVote(position, m, out)
-		}
-	default:
+	switch {
+	case m.State != Looking:
 		if names {
 			n.onSettledVote(position, m, out)
 		}
+	case m.Configuration.Version < known || n.eligible() && !names:
+		n.answer(position, out)
+	case n.eligible() && n.voter(position) || names && (!n.eligible() || n.member(position)):
+		n.onVote(position, m, out)
 	}
 }
 

@@ -3,6 +3,7 @@ package zab
 import (
 	"math"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/protocols"
@@ -101,8 +102,8 @@ func optionsOf(r *protocols.Reader) Options {
 	const most = 1 << 30
 	options := Options{
 		Tick:           r.Tick,
-		SyncLimit:      r.Between("syncLimit", 1, math.MaxUint16),
-		InitLimit:      r.Between("initLimit", 1, math.MaxUint16),
+		SyncLimit:      ticksOf(r, "syncLimit"),
+		InitLimit:      ticksOf(r, "initLimit"),
 		FinalizeWait:   r.Tick,
 		LocalReads:     r.Parameters["reads"] == "local",
 		Resume:         r.Parameters["resume"] == "on",
@@ -121,4 +122,12 @@ func optionsOf(r *protocols.Reader) Options {
 		}
 	}
 	return options
+}
+
+func ticksOf(r *protocols.Reader, name string) uint64 {
+	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
+	if err != nil || ticks == 0 {
+		r.Fail(name, "a number of ticks from 1 to 65535")
+	}
+	return ticks
 }

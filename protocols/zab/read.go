@@ -121,10 +121,7 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 	g := &n.Leading
 	for i := range g.Learners {
 		ponged := g.Learners[i].Ponged
-		if ponged <= g.Confirmed {
-			continue
-		}
-		if n.quorum(func(p int) bool { return g.Learners[p].Ponged >= ponged }) {
+		if ponged > g.Confirmed && n.quorum(func(p int) bool { return g.Learners[p].Ponged >= ponged }) {
 			g.Confirmed = ponged
 		}
 	}
