@@ -19,6 +19,9 @@ const StepsDefault = 5_000_000
 // firstShare is the divisor for the steps each key gets before any gets the full budget.
 const firstShare = 50
 
+// lazyShare is the divisor for the additional steps of the lazy search (ledger.findsLazily).
+const lazyShare = 4
+
 // Options of a check.
 type Options struct {
 	// Steps bounds the search on each key: how often the model may be asked
@@ -122,7 +125,10 @@ func judge(ops History, b *budget) verdict.Judgement {
 	if b.spent() {
 		return verdict.Unknown
 	}
-	c, _, operations := specified(ops)
+	c, prepared, operations := specified(ops)
+	if l, joined := c.(*ledger); joined && l.findsLazily(prepared, operations, b.of(b.left/lazyShare)) {
+		return verdict.Holds
+	}
 	// No timeout of porcupine's own: it is a wall clock, and leaves its
 	// goroutine running. The budget ends the search.
 	found := porcupine.CheckOperations(b.within(c.searched()), operations)

@@ -81,7 +81,9 @@ type ledgerInput struct {
 	cellInput
 	key, to int
 	amount  int64
-	look    int // -1: none
+	look    int    // -1: none
+	keys    uint64 // all of them, as bits; keys share bits if there are more than 64
+	open    bool   // its outcome is unknown
 }
 
 // apply is the specification: see cell.apply.
@@ -131,6 +133,55 @@ func balance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
+// findsLazily looks only for some orders, but finds them soon: those in which a few operations of
+// unknown outcome take effect just before an answer that is wrong without them, on one of its keys.
+// Transfers commute unless money runs out, so if there is an order, there is nearly always such a one.
+// The full search guesses early, and tries up to 2^k subsets before an answer refutes its guess.
+func (l *ledger) findsLazily(ops History, operations []porcupine.Operation, b *budget) bool {
+	known := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
+	for few := 1; few < len(ops)-known && !b.spent(); few *= 2 {
+		if porcupine.CheckOperations(b.within(l.lazily(known, few)), operations) {
+			return true
+		}
+	}
+	return false
+}
+
+// lazy is a position of the lazy search.
+type lazy struct {
+	// state is that after all operations so far, settled that after the last one of known outcome.
+	state, settled int
+	// since counts the operations after that one, and shared has the keys that they all touch, as bits.
+	since  int
+	shared uint64
+	// left is how many operations of known outcome are still to come.
+	left int
+}
+
+// lazily returns the model of the lazy search, for so many operations of known outcome, with at most
+// few others before each.
+func (l *ledger) lazily(known, few int) porcupine.Model {
+	step := func(at lazy, in ledgerInput) (bool, lazy) {
+		if at.left == 0 { // nothing matters any more
+			return true, at
+		}
+		shared := at.shared & in.keys
+		if shared == 0 || in.open && at.since == few {
+			return false, at
+		}
+		ok, next := l.apply(at.state, in)
+		if in.open {
+			return next != at.state, lazy{next, at.settled, at.since + 1, shared, at.left}
+		}
+		if ok && at.since > 0 {
+			needless, _ := l.apply(at.settled, in)
+			ok = !needless
+		}
+		return ok, lazy{next, next, 0, math.MaxUint64, at.left - 1}
+	}
+	return modelOf(lazy{shared: math.MaxUint64, left: known}, step, func(at lazy) int { return at.state }, nil)
+}
+
 func (l *ledger) searched() porcupine.Model { return l.replayed() }
 
 func (l *ledger) replayed() porcupine.Model {
@@ -144,12 +195,17 @@ func (l *ledger) replayed() porcupine.Model {
 }
 
 func (l *ledger) input(op *Operation) any {
-	in := ledgerInput{cellInput: l.cell.input(op).(cellInput), amount: op.Amount, look: -1}
-	in.key, _ = slices.BinarySearch(l.keys, op.Key)
+	in := ledgerInput{cellInput: l.cell.input(op).(cellInput), amount: op.Amount, look: -1, open: op.Outcome == Info}
+	place := func(key string) int {
+		i, _ := slices.BinarySearch(l.keys, key)
+		in.keys |= 1 << (i % 64)
+		return i
+	}
+	in.key = place(op.Key)
 	if op.Kind == Transfer {
-		in.to, _ = slices.BinarySearch(l.keys, op.To)
+		in.to = place(op.To)
 		if op.Look != "" {
-			in.look, _ = slices.BinarySearch(l.keys, op.Look)
+			in.look = place(op.Look)
 		}
 	}
 	return in

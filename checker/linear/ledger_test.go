@@ -2,6 +2,7 @@ package linear
 
 import (
 	"bytes"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -51,6 +52,23 @@ func TestTransfersJoinKeys(t *testing.T) {
 		t.Errorf("%s", result.Explanation)
 	}
 	roundTrip(t, whole)
+}
+
+// TestManyOpenTransfers: of 40 transfers of unknown outcome, to an account each, every third has
+// happened. The full search alone does not find that within the default bound.
+func TestManyOpenTransfers(t *testing.T) {
+	history := History{{ID: 1, Key: "a", Kind: Write, In: Some("100"), Outcome: OK, Return: 1}}
+	for i := range 40 {
+		account, at := fmt.Sprint("b", i), int64(1000+10*i)
+		open := transfer(100+i, uint64(100+i), "a", account, 1, false, int64(100+i), Never)
+		open.Outcome = Info
+		history = append(history, open,
+			Operation{ID: 200 + i, Key: account, Kind: Write, In: Some("0"), Outcome: OK, Invoke: int64(2 + 2*i), Return: int64(2 + 2*i)},
+			readOf(300+i, account, []string{"1", "0", "0"}[i%3], at, at+1))
+	}
+	if result := mustCheck(t, append(history, readOf(2, "a", "86", 2000, 2001)), KV()); result.Verdict != verdict.Holds {
+		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	}
 }
 
 // looking lets a transfer look at a key as well.
