@@ -150,12 +150,13 @@ func encode(kind byte, fields []any) []byte {
 }
 
 // decode fills in fields, and reports whether there were bytes for all. An earlier version may
-// have sent only the required ones; what a later version appends is left alone.
+// have sent only the required ones, or a shorter form of another, which then counts as absent.
+// What a later version appends is left alone.
 func decode(b []byte, fields []any, required int) (whole bool) {
 	r, whole := bytes.NewReader(b), true
 	get := func(into any) { whole = whole && binary.Read(r, binary.BigEndian, into) == nil }
 	for i, field := range fields {
-		if i >= required && r.Len() == 0 {
+		if i >= required && r.Len() < max(1, binary.Size(field)) {
 			break
 		}
 		var few uint8

@@ -120,6 +120,18 @@ func TestNewerHelloIsUnderstood(t *testing.T) {
 	}
 }
 
+// An older node, whose hello has shorter fields at its end, is told that its version is the trouble.
+func TestOlderHelloIsUnderstood(t *testing.T) {
+	l := newLab(t, 2, protocols.Stream, nil)
+	conn := l.dial(2)
+	frame := hello(1, 1, 1, 2, "test", "words")
+	conn.Write(network.AppendFrame(nil, slices.Concat(frame[network.FrameHeader:], make([]byte, 8+64))))
+	answer, err := network.ReadFrame(conn, nil, 1000)
+	if err != nil || !strings.Contains(string(answer), "version") {
+		t.Errorf("answer %q, %v", answer, err)
+	}
+}
+
 // Who says nothing, or a byte now and then, is not waited for for ever, and keeps
 // nobody out meanwhile; nor does a flood.
 func TestSlowLorisAndFlood(t *testing.T) {

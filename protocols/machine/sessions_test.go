@@ -1,6 +1,7 @@
 package machine
 
 import (
+	"fmt"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -214,14 +215,17 @@ func TestNilMapsAreEmpty(t *testing.T) {
 	}
 }
 
+// Clients that take turns are the worst case: each has the oldest session.
 func BenchmarkSessions(b *testing.B) {
-	sessions := New(NewKV())
-	var command protocols.Command = Command{Op: Put, Key: "x", Value: "1"}
-	b.ReportAllocs()
-	request := uint64(0)
-	for b.Loop() {
-		request++
-		sessions.Apply(protocols.ClientID(1+request%16), request, command)
+	for _, clients := range []uint64{16, 1000} {
+		b.Run(fmt.Sprint(clients, " clients"), func(b *testing.B) {
+			sessions := New(NewKV())
+			var command protocols.Command = Command{Op: Put, Key: "x", Value: "1"}
+			b.ReportAllocs()
+			for request := uint64(1); b.Loop(); request++ {
+				sessions.Apply(protocols.ClientID(1+request%clients), request, command)
+			}
+		})
 	}
 }
 

@@ -109,7 +109,9 @@ func breakUp(sender, receiver string) error {
 		return exec.Command("ip", "netns", "exec", sender, "ss", "--no-header", "--tcp", how, "state", "established", "dst", receiver).Output()
 	}
 	open, _ := ss("--numeric")
-	if ended, err := ss("--kill"); err != nil || len(open) > 0 && len(ended) == 0 {
+	ended, err := ss("--kill")
+	left, _ := ss("--numeric") // a connection may have ended by itself meanwhile
+	if err != nil || len(open) > 0 && len(ended) == 0 && len(left) > 0 {
 		return fmt.Errorf("%w: ss cannot end connections here", ErrImpossible)
 	}
 	return nil

@@ -170,3 +170,28 @@ func TestAWriteWithoutASessionIsSentOnce(t *testing.T) {
 		t.Errorf("of a node that is down: %v", err)
 	}
 }
+
+// The end of a long answer may arrive after its JSON object. The client waits for it, or else it
+// would need a new connection for each request.
+func TestClientKeepsItsConnection(t *testing.T) {
+	var connections atomic.Int32
+	server := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		io.WriteString(w, `{"found": true, "value": "1"}`+strings.Repeat("\n", 1<<20))
+	}))
+	server.Config.ConnState = func(_ net.Conn, state http.ConnState) {
+		if state == http.StateNew {
+			connections.Add(1)
+		}
+	}
+	server.Start()
+	defer server.Close()
+	client := door.NewClient([]string{server.Listener.Addr().String()}, door.ClientOptions{Attempt: time.Minute})
+	for range 3 {
+		if _, err := client.Do(t.Context(), machine.Command{Op: machine.Get, Key: "a"}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if n := connections.Load(); n != 1 {
+		t.Errorf("%d connections for three requests", n)
+	}
+}

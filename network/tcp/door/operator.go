@@ -73,6 +73,9 @@ func (q question) ask(ctx context.Context, node string) error {
 		}
 		return &fault
 	}
+	if q.method != http.MethodGet { // which may have a whole backup after its first object
+		defer io.Copy(io.Discard, answer) // to its end: the connection is kept
+	}
 	if q.into == nil {
 		return nil
 	}
