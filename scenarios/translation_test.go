@@ -173,6 +173,27 @@ func TestPhrasebook(t *testing.T) {
 	}
 }
 
+// An empty entry would erase a sentence from the screen.
+func TestNoPhraseOrTermIsEmpty(t *testing.T) {
+	for english, other := range Phrases("zh").Exact {
+		if other == "" {
+			t.Errorf("phrases-zh.yaml has nothing for %q", english)
+		}
+	}
+	lab, err := NewLab(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, lang := range Languages() {
+		terms, err := lab.Glossary(lang)
+		if at := slices.IndexFunc(terms, func(term Term) bool { return term.Meaning == "" }); at >= 0 {
+			t.Errorf("%s: %v means nothing", lang, terms[at].Names)
+		} else if err != nil {
+			t.Error(err)
+		}
+	}
+}
+
 // A scenario that is told in Chinese has its verdicts in Chinese, too.
 func TestExpectationsAreTranslated(t *testing.T) {
 	lab, err := NewLab(catalog.All())

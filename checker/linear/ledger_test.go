@@ -2,9 +2,13 @@ package linear
 
 import (
 	"bytes"
+	"context"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
+
+	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
 )
@@ -68,6 +72,46 @@ func TestManyOpenTransfers(t *testing.T) {
 	}
 	if result := mustCheck(t, append(history, readOf(2, "a", "86", 2000, 2001)), KV()); result.Verdict != verdict.Holds {
 		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	}
+}
+
+// TestLazySearchAgainstBruteForce: the lazy search finds an order only if there is one, and the
+// verdict is exact with it. Money is short and answers are nearly right, so both verdicts are common.
+func TestLazySearchAgainstBruteForce(t *testing.T) {
+	keys, found, violated := []string{"a", "b", "c"}, 0, 0
+	many(t, func(t *rapid.T) {
+		draw := func(what string, most int) int { return rapid.IntRange(0, most).Draw(t, what) }
+		history := History{{ID: 1, Key: "a", Kind: Write, In: Some("3"), Outcome: OK, Return: 1}}
+		for i := range 3 + draw("more", 3) {
+			from, at := draw("from", 2), int64(2+2*i+draw("later", 3))
+			op := transfer(2+i, uint64(2+i), keys[from], keys[(from+1)%3], int64(1+draw("amount", 1)), false, at, at+int64(draw("length", 2)))
+			switch kind := draw("kind", 3); {
+			case i < 2 || kind == 0:
+				op.Outcome, op.Return = Info, Never
+			case kind == 1:
+				op.Swapped = draw("moved", 1) == 1
+			default:
+				op.Kind, op.To, op.Amount, op.Out = Read, "", 0, Some(strconv.Itoa(1+draw("balance", 2)))
+			}
+			history = append(history, op)
+		}
+		exists := bruteForce(history)
+		if result := mustCheckRapid(t, history, KV()); exists != (result.Verdict == verdict.Holds) {
+			t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Verdict, history)
+		}
+		spec, prepared, operations := specified(history)
+		if !exists {
+			violated++
+		}
+		if spec.(*ledger).findsLazily(prepared, operations, newBudget(context.Background(), Options{})) {
+			if found++; !exists {
+				t.Fatalf("the lazy search finds an order of %+v", history)
+			}
+		}
+	})
+	t.Logf("%d found lazily, %d violated", found, violated)
+	if found*20 < violated || violated*20 < found || found == 0 {
+		t.Errorf("%d found lazily, %d violated: too much of one to mean anything", found, violated)
 	}
 }
 

@@ -38,8 +38,8 @@ func Follow(root any, path string) (reflect.Value, error) {
 }
 
 // Glance summarizes a field of a node (see protocols.Protocol.Glance): a map by its keys, with
-// their values if those are numbers, and a list by its length, or by the State of its only
-// element. It is "" if the node has no such field.
+// their values if those are numbers, and a list by the IDs of its elements, by the State of its
+// only element, or else by its length. It is "" if the node has no such field.
 func (n *Narrator) Glance(node protocols.Node, path string) string {
 	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
 		node = wrapper.Unwrap()
@@ -61,6 +61,13 @@ func (n *Narrator) Glance(node protocols.Node, path string) string {
 		slices.Sort(keys)
 		return cmp.Or(strings.Join(keys, " "), None)
 	case reflect.Slice:
+		if _, err := Follow(reflect.Zero(v.Type().Elem()).Interface(), "ID"); err == nil {
+			var ids []string
+			for _, element := range v.Seq2() {
+				ids = append(ids, n.value(element.FieldByName("ID"), false))
+			}
+			return cmp.Or(strings.Join(ids, " "), None)
+		}
 		if v.Len() == 1 {
 			if state, err := Follow(v.Index(0).Interface(), "State"); err == nil {
 				return n.value(state, false)

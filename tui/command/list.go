@@ -46,7 +46,8 @@ func newList(l *lab) *cobra.Command {
 		Short: "Show what there is, a line each",
 		Long: "Show what there is, a line each. Rows are the systems and claims of the lecture notes that this\n" +
 			"project started from, with the runs that demonstrate them and their expected verdicts: ✓ holds,\n" +
-			"✗ is violated. Each run is shown as the command that plays it; step, sweep and check take it, too.",
+			"✗ is violated. Each run is shown as the command that plays it; step, sweep and check take it, too.\n" +
+			"With --json, rows alone are printed as an array.",
 		Example: "  quorumlab list\n" +
 			"  quorumlab list protocols --json\n" +
 			"  quorumlab list rows",
@@ -112,14 +113,20 @@ func (l *lab) entries(kind string) ([]listed, error) {
 	case "mutants":
 		return mapped(l.Catalog.Mutants(), func(m protocols.Mutant) listed {
 			text := fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s", m.Error, m.Property, m.Scenario, plural(m.Seeds, "seed"), m.Source)
-			return listed{m.Name, text, object{
-				"name": m.Name, "error": m.Error, "source": m.Source, "property": m.Property, "protocol": m.Protocol, "scenario": m.Scenario, "seeds": m.Seeds,
-			}}
+			form := object{"name": m.Name, "error": m.Error, "source": m.Source, "property": m.Property, "scenario": m.Scenario, "seeds": m.Seeds}
+			if m.Protocol != "" { // else it fits any
+				form["protocol"] = m.Protocol
+			}
+			return listed{m.Name, text, form}
 		}), nil
 	case "invariants":
 		all := slices.Concat(checker.All(l.promising()...), []checker.Description{refine.Description()}, scenarios.Properties())
 		return mapped(all, func(d checker.Description) listed {
-			return listed{d.Name, d.Sentence, object{"name": d.Name, "sentence": d.Sentence, "source": d.Source, "stages": l.stages(d.Name)}}
+			form := object{"name": d.Name, "sentence": d.Sentence, "source": d.Source}
+			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
+				form["stages"] = stages
+			}
+			return listed{d.Name, d.Sentence, form}
 		}), nil
 	}
 	rows, err := l.Rows()

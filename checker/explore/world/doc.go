@@ -20,8 +20,8 @@
 // fire, crashes that keep any prefix of what was not yet forced and let any prefix of
 // each stream arrive (power.go), lost and duplicated datagrams, streams that break and
 // lose any suffix in either direction, partitions that isolate one node until they heal,
-// lost disks, changes of the members, upgrades and edited configurations (operator.go). A node that is down may restart at any time.
-// All nodes boot at once, before anything is delivered.
+// lost disks, changes of the members, upgrades and edited configurations (operator.go). A
+// node that is down may restart at any time. All nodes boot at once, before anything is delivered.
 //
 // Config.Limits say what is left out (limits.go): some limits hide nothing (prompt calls,
 // effectless datagrams), others are bounds (the start, prompt disks, prompt hints).
