@@ -33,7 +33,7 @@ func newCluster(l *lab) *cobra.Command {
 		l.nodeVerb("stop", "Shut a node down cleanly", "", func(ctx context.Context, c located, id protocols.NodeID) error {
 			return c.send(ctx, cluster.Order{Stop: id})
 		}),
-		l.nodeVerb("restart", "Start a node that was killed or stopped", "", restartNode),
+		l.nodeVerb("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, restartNode),
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
 		l.faultVerb(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),

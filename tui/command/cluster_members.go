@@ -137,7 +137,9 @@ func newClusterLead(l *lab) *cobra.Command {
 			return err
 		}
 		members, leader := now.voters()
-		if !slices.Contains(members, id) {
+		if int(id) > len(now.Nodes) {
+			return usage("", "there is no node %d; there are 1 to %d", id, len(now.Nodes))
+		} else if !slices.Contains(members, id) {
 			return usage("", "node %d has no vote, so it cannot lead; the voters are %s", id, joinNodes(members))
 		}
 		err = door.TransferLeadership(ctx, leader.Admin, id)

@@ -110,6 +110,10 @@ func (s *clusterStatus) print(w io.Writer) {
 	}
 	if members, _ := s.voters(); members != nil {
 		fmt.Fprintf(w, "members: %s\n", joinNodes(members))
+		answering := slices.DeleteFunc(slices.Clone(s.Nodes), func(n nodeStatus) bool { return n.Door == nil || !slices.Contains(members, n.ID) })
+		if 2*len(answering) <= len(members) {
+			fmt.Fprintf(w, "no majority: %d of the %d members can be reached\n", len(answering), len(members))
+		}
 	}
 	for _, node := range s.Nodes {
 		if node.Door != nil && node.Door.Alarm != "" {

@@ -193,6 +193,7 @@ func TestOrdersThatMakeNoSense(t *testing.T) {
 		{"kv put a b c", "put needs a key", "kv put --help"},
 		{"kv txn \"put", "end with one", "put \"a key\""},
 		{"cluster crash 9", "no node 9", "there are 1 to 1"},
+		{"cluster lead 9", "no node 9", "there are 1 to 1"},
 		{"cluster up --nodes 3 --dir " + c.dir, "has a cluster of 1 nodes of zookeeper, and it is up", "another folder"},
 		{"cluster up --protocol paxos --dir " + c.dir, "has a cluster of 1 nodes of zookeeper, and it is up", "another folder"},
 		{"cluster up --dir /dev/null/x", "/dev/null", "a folder that can be written to"},
@@ -390,6 +391,26 @@ func TestServeWithOtherData(t *testing.T) {
 }
 
 // TestClusterMembers: who is no longer a member is not missed, and who becomes one counts.
+// TestReplacedFolder: a node whose whole folder is gone is restarted, and learns the data. Until then
+// the status says why nobody serves.
+func TestReplacedFolder(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "zab")
+	c.put("k", "1")
+	c.must("cluster", "crash", "2")
+	c.must("cluster", "crash", "3")
+	if said := c.must("cluster", "status"); !strings.Contains(said, "no majority: 1 of the 3 members") {
+		t.Errorf("status:\n%s", said)
+	}
+	if err := os.RemoveAll(filepath.Join(c.dir, "n2")); err != nil {
+		t.Fatal(err)
+	}
+	c.must("cluster", "restart", "2")
+	c.must("cluster", "restart", "3")
+	c.serves()
+	c.must("cluster", "compare")
+}
+
 func TestClusterMembers(t *testing.T) {
 	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {

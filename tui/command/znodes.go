@@ -107,7 +107,7 @@ func (z *znodes) close() {
 
 // unanswered is the error for a request not answered in time.
 func unanswered(servers []string, why error) error {
-	return &exit{code: exitInconclusive, err: fmt.Errorf("no node serves at %s: %w\n  hint: `quorumlab cluster status` shows which nodes run; a node also rejects connections above its limit per client address (maxClientCnxns)", strings.Join(servers, ", "), why)}
+	return &exit{code: exitInconclusive, err: fmt.Errorf("no node serves at %s: %w\n  hint: `quorumlab cluster status` shows which nodes run. Without a majority none serves; a node also rejects connections above its limit per client address (maxClientCnxns)", strings.Join(servers, ", "), why)}
 }
 
 // notZooKeeper checks whether the server asked is another protocol's gateway.

@@ -172,9 +172,15 @@ func (c claims) close() {
 
 // claim is the address that reserves a node's other addresses.
 func (n *NodeLayout) claim() string {
-	host, port, _ := net.SplitHostPort(n.Clients)
-	clients, _ := strconv.Atoi(port)
-	return net.JoinHostPort(host, strconv.Itoa(clients+300))
+	host, port := n.door()
+	return net.JoinHostPort(host, strconv.Itoa(port+300))
+}
+
+// door returns the parts of the address for clients.
+func (n *NodeLayout) door() (host string, port int) {
+	host, digits, _ := net.SplitHostPort(n.Clients)
+	port, _ = strconv.Atoi(digits)
+	return host, port
 }
 
 // arrange takes over the layout that the folder has, or makes one.
@@ -214,10 +220,13 @@ func HasDefaultPort(address string) bool {
 	return strings.HasSuffix(address, ":"+strconv.Itoa(firstPort))
 }
 
-// place assigns free addresses to count nodes, starting at first: the usual ones if they
-// are free, so that people can remember them.
+// place assigns free addresses to count nodes, starting at first: the usual ones, or those
+// next to node 1's, if they are free, so that people can remember them.
 func (s *Supervisor) place(first protocols.NodeID, count int) ([]NodeLayout, error) {
 	base := firstPort
+	if first > 1 {
+		_, base = s.Layout().Nodes[0].door()
+	}
 	for range 100 {
 		nodes := make([]NodeLayout, count)
 		for i := range nodes {

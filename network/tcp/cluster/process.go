@@ -33,6 +33,11 @@ func (s *Supervisor) restart(id protocols.NodeID) error {
 	if err := s.update(func(l *Layout) { l.Nodes[id-1].Removed = false }); err != nil {
 		return err
 	}
+	if _, err := os.Stat(filepath.Join(s.folder(id), configFile)); err != nil { // it went with the node's disk
+		if err := s.configure(s.Layout().Nodes[id-1]); err != nil {
+			return err
+		}
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	switch p := s.nodes[id]; {
