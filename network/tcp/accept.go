@@ -104,8 +104,11 @@ func (d *Driver) census(h hello) Founding {
 		return d.past.now()
 	}
 	told := d.peers[h.From].told() // what was known before
-	d.recall(h.From, h.Known)      // if it fails the driver stops
-	d.meets(h.From, met{Life: h.Life, Disk: h.Disk})
+	// The life of a twin, once noted, would make the real node's disk look like an older copy.
+	if !d.peers[h.From].hasTwin(h.Life) {
+		d.recall(h.From, h.Known) // if it fails the driver stops
+		d.meets(h.From, met{Life: h.Life, Disk: h.Disk})
+	}
 	return told
 }
 

@@ -99,7 +99,7 @@ func (n *Node) promise(m Prepare) Promise {
 
 func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || n.missed(m.Chosen, out) {
 		return
 	}
 	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
@@ -141,6 +141,17 @@ func (n *Node) reassure() {
 			g.Unsure[p] = Bound{}
 		}
 	}
+}
+
+// missed deposes an established leader if a late promise knows of more chosen slots than it has. That
+// cannot happen unless its quorum included an older copy of a disk that nobody could notice. As a
+// follower it learns those slots, or that its log diverges; as the leader it would wait for ever.
+func (n *Node) missed(chosen uint64, out *protocols.Effects) bool {
+	if n.Leading.Stage != Established || chosen <= n.Chosen {
+		return false
+	}
+	n.depose("its quorum did not know all that was chosen", out)
+	return true
 }
 
 // takeUpVotes processes the contents of a promise, or of a part of one.
@@ -308,7 +319,7 @@ func (m Continue) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 
 func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk || n.missed(m.Chosen, out) {
 		return
 	}
 	if g.Told == nil {

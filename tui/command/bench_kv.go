@@ -121,7 +121,14 @@ func (b *kvBench) measure(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	current := func() []string { return servers }
 	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
+		current = func() []string { // nodes may be added and removed meanwhile
+			if layout, err := cluster.ReadLayout(c.dir); err == nil {
+				return layout.Doors()
+			}
+			return servers
+		}
 		supervised, _ := cluster.Send(ctx, c.dir, cluster.Order{}) // without an answer, their use of the machine is unknown
 		for _, node := range supervised.Nodes {
 			b.load.Processes = append(b.load.Processes, node.PID)
@@ -132,7 +139,7 @@ func (b *kvBench) measure(ctx context.Context) error {
 	callers, errs := make([]*zookeeper.Caller, b.report.Clients), make([]error, b.report.Clients)
 	var all sync.WaitGroup
 	for i := range callers {
-		callers[i] = zookeeper.NewCaller(calling, servers, i)
+		callers[i] = zookeeper.NewCaller(calling, current, i)
 		all.Go(func() {
 			_, errs[i] = callers[i].Do(tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
 		})

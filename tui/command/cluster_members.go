@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
@@ -62,6 +65,16 @@ func reconfigure(ctx context.Context, c located, members []protocols.NodeID) err
 	return failure(err)
 }
 
+// lockMembers keeps others from adding or removing nodes: each reads the members and then writes them,
+// so one would undo the other.
+func lockMembers(c located) (io.Closer, error) {
+	lock, err := durable.OS{}.Lock(filepath.Join(c.dir, "members.lock"))
+	if err != nil {
+		return nil, failure(fmt.Errorf("another node is being added or removed: %w\n  hint: try again when that is done", err))
+	}
+	return lock, nil
+}
+
 // newClusterAdd makes `cluster add`.
 func newClusterAdd(l *lab) *cobra.Command {
 	return l.changingVerb(&cobra.Command{
@@ -76,6 +89,11 @@ func newClusterAdd(l *lab) *cobra.Command {
 		Example: "  quorumlab cluster add",
 		Args:    noArguments,
 	}, func(ctx context.Context, c located, _ []string) error {
+		lock, err := lockMembers(c)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 		before, err := l.led(ctx, c)
 		if err != nil {
 			return err
@@ -112,6 +130,11 @@ func newClusterRemove(l *lab) *cobra.Command {
 	const long = "Remove takes away a node's vote and stops it. It stays down, also after `cluster down` and `cluster\n" +
 		"up`, and keeps its data. `cluster restart` brings it back without a vote."
 	return l.nodeVerb("remove", "Take away a node's vote, and then stop it", long, func(ctx context.Context, c located, id protocols.NodeID) error {
+		lock, err := lockMembers(c)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 		now, err := l.led(ctx, c)
 		members, _ := now.voters()
 		if members == nil { // a node without a vote can go even if there is no leader

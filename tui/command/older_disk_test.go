@@ -123,6 +123,37 @@ func TestOlderDiskIsNoticedLate(t *testing.T) {
 	}
 }
 
+// TestOlderDiskOfTheSameLife: nothing was written after the older copy came back, so the logs do not
+// diverge. The leader must not wait for ever when the third node returns with more than it has.
+func TestOlderDiskOfTheSameLife(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "paxos")
+	c.put("x", "old")
+	c.must("cluster", "compare")
+	disk, older := filepath.Join(c.dir, "n2", "data"), t.TempDir()
+	c.must("cluster", "pause", "2")
+	if err := os.CopyFS(older, os.DirFS(disk)); err != nil {
+		t.Fatal(err)
+	}
+	c.must("cluster", "resume", "2")
+	c.must("cluster", "crash", "3")
+	for range 3 { // the later ones tell node 1's disk that the first is chosen
+		c.put("x", "new")
+	}
+	c.must("cluster", "crash", "1")
+	c.must("cluster", "crash", "2")
+	if err := errors.Join(os.RemoveAll(disk), os.CopyFS(disk, os.DirFS(older))); err != nil {
+		t.Fatal(err)
+	}
+	c.must("cluster", "restart", "3")
+	c.must("cluster", "restart", "2")
+	c.leader()
+	c.must("cluster", "restart", "1")
+	c.serves()
+	c.put("y", "1")
+	c.must("cluster", "compare")
+}
+
 // TestDamagedMajority: where two of three nodes refuse their damaged disks the third runs on, so that
 // what it knows can be read.
 func TestDamagedMajority(t *testing.T) {

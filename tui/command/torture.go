@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -166,7 +167,13 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			swarmless = true
 			continue
 		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
+			written := run.Parameters
 			run = l.Swarm(run, f.seed)
+			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
+				if value := run.Parameters[name]; value != written[name] {
+					l.hint("%s: the seed draws the parameter %s=%s", run.Name, name, value)
+				}
+			}
 			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
 			// that happens, and which of two nodes would refuse the other's disk. Nor does the
 			// supervisor edit configurations, or see single messages.

@@ -18,7 +18,7 @@ import (
 // Several goroutines may use it at once; their calls share a connection.
 type Caller struct {
 	ctx     context.Context
-	servers []string
+	servers func() []string
 
 	mu     sync.Mutex
 	next   int // counts the servers tried
@@ -40,9 +40,10 @@ const (
 	callPause = 10 * time.Millisecond
 )
 
-// NewCaller returns a client of servers (host:port) that tries the given one first. Its calls end
+// NewCaller returns a client that tries the given server first. It asks for the servers (host:port,
+// at least one) whenever it connects, since they may be replaced. Its calls end
 // with the context, and its session by its timeout.
-func NewCaller(ctx context.Context, servers []string, first int) *Caller {
+func NewCaller(ctx context.Context, servers func() []string, first int) *Caller {
 	return &Caller{ctx: ctx, servers: servers, next: first}
 }
 
@@ -93,7 +94,8 @@ func (c *Caller) connect() error {
 		return nil
 	}
 	c.next++
-	conn, err := (&net.Dialer{Timeout: callWithin}).DialContext(c.ctx, "tcp", c.servers[(c.next-1)%len(c.servers)])
+	servers := c.servers()
+	conn, err := (&net.Dialer{Timeout: callWithin}).DialContext(c.ctx, "tcp", servers[(c.next-1)%len(servers)])
 	if err != nil {
 		return err
 	}

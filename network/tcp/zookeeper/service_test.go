@@ -111,7 +111,7 @@ func TestService(t *testing.T) {
 // The times in these are the wall clock's.
 func TestCaller(t *testing.T) {
 	s := newService(t, zookeeper.Config{})
-	caller := zookeeper.NewCaller(t.Context(), []string{"127.0.0.1:1", s.address}, 0)
+	caller := zookeeper.NewCaller(t.Context(), func() []string { return []string{"127.0.0.1:1", s.address} }, 0)
 	var all sync.WaitGroup
 	for i := range 20 {
 		all.Go(func() {
