@@ -104,7 +104,7 @@ func (m Phase1a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case a == nil:
 		return
 	case m.Ballot < a.bound():
-		n.Say(&a.Pending, from, Higher{Transaction: m.Transaction, Ballot: a.bound()}, out)
+		n.Say(&a.Pending, from, a.higher(), out)
 		return
 	case m.Ballot > a.Promised:
 		a.Promised = m.Ballot
@@ -120,7 +120,7 @@ func (m Phase2a) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case a == nil:
 		return
 	case m.Ballot < a.bound():
-		n.Say(&a.Pending, from, Higher{Transaction: m.Transaction, Ballot: a.bound()}, out)
+		n.Say(&a.Pending, from, a.higher(), out)
 		return
 	case a.Values == nil || a.Ballot < m.Ballot:
 		a.Promised, a.Ballot, a.Values = m.Ballot, m.Ballot, m.Values
@@ -222,6 +222,11 @@ func (n *Node) floor(id resource.ID) Ballot {
 
 // bound returns the lowest ballot that the acceptor may take part in.
 func (a *Acceptance) bound() Ballot { return max(a.Promised, a.Floor) }
+
+// higher refuses a ballot below the bound.
+func (a *Acceptance) higher() Higher {
+	return Higher{Transaction: a.Transaction, Ballot: a.bound(), Floor: a.Floor > a.Promised}
+}
 
 // onSettleDue asks the nodes concerned whether they are done with a transaction. Its
 // coordinator should have said so long ago, unasked: it has failed since.

@@ -89,6 +89,8 @@ type Phase2b struct {
 type Higher struct {
 	Transaction resource.ID
 	Ballot      Ballot
+	// Floor says that the ballot is only the acceptor's floor: it was led in a transaction that is over.
+	Floor bool
 }
 
 // Decide announces the decision. Answer: the sender, the coordinator, must be told when it

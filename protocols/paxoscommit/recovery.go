@@ -80,13 +80,17 @@ func (n *Node) retry(l *Lead, out *protocols.Effects) {
 	}
 }
 
-// arrive: the leader gives way to a higher ballot.
+// arrive: the leader gives way to a higher ballot, unless nobody leads that one.
 func (m Higher) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 	l := n.Leads.Find(m.Transaction)
 	if l == nil || m.Ballot <= l.Ballot || l.Phase != Promising && l.Phase != Accepting {
 		return
 	}
 	l.Highest = max(l.Highest, m.Ballot)
+	if m.Floor {
+		n.recover(l, out)
+		return
+	}
 	if n.Coordinates(l.Transaction) {
 		n.enter(l, Waiting, nil, out)
 		return
