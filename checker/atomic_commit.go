@@ -191,19 +191,7 @@ func (r *conservation) lived(s *Set, node protocols.NodeID) {
 	}
 	r.set = r.set && r.known[node-1] // who comes with accounts brings an amount
 	r.balances[node-1], r.known[node-1] = p.Balance(), true
-	flying := int64(0)
-	for _, t := range c.open {
-		if !t.committed() {
-			continue
-		}
-		for i := range t.votes {
-			flying += t.votes[i].pending
-		}
-	}
-	sum := flying
-	for _, balance := range r.balances {
-		sum += balance
-	}
+	sum, flying := r.sum(c)
 	if !r.set {
 		r.total, r.set = sum, true
 		return
@@ -217,10 +205,30 @@ func (r *conservation) lived(s *Set, node protocols.NodeID) {
 	}
 }
 
+// sum returns what the balances add up to, and how much of that is committed but not yet booked.
+func (r *conservation) sum(c *commitment) (sum, flying int64) {
+	for _, t := range c.open {
+		if !t.committed() {
+			continue
+		}
+		for i := range t.votes {
+			flying += t.votes[i].pending
+		}
+	}
+	sum = flying
+	for _, balance := range r.balances {
+		sum += balance
+	}
+	return sum, flying
+}
+
 // closed: what a node lost with its disk cannot be counted, so the invariant was not tested
-// to the end.
+// to the end. A violation that has passed says so.
 func (r *conservation) closed(s *Set) verdict.Verdict {
 	f := r.finding
+	if sum, _ := r.sum(s.commitment); f.Verdict == verdict.Violated && !r.over && sum == r.total {
+		f.Witness = "temporarily, " + f.Witness
+	}
 	for i, name := range s.view.Setup().Names {
 		if f.Verdict == verdict.Holds && s.commitment.halted[protocols.NodeID(i+1)] {
 			f.Checked, f.Witness = 0, name+" has lost what it owned, and nobody else knows how much that was"

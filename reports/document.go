@@ -2,7 +2,9 @@ package reports
 
 import (
 	"fmt"
+	"slices"
 
+	"quorumlab/checker/linear"
 	"quorumlab/scenarios"
 )
 
@@ -77,14 +79,21 @@ func (r *Report) violations() (all []section) {
 			if w == nil {
 				continue
 			}
+			not, nor := " is not ", ", nor "
+			if slices.ContainsFunc(linear.Levels(), func(l linear.Level) bool { return l.Name == v.Model }) { // "is not read-uncommitted" would be praise
+				not, nor = " violates the level ", ", and also "
+			}
 			if last := len(all) - 1; last >= 0 && w.Command != "" && all[last].Code == w.Command && all[last].Text == w.Words+"." { // one witness of several models
-				all[last].Title += ", nor " + v.Model
+				all[last].Title += nor + v.Model
 				continue
 			}
-			s := section{Level: 3, Title: "✗ " + r.Rows[i].Title + " is not " + v.Model, Text: w.Words + ".", Code: w.Command, Class: "violation"}
+			s := section{Level: 3, Title: "✗ " + r.Rows[i].Title + not + v.Model, Text: w.Words + ".", Code: w.Command, Class: "violation"}
 			if s.Note = fmt.Sprintf("The evidence is %d operations.", len(w.Operations)); w.Replay != "" {
 				s.Note = fmt.Sprintf("Phase %s, seed %d. ", w.Phase, w.Seed) + s.Note
 				s.Links = append(s.Links, link{"Go to this moment", w.Replay})
+			}
+			if w.Command != "" {
+				s.Note += " Run the command in the folder of this report."
 			}
 			if w.Page != "" {
 				s.Links = append(s.Links, link{"porcupine's page of key " + w.Key, w.Page})
@@ -114,7 +123,13 @@ func (r *Report) heading() section {
 	if r.Recorded {
 		return section{Level: 1, Title: "What recorded histories show", Note: "Recorded histories. What only an observer of all nodes would know (copies, faults, costs) is not known here."}
 	}
-	note := fmt.Sprintf("%d runs with the seeds %d to %d, %d of each phase. Unless stated otherwise, a figure is the median of the runs.", r.Runs, r.Seeds.First, r.Seeds.Last, r.Seeds.N)
+	note := fmt.Sprintf("%d runs: each phase is run with the seeds %d to %d. Unless stated otherwise, a figure is the median of the runs.", r.Runs, r.Seeds.First, r.Seeds.Last)
+	if r.Seeds.N == 1 {
+		note = fmt.Sprintf("%d runs: each phase is run once, with seed %d.", r.Runs, r.Seeds.First)
+	}
+	if find(r.Rows, func(row *RowReport) bool { return len(row.Steady) > 0 }) != nil {
+		note += " Without faults, each network delay is a phase of its own."
+	}
 	return section{Level: 1, Title: "What each protocol gives up under the same faults", Note: note}
 }
 

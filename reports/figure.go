@@ -187,6 +187,9 @@ func (v *VerdictReport) where() string {
 	var list []string
 	for _, c := range v.Where {
 		list = append(list, fmt.Sprintf("%d of %d %s runs", c.Shown, c.Runs, c.Phase))
+		if c.Phase == withoutFault {
+			list[len(list)-1] += " (at several network delays)"
+		}
 	}
 	return " in " + strings.Join(list, ", ")
 }

@@ -197,7 +197,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 	}
 	for _, level := range linear.Levels() { // the weakest first: violating it violates all stronger ones
 		if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Model == level.Name && v.Verdict == verdict.Violated }); v != nil {
-			gave = append(gave, "isolation: its transactions are not "+level.Name+v.where())
+			gave = append(gave, "isolation: its transactions violate the level "+level.Name+v.where())
 			break
 		}
 	}
@@ -220,18 +220,18 @@ var places = map[string]string{
 	SideStruck: "on the node with the fault", SideOthers: "on the other nodes", SideAll: "where clients asked",
 }
 
-// kindsInWords tells what a side answered, by kind.
+// kindsInWords names the kinds of which a side did not answer all.
 func kindsInWords(s *SideReport) string {
 	if s.All.Answered == 0 {
-		return "nothing was answered there"
+		return "nothing was answered in time"
 	}
 	var parts []string
 	for _, k := range s.Kinds {
-		if k.Offered {
+		if k.Offered && k.Available.Answered < k.Available.Of {
 			parts = append(parts, fmt.Sprintf("%s of %ss", percentOf(k.Available), k.Kind))
 		}
 	}
-	return "answered there: " + strings.Join(parts, ", ")
+	return "answered in time: only " + strings.Join(parts, ", ")
 }
 
 // impossible lists results that can only be errors in the lab: a model that cannot hold on

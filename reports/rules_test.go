@@ -204,7 +204,7 @@ func TestRecordedTransactions(t *testing.T) {
 			t.Errorf("%s has the witness %+v", v.Model, v.Witness)
 		}
 	}
-	if len(want) > 0 || row.GaveUp != "Gave up isolation: its transactions are not consistent-view." {
+	if len(want) > 0 || row.GaveUp != "Gave up isolation: its transactions violate the level consistent-view." {
 		t.Errorf("not judged: %v; given up: %q", want, row.GaveUp)
 	}
 }

@@ -139,7 +139,7 @@ func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, le
 		v.Property, v.Witness = figureName(v.Property, v.Subject), cmp.Or(v.Witness, v.Fact)
 	}
 	if n, idle := x.lost(); n > 0 {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Violated, Witness: fmt.Sprintf("%d of the acknowledged writes are gone at the end", n)})
+		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Violated, Witness: fmt.Sprintf("acknowledged writes that are gone at the end: %d", n)})
 	} else if idle == "" {
 		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Holds, Checked: 1})
 	}
@@ -179,35 +179,38 @@ func (x *Running) follow(lead world.Lead) (failed error) {
 // boundFigure is a figure that a run bounds, as a property.
 type boundFigure struct {
 	name, sentence string
+	// words name it for people, with its bound; "" if its name is clear.
+	words string
 	// expected is holds if the ideal (all are answered, nobody waits) meets the bound.
 	expected string
 }
 
 // boundFigures returns a run's bounds on availability, waits, times in doubt and lost writes.
 func boundFigures(run *language.Run) (all []boundFigure) {
-	add := func(name string, bound language.Bound, best int64, met, missed string) {
+	add := func(name, words string, bound language.Bound, best int64, met, missed string) {
 		if !slices.ContainsFunc(all, func(f boundFigure) bool { return f.name == name }) {
-			all = append(all, boundFigure{name, map[bool]string{true: met, false: missed}[bound.Met(best)], wants(bound, best)})
+			all = append(all, boundFigure{name, map[bool]string{true: met, false: missed}[bound.Met(best)], words, wants(bound, best)})
 		}
 	}
 	for _, e := range run.Expect.Availability {
-		add(figureName(AvailableAs, sideInWords(e.Side, e.Kind)), e.Bound, language.Whole,
-			fmt.Sprintf("The share of these requests that is answered within %v is %s.", run.Deadline, boundInWords(e.Bound, "%")),
+		add(figureName(AvailableAs, sideInWords(e.Side, e.Kind)), "", e.Bound, language.Whole,
+			fmt.Sprintf("The share of these requests that is answered within %v is %s.", run.Deadline, boundInProse(e.Bound, "%")),
 			fmt.Sprintf("All of these requests are answered within %v.", run.Deadline))
 	}
-	within := func(name string, bound language.Bound, unit string) {
-		add(name, bound, 0, "This figure is "+boundInWords(bound, unit)+".", "This figure never gets as bad as in the scenario: "+boundInWords(bound, unit)+".")
+	within := func(name, what string, bound language.Bound, unit string) {
+		limit := boundInProse(bound, unit)
+		add(name, "the "+what+" ("+limit+")", bound, 0, "The "+what+" is "+limit+".", "The "+what+" is never "+limit+" (in the scenario, it is).")
 	}
 	for _, e := range run.Expect.Waits {
-		within(figureName(WaitsAs, waitInWords(e)), e.Bound, "ns")
+		within(figureName(WaitsAs, waitInWords(e)), waitInProse(e), e.Bound, "ns")
 	}
 	for figure, bound := range run.Expect.InDoubt.All() {
-		within(figureName(InDoubtAs, figure), bound, map[bool]string{false: "ns"}[figure == "bystanders"])
+		within(figureName(InDoubtAs, figure), doubtsInProse[figure], bound, map[bool]string{false: "ns"}[figure == "bystanders"])
 	}
 	for _, c := range run.Expect.Happens {
 		if Explorable(c) {
 			const sentence = "No acknowledged write, such as a user's session, is gone at the end."
-			add(Lost, c.Count, 0, sentence, sentence)
+			add(Lost, "", c.Count, 0, sentence, sentence)
 		}
 	}
 	return all

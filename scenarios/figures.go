@@ -209,7 +209,23 @@ func (r *Result) Answered(side string, kind language.OperationKind, share measur
 	if share.Of >= 10 { // of fewer a percentage says nothing
 		what += strings.TrimPrefix(share.String(), count)
 	}
+	if r.answeredLate(side) {
+		what += fmt.Sprint(" within ", r.Run.Deadline)
+	}
 	return words + what + r.meanwhile(side)
+}
+
+// answeredLate reports whether a side got an answer while availability was measured, but after
+// the deadline. To call that request unanswered would contradict the story.
+func (r *Result) answeredLate(side string) bool {
+	struck := r.Struck()
+	for op := range r.Due() {
+		late := op.Side == side && op.Outcome == linear.OK && r.Run.Deadline > 0 && op.Return-op.Intended > int64(r.Run.Deadline)
+		if late && (!r.FaultsLasted() || slices.ContainsFunc(struck, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
+			return true
+		}
+	}
+	return false
 }
 
 // FaultsLasted reports whether any fault lasted. Otherwise availability is measured from the

@@ -38,7 +38,7 @@ type operator struct {
 // want makes the operator request members as soon as no request is pending.
 func (o *operator) want(who []protocols.NodeID) {
 	o.wanted, o.news, o.failed, o.told = who, true, false, false
-	o.tally.tell(o.agenda.sim.World.Now, Strikes, "the operator asks for the members %s", o.names(who))
+	o.tally.tell(&sim.Step{Time: o.agenda.sim.World.Now}, Strikes, "the operator asks for the members %s", o.names(who))
 }
 
 func (o *operator) names(who []protocols.NodeID) string {
@@ -102,7 +102,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	same := slices.Equal(o.wanted, o.asked)
 	switch o.failed = c.Outcome != sim.OK; {
 	case !o.failed:
-		o.tally.tell(step.Time, Shows, "the operator gets the answer: the members are %s", o.names(o.asked))
+		o.tally.tell(step, Shows, "the operator gets the answer: the members are %s", o.names(o.asked))
 		o.open = nil // what this session asked before comes too late
 		// Real nodes report only after the run is over.
 		if _, tells := o.agenda.stage.(simulated); !tells {
@@ -112,7 +112,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 			o.wanted = nil
 		}
 	case same && !o.told:
-		o.tally.tell(step.Time, Shows, "the operator gets no answer (%s), and asks again", c.Reason)
+		o.tally.tell(step, Shows, "the operator gets no answer (%s), and asks again", c.Reason)
 		o.told = true
 	case !same: // there is something newer: at once
 		o.failed = false

@@ -1,7 +1,9 @@
 package scenarios
 
 import (
+	"regexp"
 	"slices"
+	"strconv"
 	"time"
 
 	"quorumlab/checker/cost"
@@ -93,6 +95,23 @@ type Result struct {
 	Failure error
 }
 
+var stepCited = regexp.MustCompile(`\bstep (\d+)`)
+
+// Cited returns the numbers of the steps to which the run's violations refer.
+func (r *Result) Cited() (steps []uint64) {
+	for _, v := range r.Verdicts {
+		if v.Verdict != verdict.Violated {
+			continue
+		}
+		for _, match := range stepCited.FindAllStringSubmatch(v.Words(), -1) {
+			if step, _ := strconv.ParseUint(match[1], 10, 64); step > 0 {
+				steps = append(steps, step)
+			}
+		}
+	}
+	return steps
+}
+
 // Moment holds the steps at which an operation began and ended; Return is 0 if it never
 // ended.
 type Moment struct{ Invoke, Return uint64 }
@@ -104,6 +123,9 @@ type Line struct {
 	Text string        `json:"text"`
 	// Answer is what an Asks reveals.
 	Answer string `json:"answer,omitempty"`
+	// Step is the number of the step that it tells of; 0 for narration and figures.
+	Step uint64 `json:"-"`
+	turn bool   // a lock is acquired or released
 }
 
 // LineKind tells the lines of a story apart.

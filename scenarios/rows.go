@@ -18,6 +18,8 @@ type Row struct {
 	Expected map[string]string `json:"expected"`
 	// Story lists the required events among them, in the order in which the scenario tells them.
 	Story []string `json:"-"`
+	// Words explain those subjects whose names do not speak for themselves.
+	Words map[string]string `json:"-"`
 }
 
 // Rows lists the lessons of the library in the order of the source.
@@ -31,13 +33,26 @@ func (l *Lab) Rows() ([]Row, error) {
 		for i := range scenario.Runs {
 			run := &scenario.Runs[i]
 			for row, lesson := range run.Lessons {
-				rows = append(rows, Row{row, name, run.Name, lesson, demanded(run), phrases(run)[:len(run.Expect.Happens)]})
+				rows = append(rows, Row{row, name, run.Name, lesson, demanded(run), phrases(run)[:len(run.Expect.Happens)], subjects(run)})
 			}
 		}
 	}
 	order := language.Rows()
 	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Row) - slices.Index(order, b.Row) })
 	return rows, nil
+}
+
+// subjects returns the words for a run's properties and figures.
+func subjects(run *language.Run) map[string]string {
+	all := map[string]string{}
+	for property, words := range forgone {
+		all[property] = words + " (" + property + ")"
+	}
+	all[LockAvailable] = "a lock that becomes free again (" + LockAvailable + ")" // forgone words only its violation
+	for _, f := range boundFigures(run) {
+		all[f.name] = f.words
+	}
+	return all
 }
 
 // demanded returns the verdicts that a run must reach.

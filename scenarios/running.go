@@ -56,7 +56,7 @@ type Done struct {
 func (x *Running) Judge(ctx context.Context) (*Result, error) {
 	result := &Result{
 		Run: *x.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: x.failure,
-		History: x.clients.history, Moments: x.clients.moments, Story: x.story(), Milestones: x.tally.reached(),
+		History: x.clients.history, Moments: x.clients.moments, Milestones: x.tally.reached(),
 		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
 	}
 	if x.truth != nil {
@@ -67,6 +67,7 @@ func (x *Running) Judge(ctx context.Context) (*Result, error) {
 		result.Cost = &cost
 	}
 	x.judge(ctx, result)
+	result.Story = x.story(result.Cited())
 	if err := ctx.Err(); err != nil {
 		return nil, err // some verdict may be unknown on that account
 	}

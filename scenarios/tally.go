@@ -24,7 +24,6 @@ type tally struct {
 	kinds    map[protocols.NoteKind]bool // of the notes that some condition asks for
 	notes    []noted                     // of these kinds
 	story    []Line
-	turns    int // how many lock events in a row end it
 	narrator *narrate.Narrator
 	// milestones are the protocol's milestones; open holds the indexes of those not yet
 	// reached, by kind.
@@ -89,9 +88,9 @@ func (t *tally) reached() map[string]int64 {
 func (t *tally) Observe(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Stopped != 0 && step.Time == 0 && step.Refusal == "" {
-		t.tell(0, Strikes, "%s is down from the start", t.narrator.Node(step.Stopped))
+		t.tell(step, Strikes, "%s is down from the start", t.narrator.Node(step.Stopped))
 	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
-		t.tell(step.Time, Strikes, "%s", t.narrator.Change(step))
+		t.tell(step, Strikes, "%s", t.narrator.Change(step))
 	}
 }
 
@@ -105,24 +104,30 @@ func (t *tally) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	t.tellNote(w, step, note)
 }
 
-func (t *tally) tell(at time.Duration, kind LineKind, format string, args ...any) {
-	t.story, t.turns = append(t.story, Line{At: at, Kind: kind, Text: fmt.Sprintf(format, args...)}), 0
+func (t *tally) tell(step *sim.Step, kind LineKind, format string, args ...any) {
+	t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
-// tellTurn reports that a lock is acquired or released. Of many such lines in a row, only the
-// first four and the last two are kept.
-func (t *tally) tellTurn(at time.Duration, text string) {
-	t.story = append(t.story, Line{At: at, Kind: Shows, Text: text})
-	if t.turns++; t.turns > 7 {
-		n := len(t.story)
-		t.story[n-4].Text = "… the lock is acquired and released several more times"
-		t.story = slices.Delete(t.story, n-3, n-2)
+// folded returns the events. Of many lines in a row in which a lock is acquired or released, only
+// the first four and the last two are kept; a line of a cited step is always kept.
+func (t *tally) folded(cited []uint64) (lines []Line) {
+	turns := 0
+	for _, line := range t.story {
+		lines = append(lines, line)
+		if !line.turn || slices.Contains(cited, line.Step) {
+			turns = 0
+		} else if turns++; turns > 7 {
+			n := len(lines)
+			lines[n-4].Text = "… the lock is acquired and released several more times"
+			lines = slices.Delete(lines, n-3, n-2)
+		}
 	}
+	return lines
 }
 
 // tellOnce reports a recurring event, such as a node learning everything from others, only
 // once after each fault.
-func (t *tally) tellOnce(at time.Duration, format string, args ...any) {
+func (t *tally) tellOnce(step *sim.Step, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	for _, line := range slices.Backward(t.story) {
 		if line.Kind == Strikes {
@@ -132,7 +137,7 @@ func (t *tally) tellOnce(at time.Duration, format string, args ...any) {
 			return
 		}
 	}
-	t.tell(at, Shows, "%s", text)
+	t.tell(step, Shows, "%s", text)
 }
 
 func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
@@ -141,31 +146,37 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Synchronized:
 		if w.Setup().Protocol.Users == 0 { // else the story is about the applications, not about the service that they use
-			t.tellOnce(step.Time, "%s %s", name, t.narrator.Note(&told))
+			t.tellOnce(step, "%s %s", name, t.narrator.Note(&told))
 		}
 	case protocols.Acquired, protocols.Released:
-		t.tellTurn(step.Time, name+" "+t.narrator.Note(&told))
+		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + t.narrator.Note(&told), turn: true})
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough
-	case protocols.Heuristic, protocols.Damage, protocols.Halted:
-		t.tell(step.Time, Shows, "%s %s", name, t.narrator.Note(&told))
+	case protocols.Halted:
+		t.tell(step, Shows, "%s %s", name, t.narrator.Note(&told))
+	case protocols.Heuristic, protocols.Damage:
+		from := ""
+		if e, ok := step.Event.(protocols.Received); ok { // a coordinator hears of damage from each participant
+			from = " (message from " + t.narrator.Node(e.From) + ")"
+		}
+		t.tell(step, Shows, "%s %s%s", name, t.narrator.Note(note), from)
 	case protocols.Resumed:
-		t.tell(step.Time, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, protocols.SlotText(note.Slot))
+		t.tell(step, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, protocols.SlotText(note.Slot))
 	case recipes.Refused:
-		t.tell(step.Time, Shows, "%s refuses token %d", name, note.Term)
+		t.tell(step, Shows, "%s refuses token %d", name, note.Term)
 	case recipes.Found:
-		t.tell(step.Time, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, protocols.SlotText(note.Slot))
+		t.tell(step, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, protocols.SlotText(note.Slot))
 	case recipes.Alerted:
-		t.tell(step.Time, Shows, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
+		t.tell(step, Shows, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
 	case recipes.Operated:
-		t.tell(step.Time, Shows, "the row of job %d has its last runs: %s", note.Term, note.Text)
+		t.tell(step, Shows, "the row of job %d has its last runs: %s", note.Term, note.Text)
 	}
 }
 
 // story returns the narration and the events in time order; within an instant, narration
 // precedes the event it describes.
-func (x *Running) story() []Line {
+func (x *Running) story(cited []uint64) []Line {
 	var lines []Line
 	for _, entry := range x.run.Timeline {
 		switch a := entry.Action.(type) {
@@ -175,7 +186,7 @@ func (x *Running) story() []Line {
 			lines = append(lines, Line{At: entry.At, Kind: Asks, Text: a.Question, Answer: a.Answer})
 		}
 	}
-	lines = slices.Concat(lines, x.tally.story, x.usage.figures(x.sim.World.Now))
+	lines = slices.Concat(lines, x.tally.folded(cited), x.usage.figures(x.sim.World.Now))
 	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
 	return lines
 }

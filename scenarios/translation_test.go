@@ -162,9 +162,9 @@ func TestPhrasebook(t *testing.T) {
 	for english, want := range map[string]string{
 		"epoch":           "纪元",
 		"epoch-1 crashes": "epoch-1 崩溃", // a label is not translated inside a name
-		"✗ N2 answered 0 of 1 while it was cut off: given up":      "✗ N2：1 个请求中 0 个得到应答（它被隔离期间）：已放弃",
-		`x, but "my lock", with which it began, is older than "b"`: `x，但初始值 "my lock" 比 "b" 旧`,
-		"the longest wait of reads at B was 4.001s":                "B 上读的最长等待为 4.001s",
+		"✗ N2 answered 0 of 1 while it was cut off: given up":                 "✗ N2：1 个请求中 0 个得到应答（它被隔离期间）：已放弃",
+		`x, but "my lock" is the initial value of x, and thus older than "b"`: `x，但 "my lock" 是 x 的初始值，因此比 "b" 旧`,
+		"the longest wait of reads at B was 4.001s":                           "B 上读的最长等待为 4.001s",
 		"unknown $1 words": "unknown $1 words",
 	} {
 		if got := Phrases("zh").Say(english); got != want || Phrases(English).Say(english) != english {

@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -25,6 +26,31 @@ func boundInWords(b language.Bound, unit string) string {
 		return value
 	}
 	return string(b.Relation) + " " + value
+}
+
+// boundInProse is boundInWords without signs for the relation.
+func boundInProse(b language.Bound, unit string) string {
+	relation := b.Relation
+	b.Relation = language.Equal
+	formats := map[string]string{"<": "less than %s", "<=": "at most %s", ">": "more than %s", ">=": "%s or more"}
+	return fmt.Sprintf(cmp.Or(formats[string(relation)], "%s"), boundInWords(b, unit))
+}
+
+// doubtsInProse name the figures of being in doubt.
+var doubtsInProse = map[string]string{
+	"longest": "longest time in doubt", "bystanders": "number of requests that meet a lock in doubt", "lock-time": "time that all locks together spend in doubt",
+}
+
+// waitInProse names the figure that an expectation on waits bounds.
+func waitInProse(e language.WaitExpectation) string {
+	who := e.Kind.Plural()
+	switch {
+	case e.Since != "":
+		return fmt.Sprintf("time from %q until %s of the nodes have %q", e.Since, percent(cmp.Or(e.Of, language.Whole)), e.Until)
+	case e.Of != 0:
+		who = percent(e.Of) + " of the " + who
+	}
+	return strings.TrimSuffix("longest wait of "+who+" at "+e.Side, " at ")
 }
 
 // percent formats a share given in millionths.

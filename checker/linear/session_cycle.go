@@ -109,16 +109,16 @@ func (s *sessions) witness(cycle []statement) History {
 
 // explain says why a cycle cannot be.
 func (s *sessions) explain(cycle []statement) string {
-	reasons := make([]string, len(cycle))
+	reasons, key := make([]string, len(cycle)), nameOfKey(s.values[cycle[0].from].key)
 	for i, st := range cycle {
 		from, to := s.values[st.from].value, s.values[st.to].value
 		if len(st.why) == 0 {
-			reasons[i] = fmt.Sprintf("%v, with which it began, is older than %v", from, to)
+			reasons[i] = fmt.Sprintf("%v is the initial value of %s, and thus older than %v", from, key, to)
 			continue
 		}
-		reasons[i] = fmt.Sprintf("%v must not be newer than %v (%s)", from, to, s.because(st.why))
+		reasons[i] = fmt.Sprintf("%s, so %v must be at least as new as %v", s.because(st.why), to, from)
 	}
-	return fmt.Sprintf("%s: of %s, %s", s.guarantee, nameOfKey(s.values[cycle[0].from].key), strings.Join(reasons, ", but "))
+	return fmt.Sprintf("%s: %s", s.guarantee, strings.Join(reasons, ", but "))
 }
 
 // because lists operations, in the order in which one led to the other.

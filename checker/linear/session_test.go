@@ -313,29 +313,29 @@ func TestSessionWitnesses(t *testing.T) {
 			History{row(1, 1, Write, "a"), row(1, 2, Read, "old")},
 			ReadYourWrites,
 			[]int{1, 2},
-			`read-your-writes: of x, "a" must not be newer than "old" (c1 wrote "a" to x (invoked 1µs, returned 1.5µs), ` +
-				`then c1 read "old" of x (invoked 2µs, returned 2.5µs)), but "old", with which it began, is older than "a"`,
+			`read-your-writes: c1 wrote "a" to x (invoked 1µs, returned 1.5µs), ` +
+				`then c1 read "old" of x (invoked 2µs, returned 2.5µs), so "old" must be at least as new as "a", but "old" is the initial value of x, and thus older than "a"`,
 		},
 		{
 			"a read goes back",
 			History{row(1, 1, Write, "a"), row(2, 2, Read, "a"), row(2, 3, Read, "old")},
 			MonotonicReads,
 			[]int{2, 3},
-			`"a" must not be newer than "old" (c2 read "a" of x`,
+			`c2 read "old" of x (invoked 3µs, returned 3.5µs), so "old" must be at least as new as "a"`,
 		},
 		{
 			"writes are seen out of order",
 			History{row(1, 1, Write, "a"), row(1, 2, Write, "b"), row(2, 3, Read, "b"), row(2, 4, Read, "a")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			`"a" must not be newer than "b" (c1 wrote "a" to x`,
+			`c1 wrote "b" to x (invoked 2µs, returned 2.5µs), so "b" must be at least as new as "a"`,
 		},
 		{
 			"of two keys the later is seen without the earlier",
 			History{row(1, 1, Write, "a"), atKey("y", row(1, 2, Write, "b")), atKey("y", row(2, 3, Read, "b")), row(2, 4, Read, "old")},
 			MonotonicWrites,
 			[]int{1, 2, 3, 4},
-			`"old", with which it began, is older than "a"`,
+			`"old" is the initial value of x, and thus older than "a"`,
 		},
 		{
 			"an answer is seen without the question",

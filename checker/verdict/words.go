@@ -67,7 +67,7 @@ func (v Verdict) expectation() string {
 	case v.AsExpected && violated:
 		return ", as this run is meant to show"
 	case v.AsExpected && v.Expected != string(Holds):
-		return "; this run leaves it open"
+		return "; this run does not require it"
 	case v.AsExpected && v.Verdict == Untested:
 		return ""
 	case v.AsExpected:

@@ -259,7 +259,7 @@ var verbs = map[protocols.NoteKind]string{
 	protocols.Restored: "restores its state:", protocols.Synchronized: "synchronizes by", protocols.Diverged: "discards its own history",
 	protocols.Halted: "halts:", protocols.Begun: "asks for votes", protocols.Voted: "votes", protocols.Decided: "decides",
 	protocols.Blocked: "has a request blocked by a lock, which", protocols.Heuristic: "decides alone:",
-	protocols.Damage: "learns that the transaction was decided otherwise:", protocols.Proposed: "proposes",
+	protocols.Damage: "learns of heuristic damage: a participant went against the decision to", protocols.Proposed: "proposes",
 	protocols.Accepted: "accepts", protocols.Chosen: "learns the chosen value", protocols.Promised: "promises",
 	protocols.Resumed: "resumes without most disks; acknowledged writes beyond its history may be lost",
 	protocols.Lost:    "reports that", protocols.Leased: "holds the lease", protocols.Lapsed: "gives up the lease",
@@ -290,7 +290,7 @@ func (n *Narrator) Note(note *protocols.Note) string {
 	default:
 		text += ", term " + protocols.TermText(note.Term)
 	}
-	if slices.Contains([]protocols.NoteKind{protocols.Begun, protocols.Voted, protocols.Decided, protocols.Heuristic}, note.Kind) {
+	if slices.Contains([]protocols.NoteKind{protocols.Begun, protocols.Voted, protocols.Decided, protocols.Heuristic, protocols.Damage}, note.Kind) {
 		text += ", transaction " + protocols.SlotText(note.Slot)
 	} else if note.Slot != 0 {
 		text += ", slot " + protocols.SlotText(note.Slot)

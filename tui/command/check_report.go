@@ -144,9 +144,12 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 
 // print tells the result to people.
 func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
-	if c.run == nil {
+	switch {
+	case c.run == nil:
 		fmt.Fprintln(l.out, strings.TrimSuffix(l.paint.strong(c.name)+": "+settings(c.values), ": "))
-	} else {
+	case c.brief():
+		paragraph(l.out, l.paint.strong(c.name)+", ", "      ", strings.TrimSuffix("run "+c.run.Name+": "+c.run.Title, ": ")+" (--details shows the settings)")
+	default:
 		paragraph(l.out, l.paint.strong(c.name)+": ", "      ", settings(c.values))
 	}
 	if report.Bounds != nil {
@@ -292,7 +295,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 	case judged.Expected == string(verdict.Violated):
 		told += ", but a violation is expected: it may lie beyond these bounds"
 	case judged.Expected == string(language.Any) && f.Verdict == verdict.Violated:
-		told += "; the scenario leaves it open"
+		told += "; the scenario does not require it"
 	}
 	paragraph(l.out, "  "+l.paint.glyph(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)
 	if f.Verdict == verdict.Untested && v.Reason != "" {

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -154,7 +155,7 @@ func (l *lab) rowText(r scenarios.Row) string {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
 		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
 		if len(names) > 0 {
-			paragraph(&w, "      "+l.paint.judged(expected, ""), "        ", strings.Join(names, "; "))
+			paragraph(&w, "      "+l.paint.judged(expected, ""), "        ", strings.Join(mapped(names, func(of string) string { return cmp.Or(r.Words[of], of) }), "; "))
 		}
 	}
 	return w.String()

@@ -23,10 +23,12 @@ const textWidth = 92
 // storyIndent is as wide as the time and kind columns of a story line.
 const storyIndent = "                    "
 
-// printStory prints what happened, a line each, by virtual time.
-func (l *lab) printStory(story []scenarios.Line) {
+// printStory prints what happened, a line each, by virtual time. Lines of the steps that
+// verdicts cite show their numbers.
+func (l *lab) printStory(story []scenarios.Line, cited []uint64) {
 	tell := func(at time.Duration, kind, text string) {
-		word := fmt.Sprintf("%-7s", kind)
+		word := l.say(kind)
+		word += strings.Repeat(" ", max(0, 7-tui.Columns(word)))
 		switch kind {
 		case "fault":
 			word = l.paint.violated(word)
@@ -39,6 +41,12 @@ func (l *lab) printStory(story []scenarios.Line) {
 		kind := string(line.Kind)
 		if line.Kind == scenarios.Says {
 			kind = ""
+		}
+		if slices.Contains(cited, line.Step) {
+			line.Text += fmt.Sprintf(" (step %d)", line.Step)
+		}
+		if line.Kind != scenarios.Says && line.Kind != scenarios.Asks { // narration is translated with its scenario
+			line.Text = l.say(line.Text)
 		}
 		tell(line.At, kind, line.Text)
 		if line.Answer != "" {
@@ -57,22 +65,22 @@ const waitTold = 100 * time.Millisecond
 // withClients returns a run's story together with what its clients did.
 func withClients(result *scenarios.Result) []scenarios.Line {
 	story := slices.Clone(result.Story)
-	tell := func(at int64, format string, args ...any) {
+	tell := func(at int64, step uint64, format string, args ...any) {
 		story = append(story, scenarios.Line{
-			At: time.Duration(at), Kind: scenarios.Client, Text: fmt.Sprintf(format, args...),
+			At: time.Duration(at), Step: step, Kind: scenarios.Client, Text: fmt.Sprintf(format, args...),
 		})
 	}
 	for i := range result.History {
-		op := &result.History[i]
+		op, moment := &result.History[i], result.Moments[i]
 		client := fmt.Sprintf("client %d", op.Session)
 		if at := int(op.Session) - 1; at >= 0 && at < len(result.Run.Clients) {
 			client = result.Run.Clients[at].Name
 		}
 		if op.Return == linear.Never || time.Duration(op.Return-op.Invoke) >= waitTold {
-			tell(op.Invoke, "%s asks %s: %s", client, op.Node, op.Asks())
+			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, op.Asks())
 		}
 		if op.Return != linear.Never {
-			tell(op.Return, "%s at %s: %s → %s", client, op.Node, op.Asks(), op.Answer())
+			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.Asks(), op.Answer())
 		}
 	}
 	slices.SortStableFunc(story, func(a, b scenarios.Line) int { return cmp.Compare(a.At, b.At) })
@@ -120,22 +128,22 @@ func (l *lab) printRun(result *scenarios.Result, operations int) {
 		fmt.Fprintf(l.out, ": %s", result.Run.Title)
 	}
 	fmt.Fprintln(l.out)
-	l.printStory(story)
+	l.printStory(story, result.Cited())
 	l.printVerdicts(l.ofApplications(&result.Run, result.Verdicts))
 	l.printAvailability(result)
 	if d := result.InDoubt; d != nil {
-		text := fmt.Sprintf("%s, the longest %.3f s, %.3f lock-seconds in all; %s of others met such a lock",
+		text := fmt.Sprintf("in doubt: %s, the longest %.3f s, %.3f lock-seconds in all; %s of others met such a lock",
 			plural(d.Branches, "time"), d.LongestSeconds, d.LockSeconds, plural(d.Bystanders, "request"))
 		if d.Open > 0 {
 			text += fmt.Sprintf("; %d are in doubt at the end", d.Open)
 		}
-		paragraph(l.out, "  in doubt: ", "    ", text)
+		paragraph(l.out, "  ", "    ", l.say(text))
 	}
 	if result.Maintenance != "" {
 		paragraph(l.out, "  maintenance: ", "    ", result.Maintenance)
 	}
 	if len(result.Unplayed) > 0 {
-		paragraph(l.out, "  not played: ", "    ", strings.Join(result.Unplayed, "; "))
+		paragraph(l.out, "  ", "    ", l.say("not played: "+strings.Join(result.Unplayed, "; ")))
 	}
 	paragraph(l.out, "  ", "    ", l.say("given up: "+strings.Join(result.GivenUp(0), "; ")))
 }
@@ -234,13 +242,13 @@ func (l *lab) printAvailability(result *scenarios.Result) {
 	if result.Run.Deadline > 0 {
 		when = fmt.Sprintf("within %v, %s", result.Run.Deadline, when)
 	}
-	fmt.Fprintf(l.out, "  answered (%s):\n", when)
+	fmt.Fprintln(l.out, " ", l.say("answered ("+when+"):"))
 	for _, side := range sides {
 		var parts []string
 		for _, kind := range side.Kinds {
-			parts = append(parts, fmt.Sprintf("%s %s", language.OperationKind(kind.Kind).Plural(), kind.Share))
+			parts = append(parts, fmt.Sprintf("%s %s", l.say(language.OperationKind(kind.Kind).Plural()), kind.Share))
 		}
-		fmt.Fprintf(l.out, "    side %s: %s\n", side.Name, strings.Join(parts, ", "))
+		fmt.Fprintln(l.out, "   ", l.say("side "+side.Name+": "+strings.Join(parts, ", ")))
 	}
 }
 
@@ -250,8 +258,8 @@ func (l *lab) printSummary(report *scenarios.Report) {
 	if report.Hash == "" { // real nodes
 		hash, virtual = "", ""
 	}
-	fmt.Fprintf(l.out, "\nseed %d%s: %d steps, %.1f s%s, %s\n",
-		report.Seed, hash, report.Steps, report.VirtualSeconds, virtual, plural(len(report.Runs), "run"))
+	fmt.Fprintf(l.out, "\n%s\n", l.say(fmt.Sprintf("seed %d%s: %d steps, %.1f s%s, %s",
+		report.Seed, hash, report.Steps, report.VirtualSeconds, virtual, plural(len(report.Runs), "run"))))
 	if report.Mutant != "" {
 		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
 	}

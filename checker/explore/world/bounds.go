@@ -24,21 +24,21 @@ func (m *Model) Bounds() []string {
 	}
 	sent := ""
 	if streams && l.Power {
-		sent = ", and of each stream any beginning of what is under way arrives"
+		sent = ", and any number of the last messages sent"
 	}
-	add(b.Crashes, "crash", ": of what was not forced any beginning is kept"+sent+"; "+restarts)
+	add(b.Crashes, "crash", ", which may lose any number of the last writes not yet forced to disk"+sent+"; "+restarts)
 	if b.Crashes > 0 && !l.Deathly {
-		add(b.Losses, "disk", " lost while the node is down: it restarts with an empty one, or with a copy from before the last force")
+		add(b.Losses, "disk", " lost while the node is down: it restarts with an empty one, or with an older copy that lacks the last forced write")
 		add(b.Edits, "node", " upgraded while it is down: its messages have one more field and one more kind, and the parameters that may differ between nodes do")
 	}
 	if streams {
-		add(b.Breaks, "break", " of a stream: a message is lost, any, with all behind it in its direction (no stream loses one alone)")
+		add(b.Breaks, "break", " of a stream: any message may be lost, together with all that follow it in its direction")
 	}
-	add(b.Drops, "datagram", " lost, any")
-	add(b.Duplicates, "datagram", " doubled, any")
+	add(b.Drops, "datagram", " lost")
+	add(b.Duplicates, "datagram", " duplicated")
 	add(b.Cuts, "cut", ", each of one node from all others, until it heals at any time")
 	add(b.Timers, "timer", " running out at any time")
-	add(b.Changes, "change", " of the members, by one more or fewer, whichever")
+	add(b.Changes, "change", " of the members, each adding or removing any one node")
 	if m.config.Members != nil {
 		bounds = append(bounds, "at the start "+strings.Join(m.config.Names[:len(m.config.Members)], ", ")+" vote")
 	}
@@ -57,7 +57,7 @@ func (m *Model) Bounds() []string {
 	if len(l.Fires) > 0 && b.Timers+b.Idle > 0 {
 		bounds = append(bounds, "the only timers that fire: "+strings.Join(l.Fires, ", "))
 	}
-	add(b.Expirations, "time", " that a client waits no longer")
+	add(b.Expirations, "time", " that a client gives up waiting")
 	if b.Ticks > 0 {
 		bounds = append(bounds, "up to "+counted(b.Ticks, "tick")+" of time pass on the nodes' clocks, "+m.skewed())
 	}
@@ -79,12 +79,12 @@ func (m *Model) Bounds() []string {
 // prompt says in words what takes no time.
 func (l *Limits) prompt() (bounds []string) {
 	if l.PromptDisks {
-		bounds = append(bounds, "a node is given nothing while its disk is at work")
+		bounds = append(bounds, "a node handles no event while its disk is busy")
 	}
 	if l.AllHints {
 		bounds = append(bounds, "every message arrives at once, in one order, unless a timer or a fault comes first")
 	} else if l.PromptHints {
-		bounds = append(bounds, "what only hints (votes of elections) arrives at once, in one order")
+		bounds = append(bounds, "messages that are only hints (votes in elections) arrive at once, in one order")
 	}
 	return bounds
 }

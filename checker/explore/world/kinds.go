@@ -128,7 +128,7 @@ func (m *Model) Explain(label explore.Label) string {
 		case "disk":
 			return [...]string{
 				kept: "", emptied: " with an empty disk: the old one is lost",
-				copied: " with a copy of its disk from before the last force",
+				copied: " with an older state: what it stored last is lost",
 				edited: " with a newer version and an edited configuration",
 			}[b]
 		case "losses":

@@ -48,6 +48,9 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 			lines = append(lines, fmt.Sprintf("%3d  %s", number, line))
 		}
 	}
+	if last := fmt.Sprintf("%3d  ", len(path.Steps)); len(lines) > 0 && !strings.HasPrefix(lines[len(lines)-1], last) {
+		lines = append(lines, last+"(the remaining steps only deliver messages and do routine work)")
+	}
 	return lines
 }
 
