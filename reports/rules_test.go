@@ -98,7 +98,7 @@ func TestWhatCannotBeIsABugOfTheLab(t *testing.T) {
 func TestSentencesFollowFigures(t *testing.T) {
 	r, row := sketch([2]int{90, 3}, [2]int{91, 4}, verdict.Holds, verdict.Holds)
 	r.explain(row)
-	for _, want := range []string{"on the minority side of a cut (answered there: 90 % of reads, 3 % of writes)", "on the majority side"} {
+	for _, want := range []string{"on the minority side of a cut (answered in time: only 90 % of reads, 3 % of writes)", "on the majority side"} {
 		if !strings.Contains(row.GaveUp, want) {
 			t.Errorf("given up: %q, want %q in it", row.GaveUp, want)
 		}

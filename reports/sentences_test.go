@@ -54,7 +54,7 @@ runs:
 // What a run gave up is named by its report, too, whatever fault it was, and each side's figures are
 // of the time of its fault.
 func TestReportNamesWhatARunGaveUp(t *testing.T) {
-	const minority, struck = "availability on the minority side of a cut (nothing was answered there)", "availability on the node with the fault (nothing was answered there)"
+	const minority, struck = "availability on the minority side of a cut (nothing was answered in time)", "availability on the node with the fault (nothing was answered in time)"
 	report, givenUp := reportOf(t, asked+`
   calm: {timeline: []}
   cut: {timeline: [{at: 5s, partition: {isolate: n1}, for: 5s}]}

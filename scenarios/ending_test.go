@@ -35,7 +35,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 	}{
 		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0, ""},
 		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", Convergence, nil, verdict.Violated, 0, "at the end"},
-		{"web-sessions", "sticky", Lost, nil, verdict.Violated, 1, "2 of the acknowledged writes are gone"},
+		{"web-sessions", "sticky", Lost, nil, verdict.Violated, 1, "acknowledged writes that are gone at the end: 2"},
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
 		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
