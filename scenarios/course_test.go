@@ -34,6 +34,15 @@ func TestChapters(t *testing.T) {
 			}
 		}
 	}
+	entries, err := lab.Library()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, e := range entries {
+		if s, err := lab.Shipped(e.Name); err != nil || s.Title != e.Title {
+			t.Errorf("%s is listed as %q (%v); write its title on one line", e.Name, e.Title, err)
+		}
+	}
 	rows, err := lab.Rows()
 	if err != nil {
 		t.Fatal(err)

@@ -3,7 +3,6 @@ package scenarios
 import (
 	"embed"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -20,8 +19,8 @@ type Term struct {
 	Meaning string   `json:"meaning"`
 }
 
-// Glossary returns the terms that the lessons use, sorted, and explained in a language. The
-// properties are explained in English.
+// Glossary returns the terms that the lessons use, and then the properties, explained in a language.
+// A term's first name is in that language, if it has one there.
 func (l *Lab) Glossary(lang string) ([]Term, error) {
 	file := "glossary.yaml"
 	if lang != English {
@@ -35,25 +34,38 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	if err != nil {
 		return nil, err
 	}
-	for _, d := range append(checker.All(l.Catalog...), Properties()...) {
-		if _, told := meanings[d.Name]; !told {
-			meanings[d.Name] = Phrases(lang).Say(d.Sentence)
-		}
-	}
 	var terms []Term
 	for _, names := range slices.Sorted(maps.Keys(meanings)) {
-		terms = append(terms, Term{strings.Split(names, ", "), meanings[names]})
+		term := Term{strings.Split(names, ", "), meanings[names]}
+		if own, meaning, chinese := strings.Cut(term.Meaning, "："); chinese { // a Chinese meaning begins with the Chinese term
+			term = Term{slices.Compact(append(strings.Split(own, "、"), term.Names...)), meaning}
+		}
+		terms = append(terms, term)
+	}
+	say := Phrases(lang).Say
+	for _, d := range append(checker.All(l.Catalog...), Properties()...) {
+		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
+			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Sentence)})
+		}
 	}
 	return terms, nil
 }
 
-// In reports whether a text uses the term: one of its names appears as a word. The text is in lower case.
+// In reports whether a text uses the term: one of its names appears, and not as part of a longer
+// English word. The text is in lower case.
 func (t *Term) In(text string) bool {
-	if own, _, chinese := strings.Cut(t.Meaning, "："); chinese && strings.Contains(text, own) { // a Chinese meaning begins with the Chinese term
-		return true
+	const letters = "abcdefghijklmnopqrstuvwxyz-"
+	joined := func(a, b string) bool {
+		return a != "" && b != "" && strings.Contains(letters, a[len(a)-1:]) && strings.Contains(letters, b[:1])
 	}
 	return slices.ContainsFunc(t.Names, func(name string) bool {
 		name = strings.ToLower(name)
-		return strings.Contains(text, name) && regexp.MustCompile(`(^|[^a-z-])`+regexp.QuoteMeta(name)+`($|[^a-z-])`).MatchString(text)
+		around := strings.Split(text, name)
+		for i := range around[1:] {
+			if !joined(around[i], name) && !joined(name, around[i+1]) {
+				return true
+			}
+		}
+		return false
 	})
 }

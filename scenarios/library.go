@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"regexp"
 	"strings"
 
 	"quorumlab/protocols/catalog"
@@ -25,15 +26,27 @@ type Entry struct {
 // Names lists the names of the shipped scenarios, without reading them.
 func (l *Lab) Names() []string { return sortedKeys(l.shelves) }
 
-// Library lists the shipped scenarios, by name.
+// titleLine is where a shipped scenario has its title.
+var titleLine = regexp.MustCompile(`(?m)^title: .*`)
+
+// Library lists the shipped scenarios, by name. It decodes only their titles: checking all
+// scenarios takes seconds.
 func (l *Lab) Library() ([]Entry, error) {
 	var entries []Entry
 	for _, name := range l.Names() {
-		scenario, err := l.Shipped(name)
+		data, err := fs.ReadFile(l.shelves[name], name+".yaml")
 		if err != nil {
-			return nil, err
+			return nil, fmt.Errorf("scenarios: %w", err)
 		}
-		entries = append(entries, Entry{Name: name, Title: scenario.Title})
+		entry, title := Entry{Name: name}, titleLine.Find(data)
+		if title != nil {
+			head, err := language.Decode[map[string]string](name+".yaml", title)
+			if err != nil {
+				return nil, err
+			}
+			entry.Title = head["title"]
+		}
+		entries = append(entries, entry)
 	}
 	return entries, nil
 }

@@ -2,6 +2,7 @@ package tui
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,10 +14,12 @@ import (
 	"quorumlab/scenarios/timeline"
 )
 
-// newContents is the first screen if nothing was named: the course, at the first lesson that is
-// not done yet. The whole library is a key away.
+// newContents is the first screen if nothing was named: the course, at the lesson that was
+// just left unfinished, or else at the next one to do. The whole library is a key away.
 func newContents(m *Model) *chooser {
 	c := &chooser{title: "contents", at: -1, keys: "  / all scenarios  q quit"}
+	left := -1
+	m.browsed = true
 	for _, chapter := range m.options.Course {
 		for _, lesson := range chapter.Lessons {
 			done, here := " ", ""
@@ -28,11 +31,19 @@ func newContents(m *Model) *chooser {
 					here = "next: "
 				}
 			}
+			if s := m.options.Subject.Scenario; s != nil && s.Name == lesson.Name {
+				if left = len(c.choices); done == glyphHolds {
+					left++
+				}
+			}
 			c.choices = append(c.choices, choice{
 				text: fmt.Sprintf("%s %2d min  %s%s", done, lesson.Minutes, here, lesson.Title), head: chapter.Title,
 				then: func() tea.Cmd { return m.openLesson(lesson.Scenario) },
 			})
 		}
+	}
+	if left >= 0 {
+		c.at = min(left, len(c.choices)-1)
 	}
 	c.at = max(c.at, 0)
 	c.other = func(key string) (cmd tea.Cmd, done bool) {
@@ -52,22 +63,27 @@ func newContents(m *Model) *chooser {
 // newLibrary lists all scenarios that are shipped.
 func newLibrary(m *Model) *chooser {
 	c := &chooser{title: "all scenarios", typing: true}
-	entries, err := m.options.Subject.Lab.Library()
+	lab, lang := m.options.Subject.Lab, m.options.Lang
+	entries, err := lab.Library()
 	if err != nil {
 		m.message = err.Error()
 	}
 	for _, e := range entries {
 		c.choices = append(c.choices, choice{
 			text: fmt.Sprintf("%-30s %s", e.Name, e.Title), then: func() tea.Cmd {
-				scenario, err := m.options.Subject.Lab.Shipped(e.Name)
-				if err == nil {
-					scenario, err = scenarios.Translate(scenario, m.options.Lang)
+				read := func(context.Context) (*language.Scenario, error) {
+					scenario, err := lab.Shipped(e.Name)
+					if err != nil {
+						return nil, err
+					}
+					return scenarios.Translate(scenario, lang)
 				}
-				if err != nil {
-					m.message = err.Error()
-					return nil
-				}
-				return m.openLesson(scenario)
+				return background(m, "executing "+e.Name, read, func(scenario *language.Scenario, err error) tea.Cmd {
+					if err != nil {
+						return m.opened(nil, err)
+					}
+					return m.openLesson(scenario)
+				})
 			},
 		})
 	}
@@ -114,10 +130,13 @@ func (m *Model) next() tea.Cmd {
 		return nil
 	}
 	if at := m.t.Step(); at < m.t.Last() {
-		m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last()))
+		if m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last())); m.closes() {
+			m.attend(panelDiagram) // which has the last page
+		}
 		return nil
 	}
 	if run := m.run() + 1; run < len(m.t.Runs()) {
+		m.attend(panelDiagram) // which has the first page
 		return m.showRun(run)
 	}
 	if _, next := scenarios.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
@@ -130,9 +149,9 @@ func (m *Model) next() tea.Cmd {
 // run is the index of the run being viewed.
 func (m *Model) run() int { return slices.Index(m.t.Runs(), m.t.Origin().Line) }
 
-// finish marks a lesson as done once the user has seen the end of one of its runs.
+// finish marks a lesson as done once the user has seen the end of its last run.
 func (m *Model) finish() {
-	if m.t == nil || m.t.Step() < m.t.Last() {
+	if m.t == nil || !m.t.Finished() {
 		return
 	}
 	name := m.t.Scenario.Name
@@ -168,10 +187,13 @@ func (m *Model) whoIsWho(width int) []string {
 	servers, users := setup.Names[:setup.Servers()], setup.Names[setup.Servers():]
 	clients := make([][]string, len(setup.Names))
 	var outside []string
-	for _, c := range m.t.Line().Run.Clients {
-		if c.Outside {
+	run := m.t.Line().Run
+	for _, c := range run.Clients {
+		switch {
+		case !slices.ContainsFunc(run.Script, func(o language.Operation) bool { return o.Client == c.ID }): // it plays no part
+		case c.Outside:
 			outside = append(outside, c.Name)
-		} else {
+		default:
 			clients[c.Nodes[0]-1] = append(clients[c.Nodes[0]-1], c.Name)
 		}
 	}
@@ -192,18 +214,18 @@ func (m *Model) whoIsWho(width int) []string {
 		row += left + " " + m.theme.strong.Render(name) + " " + right
 	}
 	var lines []string
+	if len(users) > 0 { // the story is about them
+		text := several(users)
+		if len(servers) > 0 {
+			text += map[bool]string{true: " uses ", false: " use "}[len(users) == 1] + several(servers)
+		}
+		lines = append(lines, "  "+m.theme.strong.Render(m.say(text)))
+	}
 	if strings.TrimSpace(above) != "" {
 		lines = append(lines, above, line)
 	}
 	if len(servers) > 0 {
 		lines = append(lines, row)
-	}
-	if len(users) > 0 {
-		text := several(users)
-		if len(servers) > 0 {
-			text += map[bool]string{true: " uses ", false: " use "}[len(users) == 1] + several(servers)
-		}
-		lines = append(lines, "  "+m.say(text))
 	}
 	if len(outside) > 0 {
 		lines = append(lines, "  "+several(outside)+m.say(": outside the network; no partition cuts them off"))
@@ -240,11 +262,11 @@ func (m *Model) closing(width int) []string {
 // newTerms explains the terms on the screen, and lists all others after them.
 func newTerms(m *Model) *chooser {
 	c := &chooser{title: "terms", typing: true}
-	terms, err := m.t.Lab.Glossary(m.options.Lang)
+	terms, err := m.glossary()
 	if err != nil {
 		m.message = err.Error()
 	}
-	screen := strings.ToLower(strings.Join(m.Screen(), "\n"))
+	screen := searchable(strings.Join(m.Screen(), "\n"))
 	for _, here := range []bool{true, false} {
 		for _, term := range terms {
 			if term.In(screen) == here {

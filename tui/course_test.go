@@ -32,11 +32,12 @@ func TestDecisiveMoments(t *testing.T) {
 				if about := strings.Fields(lesson.Scenario.About); len(about) > 0 {
 					s.shows(about[len(about)-1] + "\n") // the first page has room for all of it
 				}
-				for run := 1; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
+				for range s.t.Runs() { // and back to the first
+					s.asksFirst()
 					s.press("R")
 				}
-				if len(s.t.Violations()) == 0 {
-					s.press("R") // back to the first
+				for run := 0; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
+					s.press("R")
 				}
 				s.to(s.t.Line().Decisive())
 				for _, v := range s.t.Violations()[:min(1, len(s.t.Violations()))] {
@@ -47,6 +48,23 @@ func TestDecisiveMoments(t *testing.T) {
 					s.golden(fmt.Sprintf("lessons/%s_%dx%d", lesson.Name, size[0], size[1]))
 				}
 			})
+		}
+	}
+}
+
+// asksFirst fails if a verdict gives an answer away: a run's first question comes before its first
+// violation, and no violation hides a question by falling on the same step.
+func (s *screen) asksFirst() {
+	s.Helper()
+	questions := slices.DeleteFunc(s.t.Line().Cues(), func(c timeline.Cue) bool { return c.Answer == "" })
+	for i, q := range questions {
+		for _, v := range s.t.Violations() {
+			// No question is about a property that the run leaves open, or about the moment in every
+			// transfer at which the books do not add up, unless it asks for the count.
+			aside := v.Expected == "any" || v.Property == "conservation" && !strings.Contains(q.Text, "count")
+			if v.First == q.Step || i == 0 && v.First < q.Step && !aside {
+				s.Errorf("%s: %s is violated at step %d (%v), and only step %d (%v) asks %q", s.t.Line().Name, v.Property, v.First, s.t.Line().Time(v.First), q.Step, q.At, q.Text)
+			}
 		}
 	}
 }
@@ -73,6 +91,13 @@ func TestCourse(t *testing.T) {
 	s.shows("start here: " + first.Title)
 	s.press("enter")
 	s.shows("═ [2] who is who")
+	s.press("G", "n", "n", "q") // the second run is left unfinished
+	s.shows("▸    " + fmt.Sprint(first.Minutes) + " min  start here")
+	s.press("j", "j", "enter", "q")
+	s.shows(fmt.Sprintf("▸   %2d min  %s", course[0].Lessons[2].Minutes, course[0].Lessons[2].Title))
+	s.press("/", "two-thousand", "enter")
+	s.shows("too many to walk through") // and the course goes on
+	s.press("g", "enter")
 	for range 30 { // through both runs
 		if s.t.Scenario.Name == second.Name {
 			break
@@ -136,6 +161,54 @@ func TestRestartInTheFirstLesson(t *testing.T) {
 	for _, fact := range s.t.Glance() {
 		if fact.Changed[0] {
 			t.Errorf("%s is marked: %q", fact.Name, fact.Values[0])
+		}
+	}
+}
+
+// TestStrayEnter: the inspector has a way back, and hides neither the last page nor the next first page.
+func TestStrayEnter(t *testing.T) {
+	s := show(t, "one-application", 0, 80, 24)
+	s.press("7").shows("waits for  its start")
+	s.press("2", "enter").shows("═ [2] diagram")
+	s.press("enter").shows("2 diagram  ? keys")
+	s.press("enter").shows("═ [2] diagram")
+	s.to(s.t.Last()-1).press("enter", "n").shows("═ [2] the end")
+	s.press("enter", "n").shows("═ [2] who is who")
+}
+
+// TestTerms: i explains what is on the screen, whatever its colour, and every row of the table of nodes is a term.
+func TestTerms(t *testing.T) {
+	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
+	var here string
+	for _, c := range newTerms(s.Model).choices {
+		if c.head == "on the screen" {
+			here += "\n" + searchable(c.text)
+		}
+	}
+	for _, want := range []string{"in doubt:", "lock, locks:", "coordinator, coordinates:", "open:", "waits for:"} {
+		if !strings.Contains(here, "\n"+want) {
+			t.Errorf("%q is not among the terms on the screen:%s", want, here)
+		}
+	}
+	words := []string{"~", "forced", "null", "ballotted"}
+	for _, p := range s.t.Lab.Catalog {
+		for _, field := range p.Glance {
+			name, _, _ := strings.Cut(field, "=")
+			words = append(words, name)
+		}
+	}
+	for _, lang := range scenarios.Languages() {
+		terms, err := s.t.Lab.Glossary(lang)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, word := range words {
+			if !slices.ContainsFunc(terms, func(term scenarios.Term) bool { return term.In(word) }) {
+				t.Errorf("%s: %q is not explained", lang, word)
+			}
+		}
+		if at := slices.IndexFunc(terms, func(term scenarios.Term) bool { return term.In("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
+			t.Errorf("a Chinese entry is headed %q", terms[at].Names)
 		}
 	}
 }

@@ -127,3 +127,20 @@ func TestMemory(t *testing.T) {
 		t.Errorf("%d steps take %d MiB", s.t.Line().Len(), used>>20)
 	}
 }
+
+// TestFramesOfLists: the library and the terms open within a frame, too.
+func TestFramesOfLists(t *testing.T) {
+	s := show(t, "2pc-coordinator-crash", 1, 80, 24).to(40)
+	for name, open := range map[string]func(*Model) *chooser{"library": newLibrary, "terms": newTerms} {
+		best := time.Hour
+		for range 5 {
+			start := processorTime()
+			s.overlay = open(s.Model)
+			s.Screen()
+			best, s.overlay = min(best, processorTime()-start), nil
+		}
+		if t.Logf("%s: %v", name, best); best > 3*16*time.Millisecond { // see patience
+			t.Errorf("%s takes %v", name, best)
+		}
+	}
+}

@@ -59,7 +59,7 @@ func moveKeys() []binding {
 
 func interveneKeys() []binding {
 	return []binding{
-		{"enter", "inbox: let the event happen now; elsewhere: inspect the step", "now", (*Model).withItem},
+		{"enter", "inbox: let the event happen now; elsewhere: inspect the step, or stop inspecting", "now", (*Model).withItem},
 		{"x", "inbox: drop the message, or prevent a planned fault", "drop", (*Model).withItem},
 		{"D", "inbox: deliver the message twice", "", (*Model).withItem},
 		{"w", "inbox: delay the event by 0.5 s", "delay", (*Model).withItem},

@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"sync"
 	"time"
 
 	tea "charm.land/bubbletea/v2"
@@ -20,6 +21,9 @@ type Model struct {
 	theme   theme
 	say     func(string) string // translates the program's own words
 	t       *timeline.Timeline  // nil while a lesson is being chosen, or executed
+	// glossary returns the terms, browsed says whether the user has been at the contents.
+	glossary func() ([]scenarios.Term, error)
+	browsed  bool
 	// predictions are what the user answered, by question; "" if the answer was only revealed.
 	predictions map[string]string
 
@@ -62,11 +66,13 @@ func NewModel(ctx context.Context, options Options) *Model {
 	return &Model{
 		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
 		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, stopWork: func() {},
+		glossary: sync.OnceValues(func() ([]scenarios.Term, error) { return options.Subject.Lab.Glossary(options.Lang) }),
 	}
 }
 
 // Init implements tea.Model.
 func (m *Model) Init() tea.Cmd {
+	go m.glossary() // translating it takes longer than a frame
 	if m.options.Subject.Scenario == nil {
 		m.overlay = newContents(m)
 		return tea.RequestBackgroundColor
@@ -114,7 +120,11 @@ func (m *Model) open() tea.Cmd {
 }
 
 func (m *Model) opened(t *timeline.Timeline, err error) tea.Cmd {
-	if err != nil {
+	switch {
+	case err != nil && m.browsed:
+		m.overlay, m.message = newContents(m), err.Error()
+		return nil
+	case err != nil:
 		m.ended = "error: " + err.Error()
 		return tea.Quit
 	}

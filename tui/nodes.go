@@ -71,9 +71,9 @@ func (m *Model) nodeLines(b box) []string {
 func (m *Model) columns(facts []timeline.Fact, share bool) []column {
 	var columns []column
 	for i := range facts[0].Values {
-		c := column{}
+		c, down := column{}, false
 		if names := m.t.Nodes(); len(names) == len(facts[0].Values) {
-			if c.name = names[i]; !m.t.World().Nodes[i].Up {
+			if c.name, down = names[i], m.t.Crashed(protocols.NodeID(i+1)); down {
 				c.sign = " " + string(timeline.Stops.Glyph())
 			} else if m.t.World().Nodes[i].Paused {
 				c.sign = " " + string(timeline.Pauses.Glyph())
@@ -81,6 +81,9 @@ func (m *Model) columns(facts []timeline.Fact, share bool) []column {
 		}
 		for _, f := range facts {
 			c.values = append(c.values, map[bool]string{true: "~", false: " "}[f.Changed[i]]+m.say(f.Values[i]))
+		}
+		if down && len(facts) > 1 { // the reason for the blanks below
+			c.values[0] = " " + m.say("(down)")
 		}
 		same := slices.IndexFunc(columns, func(other column) bool { return slices.Equal(other.values, c.values) })
 		if share && same >= 0 {

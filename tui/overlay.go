@@ -44,7 +44,7 @@ type chooser struct {
 func (c *chooser) left() []choice {
 	words := strings.Fields(strings.ToLower(c.filter))
 	return slices.DeleteFunc(slices.Clone(c.choices), func(one choice) bool {
-		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(strings.ToLower(one.text), word) })
+		return slices.ContainsFunc(words, func(word string) bool { return !strings.Contains(searchable(one.text), word) })
 	})
 }
 
@@ -100,6 +100,9 @@ func (c *chooser) lines(m *Model, width, height int) []string {
 	var lines []string
 	at, head := 0, ""
 	for i, one := range c.left() {
+		if i > c.at+height { // the rest is out of sight
+			break
+		}
 		if one.head != head {
 			head = one.head
 			lines = append(lines, m.theme.strong.Render(m.say(head)))

@@ -18,12 +18,14 @@ import (
 func (m *Model) press(msg tea.KeyPressMsg) tea.Cmd {
 	m.message = "" // what was said has been read
 	switch key := msg.String(); {
-	case key == "ctrl+c" || key == "q" && m.t == nil && m.overlay == nil:
+	case key == "ctrl+c":
 		return m.quit()
 	case m.overlay != nil:
 		return m.overlay.press(m, msg)
 	case m.t != nil:
 		return m.act(key)
+	case key == "q" || key == "esc": // a lesson is being executed
+		return m.leave()
 	}
 	return nil
 }
@@ -140,7 +142,11 @@ var verbKeys = []string{"enter", "x", "D", "w"}
 // withItem does something with the selected item of the inbox.
 func (m *Model) withItem(key string) tea.Cmd {
 	switch {
-	case m.focus != panelInbox && key == "enter":
+	case key == "enter" && m.opens(): // there is no step to inspect yet
+		return m.next()
+	case key == "enter" && m.focus == panelInspector:
+		m.attend(panelDiagram)
+	case key == "enter" && m.focus != panelInbox:
 		m.attend(panelInspector)
 	case m.focus != panelInbox:
 		m.message = "choose an item in the inbox first (1)"

@@ -82,9 +82,6 @@ func (s *screen) do(cmd tea.Cmd) {
 	}
 }
 
-// escapes are what colours a screen.
-var escapes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
-
 var codes = map[string]rune{
 	"enter": tea.KeyEnter, "tab": tea.KeyTab, "esc": tea.KeyEscape, "right": tea.KeyRight, "left": tea.KeyLeft,
 	"up": tea.KeyUp, "down": tea.KeyDown, "backspace": tea.KeyBackspace,

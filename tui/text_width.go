@@ -1,6 +1,7 @@
 package tui
 
 import (
+	"regexp"
 	"strings"
 	"unicode"
 
@@ -9,6 +10,12 @@ import (
 
 // Columns returns how wide a text is on the screen.
 func Columns(text string) int { return lipgloss.Width(text) }
+
+// escapes are what colours a screen.
+var escapes = regexp.MustCompile(`\x1b\[[0-9;]*m`)
+
+// searchable returns a text without colours, in lower case.
+func searchable(text string) string { return strings.ToLower(escapes.ReplaceAllString(text, "")) }
 
 // fit makes a text exactly the given number of columns wide: cut with an ellipsis, or padded.
 func fit(text string, width int) string {

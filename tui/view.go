@@ -223,17 +223,19 @@ func (m *Model) verdictLine() string {
 			open++
 		}
 	}
-	text := fmt.Sprintf("%s %d properties hold", glyphHolds, holds)
+	var parts []string
 	if holds == 1 {
-		text = glyphHolds + " 1 property holds"
+		parts = append(parts, m.theme.holds.Render(m.say(glyphHolds+" 1 property holds")))
+	} else if holds > 1 {
+		parts = append(parts, m.theme.holds.Render(m.say(fmt.Sprintf("%s %d properties hold", glyphHolds, holds))))
 	}
-	text = m.theme.holds.Render(m.say(text))
 	if len(violated) > 0 {
-		text += "  " + m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  "))
+		parts = append(parts, m.theme.violated.Render(m.say("violated: ")+strings.Join(violated, "  ")))
 	}
 	if open > 0 {
-		text += "  " + m.theme.faint.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open)))
+		parts = append(parts, m.theme.faint.Render(m.say(fmt.Sprintf("%s %d open", glyphOpen, open))))
 	}
+	text := strings.Join(parts, "  ")
 	if Columns(text+linear) > m.width {
 		return text
 	}
@@ -265,6 +267,9 @@ func (m *Model) footer() string {
 	}
 	hint := func(key string) string { return m.theme.key.Render(key) + " " + m.say(bindingOf(key).foot) }
 	text, last := "", hint("?")+"  "+hint("q")
+	if m.focus != panelDiagram { // the way back
+		last = m.theme.key.Render("2") + " " + m.say(panelNames[panelDiagram]) + "  " + last
+	}
 	for key := range strings.FieldsSeq(keys) {
 		if Columns(text+hint(key)+"  "+last) > m.width {
 			break

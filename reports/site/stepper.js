@@ -62,7 +62,7 @@ const chooseNode = (verb, title) => dialog(make("h2", {}, say(title)), ...view.N
 const terms = () => {
   const text = ["title", "told", "facts", "verdicts"].map((id) => by(id).innerText).join(" "), page = " " + text.toLowerCase().replace(/[^\w-]+/g, " ") + " ";
   const find = (typed) => list("terms", words.Terms
-    .filter((t) => (typed || text).includes(t.meaning.split("：")[0]) || t.names.some((name) => typed ? name.toLowerCase().includes(typed) : page.includes(` ${name.toLowerCase()} `)))
+    .filter((t) => t.names.some((name) => typed ? name.toLowerCase().includes(typed) : /^[\w -]+$/.test(name) ? page.includes(` ${name.toLowerCase()} `) : text.includes(name)))
     .map((t) => [make("b", {}, t.names.join(", ")), ": " + t.meaning]));
   dialog(make("input", { type: "text", placeholder: say("Find a term"), oninput: (e) => find(e.target.value.toLowerCase()) }), make("ul", { id: "terms" }));
   find("");
@@ -171,7 +171,7 @@ const show = (answer) => {
   [told, picture, facts, diagram, operations, verdicts, inbox].forEach((draw) => draw(step()));
   list("changes", view.Changes);
   list("state", view.Nodes.flatMap((n) => n.Fields.map((field) => [make("b", {}, n.Name), " " + field])));
-  if (!recording && step() === last()) done(view.Link.scenario);
+  if (!recording && view.Finished) done(view.Link.scenario);
   clearTimeout(addressing); // browsers refuse to write many addresses a second
   addressing = setTimeout(remember, 250);
 };

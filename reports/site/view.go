@@ -36,10 +36,11 @@ type View struct {
 	Happened string
 	Reasons  []string
 	Cue      timeline.Cue
-	// GivenUp and Try are set at the end of a run, Next at the end of a lesson.
-	GivenUp string
-	Try     []timeline.Suggestion
-	Next    *scenarios.Lesson
+	// GivenUp and Try are set at the end of a run, Finished and Next at the end of a lesson.
+	Finished bool
+	GivenUp  string
+	Try      []timeline.Suggestion
+	Next     *scenarios.Lesson
 
 	Nodes      []Node
 	Facts      []timeline.Fact
@@ -161,7 +162,7 @@ func (s *Session) view() *View {
 		for i := range v.Try {
 			v.Try[i].Text = s.say(v.Try[i].Text)
 		}
-		if line.Run.Name == t.Scenario.Runs[len(t.Scenario.Runs)-1].Name {
+		if v.Finished = t.Finished(); v.Finished {
 			_, v.Next = scenarios.FindLesson(s.course, t.Scenario.Name)
 		}
 	}
@@ -177,7 +178,7 @@ func (s *Session) showNodes(v *View) {
 	for i, name := range s.t.Nodes() {
 		cell, node := &s.t.World().Nodes[i], Node{Name: name}
 		switch {
-		case !cell.Up:
+		case s.t.Crashed(cell.ID):
 			node.State = "down"
 		case cell.Paused:
 			node.State = "paused"

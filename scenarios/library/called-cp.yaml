@@ -57,8 +57,8 @@ runs:
       - {at: 5900ms, say: "n1 loses its network. A moment later the administrator, who is next to n1, turns the switch on."}
       - {at: 5990ms, partition: {isolate: n1}}
       - {at: 6100ms, crash: n1}
-      - at: 11s
-        ask: "n1 acknowledged the write: the switch is on. Then n1 crashed, and n2 is the new master. What does the shop read?"
+      - at: 6100ms
+        ask: "n1 acknowledged the write: the switch is on. Now n1 crashes, and n2 will be the new master. What will the shop read?"
         answer: "The old value, off. The write was acknowledged, and now it is gone. A system that may do this is not CP."
       - {at: 14s, say: "Why: n1 answered before any replica had the write, so the only copy died with n1."}
   sentinel:
@@ -104,10 +104,10 @@ runs:
     check: {from: 5900ms, crashes: 0}
     timeline:
       - {at: 0s, say: "n1, n2 and n3 vote. n4 is an observer in another country: it learns of each write 150 ms later."}
-      - {at: 5900ms, say: "The administrator turns the switch on at n1. The write is acknowledged once two of the three voters have it on disk."}
-      - at: 6050ms
-        ask: "The write is acknowledged and safe. The shop reads the switch at n4. What does it read?"
+      - at: 1s
+        ask: "The administrator will turn the switch on at n1. As soon as that is acknowledged and safe, the shop reads the switch at n4. What does it read?"
         answer: "The old value, off: n4 answers from its own copy. So ZooKeeper's reads are not linearizable, though no write is ever lost."
+      - {at: 5900ms, say: "The administrator turns the switch on at n1. The write is acknowledged once two of the three voters have it on disk."}
       - {at: 8s, say: "The leader crashes. Another one takes over, and it has every write."}
       - {at: 8s, crash: leader}
       - {at: 14s, say: "Why: n4 lags behind, but applies all writes in order. So a client that stays with one server sees its own writes and never goes back in time."}

@@ -41,10 +41,10 @@ runs:
     until: 8s
     timeline:
       - {at: 0s, say: "A machine reads the configuration and is notified of the next change, once. Then it reads again."}
-      - {at: 1s, say: "Two scripts change it fifty times each, one change after the other."}
-      - at: 2s
+      - at: 100ms
         ask: "The second change comes before a machine has read the first. Will the machine ever see the first one?"
         answer: "No. It learns that something has changed, and reads the current version. If you need every value, use a log, not a watch."
+      - {at: 1s, say: "Two scripts change it fifty times each, one change after the other."}
     check: {idle: 3, timers: 1, hints: all}
   diamond:
     title: servers dump a database, and machines ask them
@@ -56,7 +56,7 @@ runs:
     check: {idle: 7}
     timeline:
       - {at: 1s, say: "Two servers read the database at least once a second. A machine asks them in turn, at least five times a second."}
-      - at: 4s
+      - at: 2s
         ask: "How old can a machine's version be?"
         answer: "As old as both intervals together, if the machine asks just before the server reads, and the previous read was just before the change."
       - {at: 6s, say: "The servers read at different times. So a machine that asks the other one next may go back to an older version."}

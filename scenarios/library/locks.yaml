@@ -21,11 +21,11 @@ runs:
     lessons:
       local mutex: "Each process has its own mutex, and both are free. Nothing has to fail for that."
     parameters: {lock: mutex, rest: 8}
-    cluster: {clocks: {bob: {drift: 10%}}}
+    cluster: {nodes: [db1], clocks: {bob: {drift: 10%}}}
     until: 32s # in which Bob gains one turn
     timeline:
-      - {at: 0s, say: "Ann and Bob each take a mutex, as the threads of one program would. But they are two programs."}
-      - at: 1s
+      - {at: 0s, say: "Ann and Bob each take a mutex, as the threads of one program would. But they are two programs. The database db1 plays no part yet."}
+      - at: 0s
         ask: "Nothing fails. Do they exclude each other?"
         answer: "No. Each has its own lock, and both locks are free."
       - {at: 4s, say: "Each works half of the time, at its own pace. So for about a quarter of the time both write to the account, and neither ever notices."}

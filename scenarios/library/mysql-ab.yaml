@@ -85,8 +85,8 @@ runs:
       - {at: 0s, say: "x is 1 on A and on B, but A does not replicate to B."}
       - {at: 9s, say: "Watch x on A and on B: no message carries the write from one to the other."}
       - {at: 10s, say: "The writer writes 2 on A and is answered at once."}
-      - at: 24900ms
-        ask: "Fifteen seconds after the write the reader asks B again. What does it read?"
+      - at: 10400ms
+        ask: "The reader asks B now, and again fifteen seconds after the write. What does it read the second time?"
         answer: "1, as before. Weak consistency promises nothing, not even that waiting helps."
       - {at: 25500ms, say: "Why: nobody tells B. A quick answer from A says nothing about the other copy."}
       - {at: 26s, say: "Try in `step`: the next run (R) ships the write afterwards. When does B answer 2 there?"}

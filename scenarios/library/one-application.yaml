@@ -26,7 +26,7 @@ runs:
       from one application to distributed services: "One server: the service is down for as long as its machine is. The same is true of a microservice on one machine."
     cluster: {nodes: 1}
     timeline:
-      - {at: 1s, say: "n1 runs the whole application. Two clients read and write the keys k1 and k2; the table shows their values. Whenever a word is new to you, i explains it."}
+      - {at: 2500ms, say: "n1 runs the whole application. Two clients read and write the keys k1 and k2. The table shows their values: labels such as 2.0.5, a new one for each write. Whenever a word is new to you, i explains it."}
       - at: 7900ms
         ask: "n1 is about to crash. It restarts six seconds later. For how long do the clients get no answer?"
         answer: "For the whole six seconds. Nobody else has the data, so nobody else can answer."
@@ -39,7 +39,7 @@ runs:
       from one application to distributed services: "What helps is not many services but several servers for each: the others take over in half a second."
     cluster: {nodes: 3}
     timeline:
-      - {at: 1s, say: "Three servers run the same service. A write is acknowledged once two of them have it on disk. Watch the rows role, k1 and k2; later lessons explain the others."}
+      - {at: 2500ms, say: "Three servers run the same service. A write is acknowledged once two of them have it on disk. Watch the rows role, k1 and k2; later lessons explain the others."}
       - at: 7900ms
         ask: "The leader, which orders all writes, is about to crash for six seconds. What do the clients notice?"
         answer: "A pause of about half a second. Then the other two have elected a new leader, and go on with all the data."

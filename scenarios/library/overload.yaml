@@ -37,7 +37,7 @@ runs:
     check: {clients: 4}
     timeline:
       - {at: 1s, say: "The same load. When the queue is full, readers get a plain page, which costs nothing."}
-      - at: 3s
+      - at: 1s
         ask: "Which of the two hundred requests a second matter most?"
         answer: "The ten orders. There is room for them, and for ten readers as well."
       - {at: 8s, say: "Every order succeeds, and every reader gets an answer, though for most it is the plain page: wrong, but knowingly so."}

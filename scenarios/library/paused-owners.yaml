@@ -28,8 +28,8 @@ runs:
       - {at: 3500ms, fire: leader, timer: sessions} # for `check`, which lets no timer run out before it begins
       - {at: 4s, say: "Ann has the lock, and Bob waits for it. She keeps it until she has been silent for three seconds."}
       - {at: 5s, pause: ann, for: 10s}
-      - at: 9s
-        ask: "Ann's process is paused, and Bob now has the lock. What does she do first when she resumes?"
+      - at: 5s
+        ask: "Ann's process is paused, and Bob will get the lock. What does she do first when she resumes?"
         answer: "She writes, as she was about to. Only then does she learn that her session has expired."
       - {at: 18s, say: "So two owners have written. The service did nothing wrong: it cannot stop Ann's process."}
   curator-fenced:
@@ -44,7 +44,7 @@ runs:
       - {at: 3500ms, fire: leader, timer: sessions}
       - {at: 4s, say: "Now Ann and Bob send a number with each write, which they received with the lock."}
       - {at: 5s, pause: ann, for: 10s}
-      - at: 9s
+      - at: 5s
         ask: "Ann will write once more when she resumes. Who can prevent it?"
         answer: "The account. It has seen Bob's number, which is higher than hers, and refuses the write."
       - {at: 18s, say: "There still were two owners, but only one at a time could write."}
@@ -62,8 +62,8 @@ runs:
       - {at: 12s, fire: leader, timer: sessions}
       - {at: 15s, say: "server1 serves a region, and server2 is on standby. ZooKeeper grants sessions of at most 40 s."}
       - {at: 20s, pause: server1, for: 79s}
-      - at: 70s
-        ask: "server1 spends 79 seconds on garbage collection. Whose region is it?"
+      - at: 20s
+        ask: "server1 spends 79 seconds on garbage collection. Whose region is it after that?"
         answer: "server2's, since about 40 seconds after the pause began. server1 still believes that it owns the region."
       - {at: 110s, say: "When server1 woke up, it wrote to a region that it no longer owned. That is not what CP promises."}
     until: 2m
@@ -81,7 +81,7 @@ runs:
       - {at: 12s, fire: leader, timer: sessions}
       - {at: 15s, say: "Before HBase reassigns a region, it has HDFS close the old server's log. Here the region refuses old tokens, which has the same effect."}
       - {at: 20s, pause: server1, for: 79s}
-      - at: 70s
+      - at: 20s
         ask: "server1 will wake up and write. What happens?"
         answer: "It gets an error. An HBase server then shuts itself down."
       - {at: 110s, say: "The region has had only one writer at a time."}
@@ -97,7 +97,7 @@ runs:
       - {at: 3s, restart: bob}
       - {at: 4s, say: "Ann has set a key that expires after three seconds, and keeps renewing it."}
       - {at: 5s, pause: ann, for: 10s}
-      - at: 9s
+      - at: 5s
         ask: "Is a Redis key any better or worse here than a ZooKeeper lock?"
         answer: "Neither. Both expire when they are not renewed, and nobody can tell a paused process from a dead one."
       - {at: 18s, say: "They differ in the failover (see locks), and Redis has no growing number to send along."}
@@ -113,7 +113,7 @@ runs:
       - {at: 3s, restart: bob}
       - {at: 4s, say: "A client that sets the key also increments a counter, and sends its value with each write."}
       - {at: 5s, pause: ann, for: 10s}
-      - at: 9s
+      - at: 5s
         ask: "Does that make the lock safe?"
         answer: "It makes the account safe, as long as the counter is never lost."
       - {at: 18s, say: "Ann's late write is refused."}

@@ -57,7 +57,7 @@ runs:
     until: 8s
     timeline:
       - {at: 0s, say: "So that no job is missed, Bob gets the same crontab."}
-      - at: 2s
+      - at: 1s
         ask: "Nothing fails. How often does each job run?"
         answer: "Twice. The two machines know nothing of each other."
       - {at: 7s, say: "If the job sends invoices, everybody gets two."}
@@ -86,6 +86,9 @@ runs:
     timeline:
       - {at: 0s, say: "Both take turns, as before. Then one machine after the other pauses for a while."}
       - {at: 3400ms, pause: ann, for: 2500ms}
+      - at: 3400ms
+        ask: "A worker is paused just before it finishes its job. Meanwhile another one runs the job. What happens then?"
+        answer: "The paused worker finishes the job, too: nobody has told it otherwise. From outside, a slow worker looks the same as a dead one."
       - {at: 6400ms, pause: bob, for: 2500ms}
       - {at: 9400ms, pause: ann, for: 2500ms}
       - {at: 12400ms, pause: bob, for: 2500ms}
@@ -97,9 +100,6 @@ runs:
       - {at: 30400ms, pause: bob, for: 2500ms}
       - {at: 33400ms, pause: ann, for: 2500ms}
       - {at: 36400ms, pause: bob, for: 2500ms}
-      - at: 15s
-        ask: "The paused worker was about to finish its job. Meanwhile another one has run it. What happens now?"
-        answer: "The paused worker finishes the job, too: nobody has told it otherwise. From outside, a slow worker looks the same as a dead one."
       - {at: 20s, say: "A scheduler can miss jobs or repeat them. It cannot avoid both."}
   repeatable:
     title: the same, with an idempotent job
@@ -128,10 +128,10 @@ runs:
       - {at: 0s, say: "The machine that runs a job writes the time into the row. The others compare it with their own clocks."}
       - {at: 6200ms, clock: bob, jump: 5s}
       - {at: 6200ms, say: "Somebody sets Bob's clock forward by five seconds."}
-      - {at: 8200ms, clock: ann, jump: 10s}
-      - at: 9s
+      - at: 6200ms
         ask: "Nobody has failed, and nobody has paused. Does every job run once?"
         answer: "No. By a clock that is ahead, the other machine has been working for far too long, so its job is run again."
+      - {at: 8200ms, clock: ann, jump: 10s}
       - {at: 12s, say: "Quartz requires clocks that agree to within a second. It is better not to compare clocks at all."}
 
 expect:

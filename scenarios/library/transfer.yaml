@@ -44,13 +44,13 @@ runs:
     parameters: {transfers: saga}
     timeline:
       - {at: 1s, say: "The shop now records what it begins, and keeps the record until both steps are done."}
+      - at: 1s
+        ask: "It will crash as before, but in the end no box will be missing. Is the count ever wrong?"
+        answer: "Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between."
       - {at: 4150ms, crash: shop}
       - {at: 4150ms, say: "It crashes at the same point as before. Ten boxes are off the shelf and not on the truck."}
       - {at: 6s, restart: shop}
       - {at: 6s, say: "The shop finds the transfer on its disk. It cannot know how far it got, so it has both steps undone."}
-      - at: 8s
-        ask: "All boxes are there again. Was the count ever wrong?"
-        answer: "Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between."
 
 expect:
   all: {linearizable: any, conservation: violated}

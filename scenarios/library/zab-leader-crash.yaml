@@ -23,9 +23,9 @@ workload:
   random: {from: 2s, until: 28s, rate: 10/s, keys: 3, mix: {read: 40, write: 50, cas: 10}}
 timeline:
   - {at: 0s, say: "Three nodes elect a leader, and clients write and read."}
-  - {at: 1500ms, say: "Watch the leader: it proposes, waits until a quorum has the proposal on disk, then commits."}
+  - {at: 2500ms, say: "Watch the leader: it proposes, waits until a quorum has the proposal on disk, then commits."}
   - at: 5900ms
-    ask: "The leader crashes with writes in progress. Which of them may be lost?"
+    ask: "The leader is about to crash, perhaps in the middle of a write. Which writes may be lost?"
     answer: "Only those that were not acknowledged. An acknowledged write is on the disks of a quorum, and the next leader needs the votes of a quorum: at least one node is in both, and the newest history wins the election."
   - {at: 6s, crash: leader, keep: random}
   - {at: 8s, say: "The other two have elected a leader for the next epoch. Clients that heard nothing ask another node."}

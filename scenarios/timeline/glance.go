@@ -45,7 +45,7 @@ func (t *Timeline) Glance() []Fact {
 		for i := range w.Nodes {
 			value := atNode(w, i, of)
 			f.Values = append(f.Values, value)
-			f.Changed = append(f.Changed, before != nil && atNode(before, i, of) != value && (value != narrate.None || before.Nodes[i].Up))
+			f.Changed = append(f.Changed, before != nil && w.Nodes[i].Up && atNode(before, i, of) != value && (value != narrate.None || before.Nodes[i].Up))
 		}
 		facts = append(facts, f)
 	}
@@ -70,16 +70,27 @@ func (t *Timeline) Glance() []Fact {
 	named(fields[first:])
 	waits := Fact{Name: "waits for", Changed: make([]bool, len(w.Nodes))}
 	for i := range w.Nodes {
-		waits.Values = append(waits.Values, waitsFor(&w.Nodes[i]))
+		waits.Values = append(waits.Values, t.waitsFor(&w.Nodes[i]))
+		waits.Changed[i] = before != nil && i < len(before.Nodes) && before.Nodes[i].Up && !w.Nodes[i].Up
 	}
 	return append(facts, waits)
 }
 
+// Crashed reports whether a node is down, other than before its first start: a run begins by
+// starting the nodes in order, one in each step.
+func (t *Timeline) Crashed(node protocols.NodeID) bool {
+	first := int(node)
+	starts := t.Step() < first && first <= t.Last() && t.Line().outline(first) == Entry{Mark: Boots, Node: node}
+	return !t.World().Nodes[node-1].Up && !starts
+}
+
 // waitsFor names what a node waits for besides messages: its disk, or else its next timer.
-func waitsFor(cell *sim.Cell) string {
+func (t *Timeline) waitsFor(cell *sim.Cell) string {
 	switch {
-	case !cell.Up:
+	case t.Crashed(cell.ID):
 		return "a restart"
+	case !cell.Up:
+		return "its start"
 	case cell.Disk.Syncing > 0:
 		return "its disk"
 	case len(cell.Timers) == 0:

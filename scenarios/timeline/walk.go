@@ -43,6 +43,9 @@ func (t *Timeline) GoTo(p Position) {
 	t.Go(p.Step)
 }
 
+// Finished reports whether this is the end of the scenario's last run, or of a branch of it.
+func (t *Timeline) Finished() bool { return t.Step() == t.Last() && t.at.Line.root == len(t.roots)-1 }
+
 // Origin returns the current position or, on a branch, the point where it forks from one of
 // the original lines.
 func (t *Timeline) Origin() Position {

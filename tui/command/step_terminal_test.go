@@ -240,6 +240,7 @@ func TestFirstLesson(t *testing.T) {
 		{"X  What if this had never happened: n1 crashes", "X", "nothing is violated any more"},
 		{"", "n", "Given up: nothing"},
 		{"n  Next run", "n", "2/2: three servers run"},
+		{"", "G", "Next lesson: "},
 		{"q leave", "q", "next: "},
 		{"enter choose", "enter", "tiers/"},
 	} {

@@ -9,8 +9,8 @@ run zookeeper-sync: "观察者先问领导者再回答"
   "n1 是主节点，其他节点是它的副本，落后几毫秒。"
 "n1 loses its network. A moment later the administrator, who is next to n1, turns the switch on.":
   "n1 的网络断了。片刻之后，在 n1 旁边的管理员打开开关。"
-"n1 acknowledged the write: the switch is on. Then n1 crashed, and n2 is the new master. What does the shop read?":
-  "n1 应答了管理员：开关已打开。随后 n1 崩溃，n2 成为新的主节点。商店会读到什么？"
+"n1 acknowledged the write: the switch is on. Now n1 crashes, and n2 will be the new master. What will the shop read?":
+  "n1 已确认写入：开关打开了。现在 n1 崩溃，n2 将成为新的主节点。商店会读到什么？"
 "The old value, off. The write was acknowledged, and now it is gone. A system that may do this is not CP.":
   "旧值 off。那次写入已经确认，却丢了。会发生这种事的系统不是 CP。"
 "Why: n1 answered before any replica had the write, so the only copy died with n1.":
@@ -19,8 +19,8 @@ run zookeeper-sync: "观察者先问领导者再回答"
   "n1、n2、n3 参加投票。n4 是在另一个国家的观察者，每次写入它都晚 150 毫秒才知道。"
 "The administrator turns the switch on at n1. The write is acknowledged once two of the three voters have it on disk.":
   "管理员在 n1 打开开关，三台里有两台写到磁盘后得到应答。"
-"The write is acknowledged and safe. The shop reads the switch at n4. What does it read?":
-  "写入已经完成，而且安全。商店在 n4 读这个开关，会读到什么？"
+"The administrator will turn the switch on at n1. As soon as that is acknowledged and safe, the shop reads the switch at n4. What does it read?":
+  "管理员将在 n1 打开开关。写入刚得到确认、已经安全，商店就在 n4 读开关。它读到什么？"
 "The old value, off: n4 answers from its own copy. So ZooKeeper's reads are not linearizable, though no write is ever lost.":
   "旧值 off：n4 用自己的副本来回答。所以 ZooKeeper 的读不是线性一致的，尽管写入从不丢失。"
 "The leader crashes. Another one takes over, and it has every write.":

@@ -6,8 +6,8 @@ run mutex: "锁在每个进程自己的内存里"
 run row: "数据库里的一行，持有者崩溃"
 run lease: "两秒后过期的键"
 run fail-over: "数据库发生故障转移"
-"Ann and Bob each take a mutex, as the threads of one program would. But they are two programs.":
-  "Ann 和 Bob 都去拿互斥锁，就像同一个程序里的线程那样。可他们是两个程序。"
+"Ann and Bob each take a mutex, as the threads of one program would. But they are two programs. The database db1 plays no part yet.":
+  "Ann 和 Bob 都去拿互斥锁，就像同一个程序里的线程那样。可他们是两个程序。数据库 db1 暂时还用不上。"
 "Nothing fails. Do they exclude each other?":
   "什么故障也没有。他们能互斥吗？"
 "No. Each has its own lock, and both locks are free.":

@@ -25,8 +25,8 @@ run eventual: "A 立即应答，之后再传送"
   "注意 A 和 B 上的 x：没有任何消息把这次写入带到另一边。"
 "The writer writes 2 on A and is answered at once.":
   "写入者在 A 写入 2，立刻得到应答。"
-"Fifteen seconds after the write the reader asks B again. What does it read?":
-  "写入十五秒之后，读取者再问 B。读到什么？"
+"The reader asks B now, and again fifteen seconds after the write. What does it read the second time?":
+  "读者现在问 B，写入十五秒后再问一次。第二次读到什么？"
 "1, as before. Weak consistency promises nothing, not even that waiting helps.":
   "还是 1。弱一致性什么都不保证，等多久也不保证。"
 "Why: nobody tells B. A quick answer from A says nothing about the other copy.":

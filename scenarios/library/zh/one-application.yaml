@@ -3,8 +3,8 @@ title: "同一个应用：先放一台服务器，再放三台"
 about: "讲义从一台服务器上的一个应用讲起，到多台服务器上的多个服务结束。第二步带来了什么？这里，同样的客户端做同样的工作，同一台服务器宕机六秒。只有一台服务器时，它宕机多久，服务就中断多久。有三台复制数据的服务器时，客户端转向下一台，几乎察觉不到。今天这叫单体和微服务。光是服务多并没有用：只跑在一台服务器上的服务，仍然是单点故障。"
 run one-server: "一台服务器运行应用并保存数据"
 run three-servers: "三台服务器运行应用，每台都保存数据"
-"n1 runs the whole application. Two clients read and write the keys k1 and k2; the table shows their values. Whenever a word is new to you, i explains it.":
-  "整个应用都在 n1 上运行。两个客户端在读写键 k1 和 k2，表格里是它们的值。遇到不认识的词，按 i 查看解释。"
+"n1 runs the whole application. Two clients read and write the keys k1 and k2. The table shows their values: labels such as 2.0.5, a new one for each write. Whenever a word is new to you, i explains it.":
+  "整个应用都在 n1 上运行。两个客户端在读写键 k1 和 k2，表格里是它们的值：像 2.0.5 这样的标签，每次写入换一个。遇到不认识的词，按 i 查看解释。"
 "n1 is about to crash. It restarts six seconds later. For how long do the clients get no answer?":
   "n1 马上要崩溃，六秒后重启。客户端有多久得不到应答？"
 "For the whole six seconds. Nobody else has the data, so nobody else can answer.":

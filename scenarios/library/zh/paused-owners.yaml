@@ -10,8 +10,8 @@ run redis-fenced: "同上，键旁边加一个计数器"
 run redis-deleted: "持有者删除了已不属于自己的键"
 "Ann has the lock, and Bob waits for it. She keeps it until she has been silent for three seconds.":
   "Ann 拿着锁，Bob 在等。只要三秒内听得到 Ann 的消息，锁就一直归她。"
-"Ann's process is paused, and Bob now has the lock. What does she do first when she resumes?":
-  "Ann 的进程停住了，锁这时已经归了 Bob。Ann 恢复之后先做什么？"
+"Ann's process is paused, and Bob will get the lock. What does she do first when she resumes?":
+  "Ann 的进程被暂停，Bob 将拿到锁。她恢复后做的第一件事是什么？"
 "She writes, as she was about to. Only then does she learn that her session has expired.":
   "接着写，她本来就正要写。写完她才听说自己的会话已经结束。"
 "So two owners have written. The service did nothing wrong: it cannot stop Ann's process.":
@@ -26,8 +26,8 @@ run redis-deleted: "持有者删除了已不属于自己的键"
   "持有者仍然有过两个，但同一时刻只有一个写得进去。"
 "server1 serves a region, and server2 is on standby. ZooKeeper grants sessions of at most 40 s.":
   "server1 管着一个 region，server2 随时可以接手。ZooKeeper 给的会话最长 40 秒。"
-"server1 spends 79 seconds on garbage collection. Whose region is it?":
-  "server1 做了 79 秒的垃圾回收。这个 region 归谁？"
+"server1 spends 79 seconds on garbage collection. Whose region is it after that?":
+  "server1 做垃圾回收用了 79 秒。之后这个 region 归谁？"
 "server2's, since about 40 seconds after the pause began. server1 still believes that it owns the region.":
   "归 server2，它在停顿开始大约 40 秒后拿到。server1 还以为是自己的。"
 "When server1 woke up, it wrote to a region that it no longer owned. That is not what CP promises.":

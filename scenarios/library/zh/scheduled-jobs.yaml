@@ -33,8 +33,8 @@ run clocks: "时钟被拨快"
   "一次也没有漏，也不需要任何人动手。"
 "Both take turns, as before. Then one machine after the other pauses for a while.":
   "两人照旧轮流工作。后来两台机器先后停顿了一阵。"
-"The paused worker was about to finish its job. Meanwhile another one has run it. What happens now?":
-  "停顿的人本来就要做完任务了，而别人已经替他做了。接下来呢？"
+"A worker is paused just before it finishes its job. Meanwhile another one runs the job. What happens then?":
+  "一个工作节点在快做完任务时被暂停，其间另一个执行了这个任务。接下来会怎样？"
 "The paused worker finishes the job, too: nobody has told it otherwise. From outside, a slow worker looks the same as a dead one.":
   "他也会做完，因为没人告诉过他。从外面看，慢和死没有区别。"
 "A scheduler can miss jobs or repeat them. It cannot avoid both.":

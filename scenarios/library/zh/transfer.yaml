@@ -19,7 +19,7 @@ run saga: "分两步，每一步都可以撤销"
   "它在同样的时刻崩溃。十箱货离开了货架，却没上卡车。"
 "The shop finds the transfer on its disk. It cannot know how far it got, so it has both steps undone.":
   "商店在磁盘上找到了这笔转移。它无法知道进行到了哪一步，于是让两步都撤回。"
-"All boxes are there again. Was the count ever wrong?":
-  "所有的货都回来了。中间的总数错过吗？"
+"It will crash as before, but in the end no box will be missing. Is the count ever wrong?":
+  "它会像上次一样崩溃，但最后一箱也不会少。总数有没有不对的时候？"
 "Yes, for two seconds, and briefly in the first transfer as well. A saga is all or nothing in the end, but everybody can see the states in between.":
   "错过，错了两秒钟；第一笔转移时也错了一瞬间。Saga 最终要么全做、要么全不做，但中间状态人人都看得到。"

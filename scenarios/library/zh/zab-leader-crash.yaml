@@ -5,8 +5,8 @@ about: "领导者在提议和提交之间崩溃。法定人数已写入磁盘的
   "三个节点选出领导者，客户端开始读写。"
 "Watch the leader: it proposes, waits until a quorum has the proposal on disk, then commits.":
   "注意领导者：它先提议，等法定人数落盘，然后才提交。"
-"The leader crashes with writes in progress. Which of them may be lost?":
-  "领导者在写入途中崩溃。哪些写入可能丢失？"
+"The leader is about to crash, perhaps in the middle of a write. Which writes may be lost?":
+  "领导者即将崩溃，也许正好在写入途中。哪些写入可能丢失？"
 "Only those that were not acknowledged. An acknowledged write is on the disks of a quorum, and the next leader needs the votes of a quorum: at least one node is in both, and the newest history wins the election.":
   "只有还没向任何人确认的。已确认的写入在法定人数的磁盘上，新领导者也要法定人数的选票：至少一个节点同属两者，而历史最新者当选。"
 "The other two have elected a leader for the next epoch. Clients that heard nothing ask another node.":
