@@ -236,14 +236,16 @@ func (c Config) Voters() []NodeID {
 	return c.Members
 }
 
-// ValidMembers reports whether members are at least one of the nodes, in increasing order.
+// ValidMembers reports whether members are at least one of the nodes, in increasing order, like those.
+// It takes linear time: each of two thousand nodes asks at every boot.
 func ValidMembers(members, nodes []NodeID) bool {
 	last := NodeID(0)
 	for _, id := range members {
-		if id <= last || !slices.Contains(nodes, id) {
+		at := slices.Index(nodes, id)
+		if id <= last || at < 0 {
 			return false
 		}
-		last = id
+		last, nodes = id, nodes[at+1:]
 	}
 	return last != 0
 }

@@ -53,7 +53,7 @@ func TestMembersChangeOnce(t *testing.T) {
 			if now := c.leader().Door.Members; !slices.Equal(now, []protocols.NodeID{1, 2, 3}) {
 				t.Errorf("the change was made twice: the members are %v", now)
 			}
-			if code, _, said := c.run("cluster", "lead", "9"); code != exitUsage || !strings.Contains(said, "node 9 has no vote, so it cannot lead; the voters are 1,2,3") {
+			if code, _, said := c.run("cluster", "lead", "9"); code != exitUsage || !strings.Contains(said, "there is no node 9") {
 				t.Errorf("a node that is not there is to lead: code %d, %s", code, said)
 			}
 		})

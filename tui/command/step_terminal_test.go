@@ -171,7 +171,7 @@ func TestStepOnATerminal(t *testing.T) {
 		term.shows(step.want)
 	}
 	term.keys("q")
-	term.shows("next: ", "✓  4 min  The CAP proof") // G has shown the end of this lesson
+	term.shows("contents", "▸    4 min  The CAP proof") // no tick: the end of its last run was not seen
 	term.keys("q")
 	term.shows("ended", "quorumlab step cap-partition --seed 1 --run figure-3-block --branch ")
 	pressed["q"], pressed["ctrl+c"] = true, true // ctrl+c is pressed below
