@@ -215,7 +215,7 @@ func (n *Node) snapshot() {
 	// randomizes).
 	every -= every / 2 * uint64(n.Position) / uint64(len(n.Nodes))
 	sending := slices.ContainsFunc(n.Leading.Learners, func(l Learner) bool { return l.Stage == Fetching && l.Snap >= h.Base })
-	if sending && h.Applied-h.Snapshot < snapPatience*every && !h.Weight.Full(snapPatience) {
+	if sending && h.Applied-h.Snapshot < max(snapPatience*every, snapPatienceLeast) && !h.Weight.Full(snapPatience) {
 		return
 	}
 	n.shed()
@@ -263,7 +263,9 @@ const entryBytes = 256
 
 // snapPatience is how many times longer than usual a leader keeps the log and defers a new
 // snapshot while it is sending one: the receiver needs the log from that point on.
-const snapPatience = 8
+// snapPatienceLeast is how many transactions it keeps, however small snapCount is: a busy
+// leader would otherwise outrun every snapshot that it sends, and the receiver would never join.
+const snapPatience, snapPatienceLeast = 8, 1000
 
 // install replaces the whole log, which ends earlier, with a leader's snapshot. A crash
 // after the first write leaves a log that the snapshot covers.

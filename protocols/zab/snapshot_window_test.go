@@ -92,13 +92,13 @@ func TestLongSnapshotIsAskedFor(t *testing.T) {
 }
 
 // TestSlowReceiver: one that does not get on with its snapshot is given up, before the
-// log that it needs is without bounds.
+// log that it needs is without bounds, but not at once where snapshots are frequent.
 func TestSlowReceiver(t *testing.T) {
 	p := leadWithSnapshot(t, 4)
-	for counter := range uint32(200) {
+	for counter := range uint32(2 * snapPatienceLeast) {
 		p.write(counter + 1)
-		if entries := len(p.node.History.Entries); entries > 10*(snapPatience+2) {
-			t.Fatalf("the log has %d entries", entries)
+		if entries := len(p.node.History.Entries); entries > snapPatienceLeast+20 || counter == 500 && entries < 500 {
+			t.Fatalf("after %d writes the log has %d entries", counter+1, entries)
 		}
 	}
 	p.receive(2, SnapNext{Attempt: 8, Epoch: 3, Received: 2})
