@@ -24,10 +24,10 @@ import (
 // a record on disk and a part of snapshots. Each old text must be in its file once.
 var changes = []struct{ file, old, new string }{
 	{
-		"protocols/machine/sessions.go", "	Result  protocols.Result\n}\n\n// Kept returns",
-		"	Result  protocols.Result\n	Added   string\n}\n\n// Kept returns",
+		"protocols/machine/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
+		"	Result  protocols.Result\n	Added   string\n}\n\n// Ended is what",
 	},
-	{"protocols/machine/sessions.go", "Result: session.Result})\n", "Result: session.Result, Added: `of a later version`})\n"},
+	{"protocols/machine/sessions.go", "Result: result})\n", "Result: result, Added: `of a later version`})\n"},
 
 	{"protocols/zab/history.go", "	Command protocols.Command\n}\n", "	Command protocols.Command\n	Added any\n}\n"},
 	{"protocols/zab/broadcast.go", "Request: request, Command: command}\n", "Request: request, Command: command, Added: Novelty{Text: novelty}}\n"},
