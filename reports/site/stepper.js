@@ -2,7 +2,7 @@
 // The page draws views (view.go). They come from the simulator, which also takes the reader's
 // commands (session.go), or, in an exported page, from the constant `recording` (export.go).
 const by = (id) => document.getElementById(id);
-let view, words, playing = 0, addressing = 0;
+let view, words, playing = 0, addressing = 0, followed;
 const predictions = {}; // by question
 const say = (text) => words?.Labels[text] ?? text;
 
@@ -175,7 +175,13 @@ const show = (answer) => {
   clearTimeout(addressing); // browsers refuse to write many addresses a second
   addressing = setTimeout(remember, 250);
 };
-const remember = () => by("stepper").hidden || history.replaceState(null, "", address(recording ? { step: view.Link.step } : view.Link));
+// remember writes the position into the address, unless the reader has just chosen another address:
+// the browser reports that a moment later, and the choice would be lost.
+const remember = () => {
+  if (by("stepper").hidden || location.hash !== followed) return;
+  history.replaceState(null, "", address(recording ? { step: view.Link.step } : view.Link));
+  followed = location.hash;
+};
 const copy = async () => {
   remember();
   try {
@@ -318,6 +324,7 @@ const inbox = () => {
 const follow = () => {
   play(false);
   scrollTo(0, 0);
+  followed = location.hash;
   const link = addressed();
   if (recording) go(+(link.step ?? recording.at));
   else if ((link.lang ?? "") !== lang) location.reload();

@@ -42,10 +42,19 @@ func (b *browser) text(selector string) string {
 	return ask[string](b, "return document.querySelector('"+selector+"').innerText")
 }
 
-// shows fails unless an element has a text in it.
+// shows fails unless an element has a text in it. It waits for the text, because a page
+// follows a link some time after the click.
 func (b *browser) shows(selector, want string) {
 	b.t.Helper()
-	if got := b.text(selector); !strings.Contains(got, want) {
+	var got string
+	b.call(http.MethodPost, "/execute/async", map[string]any{"args": []any{selector, want}, "script": `
+		const [selector, want, done] = arguments, until = performance.now() + 10000;
+		const look = () => {
+			const e = document.querySelector(selector), got = e?.checkVisibility() ? e.innerText : "";
+			got.includes(want) || performance.now() > until ? done(got) : setTimeout(look, 10);
+		};
+		look();`}, &got)
+	if !strings.Contains(got, want) {
 		b.t.Errorf("%s lacks %q: %.600s", selector, want, got)
 	}
 }

@@ -48,6 +48,7 @@ func TestSiteInABrowser(t *testing.T) {
 		b.screen(screen.width, screen.height, screen.dark, "screen")
 		simulating(b, page)
 		b.keep("site-contents-" + screen.name)
+		b.shows("#contents", "The CAP proof")
 		b.click(`#contents a[href*="cap-partition"]`)
 		b.shows("#told", "Two nodes, N1 and N2")
 		for clicks := 0; !strings.HasPrefix(b.text("#told"), "✗ linearizable: violated"); clicks++ {
@@ -95,7 +96,9 @@ func firstLesson(b *browser, page string) {
 	const next = `[data-key="n"]`
 	ask[any](b, `localStorage.clear(); return null`)
 	b.screen(1280, 800, false, "screen")
-	b.click("#home")
+	// The page is about to write its position into the address when the reader leaves.
+	ask[any](b, `document.getElementById("home").click(); remember(); return null`)
+	b.shows("#contents", "start here: ")
 	for _, step := range []struct{ click, then string }{
 		{".here", "begin with one application"},
 		{next, "n1 runs the whole application"},
