@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -75,24 +76,37 @@ func (s *stage) Leader() protocols.NodeID {
 	return s.leader.node
 }
 
-// compareWithin is how long the nodes may take to compute their digests.
-const compareWithin = 5 * time.Second
+// compareWithin is how long the nodes may take to compute their digests. A run may end during an
+// election or a node's recovery, so the comparison is tried several times.
+const (
+	compareWithin = 5 * time.Second
+	compareTries  = 4
+)
 
 // compare judges whether the nodes that the leader reaches hold the same data at the same place
 // in the log. There is no verdict for a protocol without one log.
 func (s *stage) compare(ctx context.Context) []verdict.Verdict {
-	leader, w := s.Leader(), s.play.Ledger.World
 	if !s.play.Service.Reconfigures {
 		return nil
 	}
+	v := s.compareOnce(ctx)
+	for try := 1; try < compareTries && v.Verdict != verdict.Holds && v.Verdict != verdict.Violated && tcp.Rest(ctx, time.Second); try++ {
+		v = s.compareOnce(ctx)
+	}
+	return []verdict.Verdict{v}
+}
+
+func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
+	leader, w := s.Leader(), s.play.Ledger.World
 	if leader == 0 || w.Nodes[leader-1].Paused {
 		return uncompared("there is no leader at the end")
 	}
-	var admins, names []string
+	var admins []string
+	var copies []nodeCopy
 	for _, node := range s.cluster.Layout().Nodes {
 		reached := node.ID == leader || w.Network.Reachable(leader, node.ID) && w.Network.Reachable(node.ID, leader)
 		if cell := &w.Nodes[node.ID-1]; cell.Up && !cell.Paused && reached {
-			admins, names = append(admins, node.Admin), append(names, w.Setup().Name(node.ID))
+			admins, copies = append(admins, node.Admin), append(copies, nodeCopy{id: node.ID, name: w.Setup().Name(node.ID)})
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
@@ -102,32 +116,46 @@ func (s *stage) compare(ctx context.Context) []verdict.Verdict {
 		return uncompared(err.Error())
 	}
 	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
-	for i, err := range errs {
-		if err != nil {
-			s.lack("comparing the copy of %s: %v", names[i], err)
-		}
+	for i := range copies {
+		copies[i].digest, copies[i].err = digests[i], errs[i]
 	}
-	return []verdict.Verdict{equalCopies(names, digests, errs)}
+	return equalCopies(copies, marked.Members)
 }
 
 // copiesEqual is the property that compare judges.
 const copiesEqual = "copies-equal"
 
-func uncompared(why string) []verdict.Verdict {
-	return []verdict.Verdict{{Property: copiesEqual, Verdict: verdict.Untested, Witness: why}}
+func uncompared(why string) verdict.Verdict {
+	return verdict.Verdict{Property: copiesEqual, Verdict: verdict.Untested, Witness: why}
 }
 
-// equalCopies compares the digests of the nodes that have answered with the first of them.
-func equalCopies(names []string, digests []door.Digest, errs []error) verdict.Verdict {
-	v, first := verdict.Verdict{Property: copiesEqual, Verdict: verdict.Holds}, slices.Index(errs, nil)
-	for i, digest := range digests {
-		if errs[i] != nil || i == first {
-			continue
-		}
-		if v.Checked++; digest.SHA256 != digests[first].SHA256 {
-			v.Verdict = verdict.Violated
+// nodeCopy is a node's digest, or the reason why it gave none.
+type nodeCopy struct {
+	id     protocols.NodeID
+	name   string
+	digest door.Digest
+	err    error
+}
+
+// equalCopies compares the digests with the first of them. The verdict is unknown if they agree but a
+// member gave none; a node that was removed need not follow the log.
+func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict {
+	v := verdict.Verdict{Property: copiesEqual, Verdict: verdict.Holds}
+	var first *nodeCopy
+	for _, c := range copies {
+		switch {
+		case c.err != nil && slices.Contains(members, c.id):
+			v.Verdict, v.Witness = verdict.Unknown, fmt.Sprintf("%s gave no digest: %v", c.name, c.err)
+		case c.err != nil:
+		case first == nil:
+			first = &c
+		case c.digest.SHA256 == first.digest.SHA256:
+			v.Checked++
+		default:
+			v.Verdict, v.Checked = verdict.Violated, v.Checked+1
 			v.Witness = fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
-				names[first], digests[first].Revision, names[i], digest.Revision)
+				first.name, first.digest.Revision, c.name, c.digest.Revision)
+			return v
 		}
 	}
 	return v

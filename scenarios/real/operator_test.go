@@ -11,11 +11,20 @@ import (
 	"quorumlab/sim"
 )
 
+// TestEqualCopies: nodes 1 to 3 are members, node 4 is not. Each letter is a node's digest; - is silence.
 func TestEqualCopies(t *testing.T) {
-	names, errs := []string{"n1", "n2", "n3"}, []error{errors.New("no answer"), nil, nil}
-	for last, want := range map[string]verdict.Judgement{"a": verdict.Holds, "b": verdict.Violated} {
-		if got := equalCopies(names, []door.Digest{{}, {SHA256: "a"}, {SHA256: last}}, errs); got.Verdict != want || got.Checked != 1 {
-			t.Errorf("digests a and %s: %+v", last, got)
+	for digests, want := range map[string]verdict.Judgement{
+		"aaaa": verdict.Holds, "aaa-": verdict.Holds, "-aaa": verdict.Unknown, "----": verdict.Unknown,
+		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated,
+	} {
+		copies := make([]nodeCopy, len(digests))
+		for i, digest := range digests {
+			if copies[i] = (nodeCopy{id: protocols.NodeID(i + 1), digest: door.Digest{SHA256: string(digest)}}); digest == '-' {
+				copies[i].err = errors.New("no answer")
+			}
+		}
+		if got := equalCopies(copies, []protocols.NodeID{1, 2, 3}); got.Verdict != want || want == verdict.Holds && got.Vacuous() {
+			t.Errorf("digests %s: %+v, want %s", digests, got, want)
 		}
 	}
 }

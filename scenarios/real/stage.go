@@ -400,7 +400,6 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	}
 	seen, err := s.clients.stop()
 	better = append(better, s.compare(ctx)...)
-	c.Unplayed = s.unplayed // with the copies that could not be compared
 	s.cluster.Close()
 	if s.links != nil {
 		s.links.Close()
