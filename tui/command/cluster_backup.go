@@ -124,6 +124,9 @@ func newClusterRestore(l *lab) *cobra.Command {
 			return fileError(args[0], err)
 		}
 		defer file.Close()
+		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
+			return usage("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
+		}
 		if _, _, err := door.ReadBackup(file, nil); err != nil { // before anything is written
 			return fileError(args[0], err)
 		}

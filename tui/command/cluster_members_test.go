@@ -1,12 +1,18 @@
 package command
 
 import (
+	"bytes"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -57,5 +63,56 @@ func TestMembersChangeOnce(t *testing.T) {
 				t.Errorf("a node that is not there is to lead: code %d, %s", code, said)
 			}
 		})
+	}
+}
+
+// TestTwoNodesAddedAtOnce: of two operators who each add a node, the second is refused or comes after
+// the first. Neither undoes the other's change.
+func TestTwoNodesAddedAtOnce(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "zab")
+	var operators sync.WaitGroup
+	var added atomic.Int32
+	for range 2 {
+		operators.Go(func() {
+			if code, _, said := c.run("cluster", "add"); code == exitHeld {
+				added.Add(1)
+			} else if !strings.Contains(said, "another node is being added") {
+				t.Errorf("code %d, %s", code, said)
+			}
+		})
+	}
+	operators.Wait()
+	want := 3 + int(added.Load())
+	if members, nodes := c.leader().Door.Members, c.status().Nodes; want == 3 || len(members) != want || len(nodes) != want {
+		t.Errorf("%d nodes were added to three; there are %d, and the members are %v", added.Load(), len(nodes), members)
+	}
+}
+
+// TestRefusedTwin: somebody starts a copy of a running node's folder. Its peers refuse the copy, and do
+// not hold its start against the real node, whose disk knows nothing about that start.
+func TestRefusedTwin(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "zab", "--direct")
+	c.serves()
+	c.must("cluster", "lead", "3") // which is connected to both others
+	twin, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
+	text, err := os.ReadFile(filepath.Join(c.dir, "n2", "node.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text = regexp.MustCompile(`(?m)^data:.*`).ReplaceAllLiteral(text, []byte("data: "+filepath.Join(twin, "data")))
+	text = regexp.MustCompile(`(?m)^(  (?:peers|clients|admin): ).*`).ReplaceAll(text, []byte("${1}127.0.0.1:0"))
+	config := filepath.Join(twin, "node.yaml")
+	if err := errors.Join(os.CopyFS(filepath.Join(twin, "data"), os.DirFS(data)), os.WriteFile(config, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	serveUntil(t, config, "another process is connected as node 2")
+
+	c.must("cluster", "stop", "2")
+	c.must("cluster", "restart", "2")
+	c.serves()
+	if log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log")); err != nil || bytes.Contains(log, []byte("older copy")) {
+		t.Errorf("the real node takes its disk for an older copy: %s, %v", log, err)
 	}
 }

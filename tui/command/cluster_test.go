@@ -315,6 +315,12 @@ func TestServeAlone(t *testing.T) {
 	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	serveUntil(t, config, "the node leads")
+}
+
+// serveUntil runs a node until it logs a text, and then kills it.
+func serveUntil(t *testing.T, config, want string) {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
 	defer cancel()
 	node := exec.CommandContext(ctx, programName, "serve", "--config", config)
@@ -326,11 +332,11 @@ func TestServeAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	var log strings.Builder
-	for lines := bufio.NewScanner(said); lines.Scan() && !strings.Contains(lines.Text(), "the node leads"); {
+	for lines := bufio.NewScanner(said); lines.Scan() && !strings.Contains(lines.Text(), want); {
 		log.WriteString(lines.Text() + "\n")
 	}
 	if ctx.Err() != nil || node.Process.Kill() != nil {
-		t.Errorf("it does not lead:\n%s", log.String())
+		t.Errorf("the node does not log %q:\n%s", want, log.String())
 	}
 	node.Wait()
 }
@@ -390,7 +396,6 @@ func TestServeWithOtherData(t *testing.T) {
 	}
 }
 
-// TestClusterMembers: who is no longer a member is not missed, and who becomes one counts.
 // TestReplacedFolder: a node whose whole folder is gone is restarted, and learns the data. Until then
 // the status says why nobody serves.
 func TestReplacedFolder(t *testing.T) {
@@ -411,6 +416,7 @@ func TestReplacedFolder(t *testing.T) {
 	c.must("cluster", "compare")
 }
 
+// TestClusterMembers: a node that is no longer a member is not missed, and a new member counts.
 func TestClusterMembers(t *testing.T) {
 	t.Parallel()
 	for _, protocol := range tried("zab", "paxos") {
