@@ -236,7 +236,7 @@ func (c Config) Voters() []NodeID {
 	return c.Members
 }
 
-// ValidMembers reports whether members are at least one of the nodes, in increasing order, like those.
+// ValidMembers reports whether members is a non-empty subset of nodes; both must be in increasing order.
 // It takes linear time: each of two thousand nodes asks at every boot.
 func ValidMembers(members, nodes []NodeID) bool {
 	last := NodeID(0)

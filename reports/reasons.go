@@ -220,7 +220,7 @@ var places = map[string]string{
 	SideStruck: "on the node with the fault", SideOthers: "on the other nodes", SideAll: "where clients asked",
 }
 
-// kindsInWords names the kinds of which a side did not answer all.
+// kindsInWords names the kinds of request that a side did not always answer.
 func kindsInWords(s *SideReport) string {
 	if s.All.Answered == 0 {
 		return "nothing was answered in time"

@@ -48,7 +48,7 @@ func subjects(run *language.Run) map[string]string {
 	for property, words := range forgone {
 		all[property] = words + " (" + property + ")"
 	}
-	all[LockAvailable] = "a lock that becomes free again (" + LockAvailable + ")" // forgone words only its violation
+	all[LockAvailable] = "a lock that becomes free again (" + LockAvailable + ")" // forgone describes only its violation
 	for _, f := range boundFigures(run) {
 		all[f.name] = f.words
 	}

@@ -105,7 +105,7 @@ func (d *Driver) census(h hello) Founding {
 	}
 	told := d.peers[h.From].told() // what was known before
 	// The life of a twin, once noted, would make the real node's disk look like an older copy.
-	if !d.peers[h.From].hasTwin(h.Life) {
+	if told.twin = d.peers[h.From].hasTwin(h.Life); !told.twin && !h.Probe {
 		d.recall(h.From, h.Known) // if it fails the driver stops
 		d.meets(h.From, met{Life: h.Life, Disk: h.Disk})
 	}

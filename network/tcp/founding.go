@@ -55,6 +55,8 @@ type Founding struct {
 	life  uint64
 	// told, in an answer, are all nodes the responder is now told about, itself included.
 	told []protocols.NodeID
+	// twin, in an answer: another process is connected to the responder under the asker's id.
+	twin bool
 	// claims are what peers knew about this node when it started: whether its disk has all
 	// of that is known once it is read.
 	claims []memory
@@ -152,11 +154,14 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 		stop()
 		begun = f.now() // with whoever was met until now
 	}()
+	if err := f.awaitAlone(ctx); err != nil {
+		return begun, err
+	}
 	if f.now().Begun {
 		return begun, f.compare(ctx)
 	}
 	for pause := 10 * time.Millisecond; ; pause = min(2*pause, time.Second) {
-		answers, missing := f.askAll(ctx, config.Limits.Handshake)
+		answers, missing := f.askAll(ctx, config.Limits.Handshake, false)
 		if err := errors.Join(f.learn(answers), f.decide(answers)); err != nil || f.now().Begun {
 			return begun, err
 		}
@@ -167,9 +172,31 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 	}
 }
 
+// awaitAlone waits until no peer is connected to another process with this node's id. Peers without a
+// connection to the real node cannot tell a twin from it: they would count the votes of both, and take
+// the real node's disk for an older copy. So a twin must not introduce itself to anyone. It waits rather
+// than ends, because the other process may be this node's last life, on a machine that has just crashed.
+func (f *founder) awaitAlone(ctx context.Context) error {
+	for warned := false; ; warned = true {
+		answers, _ := f.askAll(ctx, compareWithin, true)
+		maps.DeleteFunc(answers, func(_ protocols.NodeID, answer Founding) bool { return !answer.twin })
+		if len(answers) == 0 {
+			return ctx.Err()
+		}
+		if !warned {
+			f.config.Log.Warn(twinText(f.config.Self), "peers", slices.Sorted(maps.Keys(answers)), "hint", "this one waits until the other has ended")
+		}
+		Rest(ctx, compareWithin)
+	}
+}
+
+func twinText(id protocols.NodeID) string {
+	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)
+}
+
 // compare asks all running peers for the last life of this node that they know of.
 func (f *founder) compare(ctx context.Context) error {
-	answers, _ := f.askAll(ctx, compareWithin)
+	answers, _ := f.askAll(ctx, compareWithin, false)
 	if err := f.learn(answers); err != nil {
 		return err
 	}
@@ -189,7 +216,7 @@ func (f *founder) compare(ctx context.Context) error {
 // would have to stop if all of them were members. It returns 0 if every node that answers knows all.
 func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (who, of protocols.NodeID) {
 	f := &founder{config: d.config, past: past{known: d.past.now()}}
-	answers, _ := f.askAll(ctx, compareWithin)
+	answers, _ := f.askAll(ctx, compareWithin, false)
 	for _, id := range nodes {
 		for _, other := range nodes {
 			if answer, heard := answers[id]; heard && answer.told != nil && !slices.Contains(answer.told, other) {
@@ -283,7 +310,7 @@ func (f *founder) hear(id protocols.NodeID, known memory, now met) error {
 // reply returns the answer for a peer that asks.
 func (f *founder) reply(h hello) Founding {
 	told := f.now().to(h.From)
-	if h.Asks {
+	if h.Asks && !h.Probe {
 		if err := f.hear(h.From, h.Known, met{Life: h.Life, Disk: h.Disk}); err != nil {
 			f.config.Log.Error("the disk does not take what a peer says", "peer", h.From, "error", err)
 		}
@@ -306,8 +333,8 @@ func (f *founder) tell(missing []error) {
 }
 
 // askAll asks all peers what their disks say. Missing holds why some members did not
-// answer.
-func (f *founder) askAll(ctx context.Context, within time.Duration) (answers map[protocols.NodeID]Founding, missing []error) {
+// answer. The peers remember this life of the node, unless it only probes.
+func (f *founder) askAll(ctx context.Context, within time.Duration, probe bool) (answers map[protocols.NodeID]Founding, missing []error) {
 	ctx, cancel := context.WithTimeout(ctx, min(within, f.config.Limits.Handshake))
 	defer cancel()
 	var all sync.WaitGroup
@@ -315,7 +342,7 @@ func (f *founder) askAll(ctx context.Context, within time.Duration) (answers map
 	answers = map[protocols.NodeID]Founding{}
 	for id, address := range f.config.Peers {
 		all.Go(func() {
-			answer, err := f.ask(ctx, id, address)
+			answer, err := f.ask(ctx, id, address, probe)
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {
@@ -333,9 +360,9 @@ func (f *founder) askAll(ctx context.Context, within time.Duration) (answers map
 	return answers, missing
 }
 
-func (f *founder) ask(ctx context.Context, id protocols.NodeID, address string) (Founding, error) {
+func (f *founder) ask(ctx context.Context, id protocols.NodeID, address string, probe bool) (Founding, error) {
 	now := f.now()
-	conn, answer, err := f.config.call(ctx, id, address, hello{Asks: true, Life: now.present(), Disk: now.Disk, Known: now.Peers[id]})
+	conn, answer, err := f.config.call(ctx, id, address, hello{Asks: true, Probe: probe, Life: now.present(), Disk: now.Disk, Known: now.Peers[id]})
 	if err != nil {
 		return Founding{}, err
 	}

@@ -14,10 +14,10 @@ import (
 // FuzzHandshake: whatever a stranger says, it is understood as what it encodes to,
 // or refused; at most so much of it is read.
 func FuzzHandshake(f *testing.F) {
-	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, 8, 9, memory{{10, 11, 12}}, false}.encode()))
+	f.Add(network.AppendFrame(nil, hello{1, 1, 1, 2, "test", "zab", 7, 8, 9, memory{{10, 11, 12}}, false, false}.encode()))
 	f.Add(network.AppendFrame(nil, welcome{1, 7, 8, memory{{9, 10, 11}}}.encode()))
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one"}).encode()))
-	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, 0, 0, memory{}, true}.encode(), "more"...)))
+	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, 0, 0, memory{}, true, true}.encode(), "more"...)))
 	f.Add(network.AppendFrame(nil, Founding{Disk: 7, Founders: map[protocols.NodeID]uint64{1: 7, 3: 9}, Begun: true, known: memory{{5, 6, 7}}}.encode()))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {

@@ -67,6 +67,7 @@ type hello struct {
 	Disk                    uint64 // of the sender
 	Known                   memory
 	Asks                    bool // it is a census
+	Probe                   bool // the census only looks for a twin, and is not to be remembered
 }
 
 type welcome struct {
@@ -101,12 +102,12 @@ var (
 // The fields of each kind of frame, in their order on the wire.
 
 func (h *hello) fields() []any {
-	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.Life, &h.Founding, &h.Disk, &h.Known}
+	return []any{&h.VersionLow, &h.VersionHigh, &h.From, &h.To, &h.Cluster, &h.Format, &h.Life, &h.Founding, &h.Disk, &h.Known, &h.Probe}
 }
 func (w *welcome) fields() []any { return []any{&w.Version, &w.Life, &w.Disk, &w.Known} }
 func (r *refusal) fields() []any { return []any{&r.Code, &r.Text} }
 func (f *Founding) fields() []any {
-	return []any{&f.Disk, &f.Begun, &f.Founders, &f.life, &f.known, &f.told, &f.Nodes}
+	return []any{&f.Disk, &f.Begun, &f.Founders, &f.life, &f.known, &f.told, &f.Nodes, &f.twin}
 }
 
 func (h hello) encode() []byte {
@@ -150,8 +151,8 @@ func encode(kind byte, fields []any) []byte {
 }
 
 // decode fills in fields, and reports whether there were bytes for all. An earlier version may
-// have sent only the required ones, or a shorter form of another, which then counts as absent.
-// What a later version appends is left alone.
+// have sent only the required ones; what a later version appends is left alone. So a version may add
+// fields at the end, but must not change the size of one.
 func decode(b []byte, fields []any, required int) (whole bool) {
 	r, whole := bytes.NewReader(b), true
 	get := func(into any) { whole = whole && binary.Read(r, binary.BigEndian, into) == nil }

@@ -3,7 +3,6 @@ package tcp
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -279,7 +278,7 @@ func (p *peer) take(conn net.Conn, h hello) error {
 	p.taken.Lock()
 	defer p.taken.Unlock()
 	if p.hasTwin(h.Life) {
-		return &refusal{Code: refuseTwin, Text: fmt.Sprintf("another process is connected as node %d, and no two may have one id", p.id)}
+		return &refusal{Code: refuseTwin, Text: twinText(p.id)}
 	}
 	if err := p.admit(conn); err != nil {
 		return err

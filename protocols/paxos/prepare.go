@@ -99,7 +99,7 @@ func (n *Node) promise(m Prepare) Promise {
 
 func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || n.missed(m.Chosen, out) {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || n.resignsIfBehind(m.Chosen, out) {
 		return
 	}
 	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
@@ -143,10 +143,11 @@ func (n *Node) reassure() {
 	}
 }
 
-// missed deposes an established leader if a late promise knows of more chosen slots than it has. That
-// cannot happen unless its quorum included an older copy of a disk that nobody could notice. As a
-// follower it learns those slots, or that its log diverges; as the leader it would wait for ever.
-func (n *Node) missed(chosen uint64, out *protocols.Effects) bool {
+// resignsIfBehind deposes an established leader, and reports true, if a late promise knows of more chosen
+// slots than it has. That cannot happen unless its quorum included an older copy of a disk that nobody
+// could notice. As a follower it learns those slots, or that its log diverges; as the leader it would
+// wait for ever.
+func (n *Node) resignsIfBehind(chosen uint64, out *protocols.Effects) bool {
 	if n.Leading.Stage != Established || chosen <= n.Chosen {
 		return false
 	}
@@ -319,7 +320,7 @@ func (m Continue) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 
 func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk || n.missed(m.Chosen, out) {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk || n.resignsIfBehind(m.Chosen, out) {
 		return
 	}
 	if g.Told == nil {

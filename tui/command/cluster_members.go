@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -43,6 +44,11 @@ func newClusterMembers(l *lab) *cobra.Command {
 		if err != nil {
 			return err
 		}
+		lock, err := lockMembers(c)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 		return reconfigure(ctx, c, members)
 	})
 }
@@ -65,14 +71,14 @@ func reconfigure(ctx context.Context, c located, members []protocols.NodeID) err
 	return failure(err)
 }
 
-// lockMembers keeps others from adding or removing nodes: each reads the members and then writes them,
-// so one would undo the other.
+// lockMembers keeps others from changing the members. Adding or removing a node reads the members
+// and then writes them, which would undo a change made in between.
 func lockMembers(c located) (io.Closer, error) {
 	lock, err := durable.OS{}.Lock(filepath.Join(c.dir, "members.lock"))
-	if err != nil {
-		return nil, failure(fmt.Errorf("another node is being added or removed: %w\n  hint: try again when that is done", err))
+	if errors.Is(err, syscall.EWOULDBLOCK) {
+		err = errors.New("another command is changing the members\n  hint: try again when it is done")
 	}
-	return lock, nil
+	return lock, failure(err)
 }
 
 // newClusterAdd makes `cluster add`.

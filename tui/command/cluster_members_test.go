@@ -77,7 +77,7 @@ func TestTwoNodesAddedAtOnce(t *testing.T) {
 		operators.Go(func() {
 			if code, _, said := c.run("cluster", "add"); code == exitHeld {
 				added.Add(1)
-			} else if !strings.Contains(said, "another node is being added") {
+			} else if !strings.Contains(said, "another command is changing the members") {
 				t.Errorf("code %d, %s", code, said)
 			}
 		})
@@ -89,13 +89,16 @@ func TestTwoNodesAddedAtOnce(t *testing.T) {
 	}
 }
 
-// TestRefusedTwin: somebody starts a copy of a running node's folder. Its peers refuse the copy, and do
-// not hold its start against the real node, whose disk knows nothing about that start.
+// TestRefusedTwin: somebody starts a copy of a running node's folder. The copy does not take part, and no
+// peer holds its start against the real node, whose disk knows nothing about that start.
 func TestRefusedTwin(t *testing.T) {
 	t.Parallel()
-	c := newTown(t, "--protocol", "zab", "--direct")
+	c := newTown(t, "--protocol", "paxos", "--direct")
 	c.serves()
-	c.must("cluster", "lead", "3") // which is connected to both others
+	c.must("cluster", "lead", "3")
+	c.must("cluster", "stop", "1")
+	c.must("cluster", "restart", "1") // as a follower it needs no connection to node 2
+	c.serves()
 	twin, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
 	text, err := os.ReadFile(filepath.Join(c.dir, "n2", "node.yaml"))
 	if err != nil {

@@ -87,11 +87,13 @@ func (l *lab) tellStatus(ctx context.Context, dir string) error {
 	if err != nil {
 		return err
 	}
-	l.show(s, func() { s.print(l.out) })
+	p, err := l.Catalog.Lookup(s.Protocol)
+	l.show(s, func() { s.print(l.out, err == nil && p.Reconfigures) })
 	return nil
 }
 
-func (s *clusterStatus) print(w io.Writer) {
+// print lists the nodes. For a protocol whose members elect a leader it also says why none serves.
+func (s *clusterStatus) print(w io.Writer, elects bool) {
 	for _, node := range s.Nodes {
 		fmt.Fprintf(w, "n%d  %-8s", node.ID, node.State)
 		switch {
@@ -108,11 +110,13 @@ func (s *clusterStatus) print(w io.Writer) {
 		}
 		fmt.Fprintln(w)
 	}
-	if members, _ := s.voters(); members != nil {
+	if members, leader := s.voters(); members != nil {
 		fmt.Fprintf(w, "members: %s\n", joinNodes(members))
 		answering := slices.DeleteFunc(slices.Clone(s.Nodes), func(n nodeStatus) bool { return n.Door == nil || !slices.Contains(members, n.ID) })
-		if 2*len(answering) <= len(members) {
+		if elects && 2*len(answering) <= len(members) {
 			fmt.Fprintf(w, "no majority: %d of the %d members can be reached\n", len(answering), len(members))
+		} else if elects && leader == nil {
+			fmt.Fprintln(w, "no leader: an election is under way, or no majority of the members is connected and may vote")
 		}
 	}
 	for _, node := range s.Nodes {

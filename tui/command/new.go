@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"go/doc"
 	"go/format"
 	"go/token"
-	"go/types"
 	"io/fs"
 	"maps"
 	"os"
@@ -107,7 +107,7 @@ func (l *lab) checkNewName(name, pkg string) error {
 	switch {
 	case !newName.MatchString(name):
 		return usage("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
-	case token.IsKeyword(pkg) || types.Universe.Lookup(pkg) != nil || slices.Contains(imported, pkg):
+	case token.IsKeyword(pkg) || doc.IsPredeclared(pkg) || slices.Contains(imported, pkg):
 		return usage("try my-"+name, "a package cannot be called %s here", pkg)
 	case name == language.Alone || slices.Contains(slices.Concat(l.Names(), reports.Names(l.Lab), l.checkedNames()), name):
 		return usage("try my-"+name, "the lab has a protocol, model or scenario called %s", name)

@@ -391,7 +391,7 @@ func (s *server) tellRole(step tcp.Step) {
 			s.raiseAlarm(note)
 		case protocols.Lost:
 			if note.Value == nil {
-				s.log.Warn("the node has lost its disk, and rejoins with a new one", "reason", note.Text)
+				s.log.Warn("the node joins with an empty or replaced disk", "reason", note.Text)
 				continue
 			}
 			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, and every member is among the peers "+

@@ -73,8 +73,10 @@ func (q question) ask(ctx context.Context, node string) error {
 		}
 		return &fault
 	}
-	if q.method != http.MethodGet { // which may have a whole backup after its first object
-		defer io.Copy(io.Discard, answer) // to its end: the connection is kept
+	// Reading the answer to its end lets the connection be reused. After a GET that is not
+	// worth it: a whole backup may follow the first object.
+	if q.method != http.MethodGet {
+		defer io.Copy(io.Discard, answer)
 	}
 	if q.into == nil {
 		return nil
