@@ -92,8 +92,11 @@ func (r *durability) acknowledged(s *Set) {
 	r.odd = append(r.odd, len(r.acks)-1)
 }
 
-// changes tells whether a command is more than a query.
+// changes reports whether a command must enter the log: queries and handovers do not.
 func (r *durability) changes(s *Set, command protocols.Command) bool {
+	if _, handover := command.(protocols.TransferLeadership); handover {
+		return false
+	}
 	if r.machine == nil {
 		if s.view.Setup().Machine == nil {
 			return false

@@ -26,7 +26,7 @@ type agenda struct {
 	random  sim.Random // draws what the timeline leaves open
 	members *members
 	phases  *phases
-	// operator is nil if nothing is ever reconfigured.
+	// operator is nil if the timeline has no job for one.
 	operator *operator
 	items    []item // see add
 	// started counts the things begun so far; the number identifies cuts, changes and
@@ -61,7 +61,7 @@ func newAgenda(run *language.Run, x *Running, seed uint64) *agenda {
 		run: run, stage: x.stage, sim: x.sim, random: sim.Stream(seed, "faults", 0), lasting: map[struck][]lasting{},
 		members: &x.members, phases: &x.phases,
 	}
-	if reconfigures(run) {
+	if operatorSessions(run) > 0 {
 		a.operator = &operator{agenda: a, tally: x.tally, client: protocols.ClientID(len(run.Clients) + 1)}
 	}
 	if slices.ContainsFunc(run.Timeline, Awaits) {
@@ -71,9 +71,8 @@ func newAgenda(run *language.Run, x *Running, seed uint64) *agenda {
 		if f, is := entry.Action.(language.DiskFault); is && f.Replaces() {
 			a.addLoss(entry.At, f, i+1)
 		} else if !entry.Narrates() {
-			a.add(item{
-				at: entry.At, do: func() error { return a.do(entry.Action) }, leader: needsLeader(reflect.ValueOf(entry.Action)), entry: i + 1,
-			})
+			leader := entry.Action.Kind() == language.FaultHandover || needsLeader(reflect.ValueOf(entry.Action))
+			a.add(item{at: entry.At, do: func() error { return a.do(entry.Action) }, leader: leader, entry: i + 1})
 		}
 	}
 	return a
@@ -216,6 +215,9 @@ func (a *agenda) do(action language.Action) error {
 		return a.edit(f)
 	case language.Reconfigure:
 		a.reconfigure(f)
+		return nil
+	case language.Handover:
+		a.operator.handOver(a.resolve(f.To))
 		return nil
 	case language.Core:
 		return a.core(f)

@@ -15,8 +15,8 @@ import (
 // sometimes reports true once in so many times.
 func (s *swarm) sometimes(times uint64) bool { return network.Below(&s.extras, times) == 0 }
 
-// mute cuts some or all of the leader's outgoing links as it is asked to change the members. Then only
-// the old members have the change, or only the new ones, or the leader must undo it later.
+// mute cuts some or all of the leader's outgoing links as it is asked to change the members, or to hand
+// over. Then only some nodes hear of it, such as the old members or the new ones, or the leader must undo it later.
 func (s *swarm) mute(at, lasts time.Duration) {
 	if !s.allows(language.FaultPartition) || !s.sometimes(2) {
 		return

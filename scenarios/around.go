@@ -304,7 +304,7 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 			before = min(before, a.For)
 		}
 		return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(before/c.run.Cluster.Tick)), nil
-	case language.DiskFault, language.Edit, language.Reconfigure, language.Core:
+	case language.DiskFault, language.Edit, language.Reconfigure, language.Handover, language.Core:
 		if f, is := a.(language.DiskFault); is && f.Slow != nil {
 			break
 		}

@@ -93,7 +93,7 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 		case language.Partition:
 			_, explored := c.isolated(a)
 			written = !explored
-		case language.LinksChange, language.Pause, language.Slow:
+		case language.LinksChange, language.Pause, language.Slow, language.Handover:
 			written = true
 		case language.DiskFault:
 			written = a.Slow != nil

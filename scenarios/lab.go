@@ -267,7 +267,7 @@ func header(scenario *language.Scenario, run *language.Run, options Options) tra
 	for _, client := range run.Clients {
 		h.Clients = append(h.Clients, client.Name)
 	}
-	if reconfigures(run) {
+	for range operatorSessions(run) {
 		h.Clients = append(h.Clients, language.Operator)
 	}
 	return h

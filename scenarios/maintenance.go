@@ -67,6 +67,12 @@ func (s *swarm) jobs() (all []job) {
 	if s.allows(language.FaultCrash) {
 		all = append(all, s.restartAll)
 	}
+	if s.allows(language.FaultCrash) && s.protocol.Reconfigures {
+		all = append(all, func(at, _ time.Duration) bool {
+			s.add(at, language.Handover{To: language.Target{Role: language.Follower}})
+			return true
+		})
+	}
 	if s.allows(language.FaultMembership) {
 		all = append(all, func(at, _ time.Duration) bool {
 			change := s.membership()

@@ -116,14 +116,6 @@ func repairs(setup *sim.Setup, nodes, whole []protocols.NodeID, sets [][]protoco
 	})
 }
 
-// reconfigures reports whether a run has a membership change.
-func reconfigures(run *language.Run) bool {
-	return slices.ContainsFunc(run.Timeline, func(e language.Entry) bool {
-		_, is := e.Action.(language.Reconfigure)
-		return is
-	})
-}
-
 // reconfigure makes the operator request the members that an action now resolves to.
 func (a *agenda) reconfigure(r language.Reconfigure) {
 	current := a.members.latest()

@@ -336,3 +336,40 @@ liveness: {within: 8s}
 		t.Errorf("%+v", v)
 	}
 }
+
+// TestHandover: the leader that the operator names takes over, also beside a change of the members.
+// A handover to a node that is down is refused or abandoned, and the cluster goes on.
+func TestHandover(t *testing.T) {
+	lab, err := NewLab(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, protocol := range []string{"zab", "paxos", "raft"} {
+		scenario, err := lab.Parse("handover.yaml", strings.NewReader(head(protocol, 4)+`
+			clients: [{at: n1, retry: all}], workload: {random: {from: 1s, until: 11s, rate: 5/s}}, liveness: {within: 3s},
+			timeline: [
+				{at: 3s, lead: n1}, {at: 4s, reconfigure: {members: [n1, n2, n3]}}, {at: 4s, lead: n2},
+				{at: 5s, lead: n2}, {at: 6s, lead: n3}, {at: 7s, crash: n2}, {at: 7200ms, lead: n2}],
+			expect: {all: {linearizable: holds, happens: [
+				{note: leading, node: n2, count: ">= 1"}, {note: leading, node: n3, count: ">= 1"}, {fault: handover, count: ">= 3"}]}}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		result, err := lab.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if want := "6s the operator asks n2 to hand over to n3"; !strings.Contains(told(result), want) {
+			t.Errorf("%s: the story does not tell %q:\n%s", protocol, want, told(result))
+		}
+		for _, v := range result.Verdicts {
+			if !v.AsExpected {
+				t.Errorf("%s: %+v", protocol, v)
+			}
+		}
+	}
+	_, err = lab.Parse("handover.yaml", strings.NewReader(head("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
+	if err == nil || !strings.Contains(err.Error(), "these can: ") {
+		t.Errorf("a handover in a protocol without one: %v", err)
+	}
+}

@@ -9,7 +9,21 @@ import (
 	"quorumlab/sim"
 )
 
-// operatorClient is the session of a run's operator. It has no location, so no partition
+// operatorSessions returns how many sessions a run's operator needs. The first changes the members.
+// The second asks for handovers, so that one can come while a change is under way.
+func operatorSessions(run *language.Run) (sessions int) {
+	for _, entry := range run.Timeline {
+		switch entry.Action.(type) {
+		case language.Reconfigure:
+			sessions = 1
+		case language.Handover:
+			return 2
+		}
+	}
+	return sessions
+}
+
+// operatorClient is a session of a run's operator. It has no location, so no partition
 // cuts it off: the operator walks over to the machines.
 func operatorClient(run *language.Run, id protocols.ClientID) sim.Client {
 	return sim.Client{
@@ -17,7 +31,7 @@ func operatorClient(run *language.Run, id protocols.ClientID) sim.Client {
 	}
 }
 
-// operator is the session that requests membership changes. It asks the nodes in turn,
+// operator requests membership changes and handovers. For a change it asks the nodes in turn,
 // leader first, until it gets an answer or has a newer request. Unlike client operations,
 // its requests are neither judged nor counted.
 type operator struct {
@@ -33,6 +47,27 @@ type operator struct {
 	// next. told: the failure was reported.
 	news, failed, told bool
 	count              int
+	// handing: the request for a handover awaits its answer.
+	handing bool
+}
+
+// handOver asks the leader to hand over to a node, unless the last such request is still unanswered.
+func (o *operator) handOver(to protocols.NodeID) {
+	a := o.agenda
+	leader := a.stage.Leader()
+	if to == 0 || leader == 0 || to == leader || o.handing {
+		return
+	}
+	o.handing = true
+	a.phases.strike(language.FaultHandover, place{}, a.sim.World.Now)
+	o.tally.tell(&sim.Step{Time: a.sim.World.Now}, Strikes, "the operator asks %s to hand over to %s", a.sim.World.Setup().Name(leader), a.sim.World.Setup().Name(to))
+	a.stage.Operate(o.client+1, []protocols.NodeID{leader}, o.number(), protocols.TransferLeadership{To: to})
+}
+
+// number returns an operation number that neither a client nor the operator has used.
+func (o *operator) number() int {
+	o.count++
+	return len(o.agenda.run.Script) + o.count
 }
 
 // want makes the operator request members as soon as no request is pending.
@@ -74,9 +109,8 @@ func (o *operator) ask() {
 	if !slices.ContainsFunc(o.open, func(who []protocols.NodeID) bool { return slices.Equal(who, o.asked) }) {
 		o.open = append(o.open, o.asked)
 	}
-	o.count++
-	number := len(o.agenda.run.Script) + o.count
-	o.agenda.stage.Reconfigure(o.client, o.contacts(), number, o.asked)
+	number := o.number()
+	o.agenda.stage.Operate(o.client, o.contacts(), number, protocols.Reconfigure{Members: o.asked})
 }
 
 // contacts returns all nodes that can be members: the leader first, then the others in turn.
@@ -96,6 +130,11 @@ func (o *operator) contacts() []protocols.NodeID {
 // Observe implements sim.Observer.
 func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	c := &step.Client
+	if c.Client == o.client+1 && c.Returned {
+		if o.handing = false; c.Outcome != sim.OK {
+			o.tally.tell(step, Shows, "the handover is not confirmed (%s)", c.Reason)
+		}
+	}
 	if c.Client != o.client || !c.Returned {
 		return
 	}

@@ -43,7 +43,7 @@ func clients(run *language.Run) []sim.Client {
 		}
 		made = append(made, client)
 	}
-	if reconfigures(run) {
+	for range operatorSessions(run) {
 		made = append(made, operatorClient(run, protocols.ClientID(len(made)+1)))
 	}
 	command := command

@@ -20,9 +20,9 @@ type Stage interface {
 	// RunUntil advances the run to an instant. It polls stop, and returns true early when
 	// stop says so.
 	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// Reconfigure makes a client ask nodes in turn for a membership change, as its
-	// operation with the given number. The outcome is Related to the run's observers.
-	Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, number int, members []protocols.NodeID)
+	// Operate makes a client send a protocols.Reconfigure or protocols.TransferLeadership to nodes in
+	// turn, as its operation with the given number. The outcome is Related to the run's observers.
+	Operate(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
 	// Leader returns the node that leads, 0 if there is none.
 	Leader() protocols.NodeID
 	// Conclude ends the run. By then, everything clients and nodes did has been Related to
@@ -60,9 +60,9 @@ type simulated struct {
 	*Leaders
 }
 
-// Reconfigure implements Stage.
-func (s simulated) Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, number int, members []protocols.NodeID) {
-	s.Ask(client, contacts, number, protocols.Reconfigure{Members: members})
+// Operate implements Stage.
+func (s simulated) Operate(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
+	s.Ask(client, contacts, number, command)
 }
 
 // Conclude implements Stage.

@@ -24,6 +24,7 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.cuts = sim.Stream(seed, "cuts", 0)
 	s.aims = network.Below(&s.cuts, 4) == 0
+	s.handsOver = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
 	s.workload()
 	run = Concrete(run, seed)
 	s.protocol, _ = l.vocabulary.Protocol(&run)
@@ -58,15 +59,16 @@ func HasFaults(run *language.Run) bool {
 
 // swarm draws a timeline.
 type swarm struct {
-	run      *language.Run
-	protocol protocols.Protocol
-	random   sim.Random
-	mounts   sim.Random // draws which disks are exchanged
-	extras   sim.Random // see sometimes
-	cuts     sim.Random // see interrupt
-	aims     bool       // this seed cuts after messages
-	nodes    int
-	kinds    []language.FaultKind // that this seed enables
+	run       *language.Run
+	protocol  protocols.Protocol
+	random    sim.Random
+	mounts    sim.Random // draws which disks are exchanged
+	extras    sim.Random // see sometimes
+	cuts      sim.Random // see interrupt
+	aims      bool       // this seed cuts after messages
+	handsOver bool       // this seed adds handovers to crashes
+	nodes     int
+	kinds     []language.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
 	// and faults from the first instant, some much shorter or longer. The other half of the
 	// seeds look deeper.
@@ -125,6 +127,10 @@ func (s *swarm) part(at time.Duration, long bool) {
 	// Whoever may restart a node may also edit its configuration, or upgrade it.
 	if s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
 		s.kinds = append(s.kinds, language.FaultEdit)
+	}
+	// A leader that is shut down cleanly hands over first.
+	if s.protocol.Reconfigures && s.allows(language.FaultCrash) && s.handsOver {
+		s.kinds = append(s.kinds, language.FaultHandover)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
 	var jobs []job
@@ -235,6 +241,9 @@ func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
 	case language.FaultMembership:
 		s.mute(at, lasts)
 		s.add(at, s.membership())
+	case language.FaultHandover:
+		s.mute(at, lasts)
+		s.add(at, language.Handover{To: node})
 	case language.FaultEdit:
 		s.edit(node, at, lasts)
 	}

@@ -118,7 +118,7 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 	restarts := slices.Contains(s.Faults, language.FaultDisk) || slices.Contains(s.Faults, language.FaultEdit)
 	for _, entry := range run.Timeline {
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
-			!(kind == language.FaultCrash && restarts) && !(kind == language.FaultEdit && slices.Contains(s.Faults, language.FaultCrash)) {
+			!(kind == language.FaultCrash && restarts) && !((kind == language.FaultEdit || kind == language.FaultHandover) && slices.Contains(s.Faults, language.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
 		if entry.At > s.Until {

@@ -125,7 +125,7 @@ check: {from: 6s, clients: 2, operations: 2}
 		Name: "paxos-ballots-not-unique", Property: "one-value-a-ballot",
 		Error:    "a ballot is a number without the node that made it",
 		Source:   "Lamport: The Part-Time Parliament (TOCS 1998), condition B1",
-		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 8,
+		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 3,
 		World: protocols.World{Breaks: "one-value-a-ballot", Steps: 6, Set: protocols.Settings("crashes=0")},
 		Rule:  mutant.Around(shareBallots),
 	},

@@ -41,7 +41,7 @@ check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
 		Name: "zab-trunc-in-memory", Property: "prefix",
 		Error:    "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
-		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 11,
+		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 7,
 		World: protocols.World{Breaks: "prefix", Steps: 28, Scenario: orphan + "1}"},
 		Rule:  mutant.After(truncateMemory),
 	},

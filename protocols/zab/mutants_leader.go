@@ -83,7 +83,7 @@ check: {from: 4s}
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
 		Error:    "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
-		Scenario: "zab-observer", Seeds: 1000, Seed: 2,
+		Scenario: "zab-observer", Seeds: 1000, Seed: 5,
 		World: protocols.World{Breaks: "snapshot", Steps: 14, Scenario: `
 parameters: {snapCount: 2, commitLogCount: 0}
 clients: [{retry: all}, {retry: all}]

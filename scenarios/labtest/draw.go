@@ -32,7 +32,7 @@ func (c *checks) draw(t *rapid.T, seed uint64) (*language.Scenario, error) {
 	run.Expect.Properties = maps.Clone(c.space.Expect)
 	// The limit on progress depends on the tick, which only a swarm that asks for edits changes.
 	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(c.space.Faults), func(kind language.FaultKind) bool {
-		return kind == language.FaultEdit || kind == language.FaultMembership && !c.space.Protocol.Reconfigures
+		return kind == language.FaultEdit || (kind == language.FaultMembership || kind == language.FaultHandover) && !c.space.Protocol.Reconfigures
 	})
 	if c.space.Protocol.Learners && slices.Contains(run.Swarm.Faults, language.FaultMembership) {
 		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n language.Node) protocols.NodeID { return n.ID })

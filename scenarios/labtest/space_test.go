@@ -44,7 +44,7 @@ func (t *trial) Failed() bool                      { return t.failed }
 func try(t *testing.T, most int, space Space) *trial {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	for name, value := range map[string]string{"checks": strconv.Itoa(most), "seed": "5", "shrinktime": "500ms"} {
+	for name, value := range map[string]string{"checks": strconv.Itoa(most), "seed": "1", "shrinktime": "500ms"} {
 		name = "rapid." + name
 		defer flag.Set(name, flag.Lookup(name).Value.String())
 		if err := flag.Set(name, value); err != nil {

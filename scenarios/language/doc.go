@@ -55,8 +55,8 @@
 //
 // The voters are set by `cluster: {members: …}` at the start, and changed by `{at: …,
 // reconfigure: …}`: an operator, who is not a client, asks the nodes in turn until one
-// answers. `core` ends a phase of faults: from then on, enough nodes for a majority of
-// the members are healthy.
+// answers. With `{at: …, lead: n2}` the operator asks the leader to hand over. `core` ends a
+// phase of faults: from then on, enough nodes for a majority of the members are healthy.
 //
 // `deliver`, `fire` and `fsync` make something happen now that the seed would otherwise
 // schedule: a message arrives, a timer fires, an fsync completes.

@@ -24,6 +24,7 @@ var entryForms = []form{
 	{"slow", Slow{}},
 	{"links", LinksChange{}},
 	{"reconfigure", reconfigureForm{Reconfigure{Least: 1}}},
+	{"lead", Handover{}},
 	{"edit", Edit{}},
 	{"core", Core{Size: 1, Keep: KeepRandom}},
 	{"deliver", Deliver{}},

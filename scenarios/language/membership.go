@@ -2,8 +2,8 @@ package language
 
 import "strconv"
 
-// Operator is what traces and stories call the session that changes the
-// members. No client has this name.
+// Operator is what traces and stories call the sessions that change the members and the
+// leader. No client has this name.
 const Operator = "operator"
 
 // Reconfigure has the operator ask for new members until it is answered. If Members is nil,
@@ -19,6 +19,15 @@ type Reconfigure struct {
 	// Do nothing if fewer members would be left. Default 1.
 	Least int `yaml:"least"`
 }
+
+// Handover has the operator ask the leader, once, to hand over to another node.
+type Handover struct {
+	// The node that is to lead, or a role. An operator asks the leader to hand over to it, as soon as
+	// there is a leader. The leader may refuse.
+	To Target `yaml:"lead" jsonschema:"required" as:"each"`
+}
+
+func (*Handover) check(d *decoder, t *tree) { d.changeable(t.place, "a handover") }
 
 // Core permanently ends the faults of some nodes, and leaves the rest alone. The core is
 // the first nodes of Order: at least Size of them, and enough for a majority of both the
@@ -38,7 +47,7 @@ type Core struct {
 // has leaves out `keep` if nothing crashes.
 func (c *Core) has(key string) bool { return key != "keep" || c.Crash }
 
-// changeable refuses a membership change if the protocol does not support one.
+// changeable refuses a membership change or a handover if the protocol does not support them.
 func (d *decoder) changeable(where place, what string) {
 	if d.protocol.Name == "" || d.protocol.Reconfigures {
 		return
@@ -53,7 +62,7 @@ func (d *decoder) changeable(where place, what string) {
 	if len(able) > 0 {
 		hint = "these can: " + list(able)
 	}
-	d.fail(where, what, "none, for "+d.protocol.Name+" cannot change its members", hint)
+	d.fail(where, what, "none, for "+d.protocol.Name+" cannot change its members or its leader on request", hint)
 }
 
 func (r *Reconfigure) decode(d *decoder, t *tree) {

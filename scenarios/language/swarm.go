@@ -8,7 +8,7 @@ import (
 
 // Swarm is what a sweep may add to the timeline: a random subset per seed.
 type Swarm struct {
-	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit.
+	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit, and a quarter add handover if the protocol has it.
 	Faults []FaultKind `yaml:"faults"`
 	// When the faults begin; for half of the seeds, at the very start. Default 1s.
 	From time.Duration `yaml:"from" as:"instant"`
@@ -40,6 +40,9 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		d.once(items, "%s a second time", "each kind once")
 		if at := slices.Index(s.Faults, FaultMembership); at >= 0 {
 			d.changeable(items[at].place, "changes of the members")
+		}
+		if at := slices.Index(s.Faults, FaultHandover); at >= 0 {
+			d.changeable(items[at].place, "handovers")
 		}
 	}
 	if s.From >= s.Until {

@@ -218,13 +218,14 @@ const (
 	FaultMembership FaultKind = "membership"
 	FaultLinks      FaultKind = "links"
 	FaultEdit       FaultKind = "edit"
+	FaultHandover   FaultKind = "handover"
 )
 
 // FaultKinds lists all kinds of fault.
 func FaultKinds() []FaultKind {
 	return []FaultKind{
 		FaultPartition, FaultCrash, FaultPause, FaultSlow, FaultClock, FaultDisk, FaultLinks,
-		FaultMembership, FaultEdit,
+		FaultMembership, FaultEdit, FaultHandover,
 	}
 }
 
@@ -246,6 +247,7 @@ func (DiskFault) Kind() FaultKind   { return FaultDisk }
 func (LinksChange) Kind() FaultKind { return FaultLinks }
 func (Edit) Kind() FaultKind        { return FaultEdit }
 func (Reconfigure) Kind() FaultKind { return FaultMembership }
+func (Handover) Kind() FaultKind    { return FaultHandover }
 
 // Kind returns the kind of fault that the nodes outside the core suffer.
 func (c Core) Kind() FaultKind {

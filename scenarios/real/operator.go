@@ -24,20 +24,29 @@ type leader struct {
 	asked time.Time
 }
 
-// Reconfigure implements scenarios.Stage: it asks at the operators' addresses.
-func (s *stage) Reconfigure(client protocols.ClientID, contacts []protocols.NodeID, _ int, members []protocols.NodeID) {
+// Operate implements scenarios.Stage: it asks at the operators' addresses.
+func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := s.cluster.Layout()
 	var admins []string
 	for _, id := range contacts {
 		admins = append(admins, layout.Nodes[id-1].Admin)
 	}
+	patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
 	if s.operator == nil {
-		patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
 		s.operator = door.NewClient(layout.Doors(), door.ClientOptions{Attempt: patience, Once: true})
 	}
 	go func() {
-		answer := sim.ClientStep{Client: client, Returned: true, Outcome: sim.Info, Reason: "timeout"}
-		if s.operator.Reconfigure(s.ctx, admins, members) == nil {
+		var err error
+		switch c := command.(type) {
+		case protocols.Reconfigure:
+			err = s.operator.Reconfigure(s.ctx, admins, c.Members)
+		case protocols.TransferLeadership:
+			ctx, cancel := context.WithTimeout(s.ctx, patience)
+			defer cancel()
+			err = door.TransferLeadership(ctx, admins[0], c.To)
+		}
+		answer := sim.ClientStep{Client: client, Command: command, Returned: true, Outcome: sim.Info, Reason: "timeout"}
+		if err == nil {
 			answer.Outcome, answer.Reason = sim.OK, ""
 		}
 		select {
@@ -163,7 +172,7 @@ func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict 
 
 // jobs counts the maintenance that a run has really played.
 type jobs struct {
-	empty, older, changes, rolling int
+	empty, older, changes, handovers, rolling int
 	// restarted are the servers that were last restarted, each while all others were up.
 	restarted []protocols.NodeID
 }
@@ -188,15 +197,19 @@ func (j *jobs) count(f sim.Fault, w *sim.World, struck bool) {
 	}
 }
 
-// answered counts a change of members, if it was confirmed.
+// answered counts a change of members or a handover, if it was confirmed.
 func (j *jobs) answered(answer sim.ClientStep) {
-	if answer.Outcome == sim.OK {
+	switch _, changes := answer.Command.(protocols.Reconfigure); {
+	case answer.Outcome != sim.OK:
+	case changes:
 		j.changes++
+	default:
+		j.handovers++
 	}
 }
 
 // String lists the counts.
 func (j *jobs) String() string {
-	return fmt.Sprintf("empty disks %d, older copies of disks %d, changes of members %d, rolling restarts of all nodes %d",
-		j.empty, j.older, j.changes, j.rolling)
+	return fmt.Sprintf("empty disks %d, older copies of disks %d, changes of members %d, handovers %d, rolling restarts of all nodes %d",
+		j.empty, j.older, j.changes, j.handovers, j.rolling)
 }

@@ -44,6 +44,8 @@ func (n *Narrator) value(v reflect.Value, named bool) string {
 		return transaction(known.Commands)
 	case protocols.Reconfigure:
 		return "change the members to " + strings.Trim(n.value(reflect.ValueOf(known.Members), false), "[]")
+	case protocols.TransferLeadership:
+		return "hand over to " + n.Node(known.To)
 	case worded:
 		return known.Words()
 	case fmt.Stringer:
