@@ -1,6 +1,7 @@
 package scenarios
 
 import (
+	"slices"
 	"time"
 
 	"quorumlab/network"
@@ -66,3 +67,15 @@ func (s *swarm) interrupt(at, lasts time.Duration) {
 		s.add(at, language.Partition{Cut: alone, For: lasts, After: names[below(len(names))]})
 	}
 }
+
+// handOverTo names a node as the next leader just after it was lost for good, before the leader has
+// noticed. The handover can never finish, and no later fault frees a leader that keeps waiting for it.
+func (s *swarm) handOverTo(node protocols.NodeID, lost time.Duration) {
+	if slices.Contains(s.kinds, language.FaultHandover) {
+		later := network.Between(&s.extras, 0, handoverTicksMax*s.run.Cluster.Tick).Truncate(time.Microsecond)
+		s.add(lost+later, language.Handover{To: language.Target{Node: node}})
+	}
+}
+
+// handoverTicksMax is the most ticks by which that handover follows the end of the faults.
+const handoverTicksMax = 5

@@ -50,7 +50,11 @@ func (j *judgement) figures() {
 }
 
 // idle returns an unknown verdict if a run has no expectations and no client request was put to the test.
+// One seed of a swarm may well test nothing: what its scenario expects to happen is counted over all seeds.
 func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdict {
+	if len(run.Sometimes) > 0 {
+		return nil
+	}
 	for _, expected := range run.Expect.Properties {
 		if expected != language.Any {
 			return nil

@@ -202,6 +202,7 @@ func (s *swarm) settle(at time.Duration) {
 			end.Crash, end.Keep = true, s.keep()
 		}
 		s.add(at, end)
+		s.handOverTo(order[len(order)-1], at)
 	}
 }
 

@@ -292,3 +292,19 @@ func TestNothingRan(t *testing.T) {
 		})
 	}
 }
+
+// TestSwarmSeedMayTestNothing: faults may keep every request of one seed from being answered. That is no
+// reason to call the sweep inconclusive.
+func TestSwarmSeedMayTestNothing(t *testing.T) {
+	lab, err := NewLab(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("idle.yaml", strings.NewReader(head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {happens: [{note: leading}]}}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if run := lab.Swarm(scenario.Runs[0], 1); idle(&run, false, nil) != nil {
+		t.Errorf("a seed without requests is judged %+v", idle(&run, false, nil))
+	}
+}
