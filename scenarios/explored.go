@@ -146,6 +146,8 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 			omits(a.Jump != nil, "a clock jumps")
 		case language.DiskFault:
 			omits(a.Rots(), "a disk is damaged")
+		case language.Handover:
+			omits(true, "a handover")
 		case language.Pause: // to the others it is a delay, but applications go by their clocks
 			omits(len(run.Applications) > 0, "the time that passes during a pause")
 		case language.Partition:

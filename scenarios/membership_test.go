@@ -367,6 +367,9 @@ func TestHandover(t *testing.T) {
 				t.Errorf("%s: %+v", protocol, v)
 			}
 		}
+		if omitted := Unplayed(&scenario.Runs[0], "7s"); len(omitted) != 1 {
+			t.Errorf("exploration from 7s on says that it omits %q", omitted)
+		}
 	}
 	_, err = lab.Parse("handover.yaml", strings.NewReader(head("twopc", 3)+"timeline: [{at: 1s, lead: n2}]}"))
 	if err == nil || !strings.Contains(err.Error(), "these can: ") {

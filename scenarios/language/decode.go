@@ -241,7 +241,7 @@ func (d *decoder) choose(t *tree, forms []form) (form, bool) {
 	if t.kind == kindMapping {
 		found += " without any of these"
 	}
-	d.fail(t.place, found, "one of the keys "+list(keys), hint)
+	d.fail(t.place, found, "one of the keys "+strings.Join(keys, ", "), hint)
 	return form{}, false
 }
 

@@ -51,7 +51,8 @@
 //
 // A fault applies to a node, a list of nodes, or a role: leader (it waits until there is
 // one), a-follower, any. A lasting fault may have `for`; without it, it lasts until its
-// opposite (heal, restart) or the end of the run.
+// opposite (heal, restart) or the end of the run. `{at: …, disk: n1, lost: true}` stops a node and
+// empties its disk; like a crash, it needs a `restart`.
 //
 // The voters are set by `cluster: {members: …}` at the start, and changed by `{at: …,
 // reconfigure: …}`: an operator, who is not a client, asks the nodes in turn until one

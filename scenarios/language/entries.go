@@ -155,7 +155,7 @@ func (f *DiskFault) check(d *decoder, t *tree) {
 	if faults != 1 {
 		d.fail(t.place, plural(faults, "fault")+" of the disk", "exactly one of slow, full: true, fail-fsync: true, rot, lost: true, older, exchanged", "")
 	} else if f.For > 0 && f.Slow == nil && !f.Full {
-		d.fail(t.at("for"), "`for`", "it only together with slow or full", "")
+		d.fail(t.at("for"), "`for`", "it only together with slow or full", "after the other faults of a disk, `restart` starts the node again")
 	} else if f.Spared && !f.Replaces() && !f.Rots() {
 		d.fail(t.at("spared"), "`spared`", "it only together with rot, lost or older", "")
 	} else if other := child(t, "exchanged"); f.Exchanged.Node != 0 && slices.ContainsFunc(d.items(child(t, "disk"), true), func(node *tree) bool { return node.text == other.text }) {

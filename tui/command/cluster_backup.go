@@ -30,7 +30,10 @@ func newClusterBackup(l *lab) *cobra.Command {
 			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
-			"printed. Then restore the file into a new cluster, and never start the old nodes again.\n\n" +
+			"printed. The exit code is 3 if that node's own disk was replaced or damaged. Then restore the file\n" +
+			"into a new cluster, and never start the old nodes again.\n\n" +
+			"If most disks are lost but all nodes can run, the cluster can also go on in place, with the same\n" +
+			"losses: `cluster down`, then `cluster up --dir DIR --set resume=on`.\n\n" +
 			"A node that `cluster up` did not start serves the same at its admin address: GET /backup, or\n" +
 			"/backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
@@ -68,21 +71,35 @@ func newClusterBackup(l *lab) *cobra.Command {
 
 // keepBackup writes a backup to a file.
 func (l *lab) keepBackup(from io.Reader, name string) error {
-	return replace(name, func(w io.Writer) error {
-		first, count, err := door.ReadBackup(io.TeeReader(from, w), nil)
-		if err != nil {
-			return err
-		}
-		if cluster.Znodes(first.Protocol) {
-			l.hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
-		} else {
-			l.hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)
-		}
-		if first.Missing > 0 {
-			l.hint("the backup lacks %s of that node's log, which cannot be read", plural(first.Missing, "record"))
-		}
-		return nil
-	})
+	var first door.Backup
+	var count int
+	if err := replace(name, func(w io.Writer) (err error) {
+		first, count, err = door.ReadBackup(io.TeeReader(from, w), nil)
+		return err
+	}); err != nil {
+		return err
+	}
+	if cluster.Znodes(first.Protocol) {
+		l.hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
+	} else {
+		l.hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)
+	}
+	if why := incomplete(first); why != "" {
+		return &exit{code: exitInconclusive, err: errors.New(why + "\n  hint: take it from a node with an intact disk, if there is one")}
+	}
+	return nil
+}
+
+// incomplete says why a backup may lack what its node once had; "" if it has all of that.
+func incomplete(b door.Backup) string {
+	if !b.Damaged && b.Missing == 0 {
+		return ""
+	}
+	why := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+	if b.Missing > 0 {
+		why += fmt.Sprintf(", and at least %s cannot be read", plural(b.Missing, "record"))
+	}
+	return why
 }
 
 // copyWithin is how long nodes may take to report their copies' progress.
@@ -94,9 +111,12 @@ func (l *lab) tellCopies(ctx context.Context, admins []string) {
 	defer cancel()
 	copies, errs := door.AskEach[door.Backup](ctx, admins, "/backup?local=yes")
 	for i, own := range copies {
-		if errs[i] != nil {
+		switch {
+		case errs[i] != nil:
 			l.hint("n%d  does not answer", i+1)
-		} else {
+		case incomplete(own) != "":
+			l.hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, protocols.TermText(own.Epoch), own.Revision)
+		default:
 			l.hint("n%d  epoch %s  revision %d", i+1, protocols.TermText(own.Epoch), own.Revision)
 		}
 	}
@@ -127,8 +147,12 @@ func newClusterRestore(l *lab) *cobra.Command {
 		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
 			return usage("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
 		}
-		if _, _, err := door.ReadBackup(file, nil); err != nil { // before anything is written
+		first, _, err := door.ReadBackup(file, nil) // before anything is written
+		if err != nil {
 			return fileError(args[0], err)
+		}
+		if why := incomplete(first); why != "" {
+			l.hint("%s", why)
 		}
 		var restored door.Restored
 		if err := door.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {

@@ -217,8 +217,11 @@ func TestClusterOfDamagedDisks(t *testing.T) {
 				c.must("cluster", "restart", node)
 			}
 			file := filepath.Join(t.TempDir(), "backup")
-			if code, _, said := c.run("cluster", "backup", "--local", "2", file); code != 0 || !strings.Contains(said, "lacks 1 record") {
+			if code, _, said := c.run("cluster", "backup", "--local", "2", file); code != exitInconclusive || !strings.Contains(said, "at least 1 record cannot be read") {
 				t.Errorf("code %d, %s", code, said)
+			}
+			if s := c.status(); !s.stuck() || !strings.Contains(s.noMajority(), "3 of them with a replaced or damaged disk") {
+				t.Errorf("the status does not say why nobody serves: %+v", s)
 			}
 			if got, err := c.do(2*time.Second, machine.Command{Op: machine.Get, Key: "a"}); err == nil {
 				t.Errorf("it serves all the same: %+v", got)

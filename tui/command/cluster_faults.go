@@ -27,7 +27,8 @@ func (l *lab) faultVerb(kind sim.FaultKind, short string, aliases ...string) *co
 
 const restartHelp = "Restart starts a node again. To replace its disk, stop the node, move its folder (nK in the cluster's)\n" +
 	"away, and restart it. It learns the data from the others, and votes again once a majority of them has\n" +
-	"agreed to that. The same goes for an older copy of nK/data. Replace one disk at a time."
+	"agreed to that. The same goes for an older copy of nK/data. Replace one disk at a time: wait until\n" +
+	"`cluster status` shows no node as recovering."
 
 // startWithin is how long `cluster restart` waits for a node that neither answers nor ends. One
 // with an empty disk stays silent until it reaches a peer.

@@ -185,7 +185,8 @@ func newClusterLead(l *lab) *cobra.Command {
 	})
 }
 
-// voters returns the voters and the leader, according to the node with the highest epoch.
+// voters returns the voters and the leader, according to the node with the highest epoch. A node that
+// is recovering may have forgotten changes of the members, so any other is believed first.
 func (s *clusterStatus) voters() (members []protocols.NodeID, leader *nodeStatus) {
 	epoch := uint64(0)
 	for i := range s.Nodes {
@@ -196,7 +197,9 @@ func (s *clusterStatus) voters() (members []protocols.NodeID, leader *nodeStatus
 		if node.Door.Epoch > epoch {
 			epoch, leader = node.Door.Epoch, nil
 		}
-		members = node.Door.Members
+		if members == nil || !node.Door.Recovering {
+			members = node.Door.Members
+		}
 		if node.Door.Leading {
 			leader = node
 		}

@@ -41,7 +41,10 @@ type nodeStatus struct {
 func newClusterStatus(l *lab) *cobra.Command {
 	cmd := clusterVerb(&cobra.Command{
 		Use: "status", Short: "Show the nodes of a cluster, and which links are cut", Args: noArguments,
-	}, func(ctx context.Context, c located, _ []string) error { return l.tellStatus(ctx, c.dir) })
+	}, func(ctx context.Context, c located, _ []string) error {
+		l.hint("the cluster in %s", c.dir)
+		return l.tellStatus(ctx, c.dir)
+	})
 	return l.withJSON(cmd)
 }
 
@@ -92,6 +95,28 @@ func (l *lab) tellStatus(ctx context.Context, dir string) error {
 	return nil
 }
 
+// noMajority says why the members cannot elect a leader even if the network is whole; "" if they can.
+func (s *clusterStatus) noMajority() string {
+	members, _ := s.voters()
+	reached, recovering := 0, 0
+	for _, node := range s.Nodes {
+		if node.Door != nil && slices.Contains(members, node.ID) {
+			if reached++; node.Door.Recovering {
+				recovering++
+			}
+		}
+	}
+	if 2*(reached-recovering) > len(members) {
+		return ""
+	}
+	why := fmt.Sprintf("no majority: %d of the %d members can be reached", reached, len(members))
+	if recovering > 0 {
+		why += fmt.Sprintf(", but %d of them with a replaced or damaged disk\n"+
+			"  hint: start the members with the disks that they had; if most are lost for good, see `quorumlab cluster backup --help`", recovering)
+	}
+	return why
+}
+
 // print lists the nodes. For a protocol whose members elect a leader it also says why none serves.
 func (s *clusterStatus) print(w io.Writer, elects bool) {
 	for _, node := range s.Nodes {
@@ -103,6 +128,9 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 				role = cmp.Or(role, "leading") + ", established"
 			}
 			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, protocols.TermText(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
+			if node.Door.Recovering {
+				fmt.Fprint(w, "  recovering")
+			}
 		case node.State == "running":
 			fmt.Fprintf(w, "  says nothing  %s  pid %d", node.Clients, node.PID)
 		case node.Last != "":
@@ -112,11 +140,10 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 	}
 	if members, leader := s.voters(); members != nil {
 		fmt.Fprintf(w, "members: %s\n", joinNodes(members))
-		answering := slices.DeleteFunc(slices.Clone(s.Nodes), func(n nodeStatus) bool { return n.Door == nil || !slices.Contains(members, n.ID) })
-		if elects && 2*len(answering) <= len(members) {
-			fmt.Fprintf(w, "no majority: %d of the %d members can be reached\n", len(answering), len(members))
+		if why := s.noMajority(); elects && why != "" {
+			fmt.Fprintln(w, why)
 		} else if elects && leader == nil {
-			fmt.Fprintln(w, "no leader: an election is under way, or no majority of the members is connected and may vote")
+			fmt.Fprintln(w, "no leader: an election is under way, or no majority of the members is connected")
 		}
 	}
 	for _, node := range s.Nodes {

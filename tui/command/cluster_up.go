@@ -127,8 +127,9 @@ func background(program string, flags *clusterFlags) (<-chan error, error) {
 	return ended, nil
 }
 
-// upWithin is how long a cluster may take to serve.
-const upWithin = 60 * time.Second
+// upWithin is how long a cluster may take to serve; recoversWithin is how long most of its
+// members may be recovering.
+const upWithin, recoversWithin = 60 * time.Second, 10 * time.Second
 
 // nodeEnded reports how a node exited, with the end of its log.
 func nodeEnded(dir string, node cluster.ProcessStatus) error {
@@ -141,7 +142,7 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 	ctx, cancel := context.WithTimeout(ctx, upWithin)
 	defer cancel()
 	var why error
-	for {
+	for begun := time.Now(); ; {
 		report, err := cluster.Send(ctx, dir, cluster.Order{})
 		if err == nil {
 			report.Nodes = slices.DeleteFunc(report.Nodes, func(n cluster.ProcessStatus) bool { return n.State == "removed" })
@@ -172,6 +173,11 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 				return nil
 			}
 		}
+		if time.Since(begun) > recoversWithin {
+			if s, _ := statusOf(ctx, dir); s.stuck() {
+				return failure(errors.New("the nodes run, but do not serve: " + s.noMajority()))
+			}
+		}
 		if ctx.Err() == nil {
 			why = err
 		}
@@ -183,4 +189,10 @@ func (l *lab) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 		case <-time.After(20 * time.Millisecond):
 		}
 	}
+}
+
+// stuck reports whether all nodes have started, and yet too few of them may vote.
+func (s *clusterStatus) stuck() bool {
+	starting := slices.ContainsFunc(s.Nodes, func(n nodeStatus) bool { return n.State == "running" && n.Door == nil })
+	return s.Up && !starting && s.noMajority() != ""
 }

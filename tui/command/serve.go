@@ -44,6 +44,8 @@ func newServe(l *lab) *cobra.Command {
 			"exits and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
 			"own configuration file. With the others it speaks HTTP and JSON (`go doc ./network/tcp/door`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
+			"A new cluster begins to serve only when all its members have been up at the same time. From then\n" +
+			"on a majority is enough.\n\n" +
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
 			"next when its /readyz says that it serves.\n\n" +
 			"Settings may be edited node by node, except those on which safety depends, such as the sizes of\n" +
@@ -380,7 +382,7 @@ func (s *server) tellRole(step tcp.Step) {
 		case protocols.Role:
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
-			s.log.Info("the node leads", "epoch", note.Term)
+			s.log.Info("the node leads", "epoch", protocols.TermText(note.Term))
 		case zab.Left:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
 		case protocols.Diverged:
@@ -395,7 +397,7 @@ func (s *server) tellRole(step tcp.Step) {
 				continue
 			}
 			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, and every member is among the peers "+
-				"and up, set the parameter resume to on at each node: the cluster goes on with what is left. Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
+				"and up, set the parameter resume to on at each node (quorumlab cluster up --set resume=on): the cluster goes on with what is left. Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
 		}
 	}
 }

@@ -126,7 +126,7 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 // otherProtocol is the error for asking a gateway for znodes.
 func otherProtocol(server, protocol string) error {
 	return usage(fmt.Sprintf("ask its gateway: curl http://%s/v1/kv/a\n"+
-		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q", server),
+		"        or start a cluster for ZooKeeper's clients: quorumlab cluster up --dir /tmp/q (on Paxos: --protocol zookeeper-paxos)", server),
 		"the node at %s runs %s for the lab, and has no znodes", server, protocol)
 }
 

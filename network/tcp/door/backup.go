@@ -33,9 +33,11 @@ type Backup struct {
 	// Clients is the number of the last client session, if there are keys.
 	Clients json.Number `json:"clients,omitempty"`
 	// Local says that nobody was asked whether the node lacks anything; Missing is how many
-	// changes it knows it lacks that later ones do not reveal.
+	// changes it knows it lacks that later ones do not reveal. Damaged says that its disk was
+	// replaced or damaged and it has not recovered: it may lack any amount.
 	Local   bool      `json:"local"`
 	Missing int       `json:"missing,omitempty"`
+	Damaged bool      `json:"damaged,omitempty"`
 	Time    time.Time `json:"time"`
 }
 
@@ -130,6 +132,7 @@ func (d *Door) copyOf(r *request, local bool) (first Backup, copied protocols.St
 // entire log counts as committed, except for what is missing there.
 func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.StateMachine) {
 	first := Backup{Schema: 1, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Node: d.config.ID, Time: time.Now().UTC(), Local: local}
+	first.Damaged = local && recovering(n)
 	snapshot := held(n).Snapshot()
 	var rest []protocols.Carrier
 	if unsettled, ok := protocols.As[protocols.Unsettled](n); ok {

@@ -197,6 +197,8 @@ type Status struct {
 	Epoch   uint64 `json:"epoch"`
 	// Members are the nodes that vote, as far as it knows.
 	Members []protocols.NodeID `json:"members"`
+	// Recovering says that its disk was replaced or damaged, and that it does not count yet.
+	Recovering bool `json:"recovering,omitempty"`
 	// Revision is the revision of the node's own copy, Keys its number of keys.
 	Revision uint64 `json:"revision"`
 	Keys     int    `json:"keys"`

@@ -92,6 +92,7 @@ func (d *Door) transact(r *request) (any, error) {
 func (d *Door) status(r *request) (any, error) {
 	s := Status{Schema: 1, ID: d.config.ID, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Connected: []protocols.NodeID{}}
 	looked := r.node.Look(r.Context(), func(n protocols.Node, _ time.Duration) {
+		s.Recovering = recovering(n)
 		switch m := held(n).(type) {
 		case *machine.KV:
 			s.Keys = len(m.Values)

@@ -55,3 +55,9 @@ func (v *view) now() role {
 	defer v.mu.Unlock()
 	return v.role
 }
+
+// recovering reports whether a node has yet to recover what its disk lost.
+func recovering(n protocols.Node) bool {
+	r, is := protocols.As[protocols.Repairable](n)
+	return is && !r.Repaired()
+}
