@@ -49,12 +49,11 @@ func (j *judgement) figures() {
 	}
 }
 
+// idleSubject is the subject of the verdict that idle returns.
+const idleSubject = "operations"
+
 // idle returns an unknown verdict if a run has no expectations and no client request was put to the test.
-// One seed of a swarm may well test nothing: what its scenario expects to happen is counted over all seeds.
 func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdict {
-	if len(run.Sometimes) > 0 {
-		return nil
-	}
 	for _, expected := range run.Expect.Properties {
 		if expected != language.Any {
 			return nil
@@ -65,7 +64,7 @@ func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.V
 		return nil
 	}
 	return []verdict.Verdict{{
-		Run: run.Name, Property: Happens, Subject: "operations", Verdict: verdict.Unknown, Expected: string(verdict.Holds),
+		Run: run.Name, Property: Happens, Subject: idleSubject, Verdict: verdict.Unknown, Expected: string(verdict.Holds),
 		Witness: "no client request put anything to the test, and the scenario expects nothing else",
 	}}
 }

@@ -121,8 +121,8 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 			!(kind == language.FaultCrash && restarts) && !((kind == language.FaultEdit || kind == language.FaultHandover) && slices.Contains(s.Faults, language.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
-		if entry.Action.Kind() == language.FaultHandover {
-			entry.At -= handoverTicksMax * run.Cluster.Tick
+		if entry.Action.Kind() == language.FaultHandover && entry.At <= s.Until+handoverTicksMax*run.Cluster.Tick {
+			continue
 		}
 		if entry.At > s.Until {
 			t.Fatalf("%+v: faults are to end at %v", entry, s.Until)

@@ -236,6 +236,10 @@ func (l *Lab) each(ctx context.Context, scenario *language.Scenario, wanted Mode
 func (r *SweepReport) take(scenario *language.Scenario, result *Result, mode Mode, options Options) {
 	r.Steps += result.Steps
 	r.VirtualSeconds += result.Virtual.Seconds()
+	// Faults may keep one seed from testing anything. The sweep is inconclusive only if no seed does.
+	if mode == Swarming && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == Happens && v.Subject == idleSubject }) {
+		r.Tested[expectation(scenario.Name, result.Run.Name, Happens, idleSubject)]++
+	}
 	for i := range result.Verdicts {
 		v := &result.Verdicts[i]
 		if _, asked := result.Run.Expect.Properties[v.Property]; !v.Vacuous() && (asked || !v.Invariant) {

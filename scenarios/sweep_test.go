@@ -293,18 +293,18 @@ func TestNothingRan(t *testing.T) {
 	}
 }
 
-// TestSwarmSeedMayTestNothing: faults may keep every request of one seed from being answered. That is no
-// reason to call the sweep inconclusive.
+// TestSwarmSeedMayTestNothing: a sweep is inconclusive only if none of its seeds tests anything.
 func TestSwarmSeedMayTestNothing(t *testing.T) {
-	lab, err := NewLab(catalog.All())
-	if err != nil {
-		t.Fatal(err)
-	}
-	scenario, err := lab.Parse("idle.yaml", strings.NewReader(head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {happens: [{note: leading}]}}}"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if run := lab.Swarm(scenario.Runs[0], 1); idle(&run, false, nil) != nil {
-		t.Errorf("a seed without requests is judged %+v", idle(&run, false, nil))
+	scenario := &language.Scenario{}
+	idleRun := Result{Verdicts: idle(&language.Run{}, false, nil)}
+	for busy, want := range []int{1, 0} {
+		report := SweepReport{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+		report.take(scenario, &idleRun, Swarming, Options{})
+		for range busy {
+			report.take(scenario, &Result{}, Swarming, Options{})
+		}
+		if report.finish(0); report.Unknown != want {
+			t.Errorf("with %d seeds that test something, %d verdicts are unknown", busy, report.Unknown)
+		}
 	}
 }

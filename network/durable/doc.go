@@ -45,7 +45,8 @@
 //
 // If a machine loses power, and the bytes of the last forced batch are damaged before the
 // next start, that looks like a write torn by the crash: such damage is detected after a
-// kill, but not right after a power failure.
+// kill, but not right after a power failure. A log that has lost whole frames at its end, and its
+// witness too, looks like an older copy of the disk, which only peers can notice.
 //
 // The package imports protocols and, for the bytes of records, protocols/state. It knows
 // no protocol by name.

@@ -28,7 +28,7 @@ type image struct {
 	// meta and snapshot are the payloads of the latest frames of that kind, nil: none.
 	meta, snapshot         []byte
 	metaLost, snapshotLost bool
-	// identified: some segment said whose disk it is.
+	// identified: a segment or the label said whose disk it is.
 	identified bool
 	last       kind // of frame
 	// torn: the last segment holds something besides whole frames. rotten: something not
@@ -43,11 +43,11 @@ func (s *Store) load() (protocols.Disk, error) {
 	if err := s.list(); err != nil {
 		return protocols.Disk{}, err
 	}
-	said, err := s.openWitness()
+	said, witnessed, err := s.openWitness()
 	if err != nil {
 		return protocols.Disk{}, err
 	}
-	found, err := s.read(said)
+	found, err := s.read(said, witnessed)
 	if err != nil {
 		return protocols.Disk{}, err
 	}
@@ -105,25 +105,29 @@ func (s *Store) list() error {
 	return nil
 }
 
-// openWitness opens the file, and returns what it says.
-func (s *Store) openWitness() (said witness, err error) {
+// openWitness opens the file, and returns what it says and whether it can be read. It is on stable
+// storage before the first segment is, so no crash explains a folder with segments and without it.
+func (s *Store) openWitness() (said witness, whole bool, err error) {
+	what := "is damaged"
 	if s.witness, err = s.fs.Open(s.path(witnessName)); errors.Is(err, fs.ErrNotExist) {
-		if len(s.segments) > 0 {
-			s.damaged(witnessName, "is missing")
-		}
+		what = "is missing"
 		if s.witness, err = s.fs.Create(s.path(witnessName)); err == nil {
 			err = s.fs.SyncFolder(s.dir)
 		}
 	}
 	if err != nil {
-		return said, err
+		return said, false, err
 	}
 	b, err := io.ReadAll(io.NewSectionReader(s.witness, 0, witnessBytes))
-	said, whole := decodeWitness(b)
-	if !whole && len(b) > 0 { // without a byte: the machine lost its power before any was on the disk
-		s.damaged(witnessName, "is damaged")
+	switch said, whole = decodeWitness(b); {
+	case whole || err != nil:
+	case len(s.segments) > 0:
+		s.damaged(witnessName, what)
+	default:
+		_, err = s.witness.WriteAt(said.encode(), 0)
+		return said, true, errors.Join(err, s.witness.Sync())
 	}
-	return said, err
+	return said, whole, err
 }
 
 // damaged reports a file that differs from what was written.
@@ -160,9 +164,10 @@ func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 }
 
 // read returns the state that the segments add up to. All forced frames must be present. Of
-// the later ones, the disk keeps those before the first frame torn by a crash.
-func (s *Store) read(said witness) (*image, error) {
-	found, stable := &image{}, said.sequence
+// the later ones, the disk keeps those before the first frame torn by a crash. Without a
+// witness, a log with such an end may lack any number of forced frames.
+func (s *Store) read(said witness, witnessed bool) (*image, error) {
+	found, stable, last := &image{}, said.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))
 	for i, segment := range s.segments {
 		var torn bool
@@ -172,7 +177,7 @@ func (s *Store) read(said witness) (*image, error) {
 		}
 		found.torn = torn // only the last is written on
 		for _, f := range all[i] {
-			stable = max(stable, f.stable)
+			stable, last = max(stable, f.stable), f.sequence
 		}
 	}
 	for i, frames := range all {
@@ -180,7 +185,11 @@ func (s *Store) read(said witness) (*image, error) {
 			return nil, err
 		}
 	}
+	// The label names the disk, too: a log is not lost with the one frame that begins it.
+	found.identified = found.identified || s.labeled && found.first != 0
 	switch {
+	case !witnessed && (found.torn || found.sequence < last):
+		return s.lost(max(stable, found.sequence))
 	case found.sequence < stable && found.identified && said.sequence == stable:
 		found.skip(&frame{sequence: stable + 1, bounds: said.bounds})
 		found.sequence = stable

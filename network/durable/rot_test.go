@@ -1,9 +1,13 @@
 package durable_test
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -159,4 +163,48 @@ func difference(want, got protocols.Disk) string {
 	return fmt.Sprintf("found a log from %d to before %d, damaged %v, meta %.40v (damaged %v), snapshot %.40v (damaged %v); "+
 		"expected a log from %d to before %d, meta %.40v, snapshot %.40v", got.First, got.Next(), got.Damaged,
 		got.Meta, got.MetaDamaged, got.Snapshot, got.SnapshotDamaged, want.First, want.Next(), want.Meta, want.Snapshot)
+}
+
+// TestDamageInTwoFiles: a record that was forced is never taken for a torn write because the witness
+// is lost, too; and a log is not given up for the frame that begins it.
+func TestDamageInTwoFiles(t *testing.T) {
+	const segment = "log-0000000000000001"
+	rot := func(b []byte, at int) []byte { b[at] ^= 1; return b }
+	whole, gone := func(b []byte) []byte { return b }, func([]byte) []byte { return nil }
+	lastRecord := func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("last"))) }
+	for name, c := range map[string]struct {
+		log, witness func([]byte) []byte
+		damaged      bool
+	}{
+		"no witness":                  {whole, gone, false},
+		"last record, no witness":     {lastRecord, gone, true},
+		"last record, rotten witness": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
+		"first record, no witness":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
+		"cut short, no witness":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
+		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, whole, false},
+		"identity in the first frame": {func(b []byte) []byte { return rot(b, 50) }, whole, false},
+	} {
+		dir, options := t.TempDir(), durable.Options{Codec: codec(t), Identity: "1"}
+		store, l, _ := recoverStore(t, dir, options)
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{
+			protocols.Append{Record: Entry{Text: "first"}}, protocols.Append{Record: Entry{Text: "last"}},
+		}})
+		if err := errors.Join(l.await(1), store.SetLabel([]byte("label")), store.Close()); err != nil {
+			t.Fatal(err)
+		}
+		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "witness": c.witness} {
+			b, err := os.ReadFile(filepath.Join(dir, file))
+			if err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), damage(b), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for start := range 2 {
+			store = durable.New(dir, options)
+			_, unlabeled := store.Label()
+			disk, err := store.Recover(func(uint64, error) {})
+			if err = errors.Join(unlabeled, err, store.Close()); err != nil || (disk.Unreadable() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
+				t.Errorf("%s, start %d: %+v, %v", name, start+1, disk, err)
+			}
+		}
+	}
 }

@@ -52,6 +52,7 @@ type Store struct {
 	fs      FS
 	tell    func(mark uint64, err error)
 	lock    io.Closer
+	labeled bool // a label with this store's identity was read
 
 	// What follows belongs to the goroutine that writes, and to Recover before it.
 
@@ -168,7 +169,9 @@ func (s *Store) readLabel(name string) ([]byte, error) {
 	if n == 0 || version == FormatVersion && string(sum) != labelSum(label) {
 		return nil, fmt.Errorf("%q is damaged, which says of what cluster the data are\n  hint: %s", name, Advice)
 	}
-	return label, judgeIdentity(append(numbers(version), whose...), s.options.Identity)
+	err = judgeIdentity(append(numbers(version), whose...), s.options.Identity)
+	s.labeled = s.labeled || err == nil
+	return label, err
 }
 
 // labelSum is the last line of the label's file.

@@ -320,7 +320,7 @@ func (d *Driver) fire() {
 	}
 }
 
-// fail has the node stop: its disk failed or is an older copy, or it runs too old a version.
+// fail has the node stop: its disk failed or is an older copy, it has a twin, or it runs too old a version.
 func (d *Driver) fail(why error) { d.mailbox.post(letter{do: func() { d.err = why }}) }
 
 // step has the node handle an event, and carries out its effects. The node's clock is read

@@ -1,11 +1,10 @@
 package tcp_test
 
 import (
-	"bytes"
 	"context"
 	"encoding/binary"
+	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"slices"
 	"strings"
@@ -197,41 +196,30 @@ func TestUnconfirmedDialBreaksNothing(t *testing.T) {
 	l.gets(2, "1:a", "1:b", "1:c")
 }
 
-// A second process that was given the id of a running node is turned away, and says
-// why; once the first has ended whoever comes next is taken.
+// A second process that was given the id of a running node is turned away, and stops. The first
+// goes on.
 func TestNoTwoProcessesAreOneNode(t *testing.T) {
-	var said bytes.Buffer
 	l := newLab(t, 2, protocols.Stream, func(c *tcp.Config) { c.Limits.KeepAlive = time.Second })
 	l.send(1, 2, "a")
 	l.gets(2, "1:a")
-	twin := newPuppet()
 	d, err := tcp.Start(tcp.Config{
 		Cluster: "test", Format: "words", Self: 1, Peers: map[protocols.NodeID]string{2: l.listen[2]},
-		Links: protocols.Stream, Node: twin, Codec: l.codec, Disk: &disk{},
-		Listener: l.listener("127.0.0.1:0"), Limits: l.limits, Log: slog.New(slog.NewTextHandler(&said, nil)),
+		Links: protocols.Stream, Node: newPuppet(), Codec: l.codec, Disk: &disk{},
+		Listener: l.listener("127.0.0.1:0"), Limits: l.limits,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	ask := func(message string) {
-		ctx, cancel := context.WithTimeout(context.Background(), patience)
-		defer cancel()
-		if a := d.Request(ctx, 1, uint64(len(twin.all())+1), order{protocols.Effects{protocols.Send{To: 2, Message: message}}}); a.Err != nil {
-			t.Fatal(a.Err)
-		}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	d.Request(ctx, 1, 1, order{protocols.Effects{protocols.Send{To: 2, Message: "b"}}})
+	select {
+	case <-d.Done():
+	case <-ctx.Done():
 	}
-	ask("b")
-	twin.until(t, "the refusal", func(got []string) bool { return len(got) == 1 })
+	if err := d.Close(); !errors.Is(err, tcp.ErrTwin) {
+		t.Errorf("the second process ends with %v", err)
+	}
 	l.send(1, 2, "c")
 	l.gets(2, "1:a", "1:c")
-	l.crash(1)
-	l.gets(2, "1:a", "1:c", "1:-")
-	ask("d")
-	l.gets(2, "1:a", "1:c", "1:-", "1:d")
-	if err := d.Close(); err != nil {
-		t.Fatal(err)
-	}
-	if !strings.Contains(said.String(), "another process is connected as node 1") {
-		t.Errorf("the second process says %s", &said)
-	}
 }

@@ -2,9 +2,12 @@ package tcp
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"os"
 	"sync"
@@ -34,12 +37,23 @@ func NewIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logge
 	return i, i.load()
 }
 
+// ReadSettings reads a file that configures a node. It refuses devices and pipes, which may never
+// end and cannot be read again at a reload, and files of more than 1 MiB.
+func ReadSettings(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
+	}
+	return os.ReadFile(name)
+}
+
 func (i *Identity) load() error {
-	certificate, err := tls.LoadX509KeyPair(i.certificateFile, i.keyFile)
-	if err != nil {
+	public, noPublic := ReadSettings(i.certificateFile)
+	private, noPrivate := ReadSettings(i.keyFile)
+	certificate, err := tls.X509KeyPair(public, private)
+	if err = cmp.Or(noPublic, noPrivate, err); err != nil {
 		return fmt.Errorf("certificate %s with key %s: %w", i.certificateFile, i.keyFile, err)
 	}
-	text, err := os.ReadFile(i.authorityFile)
+	text, err := ReadSettings(i.authorityFile)
 	if err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package tcp
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"sync"
@@ -180,6 +181,10 @@ func (p *peer) last() met {
 	return p.heard
 }
 
+// ErrTwin is why a driver stops when a peer is connected to another process with its id: if both
+// went on, each could complete a quorum of its own. Found then waits until the other has ended.
+var ErrTwin = errors.New("another process has this node's id")
+
 // dial begins to connect.
 func (p *peer) dial() {
 	ctx, callOff := context.WithCancel(p.driver.ctx)
@@ -191,7 +196,10 @@ func (p *peer) dial() {
 			return
 		}
 		conn, now, err := p.connect(ctx)
-		if refused, ok := errors.AsType[*refusal](err); ok && refused.Code == refuseDialing {
+		refused, _ := errors.AsType[*refusal](err)
+		if refused != nil && refused.Code == refuseTwin {
+			p.driver.fail(fmt.Errorf("%w: node %d says so", ErrTwin, p.id))
+		} else if refused != nil && refused.Code == refuseDialing {
 			p.proceed(ctx, func() { p.phase = waiting })
 			Rest(ctx, p.driver.config.Limits.Handshake) // the peer's dial calls this one off
 			err = errNoDial

@@ -26,8 +26,11 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
 	p.Parameters = append(slices.Clone(replicator.Parameters), parameters()...)
 	for i := range p.Parameters {
-		if p.Parameters[i].Name == "counterMax" { // with each epoch all clients connect anew, which has to fit into it
+		switch p.Parameters[i].Name {
+		case "counterMax": // with each epoch all clients connect anew, which has to fit into it
 			p.Parameters[i].Varied = []string{"300"}
+		case "part": // a tree is larger than a few keys, and must arrive before the next snapshot replaces it
+			p.Parameters[i].Varied = []string{"2000"}
 		}
 	}
 	p.Types = append(slices.Clone(replicator.Types), tree.Types()...)

@@ -232,3 +232,21 @@ func TestClusterOfDamagedDisks(t *testing.T) {
 		})
 	}
 }
+
+// TestUpWithoutOneFolder: a node's folder is a link to a disk that is not mounted. The others serve.
+func TestUpWithoutOneFolder(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "zab")
+	c.put("k", "1")
+	c.must("cluster", "down")
+	folder := filepath.Join(c.dir, "n1")
+	if err := errors.Join(os.RemoveAll(folder), os.Symlink(filepath.Join(c.dir, "unmounted", "n1"), folder)); err != nil {
+		t.Fatal(err)
+	}
+	if code, _, said := c.run("cluster", "up", "--dir", c.dir); code != exitHeld || !strings.Contains(said, "the others serve, but node 1") {
+		t.Fatalf("code %d, %s", code, said)
+	}
+	if got := c.get("k"); got != "1" {
+		t.Errorf("k is %q", got)
+	}
+}

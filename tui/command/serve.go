@@ -141,10 +141,12 @@ func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOp
 			return failure(err)
 		case <-s.driver.Done():
 			err := s.driver.Close()
-			if errors.Is(err, tcp.ErrOlderCopy) {
+			if errors.Is(err, tcp.ErrOlderCopy) || errors.Is(err, tcp.ErrTwin) {
 				log.Warn("the node restarts", "reason", err)
 				closeAll(s.life)
-				if err := s.live(ctx); err != nil {
+				if err := s.live(ctx); ctx.Err() != nil {
+					return nil // stopped while it waited for a twin to end
+				} else if err != nil {
 					return err
 				}
 				continue

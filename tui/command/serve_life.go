@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -49,6 +50,7 @@ func (s *server) live(ctx context.Context) error {
 		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	s.options.suffer(&driver, &disk)
+	s.protectData()
 	store := durable.New(c.Data, disk)
 	s.life = []io.Closer{store}
 	driver.Disk, driver.Label = store, store
@@ -192,4 +194,16 @@ func (s *server) handOver() {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
 	s.door.HandOver(ctx)
+}
+
+// protectData closes a data folder that somebody else has made to other users. One that holds
+// anything already may be open on purpose, so that is only reported.
+func (s *server) protectData() {
+	dir := s.config.Data
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() || info.Mode().Perm()&0o077 == 0 {
+		return
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 || os.Chmod(dir, 0o700) != nil {
+		s.log.Warn("other users have access to the data folder", "hint", "chmod 700 "+dir)
+	}
 }

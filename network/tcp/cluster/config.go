@@ -22,6 +22,7 @@ import (
 	"github.com/goccy/go-yaml/parser"
 	"github.com/goccy/go-yaml/token"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 )
@@ -128,12 +129,7 @@ func (p *Problem) Error() string {
 
 // Read reads the configuration file of a node.
 func Read(name string) (*Config, error) {
-	file, err := os.Open(name)
-	if err != nil {
-		return nil, err
-	}
-	defer file.Close()
-	source, err := io.ReadAll(io.LimitReader(file, sizeMost+1))
+	source, err := tcp.ReadSettings(name)
 	if err != nil {
 		return nil, err
 	}

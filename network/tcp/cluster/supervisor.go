@@ -144,20 +144,29 @@ func (s *Supervisor) add() error {
 }
 
 // join connects nodes that are new in the layout, names them in all configurations, and starts
-// those that have not been removed.
+// those that have not been removed. A node whose folder cannot be used counts as exited: its disk may
+// not be mounted, and the others can serve without it.
 func (s *Supervisor) join(nodes []NodeLayout) (err error) {
 	for _, node := range nodes {
 		if s.mesh != nil {
 			err = errors.Join(err, s.mesh.Add(node.ID, node.Peers))
 		}
 	}
-	for _, node := range s.Layout().Nodes {
-		err = errors.Join(err, s.configure(node))
+	if err != nil {
+		return err
 	}
-	for _, node := range nodes {
-		if err == nil && !node.Removed {
-			err = s.restart(node.ID)
+	for _, node := range s.Layout().Nodes {
+		failed := s.configure(node)
+		if failed == nil && slices.Contains(nodes, node) && !node.Removed {
+			failed = s.restart(node.ID)
 		}
+		s.mu.Lock()
+		if failed != nil && !s.nodes[node.ID].runs() {
+			s.nodes[node.ID] = &process{state: "exited", last: failed.Error()}
+		} else {
+			err = errors.Join(err, failed)
+		}
+		s.mu.Unlock()
 	}
 	return err
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 )
 
@@ -71,7 +72,7 @@ func parseZooKeeper(name string, source []byte) (*Config, error) {
 	}
 	f.read(source, 0)
 	if name := f.value("dynamicConfigFile"); name != "" { // it has the servers
-		source, err := os.ReadFile(name)
+		source, err := tcp.ReadSettings(name)
 		if err != nil {
 			return nil, f.wrong("dynamicConfigFile", "", "%v", err)
 		}
@@ -163,7 +164,7 @@ func (f *zooFile) servers() error {
 	if _, zero := servers[0]; zero {
 		return f.wrong("server.0", "give this server another number, here and in its myid", "servers are numbered from 1")
 	}
-	text, err := os.ReadFile(filepath.Join(dir, "myid"))
+	text, err := tcp.ReadSettings(filepath.Join(dir, "myid"))
 	if err != nil {
 		return f.wrong("dataDir", "echo 1 > "+filepath.Join(dir, "myid"), "the number of this server is missing: %v", err)
 	}
