@@ -17,7 +17,8 @@ import (
 func (s *swarm) sometimes(times uint64) bool { return network.Below(&s.extras, times) == 0 }
 
 // mute cuts some or all of the leader's outgoing links as it is asked to change the members, or to hand
-// over. Then only some nodes hear of it, such as the old members or the new ones, or the leader must undo it later.
+// over. Then only some nodes hear of it, such as the old members or the new ones, or the leader must
+// undo it later.
 func (s *swarm) mute(at, lasts time.Duration) {
 	if !s.allows(language.FaultPartition) || !s.sometimes(2) {
 		return

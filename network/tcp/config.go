@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"net"
+	"os"
 	"time"
 
 	"quorumlab/protocols"
@@ -132,4 +134,13 @@ func (c *Config) check() error {
 		return fmt.Errorf("tcp: links of kind %q", c.Links)
 	}
 	return nil
+}
+
+// ReadSettings reads a file that configures a node. It refuses devices and pipes, which may never
+// end and cannot be read again at a reload, and files of more than 1 MiB.
+func ReadSettings(name string) ([]byte, error) {
+	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
+	}
+	return os.ReadFile(name)
 }

@@ -29,13 +29,13 @@ import (
 // most significant byte first, texts have their length before them in one byte.
 //
 //	hello    "QLAB" 1  version, lowest and highest (16 bits each)  from, to (16)
-//	                   cluster  format  life (64)  founding (64)  disk (64)  known (768)
+//	                   cluster  format  life (64)  founding (64)  disk (64)  known (768)  probe (8)
 //	welcome  "QLAB" 2  version (16)  life (64)  disk (64)  known (768)
 //	refusal  "QLAB" 3  code (8)  text
 //	census   "QLAB" 4  as hello
 //	founding "QLAB" 5  disk (64)  begun (8)  founders (8): each a node (16), a disk (64)
 //	                   life (64)  known (768)  nodes that it is told of (16), and each (16)
-//	                   nodes that it ever was told of (16), and each (16)
+//	                   nodes that it ever was told of (16), and each (16)  twin (8)
 //
 // The version has to be raised when messages change in a way that older nodes would
 // misunderstand: see Versions in the documentation of package state.

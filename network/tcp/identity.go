@@ -5,11 +5,8 @@ import (
 	"cmp"
 	"crypto/tls"
 	"crypto/x509"
-	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
-	"os"
 	"sync"
 
 	"quorumlab/protocols"
@@ -35,15 +32,6 @@ type Identity struct {
 func NewIdentity(certificateFile, keyFile, authorityFile string, log *slog.Logger) (*Identity, error) {
 	i := &Identity{certificateFile: certificateFile, keyFile: keyFile, authorityFile: authorityFile, log: log}
 	return i, i.load()
-}
-
-// ReadSettings reads a file that configures a node. It refuses devices and pipes, which may never
-// end and cannot be read again at a reload, and files of more than 1 MiB.
-func ReadSettings(name string) ([]byte, error) {
-	if info, err := os.Stat(name); err == nil && (!info.Mode().IsRegular() || info.Size() > 1<<20) {
-		return nil, &fs.PathError{Op: "read", Path: name, Err: errors.New("not a regular file of at most 1 MiB")}
-	}
-	return os.ReadFile(name)
 }
 
 func (i *Identity) load() error {

@@ -2,6 +2,7 @@ package real
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"slices"
@@ -48,6 +49,8 @@ func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, 
 		answer := sim.ClientStep{Client: client, Command: command, Returned: true, Outcome: sim.Info, Reason: "timeout"}
 		if err == nil {
 			answer.Outcome, answer.Reason = sim.OK, ""
+		} else if refusal, told := errors.AsType[*door.Fault](err); told {
+			answer.Reason = refusal.Kind
 		}
 		select {
 		case s.answers <- answer:

@@ -196,8 +196,8 @@ func (s *server) handOver() {
 	s.door.HandOver(ctx)
 }
 
-// protectData closes a data folder that somebody else has made to other users. One that holds
-// anything already may be open on purpose, so that is only reported.
+// protectData gives an empty data folder, made by somebody else, the mode 0700. A folder that already
+// has files may be open to others on purpose, so that is only reported.
 func (s *server) protectData() {
 	dir := s.config.Data
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() || info.Mode().Perm()&0o077 == 0 {
