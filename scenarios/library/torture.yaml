@@ -38,7 +38,9 @@ swarm:
 runs:
   zab:
     title: three members of Zab, and one more node
-    parameters: {reads: sync}
+    # Epochs run out every few seconds. With the swarm's own counterMax of 5, real nodes would do
+    # little but change epochs under this load, and most writes would have an unknown outcome.
+    parameters: {reads: sync, counterMax: 500}
   paxos:
     title: three members of Multi-Paxos, and one more node
     protocol: paxos

@@ -54,14 +54,18 @@ runs:
       - at: 8s
         ask: "A paused client does not know how long it was paused. What does it do first?"
         answer: "It goes on working, until the next message tells it that its session has expired. By then somebody else holds the lock."
-      - {at: 9s, pause: [bob, kim], for: 4s}
-      - {at: 14s, pause: [kim, ann], for: 4s}
-      - {at: 19s, pause: [ann, bob], for: 4s}
-      - {at: 24s, pause: [bob, kim], for: 4s}
-      - {at: 29s, pause: [kim, ann], for: 4s}
-      - {at: 34s, pause: [ann, bob], for: 4s}
-      - {at: 39s, pause: [bob, kim], for: 4s}
-      - {at: 44s, pause: [kim, ann], for: 4s}
+      # Each pause catches the holder only by chance. Pausing those who ran meanwhile makes it likely.
+      - {at: 7500ms, pause: kim, for: 4s}
+      - {at: 11s, pause: [ann, bob], for: 4s}
+      - {at: 14500ms, pause: kim, for: 4s}
+      - {at: 18s, pause: [ann, bob], for: 4s}
+      - {at: 21500ms, pause: kim, for: 4s}
+      - {at: 25s, pause: [ann, bob], for: 4s}
+      - {at: 28500ms, pause: kim, for: 4s}
+      - {at: 32s, pause: [ann, bob], for: 4s}
+      - {at: 35500ms, pause: kim, for: 4s}
+      - {at: 39s, pause: [ann, bob], for: 4s}
+      - {at: 42500ms, pause: kim, for: 4s}
 
 expect:
   all:
