@@ -128,8 +128,8 @@ func (s *swarm) part(at time.Duration, long bool) {
 	if s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
 		s.kinds = append(s.kinds, language.FaultEdit)
 	}
-	// A leader that is shut down cleanly hands over first.
-	if s.protocol.Reconfigures && s.allows(language.FaultCrash) && s.handsOver {
+	// A leader that is shut down cleanly hands over first. In a long swarm that is one of the jobs.
+	if s.protocol.Reconfigures && s.allows(language.FaultCrash) && s.handsOver && !long {
 		s.kinds = append(s.kinds, language.FaultHandover)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
