@@ -64,24 +64,41 @@ func TestRowsExplored(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		model, _, err := entry.Make(nil)
-		if err != nil {
-			t.Fatal(err)
-		}
-		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StatesMax: uint64(effort.Of(1_000, 2_000, 5_000_000))})
-		if err != nil {
-			t.Fatal(err)
-		}
-		judged := lab.JudgeExplored(run, r.Findings)
-		for _, property := range violated {
-			at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
-			why := judged[at].Witness
-			if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Untested {
-				why = model.(*world.Model).Waits(property)
+		// Small bounds come first: a search goes on long after it has found the violations.
+		var missed []string
+		complete := false
+		for _, states := range []int{1_000, 2_000, 20_000, 200_000, 1_000_000, 5_000_000}[:effort.Of(1, 2, 6)] {
+			if missed, complete = missedAround(t, lab, entry, run, violated, states); missed == nil || complete {
+				break
 			}
-			if judged[at].Verdict != verdict.Violated && why == "" && (r.Complete() || effort.Long()) {
-				t.Errorf("%s, run %s: %s is %s in %d states", row.Scenario, row.Run, property, judged[at].Verdict, r.Distinct)
-			}
+		}
+		if missed != nil && (complete || effort.Long()) {
+			t.Errorf("%s, run %s: not violated are %v", row.Scenario, row.Run, missed)
 		}
 	}
+}
+
+// missedAround explores up to so many states. It returns those of the properties that it neither finds
+// violated nor explains why not, and whether it has reached every state.
+func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *language.Run, properties []string, states int) (missed []string, complete bool) {
+	model, _, err := entry.Make(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := explore.Run(t.Context(), model, explore.Options{Workers: 2, StatesMax: uint64(states)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	judged := lab.JudgeExplored(run, r.Findings)
+	for _, property := range properties {
+		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
+		why := judged[at].Witness
+		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Untested {
+			why = model.(*world.Model).Waits(property)
+		}
+		if judged[at].Verdict != verdict.Violated && why == "" {
+			missed = append(missed, property)
+		}
+	}
+	return missed, r.Complete()
 }
