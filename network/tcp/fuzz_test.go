@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"log/slog"
 	"reflect"
+	"slices"
 	"testing"
 
 	"quorumlab/network"
@@ -19,6 +20,7 @@ func FuzzHandshake(f *testing.F) {
 	f.Add(network.AppendFrame(nil, (&refusal{refuseCluster, "another one"}).encode()))
 	f.Add(network.AppendFrame(nil, append(hello{1, 9, 7, 8, "", "", 0, 0, 0, memory{}, true, true}.encode(), "more"...)))
 	f.Add(network.AppendFrame(nil, Founding{Disk: 7, Founders: map[protocols.NodeID]uint64{1: 7, 3: 9}, Begun: true, known: memory{{5, 6, 7}}}.encode()))
+	f.Add(network.AppendFrame(nil, encode(kindFounding, (&Founding{Disk: 7}).fields()[:3])))
 	f.Add([]byte("GET / HTTP/1.1\r\n\r\n"))
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)
@@ -43,7 +45,8 @@ func FuzzHandshake(f *testing.F) {
 		case Founding:
 			encoded = p.encode()
 		}
-		if payload := said[network.FrameHeader:]; !bytes.HasPrefix(payload, encoded) {
+		// An earlier version leaves out the last fields, which then are zero.
+		if payload := said[network.FrameHeader:]; !bytes.HasPrefix(slices.Concat(payload, make([]byte, len(encoded))), encoded) {
 			t.Fatalf("%+v encodes to %q, it was %q", parsed, encoded, payload)
 		}
 	})
