@@ -25,7 +25,8 @@ func FuzzHandshake(f *testing.F) {
 	f.Fuzz(func(t *testing.T, said []byte) {
 		reader := bytes.NewReader(said)
 		parsed, err := readHandshake(reader)
-		if read := len(said) - reader.Len(); read > network.FrameHeader+handshakeMost {
+		read := len(said) - reader.Len()
+		if read > network.FrameHeader+handshakeMost {
 			t.Fatalf("%d bytes were read", read)
 		}
 		if err != nil {
@@ -46,7 +47,7 @@ func FuzzHandshake(f *testing.F) {
 			encoded = p.encode()
 		}
 		// An earlier version leaves out the last fields, which then are zero.
-		if payload := said[network.FrameHeader:]; !bytes.HasPrefix(slices.Concat(payload, make([]byte, len(encoded))), encoded) {
+		if payload := said[network.FrameHeader:read]; !bytes.HasPrefix(slices.Concat(payload, make([]byte, len(encoded))), encoded) {
 			t.Fatalf("%+v encodes to %q, it was %q", parsed, encoded, payload)
 		}
 	})
