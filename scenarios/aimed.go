@@ -78,5 +78,5 @@ func (s *swarm) handOverTo(node protocols.NodeID, lost time.Duration) {
 	}
 }
 
-// handoverTicksMax is the most ticks by which that handover follows the end of the faults.
+// handoverTicksMax is the longest delay, in ticks, between the loss of the node and that handover.
 const handoverTicksMax = 5

@@ -165,7 +165,7 @@ func (s *Store) frames(segment uint64) (all []frame, torn bool, err error) {
 
 // read returns the state that the segments add up to. All forced frames must be present. Of
 // the later ones, the disk keeps those before the first frame torn by a crash. Without a
-// witness, a log with such an end may lack any number of forced frames.
+// witness, a torn end cannot be told from damage, so the whole disk counts as lost.
 func (s *Store) read(said witness, witnessed bool) (*image, error) {
 	found, stable, last := &image{}, said.sequence, uint64(0)
 	all := make([][]frame, len(s.segments))

@@ -190,6 +190,7 @@ func (f *founder) awaitAlone(ctx context.Context) error {
 	}
 }
 
+// twinText is what both the refusing peer and the waiting twin log.
 func twinText(id protocols.NodeID) string {
 	return fmt.Sprintf("another process is connected as node %d, and no two may have one id", id)
 }

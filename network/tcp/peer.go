@@ -181,8 +181,8 @@ func (p *peer) last() met {
 	return p.heard
 }
 
-// ErrTwin is why a driver stops when a peer is connected to another process with its id: if both
-// went on, each could complete a quorum of its own. Found then waits until the other has ended.
+// ErrTwin stops a driver when a peer is connected to another process with this node's id: if both
+// went on, each could complete a quorum of its own. At the next start, Found waits for the other to end.
 var ErrTwin = errors.New("another process has this node's id")
 
 // dial begins to connect.

@@ -108,6 +108,7 @@ func (s *stage) compare(ctx context.Context) []verdict.Verdict {
 	return []verdict.Verdict{v}
 }
 
+// compareOnce makes one attempt. The verdict is untested if no leader puts a mark in the log.
 func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 	leader, w := s.Leader(), s.play.Ledger.World
 	if leader == 0 || w.Nodes[leader-1].Paused {

@@ -30,8 +30,8 @@ func newClusterBackup(l *lab) *cobra.Command {
 			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
 			"writes that were still in progress may be included although no client was told that they are done.\n" +
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
-			"printed. The exit code is 3 if that node's own disk was replaced or damaged. Then restore the file\n" +
-			"into a new cluster, and never start the old nodes again.\n\n" +
+			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
+			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
 			"If most disks are lost but all nodes can run, the cluster can also go on in place, with the same\n" +
 			"losses: `cluster down`, then `cluster up --dir DIR --set resume=on`.\n\n" +
 			"A node that `cluster up` did not start serves the same at its admin address: GET /backup, or\n" +

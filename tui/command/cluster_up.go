@@ -127,8 +127,8 @@ func background(program string, flags *clusterFlags) (<-chan error, error) {
 	return ended, nil
 }
 
-// upWithin is how long a cluster may take to serve; recoversWithin is how long most of its
-// members may be recovering.
+// upWithin is how long a cluster may take to serve; recoversWithin is how long it may
+// lack a majority of members that can vote.
 const upWithin, recoversWithin = 60 * time.Second, 10 * time.Second
 
 // nodeEnded reports how a node exited, with the end of its log.
