@@ -65,12 +65,16 @@ func TestNotZooKeeper(t *testing.T) {
 	}
 }
 
-// TestCurl: at the port of ZooKeeper's clients HTTP is spoken, too, with their rights.
+// TestCurl: the admin address serves znodes over HTTP and obeys their ACLs. The client port speaks no HTTP.
 func TestCurl(t *testing.T) {
 	t.Parallel()
 	c := newTown(t, "--nodes", "1")
-	server := c.status().Nodes[0].Clients
-	conn, _, err := zk.Connect([]string{server}, 10*time.Second, zk.WithLogger(mute{}))
+	node := c.status().Nodes[0]
+	if response, err := http.Get("http://" + node.Clients + "/v1/status"); err == nil {
+		response.Body.Close()
+		t.Errorf("the client port answers HTTP with %s", response.Status)
+	}
+	conn, _, err := zk.Connect([]string{node.Clients}, 10*time.Second, zk.WithLogger(mute{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,7 +97,7 @@ func TestCurl(t *testing.T) {
 		{"GET", "kv/secret", "", "", 403, "forbid"},
 		{"GET", "kv/secret", "", "ann:pw", 200, `{"value":"42"}`},
 	} {
-		request, err := http.NewRequest(test.method, "http://"+server+"/v1/"+test.path, strings.NewReader(test.body))
+		request, err := http.NewRequest(test.method, "http://"+node.Admin+"/v1/"+test.path, strings.NewReader(test.body))
 		if err != nil {
 			t.Fatal(err)
 		}

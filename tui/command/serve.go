@@ -54,7 +54,7 @@ func newServe(l *lab) *cobra.Command {
 			"changes who votes; see `quorumlab help cluster add`. A replica with an empty or outdated data\n" +
 			"folder catches up from the others, and votes again once they have agreed to that.\n\n" +
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
-			"ZooKeeper's admin server.\n\n" +
+			"ZooKeeper's admin server, and reads and writes znodes at /v1/kv/KEY. The client port speaks no HTTP.\n\n" +
 			"The configuration file:\n\n" + serveExample,
 		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg",
 		Args:    noArguments,
@@ -221,16 +221,14 @@ func (s *server) open(ctx context.Context) error {
 		return err
 	}
 	doors.Bare = s.machine == "kv"
-	curl := newHandedOn()
 	if cluster.Znodes(c.Protocol) {
-		if s.port, err = s.newPort(parameters, curl.add); err != nil {
+		if s.port, err = s.newPort(parameters); err != nil {
 			return err
 		}
 		doors.Figures, doors.Execute = s.port.Figures, s.execute
 	}
 	s.door = door.New(doors)
 	if s.port != nil {
-		s.run(curl, s.door.Guard(s.door.Clients()))
 		if err := s.listenZooKeeper(); err != nil {
 			return err
 		}
@@ -240,10 +238,12 @@ func (s *server) open(ctx context.Context) error {
 	if c.Listen.Admin != "" {
 		operators := http.NewServeMux()
 		operators.Handle("/", s.door.Admin())
+		handler := http.Handler(operators)
 		if s.port != nil {
 			operators.Handle("GET /commands/", s.port.Commands())
+			handler = withGateway(operators, s.door.Clients())
 		}
-		if _, err := s.listenHTTP("$.listen.admin", c.Listen.Admin, operators); err != nil {
+		if _, err := s.listenHTTP("$.listen.admin", c.Listen.Admin, handler); err != nil {
 			return err
 		}
 	}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"net"
+	"net/http"
+	"strings"
 	"time"
 
 	"github.com/go-zookeeper/zk"
@@ -13,47 +15,19 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// The ZooKeeper client port also serves curl and browsers. Each request is a short
-// ZooKeeper session, with the permissions of its login.
-
-// handedOn is a listener for connections that another one accepted.
-type handedOn struct {
-	conns chan net.Conn
-	open  context.Context // ends when it is closed
-	close context.CancelFunc
+// withGateway adds the HTTP gateway for keys to the admin API of a ZooKeeper server, whose client
+// port speaks only ZooKeeper's protocol. Each request to the gateway is a short ZooKeeper session,
+// with the permissions of its login.
+func withGateway(admin, gateway http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// A ServeMux would redirect the invalid key a//b to a/b.
+		if strings.HasPrefix(r.URL.Path, "/v1/kv/") || r.URL.Path == "/v1/command" {
+			gateway.ServeHTTP(w, r)
+			return
+		}
+		admin.ServeHTTP(w, r)
+	})
 }
-
-func newHandedOn() *handedOn {
-	open, close := context.WithCancel(context.Background())
-	return &handedOn{make(chan net.Conn), open, close}
-}
-
-func (h *handedOn) add(conn net.Conn) {
-	select {
-	case h.conns <- conn:
-	case <-h.open.Done():
-		conn.Close()
-	}
-}
-
-// Accept implements net.Listener.
-func (h *handedOn) Accept() (net.Conn, error) {
-	select {
-	case conn := <-h.conns:
-		return conn, nil
-	case <-h.open.Done():
-		return nil, net.ErrClosed
-	}
-}
-
-// Close implements net.Listener.
-func (h *handedOn) Close() error {
-	h.close()
-	return nil
-}
-
-// Addr implements net.Listener.
-func (h *handedOn) Addr() net.Addr { return &net.TCPAddr{} }
 
 // execute executes a gateway command on znodes.
 func (s *server) execute(ctx context.Context, login string, c machine.Command) (result machine.Result, err error) {

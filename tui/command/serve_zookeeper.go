@@ -15,14 +15,14 @@ import (
 	"quorumlab/network/tcp/zookeeper"
 )
 
-// newPort returns the port for ZooKeeper's clients, which forwards HTTP clients.
-func (s *server) newPort(parameters map[string]string, http func(net.Conn)) (*zookeeper.Port, error) {
+// newPort returns the port for ZooKeeper's clients.
+func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
 	if len(c.Unheeded) > 0 {
 		s.log.Warn("some settings are ignored", "not", strings.Join(c.Unheeded, ", "))
 	}
 	config := zookeeper.Config{
-		HTTP: http, Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, Log: s.log,
+		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, Log: s.log,
 		Limits: zookeeper.Limits{
 			Packet: int32(z.Packet), Connections: z.Connections, Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
 		},

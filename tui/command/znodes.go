@@ -115,7 +115,7 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 	for _, server := range servers {
-		// A zookeeper node answers this too, even while it has no leader.
+		// The admin address of a zookeeper node answers this too.
 		if status, err := door.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
 			return otherProtocol(server, status.Protocol)
 		}

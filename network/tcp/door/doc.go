@@ -23,7 +23,7 @@
 // "expect", or "absent": true), delete, add and append. Whatever is left out of a result
 // is false or empty. Reads are as the protocol is configured: linearizable by default.
 //
-// The coordination service offers the same at its client port, except transactions and
+// The coordination service offers the same at its admin address, except transactions and
 // sessions. A key is a znode's path without the first slash, and a client with a login
 // (HTTP Basic) may do what the ACLs grant to it.
 //

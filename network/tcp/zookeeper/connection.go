@@ -133,15 +133,9 @@ func (c *connection) run(transport Transport) {
 		first, err = c.reader.Peek(4)
 	}
 	if err == nil {
-		switch word := string(first); {
-		case words[word] != nil:
+		if word := string(first); words[word] != nil {
 			c.port.answerWord(c, word)
-		case c.port.config.HTTP != nil && slices.Contains(methods, word):
-			c.conn.SetDeadline(time.Time{})
-			c.port.remove(c)
-			c.port.config.HTTP(begun{c.conn, c.reader})
-			return
-		default:
+		} else {
 			err = c.greet()
 		}
 	}
@@ -176,9 +170,6 @@ func (c *connection) run(transport Transport) {
 
 // tlsHandshake is the first byte of TLS. A packet whose length began with it would have 369 MB.
 const tlsHandshake = 0x16
-
-// methods are the beginnings of HTTP requests. Read as a packet length, each is a gigabyte.
-var methods = []string{"GET ", "HEAD", "PUT ", "POST", "DELE", "OPTI"}
 
 // begun is a connection whose first bytes were read.
 type begun struct {

@@ -9,8 +9,8 @@
 //
 // The reader passes on everything that has arrived at once, and the writer sends
 // everything waiting in one system call. The first four bytes may instead be a command
-// word, which is answered in text (words.go), the beginning of an HTTP request, which
-// another handler answers, or that of TLS.
+// word, which is answered in text (words.go), or the beginning of TLS. The port speaks
+// no other protocol.
 //
 // A malformed request is answered in its turn, as ZooKeeper does: the node gets a ping in
 // its place, and the answer carries the error.

@@ -27,8 +27,6 @@ type Config struct {
 	// TLS is for the listeners that are not Plain. The subject of a client's certificate is one of
 	// its identities.
 	TLS *tls.Config
-	// HTTP is given the connections from curl or a browser; nil: they are closed.
-	HTTP func(net.Conn)
 	// SuperDigest is the superuser's user:digest, as an ACL names users; "": none.
 	SuperDigest string
 	// Words are the four-letter words that are answered; "*" stands for all.
