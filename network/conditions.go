@@ -22,6 +22,9 @@ type Conditions struct {
 	Corrupt Probability
 	// Bandwidth in bytes per second, 0 for unlimited.
 	Bandwidth uint64
+	// MTU is the size in bytes, headers included, above which a message never arrives, as on a
+	// path whose MTU discovery is broken. It is 0 if there is no limit.
+	MTU uint64 `json:",omitzero"`
 }
 
 // Fate is what happens to one packet and its duplicate.

@@ -178,15 +178,19 @@ func (n *Network) Deliver(from, to protocols.NodeID, id uint64) Delivery {
 	return Delivery{Outcome: Delivered, Packet: packet}
 }
 
-// Drop loses a datagram in flight. It reports false if there is none of this
-// ID, or the link is a stream, which drops nothing by itself.
+// Drop loses a message in flight, and reports whether it could. A stream retransmits, so it can
+// lose only what is left of a connection that broke: its first message, with all up to the marker.
 func (n *Network) Drop(from, to protocols.NodeID, id uint64) bool {
 	link := n.Link(from, to)
 	i, found := link.Index(id)
-	if !found || n.Kind == protocols.Stream {
+	switch {
+	case found && n.Kind == protocols.Datagram:
+		link.remove(i)
+	case found && i == 0 && link.Breaks > 0 && !link.Queue[0].Break:
+		link.skip()
+	default:
 		return false
 	}
-	link.remove(i)
 	return true
 }
 

@@ -267,6 +267,8 @@ func (a *agenda) disk(f language.DiskFault) error {
 	switch {
 	case f.Slow != nil:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowDisk, By: *f.Slow}, sim.Fault{Kind: sim.SlowDisk})
+	case f.Hung:
+		return a.last(f.Node, f.For, sim.Fault{Kind: sim.HangDisk, On: true}, sim.Fault{Kind: sim.HangDisk})
 	case f.Full:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
 	case f.FailFsync:

@@ -96,7 +96,7 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 		case language.LinksChange, language.Pause, language.Slow, language.Handover:
 			written = true
 		case language.DiskFault:
-			written = a.Slow != nil
+			written = a.Slow != nil || a.Hung
 		}
 		if written && entry.At > from {
 			run.Timeline = append(run.Timeline, entry)

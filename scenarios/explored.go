@@ -135,6 +135,9 @@ func judgeFinding(run *language.Run, f *explore.Finding) verdict.Verdict {
 func Unplayed(run *language.Run, from string) (faults []string) {
 	after, _ := time.ParseDuration(from) // it was checked
 	c := &course{run: run}
+	if run.Links.Default.MTU > 0 || slices.ContainsFunc(run.Links.Between, func(l language.LinkConditions) bool { return l.Conditions.MTU > 0 }) {
+		faults = append(faults, "links lose large messages (0s)")
+	}
 	for _, entry := range run.Timeline {
 		omits := func(omitted bool, what string) {
 			if omitted && entry.At > after {
@@ -146,6 +149,11 @@ func Unplayed(run *language.Run, from string) (faults []string) {
 			omits(a.Jump != nil, "a clock jumps")
 		case language.DiskFault:
 			omits(a.Rots(), "a disk is damaged")
+			omits(a.Hung, "a disk hangs")
+		case language.LinksChange: // The part before `from` is played without an MTU too.
+			if a.Change.MTU != nil && *a.Change.MTU > 0 {
+				faults = append(faults, fmt.Sprintf("links lose large messages (%v)", entry.At))
+			}
 		case language.Handover:
 			omits(true, "a handover")
 		case language.Pause: // to the others it is a delay, but applications go by their clocks

@@ -105,7 +105,7 @@ func (p *phases) fault(w *sim.World, f *sim.Fault, now time.Duration) {
 		p.turn(f.By > 0, language.FaultSlow, at, now)
 	case sim.SlowDisk:
 		p.turn(f.By > 0, language.FaultDisk, at, now)
-	case sim.FillDisk:
+	case sim.FillDisk, sim.HangDisk:
 		p.turn(f.On, language.FaultDisk, at, now)
 	case sim.RotRecord, sim.RotMeta, sim.RotSnapshot, sim.LoseDisk:
 		p.losses = slices.DeleteFunc(p.losses, func(l loss) bool { return l.node == f.Node })

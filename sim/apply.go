@@ -74,7 +74,7 @@ func (w *World) fire(c Choice, step *Step) {
 
 func (w *World) sync(c Choice, step *Step) {
 	cell := w.cell(c.Node)
-	if !cell.Up || cell.Paused || cell.Disk.Syncing == 0 || cell.Disk.Full || cell.Disk.Failing {
+	if !cell.Up || cell.Paused || cell.Disk.Syncing == 0 || cell.Disk.Full || cell.Disk.Failing || cell.Disk.Hung {
 		return
 	}
 	step.Done = true

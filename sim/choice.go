@@ -16,7 +16,7 @@ const (
 	// Deliver takes packet ID off the link Node→Peer and gives it to Peer.
 	// On a stream ID is that of the oldest packet in flight.
 	Deliver Kind = iota + 1
-	// Drop loses packet ID of the datagram link Node→Peer.
+	// Drop loses packet ID of the link Node→Peer: a datagram, or what is left of a broken stream.
 	Drop
 	// Duplicate copies packet ID of the datagram link Node→Peer.
 	Duplicate

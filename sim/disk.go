@@ -19,6 +19,8 @@ type Disk struct {
 	// Full: every force ends in an error. Failing: the next force ends in an error (EIO).
 	// Either stops the node: after a failed fsync nobody knows what the disk holds.
 	Full, Failing bool
+	// Hung is true while no fsync returns, neither with success nor with an error.
+	Hung bool
 }
 
 // Start begins a force that covers all that is pending, unless one is under

@@ -23,7 +23,7 @@
 //     a crash keeps any prefix of what was not forced, and after a failed fsync nobody
 //     knows what was kept, and the node stops;
 //   - a cut loses the datagrams on their way, and holds up streams until the link is
-//     healed or the stream breaks;
+//     healed or the stream breaks; a link's MTU does the same to large messages only;
 //   - a client's operation fails only if it certainly did not happen: after a timeout or
 //     a broken connection its outcome is Info.
 //
@@ -37,7 +37,7 @@
 //     every older copy of a disk at once (in reality only when a peer that knows better is up);
 //   - links: a corrupted packet is always detected; queues are unbounded; a client's
 //     connection is never half open, and only loss, cuts and crashes affect it: no
-//     damage, no limited bandwidth; its clock is exact;
+//     damage, no limited bandwidth, no MTU; its clock is exact;
 //   - nodes: a step takes no time unless the node is slowed down, memory is unlimited,
 //     and a node stops as a whole or not at all.
 //

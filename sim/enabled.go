@@ -52,6 +52,8 @@ func (w *World) addPackets(choices []Choice, link *network.Link) []Choice {
 		}
 		if datagram {
 			choices = append(choices, c.of(Drop), c.of(Duplicate))
+		} else if i == 0 && link.Breaks > 0 && !packet.Break {
+			choices = append(choices, c.of(Drop))
 		}
 		if !packet.Break && !packet.Corrupted {
 			choices = append(choices, c.of(Corrupt))
@@ -87,7 +89,7 @@ func (c *Cell) addChoices(choices []Choice) []Choice {
 		for i := range c.Timers {
 			choices = append(choices, Choice{Kind: Fire, Node: c.ID, ID: c.Timers[i].ID})
 		}
-		if c.Disk.Syncing > 0 && !c.Disk.Full && !c.Disk.Failing {
+		if c.Disk.Syncing > 0 && !c.Disk.Full && !c.Disk.Failing && !c.Disk.Hung {
 			choices = append(choices, Choice{Kind: Sync, Node: c.ID})
 		}
 		if c.Disk.Syncing > 0 {

@@ -223,7 +223,7 @@ func walks(t *testing.T, setup *sim.Setup) {
 		w.check()
 	})
 	for kind := sim.Deliver; kind <= sim.Lose; kind++ {
-		impossible := kind == sim.Drop || kind == sim.Duplicate
+		impossible := kind == sim.Duplicate
 		if world, _ := sim.NewWorld(setup); world.Network.Kind == protocols.Datagram {
 			impossible = kind == sim.Break
 		}

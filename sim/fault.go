@@ -34,7 +34,7 @@ type Fault struct {
 	// Count is the number of forces until CrashAtSync (1: the next), or the
 	// position of RotRecord.
 	Count uint64 `json:"count,omitzero"`
-	// On switches FillDisk.
+	// On switches FillDisk and HangDisk.
 	On bool `json:"on,omitzero"`
 	// Conditions are what SetLinks sets.
 	Conditions network.Conditions `json:"conditions,omitzero"`
@@ -83,6 +83,7 @@ const (
 	JumpClock   FaultKind = "clock-jump"    // Node, By
 	DriftClock  FaultKind = "clock-drift"   // Node, Drift
 	SlowDisk    FaultKind = "disk-slow"     // Node, By a force; 0 ends it
+	HangDisk    FaultKind = "disk-hung"     // Node, On; it outlasts restarts
 	FillDisk    FaultKind = "disk-full"     // Node, On
 	FailForce   FaultKind = "disk-eio"      // Node: the next force fails
 	RotRecord   FaultKind = "disk-rot"      // Node, Count
@@ -112,6 +113,8 @@ func (w *World) injectFault(f *Fault, step *Step) {
 		w.cell(f.Node).Clock.Jump(w.Now, f.By)
 	case DriftClock:
 		w.cell(f.Node).Clock.SetDrift(w.Now, f.Drift)
+	case HangDisk:
+		w.cell(f.Node).Disk.Hung = f.On
 	case FillDisk:
 		w.cell(f.Node).Disk.Full = f.On
 	case FailForce:

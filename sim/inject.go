@@ -50,6 +50,10 @@ func (s *Simulator) injectFault(f Fault) {
 		s.nodes[f.Node-1].slow = f.By
 	case SlowDisk:
 		s.nodes[f.Node-1].diskSlow = f.By
+	case HangDisk:
+		if disk := &s.World.cell(f.Node).Disk; disk.Hung && !f.On && disk.Syncing > 0 {
+			s.scheduleSync(f.Node)
+		}
 	case SetLinks:
 		s.setLinks(f.Pairs, f.Conditions)
 	case DriftClock:
@@ -68,6 +72,7 @@ func (s *Simulator) setLinks(pairs []network.Pair, c network.Conditions) {
 		pair := network.Pair{From: protocols.NodeID(i/len(s.nodes) + 1), To: protocols.NodeID(i%len(s.nodes) + 1)}
 		if pair.From != pair.To && (pairs == nil || slices.Contains(pairs, pair)) {
 			s.link(pair.From, pair.To).conditions = c
+			s.retransmit(pair.From, pair.To)
 		}
 	}
 }

@@ -71,6 +71,10 @@ type link struct {
 	// stalled is the number of the choice that will break the stream blocked by a cut, 0 if
 	// none; a choice from an earlier stall is void.
 	stalled uint64
+	// blocked is the latest message that blocked the stream because it exceeded the MTU.
+	blocked uint64
+	// blockedBreak is the number of the choice that breaks the stream if that message still blocks it.
+	blockedBreak uint64
 	// doubles are the duplicates drawn but not yet made.
 	doubles []double
 	// overdue are packets of a stream that became due while an earlier one was still
@@ -227,7 +231,8 @@ func (s *Simulator) rescue(err *error) {
 func (s *Simulator) postpone(next *due) bool {
 	switch c := next.choice; c.Kind {
 	case Break:
-		return s.link(c.Node, c.Peer).stalled != next.number || !s.World.Network.Stalled(c.Node, c.Peer)
+		cutTooLong := s.link(c.Node, c.Peer).stalled == next.number && s.World.Network.Stalled(c.Node, c.Peer)
+		return !cutTooLong && !s.blockedTooLong(next)
 	case Expire:
 		return s.outlasted(c)
 	case Invoke:
@@ -238,7 +243,7 @@ func (s *Simulator) postpone(next *due) bool {
 	if id == 0 {
 		return false
 	}
-	if s.withhold(next) {
+	if s.withhold(next) || next.choice.Kind == Deliver && s.applyMTU(next.choice) {
 		return true
 	}
 	host, cell := &s.nodes[id-1], s.World.cell(id)
@@ -269,7 +274,7 @@ func (s *Simulator) handler(c Choice) protocols.NodeID {
 // choose applies a choice now, and schedules its consequences.
 func (s *Simulator) choose(c Choice) {
 	if c.Kind == Sync {
-		if c.ID != s.nodes[c.Node-1].forces || s.springTrap(c) {
+		if c.ID != s.nodes[c.Node-1].forces || s.World.cell(c.Node).Disk.Hung || s.springTrap(c) {
 			return
 		}
 		c = s.forceOutcome(c)

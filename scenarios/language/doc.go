@@ -54,6 +54,10 @@
 // opposite (heal, restart) or the end of the run. `{at: …, disk: n1, lost: true}` stops a node and
 // empties its disk; like a crash, it needs a `restart`.
 //
+// Gray failures leave a node running and reachable. With `{at: …, disk: n1, hung: true}` no
+// fsync of n1 returns. With `{at: …, links: {mtu: 1500}, between: [n1 -> n2, n1 -> n3]}` these links
+// lose only messages above 1500 bytes.
+//
 // The voters are set by `cluster: {members: …}` at the start, and changed by `{at: …,
 // reconfigure: …}`: an operator, who is not a client, asks the nodes in turn until one
 // answers. With `{at: …, lead: n2}` the operator asks the leader to hand over. `core` ends a

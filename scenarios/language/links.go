@@ -85,6 +85,9 @@ func (l *Links) decode(d *decoder, t *tree) {
 
 func (l *Links) encode(e encoder) *tree {
 	change := changeTo(&l.Default)
+	if l.Default.MTU == 0 {
+		change.MTU = nil // Hardly any run has an MTU from the start.
+	}
 	return e.structure(l, &change)
 }
 
@@ -100,6 +103,9 @@ func (l *LinkConditions) decode(d *decoder, t *tree) {
 
 func (l *LinkConditions) encode(e encoder) *tree {
 	pair, change := pairForm(l.Pair), changeTo(&l.Conditions)
+	if l.Conditions.MTU == 0 && e.run.Links.Default.MTU == 0 {
+		change.MTU = nil
+	}
 	return e.structure(&pair, &change)
 }
 
@@ -117,6 +123,8 @@ type ConditionsChange struct {
 	Corrupt *network.Probability `yaml:"corrupt,omitempty"`
 	// Such as 10MB/s. Default: no limit.
 	Bandwidth *uint64 `yaml:"bandwidth,omitempty" as:"speed"`
+	// Messages above this many bytes, headers included, never arrive (an MTU black hole). On a stream such a message blocks all behind it until the connection breaks. Default 0: no limit.
+	MTU *uint64 `yaml:"mtu,omitempty"`
 }
 
 // Reordering changes how often and for how long datagrams are held back.
@@ -139,7 +147,7 @@ func (r *Reordering) decode(d *decoder, t *tree) {
 // c.
 func changeTo(c *network.Conditions) ConditionsChange {
 	return ConditionsChange{
-		Delay: &c.Delay, Loss: &c.Loss, Duplicate: &c.Duplicate, Corrupt: &c.Corrupt, Bandwidth: &c.Bandwidth,
+		Delay: &c.Delay, Loss: &c.Loss, Duplicate: &c.Duplicate, Corrupt: &c.Corrupt, Bandwidth: &c.Bandwidth, MTU: &c.MTU,
 		Reorder: Reordering{&c.Reorder, &c.ReorderDelay},
 	}
 }
@@ -168,6 +176,7 @@ func (c ConditionsChange) On(conditions network.Conditions) network.Conditions {
 	set(&conditions.ReorderDelay, c.Reorder.Delay)
 	set(&conditions.Corrupt, c.Corrupt)
 	set(&conditions.Bandwidth, c.Bandwidth)
+	set(&conditions.MTU, c.MTU)
 	return conditions
 }
 

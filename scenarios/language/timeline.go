@@ -115,6 +115,8 @@ type DiskFault struct {
 	Node Target `yaml:"disk" jsonschema:"required" as:"each"`
 	// Additional time for every fsync.
 	Slow *time.Duration `yaml:"slow,omitempty"`
+	// No fsync returns while the fault lasts, even after a restart. The node keeps running.
+	Hung bool `yaml:"hung,omitempty"`
 	// No space is left: the next fsync fails, and the node stops.
 	Full bool `yaml:"full,omitempty"`
 	// The next fsync fails, and the node stops.
@@ -133,7 +135,7 @@ type DiskFault struct {
 	// The disk is damaged or lost only if the other nodes can do without it: enough of
 	// them have recovered what their disks lost earlier.
 	Spared bool `yaml:"spared,omitempty"`
-	// How long it stays slow or full. Default: to the end.
+	// How long it stays slow, hung or full. Default: to the end.
 	For time.Duration `yaml:"for,omitempty" above0:"a length"`
 }
 

@@ -218,6 +218,9 @@ func (b *inbox) nodes() {
 		if cell.Disk.Full || cell.Disk.Failing {
 			item.why[Deliver] = "the disk is full or failing, so this fsync will fail"
 		}
+		if cell.Disk.Hung {
+			item.why[Deliver] = "the disk hangs, so this fsync does not return"
+		}
 		b.add(item)
 	}
 }

@@ -23,6 +23,9 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 		}
 		return "healed"
 	case sim.SetLinks:
+		if mtu := f.Conditions.MTU; mtu > 0 {
+			return fmt.Sprintf("messages above %d bytes are lost: %s", mtu, n.links(f))
+		}
 		return "links change: " + n.links(f)
 	case sim.CrashAtSync:
 		return name + " will crash at an fsync"
@@ -34,6 +37,11 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 		return fmt.Sprintf("%s: the clock drifts by %d ppm", name, f.Drift)
 	case sim.SlowDisk:
 		return name + ": every fsync takes " + longer(f.By)
+	case sim.HangDisk:
+		if !f.On {
+			return name + ": the disk works again"
+		}
+		return name + ": the disk hangs"
 	case sim.FillDisk:
 		if !f.On {
 			return name + ": the disk has room again"

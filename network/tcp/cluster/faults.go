@@ -25,6 +25,8 @@ func Possible(f sim.Fault) error {
 	switch {
 	case f.Kind == sim.RotRecord, f.Kind == sim.RotMeta, f.Kind == sim.RotSnapshot:
 		return fmt.Errorf("%w: a disk does not rot when told to", ErrImpossible)
+	case f.Kind == sim.HangDisk, f.Conditions.MTU > 0:
+		return fmt.Errorf("%w: the supervisor injects neither a hung disk nor an MTU", ErrImpossible)
 	case f.Kind == sim.EditConfig:
 		return fmt.Errorf("%w: the supervisor does not edit a node's configuration", ErrImpossible)
 	case f.Kind == sim.JumpClock && f.By < 0:
