@@ -66,6 +66,8 @@ type Protocol struct {
 	Contenders []Contender
 	// Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
 	Scenarios fs.FS
+	// Timeouts names the parameters that say how long nodes wait for each other, if any do.
+	Timeouts Timeouts
 	// Served holds the defaults of parameters that differ on a real cluster.
 	Served map[string]string
 	// LabOnly says why the protocol cannot run on a real cluster, "" if it can.

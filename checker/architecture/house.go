@@ -80,7 +80,7 @@ network pure: protocols
 network/tcp: protocols protocols/state network golang.org/x/sys/unix
 # What operators see of a real node, and clients of one without znodes. It knows the two state
 # machines that are served, and no protocol.
-network/tcp/door: protocols protocols/machine protocols/zookeeper/tree network/tcp github.com/VictoriaMetrics/metrics
+network/tcp/door: protocols protocols/machine protocols/zookeeper/tree network/durable network/tcp github.com/VictoriaMetrics/metrics
 # The port for ZooKeeper's clients: each connection is a peer of the node.
 network/tcp/zookeeper: protocols protocols/zookeeper protocols/zookeeper/tree protocols/zookeeper/jute network/tcp
 # Nodes as processes: their configuration, and who starts and strikes them. The faults are

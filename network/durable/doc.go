@@ -8,9 +8,10 @@
 //     Persists, including at least all those reported as Persisted. A write is kept as a
 //     whole or not at all. The last redundant snapshot may be missing
 //     (protocols.SaveSnapshot).
-//   - Persist does not wait unless its queue is very long. One goroutine takes everything
-//     queued and writes it with one fsync (group commit), then reports the mark.
-//     Snapshots are written, and files removed, in parallel.
+//   - Persist never waits for the disk. One goroutine takes everything queued and writes
+//     it with one fsync (group commit), then reports the mark. Snapshots are written, and
+//     files removed, in parallel.
+//   - A Monitor knows how long the current fsync has been outstanding, and logs slow ones.
 //   - Unreadable data is reported as damaged, and stays so until the node replaces it or
 //     cuts it off: the protocol decides whether to refuse or to rejoin
 //     (protocols.Disk.Damaged, MetaDamaged, SnapshotDamaged).

@@ -42,6 +42,8 @@ type Options struct {
 	// Damaged, if not nil, is called by Recover for each file that differs from what was
 	// written. The Disk shows what the node lacks as a result.
 	Damaged func(file, what string)
+	// Monitor, if not nil, measures how long the store waits for the file system.
+	Monitor *Monitor
 }
 
 // Store is one node's disk. Persist, Close and the calls to tell follow the contract of a
@@ -78,27 +80,31 @@ type Store struct {
 	removing               sync.Mutex // held while files are removed
 
 	mu sync.Mutex
-	// wake tells the writer that there is work; space tells Persist that there
-	// is room; stopped is closed when the writer has ended.
-	wake, space sync.Cond
-	stopped     chan struct{}
-	queue       []protocols.Persist
-	next        bounds // as it will be when all that is queued is written
-	saved       bool   // what is saving is whole
+	// wake signals the writer that there is work.
+	wake sync.Cond
+	// stopped is closed when the writer has ended.
+	stopped chan struct{}
+	queue   []protocols.Persist
+	next    bounds // as it will be when all that is queued is written
+	saved   bool   // what is saving is whole
 	// failure is the error after which nothing is written or reported.
 	failure   error
 	recovered bool
 	closing   bool
 }
 
-// queueMax is how many Persists may wait for the disk before Persist blocks.
-const queueMax = 4096
+// queueMax is how many Persists may wait for the disk before the store fails. A node that notices
+// its stalled disk stops writing long before that; the limit bounds the memory of one that does not.
+const queueMax = 1 << 20
 
 // New returns the store in a folder, which need not exist. Nothing is touched
 // before Recover.
 func New(dir string, options Options) *Store {
 	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
-	s.wake.L, s.space.L = &s.mu, &s.mu
+	s.wake.L = &s.mu
+	if options.Monitor != nil {
+		s.fs = monitoredFS{FS: s.fs, monitor: options.Monitor}
+	}
 	return s
 }
 
@@ -245,13 +251,13 @@ func (s *Store) release() error {
 	return all
 }
 
-// Persist queues writes behind all earlier ones. It blocks only while the queue is very
-// long. Indices outside the log are a bug in the node, and panic.
+// Persist queues writes behind all earlier ones. It never waits for the disk, so that
+// the node can still step down and answer while an fsync hangs. Indices outside the log are a bug in the node, and panic.
 func (s *Store) Persist(persist protocols.Persist) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.queue) >= queueMax && s.failure == nil && !s.closing {
-		s.space.Wait()
+	if len(s.queue) >= queueMax {
+		s.failLocked(fmt.Errorf("an fsync has not returned, and %d writes are queued behind it", queueMax))
 	}
 	if s.failure != nil || s.closing || !s.recovered {
 		return
@@ -288,13 +294,17 @@ func (b *bounds) take(write protocols.Write) {
 func (s *Store) fail(err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.failLocked(err)
+}
+
+// failLocked is fail for a caller that holds the lock.
+func (s *Store) failLocked(err error) {
 	if s.failure != nil {
 		return
 	}
 	s.failure = s.named(err)
 	s.queue = nil
 	s.wake.Signal()
-	s.space.Broadcast()
 	if s.recovered && !s.closing {
 		s.tell(0, s.failure)
 	}
@@ -313,7 +323,6 @@ func (s *Store) Close() error {
 	again, recovered := s.closing, s.recovered
 	s.closing, s.queue = true, nil
 	s.wake.Signal()
-	s.space.Broadcast()
 	s.mu.Unlock()
 	if again && recovered || s.lock == nil {
 		return nil

@@ -62,7 +62,6 @@ func (s *Store) take() (batch []protocols.Persist, saved bool) {
 	}
 	batch = s.queue
 	s.queue = nil
-	s.space.Broadcast()
 	return batch, s.saved
 }
 
@@ -81,7 +80,7 @@ func (s *Store) told(mark uint64) {
 // persist writes a batch and waits until it is stable.
 func (s *Store) persist(batch []protocols.Persist, saved bool) error {
 	if s.options.BeforeForce != nil {
-		if err := s.options.BeforeForce(); err != nil {
+		if err := s.options.Monitor.measure(s.dir, s.options.BeforeForce); err != nil {
 			return err
 		}
 	}

@@ -18,8 +18,8 @@ type Disk interface {
 	// its arguments.
 	Recover(tell func(mark uint64, err error)) (protocols.Disk, error)
 
-	// Persist queues the writes behind all earlier ones. It may block while
-	// too much is queued, but not on tell. After a failure it does nothing.
+	// Persist queues the writes behind all earlier ones. It never waits for the
+	// disk, which fails if too much is queued. After a failure it does nothing.
 	// A crash keeps a prefix of the writes, each whole or not at all.
 	Persist(persist protocols.Persist)
 

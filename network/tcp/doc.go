@@ -60,6 +60,10 @@
 // that on Linux keeps running while the machine sleeps, as leases require. It starts
 // anywhere, since no protocol keeps a reading across a restart.
 //
+// The transport's own timeouts follow the protocol's (Limits.WithTimeouts), and count the
+// time without progress, so a slow link or a short pause breaks no stream. Neither the loop
+// nor a handshake waits for a disk that hangs.
+//
 // The package knows no protocol by name: nodes, codecs and disks are passed in. Of this
 // module it may import protocols, protocols/state and network.
 package tcp

@@ -191,7 +191,7 @@ func (d *Driver) count() {
 	for id, p := range d.peers {
 		said[id] = p.last()
 	}
-	err := d.past.change(func(f *Founding) (news bool) {
+	err := d.past.updatePeers(func(f *Founding) (news bool) {
 		for id, heard := range said {
 			news = f.count(id, heard) || news
 		}
@@ -222,6 +222,7 @@ func (d *Driver) end() {
 	}
 	d.all.Wait()
 	d.count()
+	d.past.background.Wait()
 	if err := d.config.Disk.Close(); err != nil && d.err == nil {
 		d.err = fmt.Errorf("the disk could not be closed: %w", err)
 	}

@@ -152,6 +152,7 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 	stop := f.answer()
 	defer func() {
 		stop()
+		f.background.Wait()
 		begun = f.now() // with whoever was met until now
 	}()
 	if err := f.awaitAlone(ctx); err != nil {
@@ -178,7 +179,7 @@ func Found(ctx context.Context, config Config, members []protocols.NodeID) (begu
 // than ends, because the other process may be this node's last life, on a machine that has just crashed.
 func (f *founder) awaitAlone(ctx context.Context) error {
 	for warned := false; ; warned = true {
-		answers, _ := f.askAll(ctx, compareWithin, true)
+		answers, _ := f.askAll(ctx, censusTimeout, true)
 		maps.DeleteFunc(answers, func(_ protocols.NodeID, answer Founding) bool { return !answer.twin })
 		if len(answers) == 0 {
 			return ctx.Err()
@@ -186,7 +187,7 @@ func (f *founder) awaitAlone(ctx context.Context) error {
 		if !warned {
 			f.config.Log.Warn(twinText(f.config.Self), "peers", slices.Sorted(maps.Keys(answers)), "hint", "this one waits until the other has ended")
 		}
-		Rest(ctx, compareWithin)
+		Rest(ctx, stragglerWaitMin)
 	}
 }
 
@@ -197,7 +198,7 @@ func twinText(id protocols.NodeID) string {
 
 // compare asks all running peers for the last life of this node that they know of.
 func (f *founder) compare(ctx context.Context) error {
-	answers, _ := f.askAll(ctx, compareWithin, false)
+	answers, _ := f.askAll(ctx, censusTimeout, false)
 	if err := f.learn(answers); err != nil {
 		return err
 	}
@@ -217,7 +218,7 @@ func (f *founder) compare(ctx context.Context) error {
 // would have to stop if all of them were members. It returns 0 if every node that answers knows all.
 func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (who, of protocols.NodeID) {
 	f := &founder{config: d.config, past: past{known: d.past.now()}}
-	answers, _ := f.askAll(ctx, compareWithin, false)
+	answers, _ := f.askAll(ctx, censusTimeout, false)
 	for _, id := range nodes {
 		for _, other := range nodes {
 			if answer, heard := answers[id]; heard && answer.told != nil && !slices.Contains(answer.told, other) {
@@ -228,8 +229,14 @@ func (d *Driver) Unaware(ctx context.Context, nodes []protocols.NodeID) (who, of
 	return 0, 0
 }
 
-// compareWithin is how long a node waits for a peer that is cut off.
-const compareWithin = 500 * time.Millisecond
+const (
+	// censusTimeout is how long a node waits if no peer answers at all. It allows for several
+	// round trips on the slowest of links. A node without peers could not serve meanwhile anyway.
+	censusTimeout = 4 * time.Second
+	// stragglerWaitMin is the least time that the other peers get once enough have answered. They
+	// get more on slow links: twice as long as those answers took.
+	stragglerWaitMin = 500 * time.Millisecond
+)
 
 // founder is a node that starts: it asks its peers how the cluster began, or, if it knows,
 // whether its disk has forgotten anything.
@@ -341,6 +348,7 @@ func (f *founder) askAll(ctx context.Context, within time.Duration, probe bool) 
 	var all sync.WaitGroup
 	var mu sync.Mutex
 	answers = map[protocols.NodeID]Founding{}
+	start := time.Now()
 	for id, address := range f.config.Peers {
 		all.Go(func() {
 			answer, err := f.ask(ctx, id, address, probe)
@@ -348,6 +356,9 @@ func (f *founder) askAll(ctx context.Context, within time.Duration, probe bool) 
 			defer mu.Unlock()
 			if err == nil {
 				answers[id] = answer
+				if answer.Begun || f.allMembersIn(answers) { // A peer that is cut off must not hold up the start.
+					time.AfterFunc(max(stragglerWaitMin, 2*time.Since(start)), cancel)
+				}
 			}
 			if err == nil && !answer.Begun && answer.Founders != nil && !slices.Equal(answer.Members(), f.members) {
 				err = fmt.Errorf("its members are %v, those of this node %v", answer.Members(), f.members)
@@ -359,6 +370,14 @@ func (f *founder) askAll(ctx context.Context, within time.Duration, probe bool) 
 	}
 	all.Wait()
 	return answers, missing
+}
+
+// allMembersIn reports whether all other members have answered.
+func (f *founder) allMembersIn(answers map[protocols.NodeID]Founding) bool {
+	return !slices.ContainsFunc(f.members, func(id protocols.NodeID) bool {
+		_, answered := answers[id]
+		return !answered && id != f.config.Self
+	})
 }
 
 func (f *founder) ask(ctx context.Context, id protocols.NodeID, address string, probe bool) (Founding, error) {

@@ -281,8 +281,7 @@ func (c *Config) call(ctx context.Context, id protocols.NodeID, address string, 
 	if address == "" {
 		return nil, nil, errNotNamed
 	}
-	var dialer net.Dialer
-	conn, err := dialer.DialContext(ctx, "tcp", address)
+	conn, err := dialPeer(ctx, address)
 	if err != nil {
 		return nil, nil, err
 	}

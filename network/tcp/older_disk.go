@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"time"
 
 	"quorumlab/protocols"
 )
@@ -103,8 +104,23 @@ func (f *Founding) count(id protocols.NodeID, heard met) bool {
 type past struct {
 	label Label // nil: the disk says nothing
 
+	// writing is held while the label is written, and mu never is, so that a hung disk
+	// blocks no reader.
+	writing sync.Mutex
+	// background counts the goroutines that write Peers to the label.
+	background sync.WaitGroup
+
 	mu    sync.Mutex
 	known Founding
+	// nextWrite is the background write that has not started yet, or nil.
+	nextWrite *labelWrite
+}
+
+// labelWrite is one write of the label in the background.
+type labelWrite struct {
+	// done is closed when the write has ended, and err is set.
+	done chan struct{}
+	err  error
 }
 
 // now returns what the disk says.
@@ -122,26 +138,74 @@ func (p *past) claim(known memory) {
 }
 
 // change applies a function to the disk's Founding and stores it, unless it returns false.
+// Readers see the change only once it is durable. The function must leave Peers alone.
 func (p *past) change(change func(*Founding) bool) error {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	next := p.known
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	next := p.now()
 	if !change(&next) {
 		return nil
 	}
-	if p.label != nil {
-		b, _ := json.Marshal(next) // it is plain data
-		if err := p.label.SetLabel(b); err != nil {
-			return err
-		}
+	if err := p.writeLabel(next); err != nil {
+		return err
 	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	next.Peers, next.claims = p.known.Peers, p.known.claims // These may have changed during the write.
 	p.known = next
 	return nil
 }
 
+func (p *past) writeLabel(f Founding) error {
+	if p.label == nil {
+		return nil
+	}
+	b, _ := json.Marshal(f) // it is plain data
+	return p.label.SetLabel(b)
+}
+
+// labelWaitMax is how long updatePeers waits for the disk.
+const labelWaitMax = 200 * time.Millisecond
+
+// updatePeers applies a function that changes only Peers, and stores the result unless the function
+// returns false. Readers see the change at once. If the disk is slow the write goes on in the
+// background, so that no handshake times out; a crash meanwhile loses only evidence against an
+// older copy of a peer's disk.
+func (p *past) updatePeers(update func(*Founding) bool) error {
+	p.mu.Lock()
+	if !update(&p.known) {
+		p.mu.Unlock()
+		return nil
+	}
+	if p.nextWrite == nil {
+		p.nextWrite = &labelWrite{done: make(chan struct{})}
+		p.background.Go(p.writePeers)
+	}
+	write := p.nextWrite
+	p.mu.Unlock()
+	select {
+	case <-write.done:
+		return write.err
+	case <-time.After(labelWaitMax):
+		return nil
+	}
+}
+
+// writePeers carries out nextWrite, which covers all updates made before it starts.
+func (p *past) writePeers() {
+	p.writing.Lock()
+	defer p.writing.Unlock()
+	p.mu.Lock()
+	write, known := p.nextWrite, p.known
+	p.nextWrite = nil
+	p.mu.Unlock()
+	write.err = p.writeLabel(known)
+	close(write.done)
+}
+
 // meet notes which life of a peer this node deals with, before it does.
 func (p *past) meet(id protocols.NodeID, now met) error {
-	return p.change(func(f *Founding) bool { return f.meet(id, now) })
+	return p.updatePeers(func(f *Founding) bool { return f.meet(id, now) })
 }
 
 // ErrOlderCopy is why a driver stops when a peer knows of a start of this node, or of writes,
@@ -151,6 +215,9 @@ var ErrOlderCopy = errors.New("the data are an older copy: what the node promise
 // recall returns ErrOlderCopy if the disk has forgotten anything that a peer knows of. From then
 // on it is another disk.
 func (p *past) recall(known memory, forced uint64) error {
+	if !p.now().forgot(known, forced) { // The usual case must not wait for a write in flight.
+		return nil
+	}
 	forgot := false
 	err := p.change(func(f *Founding) bool {
 		if forgot = f.forgot(known, forced); forgot {
@@ -181,9 +248,11 @@ func (p *past) begin(damaged bool) error {
 		if damaged || older {
 			f.Disk = newSerial()
 		}
-		f.claims = nil
 		return true
 	})
+	p.mu.Lock()
+	p.known.claims = nil
+	p.mu.Unlock()
 	if older && err == nil {
 		err = ErrOlderCopy
 	}

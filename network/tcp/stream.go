@@ -73,10 +73,10 @@ func (s *stream) write() error {
 	limits := s.peer.driver.config.Limits
 	idle := time.NewTicker(limits.KeepAlive)
 	defer idle.Stop()
+	conn := progressConn{conn: s.conn, timeout: limits.Silence}
 	var frames [][]byte
 	if s.dialed {
-		s.conn.SetWriteDeadline(time.Now().Add(limits.Silence))
-		if err := writeHandshake(s.conn, nil); err != nil { // the confirmation
+		if err := writeHandshake(conn, nil); err != nil { // the confirmation
 			return err
 		}
 	}
@@ -84,10 +84,7 @@ func (s *stream) write() error {
 		for i := range frames {
 			frames[i] = s.count(frames[i])
 			network.SealFrame(frames[i])
-			if err := s.conn.SetWriteDeadline(time.Now().Add(limits.Silence)); err != nil {
-				return err
-			}
-			if _, err := s.conn.Write(frames[i]); err != nil {
+			if _, err := conn.Write(frames[i]); err != nil {
 				return err
 			}
 			wrote = true
@@ -132,20 +129,11 @@ func (s *stream) next(used [][]byte) [][]byte {
 func (s *stream) read() error {
 	config := &s.peer.driver.config
 	limits := config.Limits
-	reader := bufio.NewReaderSize(s.conn, frameFull)
+	reader := bufio.NewReaderSize(progressConn{conn: s.conn, timeout: limits.Silence}, frameFull)
 	var buffer []byte
 	var messages []protocols.Message
-	var deadline time.Time
 	for {
-		now := time.Now()
-		s.heard.Store(int64(now.Sub(s.began)))
-		// Setting it has a cost, and it need not be exact.
-		if deadline.Sub(now) < limits.Silence-limits.Silence/8 {
-			deadline = now.Add(limits.Silence)
-			if err := s.conn.SetReadDeadline(deadline); err != nil {
-				return err
-			}
-		}
+		s.heard.Store(int64(time.Since(s.began)))
 		frame, err := network.ReadFrame(reader, buffer, uint32(limits.Frame+forcedBytes))
 		if errors.Is(err, os.ErrDeadlineExceeded) {
 			return fmt.Errorf("the peer is silent: %w", err)

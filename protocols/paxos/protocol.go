@@ -38,8 +38,9 @@ func Protocol() protocols.Protocol {
 		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 		Milestones: milestones(),
 		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
-		World:   protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
+		World:    protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
+		Mutants:  mutant.Of[zoo](),
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout"},
 		Contenders: []protocols.Contender{{
 			ID: "paxos", Title: "Multi-Paxos",
 			About: "Reads are confirmed by a round of heartbeats (read index).",

@@ -36,8 +36,9 @@ func Protocol() protocols.Protocol {
 		Rare: []protocols.NoteKind{protocols.Halted, protocols.Resumed},
 		// A write and a read in a cluster with a leader, an election at any moment, and a crash
 		// that may cost the disk.
-		World:   protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
+		World:    protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+		Mutants:  mutant.Of[zoo](),
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout"},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
 		Served: protocols.Settings("electionTimeout=10 resume=off"),
 		Contenders: []protocols.Contender{{

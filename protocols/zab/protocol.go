@@ -39,8 +39,9 @@ func Protocol() protocols.Protocol {
 		// Two transactions, a crash with its restart, and a message lost by a break. Two timers
 		// end an election without the node that is down, so its log may end with what the
 		// others never had (TRUNC).
-		World:   protocols.Settings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
+		World:    protocols.Settings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+		Mutants:  mutant.Of[zoo](),
+		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit"},
 		Contenders: []protocols.Contender{{
 			ID: "zab", Title: "Zab",
 			About: "Reads are confirmed by a quorum (sync).",

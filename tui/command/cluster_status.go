@@ -147,6 +147,9 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 		}
 	}
 	for _, node := range s.Nodes {
+		if node.Door != nil && node.Door.DiskStall != "" {
+			fmt.Fprintf(w, "n%d is not ready: %s\n", node.ID, node.Door.DiskStall)
+		}
 		if node.Door != nil && node.Door.Alarm != "" {
 			fmt.Fprintf(w, "ALARM at n%d: %s\n", node.ID, node.Door.Alarm)
 		}

@@ -100,7 +100,8 @@ const serveExample = `  id: 1
   http: {login: "ops:secret", hosts: [node1.example.com]}   # at the admin address (and at that of
                                # clients that talk HTTP), which is on this machine only if it has no
                                # host; by another name than these nobody is answered
-  log: {level: info, format: json}
+  log: {level: info, format: json, fsyncWarning: 1s}   # an fsync that takes so long is logged;
+                               # after syncLimit (or electionTimeout) the node is not ready
   limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB,   # of bytes between nodes: in a
                                # message, waiting for a peer, waiting for the node
            requests: 4096, requestBytes: 64MiB, strangers: 64}   # of clients under way, and
@@ -110,7 +111,13 @@ const serveExample = `  id: 1
 func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOptions) error {
 	paceCollector()
 	log := newLog(l.err, config.Log).With("node", config.ID)
-	s := &server{lab: l, config: config, options: options, log: log}
+	s := &server{lab: l, config: config, options: options, log: log, disk: durable.NewMonitor(config.Log.FsyncWarning, log)}
+	return s.runUnlessDiskHangs(ctx, s.runNode)
+}
+
+// runNode opens the node, handles signals and reloads, and closes the node again.
+func (s *server) runNode(ctx context.Context) error {
+	config, log := s.config, s.log
 	defer s.close()
 	hangups := make(chan os.Signal, 1)
 	signal.Notify(hangups, syscall.SIGHUP)
@@ -192,6 +199,7 @@ type server struct {
 	options serveOptions
 	log     *slog.Logger
 	machine string // the state machine, as a trace names it
+	disk    *durable.Monitor
 	door    *door.Door
 	port    *zookeeper.Port // of the clients, if they are ZooKeeper's
 	clients net.Listener
@@ -216,6 +224,8 @@ func (s *server) open(ctx context.Context) error {
 		return err
 	}
 	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
+	doors.Disk = s.disk
+	doors.FailureTimeout, _ = protocol.Timeouts.Durations(parameters, c.Tick)
 	doors.Fixed, doors.Alarm = !protocol.Reconfigures, s.alarm
 	if s.machine, err = s.machineOf(protocol, parameters); err != nil { // before anything is there
 		return err

@@ -40,11 +40,13 @@ func (s *server) live(ctx context.Context) error {
 	disk := durable.Options{
 		Codec: codec, Identity: fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, format),
 		Forced:  s.door.ObserveFsync,
+		Monitor: s.disk,
 		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
 		Cluster: c.Cluster, Format: format, Self: c.ID, Peers: c.Peers, Links: protocol.Links,
-		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log, Limits: c.DriverLimits(),
+		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log,
+		Limits: c.DriverLimits().WithTimeouts(protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
 	if cluster.Znodes(protocol.Name) {
 		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
@@ -173,6 +175,8 @@ func (s *server) reload(ctx context.Context) error {
 		return errors.New("only the peers can change while a node runs; restart it for everything else")
 	case maps.Equal(s.config.Peers, next.Peers):
 		return nil
+	case s.door.DiskStall() != "": // The restart would hang, with the node stopped.
+		return errors.New(s.door.DiskStall())
 	}
 	s.log.Info("the node restarts with other peers", "peers", slices.Sorted(maps.Keys(next.Peers)))
 	s.handOver()

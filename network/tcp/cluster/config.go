@@ -89,6 +89,8 @@ type Log struct {
 	Level string `yaml:"level,omitempty"`
 	// Format is text or json.
 	Format string `yaml:"format,omitempty"`
+	// FsyncWarning is how long an fsync may take before it is logged; 0 stands for one second.
+	FsyncWarning time.Duration `yaml:"fsyncWarning,omitempty"`
 }
 
 // DefaultTick is the tick if none is configured; a configured one is from TickLeast to
@@ -336,6 +338,8 @@ func (c *Config) checkRest() error {
 		return c.Wrong("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):
 		return c.Wrong("$.log.format", hint.For(c.Log.Format, formats), "no log format %q", c.Log.Format)
+	case c.Log.FsyncWarning < 0:
+		return c.Wrong("$.log.fsyncWarning", "fsyncWarning: 1s", "fsyncWarning is %v, and must be positive", c.Log.FsyncWarning)
 	case c.HTTP.Login != "" && !strings.Contains(c.HTTP.Login, ":"):
 		return c.Wrong("$.http.login", `login: "NAME:PASSWORD"`, "the login has no colon")
 	case c.TLS != nil && (c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == ""):

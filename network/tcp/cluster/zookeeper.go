@@ -293,6 +293,11 @@ func (f *zooFile) times() error {
 		ours := time.Duration(number) * time.Duration(setting.unit) * time.Millisecond / DefaultTick
 		f.config.Parameters[setting.parameter] = strconv.FormatInt(max(1, int64(ours)), 10)
 	}
+	warning, err := f.number("fsync.warningthresholdms", 1000, 0)
+	if err != nil {
+		return err
+	}
+	f.config.Log.FsyncWarning = time.Duration(max(1, warning)) * time.Millisecond
 	for key, parameter := range map[string]string{"enforceQuota": "enforceQuota", "reconfigEnabled": "reconfigure", "readonlymode.enabled": "readOnly"} {
 		if f.value(key) == "true" {
 			f.config.Parameters[parameter] = "yes"

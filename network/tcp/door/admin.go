@@ -6,14 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/pprof"
-	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 )
-
-// readyWithin is how soon a node that is ready answers a read.
-const readyWithin = time.Second
 
 // Admin returns the operators' handler, behind a Guard.
 func (d *Door) Admin() http.Handler {
@@ -70,15 +66,22 @@ func (d *Door) running(context.Context) error {
 
 // ready returns why the node does not serve, if so: it is asked to read a key.
 func (d *Door) ready(ctx context.Context) error {
+	if stall := d.DiskStall(); stall != "" {
+		return errors.New(stall)
+	}
 	node := d.node.Load()
 	if node == nil {
 		return stopped()
 	}
-	ctx, cancel := context.WithTimeout(ctx, readyWithin)
+	ctx, cancel := context.WithTimeout(ctx, d.readyTimeout())
 	defer cancel()
 	a := d.unnamed(ctx, node, machine.Command{Op: machine.Get, Key: sessionKey})
 	if a.Refusal == protocols.NotLeader && d.config.Bare { // its followers may never serve
 		return nil
 	}
-	return faultOfAnswer(a)
+	err := faultOfAnswer(a)
+	if disk := d.config.Disk.Stats(); err != nil && disk.Stalled {
+		return fmt.Errorf("%s; %w", disk.Describe(), err)
+	}
+	return err
 }

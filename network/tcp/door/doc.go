@@ -70,7 +70,7 @@
 // # Operators
 //
 // The admin address, which should not be open to everybody, serves /healthz (the node
-// runs), /readyz (a linearizable read is answered), /metrics (Prometheus) and
+// runs), /readyz (a linearizable read is answered, and no fsync is stalled), /metrics (Prometheus) and
 // /debug/pprof. It also accepts:
 //
 //	PUT  /members    {"members": [1, 2, 3]}   these nodes vote from now on; the request may have
@@ -109,5 +109,5 @@
 //
 // The package knows two state machines, machine.Journal and tree.Tree, whose own clients
 // connect elsewhere (network/tcp/zookeeper), and no protocol. Of this module it may
-// import protocols, protocols/machine, protocols/zookeeper/tree and network/tcp.
+// import protocols, protocols/machine, protocols/zookeeper/tree, network/durable and network/tcp.
 package door

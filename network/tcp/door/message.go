@@ -204,6 +204,8 @@ type Status struct {
 	Keys     int    `json:"keys"`
 	// Connected are the peers to which there is a connection.
 	Connected []protocols.NodeID `json:"connected"`
+	// DiskStall describes an fsync that has been outstanding for too long, "" if there is none.
+	DiskStall string `json:"diskStall,omitempty"`
 	// Alarm is what an operator must know and has not yet acknowledged, "" if nothing.
 	Alarm string `json:"alarm,omitempty"`
 }

@@ -116,6 +116,10 @@ func (d *Door) writeFigures(w io.Writer) {
 	tell(counter, own+"elections_total", float64(role.elections), "How often the node heard of a new epoch (ballot): each begins with an election.")
 	tell(gauge, own+"leading", zeroOrOne(role.leading), "1 if the node is the established leader.")
 	tell(gauge, own+"epoch", float64(role.epoch), "The highest epoch (ballot) that the node knows.")
+	disk := d.config.Disk.Stats()
+	tell(gauge, own+"fsync_outstanding_seconds", disk.Outstanding.Seconds(), "How long the current fsync has been outstanding; 0 if the disk is idle.")
+	tell(gauge, own+"fsync_stalled", zeroOrOne(d.DiskStall() != ""), "1 if that is so long that the node is not ready.")
+	tell(counter, own+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
 	node := d.node.Load()
 	if node == nil {
 		return

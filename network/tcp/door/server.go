@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
@@ -37,6 +38,10 @@ type Config struct {
 	// Execute has that client service execute a gateway command, for a user with this login
 	// (NAME:PASSWORD, or "").
 	Execute func(ctx context.Context, login string, command machine.Command) (machine.Result, error)
+	// Disk, if not nil, knows how long the current fsync has been outstanding.
+	Disk *durable.Monitor
+	// FailureTimeout is how long the other nodes wait for this one, or 0 if the protocol does not say.
+	FailureTimeout time.Duration
 	// Alarm, if not nil, returns Status.Alarm.
 	Alarm func() string
 	// Reload has the node read its configuration again, if not nil.

@@ -1,0 +1,80 @@
+package tcp
+
+import (
+	"context"
+	"net"
+	"time"
+)
+
+// WithTimeouts returns limits under which the transport never gives up on a peer before the
+// protocol does. failure is how long the protocol waits for a silent peer, and connect how long it
+// lets a peer take to join. Shorter timeouts leave the defaults in place: a protocol that gives up
+// early can use the same connection again.
+func (l Limits) WithTimeouts(failure, connect time.Duration) Limits {
+	l = l.defaults()
+	// An idle peer may have been quiet for two keep-alive intervals before it was paused.
+	l.Silence = max(l.Silence, failure+3*l.KeepAlive)
+	l.Handshake = max(l.Handshake, connect)
+	return l
+}
+
+// redialInterval is how often a dial that has not been answered is joined by a fresh one.
+const redialInterval = 2 * time.Second
+
+// dialPeer connects to an address before the context ends. The kernel repeats a lost SYN at ever
+// longer intervals, so one long attempt would notice late that a partition has healed, and short
+// attempts alone would never get through a very slow link or resolver. So it makes both kinds.
+func dialPeer(ctx context.Context, address string) (net.Conn, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	redialed := make(chan net.Conn, 1)
+	go func() {
+		defer close(redialed)
+		for next := redialInterval; Rest(ctx, next); {
+			start, dialer := time.Now(), net.Dialer{Timeout: redialInterval}
+			if conn, err := dialer.DialContext(ctx, "tcp", address); err == nil {
+				redialed <- conn
+				cancel()
+				return
+			}
+			next = redialInterval - time.Since(start)
+		}
+	}()
+	conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+	cancel()
+	if second := <-redialed; second != nil {
+		if err != nil {
+			return second, nil
+		}
+		second.Close()
+	}
+	return conn, err
+}
+
+// progressConn fails a read or a write only if no bytes move for a while. A deadline for a whole
+// frame would break a slow link whenever a message is large.
+type progressConn struct {
+	conn    net.Conn
+	timeout time.Duration
+}
+
+func (c progressConn) Read(b []byte) (int, error) {
+	if err := c.conn.SetReadDeadline(time.Now().Add(c.timeout)); err != nil {
+		return 0, err
+	}
+	return c.conn.Read(b)
+}
+
+// writeBytesMax is how many bytes are written under one deadline. It covers an ordinary full frame.
+const writeBytesMax = 2 * frameFull
+
+func (c progressConn) Write(b []byte) (written int, err error) {
+	for written < len(b) && err == nil {
+		if err = c.conn.SetWriteDeadline(time.Now().Add(c.timeout)); err == nil {
+			var n int
+			n, err = c.conn.Write(b[written:min(len(b), written+writeBytesMax)])
+			written += n
+		}
+	}
+	return written, err
+}

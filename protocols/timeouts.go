@@ -1,0 +1,32 @@
+package protocols
+
+import (
+	"strconv"
+	"time"
+)
+
+// Timeouts names the parameters, counted in ticks, that say how long nodes wait for each other.
+// Whatever runs the nodes must not give up on a peer or a disk sooner than they do.
+type Timeouts struct {
+	// Failure names the parameter after which a node gives up on a silent peer.
+	Failure string
+	// Join names the parameter that bounds how long a node may take to join its leader. It is
+	// empty if the protocol has no such bound.
+	Join string
+}
+
+// joinRoundTrips is how many round trips a node needs to connect and to say who it is: one each
+// for TCP, TLS and the handshake, and one for the first message.
+const joinRoundTrips = 4
+
+// Durations returns the timeouts for given parameters. Both are 0 if the protocol names none.
+func (t Timeouts) Durations(parameters map[string]string, tick time.Duration) (failure, join time.Duration) {
+	duration := func(name string) time.Duration {
+		ticks, _ := strconv.Atoi(parameters[name]) // The node refuses a value that is not a number.
+		return time.Duration(ticks) * tick
+	}
+	if t.Join == "" {
+		return duration(t.Failure), joinRoundTrips * duration(t.Failure)
+	}
+	return duration(t.Failure), duration(t.Join)
+}
