@@ -25,6 +25,18 @@ type Chunk struct {
 	Part protocols.Record
 }
 
+// ChunkCarrier is a message that carries a chunk of a snapshot. By it a real node recognizes
+// snapshot transfers in any protocol, for its log and its metrics.
+type ChunkCarrier interface {
+	SnapshotChunk() Chunk
+}
+
+// EncodedSize returns the number of canonical bytes of the chunk's part.
+func (c Chunk) EncodedSize() int {
+	var encoder state.Encoder
+	return len(encoder.Append(nil, c.Part))
+}
+
 // SessionsPart is a part of a SessionsSnapshot, without the machine. Forgotten
 // is the same in all.
 type SessionsPart struct {

@@ -125,6 +125,38 @@ func (p *Map) From(from string) iter.Seq2[string, string] {
 	}
 }
 
+// Suffixes returns, in order, what follows the prefix in each key that begins with it. It allocates
+// nothing per key, so each suffix is valid only until the next one.
+func (p *Map) Suffixes(prefix string) iter.Seq[[]byte] {
+	return func(yield func(suffix []byte) bool) {
+		if len(p.Shelves) == 0 {
+			return
+		}
+		key := make([]byte, 0, 128)
+		found := false
+		for at, more := p.page(prefix), true; more; at, more = p.next(at) {
+			page := p.at(at)
+			for at := 0; at < len(page); {
+				shared, rest, body := keyAt(page, at)
+				_, at = textAt(page, body)
+				key = append(key[:shared], rest...)
+				// A key that shares the prefix with the previous match is a match too.
+				if !found || shared < len(prefix) {
+					if string(key) < prefix {
+						continue
+					}
+					if found = len(key) >= len(prefix) && string(key[:len(prefix)]) == prefix; !found {
+						return
+					}
+				}
+				if !yield(key[len(prefix):]) {
+					return
+				}
+			}
+		}
+	}
+}
+
 // page returns the location of the page where a key is or would be; a page must exist.
 func (p *Map) page(key string) spot {
 	behind := func(page string) bool {

@@ -50,6 +50,13 @@ func TestPages(t *testing.T) {
 		}
 
 		from := key.Draw(t, "from")
+		var prefixed []string
+		for suffix := range pages.Suffixes(from) {
+			prefixed = append(prefixed, from+string(suffix))
+		}
+		if want := slices.DeleteFunc(slices.Sorted(maps.Keys(want)), func(key string) bool { return !strings.HasPrefix(key, from) }); !slices.Equal(prefixed, want) {
+			t.Fatalf("the keys that begin with %q are %q, want %q", from, prefixed, want)
+		}
 		maps.DeleteFunc(want, func(key, _ string) bool { return key < from })
 		if behind := maps.Collect(pages.From(from)); !maps.Equal(behind, want) {
 			t.Fatalf("%d keys from %q on, want %d", len(behind), from, len(want))

@@ -171,6 +171,9 @@ type Part struct {
 	Disks          []Member
 }
 
+// SnapshotChunk implements machine.ChunkCarrier.
+func (m Part) SnapshotChunk() machine.Chunk { return m.Chunk }
+
 // Submit hands a client's command to the leader.
 type Submit Command
 

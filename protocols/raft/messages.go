@@ -72,6 +72,9 @@ type InstallSnapshot struct {
 	Chunk         machine.Chunk
 }
 
+// SnapshotChunk implements machine.ChunkCarrier.
+func (m InstallSnapshot) SnapshotChunk() machine.Chunk { return m.Chunk }
+
 // SnapshotReply asks for a chunk of the snapshot that ends at Last.
 type SnapshotReply struct {
 	Term uint64

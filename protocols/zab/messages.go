@@ -105,6 +105,9 @@ type SnapPart struct {
 	Chunk   machine.Chunk
 }
 
+// SnapshotChunk implements machine.ChunkCarrier.
+func (m SnapPart) SnapshotChunk() machine.Chunk { return m.Chunk }
+
 // SnapNext asks for more parts. ZooKeeper leaves that to TCP, and to a thread for each
 // learner; here the leader would have to hold the whole snapshot ready to be sent.
 type SnapNext struct {

@@ -22,6 +22,11 @@ func (s *Server) receive(now time.Duration, from protocols.NodeID, message proto
 		s.greet(now, from, m, out)
 	case Bye:
 		s.drop(from)
+	case Backlogged:
+		if c, connected := s.Connections[from]; connected {
+			c.Heard = now
+			s.Connections[from] = c
+		}
 	case Call:
 		if c, connected := s.Connections[from]; connected {
 			c.Heard = now
@@ -36,8 +41,11 @@ func (s *Server) greet(now time.Duration, id protocols.NodeID, hello Hello, out 
 	hello.Timeout = min(max(hello.Timeout, s.Options.TimeoutMin), s.Options.TimeoutMax)
 	reads := hello.ReadOnly && s.readOnly(now)
 	switch {
-	case s.LedBy == 0 && !reads, hello.LastZxid > s.tree().Zxid:
-		out.Send(id, Bye{Secret: hello.Secret})
+	case s.LedBy == 0 && !reads:
+		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonNoLeader})
+		return
+	case hello.LastZxid > s.tree().Zxid:
+		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonClientAhead})
 		return
 	case reads:
 		s.greetReader(now, id, &hello, out)
@@ -71,11 +79,11 @@ func (s *Server) welcome(id protocols.NodeID, o *tree.Outcome, out *protocols.Ef
 	delete(s.Greeting, o.Secret)
 	if r.Code != tree.OK {
 		out.Send(id, Welcome{Secret: o.Secret})
-		s.hangUp(id, out)
+		s.hangUp(id, refusalReason(r.Code), out)
 		return
 	}
 	if before, here := s.Attached[r.Session]; here {
-		s.hangUp(before, out)
+		s.hangUp(before, ReasonSessionMoved, out)
 	}
 	out.Send(id, Welcome{Secret: o.Secret, Timeout: r.Timeout, Session: r.Session, Password: r.Password})
 	s.Connections[id] = Connection{
@@ -116,6 +124,18 @@ func (s *Server) call(now time.Duration, id protocols.NodeID, c *Connection, mes
 
 // Writes reports whether a call has to go through the log.
 func Writes(op tree.Op) bool { return !onWatches(op) && op.Writes() }
+
+// cheapListMax is the largest list of children, by its Result.Size, that is not expensive.
+const cheapListMax = 32 << 10
+
+// IsExpensive reports whether a read may take much time, or have an answer that takes much memory.
+// A driver delays such calls in favor of those of other clients.
+func (s *Server) IsExpensive(op tree.Op, path string) bool {
+	if op == tree.GetChildren || op == tree.GetChildrenStat {
+		return s.tree().ListExceeds(path, cheapListMax)
+	}
+	return op.Lists()
+}
 
 // enqueue has a call replicated.
 func (s *Server) enqueue(c *Connection, w *Waiting) {
@@ -179,26 +199,24 @@ func (s *Server) answer(id protocols.NodeID, c *Connection, call *Call, zxid int
 		zxid = -1
 	}
 	out.Send(id, Answer{Xid: call.Xid, Zxid: zxid, Result: result})
-	switch {
-	case call.Operation.Op == tree.CloseSession, result.Code == tree.AuthFailed && call.Operation.Op == tree.Authenticate,
-		result.Code == tree.Unimplemented, result.Code == tree.SessionExpired, result.Code == tree.SessionMoved:
-		s.hangUp(id, out)
+	if reason := closingReason(call.Operation.Op, result.Code); reason != "" {
+		s.hangUp(id, reason, out)
 	}
 }
 
 // hangUp ends a connection from this side.
-func (s *Server) hangUp(id protocols.NodeID, out *protocols.Effects) {
+func (s *Server) hangUp(id protocols.NodeID, reason Reason, out *protocols.Effects) {
 	if c, connected := s.Connections[id]; connected {
-		out.Send(id, Bye{Secret: c.Secret})
+		out.Send(id, Bye{Secret: c.Secret, Reason: reason})
 		s.drop(id)
 	}
 }
 
 // hangUpAll ends all connections of some kind. Clients find another server, or come back.
-func (s *Server) hangUpAll(which func(Connection) bool, out *protocols.Effects) {
+func (s *Server) hangUpAll(which func(Connection) bool, reason Reason, out *protocols.Effects) {
 	for _, id := range sorted(s.Connections) {
 		if which(s.Connections[id]) {
-			s.hangUp(id, out)
+			s.hangUp(id, reason, out)
 		}
 	}
 }

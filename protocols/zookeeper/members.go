@@ -68,7 +68,7 @@ func (s *Server) changeMembers(now time.Duration, id protocols.NodeID, c *Connec
 	}
 	switch s.LedBy {
 	case 0:
-		s.hangUp(id, out)
+		s.hangUp(id, ReasonNoLeader, out)
 	case s.Self:
 		s.change(now, s.Self, &change, out)
 	default:

@@ -84,4 +84,13 @@ type Event struct {
 
 // Bye is the last message on a connection: the receiver closes it. When connections follow
 // each other on the same stream, Secret names one that had no session yet.
-type Bye struct{ Secret string }
+type Bye struct {
+	Secret string
+	// Reason is why a server ends the connection. A client gives none.
+	Reason Reason
+}
+
+// Backlogged tells a server that the driver is holding back requests of a live client. The client's
+// pings wait behind those requests, so this message keeps the session alive in their place. The
+// driver sends it on the client's behalf, and it has no answer.
+type Backlogged struct{}

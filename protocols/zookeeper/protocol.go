@@ -34,7 +34,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 	}
 	p.Types = append(slices.Clone(replicator.Types), tree.Types()...)
-	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Alive{}, Submit{}, WallClock(0), ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
+	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Backlogged{}, Alive{}, Submit{}, WallClock(0), ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
 	p.Machine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range sorted(initial) {
@@ -43,7 +43,7 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Invariants = append(slices.Clone(replicator.Invariants), invariants()...)
-	p.Rare = append(slices.Clone(replicator.Rare), Saw, Notified, Missed, Following, Read, Numbered, Ended, Found)
+	p.Rare = append(slices.Clone(replicator.Rare), Saw, Notified, Missed, Following, Read, Numbered, Ended, Found, SessionExpired)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := optionsOf(config)
 		if err != nil {

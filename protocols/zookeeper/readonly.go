@@ -33,11 +33,11 @@ func (s *Server) greetReader(now time.Duration, id protocols.NodeID, hello *Hell
 		s.Asked++
 		session, password = -int64(s.Asked), hello.Secret
 	} else if !open || len(s.ephemerals(session)) > 0 { // another server may take it
-		out.Send(id, Bye{Secret: hello.Secret})
+		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonNoLeader})
 		return
 	} else if known.Password != password {
 		out.Send(id, Welcome{Secret: hello.Secret})
-		out.Send(id, Bye{Secret: hello.Secret})
+		out.Send(id, Bye{Secret: hello.Secret, Reason: ReasonAuthFailed})
 		return
 	}
 	put(&s.Connections, id, Connection{

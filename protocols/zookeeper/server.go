@@ -116,7 +116,7 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		// This server does not know what happened in between, or what became of the queue.
 		// Clients reconnect and ask.
 		s.Restored, s.Queue, s.Handed = restored, nil, 0
-		s.hangUpAll(func(Connection) bool { return true }, out)
+		s.hangUpAll(func(Connection) bool { return true }, ReasonStateReplaced, out)
 	}
 	s.passAll(now, out)
 	if led := s.Replicator.LedBy(); led != s.LedBy {
@@ -125,8 +125,8 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		s.Deadlines, s.Due = nil, nil
 		s.Changing, s.RecordedAt = Changing{}, 0
 		// Nobody knows whether the former leader has changed the members; and read-only clients come back for full service.
-		s.hangUpAll(Connection.changes, out)
-		s.hangUpAll(func(c Connection) bool { return c.ReadOnly }, out)
+		s.hangUpAll(Connection.changes, ReasonLeaderChanged, out)
+		s.hangUpAll(func(c Connection) bool { return c.ReadOnly }, ReasonLeaderChanged, out)
 		if led == 0 && s.Options.ReadOnly {
 			s.LostAt = now
 		}
@@ -219,12 +219,13 @@ func (s *Server) pass(now time.Duration, o *tree.Outcome, out *protocols.Effects
 		s.hear(now, []int64{o.Moved})
 	}
 	if id, here := s.Attached[o.Moved]; here && s.Connections[id].Attachment != o.Result.Attachment {
-		s.hangUp(id, out)
+		s.hangUp(id, ReasonSessionMoved, out)
 	}
+	s.noteExpiry(o, out)
 	for _, session := range o.Ended {
 		delete(s.Deadlines, session)
 		if id, here := s.Attached[session]; here {
-			s.hangUp(id, out)
+			s.hangUp(id, ReasonSessionExpired, out)
 		}
 	}
 }

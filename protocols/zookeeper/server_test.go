@@ -46,6 +46,7 @@ type bench struct {
 	log    *log
 	now    time.Duration
 	got    map[protocols.NodeID][]protocols.Message
+	notes  []protocols.Note
 	xid    int32
 }
 
@@ -66,6 +67,8 @@ func (b *bench) step(event protocols.Event) {
 	for _, effect := range out {
 		if send, ok := effect.(protocols.Send); ok {
 			b.got[send.To] = append(b.got[send.To], send.Message)
+		} else if note, ok := effect.(protocols.Note); ok {
+			b.notes = append(b.notes, note)
 		}
 	}
 }

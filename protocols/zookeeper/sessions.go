@@ -38,10 +38,10 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 		switch c := s.Connections[id]; {
 		case c.ReadOnly:
 			if now-c.Heard > c.Timeout {
-				s.hangUp(id, out)
+				s.hangUp(id, ReasonReadOnlyTimeout, out)
 			}
 		case now-max(s.Confirmed, c.Greeted) > c.Timeout/3:
-			s.hangUp(id, out)
+			s.hangUp(id, ReasonNoLeader, out)
 		case c.Session != 0 && now-c.Heard <= c.Timeout/3:
 			heard = append(heard, c.Session)
 		}

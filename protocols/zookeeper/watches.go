@@ -67,8 +67,8 @@ func onWatches(op tree.Op) bool {
 // add has a connection watch a path in some more ways.
 func (w *Watches) add(id protocols.NodeID, path string, kinds Kinds) {
 	list := w.Paths[path]
-	if at := slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id }); at >= 0 {
-		list[at].Kinds |= kinds
+	if w.Watched[id][path] {
+		list[slices.IndexFunc(list, func(x Watch) bool { return x.Connection == id })].Kinds |= kinds
 		return
 	}
 	path = strings.Clone(path) // it may be a small part of a large request
@@ -90,14 +90,24 @@ func (w *Watches) remove(id protocols.NodeID, path string, kinds Kinds) Kinds {
 	if list[at].Kinds &^= kinds; list[at].Kinds != 0 {
 		return had
 	}
+	w.release(id, path)
+	w.setWatchers(path, slices.Delete(list, at, at+1))
+	return had
+}
+
+// release records that a connection no longer watches a path in any way.
+func (w *Watches) release(id protocols.NodeID, path string) {
 	delete(w.Watched[id], path)
 	w.Bytes[id] -= watchBytes + len(path)
-	if len(list) == 1 {
+}
+
+// setWatchers replaces the watchers of a path that has some.
+func (w *Watches) setWatchers(path string, list []Watch) {
+	if len(list) == 0 {
 		delete(w.Paths, path)
 	} else { // a map keeps the key that it was given last
-		w.Paths[strings.Clone(path)] = slices.Delete(list, at, at+1)
+		w.Paths[strings.Clone(path)] = list
 	}
-	return had
 }
 
 // drop ends all watches of a connection.
@@ -123,7 +133,7 @@ func (s *Server) limitWatches(out *protocols.Effects) {
 		if all <= watchesMost {
 			return
 		}
-		s.hangUp(greediest, out)
+		s.hangUp(greediest, ReasonTooManyWatches, out)
 		s.Watches.drop(greediest)
 	}
 }
@@ -159,27 +169,42 @@ func (s *Server) fire(o *tree.Outcome, out *protocols.Effects) {
 
 // tell notifies a path's watchers of a change at or below it, except those already told.
 func (s *Server) tell(told []protocols.NodeID, path string, there bool, o *tree.Outcome, change int, out *protocols.Effects) []protocols.NodeID {
-	for _, w := range slices.Clone(s.Watches.Paths[path]) {
-		c := o.Changes[change]
-		meant := Recursive
-		switch {
-		case !there:
-		case c.Kind == tree.ChildrenChanged:
-			meant = OfChildren | Persistent
-		case c.Kind == tree.Deleted:
-			meant = OfData | OfChildren | Persistent | Recursive
-		default:
-			meant = OfData | Persistent | Recursive
+	list := s.Watches.Paths[path]
+	if len(list) == 0 {
+		return told
+	}
+	c := o.Changes[change]
+	meant := Recursive
+	switch {
+	case !there:
+	case c.Kind == tree.ChildrenChanged:
+		meant = OfChildren | Persistent
+	case c.Kind == tree.Deleted:
+		meant = OfData | OfChildren | Persistent | Recursive
+	default:
+		meant = OfData | Persistent | Recursive
+	}
+	// A path may have tens of thousands of watchers. So they share one message, which lacks the ACL
+	// because that is not for clients, and the list is traversed only once.
+	var event protocols.Message = Event{Zxid: o.Zxid, Change: tree.Change{Kind: c.Kind, Path: c.Path}}
+	slices.Sort(told)
+	earlier, remaining := told, list[:0]
+	for _, w := range list {
+		if w.Kinds&meant != 0 {
+			w.Kinds &^= meant & (OfData | OfChildren)
+			if _, notified := slices.BinarySearch(earlier, w.Connection); !notified && s.tree().MaySee(s.Connections[w.Connection].Session, c) {
+				told = append(told, w.Connection)
+				out.Send(w.Connection, event)
+			}
 		}
-		if w.Kinds&meant == 0 {
-			continue
+		if w.Kinds == 0 {
+			s.Watches.release(w.Connection, path)
+		} else {
+			remaining = append(remaining, w)
 		}
-		s.Watches.remove(w.Connection, path, meant&(OfData|OfChildren))
-		if !slices.Contains(told, w.Connection) && s.tree().MaySee(s.Connections[w.Connection].Session, c) {
-			told = append(told, w.Connection)
-			c.ACL = nil // it is not for clients
-			out.Send(w.Connection, Event{Zxid: o.Zxid, Change: c})
-		}
+	}
+	if len(remaining) < len(list) {
+		s.Watches.setWatchers(path, remaining)
 	}
 	return told
 }

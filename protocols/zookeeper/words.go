@@ -34,6 +34,9 @@ func seconds(milliseconds int32) string {
 // Words says that the connection ends.
 func (Bye) Words() string { return "goodbye" }
 
+// Words says that the client is alive.
+func (Backlogged) Words() string { return "the client's requests wait for their turn" }
+
 // Words says what is asked.
 func (c Call) Words() string {
 	switch c.Operation.Op {

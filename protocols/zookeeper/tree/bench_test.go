@@ -67,3 +67,15 @@ func BenchmarkMillion(b *testing.B) {
 		}
 	})
 }
+
+// BenchmarkGetChildren lists 50,000 children.
+func BenchmarkGetChildren(b *testing.B) {
+	t := New()
+	for i := range 50_000 {
+		t.Put(fmt.Sprintf("/n%08d", i), "")
+	}
+	b.ReportAllocs()
+	for b.Loop() {
+		t.Read(0, Operation{Op: GetChildren, Path: "/"})
+	}
+}

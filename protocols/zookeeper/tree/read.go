@@ -66,15 +66,49 @@ func (t *Tree) read(session int64, who []Identity, o Operation) Result {
 			result.ACL = masked(n.ACL)
 		}
 	case GetChildren, GetChildrenStat:
-		for name := range within(t.Nodes.From, strings.TrimSuffix(o.Path, "/")+"\x00") {
-			result.Children = append(result.Children, strings.Clone(name)) // without the parent's path
-		}
+		result.Children = t.children(o.Path, int(n.Children))
 	case CountChildren:
 		if result.Count = int32(t.below(o.Path, func(string) {})); o.Path == "" {
 			result.Count++ // as in ZooKeeper, where "/" is below ""
 		}
 	}
 	return result
+}
+
+// childPrefix returns the prefix that the keys of a node's children have.
+func childPrefix(path string) string { return strings.TrimSuffix(path, "/") + "\x00" }
+
+// nameBlockMax is the maximum size in bytes of a block of memory that several names share.
+const nameBlockMax = 16 << 10
+
+// children returns the names of a node's children, of which there are count. The names share blocks
+// of memory, because an allocation for each would take most of the time.
+func (t *Tree) children(path string, count int) []string {
+	names := slices.Grow([]string(nil), count)
+	var block strings.Builder
+	for name := range t.Nodes.Suffixes(childPrefix(path)) {
+		if block.Cap()-block.Len() < len(name) {
+			block.Reset()
+			block.Grow(max(len(name), min(nameBlockMax, len(name)*(count-len(names)))))
+		}
+		start := block.Len()
+		block.Write(name)
+		names = append(names, block.String()[start:])
+	}
+	return names
+}
+
+// ListExceeds reports whether a list of a node's children has a Result.Size of more than limit bytes.
+// The time that it takes depends on the limit, not on the number of children.
+func (t *Tree) ListExceeds(path string, limit int) bool {
+	n, _ := t.node(path)
+	bytes := int(n.Children) * stringBytes
+	for name := range t.Nodes.Suffixes(childPrefix(path)) {
+		if bytes += len(name); bytes > limit {
+			return true
+		}
+	}
+	return false
 }
 
 // below calls a function with each node below a path, packed, and returns their number.
@@ -123,11 +157,14 @@ func (t *Tree) multiRead(session int64, who []Identity, o Operation) Result {
 	return Result{Parts: results}
 }
 
+// stringBytes is what a string takes in memory beside its text.
+const stringBytes = 16
+
 // Size returns about how many bytes the data and the lists of a result take.
 func (r *Result) Size() int {
 	bytes := len(r.Data) + aclSize(r.ACL)
 	for _, name := range r.Children {
-		bytes += 16 + len(name)
+		bytes += stringBytes + len(name)
 	}
 	for i := range r.Parts {
 		bytes += operationBytes + r.Parts[i].Size()

@@ -1,0 +1,84 @@
+package zookeeper
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// A client whose requests the driver holds back keeps its session for as long as the driver says so.
+// When the session expires after that, the client learns why, and the leader reports it once.
+func TestBackloggedClientKeepsItsSession(t *testing.T) {
+	b := newBench(t)
+	session := b.connect(5, "a").Session
+	b.call(5, tree.Operation{Op: tree.Create, Path: "/x", Flags: tree.Ephemeral}, false)
+	b.commit()
+	b.next(5)
+	const backlog = 10 * time.Second
+	for ; b.now < 2*backlog && len(b.got[5]) == 0; b.now += 100 * time.Millisecond {
+		if b.now < backlog {
+			b.step(protocols.Received{From: 5, Message: Backlogged{}})
+		}
+		b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		b.commit()
+	}
+	if bye := b.next(5).(Bye); b.now < backlog || bye.Reason != ReasonSessionExpired {
+		t.Errorf("the connection ended after %v with %+v", b.now, bye)
+	}
+	if want := []protocols.Note{{Kind: SessionExpired, Term: uint64(session), Value: 1}}; !slices.Equal(b.notes, want) {
+		t.Errorf("the notes are %+v, want %+v", b.notes, want)
+	}
+}
+
+// A Bye says why the server ends the connection.
+func TestByeHasReason(t *testing.T) {
+	hello := func(b *bench, from protocols.NodeID, h Hello) { b.step(protocols.Received{From: from, Message: h}) }
+	for want, provoke := range map[Reason]func(*bench, Welcome){
+		ReasonSessionClosed:  func(b *bench, _ Welcome) { b.call(5, tree.Operation{Op: tree.CloseSession}, false) },
+		ReasonUnimplemented:  func(b *bench, _ Welcome) { b.call(5, tree.Operation{Op: 999}, false) },
+		ReasonStateReplaced:  func(b *bench, _ Welcome) { b.log.Replica.Restore(nil); b.step(protocols.Persisted{}) },
+		ReasonClientAhead:    func(b *bench, _ Welcome) { hello(b, 5, Hello{Secret: "b", LastZxid: 1000}) },
+		ReasonSessionExpired: func(b *bench, _ Welcome) { hello(b, 5, Hello{Secret: "b", Session: 1000}) },
+		ReasonAuthFailed:     func(b *bench, w Welcome) { hello(b, 5, Hello{Secret: "b", Session: w.Session}) },
+		ReasonSessionMoved: func(b *bench, w Welcome) {
+			hello(b, 6, Hello{Secret: "b", Session: w.Session, Password: w.Password})
+		},
+		ReasonNoLeader: func(b *bench, _ Welcome) {
+			b.log.Led = 0
+			b.step(protocols.Persisted{})
+			b.now += 2 * time.Second
+			b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+		},
+	} {
+		b := newBench(t)
+		provoke(b, b.connect(5, "a"))
+		b.commit()
+		if !slices.ContainsFunc(b.got[5], func(m protocols.Message) bool { bye, _ := m.(Bye); return bye.Reason == want }) {
+			t.Errorf("the client got %+v, want a Bye for %s", b.got[5], want)
+		}
+	}
+}
+
+// Listing is expensive if there are many children or long names.
+func TestIsExpensive(t *testing.T) {
+	b := newBench(t)
+	b.connect(5, "a")
+	paths := []string{"/few", "/few/a", "/long", "/long/" + strings.Repeat("x", cheapListMax), "/many"}
+	for i := range 2000 {
+		paths = append(paths, fmt.Sprint("/many/", i))
+	}
+	for _, path := range paths {
+		b.call(5, tree.Operation{Op: tree.Create, Path: path}, false)
+		b.commit()
+	}
+	for path, want := range map[string]bool{"/": false, "/few": false, "/missing": false, "/long": true, "/many": true} {
+		if got := b.server.IsExpensive(tree.GetChildren, path); got != want {
+			t.Errorf("listing %s is expensive: %v, want %v", path, got, want)
+		}
+	}
+}

@@ -1,0 +1,96 @@
+package zookeeper
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Reason says why a server ends a connection. Operators see its value in logs and as the label of
+// a metric.
+type Reason string
+
+// The reasons for which a Server sends a Bye.
+const (
+	// ReasonSessionClosed means that the client closed its session. It is the only normal end.
+	ReasonSessionClosed Reason = "session_closed"
+	// ReasonSessionExpired means that the session has expired, or never existed.
+	ReasonSessionExpired Reason = "session_expired"
+	// ReasonSessionMoved means that another connection has taken over the session.
+	ReasonSessionMoved Reason = "session_moved"
+	// ReasonSessionRefused means that there are too many sessions, that the client has too many
+	// identities, or that a backup is being restored.
+	ReasonSessionRefused Reason = "session_refused"
+	// ReasonAuthFailed means that the session's password or a login was wrong.
+	ReasonAuthFailed Reason = "auth_failed"
+	// ReasonUnimplemented means that the client requested an operation that the server lacks.
+	ReasonUnimplemented Reason = "unimplemented_operation"
+	// ReasonNoLeader means that the server has no leader, or that none has answered it for a third
+	// of the session timeout.
+	ReasonNoLeader Reason = "no_leader"
+	// ReasonLeaderChanged means that the leader changed while the client was read-only or was
+	// changing the members.
+	ReasonLeaderChanged Reason = "leader_changed"
+	// ReasonClientAhead means that the client has seen a newer zxid than this server has.
+	ReasonClientAhead Reason = "client_ahead"
+	// ReasonStateReplaced means that a snapshot or a backup has replaced the server's tree.
+	ReasonStateReplaced Reason = "state_replaced"
+	// ReasonTooManyWatches means that watches took too much memory, and this client had the most.
+	ReasonTooManyWatches Reason = "too_many_watches"
+	// ReasonReadOnlyTimeout means that a read-only client sent nothing for its session timeout.
+	ReasonReadOnlyTimeout Reason = "read_only_timeout"
+)
+
+// Reasons returns all reasons for which a Server drops a client that did not ask for it.
+func Reasons() []Reason {
+	return []Reason{
+		ReasonSessionExpired, ReasonSessionMoved, ReasonSessionRefused, ReasonAuthFailed, ReasonUnimplemented, ReasonNoLeader,
+		ReasonLeaderChanged, ReasonClientAhead, ReasonStateReplaced, ReasonTooManyWatches, ReasonReadOnlyTimeout,
+	}
+}
+
+// refusalReason returns why a Hello was refused with a code.
+func refusalReason(code tree.Code) Reason {
+	switch code {
+	case tree.SessionExpired:
+		return ReasonSessionExpired
+	case tree.AuthFailed:
+		return ReasonAuthFailed
+	}
+	return ReasonSessionRefused
+}
+
+// closingReason returns why an operation's result ends the connection, or "" if it does not.
+func closingReason(op tree.Op, code tree.Code) Reason {
+	switch {
+	case op == tree.CloseSession:
+		return ReasonSessionClosed
+	case op == tree.Authenticate && code == tree.AuthFailed:
+		return ReasonAuthFailed
+	case code == tree.Unimplemented:
+		return ReasonUnimplemented
+	case code == tree.SessionExpired:
+		return ReasonSessionExpired
+	case code == tree.SessionMoved:
+		return ReasonSessionMoved
+	}
+	return ""
+}
+
+// SessionExpired is the note by which the leader reports that the session Term has expired. Value
+// is the number of ephemeral nodes that were deleted with it, as an int.
+const SessionExpired protocols.NoteKind = "session-expired"
+
+// noteExpiry reports an outcome that expired a session. Only the leader does, so that a session is
+// reported once, and not again by a server that replays its log.
+func (s *Server) noteExpiry(o *tree.Outcome, out *protocols.Effects) {
+	if o.Result.Op != tree.Expire || len(o.Ended) == 0 || s.LedBy != s.Self {
+		return
+	}
+	deleted := 0
+	for _, change := range o.Changes {
+		if change.Kind == tree.Deleted {
+			deleted++
+		}
+	}
+	out.Note(protocols.Note{Kind: SessionExpired, Term: uint64(o.Ended[0]), Value: deleted})
+}
