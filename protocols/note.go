@@ -43,6 +43,8 @@ const (
 	// Leading: the node is the established leader (primary) of Term: from
 	// now on it may broadcast in it.
 	Leading NoteKind = "leading"
+	// HandingOver: the leader of Term hands over to the node Slot; Text says why.
+	HandingOver NoteKind = "handing-over"
 	// Broadcast: as primary of Term, the node hands Value to its peers
 	// for the first time, at Slot.
 	Broadcast NoteKind = "broadcast"

@@ -13,6 +13,12 @@ type Timeouts struct {
 	// Join names the parameter that bounds how long a node may take to join its leader. It is
 	// empty if the protocol has no such bound.
 	Join string
+	// Latencies maps, for given parameters, each one that is a timeout to the number of commit
+	// latencies (one round trip and two fsyncs) that it must exceed by two ticks. With such timeouts a
+	// cluster without faults keeps its leader and its clients, which sweeps check on slow links and
+	// disks. The field or its result is nil if the protocol makes no such promise. The caller owns
+	// the result.
+	Latencies func(parameters map[string]string) map[string]int
 }
 
 // joinRoundTrips is how many round trips a node needs to connect and to say who it is: one each

@@ -18,9 +18,10 @@
 //
 // Lab is the entry point. Run executes all runs of a scenario with one seed; Sweep does
 // so with many seeds, on many goroutines, with the scenario's own timeline (scripted) and
-// with faults chosen by the seed (swarm); Shrink minimizes a failure; Replay executes a
-// trace again and compares. Around makes a world for the explorer; what needs time is
-// judged there by executions that begin with the explored steps (ending.go).
+// with faults chosen by the seed (swarm) or on slow links and disks (swarm_slow.go); Shrink
+// minimizes a failure; Replay executes a trace again and compares. Around makes a world for the
+// explorer; what needs time is judged there by executions that begin with the explored steps
+// (ending.go).
 //
 // # What holds
 //

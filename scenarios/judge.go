@@ -24,6 +24,8 @@ const (
 	Convergence   = "convergence"    // at the end all nodes that run agree
 	Termination   = "termination"    // after the faults requests are answered again
 	LockAvailable = "lock-available" // after the faults somebody holds the lock again
+	Stability     = "stability"      // without a fault the leader stays, and so do clients' connections
+	SessionExpiry = "session-expiry" // the sessions of crashed clients end in time
 	NoFailure     = "no-failure"     // no node panics or is not deterministic
 	AvailableAs   = "availability"   // the figures that `expect` bounds
 	WaitsAs       = "waits"
@@ -67,6 +69,12 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 	}
 	if j.asked(LockAvailable) {
 		j.whole(LockAvailable, x.lockAvailable)
+	}
+	if x.stability != nil {
+		j.add(x.stability.verdict())
+	}
+	if x.expiry != nil {
+		j.add(x.expiry.verdict())
 	}
 	j.unjudged()
 	result.Availability = result.availability()

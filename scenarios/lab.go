@@ -144,6 +144,8 @@ type Running struct {
 	tally      *tally
 	doubts     *doubts
 	usage      *usage
+	stability  *stabilityChecker // nil unless the run expects that property
+	expiry     *expiryChecker    // nil unless the run expects that property
 	invariants *checker.Set
 	trace      *trace.Recorder     // nil: no hash is wanted
 	cost       *cost.Meter         // nil: it is not wanted
@@ -211,6 +213,9 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	if len(run.Applications) > 0 {
 		heard.listeners = append(heard.listeners, x.usage)
 		x.sim.Watch(x.usage)
+	}
+	if options.Stage == nil { // The checks of timing look into the nodes, which only the simulator has.
+		x.watchTiming(heard)
 	}
 	if options.Cost {
 		x.cost = cost.New(l.codec)

@@ -45,6 +45,16 @@ func Properties() []checker.Description {
 			Source:   "Redis: Distributed Locks with Redis, liveness property A (deadlock free)",
 		},
 		{
+			Name:     Stability,
+			Sentence: "Without a fault, no client is disconnected, no session expires and no leader is deposed, however slow links and disks are within the timeouts.",
+			Source:   "Aguilera, Delporte-Gallet, Fauconnier, Toueg: Stable leader election, DISC 2001",
+		},
+		{
+			Name:     SessionExpiry,
+			Sentence: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus 3 s, however many clients crash together.",
+			Source:   "Apache ZooKeeper: Programmer's Guide, ZooKeeper Sessions",
+		},
+		{
 			Name:     Workload,
 			Sentence: "The clients of a foreign program see what its workload requires: ids are unique, no message or increment is lost, offsets are consistent.",
 			Source:   "Kingsbury: Maelstrom, doc/workloads.md",

@@ -209,27 +209,42 @@ func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepR
 // if it has one, or both. It reports whether there were any.
 func (l *Lab) each(ctx context.Context, scenario *language.Scenario, wanted Mode, options Options, take func(*Result, Mode)) (ran bool, err error) {
 	for i := range scenario.Runs {
-		for _, mode := range []Mode{Scripted, Swarming} {
-			run := scenario.Runs[i]
-			if wanted != BothModes && wanted != mode || mode == Swarming && !run.Swarms() {
-				continue
-			}
-			if mode == Swarming {
-				run = l.Swarm(run, options.Seed)
-			}
+		for _, v := range l.variants(scenario.Runs[i], wanted, options.Seed) {
 			options := options
-			if run.Expect.Properties[Linearizable] == language.Any {
+			if v.run.Expect.Properties[Linearizable] == language.Any {
 				options.SearchSteps = 10_000 // much work for an answer that counts for nothing
 			}
-			result, err := l.Execute(ctx, scenario, &run, options)
+			result, err := l.Execute(ctx, scenario, &v.run, options)
 			if err != nil {
 				return ran, err
 			}
-			take(result, mode)
+			take(result, v.mode)
 			ran = true
 		}
 	}
 	return ran, nil
+}
+
+// variant is one way in which a sweep executes a run of a scenario.
+type variant struct {
+	run  language.Run
+	mode Mode
+}
+
+// variants returns what a sweep executes for a run and a seed: the run as it is written, the run
+// with random faults and, for some seeds, the run on slow links and disks.
+func (l *Lab) variants(run language.Run, wanted Mode, seed uint64) []variant {
+	var all []variant
+	if wanted != Swarming {
+		all = append(all, variant{run, Scripted})
+	}
+	if wanted != Scripted && run.Swarms() {
+		all = append(all, variant{l.Swarm(run, seed), Swarming})
+		if slow, drawn := l.slowSwarm(run, seed); drawn {
+			all = append(all, variant{slow, Swarming})
+		}
+	}
+	return all
 }
 
 // take adds what one run showed.

@@ -207,7 +207,8 @@ func TestSwarmsCountToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if report.Reached["tiny/main: a crash"] == 0 || report.Reached["tiny/main: a leader"] != 4 || len(report.Failed) > 0 {
+	const runs = 5 // Seed 2 has a slow run as well.
+	if report.Reached["tiny/main: a crash"] == 0 || report.Reached["tiny/main: a leader"] != runs || len(report.Failed) > 0 {
 		t.Errorf("reached %v, failed %v", report.Reached, report.Failed)
 	}
 	if report.Tested["zab: prefix"] == 0 || len(report.NeverTested) > 0 {

@@ -279,7 +279,9 @@ func TestWrappersCanBeCloned(t *testing.T) {
 }
 
 func TestZoo(t *testing.T) {
-	invariants := map[string]bool{"linearizable": true, "termination": true, "convergence": true} // judged by scenarios
+	invariants := map[string]bool{ // judged by scenarios
+		"linearizable": true, "termination": true, "convergence": true, "stability": true, "session-expiry": true,
+	}
 	var applications protocols.Protocol
 	for _, r := range recipes.All() {
 		applications.Invariants = append(applications.Invariants, r.Invariants...)

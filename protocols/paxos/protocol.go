@@ -40,7 +40,7 @@ func Protocol() protocols.Protocol {
 		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
 		World:    protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
 		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "electionTimeout"},
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		Contenders: []protocols.Contender{{
 			ID: "paxos", Title: "Multi-Paxos",
 			About: "Reads are confirmed by a round of heartbeats (read index).",
@@ -98,6 +98,20 @@ func suffices(parameters map[string]string, members, whole []protocols.NodeID) b
 	r := &protocols.Reader{Config: protocols.Config{Parameters: parameters}}
 	n := len(members)
 	return parameters["slots"] == "0" && len(whole) >= max(quorumOf(quorum(r, "q1"), n), quorumOf(quorum(r, "q2"), n))
+}
+
+// latencies implements protocols.Timeouts.Latencies. A ballot is written to the candidate's disk and
+// then to the acceptors'. If all nodes propose, or candidates do not back off, they depose each other
+// by design.
+func latencies(parameters map[string]string) map[string]int {
+	if parameters["proposers"] == "all" || parameters["backoff"] == "off" {
+		return nil
+	}
+	all := map[string]int{"electionTimeout": 2}
+	if parameters["session"] != "0" {
+		all["session"] = 3
+	}
+	return all
 }
 
 // nodesMost is how many nodes a set of bits can hold.

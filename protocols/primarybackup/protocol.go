@@ -35,6 +35,7 @@ func Protocol() protocols.Protocol {
 		Summary:    "primary-backup: one log, shipped before (sync) or after (async) the answer",
 		Links:      protocols.Stream,
 		Parameters: parameters(),
+		Timeouts:   protocols.Timeouts{Latencies: latencies},
 		Types: append(machine.Types(),
 			(*Node)(nil), Snapshot{}, Entry{}, Meta{},
 			Follow{}, Sync{}, Part{}, Append{}, Heartbeat{}, Ack{}, Newer{}, Forward{}, ReadAsk{}, ReadIndex{}, Bereft{}),
@@ -73,6 +74,15 @@ func milestones() []protocols.Milestone {
 		protocols.Role.With(string(RoleBackup), string(RoleClaiming), string(RoleSettling), string(RolePrimary), string(RoleHalted)),
 		protocols.Synchronized.With("DIFF", "TRUNC", "SNAP"),
 	)
+}
+
+// latencies implements protocols.Timeouts.Latencies. A term is written to the primary's disk before
+// the backups hear of it. Without replication the backups follow nobody.
+func latencies(parameters map[string]string) map[string]int {
+	if parameters["replication"] == replicationNone {
+		return nil
+	}
+	return map[string]int{"takeover_after": 1}
 }
 
 func parameters() []protocols.Parameter {

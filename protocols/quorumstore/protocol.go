@@ -28,6 +28,7 @@ func Protocol() protocols.Protocol {
 		Summary:    "Dynamo-style store: N replicas per key, R answer a read, W store a write",
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
+		Timeouts:   protocols.Timeouts{Latencies: latencies},
 		Types: append(machine.Types(),
 			(*Node)(nil), Kept{}, Handed{}, Meta{}, Snapshot{},
 			Fetch{}, Fetched{}, Store{}, Stored{}, Digest{}, Agreed{}, Contents{}),
@@ -58,6 +59,10 @@ func Protocol() protocols.Protocol {
 		}},
 	}
 }
+
+// latencies implements protocols.Timeouts.Latencies. An operation has two phases, and the
+// coordinator may write to its own disk between them.
+func latencies(map[string]string) map[string]int { return map[string]int{"timeout": 3} }
 
 func parameters() []protocols.Parameter {
 	switches := []string{on, off}

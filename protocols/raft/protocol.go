@@ -38,7 +38,7 @@ func Protocol() protocols.Protocol {
 		// that may cost the disk.
 		World:    protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
 		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "electionTimeout"},
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
 		Served: protocols.Settings("electionTimeout=10 resume=off"),
 		Contenders: []protocols.Contender{{
@@ -71,6 +71,10 @@ func parameters() []protocols.Parameter {
 		protocols.ResumeParameter(),
 	}
 }
+
+// latencies implements protocols.Timeouts.Latencies. An election writes the vote to the candidate's
+// disk and then to the voters'.
+func latencies(map[string]string) map[string]int { return map[string]int{"electionTimeout": 2} }
 
 // Options are the parameters of a node.
 type Options struct {

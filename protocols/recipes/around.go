@@ -55,6 +55,9 @@ func Names() (names []string) {
 func Around(service protocols.Protocol, counts map[string]int) protocols.Protocol {
 	p, count := service, 0
 	p.Name += " with applications"
+	if !isZooKeeper(service) {
+		p.Timeouts.Latencies = nil // Applications have timeouts of their own there, which are not parameters.
+	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), slices.Clone(service.Types)
 	p.Invariants, p.Rare, p.Glance = slices.Clone(service.Invariants), slices.Clone(service.Rare), slices.Clone(service.Glance)
 	for _, r := range All() {
@@ -77,11 +80,16 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 	return p
 }
 
+// isZooKeeper reports whether a protocol is the coordination service.
+func isZooKeeper(service protocols.Protocol) bool {
+	return slices.ContainsFunc(service.Types, func(t any) bool { _, is := t.(*zookeeper.Server); return is })
+}
+
 // create makes a node of the service, or an application.
 func create(service protocols.Protocol, counts map[string]int, count int, config protocols.Config) (protocols.Node, error) {
 	place := Place{
 		Applications: map[string][]protocols.NodeID{}, Servers: slices.Clone(config.Nodes[:len(config.Nodes)-count]),
-		Znodes: slices.ContainsFunc(service.Types, func(t any) bool { _, is := t.(*zookeeper.Server); return is }),
+		Znodes: isZooKeeper(service),
 	}
 	if slices.Contains(place.Servers, config.Self) {
 		return serve(service, config, place.Servers, place.Znodes)
@@ -142,8 +150,12 @@ func (p *Place) caller() Caller {
 	return c
 }
 
-// session returns the application's session with the coordination service.
+// session returns the application's session with the coordination service. It asks for no shorter
+// timeout than the service grants, because it also waits for its first connection only that long.
 func (p *Place) session(lasts time.Duration) zookeeper.Session {
+	if p.Znodes {
+		lasts = max(lasts, p.Ticks("minSessionTimeout", 1))
+	}
 	return zookeeper.Session{Self: p.Self, Servers: p.Servers, Timeout: int32(lasts.Milliseconds())}
 }
 

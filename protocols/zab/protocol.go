@@ -28,7 +28,7 @@ func Protocol() protocols.Protocol {
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
 		New:        newNode,
-		Rare:       []protocols.NoteKind{protocols.Configured, HandingOver, Mended, protocols.Resumed},
+		Rare:       []protocols.NoteKind{protocols.Configured, protocols.HandingOver, Mended, protocols.Resumed},
 		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 		Milestones: milestones(),
 		Invariants: protocols.Shared(
@@ -41,7 +41,7 @@ func Protocol() protocols.Protocol {
 		// others never had (TRUNC).
 		World:    protocols.Settings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
 		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit"},
+		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
 		Contenders: []protocols.Contender{{
 			ID: "zab", Title: "Zab",
 			About: "Reads are confirmed by a quorum (sync).",
@@ -49,7 +49,7 @@ func Protocol() protocols.Protocol {
 		// A leader drops a follower that does not have its proposals on disk within syncLimit.
 		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
 		// leader that is killed is missed at once, whatever the limit.
-		Served: protocols.Settings("syncLimit=20 resume=off"),
+		Served: protocols.Settings("syncLimit=20 initLimit=40 resume=off"),
 	}
 }
 
@@ -86,6 +86,16 @@ func parameters() []protocols.Parameter {
 		{Name: "snapChunk", Default: "65536", Varied: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
 		protocols.ResumeParameter(),
 	}
+}
+
+// latencies implements protocols.Timeouts.Latencies. A proposal must be on a follower's disk within
+// syncLimit. Discovery and synchronization write to the disks three times, one after the other.
+func latencies(parameters map[string]string) map[string]int {
+	all := map[string]int{"syncLimit": 1, "initLimit": 3}
+	if parameters["sessionTimeout"] != "0" {
+		all["sessionTimeout"] = 3
+	}
+	return all
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {

@@ -216,10 +216,6 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 // their way to the old epoch, go to the new one. (ZooKeeper names a successor when members
 // change, and relies on timeouts when the zxids run out, ZOOKEEPER-1277.)
 
-// HandingOver is the kind of a Note: the leader of Term hands over to the node
-// Slot; Text says why.
-const HandingOver protocols.NoteKind = "handing-over"
-
 // closing reports whether the leader has stopped proposing in its epoch.
 func (n *Node) closing() bool {
 	return n.Leading.Counter >= n.Options.CounterMax || n.Leading.Successor != 0 ||
@@ -244,7 +240,7 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 		return
 	}
 	epoch := g.Epoch
-	out.Note(protocols.Note{Kind: HandingOver, Term: uint64(epoch), Slot: uint64(successor), Text: why})
+	out.Note(protocols.Note{Kind: protocols.HandingOver, Term: uint64(epoch), Slot: uint64(successor), Text: why})
 	for p := range g.Learners {
 		switch l := &g.Learners[p]; l.Stage {
 		case Serving:

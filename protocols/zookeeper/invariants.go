@@ -26,6 +26,10 @@ const (
 	Read protocols.NoteKind = "read"
 	// Numbered: the operation Slot created a node below Text, and gave it the number Term.
 	Numbered protocols.NoteKind = "numbered"
+	// Connected: a server has accepted the client; Slot is the session's timeout in milliseconds.
+	Connected protocols.NoteKind = "connected"
+	// Suspended: the client has lost its connection, and does not know whether its session lives on.
+	Suspended protocols.NoteKind = "suspended"
 	// Ended: the client was told that its session is over.
 	Ended protocols.NoteKind = "ended"
 	// Found: the client found that the lock in Text belongs to the session Term.

@@ -134,6 +134,25 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 		}),
 	},
 	{
+		Name: "zookeeper-latest-probe-only", Property: "stability",
+		Error:    "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
+		Source:   "this project, with servers 35 ms apart",
+		Scenario: "zookeeper-failover", Seeds: 100, Seed: 2,
+		World: protocols.World{None: noTrueTime},
+		Rule: mutant.Around(func(s *Server, step mutant.Step) {
+			s.Probes = s.Probes[max(0, len(s.Probes)-1):]
+			step.Take()
+		}),
+	},
+	{
+		Name: "zookeeper-expiry-postponed", Property: "session-expiry",
+		Error:    "the leader expires one batch of sessions, and gives the others a whole new timeout",
+		Source:   "this project, with thousands of sessions that ended together",
+		Scenario: "zookeeper-mass-expiry", Seeds: 100, Seed: 1,
+		World: protocols.World{None: noTrueTime},
+		Rule:  mutant.Around(postponeExpiries),
+	},
+	{
 		Name: "zookeeper-ephemeral-stays", Property: "ephemeral",
 		Error:    "an ephemeral node outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
@@ -217,6 +236,15 @@ func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, 
 func stampByOwnClock(s *Server, step mutant.Step) {
 	own := s.Replicator.Replicated().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
+	step.Take()
+}
+
+// postponeExpiries renews the overdue sessions that do not fit into one batch, before a tick.
+func postponeExpiries(s *Server, step mutant.Step) {
+	if fired, _ := step.Event.(protocols.TimerFired); fired.Timer.Name == timerTick {
+		overdue := slices.DeleteFunc(sorted(s.Deadlines), func(session int64) bool { return step.Now <= s.Deadlines[session] })
+		s.hear(step.Now, overdue[min(len(overdue), s.Options.BatchMax):])
+	}
 	step.Take()
 }
 

@@ -43,7 +43,8 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		return t
 	}
 	p.Invariants = append(slices.Clone(replicator.Invariants), invariants()...)
-	p.Rare = append(slices.Clone(replicator.Rare), Saw, Notified, Missed, Following, Read, Numbered, Ended, Found, SessionExpired)
+	p.Rare = append(slices.Clone(replicator.Rare), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
+	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := optionsOf(config)
 		if err != nil {
@@ -71,11 +72,27 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	return p
 }
 
+// latencies adds the session timeouts to those of the replicator. A client waits for an answer
+// for two thirds of its session timeout, and its write may wait for the batch before it.
+func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
+	if replicator.Timeouts.Latencies == nil {
+		return nil
+	}
+	return func(parameters map[string]string) map[string]int {
+		all := replicator.Timeouts.Latencies(parameters)
+		if all != nil {
+			all["minSessionTimeout"], all["maxSessionTimeout"] = 8, 8
+		}
+		return all
+	}
+}
+
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{Name: "minSessionTimeout", Default: "10", Help: "minimum session timeout in ticks, whatever the client asks for"},
 		{Name: "maxSessionTimeout", Default: "400", Help: "maximum session timeout in ticks"},
 		{Name: "containerInterval", Default: "600", Help: "ticks within which empty containers and expired nodes are deleted"},
+		{Name: "operationsPerEntry", Default: "1000", Help: "maximum number of operations that are replicated as one log entry"},
 		{Name: "enforceQuota", Default: "no", Choices: []string{"no", "yes"}, Help: "whether the hard limits of quotas are enforced"},
 		{Name: "readOnly", Default: "no", Choices: []string{"no", "yes"}, Help: "whether a server that has been without a leader for 2 s serves read-only clients"},
 		{Name: "servers", Help: "the addresses of the servers that clients find in the node /zookeeper/config: server.N=host:port:port[;host:port], with commas between them; \"\": nowhere"},
@@ -87,6 +104,7 @@ func optionsOf(config protocols.Config) (Options, error) {
 	r := config.Read(parameters())
 	least, most := r.Ticks("minSessionTimeout", 1), r.Ticks("maxSessionTimeout", 1)
 	interval := r.Ticks("containerInterval", 1)
+	batchMax := r.Number("operationsPerEntry", 1)
 	if r.Err == nil && least > most {
 		r.Fail("maxSessionTimeout", fmt.Sprintf("at least minSessionTimeout, %d", least/config.Tick), "minSessionTimeout")
 	}
@@ -100,6 +118,6 @@ func optionsOf(config protocols.Config) (Options, error) {
 	return Options{
 		Specs: specs, Reconfigure: config.Parameters["reconfigure"] == "yes", ReadOnly: config.Parameters["readOnly"] == "yes",
 		Tick: config.Tick, TimeoutMin: int32(least.Milliseconds()), TimeoutMax: int32(most.Milliseconds()),
-		ContainerInterval: interval, EnforceQuota: config.Parameters["enforceQuota"] == "yes",
+		ContainerInterval: interval, BatchMax: int(batchMax), EnforceQuota: config.Parameters["enforceQuota"] == "yes",
 	}, r.Err
 }

@@ -36,6 +36,9 @@ func (s *Server) Step(now time.Duration, event protocols.Event, out *protocols.E
 		}
 	case protocols.Disconnected:
 		if s.serves(e.Peer) {
+			if e.Peer == s.LedBy {
+				s.ResubmitAt = min(s.ResubmitAt, now) // The batch in flight may have been lost.
+			}
 			s.replicate(now, event, out)
 		} else {
 			s.drop(e.Peer)
@@ -100,14 +103,24 @@ func (s *Server) replicate(now time.Duration, event protocols.Event, out *protoc
 		}
 		reply, ok := e.(protocols.Reply)
 		own := ok && reply.Client == 0 && reply.Request>>48 == uint64(s.Self)
-		if own && reply.Request == s.Probe && reply.Refusal == "" {
-			s.Confirmed = s.Probed
-		} else if own && reply.Request == s.Changing.Request {
-			s.Changing.Answered, s.Changing.Refusal = true, reply.Refusal
+		if own {
+			s.onOwnReply(reply)
 		}
 		return own
 	})
 	*out = (*out)[:first+len(kept)]
+}
+
+// onOwnReply records the replicator's reply to a request that the server made for itself.
+func (s *Server) onOwnReply(reply protocols.Reply) {
+	switch reply.Request {
+	case s.Changing.Request:
+		s.Changing.Answered, s.Changing.Refusal = true, reply.Refusal
+	case s.DeletionRequest:
+		s.DeletionRequest = 0
+	default:
+		s.onProbeReply(reply)
+	}
 }
 
 // follow passes on this step's changes to the tree, and forwards waiting entries.
@@ -123,6 +136,7 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		s.LedBy = led
 		s.Handed = 0 // what was under way may be lost; it takes effect once however often it is asked
 		s.Deadlines, s.Due = nil, nil
+		s.Deletions, s.DeletionRequest = nil, 0
 		s.Changing, s.RecordedAt = Changing{}, 0
 		// Nobody knows whether the former leader has changed the members; and read-only clients come back for full service.
 		s.hangUpAll(Connection.changes, ReasonLeaderChanged, out)
@@ -135,6 +149,7 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	s.changed(now, out)
+	s.requestDeletions(now, out)
 	s.handOn(now, out)
 	s.passAll(now, out) // what replicates without waiting for anybody is done already
 }
@@ -158,23 +173,32 @@ func (s *Server) passAll(now time.Duration, out *protocols.Effects) {
 	s.replica().recycle(outcomes)
 }
 
-// batchMost and batchBytes bound a Batch, unless one entry alone is larger.
-const (
-	batchMost  = 1000
-	batchBytes = 1 << 20
-)
+// batchBytes is the size at which a Batch is full.
+const batchBytes = 1 << 20
+
+// batchLength returns how many of the entries make up the next Batch: at least one, unless there
+// are none. Every caller must go on with the rest, at the latest when that batch is committed.
+func (s *Server) batchLength(entries []tree.Entry) int {
+	length := 0
+	for bytes := 0; length < min(len(entries), s.Options.BatchMax) && bytes < batchBytes; length++ {
+		bytes += entries[length].Operation.Size()
+	}
+	return length
+}
+
+// resubmitTimeout is how long a batch may be in flight before it is submitted again. A batch that
+// is merely slow must not be, because the copies would add to the load of a slow disk. A commit that
+// takes half of the shortest session timeout is at the limit of what clients wait for.
+func (s *Server) resubmitTimeout() time.Duration {
+	return max(retryAfter*s.Options.Tick, time.Duration(s.Options.TimeoutMin)*time.Millisecond/2)
+}
 
 // handOn replicates the waiting entries, one batch at a time.
 func (s *Server) handOn(now time.Duration, out *protocols.Effects) {
 	if s.Handed > 0 || len(s.Queue) == 0 || s.LedBy == 0 {
 		return
 	}
-	bytes := 0
-	for s.Handed < min(len(s.Queue), batchMost) && (s.Handed == 0 || bytes < batchBytes) {
-		bytes += s.Queue[s.Handed].Operation.Size()
-		s.Handed++
-	}
-	s.HandedAt = now
+	s.Handed, s.ResubmitAt = s.batchLength(s.Queue), now+s.resubmitTimeout()
 	if entries := slices.Clone(s.Queue[:s.Handed]); s.LedBy == s.Self {
 		s.ask(now, entries, out)
 	} else {
@@ -188,9 +212,14 @@ type Submit struct{ Entries []tree.Entry }
 
 // ask stamps a batch, and has it replicated.
 func (s *Server) ask(now time.Duration, entries []tree.Entry, out *protocols.Effects) {
-	s.replicate(now, protocols.Requested{Request: s.number(), Command: tree.Batch{
+	s.replicate(now, s.batchRequest(now, entries), out)
+}
+
+// batchRequest returns the request that replicates entries as one batch with the current time.
+func (s *Server) batchRequest(now time.Duration, entries []tree.Entry) protocols.Requested {
+	return protocols.Requested{Request: s.number(), Command: tree.Batch{
 		Time: s.wall(now), Entries: entries, EnforceQuotas: s.Options.EnforceQuota,
-	}}, out)
+	}}
 }
 
 // number returns the next request's number. It is unique, because the replicator identifies

@@ -55,7 +55,7 @@ func newBench(t *testing.T) *bench {
 	b := &bench{T: t, log: l, got: map[protocols.NodeID][]protocols.Message{}}
 	b.server = &Server{
 		Self: 1, Servers: []protocols.NodeID{1}, Replicator: l,
-		Options: Options{Tick: 100 * time.Millisecond, TimeoutMin: 1000, TimeoutMax: 10_000},
+		Options: Options{Tick: 100 * time.Millisecond, TimeoutMin: 1000, TimeoutMax: 10_000, BatchMax: 1000},
 	}
 	b.step(protocols.Recovered{})
 	return b

@@ -157,6 +157,9 @@ func (s *Session) lose(now time.Duration, out *protocols.Effects) []Told {
 	out.Send(s.Server, Bye{})
 	lost := slices.DeleteFunc(s.Open, func(c Call) bool { return onWatches(c.Operation.Op) })
 	attached := s.Attached
+	if attached {
+		out.Note(protocols.Note{Kind: Suspended, Term: uint64(s.ID)})
+	}
 	s.Open = nil
 	if s.Tried < len(s.Servers) {
 		s.connect(now, out)
@@ -222,6 +225,7 @@ func (s *Session) welcomed(now time.Duration, m Welcome, out *protocols.Effects)
 	}
 	s.Tried = 0
 	s.Attached, s.ID, s.Password, s.Timeout = true, m.Session, m.Password, m.Timeout
+	out.Note(protocols.Note{Kind: Connected, Term: uint64(s.ID), Slot: uint64(s.Timeout)})
 	if len(s.Watched) == 0 && s.Follows == "" {
 		return nil
 	}

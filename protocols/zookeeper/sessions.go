@@ -22,11 +22,14 @@ import (
 // ZooKeeper server keeps serving until it notices on its own that it has lost the leader; with a
 // shorter session, a lock can have two holders.) A Hello goes through the log and so counts as such
 // an answer for its own connection, which may begin right after an election.
+//
+// A follower's latest answer is up to two round trips and two ticks old, so a session timeout must
+// be three times that: 2.4 s if a round trip between servers takes 300 ms and a tick 100 ms.
 
 // Alive tells the leader which sessions' clients were heard.
 type Alive struct{ Sessions []int64 }
 
-// retryAfter is the number of ticks after which a batch with no visible effect is resubmitted.
+// retryAfter is the minimum number of ticks after which a request with no visible effect is repeated.
 const retryAfter = 10
 
 // tick looks after sessions.
@@ -49,18 +52,49 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	if s.ReadOnly = s.readOnly(now); s.LedBy == 0 {
 		return
 	}
-	if s.Handed > 0 && now-s.HandedAt > retryAfter*s.Options.Tick {
+	if s.Handed > 0 && now > s.ResubmitAt {
 		s.Handed = 0
 	}
 	if s.LedBy == s.Self {
 		s.hear(now, heard)
 		s.expire(now, out)
+		s.findDeletions(now)
 		s.record(now, out)
 	} else if len(heard) > 0 {
 		out.Send(s.LedBy, Alive{Sessions: heard})
 	}
-	s.Probed, s.Probe = now, s.number()
-	s.replicate(now, protocols.Requested{Request: s.Probe, Command: tree.Probe{}}, out)
+	s.probe(now, out)
+}
+
+// SentProbe is a probe that awaits its answer.
+type SentProbe struct {
+	Request uint64
+	SentAt  time.Duration
+}
+
+// probe asks whether the leader still has a quorum. An answer takes two round trips, which may
+// be many ticks, so several probes are in flight and the answer to any of them counts.
+func (s *Server) probe(now time.Duration, out *protocols.Effects) {
+	// An answer to an older probe than this would be too late for every session.
+	oldest := now - time.Duration(s.Options.TimeoutMax)*time.Millisecond/3
+	s.Probes = slices.DeleteFunc(s.Probes, func(p SentProbe) bool { return p.SentAt < oldest })
+	request := s.number()
+	s.Probes = append(s.Probes, SentProbe{Request: request, SentAt: now})
+	s.replicate(now, protocols.Requested{Request: request, Command: tree.Probe{}}, out)
+}
+
+// onProbeReply handles a reply of the replicator if it answers a probe. A confirmation makes
+// the earlier probes unnecessary.
+func (s *Server) onProbeReply(reply protocols.Reply) {
+	at := slices.IndexFunc(s.Probes, func(p SentProbe) bool { return p.Request == reply.Request })
+	switch {
+	case at < 0:
+	case reply.Refusal != "":
+		s.Probes = slices.Delete(s.Probes, at, at+1)
+	default:
+		s.Confirmed = s.Probes[at].SentAt
+		s.Probes = slices.Delete(s.Probes, 0, at+1)
+	}
 }
 
 // hear renews the full timeout of sessions, at the leader.
@@ -75,8 +109,10 @@ func (s *Server) hear(now time.Duration, sessions []int64) {
 	}
 }
 
-// expire ends expired sessions and temporary nodes. Lost requests are retried later. A
-// session without a deadline is new, at least to this leader, and gets its full timeout.
+// expire ends all expired sessions, in as many batches as that takes: the tree limits the number
+// of sessions, so that is a few megabytes at worst. A session without a deadline is new, at least
+// to this leader, and gets its full timeout. So does one whose expiry is in flight, in case that
+// request is lost.
 func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 	var entries []tree.Entry
 	for _, session := range sorted(s.tree().Sessions) {
@@ -92,28 +128,41 @@ func (s *Server) expire(now time.Duration, out *protocols.Effects) {
 			}})
 		}
 	}
-	for _, path := range s.due(now) {
-		entries = append(entries, tree.Entry{Operation: tree.Operation{Op: tree.DeleteContainer, Path: path}})
-	}
-	if len(entries) > 0 {
-		s.ask(now, entries[:min(len(entries), batchMost)], out)
+	for len(entries) > 0 {
+		length := s.batchLength(entries)
+		s.ask(now, entries[:length:length], out)
+		entries = entries[length:]
 	}
 }
 
-// due returns the containers and expired nodes to delete: those that were also due the last
+// findDeletions queues the containers and expired nodes to delete: those that were also due the last
 // time. A container in use thus survives being empty for a moment. It looks twice in each
 // interval, so that a node is gone within one interval, as in ZooKeeper.
-func (s *Server) due(now time.Duration) []string {
+func (s *Server) findDeletions(now time.Duration) {
 	if now < s.DueAt {
-		return nil
+		return
 	}
 	before := s.Due
 	s.Due, s.DueAt = s.tree().Due(s.wall(now)), now+s.Options.ContainerInterval/2
 	slices.Sort(s.Due)
-	return slices.DeleteFunc(slices.Clone(s.Due), func(path string) bool {
-		_, found := slices.BinarySearch(before, path)
-		return !found
-	})
+	// The new list includes whatever is left of the old one, and a batch that was lost.
+	s.Deletions, s.DeletionRequest = nil, 0
+	for _, path := range s.Due {
+		if _, found := slices.BinarySearch(before, path); found {
+			s.Deletions = append(s.Deletions, tree.Entry{Operation: tree.Operation{Op: tree.DeleteContainer, Path: path}})
+		}
+	}
+}
+
+// requestDeletions replicates the queued deletions. There may be millions, so each batch waits
+// for the reply to the one before it, and clients' writes get their turn in between.
+func (s *Server) requestDeletions(now time.Duration, out *protocols.Effects) {
+	for len(s.Deletions) > 0 && s.DeletionRequest == 0 {
+		length := s.batchLength(s.Deletions)
+		request := s.batchRequest(now, slices.Clone(s.Deletions[:length]))
+		s.Deletions, s.DeletionRequest = s.Deletions[length:], request.Request
+		s.replicate(now, request, out)
+	}
 }
 
 // put sets a key of a map, which may be nil: a decoded or cloned empty one is.

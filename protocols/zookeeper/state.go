@@ -22,10 +22,10 @@ type Server struct {
 	// serving read-only clients.
 	LostAt   time.Duration
 	ReadOnly bool
-	// Probed is when this server last told the leader whom it has heard, and asked for an answer
-	// with the request Probe; Confirmed is when it sent the last one that was answered.
-	Probed, Confirmed time.Duration
-	Probe             uint64
+	// Probes are the unanswered probes of the leader, oldest first.
+	Probes []SentProbe
+	// Confirmed is when the server sent the latest probe that has been answered.
+	Confirmed time.Duration
 	// Restored is the Replica's, as of the last step.
 	Restored uint64
 	Wall     WallClock
@@ -36,10 +36,11 @@ type Server struct {
 	Attached map[int64]protocols.NodeID
 	Greeting map[string]protocols.NodeID
 	// Queue holds, in order, the entries that local clients submitted and that have not been seen
-	// executed. The first Handed of them are in the batch in flight since HandedAt.
-	Queue    []tree.Entry
-	Handed   int
-	HandedAt time.Duration
+	// executed. The first Handed of them are in the batch in flight.
+	Queue  []tree.Entry
+	Handed int
+	// ResubmitAt is when the batch in flight is presumed lost, and submitted again.
+	ResubmitAt time.Duration
 	// Asked numbers the requests to the Replicator.
 	Asked   uint64
 	Watches Watches
@@ -54,6 +55,11 @@ type Server struct {
 	// time of its next check.
 	Due   []string
 	DueAt time.Duration
+	// Deletions are the containers and expired nodes whose deletion the leader has yet to request.
+	Deletions []tree.Entry
+	// DeletionRequest is the number of the request that deletes the previous batch of them, or
+	// 0 if none is in flight.
+	DeletionRequest uint64
 }
 
 // Options are the parameters of a Server.
@@ -63,6 +69,8 @@ type Options struct {
 	TimeoutMin, TimeoutMax int32
 	// ContainerInterval is how long an empty container or an expired node may remain.
 	ContainerInterval time.Duration
+	// BatchMax is the maximum number of operations in one log entry.
+	BatchMax int
 	// EnforceQuota enforces the hard limits of quotas.
 	EnforceQuota bool
 	// ReadOnly lets a server without a leader serve read-only clients.

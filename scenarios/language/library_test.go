@@ -19,7 +19,7 @@ func libraryWords() language.Vocabulary {
 		Properties: []string{
 			"linearizable", "read-your-writes", "monotonic-reads", "monotonic-writes", "writes-follow-reads",
 			"read-uncommitted", "read-committed", "consistent-view", "serializable", "strict-serializable",
-			"sequential", "convergence", "termination", "lock-available",
+			"sequential", "convergence", "termination", "lock-available", "stability", "session-expiry",
 		},
 		Bounds: []string{"from", "idle", "clients", "operations", "crashes", "cuts", "losses", "timers", "ticks", "fires", "hints", "endings"},
 	}

@@ -41,6 +41,9 @@ func newSweep(l *lab) *cobra.Command {
 			"with faults chosen by the seed (swarm). With --keep the first failures are shrunk and\n" +
 			"their traces kept. With --shard i/n it does the i'th of n parts, for schedulers such as\n" +
 			"Slurm arrays or Kubernetes indexed jobs; `sweep merge` joins the --json output.\n\n" +
+			"For one seed in four, a swarm of a replicated protocol adds a run that is slow but healthy:\n" +
+			"round trips of up to 300 ms and fsyncs of up to 1 s, with the timeouts raised to match. Until\n" +
+			"its only crash, no client may be disconnected and no leader deposed (property stability).\n\n" +
 			"With --refine each run of Zab is followed step by step in the published specification: a\n" +
 			"step that matches none of its actions is a failure, and is shrunk and kept like others.\n\n" +
 			"With --mutants it looks for known errors instead, each in its own scenario and within\n" +

@@ -1,0 +1,152 @@
+package zookeeper
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// tickOnly lets one tick pass, and commits nothing.
+func (b *bench) tickOnly() {
+	b.now += b.server.Options.Tick
+	b.step(protocols.TimerFired{Timer: protocols.Timer{Name: timerTick}})
+}
+
+// distantLog is a replicator whose answers to probes take some time.
+type distantLog struct {
+	*log
+	Latency time.Duration
+	Probes  []SentProbe
+}
+
+func (l *distantLog) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if e, _ := event.(protocols.Requested); e.Command == (tree.Probe{}) {
+		l.Probes = append(l.Probes, SentProbe{Request: e.Request, SentAt: now})
+	} else {
+		l.log.Step(now, event, out)
+	}
+	for ; len(l.Probes) > 0 && now >= l.Probes[0].SentAt+l.Latency; l.Probes = l.Probes[1:] {
+		out.Reply(0, l.Probes[0].Request, nil)
+	}
+}
+
+// TestLateProbeRepliesCount checks that a server keeps a client with a session of 2 s as long as
+// the leader's answers are less than a third of that old, however many probes were sent since.
+func TestLateProbeRepliesCount(t *testing.T) {
+	for latency, kept := range map[time.Duration]bool{
+		200 * time.Millisecond: true,
+		500 * time.Millisecond: true,
+		700 * time.Millisecond: false,
+		time.Hour:              false,
+	} {
+		b := newBench(t)
+		b.server.Replicator = &distantLog{log: b.log, Latency: latency}
+		b.connect(5, "a")
+		for range 200 {
+			b.call(5, tree.Operation{Op: Ping}, false)
+			b.tickOnly()
+		}
+		if _, connected := b.server.Connections[5]; connected != kept {
+			t.Errorf("with answers after %v the client is connected: %v, want %v", latency, connected, kept)
+		}
+		if limit := 10_000/3/100 + 1; len(b.server.Probes) > limit {
+			t.Errorf("with answers after %v the server remembers %d probes, want at most %d", latency, len(b.server.Probes), limit)
+		}
+	}
+}
+
+// TestManySessionsExpireTogether checks that sessions beyond one batch do not wait for another timeout.
+func TestManySessionsExpireTogether(t *testing.T) {
+	const sessions = 20_000
+	b := newBench(t)
+	for i := range sessions {
+		enter := tree.Operation{Op: tree.Enter, Secret: fmt.Sprint(i), Timeout: 2000}
+		b.log.Replica.Apply(tree.Batch{Entries: []tree.Entry{{Operation: enter}}})
+	}
+	for b.now < 2*time.Second {
+		b.tickOnly()
+		b.commit()
+	}
+	if left := len(b.server.tree().Sessions); left != sessions {
+		t.Fatalf("only %d of %d sessions lasted for their timeout", left, sessions)
+	}
+	b.tickOnly()
+	b.tickOnly()
+	for _, command := range b.log.Held {
+		if length := len(command.(tree.Batch).Entries); length > b.server.Options.BatchMax {
+			t.Errorf("a batch has %d entries", length)
+		}
+	}
+	b.commit()
+	if left := len(b.server.tree().Sessions); left != 0 {
+		t.Errorf("%d sessions are left two ticks after their timeout", left)
+	}
+}
+
+// replyingLog is a replicator that replies to a batch in the step after the test has applied it.
+type replyingLog struct {
+	*log
+	Requests []uint64
+}
+
+func (l *replyingLog) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	for ; len(l.Requests) > len(l.Held); l.Requests = l.Requests[1:] {
+		out.Reply(0, l.Requests[0], nil)
+	}
+	held := len(l.Held)
+	l.log.Step(now, event, out)
+	if len(l.Held) > held {
+		l.Requests = append(l.Requests, event.(protocols.Requested).Request)
+	}
+}
+
+// TestManyExpiredNodesGoTogether checks that nodes beyond one batch do not wait for another
+// interval, and that only one batch of them is in flight at a time.
+func TestManyExpiredNodesGoTogether(t *testing.T) {
+	const nodes = 35
+	b := newBench(t)
+	b.server.Replicator = &replyingLog{log: b.log}
+	b.server.Options.BatchMax, b.server.Options.ContainerInterval = 10, time.Minute
+	b.connect(5, "a")
+	before := b.server.tree().Nodes.Count
+	for i := range nodes {
+		b.call(5, tree.Operation{Op: tree.CreateTTL, Path: fmt.Sprint("/n", i), Flags: tree.WithTTL, TTL: 1}, false)
+	}
+	b.call(5, tree.Operation{Op: tree.CloseSession}, false)
+	b.commit()
+	if created := b.server.tree().Nodes.Count - before; created != nodes {
+		t.Fatalf("%d of %d nodes were created", created, nodes)
+	}
+	for b.now < time.Minute && len(b.log.Held) == 0 {
+		b.tickOnly()
+	}
+	if len(b.log.Held) != 1 {
+		t.Fatalf("%d batches are in flight, want 1", len(b.log.Held))
+	}
+	b.commit()
+	if left := b.server.tree().Nodes.Count - before; left != 0 {
+		t.Errorf("%d expired nodes are left", left)
+	}
+}
+
+// TestSlowBatchIsSubmittedOnce checks that a follower waits for a slow commit, but submits its
+// batch again at once if the connection to the leader breaks.
+func TestSlowBatchIsSubmittedOnce(t *testing.T) {
+	b := newBench(t)
+	b.server.Self, b.server.Servers, b.server.Options.TimeoutMin = 2, []protocols.NodeID{1, 2}, 6000
+	b.step(protocols.Received{From: 7, Message: Hello{Timeout: 6000, Secret: "s"}})
+	for b.now < 2500*time.Millisecond {
+		b.tickOnly()
+	}
+	if submitted := len(b.got[1]); submitted != 1 {
+		t.Fatalf("a batch was submitted %d times in 2.5 s", submitted)
+	}
+	b.step(protocols.Disconnected{Peer: 1})
+	b.tickOnly()
+	if submitted := len(b.got[1]); submitted != 2 {
+		t.Errorf("after a broken connection a batch was submitted %d times in all, want 2", submitted)
+	}
+}
