@@ -45,6 +45,7 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		m := &model{}
 		memory := vfs.NewCrashableMem()
+		logDir := rapid.SampledFrom([]string{"", "/log/node"}).Draw(r, "folder of the log")
 		for range rapid.IntRange(10, 30).Draw(r, "lives") {
 			var l *listener
 			power := &crasher{
@@ -57,7 +58,7 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 				told: func() uint64 { return l.reached() },
 			}
 			l = newListener()
-			options := durable.Options{Codec: c, Identity: "1", FS: inMemory{errorfs.Wrap(memory, power)}, SegmentBytes: 16 << 10}
+			options := durable.Options{Codec: c, Identity: "1", FS: inMemory{errorfs.Wrap(memory, power)}, SegmentBytes: 16 << 10, LogDir: logDir}
 			store := durable.New("/data/node", options)
 			disk, err := store.Recover(l.tell)
 			if err != nil {
@@ -88,7 +89,7 @@ func TestCrashesKeepAPrefix(t *testing.T) {
 			}
 			crashes++
 			memory = power.clone
-			probe := durable.New("/data/node", durable.Options{Codec: c, Identity: "1", FS: inMemory{memory}})
+			probe := durable.New("/data/node", durable.Options{Codec: c, Identity: "1", FS: inMemory{memory}, LogDir: logDir})
 			if disk, err = probe.Recover(newListener().tell); err != nil {
 				r.Fatalf("after a crash: %v", err)
 			}

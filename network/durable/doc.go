@@ -28,6 +28,7 @@
 //	snapshot-NUMBER the canonical CBOR of a snapshot, to which a frame points
 //	witness         how many frames were forced
 //	founding        how the cluster began, as the driver has it; founding-copy is the same
+//	location-of-log the folder of the segments, if they are not here (logfolder.go)
 //	*.damaged       what nothing could be made of, for whoever wants to look into it
 //
 // A frame is one write: a record, metadata, a pointer to a snapshot, or new bounds of the

@@ -89,6 +89,11 @@ func (s *Store) load() (protocols.Disk, error) {
 // list finds the segments and snapshots in the folder.
 func (s *Store) list() error {
 	names, err := s.fs.List(s.dir)
+	if err == nil && s.options.LogDir != "" {
+		var segments []string
+		segments, err = s.fs.List(s.options.LogDir)
+		names = append(names, slices.DeleteFunc(segments, func(name string) bool { return !isSegmentName(name) })...)
+	}
 	if err != nil {
 		return err
 	}

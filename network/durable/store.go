@@ -10,8 +10,6 @@ import (
 	"io/fs"
 	"math"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -28,6 +26,9 @@ type Options struct {
 	// Identity says whose disk it is: cluster, node, protocol. A folder that
 	// was written under another identity is refused.
 	Identity string
+	// LogDir is the folder of the log's segments, for example on a disk of its own. If it is "",
+	// they are in the store's folder.
+	LogDir string
 	// FS is the file system; nil stands for the machine's.
 	FS FS
 	// BeforeForce, if not nil, is called before each batch is written, while the batch is
@@ -54,6 +55,8 @@ type Store struct {
 	fs      FS
 	tell    func(mark uint64, err error)
 	lock    io.Closer
+	// logLock guards Options.LogDir, if there is one.
+	logLock io.Closer
 	labeled bool // a label with this store's identity was read
 
 	// What follows belongs to the goroutine that writes, and to Recover before it.
@@ -100,6 +103,9 @@ const queueMax = 1 << 20
 // New returns the store in a folder, which need not exist. Nothing is touched
 // before Recover.
 func New(dir string, options Options) *Store {
+	if options.LogDir != "" && absolute(options.LogDir) == absolute(dir) {
+		options.LogDir = ""
+	}
 	s := &Store{dir: dir, options: options, fs: cmp.Or[FS](options.FS, OS{}), stopped: make(chan struct{})}
 	s.wake.L = &s.mu
 	if options.Monitor != nil {
@@ -120,6 +126,9 @@ func (s *Store) Recover(tell func(mark uint64, err error)) (protocols.Disk, erro
 		return protocols.Disk{}, s.named(err)
 	}
 	disk, err := s.load()
+	if err == nil {
+		err = s.recordLogLocation()
+	}
 	if err != nil {
 		return protocols.Disk{}, errors.Join(s.named(err), s.release())
 	}
@@ -139,6 +148,11 @@ func (s *Store) Label() ([]byte, error) {
 	if err := s.acquire(); err != nil {
 		return nil, s.named(err)
 	}
+	return s.findLabel()
+}
+
+// findLabel reads the label or its copy. It returns nil if the store is new.
+func (s *Store) findLabel() ([]byte, error) {
 	label, err := s.readLabel(labelName)
 	if err == nil {
 		return label, nil
@@ -150,8 +164,11 @@ func (s *Store) Label() ([]byte, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return nil, s.named(err)
 	}
-	names, err := s.fs.List(s.dir)
-	if slices.ContainsFunc(names, func(name string) bool { return strings.HasPrefix(name, "log-") }) {
+	hasLog, err := s.hasSegments(s.logDir())
+	if hasLog && s.options.LogDir != "" {
+		err = fmt.Errorf("there is a log in %s, but no file %q here, which says of what cluster\n  hint: mount the disk of this folder, or correct the configuration. "+
+			"If it is lost for good, treat the folder of the log as follows: %s", s.logDir(), labelName, Advice)
+	} else if hasLog {
 		err = fmt.Errorf("there are data and no file %q, which says of what cluster\n  hint: %s", labelName, Advice)
 	}
 	return nil, s.named(err)
@@ -192,36 +209,61 @@ func (s *Store) Forced() uint64 { return s.forced.Load() }
 func (s *Store) SetLabel(label []byte) error {
 	text := fmt.Appendf(nil, "%d %s\n%s\n%s", FormatVersion, s.options.Identity, label, labelSum(label))
 	for _, name := range []string{labelName, labelCopyName} {
-		file, err := s.fs.Create(s.path(name + ".new"))
-		if err != nil {
-			return s.named(err)
-		}
-		_, err = file.WriteAt(text, 0)
-		if err = errors.Join(err, file.Sync(), file.Close()); err == nil {
-			err = s.fs.Rename(s.path(name+".new"), s.path(name))
-		}
-		if err != nil {
+		if err := s.replaceFile(name, text); err != nil {
 			return s.named(err)
 		}
 	}
 	return s.named(s.fs.SyncFolder(s.dir))
 }
 
-// acquire creates and locks the folder, unless already done.
-func (s *Store) acquire() error {
+// replaceFile replaces a small file atomically. The caller syncs the folder.
+func (s *Store) replaceFile(name string, text []byte) error {
+	file, err := s.fs.Create(s.path(name + ".new"))
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteAt(text, 0)
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return err
+	}
+	return s.fs.Rename(s.path(name+".new"), s.path(name))
+}
+
+// acquire creates and locks the folders, unless already done.
+func (s *Store) acquire() (err error) {
 	if s.lock != nil {
 		return nil
 	}
-	err := makeFolders(s.fs, s.dir)
-	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOTDIR) {
-		return fmt.Errorf("%s is no folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", s.dir)
-	} else if err != nil {
+	if s.lock, err = s.lockFolder(s.dir); err != nil {
 		return err
 	}
-	path := s.path(lockName)
-	s.lock, err = s.fs.Lock(path)
+	// The check comes first, so that no folder is created where a disk should have been mounted.
+	if err = s.checkLogLocation(); err == nil && s.options.LogDir != "" {
+		s.logLock, err = s.lockFolder(s.options.LogDir)
+	}
+	if err != nil {
+		return errors.Join(err, s.release())
+	}
+	return nil
+}
+
+// lockFolder creates a folder and locks it against other processes.
+func (s *Store) lockFolder(folder string) (io.Closer, error) {
+	if err := makeFolders(s.fs, folder); err != nil {
+		return nil, describeFolderError(folder, err)
+	}
+	path := filepath.Join(folder, lockName)
+	lock, err := s.fs.Lock(path)
 	if errors.Is(err, syscall.EWOULDBLOCK) {
-		return fmt.Errorf("it is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
+		return nil, fmt.Errorf("it is in use: %s cannot be locked (%w)\n  hint: another process has it open; fuser '%s' tells which", path, err, path)
+	}
+	return lock, err
+}
+
+// describeFolderError explains the error that a file causes in the place of a folder.
+func describeFolderError(folder string, err error) error {
+	if errors.Is(err, fs.ErrExist) || errors.Is(err, syscall.ENOTDIR) {
+		return fmt.Errorf("%s is no folder, so it cannot hold a node's data\n  hint: name a folder, which need not exist", folder)
 	}
 	return err
 }
@@ -236,7 +278,13 @@ const (
 	snapshotName  = "snapshot-%016x"
 )
 
-func (s *Store) path(name string) string { return filepath.Join(s.dir, name) }
+// path returns where a file of the store is.
+func (s *Store) path(name string) string {
+	if isSegmentName(name) {
+		return filepath.Join(s.logDir(), name)
+	}
+	return filepath.Join(s.dir, name)
+}
 
 // release lets go of all files.
 func (s *Store) release() error {
@@ -246,8 +294,11 @@ func (s *Store) release() error {
 			all = errors.Join(all, file.Close())
 		}
 	}
+	if s.logLock != nil {
+		all = errors.Join(all, s.logLock.Close())
+	}
 	all = errors.Join(all, s.lock.Close())
-	s.lock = nil
+	s.lock, s.logLock = nil, nil
 	return all
 }
 

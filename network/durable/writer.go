@@ -183,7 +183,7 @@ func (s *Store) begin(damaged ...uint64) error {
 	if s.segment, err = s.fs.Create(s.path(fmt.Sprintf(segmentName, next.first))); err != nil {
 		return err
 	}
-	if err := s.fs.SyncFolder(s.dir); err != nil {
+	if err := s.fs.SyncFolder(s.logDir()); err != nil {
 		return err
 	}
 	s.segments, s.size, s.length = append(s.segments, next), 0, 0
@@ -256,7 +256,7 @@ func (s *Store) sweep() {
 // remove removes segments in order, each durably: a gap between them counts as damage.
 func (s *Store) remove(segments []segment, snapshots []uint64) error {
 	for _, segment := range segments {
-		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.dir)); err != nil {
+		if err := errors.Join(s.fs.Remove(s.path(fmt.Sprintf(segmentName, segment.first))), s.fs.SyncFolder(s.logDir())); err != nil {
 			return err
 		}
 	}
