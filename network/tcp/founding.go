@@ -204,7 +204,7 @@ func (f *founder) compare(ctx context.Context) error {
 	}
 	if nodes := f.unnamed(answers); len(nodes) > 0 {
 		f.config.Log.Warn("the peers are told where these nodes are, and this one is not: it may not reach the leader", "nodes", nodes,
-			"hint", "name them among the peers of its configuration, or take them out of the others'")
+			"hint", "name them among the peers of its configuration (server.N in a zoo.cfg), or take them out of the others'")
 	}
 	for id, answer := range answers { // each was told what was known before
 		if err := f.hear(id, answer.known, met{Life: answer.life, Disk: answer.Disk}); err != nil {

@@ -248,7 +248,7 @@ func levelOf(why error) slog.Level {
 func (p *peer) begin(conn net.Conn, now met, dialed bool) {
 	p.phase = connected
 	p.stats.Connects++
-	p.driver.log.Debug("connected", "peer", p.id, "address", conn.RemoteAddr().String())
+	p.driver.log.Info("a peer has connected", "peer", p.id, "address", conn.RemoteAddr().String())
 	p.stream = newStream(p, conn, now.Life, dialed)
 	if p.heard.Disk == now.Disk {
 		now.Forced = p.heard.Forced

@@ -15,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -37,8 +38,8 @@ func newCluster(l *lab) *cobra.Command {
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
 		l.faultVerb(sim.ResumeNode, "Resume a paused node"),
 		newClusterPartition(l), newClusterCut(l), newClusterHeal(l),
-		newClusterMembers(l), newClusterAdd(l), newClusterRemove(l), newClusterLead(l),
-		newClusterBackup(l), newClusterRestore(l), newClusterImport(l), newClusterCompare(l),
+		withAdminFlag(newClusterMembers(l)), newClusterAdd(l), newClusterRemove(l), withAdminFlag(newClusterLead(l)),
+		withAdminFlag(newClusterBackup(l)), withAdminFlag(newClusterRestore(l)), newClusterImport(l), newClusterCompare(l),
 	)
 }
 
@@ -162,15 +163,39 @@ func locate(given string) (located, error) {
 func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
+		ctx := door.WithLogin(cmd.Context(), os.Getenv(door.LoginVariable))
+		if admins, _ := cmd.Flags().GetStringSlice("admin"); len(admins) > 0 {
+			if dir != "" {
+				return usage(helpHint(cmd), "use either --admin or --dir")
+			}
+			return do(ctx, remoteCluster(admins), args)
+		}
 		c, err := locate(dir)
 		if err != nil {
 			return err
 		}
-		return do(cmd.Context(), c, args)
+		return do(ctx, c, args)
 	}
 	dirFlag(cmd, &dir)
 	return cmd
 }
+
+// withAdminFlag lets a command work on a cluster that `cluster up` did not start.
+func withAdminFlag(cmd *cobra.Command) *cobra.Command {
+	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+door.LoginVariable)
+	return cmd
+}
+
+// remoteCluster returns a cluster of which only some admin addresses are known.
+func remoteCluster(admins []string) (c located) {
+	for _, admin := range admins {
+		c.Nodes = append(c.Nodes, cluster.NodeLayout{Admin: admin})
+	}
+	return c
+}
+
+// isRemote reports whether the cluster has no folder and no supervisor.
+func (c located) isRemote() bool { return c.dir == "" }
 
 // runningVerb completes a verb about a cluster that is up.
 func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
@@ -191,6 +216,9 @@ func (c located) send(ctx context.Context, order cluster.Order) error {
 // runs returns an error if the cluster is down: another one may then have its addresses,
 // and must not be mistaken for it.
 func (c located) runs(ctx context.Context) error {
+	if c.isRemote() {
+		return nil
+	}
 	err := c.send(ctx, cluster.Order{})
 	if errors.Is(err, cluster.ErrDown) {
 		err = &exit{code: exitInconclusive, err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, quoteArgument(c.dir))}
@@ -203,7 +231,7 @@ func (l *lab) changingVerb(cmd *cobra.Command, do func(ctx context.Context, c lo
 	return runningVerb(cmd, func(ctx context.Context, c located, args []string) error {
 		changing, cancel := context.WithTimeout(ctx, upWithin)
 		defer cancel()
-		if err := do(changing, c, args); err != nil {
+		if err := do(changing, c, args); err != nil || c.isRemote() {
 			return err
 		}
 		return l.tellStatus(ctx, c.dir)

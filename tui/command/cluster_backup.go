@@ -34,10 +34,10 @@ func newClusterBackup(l *lab) *cobra.Command {
 			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
 			"If most disks are lost but all nodes can run, the cluster can also go on in place, with the same\n" +
 			"losses: `cluster down`, then `cluster up --dir DIR --set resume=on`.\n\n" +
-			"A node that `cluster up` did not start serves the same at its admin address: GET /backup, or\n" +
-			"/backup?local=yes.",
+			"For a cluster that `cluster up` did not start, use --admin; --local then counts the given addresses\n" +
+			"from 1. The admin address serves the same as GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
-			"  curl -f http://10.0.0.1:4301/backup > monday.jsonl",
+			"  curl -f --user ops:secret http://10.0.0.1:4301/backup > monday.jsonl",
 	}
 	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
 	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
@@ -135,9 +135,9 @@ func newClusterRestore(l *lab) *cobra.Command {
 			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
 			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids start\n" +
 			"above all that the old cluster assigned.\n\n" +
-			"A node that `cluster up` did not start accepts the same at its admin address: PUT /backup.",
+			"For a cluster that `cluster up` did not start, use --admin, or PUT /backup at an admin address.",
 		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
-			"  curl -f -T monday.jsonl http://10.0.1.1:4301/backup",
+			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
 	}, func(ctx context.Context, c located, args []string) error {
 		file, err := os.Open(args[0])
 		if err != nil {
@@ -159,7 +159,7 @@ func newClusterRestore(l *lab) *cobra.Command {
 			return failure(err)
 		}
 		l.hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
-		if cluster.Znodes(c.Protocol) {
+		if cluster.Znodes(first.Protocol) {
 			l.hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
 		}
 		return nil

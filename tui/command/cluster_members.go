@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net/http"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -27,8 +28,8 @@ func newClusterMembers(l *lab) *cobra.Command {
 		Short: "Show or change which nodes vote",
 		Long: "Members gives votes to the named nodes, and to no others. A node that is left out keeps running but\n" +
 			"does not count: its machine can be removed. At any moment only one set of nodes decides. To ask a\n" +
-			"node that `cluster up` did not start, PUT /members at its admin address, with {\"members\": [1, 2,\n" +
-			"3]}. Without NODES it lists the members.",
+			"node that `cluster up` did not start, use --admin, or PUT /members at its admin address, with\n" +
+			"{\"members\": [1, 2, 3]}. A zoo.cfg must have reconfigEnabled=true. Without NODES it lists the members.",
 		Example: "  quorumlab cluster members 1,2",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
@@ -37,12 +38,17 @@ func newClusterMembers(l *lab) *cobra.Command {
 			return exactlyOne("the nodes that should vote, such as 1,2,3")(cmd, args)
 		},
 	}, func(ctx context.Context, c located, args []string) error {
-		if len(args) == 0 {
+		if len(args) == 0 && c.isRemote() {
+			return l.printRemoteMembers(ctx, c)
+		} else if len(args) == 0 {
 			return nil // the status has them
 		}
 		members, err := nodeNumbers(args[0])
 		if err != nil {
 			return err
+		}
+		if c.isRemote() {
+			return reconfigure(ctx, c, members)
 		}
 		lock, err := lockMembers(c)
 		if err != nil {
@@ -51,6 +57,27 @@ func newClusterMembers(l *lab) *cobra.Command {
 		defer lock.Close()
 		return reconfigure(ctx, c, members)
 	})
+}
+
+// printRemoteMembers prints the members as the first node that answers knows them.
+func (l *lab) printRemoteMembers(ctx context.Context, c located) error {
+	var status door.Status
+	if err := door.Ask(ctx, http.MethodGet, c.Admins(), "/v1/status", nil, &status); err != nil {
+		return failure(err)
+	}
+	fmt.Fprintln(l.out, joinNodes(status.Members))
+	return nil
+}
+
+// transferRemoteLeadership asks each node in turn to hand over, until one of them is the leader.
+func transferRemoteLeadership(ctx context.Context, c located, to protocols.NodeID) (err error) {
+	for _, admin := range c.Admins() {
+		err = door.TransferLeadership(ctx, admin, to)
+		if fault, answered := errors.AsType[*door.Fault](err); err == nil || answered && fault.Kind != protocols.NotLeader {
+			break
+		}
+	}
+	return failure(err)
 }
 
 // membersWithin is how long the members may take to change.
@@ -159,8 +186,11 @@ func newClusterRemove(l *lab) *cobra.Command {
 func newClusterLead(l *lab) *cobra.Command {
 	const long = "Lead has the leader hand over to another node, without an election: clients notice only a short\n" +
 		"pause. A node that is shut down cleanly hands over by itself. To ask a leader that `cluster up` did\n" +
-		"not start, PUT /leader at its admin address, with {\"leader\": 2}."
+		"not start, use --admin, or PUT /leader at its admin address, with {\"leader\": 2}."
 	return l.nodeVerb("lead", "Make another node the leader", long, func(ctx context.Context, c located, id protocols.NodeID) error {
+		if c.isRemote() {
+			return transferRemoteLeadership(ctx, c, id)
+		}
 		now, err := l.led(ctx, c)
 		if err != nil {
 			return err

@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -35,6 +36,7 @@ import (
 // newServe makes `serve`: one real node.
 func newServe(l *lab) *cobra.Command {
 	var file string
+	var check, settings bool
 	var options serveOptions
 	cmd := &cobra.Command{
 		Use:   "serve --config FILE",
@@ -44,6 +46,7 @@ func newServe(l *lab) *cobra.Command {
 			"exits and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
 			"own configuration file. With the others it speaks HTTP and JSON (`go doc ./network/tcp/door`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
+			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" +
 			"A new cluster begins to serve only when all its members have been up at the same time. From then\n" +
 			"on a majority is enough.\n\n" +
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
@@ -56,9 +59,13 @@ func newServe(l *lab) *cobra.Command {
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
 			"ZooKeeper's admin server, and reads and writes znodes at /v1/kv/KEY. The client port speaks no HTTP.\n\n" +
 			"The configuration file:\n\n" + serveExample,
-		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg",
+		Example: "  quorumlab serve --config node1.yaml\n  quorumlab serve --config zoo.cfg\n  quorumlab serve --config zoo.cfg --check",
 		Args:    noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			if settings {
+				_, err := io.WriteString(l.out, cluster.SettingsReference())
+				return err
+			}
 			if file == "" {
 				return usage(helpHint(cmd), "serve needs --config FILE")
 			}
@@ -68,6 +75,9 @@ func newServe(l *lab) *cobra.Command {
 			} else if err != nil {
 				return err
 			}
+			if check {
+				return l.checkOnly(config, options)
+			}
 			ctx := cmd.Context()
 			if options.follow {
 				ctx = options.following(ctx, l.in)
@@ -76,9 +86,23 @@ func newServe(l *lab) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVar(&file, "config", "", "the node's configuration `file`")
+	cmd.Flags().BoolVar(&check, "check", false, "validate the configuration and print what the node would do, without starting it or changing a file")
+	cmd.Flags().BoolVar(&settings, "settings", false, "print which settings of a zoo.cfg are honoured, harmless or unsupported")
 	options.add(cmd)
 	return cmd
 }
+
+const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsupported; --settings lists them all. If an
+unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
+and names it. The -D flags in SERVER_JVMFLAGS, JVMFLAGS and KAFKA_OPTS count like lines of a
+zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
+or quorumlab.parameters.resume=on. A dataDir with only ZooKeeper's data is refused; see
+"quorumlab help cluster import".`
+
+const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
+data or changes the cluster needs a login, unless the address is on loopback, and is logged and
+audited with the caller's address. The login is http.login or the superuser of superDigest. Send it
+with curl --user NAME:PASSWORD, or as the header "Authorization: digest NAME:PASSWORD".`
 
 const serveExample = `  id: 1
   cluster: my-cluster          # the same at all nodes
@@ -86,6 +110,8 @@ const serveExample = `  id: 1
   parameters: {syncLimit: 20}  # see quorumlab list protocols --json
   tick: 100ms                  # the unit of timeouts
   data: /var/lib/quorumlab
+  dataLog: /mnt/log/quorumlab  # optional: a folder of its own for the log
+  awaitRestore: false          # true: a new node accepts no clients until a backup is restored
   peers: {2: "10.0.0.2:4201", 3: "10.0.0.3:4201"}
   listen: {peers: "10.0.0.1:4201", clients: ":4101", admin: "127.0.0.1:4301"}
   tls: {certificate: node.pem, key: node.key, authority: ca.pem}   # between nodes; read
@@ -94,12 +120,14 @@ const serveExample = `  id: 1
                                # words that are answered; connections from one address; bytes of a
                                # request; requests under way; also: connections, superDigest; audit, a
                                # file that is told who changes what; clients, where they reach the peers
+              requireAuth: [digest],   # clients must log in by one of digest, x509 and ip
               tls: {certificate: node.pem, key: node.key, authority: ca.pem}}   # with clients;
                                # also: unified: true admits those without TLS, too; secure, a second
                                # address for TLS; clientAuth: need, want or none (a certificate)
   http: {login: "ops:secret", hosts: [node1.example.com]}   # at the admin address (and at that of
                                # clients that talk HTTP), which is on this machine only if it has no
-                               # host; by another name than these nobody is answered
+                               # host; without a login, requests for any other host name are rejected;
+                               # also: rootACL, disableMembers, disableBackup, disableRestore
   log: {level: info, format: json, fsyncWarning: 1s}   # an fsync that takes so long is logged;
                                # after syncLimit (or electionTimeout) the node is not ready
   limits: {frame: 16MiB, queue: 64MiB, mailbox: 16MiB,   # of bytes between nodes: in a
@@ -207,6 +235,8 @@ type server struct {
 	portListeners []io.Closer
 	servers       []*http.Server
 	closers       []io.Closer
+	// awaitsRestore says that clients are not accepted until a backup has been restored.
+	awaitsRestore atomic.Bool
 	failed        chan error
 	// reloads are requested at the admin address.
 	reloads chan chan<- error
@@ -219,17 +249,22 @@ type server struct {
 func (s *server) open(ctx context.Context) error {
 	c := s.config
 	s.failed, s.reloads = make(chan error, 3), make(chan chan<- error)
-	protocol, parameters, err := s.lab.serveProtocol(c)
+	plan, err := s.plan()
 	if err != nil {
 		return err
 	}
+	s.logSettings()
+	if plan.awaitsRestore {
+		if err := s.awaitRestore(); err != nil {
+			return err
+		}
+	}
+	protocol, parameters := plan.protocol, plan.parameters
 	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
 	doors.Disk = s.disk
 	doors.FailureTimeout, _ = protocol.Timeouts.Durations(parameters, c.Tick)
 	doors.Fixed, doors.Alarm = !protocol.Reconfigures, s.alarm
-	if s.machine, err = s.machineOf(protocol, parameters); err != nil { // before anything is there
-		return err
-	}
+	doors.ReportedFile, doors.AwaitsRestore, doors.OnRestored = filepath.Join(c.Data, "reported"), s.awaitsRestore.Load, s.onRestored
 	doors.Bare = s.machine == "kv"
 	if cluster.Znodes(c.Protocol) {
 		if s.port, err = s.newPort(parameters); err != nil {
@@ -238,43 +273,17 @@ func (s *server) open(ctx context.Context) error {
 		doors.Figures, doors.Execute = s.port.Figures, s.execute
 	}
 	s.door = door.New(doors)
+	listenClients := s.listenGateway
 	if s.port != nil {
-		if err := s.listenZooKeeper(); err != nil {
-			return err
-		}
-	} else if s.clients, err = s.listenHTTP("$.listen.clients", c.Listen.Clients, s.door.Clients()); err != nil {
+		listenClients = s.listenZooKeeper
+	}
+	if err := listenClients(); err != nil {
 		return err
 	}
-	if c.Listen.Admin != "" {
-		operators := http.NewServeMux()
-		operators.Handle("/", s.door.Admin())
-		handler := http.Handler(operators)
-		if s.port != nil {
-			operators.Handle("GET /commands/", s.port.Commands())
-			handler = withGateway(operators, s.door.Clients())
-		}
-		if _, err := s.listenHTTP("$.listen.admin", c.Listen.Admin, handler); err != nil {
-			return err
-		}
+	if err := s.listenAdmin(); err != nil {
+		return err
 	}
 	return s.live(ctx)
-}
-
-// listenHTTP serves HTTP at an address; only locally if the address has no host.
-func (s *server) listenHTTP(path, address string, handler http.Handler) (net.Listener, error) {
-	if host, port, err := net.SplitHostPort(address); err == nil && host == "" {
-		address = net.JoinHostPort("127.0.0.1", port)
-	}
-	listener, err := s.listen(path, address, &s.closers)
-	if err != nil {
-		return nil, err
-	}
-	if at, ok := listener.Addr().(*net.TCPAddr); ok && !at.IP.IsLoopback() && s.config.HTTP.Login == "" {
-		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", at.String(),
-			"hint", `http: {login: "NAME:PASSWORD"} in the configuration, or 127.0.0.1 as its host`)
-	}
-	s.run(listener, s.door.Guard(handler))
-	return listener, nil
 }
 
 // serveProtocol returns the protocol that a configuration names, with all parameters.
@@ -409,7 +418,8 @@ func (s *server) tellRole(step tcp.Step) {
 				continue
 			}
 			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, and every member is among the peers "+
-				"and up, set the parameter resume to on at each node (quorumlab cluster up --set resume=on): the cluster goes on with what is left. Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
+				"and up, set "+s.config.Example("parameters.resume", "on")+" at each node and restart it (quorumlab cluster up --set resume=on): the cluster goes on with what is left. "+
+				"Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
 		}
 	}
 }
@@ -465,5 +475,9 @@ func (s *server) advised(err error) error {
 	if len(s.config.Peers) < 2 {
 		advice = "no majority of other nodes has its data: put back a copy of the folder, or restore a backup into a new cluster"
 	}
-	return fmt.Errorf("%w\n  hint: the folder is %s; %s", err, s.config.Data, advice)
+	folder := s.config.Data
+	if s.config.DataLog != "" {
+		folder += ", together with " + s.config.DataLog
+	}
+	return fmt.Errorf("%w\n  hint: the folder is %s; %s", err, folder, advice)
 }

@@ -35,16 +35,14 @@ func (s *server) live(ctx context.Context) error {
 	if err != nil {
 		return internal(err)
 	}
-	// Both the folder and the peers refuse a node whose terms have been edited.
-	format := strings.TrimSpace(protocol.Name + " " + protocol.Terms(c.Tick, parameters))
 	disk := durable.Options{
-		Codec: codec, Identity: fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, format),
+		Codec: codec, Identity: diskIdentity(c, protocol, parameters), LogDir: c.DataLog,
 		Forced:  s.door.ObserveFsync,
 		Monitor: s.disk,
 		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
 	}
 	driver := tcp.Config{
-		Cluster: c.Cluster, Format: format, Self: c.ID, Peers: c.Peers, Links: protocol.Links,
+		Cluster: c.Cluster, Format: formatOf(c, protocol, parameters), Self: c.ID, Peers: c.Peers, Links: protocol.Links,
 		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
@@ -52,14 +50,13 @@ func (s *server) live(ctx context.Context) error {
 		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	s.options.suffer(&driver, &disk)
-	s.protectData()
+	s.protectData(c.Data)
+	s.protectData(c.DataLog)
 	store := durable.New(c.Data, disk)
 	s.life = []io.Closer{store}
 	driver.Disk, driver.Label = store, store
-	if c.TLS != nil {
-		if driver.TLS, err = tcp.NewIdentity(c.TLS.Certificate, c.TLS.Key, c.TLS.Authority, s.log); err != nil {
-			return c.Wrong("$.tls", "files in PEM; relative names start from the folder in which the program was started", "%v", err)
-		}
+	if driver.TLS, err = s.loadIdentity("$.tls", c.TLS); err != nil {
+		return err
 	}
 	if c.Listen.Peers != "" {
 		if driver.Listener, err = s.listen("$.listen.peers", c.Listen.Peers, &s.life); err != nil {
@@ -72,6 +69,17 @@ func (s *server) live(ctx context.Context) error {
 	}
 	life.Nodes = slices.Sorted(slices.Values(append(c.Nodes(), driver.Founding.Gone(c.ID, c.Peers)...)))
 	return s.begin(&driver, life)
+}
+
+// formatOf names the protocol and its terms. Both the folder and the peers refuse a node whose terms
+// have been edited.
+func formatOf(c *cluster.Config, protocol protocols.Protocol, parameters map[string]string) string {
+	return strings.TrimSpace(protocol.Name + " " + protocol.Terms(c.Tick, parameters))
+}
+
+// diskIdentity says whose data a folder holds.
+func diskIdentity(c *cluster.Config, protocol protocols.Protocol, parameters map[string]string) string {
+	return fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, formatOf(c, protocol, parameters))
 }
 
 // lifeOf describes an incarnation, as a trace does.
@@ -202,8 +210,7 @@ func (s *server) handOver() {
 
 // protectData gives an empty data folder, made by somebody else, the mode 0700. A folder that already
 // has files may be open to others on purpose, so that is only reported.
-func (s *server) protectData() {
-	dir := s.config.Data
+func (s *server) protectData(dir string) {
 	if info, err := os.Stat(dir); err != nil || !info.IsDir() || info.Mode().Perm()&0o077 == 0 {
 		return
 	}

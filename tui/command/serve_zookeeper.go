@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net"
@@ -8,9 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
-	"strings"
 
-	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/zookeeper"
 )
@@ -18,11 +17,9 @@ import (
 // newPort returns the port for ZooKeeper's clients.
 func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
-	if len(c.Unheeded) > 0 {
-		s.log.Warn("some settings are ignored", "not", strings.Join(c.Unheeded, ", "))
-	}
 	config := zookeeper.Config{
-		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, Log: s.log,
+		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
+		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
 		Limits: zookeeper.Limits{
 			Packet: int32(z.Packet), Connections: z.Connections, Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
 		},
@@ -32,6 +29,7 @@ func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) 
 	}
 	_, port, _ := net.SplitHostPort(c.Listen.Clients)
 	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), c.ID, z.PerAddress)
+	config.Settings += "dataLogDir=" + cmp.Or(c.DataLog, c.Data) + "\n"
 	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
 		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // the node refuses what is no number
 		config.Settings += fmt.Sprintf("%s=%d\n", name, ticks*c.Tick.Milliseconds())
@@ -44,20 +42,24 @@ func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) 
 		s.closers = append(s.closers, file)
 		config.Audit = file
 	}
+	tlsSettings := "zookeeper.tls"
+	if c.ZooCfg != nil {
+		tlsSettings = "secureClientPort in the place of clientPort, with ssl.keyStore.location and ssl.trustStore.location in PEM"
+	}
 	switch {
 	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
 	case transport(z) != zookeeper.Secure && !isLoopback(c.Listen.Clients):
 		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
-			"hint", "let clients use TLS (zookeeper.tls), or listen at an address that only they reach")
+			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
 	case z.ClientAuth == "want" || z.ClientAuth == "none":
-		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates (clientAuth: need)")
+		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.Example("zookeeper.clientAuth", "need"))
 	}
 	if z.TLS == nil {
 		return zookeeper.New(config), nil
 	}
-	identity, err := tcp.NewIdentity(z.TLS.Certificate, z.TLS.Key, z.TLS.Authority, s.log)
+	identity, err := s.loadIdentity("$.zookeeper.tls", z.TLS)
 	if err != nil {
-		return nil, c.Wrong("$.zookeeper.tls", "files in PEM; relative names start from the folder in which the program was started", "%v", err)
+		return nil, err
 	}
 	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
 		secured := identity.Server()

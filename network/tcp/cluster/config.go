@@ -39,6 +39,11 @@ type Config struct {
 	Tick       time.Duration     `yaml:"tick"`
 	// Data is the folder of the node's disk.
 	Data string `yaml:"data"`
+	// DataLog is the folder of the node's log, if that is not Data.
+	DataLog string `yaml:"dataLog,omitempty"`
+	// AwaitRestore keeps clients away from a node that starts without data, until a backup has been
+	// restored into its cluster.
+	AwaitRestore bool `yaml:"awaitRestore,omitempty"`
 	// Peers holds where all other nodes can be reached.
 	Peers map[protocols.NodeID]string `yaml:"peers,omitempty"`
 	// Members are the nodes that vote when the cluster is new; none: all.
@@ -51,9 +56,9 @@ type Config struct {
 	Limits Limits `yaml:"limits,omitempty"`
 	// ZooKeeper is for the protocol of that name.
 	ZooKeeper ZooKeeper `yaml:"zookeeper,omitempty"`
-	// Unheeded are the ZooKeeper settings that are ignored here.
-	Unheeded []string `yaml:"-"`
-	// servers are the nodes as such a configuration has them.
+	// ZooCfg is nil unless the configuration was read from a zoo.cfg.
+	ZooCfg *ZooCfg `yaml:"-"`
+	// servers are the nodes as a zoo.cfg has them.
 	servers map[protocols.NodeID]string
 
 	name   string
@@ -79,8 +84,16 @@ type TLS struct {
 type HTTP struct {
 	// Login is needed if it is not "": NAME:PASSWORD.
 	Login string `yaml:"login,omitempty"`
-	// Hosts are names by which the node may be called, beside its addresses and localhost.
+	// RootACL lets the digest users who have all permissions on the root znode log in.
+	RootACL bool `yaml:"rootACL,omitempty"`
+	// Hosts are names by which the node may be called without a login, beside its addresses and localhost.
 	Hosts []string `yaml:"hosts,omitempty,flow"`
+	// DisableMembers makes the admin address refuse changes of the members.
+	DisableMembers bool `yaml:"disableMembers,omitempty"`
+	// DisableBackup makes the admin address refuse to write backups.
+	DisableBackup bool `yaml:"disableBackup,omitempty"`
+	// DisableRestore makes the admin address refuse to restore backups.
+	DisableRestore bool `yaml:"disableRestore,omitempty"`
 }
 
 // Log says what is logged, and how.
@@ -138,11 +151,12 @@ func Read(name string) (*Config, error) {
 	return Parse(name, source)
 }
 
-// Parse reads a configuration, ours or ZooKeeper's. An error is a Problem, with its position.
+// Parse reads a configuration, ours or ZooKeeper's. An error is a Problem, with its position,
+// or joins several. ZooKeeper's configuration includes the -D flags in the environment.
 func Parse(name string, source []byte) (*Config, error) {
 	c := &Config{name: name, source: source}
-	if len(source) <= sizeMost && isZooKeepers.Match(source) {
-		return parseZooKeeper(name, source)
+	if zooCfgLine.Match(source) {
+		return parseZooCfg(name, source)
 	}
 	if err := c.checkSize(); err != nil {
 		return nil, err
@@ -262,6 +276,9 @@ func keys(t reflect.Type) []string {
 // file if there is none.
 func (c *Config) Wrong(path, hint, format string, args ...any) error {
 	p := &Problem{File: c.name, Message: fmt.Sprintf(format, args...), Hint: hint}
+	if origin, ok := c.ZooCfg.origin(path); ok {
+		return origin.problem(hint, "%s: %s", origin.name, p.Message)
+	}
 	if where, err := yaml.PathString(path); err == nil && c.file != nil {
 		if node, err := where.FilterFile(c.file); err == nil && node != nil {
 			position := node.GetToken().Position
@@ -270,6 +287,26 @@ func (c *Config) Wrong(path, hint, format string, args ...any) error {
 		}
 	}
 	return p
+}
+
+// Example returns how to give a value to the setting at a path, such as http.login, in the syntax of
+// this configuration's file. Hints use it, so that they can be followed in a zoo.cfg, too.
+func (c *Config) Example(path, value string) string {
+	if c.ZooCfg != nil {
+		return zooKey(path) + "=" + value
+	}
+	switch {
+	case path == "http.hosts":
+		value = "[" + value + "]"
+	case path == "listen.admin": // The value is a port, as in a zoo.cfg.
+		value = strconv.Quote(":" + value)
+	case strings.Contains(value, ":"):
+		value = strconv.Quote(value)
+	}
+	if section, name, nested := strings.Cut(path, "."); nested {
+		return fmt.Sprintf("%s: {%s: %s}", section, name, value)
+	}
+	return path + ": " + value
 }
 
 // excerpt returns a line of the file with a caret below a column.
@@ -289,7 +326,7 @@ func (c *Config) check() error {
 	case c.ID == 0:
 		return c.Wrong("$.id", "id: 1", "the node needs an id, a number from 1")
 	case !clusterName.MatchString(c.Cluster):
-		return c.Wrong("$.cluster", "cluster: my-cluster", "cluster is %q: use lower-case letters, digits and hyphens, as in a host's name", c.Cluster)
+		return c.Wrong("$.cluster", c.Example("cluster", "my-cluster"), "cluster is %q: use lower-case letters, digits and hyphens, as in a host's name", c.Cluster)
 	case c.Protocol == "":
 		return c.Wrong("$.protocol", "protocol: zab", "the node needs a protocol")
 	case slices.ContainsFunc(c.Members, func(id protocols.NodeID) bool { return id != c.ID && c.Peers[id] == "" }):
@@ -319,8 +356,11 @@ func (c *Config) check() error {
 	for _, path := range slices.Sorted(maps.Keys(addresses)) {
 		_, port, err := net.SplitHostPort(addresses[path])
 		if number, wrong := strconv.ParseUint(port, 10, 16); err != nil || wrong != nil || number == 0 && strings.HasPrefix(path, "$.peers") {
-			name := path[strings.LastIndex(path, ".")+1:]
-			return c.Wrong(path, "for example "+name+": 127.0.0.1:4100", "%q is no address: use host:port", addresses[path])
+			example := path[strings.LastIndex(path, ".")+1:] + ": 127.0.0.1:4100"
+			if c.ZooCfg != nil {
+				example = "server.1=host:2888:3888;2181"
+			}
+			return c.Wrong(path, "for example "+example, "%q is no address: use host:port", addresses[path])
 		}
 	}
 	return c.checkRest()
@@ -334,6 +374,11 @@ func (c *Config) checkRest() error {
 		return c.Wrong("$.zookeeper", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "unified, secure and clientAuth need tls")
 	case z.ClientAuth != "" && !slices.Contains(clientAuths, z.ClientAuth):
 		return c.Wrong("$.zookeeper.clientAuth", hint.For(z.ClientAuth, clientAuths), "clientAuth cannot be %q", z.ClientAuth)
+	case slices.ContainsFunc(z.RequireAuth, func(scheme string) bool { return !slices.Contains(AuthSchemes, scheme) }):
+		return c.Wrong("$.zookeeper.requireAuth", "the schemes are "+strings.Join(AuthSchemes, ", "), "requireAuth cannot be %v", z.RequireAuth)
+	case !Znodes(c.Protocol) && (c.AwaitRestore || c.HTTP.RootACL || len(z.RequireAuth) > 0 || z.TLS != nil || z.Audit != "" || z.SuperDigest != ""):
+		return c.Wrong("$.protocol", "remove these settings; http.login protects the clients' address of other protocols",
+			"awaitRestore, http.rootACL, and zookeeper's requireAuth, tls, audit and superDigest need the protocol zookeeper")
 	case c.Log.Level != "" && !slices.Contains(levels, c.Log.Level):
 		return c.Wrong("$.log.level", hint.For(c.Log.Level, levels), "no log level %q", c.Log.Level)
 	case c.Log.Format != "" && !slices.Contains(formats, c.Log.Format):
@@ -341,7 +386,7 @@ func (c *Config) checkRest() error {
 	case c.Log.FsyncWarning < 0:
 		return c.Wrong("$.log.fsyncWarning", "fsyncWarning: 1s", "fsyncWarning is %v, and must be positive", c.Log.FsyncWarning)
 	case c.HTTP.Login != "" && !strings.Contains(c.HTTP.Login, ":"):
-		return c.Wrong("$.http.login", `login: "NAME:PASSWORD"`, "the login has no colon")
+		return c.Wrong("$.http.login", c.Example("http.login", "NAME:PASSWORD"), "the login has no colon")
 	case c.TLS != nil && (c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == ""):
 		return c.Wrong("$.tls", "tls: {certificate: node.pem, key: node.key, authority: ca.pem}", "a certificate, its key and an authority are needed")
 	}
@@ -357,6 +402,10 @@ func (c *Config) SameButPeers(other *Config) bool {
 	a, b := *c, *other
 	a.ZooKeeper.Clients = b.ZooKeeper.Clients
 	a.Peers, a.servers, a.source, a.file = b.Peers, b.servers, b.source, b.file
+	if a.ZooCfg != nil && b.ZooCfg != nil {
+		// The line of a server also says whether it votes, which counts only when the cluster is new.
+		a.ZooCfg, a.Members = b.ZooCfg, b.Members
+	}
 	return reflect.DeepEqual(a, b)
 }
 

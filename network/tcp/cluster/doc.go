@@ -8,7 +8,10 @@
 // it ends when its supervisor does, and an Injector in it injects the faults that arrive
 // there.
 //
-// Everything is in one folder:
+// A configuration is quorumlab's own YAML or ZooKeeper's zoo.cfg. One table (settings_table.go) says
+// which of ZooKeeper's settings are honoured, harmless or unsupported; settings.md is generated from it.
+//
+// Everything of a supervised cluster is in one folder:
 //
 //	cluster.json   what the cluster is, and how to reach its supervisor
 //	nK/node.yaml   the configuration of node K

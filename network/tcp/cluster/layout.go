@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	cryptorand "crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,7 +34,8 @@ type Layout struct {
 	Token   string `json:"token,omitempty"`
 }
 
-// NodeLayout holds the addresses of a node.
+// NodeLayout holds the addresses of a node. In network namespaces the addresses are not on loopback
+// and need a login, so those that speak HTTP begin with NAME:PASSWORD@.
 type NodeLayout struct {
 	ID      protocols.NodeID `json:"id"`
 	Clients string           `json:"clients"`
@@ -178,9 +180,25 @@ func (n *NodeLayout) claim() string {
 
 // door returns the parts of the address for clients.
 func (n *NodeLayout) door() (host string, port int) {
-	host, digits, _ := net.SplitHostPort(n.Clients)
+	_, address := splitLogin(n.Clients)
+	host, digits, _ := net.SplitHostPort(address)
 	port, _ = strconv.Atoi(digits)
 	return host, port
+}
+
+// requireLogin puts a login into the admin address, and into the clients' if they speak HTTP.
+func (n *NodeLayout) requireLogin(login string, clientsSpeakHTTP bool) {
+	if n.Admin = login + "@" + n.Admin; clientsSpeakHTTP {
+		n.Clients = login + "@" + n.Clients
+	}
+}
+
+// splitLogin splits [NAME:PASSWORD@]host:port.
+func splitLogin(address string) (login, hostAndPort string) {
+	if login, hostAndPort, ok := strings.Cut(address, "@"); ok {
+		return login, hostAndPort
+	}
+	return "", address
 }
 
 // arrange takes over the layout that the folder has, or makes one.
@@ -237,6 +255,9 @@ func (s *Supervisor) place(first protocols.NodeID, count int) ([]NodeLayout, err
 			}
 			at := func(offset int) string { return net.JoinHostPort(host, strconv.Itoa(port+offset)) }
 			nodes[i] = NodeLayout{ID: id, Clients: at(0), Peers: at(100), Admin: at(200)}
+			if s.spaces != nil {
+				nodes[i].requireLogin("supervisor:"+cryptorand.Text(), !Znodes(s.options.Protocol))
+			}
 		}
 		if s.spaces != nil || s.claims.take(nodes) {
 			return nodes, nil

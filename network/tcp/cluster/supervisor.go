@@ -210,8 +210,10 @@ func (s *Supervisor) configure(node NodeLayout) error {
 	c := Config{
 		ID: node.ID, Cluster: s.layout.Cluster, Protocol: s.options.Protocol, Members: s.options.Members, Parameters: s.options.Parameters,
 		Tick: s.options.Tick, Data: filepath.Join(dir, "data"), Peers: map[protocols.NodeID]string{},
-		Listen: Listen{Peers: node.Peers, Clients: node.Clients, Admin: node.Admin},
+		Listen: Listen{Peers: node.Peers},
 	}
+	_, c.Listen.Clients = splitLogin(node.Clients)
+	c.HTTP.Login, c.Listen.Admin = splitLogin(node.Admin)
 	clients := map[protocols.NodeID]string{}
 	for _, other := range s.Layout().Nodes {
 		if other.ID == node.ID {

@@ -51,7 +51,7 @@ func TestZooKeepersConfiguration(t *testing.T) {
 	}
 	if c.ID != 2 || c.Protocol != "zookeeper" || c.Data != filepath.Join(dir, "quorumlab") ||
 		!reflect.DeepEqual(c.Peers, map[protocols.NodeID]string{1: "zoo1:2888", 5: "zoo5:2889"}) ||
-		!reflect.DeepEqual(c.Members, []protocols.NodeID{1, 2}) || c.Listen.Peers != "[::1]:2888" || c.Listen.Clients != ":2181" {
+		!reflect.DeepEqual(c.Members, []protocols.NodeID{1, 2}) || c.Listen.Peers != "[::1]:2888" || c.Listen.Clients != "0.0.0.0:2181" {
 		t.Errorf("%+v", c)
 	}
 	if want := map[string]string{"initLimit": "200", "syncLimit": "100", "minSessionTimeout": "40", "maxSessionTimeout": "400", "containerInterval": "600"}; !reflect.DeepEqual(c.Parameters, want) {
@@ -60,9 +60,6 @@ func TestZooKeepersConfiguration(t *testing.T) {
 	want := cluster.ZooKeeper{Words: []string{"ruok", "mntr", "srvr"}, SuperDigest: "super:D/InIHSb7yEEbrWz8b9l71RjZJU=", PerAddress: -1, Packet: 0x1fffff}
 	if !reflect.DeepEqual(c.ZooKeeper, want) {
 		t.Errorf("%+v", c.ZooKeeper)
-	}
-	if !reflect.DeepEqual(c.Unheeded, []string{"autopurge.purgeInterval"}) {
-		t.Errorf("not heeded: %q", c.Unheeded)
 	}
 	if again, err := c.Again(); err != nil || !c.SameButPeers(again) {
 		t.Errorf("read again: %+v, %v", again, err)
@@ -89,7 +86,7 @@ func TestZooKeepersConfigurationIsWrong(t *testing.T) {
 		{zooCfg, "7", `has "7", and there is no such server.N`},
 		{zooCfg + "server.0=zoo0:2888:3888", "1", "zoo.cfg:15:1: servers are numbered from 1"},
 		{"dataDir=DIR\n", "", "zoo.cfg:1:1: clientPort is missing"},
-		{"dataDir=DIR\nclientPort=99999\n", "", `":99999" is no address`},
+		{"dataDir=DIR\nclientPort=99999\n", "", `zoo.cfg:2:1: clientPort is "99999", which is not a port`},
 		{strings.Replace(zooCfg, "=2000", "=soon", 1), "1", `zoo.cfg:2:1: tickTime is "soon", and must be a whole number from 1`},
 		{strings.Replace(zooCfg, "zoo1:2888:3888", "zoo1", 1), "2", `zoo.cfg:12:1: "zoo1" is no address of a server`},
 	} {
@@ -114,7 +111,7 @@ func TestZooKeepersDynamicConfiguration(t *testing.T) {
 		t.Errorf("%q, want %q; peers %v", c.Servers(), want, c.Peers)
 	}
 	if c.Listen.Clients != "0.0.0.0:2181" || c.Parameters["reconfigure"] != "yes" || c.Parameters["readOnly"] != "yes" ||
-		!reflect.DeepEqual(c.ZooKeeper.Words, []string{"srvr", "isro"}) || len(c.Unheeded) > 0 {
+		!reflect.DeepEqual(c.ZooKeeper.Words, []string{"srvr", "isro"}) {
 		t.Errorf("%+v", c)
 	}
 }
@@ -146,20 +143,18 @@ func TestZooKeepersTLS(t *testing.T) {
 	for _, c := range []struct {
 		config, clients string
 		want            cluster.ZooKeeper
-		unheeded        int
 	}{
-		{stores + "secureClientPort=2281", ":2281", cluster.ZooKeeper{TLS: files}, 0},
-		{stores + "secureClientPort=2281\nclientPort=2181\nssl.clientAuth=want", ":2181", cluster.ZooKeeper{TLS: files, Secure: ":2281", ClientAuth: "want"}, 0},
-		{stores + "clientPort=2181\nclient.portUnification=true", ":2181", cluster.ZooKeeper{TLS: files, Unified: true}, 0},
-		{"ssl.keyStore.location=node.jks\nsecureClientPort=2281\nclientPort=2181", ":2181", cluster.ZooKeeper{}, 2},
+		{stores + "secureClientPort=2281", ":2281", cluster.ZooKeeper{TLS: files}},
+		{stores + "secureClientPort=2281\nclientPort=2181\nssl.clientAuth=want", ":2181", cluster.ZooKeeper{TLS: files, Secure: ":2281", ClientAuth: "want"}},
+		{stores + "clientPort=2181\nclient.portUnification=true", ":2181", cluster.ZooKeeper{TLS: files, Unified: true}},
 	} {
 		got, _, err := zoo(t, "dataDir=DIR\n"+c.config, "")
 		c.want.Words, c.want.PerAddress = []string{"srvr"}, 60
-		if err != nil || got.Listen.Clients != c.clients || !reflect.DeepEqual(got.ZooKeeper, c.want) || len(got.Unheeded) != c.unheeded {
+		if err != nil || got.Listen.Clients != c.clients || !reflect.DeepEqual(got.ZooKeeper, c.want) {
 			t.Errorf("%s\nis %+v, %v", c.config, got, err)
 		}
 	}
-	if _, _, err := zoo(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: TLS needs") {
+	if _, _, err := zoo(t, "dataDir=DIR\nssl.keyStore.location=node.jks\nsecureClientPort=2281", ""); err == nil || !strings.Contains(err.Error(), "zoo.cfg:3:1: secureClientPort needs") {
 		t.Errorf("with a key store of Java: %v", err)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols/machine"
 )
 
-// Admin returns the operators' handler, behind a Guard.
+// Admin returns the operators' handler, to be served behind GuardAdmin.
 func (d *Door) Admin() http.Handler {
 	mux := http.NewServeMux()
 	bare, fixed := d.config.Bare, d.config.Fixed
@@ -72,6 +72,9 @@ func (d *Door) ready(ctx context.Context) error {
 	node := d.node.Load()
 	if node == nil {
 		return stopped()
+	}
+	if d.config.AwaitsRestore != nil && d.config.AwaitsRestore() {
+		return errors.New("the node accepts no clients until a backup has been restored")
 	}
 	ctx, cancel := context.WithTimeout(ctx, d.readyTimeout())
 	defer cancel()

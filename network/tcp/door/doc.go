@@ -61,11 +61,18 @@
 //
 // # Who may ask
 //
-// Anybody who reaches a node can read, change and delete everything, unless the
-// configuration has a login (HTTP Basic): http: {login: "NAME:PASSWORD", hosts: [NAME,
-// …]}. It is sent in clear text, so outside a trusted network a proxy with TLS is needed.
-// Requests from other sites' web pages are refused, and so are those that address the
-// node by a name that is neither localhost nor among hosts.
+// At the clients' address anybody can read, change and delete everything, unless the
+// configuration has a login: http: {login: "NAME:PASSWORD"}.
+//
+// At the admin address, health and metrics are answered under any host name and without a
+// login. All else needs a login unless the address is on loopback (AdminAccess); only
+// /v1/status stays open until the configuration has a login of its own. Each such request
+// is logged and audited with the caller's address, also if it is refused.
+//
+// A login is sent as HTTP Basic, or as "Authorization: digest NAME:PASSWORD". It is in
+// clear text, so outside a trusted network a proxy with TLS is needed. Requests from other
+// sites' web pages are refused. So are requests without a login for a host name that is
+// neither localhost nor among http: {hosts: [NAME, …]}.
 //
 // # Operators
 //
@@ -102,6 +109,9 @@
 //
 // A local backup treats the node's whole log as committed. After the loss of most nodes
 // it may lack what only those had, and may include requests that were in progress.
+//
+// Every node logs a restore and a change of the members when it applies them, and counts
+// them in quorumlab_restores_total and quorumlab_member_changes_total.
 //
 // Digests at the same mark are equal, or the copies differ. A node knows its digests at
 // the last two marks. The leader makes a mark about once a minute; a node whose digest

@@ -34,7 +34,7 @@ func (d *Door) reconfigure(r *request) (any, error) {
 	if who, of := r.node.Unaware(r.Context(), slices.Concat(d.view.now().members, wanted.Members)); who != 0 {
 		return nil, &Fault{
 			Kind: protocols.Aborted, Done: "no", Message: fmt.Sprintf("node %d was not told where node %d is", who, of),
-			Hint: "name it among the peers there, and have the configuration read again: POST /reload",
+			Hint: "name it among the peers there (server.N in a zoo.cfg), and have the configuration read again: POST /reload",
 		}
 	}
 	client, request, err := d.identity(r)

@@ -17,6 +17,7 @@ import (
 type metrics struct {
 	latency, persist, fsync        *family
 	faults, roles, led, mismatches *family
+	restores, memberChanges        *family
 
 	// persisted and synced are the histograms of persist and fsync, which every write updates.
 	persisted, synced *prometheus.PrometheusHistogram
@@ -70,8 +71,10 @@ func newMetrics(node protocols.NodeID) *metrics {
 		led:        of("counter", "quorumlab_led_total", "How often the node became the established leader."),
 		mismatches: of("counter", "digest_mismatches_count", "How often the node's copy differed from the leader's; it must be 0. The name is ZooKeeper's."),
 	}
+	m.restores = of("counter", "quorumlab_restores_total", "Restores of a backup that the node has applied completely.")
+	m.memberChanges = of("counter", "quorumlab_member_changes_total", "Changes of the voting members that the node has applied.")
 	m.persisted, m.synced = m.persist.histogram(), m.fsync.histogram()
-	for _, f := range []*family{m.led, m.mismatches} {
+	for _, f := range []*family{m.led, m.mismatches, m.restores, m.memberChanges} {
 		f.set.NewCounter(f.series()) // so that it shows 0
 	}
 	return m
@@ -88,7 +91,7 @@ func (m *metrics) stored(mark uint64) {
 func (d *Door) writeMetrics(w http.ResponseWriter, _ *http.Request) {
 	w.Header().Set("Content-Type", "text/plain; version=0.0.4; charset=utf-8")
 	m := d.metrics
-	for _, f := range []*family{m.latency, m.persist, m.fsync, m.faults, m.roles, m.led, m.mismatches} {
+	for _, f := range []*family{m.latency, m.persist, m.fsync, m.faults, m.roles, m.led, m.mismatches, m.restores, m.memberChanges} {
 		f.describe(w)
 		f.set.WritePrometheus(w)
 	}
@@ -120,6 +123,8 @@ func (d *Door) writeFigures(w io.Writer) {
 	tell(gauge, own+"fsync_outstanding_seconds", disk.Outstanding.Seconds(), "How long the current fsync has been outstanding; 0 if the disk is idle.")
 	tell(gauge, own+"fsync_stalled", zeroOrOne(d.DiskStall() != ""), "1 if that is so long that the node is not ready.")
 	tell(counter, own+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
+	tell(gauge, own+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
+	tell(gauge, own+"restore_in_progress", zeroOrOne(d.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
 	node := d.node.Load()
 	if node == nil {
 		return

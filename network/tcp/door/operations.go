@@ -38,11 +38,7 @@ func (d *Door) executeOne(r *request, sent Command) (result machine.Result, err 
 		return result, err
 	}
 	defer cancel()
-	login := ""
-	if name, password, ok := r.BasicAuth(); ok {
-		login = name + ":" + password
-	}
-	return d.config.Execute(ctx, login, command)
+	return d.config.Execute(ctx, loginOf(r.Request), command)
 }
 
 // keyPath is the prefix of paths that end in a key.

@@ -24,6 +24,19 @@ var web = &http.Client{Transport: &http.Transport{
 	MaxIdleConnsPerHost: 64, IdleConnTimeout: time.Minute, ExpectContinueTimeout: time.Second, DisableCompression: true,
 }}
 
+// LoginVariable is the environment variable from which commands take the login for the admin address.
+const LoginVariable = "QUORUMLAB_LOGIN"
+
+type loginKey struct{}
+
+// WithLogin returns a context whose requests to nodes carry a login, NAME:PASSWORD, unless that is "".
+func WithLogin(ctx context.Context, login string) context.Context {
+	if login == "" {
+		return ctx
+	}
+	return context.WithValue(ctx, loginKey{}, login)
+}
+
 // question is a request to a node, and says where the answer goes.
 type question struct {
 	method, path string
@@ -56,6 +69,10 @@ func (q question) ask(ctx context.Context, node string) error {
 		return err
 	}
 	request.Header = header
+	if login, ok := ctx.Value(loginKey{}).(string); ok {
+		name, password, _ := strings.Cut(login, ":")
+		request.SetBasicAuth(name, password)
+	}
 	response, err := web.Do(request)
 	if err != nil {
 		return err

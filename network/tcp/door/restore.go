@@ -77,6 +77,9 @@ func (d *Door) restoreKeys(r *request, journal *machine.Journal) (done Restored,
 	if err == nil && there {
 		err = full(otherKeys)
 	}
+	if err == nil && done.Written > 0 {
+		_, err = d.ask(r, "mark", 0, d.request.Add(1), d.markCommand(restoreMarkPrefix+d.newMark()))
+	}
 	return done, err
 }
 

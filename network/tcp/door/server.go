@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // Config is what a door needs to know.
@@ -44,6 +45,13 @@ type Config struct {
 	FailureTimeout time.Duration
 	// Alarm, if not nil, returns Status.Alarm.
 	Alarm func() string
+	// ReportedFile, if not "", is where the door remembers which restore and which change of the
+	// members it has logged, so that a restart does not log them again.
+	ReportedFile string
+	// OnRestored, if not nil, is called by the node's loop when the tree holds a complete backup.
+	OnRestored func()
+	// AwaitsRestore, if not nil, reports whether the node keeps clients away until a backup is restored.
+	AwaitsRestore func() bool
 	// Reload has the node read its configuration again, if not nil.
 	Reload func(context.Context) error
 	Log    *slog.Logger
@@ -59,9 +67,15 @@ type Door struct {
 	// mark's text, which only the loop uses.
 	digests atomic.Pointer[[2]*Digest]
 	marked  string
-	view    view
-	callers chan caller // the idle ones, of a bare protocol
-	node    atomic.Pointer[tcp.Driver]
+	// reported is what has been logged of restores and members. Only the loop uses it.
+	reported reported
+	// loaded is the progress of a restore after the last step. Only the loop uses it.
+	loaded tree.Loaded
+	// restoring says that the tree holds only a part of a backup.
+	restoring atomic.Bool
+	view      view
+	callers   chan caller // the idle ones, of a bare protocol
+	node      atomic.Pointer[tcp.Driver]
 	// request numbers the requests that have no name of their own. It starts at random, so
 	// that no two nodes, or lives, share numbers.
 	request atomic.Uint64
@@ -77,6 +91,7 @@ func New(config Config) *Door {
 	d := &Door{config: config, metrics: newMetrics(config.ID), places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
 	d.view.reign, d.view.end = context.WithCancel(context.Background())
 	d.digests.Store(new([2]*Digest))
+	d.loadReported()
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
 	return d
 }
@@ -92,13 +107,18 @@ func (d *Door) Observe(step tcp.Step) {
 			d.metrics.handed = append(d.metrics.handed, handed{e.Mark, time.Now()})
 		case protocols.Note:
 			switch e.Kind { // only these cost anything
-			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed, protocols.Configured:
+			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed:
+				d.take(e)
+			case protocols.Configured:
+				d.reportMembers(e)
 				d.take(e)
 			}
 		}
 	}
 	if !d.config.Bare {
-		d.compare(held(step.Node))
+		state := held(step.Node)
+		d.compare(state)
+		d.reportRestore(state)
 	}
 }
 

@@ -33,6 +33,9 @@ func (c *connection) Send(message protocols.Message) bool {
 		if r.asked = c.answered(); r.asked.code != tree.OK {
 			r.message = zookeeper.Answer{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
 		}
+		if r.asked.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
+			r.message = zookeeper.Answer{Xid: m.Xid, Result: tree.Result{Code: r.asked.code}}
+		}
 	}
 	unsent, own := sizes(message)
 	c.unsent += unsent
@@ -173,6 +176,7 @@ func (c *connection) append(packets *[]byte, r *reply) (last bool) {
 		*packets = jute.AppendWelcome(*packets, m, c.brief)
 	case zookeeper.Answer:
 		*packets = jute.AppendAnswer(slices.Grow(*packets, m.Result.Size()), &m)
+		return m.Result.Code == tree.AuthRequired
 	case zookeeper.Event:
 		*packets = jute.AppendEvent(*packets, m)
 	case zookeeper.Bye:

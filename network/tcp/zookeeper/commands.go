@@ -40,8 +40,7 @@ var commands = map[string]func(inquiry) fields{
 	"watches":               func(q inquiry) fields { return fields{"session_id_to_watched_paths": q.lists().Watched} },
 	"watches_by_path":       func(q inquiry) fields { return fields{"path_to_session_ids": q.lists().Watchers} },
 	"dirs": func(q inquiry) fields {
-		size := sizeOf(q.config.Data)
-		return fields{"datadir_size": size, "logdir_size": size}
+		return fields{"datadir_size": sizeOf(q.config.Data), "logdir_size": sizeOf(cmp.Or(q.config.DataLog, q.config.Data))}
 	},
 	"watch_summary": func(q inquiry) fields {
 		l := q.lists()
@@ -95,8 +94,18 @@ func (p *Port) connectionStats() []fields {
 	return all
 }
 
-// Commands answers GET /commands/NAME as ZooKeeper's AdminServer does, in JSON.
-func (p *Port) Commands() http.Handler {
+// publicCommands show health and metrics, but no paths or sessions, and change nothing.
+var publicCommands = []string{"ruok", "is_read_only", "leader", "monitor", "server_stats", "stats", "configuration", "dirs", "watch_summary"}
+
+// IsPublicCommand reports whether a path is that of a command which needs no login.
+func IsPublicCommand(path string) bool {
+	name, ok := strings.CutPrefix(path, "/commands/")
+	return ok && slices.Contains(publicCommands, cmp.Or(aliases[name], name))
+}
+
+// Commands answers GET /commands/NAME as ZooKeeper's AdminServer does, in JSON. The command stats
+// lists the connections only if the request is authorized.
+func (p *Port) Commands(isAuthorized func(*http.Request) bool) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		name := strings.TrimPrefix(r.URL.Path, "/commands/")
 		name = cmp.Or(aliases[name], name)
@@ -107,6 +116,9 @@ func (p *Port) Commands() http.Handler {
 			code, answer["error"] = http.StatusServiceUnavailable, strings.TrimSpace(notServing)
 		} else {
 			maps.Copy(answer, tell(q))
+		}
+		if _, listed := answer["connections"]; listed && !isAuthorized(r) {
+			answer["connections"] = []fields{}
 		}
 		w.Header().Set("Content-Type", "application/json")
 		w.WriteHeader(code)

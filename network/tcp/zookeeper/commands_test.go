@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"regexp"
+	"strings"
 	"testing"
 
 	"quorumlab/network/tcp/zookeeper"
@@ -18,7 +19,7 @@ func TestCommands(t *testing.T) {
 	c, _ := s.connect(service.Hello{Timeout: 5000})
 	c.write(call(3, tree.GetData))
 	c.answer(tree.GetData)
-	server := httptest.NewServer(s.port.Commands())
+	server := httptest.NewServer(s.port.Commands(func(*http.Request) bool { return true }))
 	defer server.Close()
 	ask := func(name string) (int, string) {
 		answer, err := http.Get(server.URL + "/commands/" + name)
@@ -50,6 +51,11 @@ func TestCommands(t *testing.T) {
 		if code, got := ask(name); code != http.StatusOK || !regexp.MustCompile(`\A`+want+`\n\z`).MatchString(got) {
 			t.Errorf("%s is answered with %d %s, want %s", name, code, got, want)
 		}
+	}
+	anonymous := httptest.NewRecorder()
+	s.port.Commands(func(*http.Request) bool { return false }).ServeHTTP(anonymous, httptest.NewRequest("GET", "/commands/stat", nil))
+	if got := anonymous.Body.String(); !strings.Contains(got, `"connections":[]`) || !strings.Contains(got, "node_count") {
+		t.Errorf("without a login, stats answers %s", got)
 	}
 	if code, got := ask("nothing"); code != http.StatusNotFound {
 		t.Errorf("%d %s", code, got)

@@ -3,14 +3,11 @@ package zookeeper
 import (
 	"bufio"
 	"crypto/rand"
-	"crypto/sha1"
 	"crypto/tls"
-	"encoding/base64"
 	"errors"
 	"net"
 	"os"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -28,13 +25,15 @@ type connection struct {
 	// on top of it.
 	socket, conn net.Conn
 	// proved are the identities that the connection itself proves.
-	proved  []tree.Identity
-	address string // of the client, without its port
-	since   time.Time
-	reader  *bufio.Reader
-	driver  *tcp.Driver // nil until the client has said Hello
-	link    *tcp.Link
-	brief   bool // see jute.DecodeHello
+	proved []tree.Identity
+	// loggedIn says that the client has proved an identity of a scheme in Config.RequireAuth.
+	loggedIn bool
+	address  string // of the client, without its port
+	since    time.Time
+	reader   *bufio.Reader
+	driver   *tcp.Driver // nil until the client has said Hello
+	link     *tcp.Link
+	brief    bool // see jute.DecodeHello
 
 	once sync.Once
 	dead chan struct{} // closed when the connection is over
@@ -200,6 +199,10 @@ func (c *connection) greet() error {
 		}
 	}
 	c.proved = hello.Identities
+	c.recordLogin(c.proved)
+	if accepts := c.port.config.AcceptsClients; accepts != nil && !accepts() {
+		return errAwaitsRestore
+	}
 	if c.driver = c.port.driver.Load(); c.driver == nil {
 		return errors.New("the node is starting")
 	}
@@ -233,12 +236,14 @@ func (c *connection) read() error {
 			}
 			call, err := jute.DecodeCall(packet)
 			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: len(packet), at: now, audited: c.port.audited(&call.Operation)}
-			if err != nil {
-				if err == jute.ErrHeader || a.op == tree.Authenticate {
-					return err
-				}
+			switch {
+			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
+				return err
+			case c.lacksLogin(a.op):
+				return c.refuseWithoutLogin(calls, under, bytes, a)
+			case err != nil:
 				a.code = tree.MarshallingError
-			} else if a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Change) {
+			case a.op == tree.Reconfigure && !c.port.mayJoin(c.driver, call.Change):
 				a.code = tree.BadArguments
 			}
 			if a.code != tree.OK {
@@ -246,6 +251,7 @@ func (c *connection) read() error {
 			}
 			if a.op == tree.Authenticate {
 				call.Operation.Identities = c.prove(call.Operation.Identities[0])
+				c.recordLogin(call.Operation.Identities)
 				c.mu.Lock()
 				c.named(call.Operation.Identities)
 				c.mu.Unlock()
@@ -266,10 +272,8 @@ func (c *connection) prove(said tree.Identity) []tree.Identity {
 	case "ip", "x509": // as in ZooKeeper: the connection proves these, whatever the client says
 		return slices.DeleteFunc(slices.Clone(c.proved), func(who tree.Identity) bool { return who.Scheme != said.Scheme })
 	case "digest":
-		user, _, _ := strings.Cut(said.ID, ":")
-		sum := sha1.Sum([]byte(said.ID))
-		who := []tree.Identity{{Scheme: "digest", ID: user + ":" + base64.StdEncoding.EncodeToString(sum[:])}}
-		if who[0].ID == c.port.config.SuperDigest {
+		who := []tree.Identity{{Scheme: "digest", ID: digestOf(said.ID)}}
+		if c.port.IsSuperuser(said.ID) {
 			who = append(who, tree.Identity{Scheme: "super"})
 		}
 		return who

@@ -15,6 +15,9 @@
 // A malformed request is answered in its turn, as ZooKeeper does: the node gets a ping in
 // its place, and the answer carries the error.
 //
+// If a login is required (Config.RequireAuth), any other request before it is answered
+// with the error -124, and the connection is closed.
+//
 // # Bounds
 //
 // No client can take memory without limit (Limits). A packet takes no more memory than

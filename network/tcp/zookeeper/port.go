@@ -29,12 +29,19 @@ type Config struct {
 	TLS *tls.Config
 	// SuperDigest is the superuser's user:digest, as an ACL names users; "": none.
 	SuperDigest string
+	// RequireAuth lists the schemes with one of which a client must log in before any other request
+	// (enforce.auth.schemes). If it is empty, clients need no login.
+	RequireAuth []string
+	// AcceptsClients, if not nil, reports whether sessions may begin or continue at this port now.
+	AcceptsClients func() bool
 	// Words are the four-letter words that are answered; "*" stands for all.
 	Words []string
 	// Settings are returned when the configuration is requested: lines of name=value.
 	Settings string
 	// Data is the folder whose size is reported.
 	Data string
+	// DataLog is the folder of the log, whose size is reported, or "" if the log is in Data.
+	DataLog string
 	// Audit is given a line for each change that a client asks for; nil: no log.
 	Audit  io.Writer
 	Limits Limits
@@ -257,7 +264,7 @@ func (p *Port) mayJoin(driver *tcp.Driver, change zookeeper.MemberChange) bool {
 	who, of := driver.Unaware(ctx, voters)
 	if who != 0 {
 		p.log.Warn("a client cannot change the members", "reason", fmt.Sprintf("node %d was not told where node %d is", who, of),
-			"hint", "name it among the peers there, and have the configuration read again: SIGHUP")
+			"hint", "name it among the peers there (server.N in a zoo.cfg), and have the configuration read again: SIGHUP")
 	}
 	return who == 0
 }

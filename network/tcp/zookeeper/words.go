@@ -51,7 +51,7 @@ var words = map[string]func(inquiry) string{
 	"conf": func(q inquiry) string { return q.config.Settings },
 	"envi": func(inquiry) string { return "Environment:\n" + environment() },
 	"dirs": func(q inquiry) string {
-		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %[1]d\n", sizeOf(q.config.Data))
+		return fmt.Sprintf("datadir_size: %d\nlogdir_size: %d\n", sizeOf(q.config.Data), sizeOf(cmp.Or(q.config.DataLog, q.config.Data)))
 	},
 	"crst": func(q inquiry) string { q.resetConnections(); return "Connection stats reset.\n" },
 	"srst": func(q inquiry) string { q.stats.reset(); return "Server stats reset.\n" },
