@@ -43,6 +43,8 @@ type reception struct {
 func (r *reception) run(ctx context.Context) {
 	var all sync.WaitGroup
 	defer all.Wait()
+	acceptErrors := NewLimitedLog(r.config.Log, slog.LevelWarn, "no connection can be accepted", 1)
+	defer acceptErrors.Flush()
 	for pause := time.Duration(0); r.config.Listener != nil && Rest(ctx, pause); {
 		switch conn, err := r.config.Listener.Accept(); {
 		case err == nil:
@@ -53,7 +55,7 @@ func (r *reception) run(ctx context.Context) {
 			return
 		default: // out of descriptors, for example; open connections continue
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			r.config.Log.Warn("no connection can be accepted", "error", err)
+			acceptErrors.Log("error", err)
 		}
 	}
 }

@@ -32,13 +32,11 @@ func (l *listener) Ring() {
 func TestClientIsAPeer(t *testing.T) {
 	l := newLab(t, 2, protocols.Stream, nil)
 	client := &listener{heard: make(chan []protocols.Message, 10)}
-	link, err := l.drivers[1].Connect(client)
+	link, err := l.drivers[1].Connect(client, &admission{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !link.Deliver([]protocols.Message{"hello", "call"}, 9) {
-		t.Fatal("the driver has stopped")
-	}
+	link.Deliver([]protocols.Message{"hello", "call"})
 	l.gets(1, "65535:hello", "65535:call")
 	l.send(1, 65535, "welcome", "answer")
 	if got := <-client.heard; !slices.Equal(got, []protocols.Message{"welcome", "answer"}) {
@@ -58,7 +56,7 @@ func TestClientIDs(t *testing.T) {
 	d := l.drivers[2]
 	var links []*tcp.Link
 	for {
-		link, err := d.Connect(&listener{heard: make(chan []protocols.Message, 1)})
+		link, err := d.Connect(&listener{heard: make(chan []protocols.Message, 1)}, &admission{})
 		if errors.Is(err, tcp.ErrBusy) {
 			break
 		} else if err != nil {
@@ -71,16 +69,16 @@ func TestClientIDs(t *testing.T) {
 	}
 	release := l.nodes[2].hold()
 	links[100].Close()
-	if _, err := d.Connect(&listener{}); !errors.Is(err, tcp.ErrBusy) {
+	if _, err := d.Connect(&listener{}, &admission{}); !errors.Is(err, tcp.ErrBusy) {
 		t.Errorf("before the node knows of the break: %v", err)
 	}
 	release()
 	l.gets(2, fmt.Sprintf("%d:-", 65435))
 	d.Look(context.Background(), func(protocols.Node, time.Duration) {})
-	link, err := d.Connect(&listener{})
+	link, err := d.Connect(&listener{}, &admission{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	link.Deliver([]protocols.Message{"again"}, 5)
+	link.Deliver([]protocols.Message{"again"})
 	l.gets(2, "65435:-", "65435:again")
 }

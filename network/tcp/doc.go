@@ -4,15 +4,17 @@
 //
 // # The loop
 //
-//	peers' streams ──┐ (wait for room)                ┌─→ a queue and a writer a peer
-//	clients' streams ─┤ (the same)                     ├─→ clients' writers
-//	clients' requests ┤ (bounded by their number)      ├─→ the disk, which tells its marks
-//	the disk's marks ─┼─→ mailbox ─→ one goroutine: ───┼─→ timers
-//	breaks ───────────┘              Step              └─→ who waits for a reply
+//	peers' streams ────┐ (wait for room)                  ┌─→ a queue and a writer a peer
+//	clients' requests ─┤ (bounded by their number)        ├─→ clients' writers
+//	the disk's marks ──┼─→ mailbox ───┬─→ one goroutine: ─┼─→ the disk, which tells its marks
+//	breaks ────────────┘              │   Step            ├─→ timers
+//	clients' streams ────→ scheduler ─┘                   └─→ who waits for a reply
 //
 // One goroutine calls Step (driver.go), so the node needs no lock. It carries out the
 // effects of a step before the next one, and wakes the writers after a batch of steps:
-// everything a batch sends to one peer goes out in one frame.
+// everything a batch sends to one peer goes out in one frame. A batch is bounded by time. In
+// each round the timers go first, then the mailbox, and then the clients' streams, which take
+// turns by priority (scheduler.go).
 //
 // # Streams
 //
@@ -45,7 +47,8 @@
 //
 // Everything that comes from outside is limited (Limits). If a loop does not keep up, its
 // peers' streams stall and their queues fill, and when a queue is full its stream breaks:
-// a node never waits for another, so no two wait for each other.
+// a node never waits for another, so no two wait for each other. The listeners together
+// cannot take the file descriptors that the disk and the peers need (descriptors.go).
 //
 // # Trust
 //

@@ -44,6 +44,7 @@ type Driver struct {
 	life      uint64 // drawn anew for each Driver, never 0
 	peers     map[protocols.NodeID]*peer
 	clients   clients
+	scheduler scheduler
 	reception reception
 	// novel are the types of messages that were dropped because only a newer version of the
 	// program knows them.
@@ -73,10 +74,6 @@ type Driver struct {
 	err    error // why it stopped; to be read when done is closed
 }
 
-// batchMost is how many events are handled before the writers are woken, the timers
-// looked at and the clock is read again.
-const batchMost = 256
-
 // Start recovers the disk and begins the node's life. The error says what is wrong
 // with the configuration or the disk.
 func Start(config Config) (*Driver, error) {
@@ -90,6 +87,7 @@ func Start(config Config) (*Driver, error) {
 		past: past{label: config.Label, known: config.Founding}, done: make(chan struct{}),
 	}
 	d.clients = clients{all: map[protocols.NodeID]Client{}, least: math.MaxUint16}
+	d.scheduler.wakeLoop = d.mailbox.wake
 	d.reception = reception{config: &d.config, census: d.census, take: d.take}
 	d.ctx, d.cancel = context.WithCancel(context.Background())
 	for id, address := range config.Peers {
@@ -235,46 +233,44 @@ func (d *Driver) loop() {
 	defer alarm.Stop()
 	for d.err == nil && d.ctx.Err() == nil {
 		d.fire()
-		if !d.empty() {
+		// Goroutines that are about to post more go first: output in a few large pieces is cheaper
+		// for the node and its peers.
+		runtime.Gosched()
+		handled := d.empty()
+		if served := d.serveClients(Bulk); !handled && !served && d.err == nil {
 			d.wait(alarm)
 		}
 	}
 }
 
-// empty handles what is in the mailbox, and reports whether there was anything. It first
-// yields to goroutines about to post more: output in a few large pieces is cheaper for the
-// node and its peers.
+// empty handles what is in the mailbox, and reports whether there was anything. After each time
+// slice, the writers, the timers and the clients' pings have their turn. The node's clock is read
+// once for a slice: a system call for each letter would cost more than most steps.
 func (d *Driver) empty() bool {
-	runtime.Gosched()
 	letters := d.mailbox.take(d.batch)
 	d.batch = letters
-	for i := range letters {
-		if i%batchMost == 0 {
-			d.pause(i)
+	if len(letters) == 0 {
+		return false
+	}
+	d.readClock()
+	d.tellWall()
+	for i := 0; i < len(letters) && d.err == nil; i++ {
+		if i > 0 && time.Since(d.at) >= timeSlice {
+			d.fire()
+			d.serveClients(Urgent)
+			if d.err != nil {
+				break
+			}
+			d.readClock()
+			d.tellWall()
 		}
 		if l := &letters[i]; l.do != nil {
 			l.do()
 		} else {
 			d.step(l.event)
 		}
-		if d.err != nil {
-			return true
-		}
 	}
-	d.wakeWriters()
-	return len(letters) > 0
-}
-
-// pause reads the clock, once for many letters: a system call for each would cost more than
-// most steps. Partway through a long batch it first does work that should not wait for the
-// last letter.
-func (d *Driver) pause(handled int) {
-	if handled > 0 {
-		d.wakeWriters()
-		d.fire()
-	}
-	d.readClock()
-	d.tellWall()
+	return true
 }
 
 // wallSlack is how far the wall clock may move against the node's before the node is told. The

@@ -2,8 +2,10 @@ package tcp
 
 import (
 	"container/list"
+	"errors"
 	"net"
 	"sync"
+	"time"
 )
 
 // crowd is a bounded set of connections, in the order in which they would be evicted.
@@ -42,13 +44,18 @@ type limited struct {
 	open crowd
 }
 
-// Accept implements net.Listener.
+// Accept implements net.Listener. It fails only when the listener is closed: after any other error,
+// such as a lack of descriptors or of memory, it pauses and tries again.
 func (l *limited) Accept() (net.Conn, error) {
-	conn, err := l.Listener.Accept()
-	if err != nil {
-		return nil, err
+	for pause := 5 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+		conn, err := l.Listener.Accept()
+		if err == nil {
+			return &limitedConn{conn, &l.open, l.open.add(conn, l.most)}, nil
+		} else if errors.Is(err, net.ErrClosed) {
+			return nil, err
+		}
+		time.Sleep(pause)
 	}
-	return &limitedConn{conn, &l.open, l.open.add(conn, l.most)}, nil
 }
 
 type limitedConn struct {

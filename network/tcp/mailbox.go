@@ -15,7 +15,7 @@ type letter struct {
 
 // mailbox is where all goroutines of a driver leave work for the loop. It is bounded: a
 // goroutine that brings a peer's messages waits until there is room, which stalls the
-// peer's stream. Clients are bounded by their number. The driver's own events (timers, disk
+// peer's stream. Clients' requests are bounded by their number. The driver's own events (timers, disk
 // marks, breaks) are few, and never wait.
 type mailbox struct {
 	mu      sync.Mutex

@@ -56,6 +56,8 @@ func newServe(l *lab) *cobra.Command {
 			"refuses to run with other values than its cluster began with. Editing `peers` or `members` never\n" +
 			"changes who votes; see `quorumlab help cluster add`. A replica with an empty or outdated data\n" +
 			"folder catches up from the others, and votes again once they have agreed to that.\n\n" +
+			"The limit on open files (ulimit -n) bounds the connections at every address, so that descriptors\n" +
+			"remain for the disk and the peers. The log shows these bounds at the start.\n\n" +
 			"With protocol zookeeper the admin address also answers GET /commands/monitor and other commands of\n" +
 			"ZooKeeper's admin server, and reads and writes znodes at /v1/kv/KEY. The client port speaks no HTTP.\n\n" +
 			"The configuration file:\n\n" + serveExample,
@@ -231,6 +233,8 @@ type server struct {
 	door    *door.Door
 	port    *zookeeper.Port // of the clients, if they are ZooKeeper's
 	clients net.Listener
+	// connections are the limits of the listeners.
+	connections tcp.ConnectionLimits
 	// portListeners lead to the port.
 	portListeners []io.Closer
 	servers       []*http.Server
@@ -254,6 +258,7 @@ func (s *server) open(ctx context.Context) error {
 		return err
 	}
 	s.logSettings()
+	s.logConnectionLimits()
 	if plan.awaitsRestore {
 		if err := s.awaitRestore(); err != nil {
 			return err
@@ -270,7 +275,7 @@ func (s *server) open(ctx context.Context) error {
 		if s.port, err = s.newPort(parameters); err != nil {
 			return err
 		}
-		doors.Figures, doors.Execute = s.port.Figures, s.execute
+		doors.Figures, doors.Counters, doors.Execute = s.port.Figures, s.port.Counters, s.execute
 	}
 	s.door = door.New(doors)
 	listenClients := s.listenGateway
@@ -342,13 +347,8 @@ const (
 	drainWithin  = 3 * time.Second
 )
 
-// connectionsMost is how many connections a door has at once. A further one replaces the
-// one that has been idle longest.
-const connectionsMost = 4096
-
 // run serves a door.
 func (s *server) run(listener net.Listener, handler http.Handler) {
-	listener = tcp.LimitListener(listener, connectionsMost)
 	server := &http.Server{
 		Handler: handler, ReadHeaderTimeout: headerWithin, ReadTimeout: bodyWithin, IdleTimeout: idleWithin,
 		MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strconv"
 
+	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/door"
 	"quorumlab/network/tcp/zookeeper"
@@ -31,7 +32,7 @@ func (s *server) listenGateway() (err error) {
 		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clients.Addr().String(),
 			"hint", "set "+c.Example("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
 	}
-	s.run(s.clients, s.door.Guard(s.door.Clients()))
+	s.run(tcp.LimitListener(s.clients, min(s.connections.Clients, httpClientsMax)), s.door.Guard(s.door.Clients()))
 	return nil
 }
 
@@ -65,7 +66,7 @@ func (s *server) listenAdmin() error {
 		access.IsPublic, access.Audit = zookeeper.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
 	}
-	s.run(listener, s.door.GuardAdmin(handler, access))
+	s.run(tcp.LimitListener(listener, s.connections.Admin), s.door.GuardAdmin(handler, access))
 	return nil
 }
 

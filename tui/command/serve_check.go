@@ -47,6 +47,9 @@ func (s *server) plan() (p startPlan, err error) {
 	if _, err := s.loadIdentity("$.zookeeper.tls", c.ZooKeeper.TLS); err != nil {
 		return p, err
 	}
+	if s.connections, err = tcp.DivideDescriptors(tcp.OpenFilesMax(), len(c.Peers), c.DriverLimits()); err != nil {
+		return p, usage("raise the limit with ulimit -n, or with LimitNOFILE in a systemd unit", "%w", err)
+	}
 	if err := checkListeners(c); err != nil {
 		return p, err
 	}

@@ -46,7 +46,9 @@ func (s *server) live(ctx context.Context) error {
 		Codec: codec, Observe: []func(tcp.Step){s.door.Observe, s.tellRole}, Log: s.log,
 		Limits: c.DriverLimits().WithTimeouts(protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
+	driver.Limits.Strangers = s.connections.Unauthenticated
 	if cluster.Znodes(protocol.Name) {
+		driver.Observe = append(driver.Observe, s.port.Observe)
 		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
 	s.options.suffer(&driver, &disk)

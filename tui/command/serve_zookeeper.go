@@ -21,7 +21,7 @@ func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) 
 		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
 		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
 		Limits: zookeeper.Limits{
-			Packet: int32(z.Packet), Connections: z.Connections, Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
+			Packet: int32(z.Packet), Connections: s.sessionConnectionsMax(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
 		},
 	}
 	if config.Words == nil {

@@ -39,6 +39,10 @@ type family struct {
 	set              *prometheus.Set
 }
 
+func newFamily(node protocols.NodeID, kind, name, help string) *family {
+	return &family{kind, name, help, node, prometheus.NewSet()}
+}
+
 // series returns the name with the node's label, and one more if it is given as name and value.
 func (f *family) series(label ...string) string {
 	if len(label) == 0 {
@@ -61,7 +65,7 @@ func (f *family) describe(w io.Writer) {
 }
 
 func newMetrics(node protocols.NodeID) *metrics {
-	of := func(kind, name, help string) *family { return &family{kind, name, help, node, prometheus.NewSet()} }
+	of := func(kind, name, help string) *family { return newFamily(node, kind, name, help) }
 	m := &metrics{
 		latency:    of("histogram", "quorumlab_request_seconds", "From a client's request to its answer, by operation."),
 		persist:    of("histogram", "quorumlab_persist_seconds", "From the start of a write until the node learns that it is on stable storage."),
@@ -95,6 +99,10 @@ func (d *Door) writeMetrics(w http.ResponseWriter, _ *http.Request) {
 		f.describe(w)
 		f.set.WritePrometheus(w)
 	}
+	for _, f := range d.transfers.families() {
+		f.describe(w)
+		f.set.WritePrometheus(w)
+	}
 	d.writeFigures(w)
 	prometheus.WriteProcessMetrics(w)
 	prometheus.WriteFDMetrics(w)
@@ -125,6 +133,9 @@ func (d *Door) writeFigures(w io.Writer) {
 	tell(counter, own+"fsync_slow_total", float64(disk.SlowCalls), "Fsyncs that have exceeded the warning threshold.")
 	tell(gauge, own+"members", float64(len(role.members)), "How many nodes vote, as far as this node knows.")
 	tell(gauge, own+"restore_in_progress", zeroOrOne(d.restoring.Load()), "1 while the node has only a part of a backup, and accepts no clients.")
+	if d.config.Counters != nil {
+		d.config.Counters(func(name, help string, value float64, label ...string) { tell(counter, name, value, help, label...) })
+	}
 	node := d.node.Load()
 	if node == nil {
 		return

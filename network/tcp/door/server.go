@@ -36,6 +36,8 @@ type Config struct {
 	// Figures reports the figures of the service that serves clients instead of this door,
 	// which is then for operators only; nil if there is none.
 	Figures func(tell func(name string, value float64))
+	// Counters, if not nil, reports that service's counters. A label is given as its name and its value.
+	Counters func(report func(name, help string, value float64, label ...string))
 	// Execute has that client service execute a gateway command, for a user with this login
 	// (NAME:PASSWORD, or "").
 	Execute func(ctx context.Context, login string, command machine.Command) (machine.Result, error)
@@ -81,6 +83,8 @@ type Door struct {
 	request atomic.Uint64
 	// secret proves which sessions the cluster issued; nil until first needed.
 	secret atomic.Pointer[string]
+	// transfers follows the snapshots that the node sends and receives.
+	transfers *transfers
 }
 
 // New returns a door that leads nowhere yet.
@@ -90,6 +94,7 @@ func New(config Config) *Door {
 	}
 	d := &Door{config: config, metrics: newMetrics(config.ID), places: make(chan struct{}, largeMost), callers: newCallers(config.ID)}
 	d.view.reign, d.view.end = context.WithCancel(context.Background())
+	d.transfers = newTransfers(config.ID, config.Log)
 	d.digests.Store(new([2]*Digest))
 	d.loadReported()
 	d.request.Store(rand.Uint64() | 1<<63) // the coordination service's own have the number of a server there
@@ -98,6 +103,7 @@ func New(config Config) *Door {
 
 // Observe is to be called after every step of the node.
 func (d *Door) Observe(step tcp.Step) {
+	d.transfers.observe(&step)
 	if persisted, ok := step.Event.(protocols.Persisted); ok {
 		d.metrics.stored(persisted.Mark)
 	}

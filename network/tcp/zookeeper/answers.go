@@ -1,9 +1,6 @@
 package zookeeper
 
 import (
-	"cmp"
-	"errors"
-	"maps"
 	"slices"
 	"time"
 
@@ -14,20 +11,22 @@ import (
 )
 
 // What the node sends to a client is queued in its connection until the writer takes it.
-// The node never waits for a client; a client with too much queued is disconnected.
-
-// errSlow ends a connection whose client does not read what it is sent.
-var errSlow = errors.New("the client does not take what it is sent")
+// The node never waits for a client; it gets no more requests from one with too much queued.
 
 // Send implements tcp.Client.
 func (c *connection) Send(message protocols.Message) bool {
 	r := reply{message: message}
-	defer c.port.shed()
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.givenUp {
+		return false
+	}
 	switch m := message.(type) {
 	case zookeeper.Welcome:
 		c.session, c.timeout = m.Session, m.Timeout
+		if m.Timeout > 0 {
+			c.socket.timeout.Store(int64(time.Duration(m.Timeout) * time.Millisecond))
+		}
 		r.asked = c.answered()
 	case zookeeper.Answer:
 		if r.asked = c.answered(); r.asked.code != tree.OK {
@@ -35,79 +34,53 @@ func (c *connection) Send(message protocols.Message) bool {
 		}
 		if r.asked.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
 			r.message = zookeeper.Answer{Xid: m.Xid, Result: tree.Result{Code: r.asked.code}}
+			c.byeReason = reasonAuthRequired
 		}
+	case zookeeper.Bye:
+		c.byeReason = m.Reason
 	}
-	unsent, own := sizes(message)
+	unsent, own := sizes(r.message)
 	c.unsent += unsent
-	if c.hold(own); c.own > c.port.config.Limits.Queue {
-		c.giveUp()
+	c.hold(own)
+	if unsent > writeFrom {
+		c.link.Charge(time.Duration(unsent) * writeTimePerByte)
 	}
 	c.out = append(c.out, r)
-	return len(c.out) == 1 || c.freed == 1
+	return len(c.out) == 1
 }
+
+// writeTimePerByte is roughly the processor time that encoding and writing an answer take.
+const writeTimePerByte = time.Nanosecond
 
 // hold counts bytes that are kept on the client's account, or no longer are; mu is held.
 func (c *connection) hold(bytes int) {
-	if !c.givenUp {
-		c.own += bytes
-		c.port.held.Add(int64(bytes))
-	}
+	c.own += bytes
+	c.port.output.add(bytes)
 }
 
-// giveUp ends the connection soon, and counts its memory as free already; mu is held.
-func (c *connection) giveUp() {
-	c.hold(-c.own)
-	c.givenUp = true
-	go c.end(errSlow) // which may take its time
-}
-
-// queuesMost is how many full queues may wait for all clients together.
-const queuesMost = 2
-
-// shed disconnects the clients with the most queued, as long as the total is too large.
-func (p *Port) shed() {
-	most := queuesMost * int64(p.config.Limits.Queue)
-	if p.held.Load() <= most {
-		return
-	}
-	own := map[*connection]int{}
-	p.each(func(c *connection) { own[c] = c.own })
-	for _, c := range slices.SortedFunc(maps.Keys(own), func(a, b *connection) int { return cmp.Or(own[b]-own[a], b.since.Compare(a.since)) }) {
-		if p.held.Load() <= most {
-			return
-		}
-		c.mu.Lock()
-		c.giveUp()
-		c.mu.Unlock()
-	}
-}
-
-// answered removes the answered request; mu is held. There is none left if the connection
-// is over.
+// answered removes the answered request; mu is held.
 func (c *connection) answered() asked {
-	if len(c.under) == 0 {
+	if c.admitted == 0 {
 		return asked{}
 	}
 	c.last = c.under[0]
 	c.under = c.under[1:]
-	c.listing = c.listing && !c.last.op.Lists()
-	c.freed++
-	c.freedBytes += c.last.bytes
+	c.admitted--
+	c.port.countInFlight(&c.last, -1)
+	c.resume()
 	return c.last
 }
 
 // Ring implements tcp.Client.
 func (c *connection) Ring() {
-	c.mu.Lock()
-	freed, bytes := c.freed, c.freedBytes
-	c.freed, c.freedBytes = 0, 0
-	c.mu.Unlock()
-	c.port.answered(freed, bytes)
 	select {
 	case c.wake <- struct{}{}:
 	default:
 	}
 }
+
+// eventBytes is about the memory of a queued message without its texts. Watchers share their Event.
+const eventBytes = 100
 
 // sizes returns about how many bytes a message has, and how many of them are its own.
 func sizes(message protocols.Message) (all, own int) {
@@ -118,15 +91,21 @@ func sizes(message protocols.Message) (all, own int) {
 	case zookeeper.Event:
 		all = len(m.Change.Path)
 	}
-	return 200 + all, 200 + all
+	return eventBytes + all, eventBytes + all
 }
 
-// writeFrom is the size in bytes at which queued data is written even if more follows.
-const writeFrom = 64 << 10
+const (
+	// writeFrom is the size in bytes at which queued data is written even if more follows.
+	writeFrom = 64 << 10
+	// reusedRepliesMax is the capacity of the largest list of replies whose memory is used again.
+	reusedRepliesMax = 1024
+	// reusedEncodingBytesMax is the capacity of the largest encoding buffer that is used again.
+	reusedEncodingBytesMax = 4 << 20
+)
 
 // write sends the node's messages, batching all that are queued.
 func (c *connection) write() error {
-	var packets []byte
+	w := writer{connection: c}
 	var out []reply
 	for {
 		select {
@@ -138,49 +117,133 @@ func (c *connection) write() error {
 		}
 		now := time.Now()
 		c.mu.Lock()
-		if c.givenUp {
-			c.mu.Unlock()
-			return errSlow
-		}
 		out, c.out = c.out, out[:0]
-		unsent, own := c.unsent, c.own
+		unsent := c.unsent
+		w.batchBytes = c.own
 		c.figures.add(out, now)
 		c.mu.Unlock()
 		c.port.stats.count(0, out, now) // before a client can know
 		c.audit(out, nil)
-		for i := range out {
-			last := c.append(&packets, &out[i])
-			if last || i == len(out)-1 || len(packets) >= writeFrom {
-				c.socket.SetWriteDeadline(now.Add(c.port.config.Limits.Silence))
-				if _, err := c.conn.Write(packets); err != nil || last {
-					return err
-				}
-				packets = packets[:0]
-			}
+		if last, err := w.writeBatch(out); last || err != nil {
+			return err
 		}
-		if clear(out); cap(packets) > 4*writeFrom { // a large one is rare
-			packets = nil
+		if clear(out); cap(out) > reusedRepliesMax {
+			out = nil
 		}
 		c.mu.Lock()
 		c.unsent -= unsent
-		c.hold(-own)
-		c.sent.Signal()
+		c.hold(-w.batchBytes)
+		c.resume()
+		if len(c.under) == 0 {
+			c.sent.Signal()
+		}
 		c.mu.Unlock()
 	}
 }
 
-// append appends a message's packet, and reports whether it is the last.
-func (c *connection) append(packets *[]byte, r *reply) (last bool) {
-	switch m := r.message.(type) {
-	case zookeeper.Welcome:
-		*packets = jute.AppendWelcome(*packets, m, c.brief)
-	case zookeeper.Answer:
-		*packets = jute.AppendAnswer(slices.Grow(*packets, m.Result.Size()), &m)
-		return m.Result.Code == tree.AuthRequired
-	case zookeeper.Event:
-		*packets = jute.AppendEvent(*packets, m)
-	case zookeeper.Bye:
-		return true
+// writer encodes and writes the messages of a connection. Its own memory is a small multiple of
+// writeFrom, however large the answers are.
+type writer struct {
+	*connection
+	// packets holds the encoded bytes that have yet to be written.
+	packets []byte
+	// batchBytes is the part of connection.own that the messages being written account for.
+	batchBytes int
+}
+
+// writeBatch writes messages, and reports whether one of them ends the connection.
+func (w *writer) writeBatch(out []reply) (last bool, err error) {
+	for i := range out {
+		switch m := out[i].message.(type) {
+		case zookeeper.Welcome:
+			w.packets = jute.AppendWelcome(w.packets, m, w.brief)
+		case zookeeper.Answer:
+			out[i].message = nil // A long list must not stay in memory beside its encoding.
+			if err = w.writeAnswer(&m); m.Result.Code == tree.AuthRequired {
+				return true, w.flush()
+			}
+		case zookeeper.Event:
+			w.packets = jute.AppendEvent(w.packets, m)
+		case zookeeper.Bye:
+			return true, w.flush()
+		}
+		if err == nil && len(w.packets) >= writeFrom {
+			err = w.flush()
+		}
+		if err != nil {
+			return false, err
+		}
 	}
-	return false
+	return false, w.flush()
+}
+
+func (w *writer) flush() error {
+	if len(w.packets) == 0 {
+		return nil
+	}
+	_, err := w.conn.Write(w.packets)
+	if w.packets = w.packets[:0]; cap(w.packets) > 4*writeFrom { // a large one is rare
+		w.packets = nil
+	}
+	return err
+}
+
+// writeAnswer writes an answer, or leaves all or the end of it in packets.
+func (w *writer) writeAnswer(a *zookeeper.Answer) error {
+	switch size := a.Result.Size(); {
+	case size <= writeFrom:
+		w.packets = jute.AppendAnswer(slices.Grow(w.packets, size), a)
+		return nil
+	case a.Result.Op == tree.GetData:
+		return w.writeData(a)
+	default:
+		return w.writeShared(a, size)
+	}
+}
+
+// writeData writes a node's data piece by piece from the memory of the tree.
+func (w *writer) writeData(a *zookeeper.Answer) error {
+	head, tail := jute.SplitDataAnswer(a)
+	w.packets = append(w.packets, head...)
+	data := a.Result.Data
+	for ; len(data) > writeFrom; data = data[writeFrom:] {
+		w.packets = append(w.packets, data[:writeFrom]...)
+		if err := w.flush(); err != nil {
+			return err
+		}
+	}
+	w.packets = append(append(w.packets, data...), tail...)
+	return nil
+}
+
+// writeShared writes a large answer, whose Result has the given Size, from memory that it shares with
+// equal answers to other clients. It clears the answer.
+func (w *writer) writeShared(a *zookeeper.Answer, size int) error {
+	p := w.port
+	var buffer []byte
+	select {
+	case buffer = <-p.encodingBuffer:
+	case <-w.dead:
+		return errConnectionOver
+	}
+	buffer = jute.AppendAnswer(slices.Grow(buffer[:0], size), a)
+	w.packets = append(w.packets, buffer[:jute.AnswerHeaderBytes]...)
+	body := p.bodies.acquire(buffer[jute.AnswerHeaderBytes:])
+	defer p.bodies.release(body)
+	if cap(buffer) > reusedEncodingBytesMax {
+		buffer = nil
+	}
+	p.encodingBuffer <- buffer
+
+	released := size - len(a.Result.Data)
+	*a = zookeeper.Answer{}
+	w.batchBytes -= released
+	w.mu.Lock()
+	w.hold(-released)
+	w.mu.Unlock()
+	if err := w.flush(); err != nil {
+		return err
+	}
+	_, err := w.conn.Write(body.bytes)
+	return err
 }

@@ -4,7 +4,6 @@ import (
 	"crypto/sha1"
 	"crypto/subtle"
 	"encoding/base64"
-	"errors"
 	"slices"
 	"strings"
 
@@ -44,7 +43,7 @@ func (p *Port) OwnsRoot(login string) bool {
 }
 
 // errAwaitsRestore ends a connection while Config.AcceptsClients says no.
-var errAwaitsRestore = errors.New("the server accepts no clients until a backup has been restored")
+var errAwaitsRestore = dropFor(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
 
 // recordLogin records identities that the client has proved on this connection. Only the reader calls it.
 func (c *connection) recordLogin(proved []tree.Identity) {
@@ -62,12 +61,9 @@ func (c *connection) lacksLogin(op tree.Op) bool {
 // writer has sent the refusal and closed the connection. As in ZooKeeper, the session lasts until its
 // timeout, so that its owner can reconnect and log in.
 func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []asked, bytes int, refused asked) error {
-	c.port.log.Warn("a client is disconnected because it has not logged in", "address", c.socket.RemoteAddr().String(), "schemes", c.port.config.RequireAuth)
 	refused.code = tree.AuthRequired
 	ping := zookeeper.Call{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
-	if err := c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes); err != nil {
-		return err
-	}
+	c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes)
 	<-c.dead
 	return nil
 }

@@ -2,13 +2,18 @@ package zookeeper
 
 import (
 	"bufio"
+	"container/list"
 	"crypto/rand"
 	"crypto/tls"
 	"errors"
+	"fmt"
+	"io"
 	"net"
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"syscall"
 	"time"
 
 	"quorumlab/network/tcp"
@@ -23,7 +28,8 @@ type connection struct {
 	port *Port
 	// socket is what was accepted. The reader and the writer use conn, which is the socket or TLS
 	// on top of it.
-	socket, conn net.Conn
+	socket *socket
+	conn   net.Conn
 	// proved are the identities that the connection itself proves.
 	proved []tree.Identity
 	// loggedIn says that the client has proved an identity of a scheme in Config.RequireAuth.
@@ -40,26 +46,37 @@ type connection struct {
 	over chan struct{} // closed when nothing is left of it
 	wake chan struct{} // has a token when there may be something to write
 
-	throttled bool // it waits for room at the port, whose roomMu is held
+	// sessionless is the connection's place in Port.sessionless, or nil. The port's mu guards it.
+	sessionless *list.Element
+	// awaitsReadSlot is true while the reader waits for its turn to read a large request.
+	awaitsReadSlot atomic.Bool
 
 	mu sync.Mutex
-	// sent is where the reader waits until more has been sent.
+	// sent is where the reader waits until there is room, or until all requests are answered.
 	sent sync.Cond
 	// under are the requests without an answer, in order. The first is the Hello.
 	under []asked
-	out   []reply
+	// admitted is how many of them the node has got. The others wait for their turn.
+	admitted int
+	// queuedBytes is the size of the requests that wait for their turn.
+	queuedBytes int
+	// isHeldBack is true if the next request was not admitted, and the link was not resumed since.
+	isHeldBack bool
+	// readSlotSince is when the connection got its token in Port.readSlots, or zero if it has none.
+	readSlotSince time.Time
+	out           []reply
 	// unsent is roughly how many bytes are queued for the client, and own how many of them
 	// are held for it alone: node contents belong to the tree.
 	unsent, own int
-	givenUp     bool // own is no longer counted
-	listing     bool // one of the requests under way Lists
-	// freed counts the requests answered since the last Ring, freedBytes their bytes.
-	freed, freedBytes int
-	session           int64
-	users             []string // who the client is, for the audit log
-	timeout           int32
-	last              asked // of those that were answered
-	figures           figures
+	// givenUp is true once the connection is over and no longer counts against the port's limits.
+	givenUp bool
+	// byeReason is why the last queued message ends the connection, or "".
+	byeReason zookeeper.Reason
+	session   int64
+	users     []string // who the client is, for the audit log
+	timeout   int32
+	last      asked // of those that were answered
+	figures   figures
 }
 
 // asked is a request in progress. The node never sees one that is refused with a code.
@@ -69,6 +86,8 @@ type asked struct {
 	bytes int
 	at    time.Time
 	code  tree.Code
+	// wasHeldBack is true if the request was counted as throttled.
+	wasHeldBack bool
 	// audited is what the audit log needs of it, nil if it is not logged.
 	audited *tree.Operation
 }
@@ -85,7 +104,9 @@ func newConnection(p *Port, conn net.Conn) *connection {
 		port: p, address: address, since: time.Now(), dead: make(chan struct{}), over: make(chan struct{}), wake: make(chan struct{}, 1),
 	}
 	c.sent.L = &c.mu
-	c.socket, c.conn = conn, conn
+	c.socket = &socket{Conn: conn, retryInterval: p.config.Limits.checkInterval()}
+	c.socket.timeout.Store(int64(greetWithin))
+	c.conn = c.socket
 	c.reader = bufio.NewReaderSize(c.conn, 8<<10)
 	return c
 }
@@ -93,19 +114,12 @@ func newConnection(p *Port, conn net.Conn) *connection {
 // end ends the connection, if nothing has yet.
 func (c *connection) end(why error) {
 	c.once.Do(func() {
-		if why != nil {
-			c.port.log.Debug("a client's connection ends", "address", c.socket.RemoteAddr().String(), "reason", why)
-		}
+		c.reportEnd(why)
 		close(c.dead)
 		c.socket.Close()
 		c.mu.Lock()
 		c.sent.Signal()
 		c.mu.Unlock()
-		c.port.roomMu.Lock()
-		if c.throttled {
-			c.port.room.Broadcast()
-		}
-		c.port.roomMu.Unlock()
 	})
 }
 
@@ -124,7 +138,7 @@ const greetWithin = 10 * time.Second
 // run serves the client until the connection is over.
 func (c *connection) run(transport Transport) {
 	defer close(c.over)
-	c.socket.SetDeadline(time.Now().Add(greetWithin))
+	c.socket.SetReadDeadline(time.Now().Add(greetWithin))
 	first, err := c.reader.Peek(4)
 	if err == nil && (transport == Secure || transport == Unified && first[0] == tlsHandshake) {
 		c.conn = tls.Server(begun{c.socket, c.reader}, c.port.config.TLS)
@@ -133,38 +147,55 @@ func (c *connection) run(transport Transport) {
 	}
 	if err == nil {
 		if word := string(first); words[word] != nil {
-			c.port.answerWord(c, word)
+			err = c.port.answerWord(c, word)
 		} else {
 			err = c.greet()
 		}
 	}
 	if c.link == nil {
 		c.port.remove(c) // before the client can know that it is over
-		c.end(err)
+		c.end(c.explainHandshakeError(err))
 		return
 	}
 	defer c.port.remove(c)
 	var writer sync.WaitGroup
 	writer.Go(func() { c.end(c.write()) })
-	if err == nil {
-		err = c.read()
-	}
+	err = c.read()
 	if errors.Is(err, os.ErrDeadlineExceeded) { // the port closes
 		c.await(func() bool { return len(c.under) == 0 && c.unsent == 0 })
+		err = errStopped
 	}
 	c.end(err)
 	writer.Wait()
-	c.link.Close()
 	c.mu.Lock()
 	out, under := c.out, c.under
-	for len(c.under) > 0 {
+	for c.admitted > 0 {
 		c.answered()
 	}
 	c.hold(-c.own)
-	c.givenUp = true
+	c.releaseReadSlot()
+	c.out, c.givenUp = nil, true
 	c.mu.Unlock()
+	c.link.Close()
 	c.audit(out, under) // what the client is never told
-	c.Ring()
+}
+
+// explainHandshakeError returns a dropError if it was the server that ended a connection without a
+// session, and otherwise the error itself.
+func (c *connection) explainHandshakeError(err error) error {
+	_, isDrop := errors.AsType[*dropError](err)
+	secured, isTLS := c.conn.(*tls.Conn)
+	switch {
+	case err == nil || isDrop || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET):
+		return err
+	case errors.Is(err, os.ErrDeadlineExceeded) && time.Since(c.since) < greetWithin: // Close moved the deadline.
+		return errStopped
+	case errors.Is(err, os.ErrDeadlineExceeded):
+		return dropFor(reasonConnectTimeout, "it requested no session within "+greetWithin.String())
+	case isTLS && !secured.ConnectionState().HandshakeComplete:
+		return dropFor(reasonTLSFailed, err.Error())
+	}
+	return err
 }
 
 // tlsHandshake is the first byte of TLS. A packet whose length began with it would have 369 MB.
@@ -181,12 +212,18 @@ func (b begun) Read(into []byte) (int, error) { return b.reader.Read(into) }
 
 // greet hands on the client's Hello.
 func (c *connection) greet() error {
+	if length, _ := jute.PeekLength(c.reader); length < 0 || length > c.port.config.Limits.Packet {
+		return dropFor(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
+	}
 	packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
 	if err != nil {
 		return err
 	}
 	hello, brief, err := jute.DecodeHello(packet)
 	if err != nil {
+		return dropFor(reasonMalformed, err.Error())
+	}
+	if err := c.port.promote(c); err != nil {
 		return err
 	}
 	secret := make([]byte, 16)
@@ -204,30 +241,42 @@ func (c *connection) greet() error {
 		return errAwaitsRestore
 	}
 	if c.driver = c.port.driver.Load(); c.driver == nil {
-		return errors.New("the node is starting")
+		return dropFor(reasonNotRunning, "the node is starting")
 	}
-	if c.link, err = c.driver.Connect(c); err != nil {
-		return err
+	if c.link, err = c.driver.Connect(c, c); err != nil {
+		return errConnectionLimit
 	}
 	c.brief = brief
 	c.named(hello.Identities)
-	c.conn.SetDeadline(time.Time{})
-	return c.deliver([]protocols.Message{hello}, []asked{{op: tree.Enter, bytes: len(packet), at: time.Now()}}, len(packet))
+	c.conn.SetReadDeadline(time.Time{})
+	c.deliver([]protocols.Message{hello}, []asked{{op: tree.Enter, bytes: len(packet), at: time.Now()}}, len(packet))
+	return nil
 }
 
-// handMost is how many requests are handed on together.
-const handMost = 256
+// readPacket reads a request. For a large one it first waits for a read slot.
+func (c *connection) readPacket() ([]byte, error) {
+	limit := c.port.config.Limits.Packet
+	switch length, err := jute.PeekLength(c.reader); {
+	case err != nil:
+		return nil, err
+	case length < 0 || length > limit:
+		return nil, dropFor(reasonPacketTooLarge, fmt.Sprintf("a packet has %d bytes, and the limit is %d (jute.maxbuffer)", length, limit))
+	case length > smallRequestBytesMax && !c.acquireReadSlot():
+		return nil, errConnectionOver
+	}
+	return jute.ReadPacket(c.reader, limit)
+}
 
 // read hands on what the client asks, once it has its Welcome.
 func (c *connection) read() error {
 	c.await(func() bool { return len(c.under) == 0 })
 	var calls []protocols.Message
 	var under []asked
-	for {
+	for c.awaitRoom(); !c.isOver(); c.awaitRoom() {
 		calls, under = calls[:0], under[:0]
 		bytes, now := 0, time.Time{}
-		for len(calls) == 0 || len(calls) < handMost && !under[len(under)-1].op.Lists() && jute.HasPacket(c.reader) {
-			packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)
+		for len(calls) == 0 || len(calls) < queuedRequestsMax && jute.HasPacket(c.reader) {
+			packet, err := c.readPacket()
 			if err != nil {
 				return err
 			}
@@ -238,7 +287,7 @@ func (c *connection) read() error {
 			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: len(packet), at: now, audited: c.port.audited(&call.Operation)}
 			switch {
 			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
-				return err
+				return dropFor(reasonMalformed, err.Error())
 			case c.lacksLogin(a.op):
 				return c.refuseWithoutLogin(calls, under, bytes, a)
 			case err != nil:
@@ -258,11 +307,10 @@ func (c *connection) read() error {
 			}
 			calls, under, bytes = append(calls, call), append(under, a), bytes+len(packet)
 		}
-		if err := c.deliver(calls, under, bytes); err != nil {
-			return err
-		}
+		c.deliver(calls, under, bytes)
 		clear(calls)
 	}
+	return errConnectionOver
 }
 
 // prove returns the identity that a client's claim proves: for a password, which goes no
@@ -281,34 +329,22 @@ func (c *connection) prove(said tree.Identity) []tree.Identity {
 	return nil
 }
 
-// errStopped is why a connection ends whose node stops.
-var errStopped = errors.New("the node has stopped")
+var (
+	// errStopped is why a connection ends whose node stops.
+	errStopped = dropFor(reasonNotRunning, "the node stops or restarts")
+	// errConnectionOver ends the reader or the writer of a connection that has ended for another reason.
+	errConnectionOver = net.ErrClosed
+)
 
-// deliver gives messages to the node, as soon as there is room and the client takes its
-// answers. Only the last of them may be a request that Lists. It waits for the answer to
-// the previous one, since its size is not known in advance.
-func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) error {
-	lists := under[len(under)-1].op.Lists()
-	c.await(func() bool { return c.unsent <= c.port.config.Limits.Unsent && !(lists && c.listing) })
-	if !c.port.carry(c, len(under), bytes) {
-		return net.ErrClosed
-	}
+// deliver queues requests for the node. Their packets have the given size in all.
+func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) {
 	c.mu.Lock()
-	c.under, c.listing = append(c.under, under...), c.listing || lists
+	c.under = append(c.under, under...)
+	c.queuedBytes += bytes
 	c.figures.received += uint64(len(under))
 	c.mu.Unlock()
 	c.port.stats.count(len(under), nil, time.Time{})
-	if !c.link.Deliver(messages, bytes) {
-		return errStopped
-	}
-	return nil
-}
-
-// isIdle reports whether no request is under way.
-func (c *connection) isIdle() bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return len(c.under) == 0
+	c.link.Deliver(messages)
 }
 
 // await waits until a condition that sending can change holds, or the connection is over.

@@ -20,13 +20,25 @@
 //
 // # Bounds
 //
-// No client can take memory without limit (Limits). A packet takes no more memory than
-// has arrived of it. When many requests are in progress, or many bytes of them, a
-// connection that has one is not read further until it is answered. The same goes for a
-// connection whose client does not read its answers; if it reads nothing for long, or too
-// much waits for it, it is closed. If too much waits for all clients together, those with
-// the most are disconnected. A connection has only one request under way that may have a
-// large answer, such as a list of children.
+// One client's load must not cost another its session. So the server slows clients down instead of
+// dropping them, and answers each connection in order.
+//
+//   - Time. Connections take turns at the node (tcp.Admission). Pings go first, then cheap requests,
+//     then large requests and expensive reads, such as a list of thousands of children.
+//   - Requests. A connection is not read further while many of its requests wait. Only a few large
+//     requests are read ahead, and only a few megabytes of them are replicated at once (admission.go).
+//   - Answers. A client's requests wait while it has too much to read. If all clients together have
+//     too much, each gets one small answer at a time. Equal large answers share their memory
+//     (shared.go), and a node's data is written from the tree.
+//   - Sessions. The port keeps the session of a client whose requests wait (housekeeping.go). The
+//     client library may still give up the connection if it hears nothing for too long.
+//   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
+//     happens after Limits.Silence if other clients wait for the memory of answers. A client that reads
+//     is dropped only if watch events, which cannot wait, take four times Limits.Queue.
+//   - Connections. Those that have sent nothing count too, and are the first to make room.
+//
+// Every client that the server drops or refuses is counted by reason, and logged at a bounded rate
+// (drops.go). So is every session that expires.
 //
 // # The other end
 //

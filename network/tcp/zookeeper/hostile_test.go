@@ -2,13 +2,11 @@ package zookeeper_test
 
 import (
 	"bufio"
-	"bytes"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/binary"
 	"io"
 	"net"
-	"strings"
 	"testing"
 	"time"
 
@@ -84,50 +82,6 @@ func TestSASL(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 	c.ends()
-}
-
-// unread connects a client that has no buffer, and asks for many lists at once. It returns when
-// the first one is being sent.
-func (s *stage) unread() *client {
-	s.t.Helper()
-	conn, err := s.port.Dial()
-	if err != nil {
-		s.t.Fatal(err)
-	}
-	s.t.Cleanup(func() { conn.Close() })
-	conn.SetDeadline(time.Now().Add(patience))
-	c := &client{s.t, conn, bufio.NewReader(conn)}
-	c.write(jute.AppendHello(nil, service.Hello{}))
-	c.read()
-	c.write(bytes.Repeat(call(1, tree.GetChildren), 100))
-	c.in.Peek(1) // it may be disconnected
-	return c
-}
-
-// Small requests with large answers are executed only as fast as the answers are taken, and
-// clients that take none cannot hold any amount of memory together.
-func TestLargeAnswers(t *testing.T) {
-	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{Unsent: 1 << 10, Queue: 150 << 10}})
-	s.node.data = strings.Repeat("x", 100<<10)
-	patient := s.unread()
-	for range 100 {
-		patient.answer(tree.GetChildren)
-	}
-	patient.ask(tree.Operation{Op: tree.Exists, Path: "/a"})
-	for range 5 {
-		s.unread()
-	}
-	for range 3 { // there is room for two
-		select {
-		case <-s.node.gone:
-		case <-time.After(patience):
-			t.Fatal("five clients hold their answers")
-		}
-	}
-	if executed := len(s.node.asked); executed != 106 {
-		t.Errorf("%d requests were executed, want 106", executed)
-	}
-	patient.ask(tree.Operation{Op: tree.GetData, Path: "/a"})
 }
 
 // FuzzPort: whatever requests a client sends to the real service, the next client is served.

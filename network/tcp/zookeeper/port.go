@@ -2,10 +2,12 @@ package zookeeper
 
 import (
 	"cmp"
+	"container/list"
 	"context"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"hash/maphash"
 	"io"
 	"log/slog"
 	"maps"
@@ -54,24 +56,34 @@ type Limits struct {
 	// Packet is the maximum packet size in bytes (jute.maxbuffer).
 	Packet int32
 	// Connections is how many there may be in all (maxCnxns), Address how many from one
-	// address (maxClientCnxns), where -1 is no limit.
+	// address (maxClientCnxns), where -1 is no limit. The port has at most SpareConnections
+	// more sockets than Connections.
 	Connections, Address int
-	// Requests is how many may be in progress before a connection that has one of them may send no
-	// more (globalOutstandingLimit); RequestBytes is the limit on their total bytes.
-	Requests, RequestBytes int
-	// Unsent is the bytes of queued answers at which a client may ask no more, and Queue the bytes
-	// at which it is dropped. Twice as many may be queued for all clients together.
-	Unsent, Queue int
-	// Silence is how long a client may go without reading what is sent.
+	// Requests is how many the node may have before it gets no more from a connection that has one of
+	// them (globalOutstandingLimit).
+	Requests int
+	// RequestBytes bounds the large requests that are read ahead of the node.
+	RequestBytes int
+	// Unsent is the bytes of a client's queued answers above which its requests wait.
+	Unsent int
+	// Queue is the bytes of all clients' queued answers from which requests wait, unless their answer
+	// is small and the only one of its connection.
+	Queue int
+	// Silence is how long a client may accept no bytes while other clients wait because of Queue. At
+	// other times the limit is its session timeout.
 	Silence time.Duration
 }
+
+// SpareConnections is how many connections a full port accepts beyond Limits.Connections. They get no
+// session, but a health check by a four-letter word is answered.
+const SpareConnections = 32
 
 func (l Limits) defaults() Limits {
 	return Limits{
 		Packet: cmp.Or(l.Packet, jute.PacketMost), Connections: cmp.Or(l.Connections, math.MaxUint16), Address: cmp.Or(l.Address, 60),
 		Requests: cmp.Or(l.Requests, 1000), RequestBytes: cmp.Or(l.RequestBytes, tcp.RequestBytes),
-		Unsent: cmp.Or(l.Unsent, 1<<20), Queue: cmp.Or(l.Queue, 64<<20),
-		Silence: cmp.Or(l.Silence, 30*time.Second),
+		Unsent: cmp.Or(l.Unsent, 256<<10), Queue: cmp.Or(l.Queue, 128<<20),
+		Silence: cmp.Or(l.Silence, 2*time.Second),
 	}
 }
 
@@ -82,28 +94,64 @@ type Port struct {
 	log    *slog.Logger
 	driver atomic.Pointer[tcp.Driver]
 	stats  stats
-	held   atomic.Int64 // the bytes that wait for all clients; see connection.own
+	// stopped is closed when the port has closed all connections.
+	stopped chan struct{}
+
+	drops        *dropCounters
+	expiries     eventCounter
+	acceptErrors *tcp.LimitedLog
+
+	// inFlight is the number of requests that the node has got and not answered.
+	inFlight atomic.Int64
+	// largeInFlight counts the bytes of the large ones among them.
+	largeInFlight budget
+	// readSlots has a token for each large request that is being read, or waits for the node.
+	readSlots chan struct{}
+	// output counts the memory of all queued messages: each connection's own, and bodies.
+	output budget
+	bodies sharedBodies
+	// encodingBuffer holds the one buffer in which large answers are encoded. Hundreds of writers that
+	// encode at once would leave the node's loop no processor.
+	encodingBuffer chan []byte
+
+	// statuses, listings and wordAnswers let concurrent requests for a report share one.
+	statuses    coalescer[zookeeper.Status]
+	listings    coalescer[zookeeper.Lists]
+	wordAnswers map[string]*coalescer[[]byte]
 
 	mu    sync.Mutex
 	conns map[*connection]struct{}
 	from  map[string]int // how many there are from an address
+	// sessionless holds the connections that have not requested a session, the oldest first.
+	sessionless list.List
 	// closed: there are to be no more.
 	closed bool
-
-	// under are the requests in progress; a connection with more waits for room.
-	roomMu            sync.Mutex
-	room              sync.Cond
-	under, underBytes int
 }
 
-// New returns a port that leads nowhere yet.
+// New returns a port that leads nowhere yet. The caller must close it.
 func New(config Config) *Port {
 	config.Limits = config.Limits.defaults()
 	if config.Log == nil {
 		config.Log = slog.New(slog.DiscardHandler)
 	}
-	p := &Port{config: config, log: config.Log, conns: map[*connection]struct{}{}, from: map[string]int{}}
-	p.room.L = &p.roomMu
+	limits := &config.Limits
+	p := &Port{
+		config: config, log: config.Log, stopped: make(chan struct{}), conns: map[*connection]struct{}{}, from: map[string]int{},
+		drops:          newDropCounters(config.Log),
+		expiries:       eventCounter{log: tcp.NewLimitedLog(config.Log, slog.LevelInfo, "a session expired", expiryLinesMax)},
+		acceptErrors:   tcp.NewLimitedLog(config.Log, slog.LevelWarn, "no client's connection can be accepted", 1),
+		largeInFlight:  budget{limit: int64(min(limits.RequestBytes, largeInFlightBytesMax))},
+		readSlots:      make(chan struct{}, max(readSlotsMin, limits.RequestBytes/int(limits.Packet))),
+		output:         budget{limit: int64(limits.Queue)},
+		encodingBuffer: make(chan []byte, 1),
+		wordAnswers:    map[string]*coalescer[[]byte]{},
+	}
+	p.bodies = sharedBodies{budget: &p.output, seed: maphash.MakeSeed(), byHash: map[uint64]*sharedBody{}}
+	p.encodingBuffer <- nil
+	for word := range words {
+		p.wordAnswers[word] = new(coalescer[[]byte])
+	}
+	go p.runHousekeeping()
 	p.stats.began = time.Now()
 	p.auditServer("serverStart", "success")
 	return p
@@ -130,16 +178,12 @@ func (p *Port) Serve(listener net.Listener, transport Transport) error {
 			return nil
 		} else if err != nil { // out of descriptors, say
 			pause = min(max(2*pause, 5*time.Millisecond), time.Second)
-			p.log.Warn("no client's connection can be accepted", "error", err)
+			p.acceptErrors.Log("error", err)
 			time.Sleep(pause)
 			continue
 		}
 		pause = 0
-		if err := p.add(newConnection(p, conn), transport); err != nil {
-			p.stats.rejected.Add(1)
-			p.log.Warn("a client was turned away", "address", conn.RemoteAddr().String(), "error", err)
-			conn.Close()
-		}
+		p.add(newConnection(p, conn), transport) // It reports a refusal itself.
 	}
 }
 
@@ -149,31 +193,76 @@ func (p *Port) Dial() (net.Conn, error) {
 	return here, p.add(newConnection(p, there), Plain)
 }
 
-// add serves a connection, unless there are too many.
+// add serves a connection, or closes it and returns why.
 func (p *Port) add(c *connection, transport Transport) error {
+	displaced, err := p.register(c)
+	if displaced != nil {
+		displaced.end(errConnectionLimit)
+	}
+	if err != nil {
+		c.end(err)
+		return err
+	}
+	go c.run(transport)
+	return nil
+}
+
+var (
+	errConnectionLimit = dropFor(reasonConnectionLimit, "the limit is maxCnxns, or what the limit on open files allows (ulimit -n)")
+	errAddressLimit    = dropFor(reasonAddressLimit, "the limit is maxClientCnxns")
+)
+
+// register counts a new connection. If there are too many, it takes the place of the oldest one that
+// has not requested a session, so connections that send nothing lock nobody out.
+func (p *Port) register(c *connection) (displaced *connection, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	limits := &p.config.Limits
 	switch {
 	case p.closed:
-		return net.ErrClosed
-	case len(p.conns) >= limits.Connections:
-		return errors.New("there are too many connections (maxCnxns)")
+		return nil, errStopped
 	case limits.Address > 0 && p.from[c.address] >= limits.Address:
-		return errors.New("there are too many connections from there (maxClientCnxns)")
+		return nil, errAddressLimit
+	case len(p.conns) >= limits.Connections+SpareConnections:
+		displaced = p.sessionless.Front().Value.(*connection)
+		p.unregister(displaced)
 	}
 	p.conns[c] = struct{}{}
 	p.from[c.address]++
-	go c.run(transport)
+	c.sessionless = p.sessionless.PushBack(c)
+	return displaced, nil
+}
+
+// promote counts a connection among those with a session, unless there are too many.
+func (p *Port) promote(c *connection) error {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if c.sessionless == nil || len(p.conns)-p.sessionless.Len() >= p.config.Limits.Connections {
+		return errConnectionLimit
+	}
+	p.sessionless.Remove(c.sessionless)
+	c.sessionless = nil
 	return nil
 }
 
 func (p *Port) remove(c *connection) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.unregister(c)
+}
+
+// unregister stops counting a connection, unless it was displaced already. The caller holds mu.
+func (p *Port) unregister(c *connection) {
+	if _, counted := p.conns[c]; !counted {
+		return
+	}
 	delete(p.conns, c)
 	if p.from[c.address]--; p.from[c.address] == 0 {
 		delete(p.from, c.address)
+	}
+	if c.sessionless != nil {
+		p.sessionless.Remove(c.sessionless)
+		c.sessionless = nil
 	}
 }
 
@@ -197,7 +286,11 @@ func (p *Port) each(do func(*connection)) {
 // and closes all connections. The listener must be closed first.
 func (p *Port) Close(ctx context.Context) {
 	defer p.auditServer("serverStop", "invoked")
+	defer p.flushLogs()
 	p.mu.Lock()
+	if !p.closed {
+		defer close(p.stopped)
+	}
 	p.closed = true
 	p.mu.Unlock()
 	for _, c := range p.connections() {
@@ -205,7 +298,7 @@ func (p *Port) Close(ctx context.Context) {
 	}
 	stop := context.AfterFunc(ctx, func() {
 		for _, c := range p.connections() {
-			c.end(ctx.Err())
+			c.end(errStopped)
 		}
 	})
 	defer stop()
@@ -214,44 +307,14 @@ func (p *Port) Close(ctx context.Context) {
 	}
 }
 
-// carry counts requests under way, once there is room for them. It reports false if the
-// connection is over.
-func (p *Port) carry(c *connection, requests, bytes int) bool {
-	limits := &p.config.Limits
-	p.roomMu.Lock()
-	defer p.roomMu.Unlock()
-	for first := true; !c.isOver(); first = false {
-		if (p.under < limits.Requests || c.isIdle()) && (p.underBytes == 0 || p.underBytes+bytes <= limits.RequestBytes) {
-			p.under += requests
-			p.underBytes += bytes
-			p.room.Signal() // there may be room for another one
-			return true
-		}
-		if first {
-			p.stats.throttled.Add(1)
-		}
-		// If there is no room, some requests are still in progress, and their answers wake the next waiter.
-		c.throttled = true
-		p.room.Wait()
-		c.throttled = false
+// outstanding returns how many requests were read and have no answer.
+func (p *Port) outstanding() (requests int) {
+	for _, c := range p.connections() {
+		c.mu.Lock()
+		requests += len(c.under)
+		c.mu.Unlock()
 	}
-	return false
-}
-
-// answered takes note that requests are no longer under way.
-func (p *Port) answered(requests, bytes int) {
-	p.roomMu.Lock()
-	p.under -= requests
-	p.underBytes -= bytes
-	p.room.Signal()
-	p.roomMu.Unlock()
-}
-
-// outstanding returns how many requests are under way.
-func (p *Port) outstanding() int {
-	p.roomMu.Lock()
-	defer p.roomMu.Unlock()
-	return p.under
+	return requests
 }
 
 // mayJoin reports whether all servers know the addresses of all voters after a membership

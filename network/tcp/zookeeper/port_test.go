@@ -36,6 +36,8 @@ type puppet struct {
 	held   []protocols.Send
 	asked  chan int32 // the xids of calls
 	gone   chan protocols.NodeID
+	// backlogged gets a token for a Backlogged, if it has room.
+	backlogged chan struct{}
 }
 
 func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -60,6 +62,11 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 				return
 			}
 			out.Send(e.From, service.Welcome{Timeout: m.Timeout, Session: 7, Password: m.Secret})
+		case service.Backlogged:
+			select {
+			case p.backlogged <- struct{}{}:
+			default:
+			}
 		case service.Call:
 			p.calls = append(p.calls, m)
 			answer := service.Answer{Xid: m.Xid, Zxid: 5, Result: tree.Result{Op: m.Operation.Op}}
@@ -67,7 +74,7 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			case tree.GetData:
 				answer.Result.Data = p.data
 			case tree.GetChildren:
-				answer.Result.Children = []string{p.data}
+				answer.Result.Children = []string{p.data, m.Operation.Path}
 			}
 			p.asked <- m.Xid
 			behind := slices.ContainsFunc(p.held, func(held protocols.Send) bool { return held.To == e.From })
@@ -116,7 +123,7 @@ func newStage(t testing.TB, config zookeeper.Config) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node := &puppet{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100)}
+	node := &puppet{data: "x", asked: make(chan int32, 1<<16), gone: make(chan protocols.NodeID, 100), backlogged: make(chan struct{}, 1)}
 	s := start(t, config, tcp.Config{Cluster: "test", Self: 1, Links: protocols.Stream, Node: node, Codec: codec, Disk: disk{}})
 	s.node = node
 	return s
@@ -126,16 +133,16 @@ func newStage(t testing.TB, config zookeeper.Config) *stage {
 func start(t testing.TB, config zookeeper.Config, node tcp.Config) *stage {
 	t.Helper()
 	s := &stage{t: t}
-	var err error
-	if s.driver, err = tcp.Start(node); err != nil {
-		t.Fatal(err)
-	}
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	config.Log = slog.New(slog.NewTextHandler(testWriter{t}, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	s.port, s.address = zookeeper.New(config), listener.Addr().String()
+	node.Observe = append(node.Observe, s.port.Observe)
+	if s.driver, err = tcp.Start(node); err != nil {
+		t.Fatal(err)
+	}
 	s.port.Open(s.driver)
 	served := make(chan error, 1)
 	transport := zookeeper.Plain
@@ -349,28 +356,13 @@ func TestRequestsUnderWay(t *testing.T) {
 	}
 }
 
-// A client that takes no answers cannot have any number of them made.
-func TestClientDoesNotRead(t *testing.T) {
-	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{Requests: 100, Unsent: 1 << 20, Silence: time.Second}})
-	s.node.data = strings.Repeat("x", 1<<20)
-	c, _ := s.connect(service.Hello{})
-	var err error
-	sent := 0
-	for ; err == nil; sent++ {
-		_, err = c.conn.Write(call(int32(sent), tree.GetData))
-	}
-	<-s.node.gone
-	if answered := len(s.node.calls); answered > 1000 {
-		t.Errorf("%d of %d requests were answered", answered, sent)
-	}
-}
-
 // Too many connections from one address are turned away; those that are there stay.
 func TestConnectionsOfAnAddress(t *testing.T) {
 	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{Address: 2}})
 	first, _ := s.connect(service.Hello{})
 	second, _ := s.connect(service.Hello{})
 	s.dial().ends()
+	s.wantDrops(map[string]float64{"too_many_connections_from_address": 1})
 	second.conn.Close()
 	<-s.node.gone
 	first.write(call(1, tree.GetData))

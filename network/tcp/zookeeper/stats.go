@@ -62,7 +62,6 @@ func (f *figures) average() float64 {
 type stats struct {
 	began     time.Time
 	throttled atomic.Int64
-	rejected  atomic.Int64
 	mu        sync.Mutex
 	figures   figures
 }
@@ -112,7 +111,9 @@ func (p *Port) monitor(tell func(name string, value float64)) {
 	tell("packets_sent", float64(f.sent))
 	tell("num_alive_connections", float64(len(p.connections())))
 	tell("outstanding_requests", float64(p.outstanding()))
-	tell("connection_rejected", float64(p.stats.rejected.Load()))
+	tell("connection_rejected", float64(p.drops.counter(reasonConnectionLimit).count.Load()+p.drops.counter(reasonAddressLimit).count.Load()))
+	tell("connection_drop_count", float64(p.drops.total()))
+	tell("stale_sessions_expired", float64(p.expiries.count.Load()))
 	tell("request_throttle_wait_count", float64(p.stats.throttled.Load()))
 	tell("quorum_size", float64(s.Members))
 	if s.Role == "leader" { // only it has these, and monitors compare them with the size of the ensemble

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/tls"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -82,17 +81,34 @@ func environment() string {
 }
 
 // answerWord answers a word, if that is allowed.
-func (p *Port) answerWord(c *connection, name string) {
-	answer := notServing
-	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
-		answer = name + " is not executed because it is not in the whitelist.\n"
-	} else if q := p.inquire(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
-		answer = words[name](q)
+func (p *Port) answerWord(c *connection, name string) error {
+	answer := p.wordAnswers[name].get(func() []byte { return []byte(p.executeWord(name)) })
+	if len(answer) > writeFrom {
+		if p.output.isExhausted() {
+			return dropFor(reasonOutputLimit, "there is no memory for the answer to "+name)
+		}
+		body := p.bodies.acquire(answer)
+		defer p.bodies.release(body)
+		answer = body.bytes
 	}
-	io.WriteString(c.conn, answer) // who asked may be gone
+	if _, err := c.conn.Write(answer); err != nil {
+		return err
+	}
 	if secured, ok := c.conn.(*tls.Conn); ok {
 		secured.CloseWrite()
 	}
+	return nil
+}
+
+// executeWord returns the answer to a word.
+func (p *Port) executeWord(name string) string {
+	if !slices.Contains(p.config.Words, name) && !slices.Contains(p.config.Words, "*") {
+		return name + " is not executed because it is not in the whitelist.\n"
+	}
+	if q := p.inquire(); q.Role != "" || slices.Contains(alwaysAnswered, name) {
+		return words[name](q)
+	}
+	return notServing
 }
 
 // server is the part of a node that the words report on.
@@ -123,16 +139,22 @@ func (p *Port) look(ask func(server)) bool {
 
 // inquire asks the node for its status.
 func (p *Port) inquire() inquiry {
-	var status zookeeper.Status
-	if !p.look(func(s server) { status = s.Status() }) || status.Role == "" {
+	status := p.statuses.get(func() (status zookeeper.Status) {
+		p.look(func(s server) { status = s.Status() })
+		return status
+	})
+	if status.Role == "" {
 		return inquiry{Port: p}
 	}
 	return inquiry{p, status}
 }
 
-func (p *Port) lists() (l zookeeper.Lists) {
-	p.look(func(s server) { l = s.Lists() })
-	return l
+// lists returns the node's sessions and watches, which the caller must not change.
+func (p *Port) lists() zookeeper.Lists {
+	return p.listings.get(func() (l zookeeper.Lists) {
+		p.look(func(s server) { l = s.Lists() })
+		return l
+	})
 }
 
 func (q inquiry) figureLines() string {

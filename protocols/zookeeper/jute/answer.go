@@ -17,6 +17,21 @@ func AppendAnswer(to []byte, a *zookeeper.Answer) []byte {
 	return c.finish(len(to))
 }
 
+// AnswerHeaderBytes is the size of an answer's length, xid, zxid and error code. The bytes after them
+// depend only on the result.
+const AnswerHeaderBytes = 20
+
+// SplitDataAnswer returns the bytes before and after the data in a successful answer to GetData, for
+// a caller that writes large data without copying all of it.
+func SplitDataAnswer(a *zookeeper.Answer) (head, tail []byte) {
+	empty, dataBytes := *a, len(a.Result.Data)
+	empty.Result.Data = ""
+	packet := AppendAnswer(nil, &empty)
+	binary.BigEndian.PutUint32(packet, uint32(len(packet)-lengthBytes+dataBytes))
+	binary.BigEndian.PutUint32(packet[AnswerHeaderBytes:], uint32(dataBytes))
+	return packet[:AnswerHeaderBytes+lengthBytes], packet[AnswerHeaderBytes+lengthBytes:]
+}
+
 // AppendEvent appends an event.
 func AppendEvent(to []byte, e zookeeper.Event) []byte {
 	c := writer(to)

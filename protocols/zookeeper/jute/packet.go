@@ -14,14 +14,22 @@ const PacketMost = 0xfffff
 
 const lengthBytes = 4
 
+// PeekLength waits until the next packet begins, and returns its length without consuming anything.
+func PeekLength(from *bufio.Reader) (int32, error) {
+	header, err := from.Peek(lengthBytes)
+	if err != nil {
+		return 0, err
+	}
+	return int32(binary.BigEndian.Uint32(header)), nil
+}
+
 // ReadPacket reads a packet, without its length. The result may alias the reader's buffer
 // and is valid until the next read. A packet that never arrives takes no memory.
 func ReadPacket(from *bufio.Reader, most int32) ([]byte, error) {
-	header, err := from.Peek(lengthBytes)
+	length, err := PeekLength(from)
 	if err != nil {
 		return nil, err
 	}
-	length := int32(binary.BigEndian.Uint32(header))
 	if length < 0 || length > most {
 		return nil, fmt.Errorf("a packet of %d bytes, and at most %d are read (jute.maxbuffer)", length, most)
 	}

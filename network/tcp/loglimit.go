@@ -1,0 +1,56 @@
+package tcp
+
+import (
+	"context"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// logWindow is the period in which a LimitedLog counts its lines.
+const logWindow = 5 * time.Second
+
+// LimitedLog writes one kind of log line at a bounded rate, for events that come in floods. Of the
+// events in 5 s, it logs the first few, and then one line that counts the others. Any goroutine may
+// use it.
+type LimitedLog struct {
+	log     *slog.Logger
+	level   slog.Level
+	message string
+	// burst is the maximum number of events that are logged in one window.
+	burst int
+
+	mu sync.Mutex
+	// count is the number of events in the current window, or 0 if none is open.
+	count int
+}
+
+// NewLimitedLog returns a log of lines with one message, of which it writes at most burst in 5 s.
+func NewLimitedLog(log *slog.Logger, level slog.Level, message string, burst int) *LimitedLog {
+	return &LimitedLog{log: log, level: level, message: message, burst: burst}
+}
+
+// Log logs an event with attributes as for slog, unless there have been too many.
+func (l *LimitedLog) Log(attributes ...any) {
+	l.mu.Lock()
+	l.count++
+	count := l.count
+	l.mu.Unlock()
+	if count == 1 {
+		time.AfterFunc(logWindow, l.Flush)
+	}
+	if count <= l.burst {
+		l.log.Log(context.Background(), l.level, l.message, attributes...)
+	}
+}
+
+// Flush ends the current window, and logs how many of its events were left out.
+func (l *LimitedLog) Flush() {
+	l.mu.Lock()
+	suppressed := l.count - l.burst
+	l.count = 0
+	l.mu.Unlock()
+	if suppressed > 0 {
+		l.log.Log(context.Background(), l.level, l.message+" (repeated)", "suppressed", suppressed)
+	}
+}

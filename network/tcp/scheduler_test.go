@@ -1,0 +1,113 @@
+package tcp_test
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+)
+
+// admission gives a text message the priority that its name says. Each bulk message uses up a time
+// slice.
+type admission struct {
+	link *tcp.Link
+	// isClosed makes all messages wait.
+	isClosed atomic.Bool
+	// onAdmit, if not nil, is called in the loop for each decision.
+	onAdmit func(admitted bool)
+}
+
+func (a *admission) Priority(_ protocols.Node, message protocols.Message) tcp.Priority {
+	switch name := message.(string); {
+	case strings.HasPrefix(name, "ping"):
+		return tcp.Urgent
+	case strings.HasPrefix(name, "bulk"):
+		return tcp.Bulk
+	}
+	return tcp.Normal
+}
+
+func (a *admission) Admit(priority tcp.Priority) bool {
+	admitted := !a.isClosed.Load()
+	if priority == tcp.Bulk {
+		a.link.Charge(time.Second)
+	}
+	if a.onAdmit != nil {
+		a.onAdmit(admitted)
+	}
+	return admitted
+}
+
+func (l *lab) connectClient() *admission {
+	l.t.Helper()
+	a := &admission{}
+	var err error
+	if a.link, err = l.drivers[1].Connect(&listener{}, a); err != nil {
+		l.t.Fatal(err)
+	}
+	return a
+}
+
+// What arrives during an expensive request goes before the next one: first the mailbox, then pings,
+// then cheap requests. Clients with expensive requests take turns, and each client keeps its order.
+func TestExpensiveRequestsGoLast(t *testing.T) {
+	l := newLab(t, 1, protocols.Stream, nil)
+	first, second, reader, idle := l.connectClient(), l.connectClient(), l.connectClient(), l.connectClient()
+	first.onAdmit = func(bool) {
+		first.onAdmit = nil
+		reader.link.Deliver([]protocols.Message{"read"})
+		idle.link.Deliver([]protocols.Message{"ping"})
+		idle.link.DeliverAhead("mailbox")
+	}
+	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) { // so that both arrive in one round
+		first.link.Deliver([]protocols.Message{"bulk1", "bulk2", "ping"})
+		second.link.Deliver([]protocols.Message{"bulk1", "bulk2"})
+	})
+	l.gets(1, "65535:bulk1", "65532:mailbox", "65532:ping", "65533:read", "65534:bulk1", "65535:bulk2", "65535:ping", "65534:bulk2")
+}
+
+// A client that sends many cheap requests does not make another one wait for all of them.
+func TestClientsTakeTurns(t *testing.T) {
+	l := newLab(t, 1, protocols.Stream, nil)
+	busy, other := l.connectClient(), l.connectClient()
+	l.drivers[1].Look(t.Context(), func(protocols.Node, time.Duration) {
+		busy.link.Deliver(slices.Repeat([]protocols.Message{"read"}, 1000))
+		other.link.Deliver([]protocols.Message{"read"})
+	})
+	got := l.nodes[1].until(t, "all requests", func(got []string) bool { return len(got) == 1001 })
+	if place := slices.Index(got, "65534:read"); place > 100 {
+		t.Errorf("the other client waited for %d requests", place)
+	}
+}
+
+// Messages that are not admitted wait for Resume and hold up nobody else. They are dropped if the
+// client leaves.
+func TestMessagesWaitForAdmission(t *testing.T) {
+	l := newLab(t, 1, protocols.Stream, nil)
+	held, other := l.connectClient(), l.connectClient()
+	refused := make(chan bool, 10)
+	held.onAdmit = func(admitted bool) {
+		if !admitted {
+			refused <- true
+		}
+	}
+	held.isClosed.Store(true)
+	held.link.Deliver([]protocols.Message{"a", "b"})
+	<-refused
+	other.link.Deliver([]protocols.Message{"c"})
+	l.gets(1, "65534:c")
+	held.isClosed.Store(false)
+	held.link.Resume()
+	l.gets(1, "65534:c", "65535:a", "65535:b")
+	held.isClosed.Store(true)
+	held.link.Deliver([]protocols.Message{"d"})
+	held.link.Close()
+	l.gets(1, "65534:c", "65535:a", "65535:b", "65535:-")
+	held.link.DeliverAhead("late")
+	other.link.Deliver([]protocols.Message{"e"})
+	l.gets(1, "65534:c", "65535:a", "65535:b", "65535:-", "65534:e")
+}

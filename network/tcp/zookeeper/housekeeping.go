@@ -1,0 +1,85 @@
+package zookeeper
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/protocols/zookeeper"
+)
+
+// outputHardLimitFactor is the multiple of Limits.Queue at which even clients that read are dropped.
+// Only watch events can take that much memory, because holding back requests does not stop them.
+const outputHardLimitFactor = 4
+
+// checkInterval is how often connections are checked, and how often a blocked write is retried.
+func (l *Limits) checkInterval() time.Duration { return l.Silence / 8 }
+
+// runHousekeeping checks all connections periodically, until the port is closed.
+func (p *Port) runHousekeeping() {
+	ticker := time.NewTicker(p.config.Limits.checkInterval())
+	defer ticker.Stop()
+	for {
+		select {
+		case <-p.stopped:
+			return
+		case <-ticker.C:
+		}
+		connections, now := p.connections(), time.Now()
+		for _, c := range connections {
+			c.checkBacklog(now)
+		}
+		if p.output.isExhausted() {
+			p.reclaimOutput(connections, now)
+		}
+	}
+}
+
+// checkBacklog keeps the session of a client whose requests wait, because its pings wait behind them.
+// A client that has stopped reading gets no such help. It also takes the read slot away from a client
+// that is slow to send its request, or to read the answers before it.
+func (c *connection) checkBacklog(now time.Time) {
+	interval := c.port.config.Limits.checkInterval()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.session == 0 || c.givenUp {
+		return
+	}
+	hasQueued := c.admitted < len(c.under)
+	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.under[c.admitted].at) >= interval
+	if waits && c.socket.stalledFor(now) < 4*interval {
+		c.link.DeliverAhead(zookeeper.Backlogged{})
+	}
+	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsent > 0) {
+		c.releaseReadSlot()
+	}
+}
+
+// reclaimOutput frees memory for answers when there is none left. If anybody waits for it, the clients
+// that have stopped reading are dropped before their session timeout. Beyond the hard limit, so are the
+// clients for which most is queued.
+func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
+	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
+	if excess < 0 && !p.output.hasWaiters() {
+		return
+	}
+	queued := map[*connection]int64{}
+	for _, c := range connections {
+		c.mu.Lock()
+		queued[c] = int64(c.own)
+		c.mu.Unlock()
+		if c.socket.stalledFor(now) >= p.config.Limits.Silence {
+			excess -= queued[c]
+			delete(queued, c)
+			c.end(dropFor(reasonOutputLimit, "it accepts no bytes, and other clients need the memory of its answers"))
+		}
+	}
+	slices.SortFunc(connections, func(a, b *connection) int { return cmp.Compare(queued[b], queued[a]) })
+	for _, c := range connections {
+		if excess < 0 || queued[c] == 0 {
+			return
+		}
+		excess -= queued[c]
+		c.end(dropFor(reasonOutputLimit, "it reads watch events more slowly than they occur"))
+	}
+}
