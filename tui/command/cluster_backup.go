@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -55,8 +56,8 @@ func newClusterBackup(l *lab) *cobra.Command {
 		}
 		var body io.ReadCloser
 		err := door.Ask(ctx, http.MethodGet, asked, path, nil, &body)
-		if fault, told := errors.AsType[*door.Fault](err); told && fault.Kind == protocols.Unsupported {
-			return usage("", "%s", fault.Message)
+		if fault, told := errors.AsType[*door.Fault](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
+			return usage(fault.Hint, "%s", fault.Message)
 		}
 		if err != nil || local != 0 {
 			l.tellCopies(ctx, admins)

@@ -151,6 +151,9 @@ func TestAdminPortFailsClosed(t *testing.T) {
 			}
 		}
 	}
+	if code, output := s.runShell(door.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != exitUsage || !strings.Contains(output, door.LoginVariable) {
+		t.Errorf("a backup without a login: code %d, %s", code, output)
+	}
 	audit := s.read("zookeeper_audit.log")
 	for _, want := range []string{
 		"audit: ip=127.0.0.1\toperation=backup\tresult=failure", "user=super\tip=127.0.0.1\toperation=backup\tresult=success",
@@ -166,6 +169,21 @@ func TestAdminPortFailsClosed(t *testing.T) {
 	if code, output := s.runShell("quorumlab serve --config zoo.cfg --check"); code != 0 || !strings.Contains(output, "has this node's data") {
 		t.Errorf("--check beside the running server: code %d, %s", code, output)
 	}
+}
+
+// On loopback no login is needed, so only health and metrics may be answered under a foreign host name.
+func TestAdminPortOnLoopback(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\n")
+	s.await("GET /readyz", "ok\n")
+	s.await("GET /metrics", "quorumlab_members")
+	s.await("GET /debug/pprof/", "quorumlab.http.hosts=NAME")
+	s.kill()
+	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\nquorumlab.http.hosts=zk.example.com\n")
+	s.await("GET /debug/pprof/", "goroutine")
+	s.await("GET /backup?local=yes", "set admin.snapshot.enabled=true")
+	s.await("PUT /members", "set reconfigEnabled=true")
 }
 
 // The test follows the hint with which a server refuses ZooKeeper's data, and then changes the members.

@@ -137,7 +137,8 @@ func describeUnknown(key string) (advice string, guarded bool) {
 	var known []string
 	for _, group := range settingsTable {
 		for _, other := range group.keys {
-			if isTypoOf(lower, strings.ToLower(other)) && group.concern != noConcern || "quorumlab."+key == other {
+			isTypo := isTypoOf(lower, strings.ToLower(other)) && !strings.HasSuffix(other, ".N")
+			if isTypo && group.concern != noConcern || "quorumlab."+key == other {
 				return fmt.Sprintf("Did you mean %s?", other), true
 			}
 		}

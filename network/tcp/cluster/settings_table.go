@@ -26,7 +26,8 @@ var settingsTable = []settingGroup{
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes when the cluster is new. The election port and further addresses after a | are not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
-	honoured(noConcern, "clientPort clientPortAddress quorumListenOnAllIPs", "They say where the server listens."),
+	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens."),
+	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
 	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
@@ -63,7 +64,7 @@ var settingsTable = []settingGroup{
 	unsupported(security, "quorum.auth.learner.saslLoginContext", usePeerTLS, "QuorumLearner"),
 	unsupported(security, "quorum.auth.server.saslLoginContext", usePeerTLS, "QuorumServer"),
 	unsupported(security, "quorum.auth.kerberos.servicePrincipal", usePeerTLS, "zkquorum/localhost"),
-	unsupported(security, "sessionRequireClientSASLAuth kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames", useDigest, "false"),
+	unsupported(security, "sessionRequireClientSASLAuth kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames sasl.client", useDigest, "false"),
 	unsupported(security, "java.security.auth.login.config requireClientAuthScheme superUser superUser.* SASLAuthenticationProvider.superPassword letAnySaslUserDoX", useDigest, ""),
 	unsupported(security, "allowSaslFailedClients", useDigest, "true"),
 	unsupported(security, "sasl.serverconfig", useDigest, "Server"),
@@ -74,6 +75,7 @@ var settingsTable = []settingGroup{
 	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
 	unsupported(security, "ssl.enabledProtocols", fixedTLS, "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
 	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
+	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
 	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
 	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
 	unsupported(security, "X509AuthenticationProvider.superUser", "The only superuser is that of DigestAuthenticationProvider.superDigest.", ""),
@@ -107,7 +109,7 @@ var settingsTable = []settingGroup{
 		"jute.maxbuffer.extrasize emulate353TTLNodes digest.enabled closeSessionTxn.enabled",
 		"They tune ZooKeeper's files. The server batches writes, takes snapshots, removes old files and compares replicas by itself."),
 	harmless("maxResponseCacheSize maxGetChildrenResponseCacheSize watchManagerName watcherCleanThreadsNum watcherCleanThreshold watcherCleanIntervalInSeconds "+
-		"maxInProcessingDeadWatchers bitHashCacheSize enableEagerACLCheck nio.* commitProcessor.* znode.container.maxPerMinute serverCnxnFactory clientPortListenBacklog "+
+		"maxInProcessingDeadWatchers bitHashCacheSize enableEagerACLCheck nio.* commitProcessor.* znode.container.maxPerMinute serverCnxnFactory clientCnxnSocket clientPortListenBacklog "+
 		"clientTcpKeepAlive advancedFlowControlEnabled netty.advancedFlowControl.enabled admin.idleTimeout admin.httpVersion",
 		"They tune caches, threads and sockets of the Java implementation."),
 	harmless("connectionTokenFillTime connectionTokenFillCount connectionFreezeTime connectionDropIncrease connectionDropDecrease connectionDecreaseRatio "+
@@ -127,7 +129,7 @@ var settingsTable = []settingGroup{
 		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
 		"They tune Java's TLS and SASL libraries, and turn no protection on."),
 	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
-		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger console.threshold",
+		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
 		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
 }
 

@@ -75,7 +75,7 @@ func (d *Door) GuardAdmin(next http.Handler, access AdminAccess) http.Handler {
 			fault = &Fault{Kind: "forbidden", Done: "no", Message: "the configuration disables the operation " + operation, Hint: hint}
 		case fault != nil && fault.Kind == "unauthorized" && access.LoginHint != "":
 			fault.Hint += "; " + access.LoginHint
-		case fault != nil && fault.Hint != "" && access.HostHint != "":
+		case fault != nil && fault.Kind == "forbidden" && !d.named(r.Host):
 			fault.Hint = access.HostHint
 		}
 		d.serveAudited(w, r, next, access, fault)
