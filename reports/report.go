@@ -4,6 +4,7 @@ import (
 	"quorumlab/checker/linear"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/language"
 )
 
 // Report is what a report says. Its JSON form is report.json.
@@ -24,6 +25,8 @@ type Report struct {
 	Rows     []RowReport `json:"rows"`
 	// Bugs are impossible findings: they are bugs in the lab.
 	Bugs []string `json:"bugs"`
+	// Unchecked lists what the user's scenario expects: a report measures, and checks none of it.
+	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
 }
 
 // Seeds are those of the runs.

@@ -110,7 +110,7 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 			}
 		}
 	}
-	run.Expect.Happens = nil // they tell the scenario's own story
+	run.Expect.Happens = nil // UncheckedByExploration reports them, and playOn checks lost writes itself.
 	return &run
 }
 

@@ -32,7 +32,7 @@ func (j *judgement) figures() {
 	names := phrases(j.x.run)
 	for i, c := range j.x.run.Sometimes {
 		if n, _ := j.x.count(c); !c.Count.Met(0) {
-			j.result.Reached[names[i]] = n
+			j.result.Reached[names[len(j.x.run.Expect.Happens)+i]] = n
 		}
 	}
 	j.result.Verdicts = append(j.result.Verdicts, idle(j.x.run, len(j.result.History) > 0, j.result.Verdicts)...)
@@ -44,6 +44,9 @@ func (j *judgement) figures() {
 		v := verdict.Verdict{Verdict: verdict.Unknown, Witness: names[i] + ": " + idle}
 		if idle == "" || !c.Count.Met(0) {
 			v = happened(c, n, names[i], conditionInWords(c, j.x.run))
+		}
+		if j.x.run.Episodic && demandsWork(c) && !v.AsExpected { // The drawn faults may be the cause.
+			v = verdict.Verdict{Verdict: verdict.Unknown, Witness: fmt.Sprintf("too little work was done: %s: %s, but %s was expected", names[i], times(n), boundInWords(c.Count, ""))}
 		}
 		j.figure(Happens, names[i], v)
 	}

@@ -80,6 +80,9 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 	result.Availability = result.availability()
 	result.InDoubt = x.doubts.measured(x.run.Name, x.sim.World.Now)
 	j.figures()
+	if _, inSimulator := x.stage.(simulated); !inSimulator {
+		j.checkWork()
+	}
 }
 
 // historyModels returns the models by which the clients' history is judged as it stands,

@@ -120,6 +120,10 @@ func (r *Report) add(result Result) {
 			r.Unplayed = append(r.Unplayed, what)
 		}
 	}
+	r.Unchecked = append(r.Unchecked, result.Unchecked...)
+	if result.Work != nil {
+		r.Work = append(r.Work, *result.Work)
+	}
 	if result.InDoubt != nil {
 		r.InDoubt = append(r.InDoubt, *result.InDoubt)
 	}

@@ -36,7 +36,11 @@ type Report struct {
 	Cost []RunCost `json:"cost,omitempty"`
 	// Unplayed lists the scenario's unplayed parts, with reasons.
 	Unplayed []string `json:"unplayed,omitempty"`
-	Runs     []Result `json:"-"`
+	// Unchecked lists the expectations that were not checked, with reasons.
+	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
+	// Work is what the clients got done, for each run on real processes.
+	Work []Work   `json:"work,omitempty"`
+	Runs []Result `json:"-"`
 }
 
 // Held reports whether no verdict contradicts what is expected. Verdicts that
@@ -82,6 +86,10 @@ type Result struct {
 	Truth  *Truth // nil if it was not wanted
 	// Unplayed lists the run's unplayed parts, with reasons.
 	Unplayed []string
+	// Unchecked lists the expectations that were not checked, with reasons.
+	Unchecked []language.Unchecked
+	// Work is what the clients of a real cluster got done; nil in a simulation.
+	Work *Work
 	// Maintenance counts the operators' jobs on a real cluster, in words; "" in a simulation.
 	Maintenance string
 	// Story is the run's narration, faults and milestones, in order.

@@ -3,6 +3,7 @@ package scenarios
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"quorumlab/scenarios/language"
 	"quorumlab/sim"
@@ -58,6 +59,7 @@ func (x *Running) Judge(ctx context.Context) (*Result, error) {
 		Run: *x.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: x.failure,
 		History: x.clients.history, Moments: x.clients.moments, Milestones: x.tally.reached(),
 		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
+		Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked),
 	}
 	if x.truth != nil {
 		result.Truth = x.truth.concluded(x)

@@ -31,14 +31,13 @@ type Shrunk struct {
 // focus returns a run with only the expectations that concern a failure: a smaller run need
 // not show the rest.
 func focus(run language.Run, failure *Failure) language.Run {
-	if failure.Property != Termination {
-		run.Liveness = 0
-	}
-	switch failure.Property {
-	case AvailableAs, WaitsAs, InDoubtAs, Happens:
-	default:
-		run.Expect = language.Expectation{Properties: run.Expect.Properties}
-	}
+	figureFailed := slices.Contains([]string{AvailableAs, WaitsAs, InDoubtAs, Happens}, failure.Property)
+	waive(&run, func(item expectationItem) string {
+		if item.verdict != "" || item.key == livenessKey && failure.Property == Termination || item.key != livenessKey && figureFailed {
+			return ""
+		}
+		return "a shrunk run only has to show the failure"
+	})
 	return run
 }
 

@@ -38,6 +38,10 @@ type Conclusion struct {
 	Maintenance string
 	// Unplayed lists the run's unplayable parts, with reasons.
 	Unplayed []string
+	// Unchecked lists the stage's own checks that it could not make, with reasons.
+	Unchecked []language.Unchecked
+	// Skipped counts the operations that clients left out because they were overdue.
+	Skipped int
 }
 
 // Play is what a Stage other than the simulator gets to play.

@@ -17,8 +17,8 @@ import (
 // a phase of faults from a random subset of the kinds that the scenario allows (Groce et
 // al., "Swarm testing", ISSTA 2012), in which only safety is required. Then a random
 // majority is healed for good, faults outside it remain, and progress is required. Of the
-// expectations, the properties are kept; one that was expected to be violated may now hold
-// or not.
+// expectations, those that a property holds are kept, and those in run.Required; all others
+// are listed in run.Unchecked.
 func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
@@ -32,19 +32,12 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	if s.wide = s.below(2) == 0; s.wide {
 		s.parameters()
 	}
-	if run.Swarms() {
+	if run.Swarms() && !run.Episodic {
 		s.surroundings()
 	}
 	s.draw()
+	waiveUnderDrawnFaults(&run, HasFaults(&run))
 	run.Timeline = s.entries
-	properties := map[string]language.Verdict{}
-	for name, expected := range run.Expect.Properties {
-		if properties[name] = expected; expected == language.Violated {
-			properties[name] = language.Any
-		}
-	}
-	run.Sometimes = run.Expect.Happens
-	run.Expect = language.Expectation{Properties: properties}
 	run.Swarm = language.Swarm{}
 	return run
 }
@@ -88,6 +81,20 @@ type swarm struct {
 func (s *swarm) draw() {
 	w := s.run.Swarm
 	s.busy = make([]time.Duration, s.nodes)
+	if s.run.Episodic {
+		s.drawEpisodes()
+	} else {
+		s.drawParts()
+	}
+	if len(w.Faults) > 0 {
+		s.settle(w.Until)
+	}
+	slices.SortStableFunc(s.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
+}
+
+// drawParts draws the faults of a simulated run.
+func (s *swarm) drawParts() {
+	w := s.run.Swarm
 	from, parts := w.From, s.parts()
 	if s.wide && s.run.Program == nil { // a program may rely on a quiet start
 		from = 0
@@ -103,10 +110,6 @@ func (s *swarm) draw() {
 			from = until
 		}
 	}
-	if len(w.Faults) > 0 {
-		s.settle(w.Until)
-	}
-	slices.SortStableFunc(s.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
 // gap draws the time between two faults. Occasionally it has any order of magnitude: work

@@ -42,7 +42,10 @@ func (l *Lab) slowSwarm(written language.Run, seed uint64) (run language.Run, dr
 		return run, false
 	}
 	mayCrash := s.allows(language.FaultCrash)
+	// This run comes on top of the seed's ordinary swarm, which checks or reports each expectation.
+	written.Required = nil
 	run = l.Swarm(written, seed)
+	run.Unchecked = nil
 	s.run = &run
 	parameters, err := catalog.Parameters(s.protocol, run.Parameters)
 	timeouts := s.protocol.Timeouts.Latencies(parameters)
@@ -127,7 +130,9 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 // expectStability adds that expectation if the protocol has a leader. Clients are busy until the
 // end, so the properties of a cluster at rest are left to the other runs of the sweep.
 func (s *swarm) expectStability() {
-	properties := s.run.Expect.Properties
+	properties := map[string]language.Verdict{}
+	maps.Copy(properties, s.run.Expect.Properties)
+	s.run.Expect.Properties = properties
 	maps.DeleteFunc(properties, func(name string, _ language.Verdict) bool { return atEnd(name) || name == SessionExpiry })
 	if s.protocol.Leads() {
 		properties[Stability] = language.Holds

@@ -82,7 +82,7 @@ func TestSwarmsRender(t *testing.T) {
 
 // plain makes runs comparable that differ only in how nothing is written.
 func plain(run language.Run) language.Run {
-	run.Sometimes = nil // no file has them
+	run.Sometimes, run.Unchecked = nil, nil // no file has them
 	if len(run.Script) == 0 {
 		run.Script = nil
 	}

@@ -102,6 +102,8 @@ type SweepReport struct {
 	// property". NeverTested lists those that the whole sweep never tested.
 	NeverTested []string          `json:"never_tested"`
 	Tested      map[string]uint64 `json:"tested"`
+	// Unchecked lists the expectations that were not checked in swarm mode, with reasons.
+	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
 }
 
 // SeedRange is From to To, both included.
@@ -192,6 +194,11 @@ func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepR
 		if err != nil {
 			return nil, err
 		}
+		for _, run := range scenario.Runs {
+			if sweep.Mode == Swarming && !run.Swarms() {
+				found.addUnchecked(scenario.Name+"/", AllUnchecked(run, "the run has no `swarm`, so this mode leaves it out"))
+			}
+		}
 		if !ran {
 			found.Undecided = append(found.Undecided, Failure{
 				Scenario: scenario.Name, Seed: seed, Mode: sweep.Mode, Document: scenario,
@@ -251,6 +258,7 @@ func (l *Lab) variants(run language.Run, wanted Mode, seed uint64) []variant {
 func (r *SweepReport) take(scenario *language.Scenario, result *Result, mode Mode, options Options) {
 	r.Steps += result.Steps
 	r.VirtualSeconds += result.Virtual.Seconds()
+	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Faults may keep one seed from testing anything. The sweep is inconclusive only if no seed does.
 	if mode == Swarming && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == Happens && v.Subject == idleSubject }) {
 		r.Tested[expectation(scenario.Name, result.Run.Name, Happens, idleSubject)]++

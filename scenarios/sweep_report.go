@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"quorumlab/scenarios/language"
 )
 
 // merge adds the findings of a report on other seeds.
@@ -20,6 +22,7 @@ func (r *SweepReport) merge(other *SweepReport) {
 			r.Undecided[at] = f
 		}
 	}
+	r.addUnchecked("", other.Unchecked)
 	r.Steps += other.Steps
 	r.VirtualSeconds += other.VirtualSeconds
 	for _, name := range sortedKeys(other.Reached) {
@@ -27,6 +30,15 @@ func (r *SweepReport) merge(other *SweepReport) {
 	}
 	for _, name := range sortedKeys(other.Tested) {
 		r.Tested[name] += other.Tested[name]
+	}
+}
+
+// addUnchecked adds the expectations that are not listed yet, with a prefix before the names of their runs.
+func (r *SweepReport) addUnchecked(prefix string, unchecked []language.Unchecked) {
+	for _, u := range unchecked {
+		if u.Run = prefix + u.Run; !slices.Contains(r.Unchecked, u) {
+			r.Unchecked = append(r.Unchecked, u)
+		}
 	}
 }
 

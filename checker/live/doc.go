@@ -23,6 +23,9 @@
 // disk that it is not known to have written. The run ends before that step. What was
 // violated until then is violated; everything else is unknown.
 //
+// A disk that holds only what its node is known to have written, but lacks a write whose
+// fsync was acknowledged, is no case of missing records: it violates [FsyncDurability].
+//
 // # What clients were told
 //
 // An answer counts as received as soon as it leaves the node: a node that says that

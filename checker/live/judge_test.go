@@ -230,6 +230,9 @@ func TestRecordsAreJudgedAsTheRunIs(t *testing.T) {
 				if report.Missing != "" {
 					t.Errorf("seed %d: %s", seed, report.Missing)
 				}
+				if v := report.FsyncVerdict(map[protocols.NodeID]int{}); v.Verdict == verdict.Violated {
+					t.Errorf("seed %d: %s", seed, v.Witness)
+				}
 				for _, property := range w.agree(report) {
 					found[property]++
 				}
@@ -293,7 +296,7 @@ func TestMissingRecords(t *testing.T) {
 			break
 		}
 		report := judged(t, files)
-		for _, f := range report.Findings {
+		for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{})) {
 			if f.Verdict == verdict.Violated {
 				t.Errorf("seed %d: %s: %s", seed, f.Property, f.Witness)
 			}
@@ -336,7 +339,7 @@ func TestOlderCopies(t *testing.T) {
 	if report.Missing != "" || len(report.Lives) != 6 {
 		t.Errorf("%d lives, %q", len(report.Lives), report.Missing)
 	}
-	for _, f := range report.Findings {
+	for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{3: 1})) {
 		if f.Verdict == verdict.Violated {
 			t.Errorf("%s: %s", f.Property, f.Witness)
 		}

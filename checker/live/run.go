@@ -42,6 +42,11 @@ type Run struct {
 	// audience knows what the coordination service's clients see.
 	audience zookeeper.Audience
 
+	// restarts counts the restarts at which a disk was checked.
+	restarts uint64
+	// losses are those restarts at which it lacked acknowledged writes.
+	losses []diskLoss
+
 	step   sim.Step
 	began  time.Time
 	lives  []Life  // that are over
@@ -66,6 +71,8 @@ type node struct {
 	// counting from 1, or 0 if none.
 	starts []outline
 	older  int
+	// history holds all states that its disks are known to have had.
+	history diskHistory
 	// next is the upcoming step and at is its time; needs is what it receives.
 	next  *sim.Step
 	at    time.Time
@@ -223,7 +230,7 @@ func (r *Run) look(n *node) error {
 		case protocols.Received:
 			n.needs = r.message(e.From, n.id, e.Message)
 		case protocols.Recovered:
-			if n.recovers(&e.Disk); n.older > 0 {
+			if r.checkRestart(n, &e.Disk); n.older > 0 {
 				if err := n.pass(); err != nil {
 					return inFile(n.name, err)
 				}
@@ -291,6 +298,7 @@ func (r *Run) make(n *node) (*sim.Step, error) {
 		n.former[n.disk.Durable.Serial] = n.disk
 		n.up, n.disk = true, sim.Disk{Durable: (&sim.Disk{Durable: e.Disk}).Image()}
 		n.starts = append(n.starts, outlineOf(e.Disk))
+		n.history.addDisk(&e.Disk)
 	case protocols.Persisted:
 		n.persisted(e.Mark)
 	case protocols.Received:
@@ -332,6 +340,7 @@ func (r *Run) carryOut(n *node) {
 			}
 		case protocols.Persist:
 			n.disk.Pending = append(n.disk.Pending, e)
+			n.history.addWrites(e.Writes)
 		case protocols.Reply:
 			if asked := r.asked[e.Client]; e.Client != 0 && e.Refusal == "" && e.Request == asked.Request {
 				r.told = append(r.told, sim.Step{

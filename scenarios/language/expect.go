@@ -209,7 +209,9 @@ func (e *Expectation) lay(over Expectation) {
 	}
 	maps.Copy(e.Properties, over.Properties)
 	e.Availability = slices.DeleteFunc(e.Availability, func(old AvailabilityExpectation) bool {
-		return slices.ContainsFunc(over.Availability, func(a AvailabilityExpectation) bool { return a.Side == old.Side })
+		return slices.ContainsFunc(over.Availability, func(a AvailabilityExpectation) bool {
+			return a.Side == old.Side && (a.Kind == old.Kind || a.Kind == "" || old.Kind == "")
+		})
 	})
 	e.Availability = append(e.Availability, over.Availability...)
 	e.Waits = append(e.Waits, over.Waits...)

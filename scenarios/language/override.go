@@ -68,6 +68,10 @@ func (o override) apply(root *tree) *Problem {
 		if p := o.checkRun(section); p != nil {
 			return p
 		}
+	case slices.Equal(o.path, []string{"expect", "all"}) && section != nil:
+		for _, run := range section.entries {
+			run.value.entries = slices.DeleteFunc(run.value.entries, func(e *entry) bool { return o.value.entry(e.key) != nil })
+		}
 	case o.path[0] == "expect" && section != nil && len(o.path) > 2 && o.path[1] == "all":
 		path = o.path[2:]
 		runs = slices.DeleteFunc(slices.Clone(section.entries), func(e *entry) bool { return e.key == "all" })

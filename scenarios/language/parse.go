@@ -185,10 +185,10 @@ func (d *decoder) decodeRun(name string, document *tree, expect []*entry) Run {
 		own := namesOf(d.protocol.Parameters, func(p protocols.Parameter) string { return p.Name })
 		d.checkKeys(check, "bound", slices.Concat(d.vocabulary.Bounds, own))
 	}
-	for _, e := range expect {
-		if e.key == "all" || e.key == name {
+	for _, key := range []string{"all", name} { // A run's own section wins, wherever it stands in the file.
+		if at := slices.IndexFunc(expect, func(e *entry) bool { return e.key == key }); at >= 0 {
 			var expected Expectation
-			d.into(e.value, &expected)
+			d.into(expect[at].value, &expected)
 			run.Expect.lay(expected)
 		}
 	}

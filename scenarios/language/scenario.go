@@ -104,6 +104,24 @@ type Run struct {
 	// Sometimes holds conditions that are counted but not required of this run: a sweep
 	// must reach them. They appear in no file: see scenarios.Swarm.
 	Sometimes []Condition
+	// Required describes the expectations that were given on the command line. It appears in
+	// no file: see scenarios.Require.
+	Required []string
+	// Unchecked lists the expectations that were taken out of the run. It appears in no file.
+	Unchecked []Unchecked
+	// Episodic is true if the faults are drawn with pauses for recovery. It appears in no
+	// file: see scenarios.SwarmInEpisodes.
+	Episodic bool
+}
+
+// Unchecked is an expectation that was not checked.
+type Unchecked struct {
+	// Run names the run; a sweep writes it as scenario/run.
+	Run string `json:"run"`
+	// Expectation describes what was expected, with its bound.
+	Expectation string `json:"expectation"`
+	// Reason says why it was not checked.
+	Reason string `json:"reason"`
 }
 
 // has leaves out a swarm that draws nothing.

@@ -1,7 +1,7 @@
 name: torture
 title: Every kind of fault under load, and no acknowledged write is lost
 about: |
-  Eight clients write, read, and compare and swap, while the seed chooses the faults:
+  Twenty-four clients write, read, and compare and swap, while the seed chooses the faults:
   crashes of one node, of some, of all at once, at any fsync; pauses, partitions of all
   shapes, slow links, nodes and disks, clocks that jump, disks that are lost or replaced
   by older copies, changes of members. `quorumlab torture` plays this on real processes,
@@ -13,13 +13,13 @@ protocol: zab
 cluster: {nodes: 4, members: [n1, n2, n3], disk: {latency: {uniform: [1ms, 4ms]}}}
 links: {delay: {uniform: [100us, 500us]}}
 clients:
-  - {name: a, count: 3, at: n1, timeout: 1s, retry: all}
-  - {name: b, count: 3, at: n2, timeout: 1s, retry: all}
-  - {name: c, count: 2, at: n3, timeout: 1s, retry: all}
+  - {name: a, count: 8, at: n1, timeout: 1s, retry: all}
+  - {name: b, count: 8, at: n2, timeout: 1s, retry: all}
+  - {name: c, count: 8, at: n3, timeout: 1s, retry: all}
 workload:
-  random: {from: 500ms, until: 18s, rate: 25/s, keys: 100, mix: {read: 40, write: 45, cas: 15}}
+  random: {from: 500ms, until: 18s, rate: 10/s, keys: 100, mix: {read: 40, write: 45, cas: 15}}
 timeline:
-  - {at: 0s, say: "Eight clients keep three members busy; a fourth node may replace one of them. The seed chooses the faults."}
+  - {at: 0s, say: "Twenty-four clients keep three members busy; a fourth node may replace one of them. The seed chooses the faults."}
   - at: 1s
     ask: "All nodes may be down at once. Which writes are still there when they return?"
     answer: "Every write that was acknowledged: it was on the disks of a majority before the answer left."

@@ -1,7 +1,7 @@
 name: zookeeper-torture
 title: Locks, sessions and keys under every kind of fault
 about: |
-  Four applications take turns with a lock, which is an ephemeral node, and three
+  Four applications take turns with a lock, which is an ephemeral node, and 24
   clients read and write keys, while the seed chooses faults for servers and
   applications: crashes, pauses, partitions of all shapes, slow links, nodes and disks,
   clocks, disks that are lost or replaced by older copies, changes of members. An
@@ -16,11 +16,11 @@ parameters: {ttl: 20}
 cluster: {nodes: [s1, s2, s3, s4], members: [s1, s2, s3], tick: 100ms, disk: {latency: {uniform: [1ms, 4ms]}}}
 links: {delay: {uniform: [100us, 500us]}}
 clients:
-  - {name: a, at: news, timeout: 2s}
-  - {name: b, at: mail, timeout: 2s}
-  - {name: k, at: shop, timeout: 2s}
+  - {name: a, count: 8, at: news, timeout: 2s}
+  - {name: b, count: 8, at: mail, timeout: 2s}
+  - {name: k, count: 8, at: shop, timeout: 2s}
 workload:
-  random: {from: 500ms, until: 28s, rate: 4/s, keys: 20, mix: {read: 40, write: 45, cas: 15}}
+  random: {from: 500ms, until: 28s, rate: 8/s, keys: 100, mix: {read: 40, write: 45, cas: 15}}
 timeline:
   - {at: 0s, say: "Ann, Bob, Kim and Lee take turns with a lock. The seed chooses the faults that hit them and the servers."}
   - at: 1s

@@ -3,12 +3,15 @@ package real
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
+	"sync/atomic"
 
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
+	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
 
@@ -17,6 +20,8 @@ type clients struct {
 	all    sync.WaitGroup
 	ctx    context.Context
 	cancel context.CancelFunc
+	// skipped counts the operations that were left out because they were overdue.
+	skipped atomic.Int64
 
 	mu     sync.Mutex
 	steps  []sim.Step
@@ -72,6 +77,10 @@ func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 		if !tcp.Rest(ctx, operation.At-s.now()) {
 			return
 		}
+		if s.isOverdue(operation) && !s.isScripted(c.ID, operation) {
+			s.clients.skipped.Add(1)
+			continue
+		}
 		step := sim.ClientStep{
 			Client: c.ID, Operation: operation.Number, Node: c.Contacts[0], Command: operation.Command, Invoked: true,
 		}
@@ -87,6 +96,20 @@ func (s *stage) live(ctx context.Context, c *sim.Client, client Client) {
 		}
 		s.saw(step)
 	}
+}
+
+// isOverdue reports whether it is too late to start an operation. A client that worked off its
+// backlog after a fault would miss the deadline with every later request, however well it was served.
+// Half of the deadline is left for the answer.
+func (s *stage) isOverdue(operation *sim.Operation) bool {
+	return s.now()-operation.At > s.play.Run.Deadline/2
+}
+
+// isScripted reports whether the scenario's author wrote an operation, and so relies on it.
+func (s *stage) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
+	return slices.ContainsFunc(s.options.Written, func(run language.Run) bool {
+		return run.Name == s.play.Run.Name && slices.ContainsFunc(run.Script, func(o language.Operation) bool { return o.Client == client && o.At == operation.At })
+	})
 }
 
 // fate maps an error to an operation's outcome, either definitely not executed or unknown,

@@ -95,30 +95,53 @@ const (
 	compareTries  = 4
 )
 
-// compare judges whether the nodes that the leader reaches hold the same data at the same place
-// in the log. There is no verdict for a protocol without one log.
-func (s *stage) compare(ctx context.Context) []verdict.Verdict {
+// compare checks whether the nodes that the leader reaches hold the same data at the same place in
+// the log. The verdict is untested, with the reason, if the scenario leaves nothing to compare, and
+// unknown if the comparison failed.
+func (s *stage) compare(ctx context.Context) verdict.Verdict {
 	if !s.play.Service.Reconfigures {
-		return nil
+		return uncompared(verdict.Untested, "the protocol has no single log at which copies could be compared")
 	}
 	v := s.compareOnce(ctx)
-	for try := 1; try < compareTries && v.Verdict != verdict.Holds && v.Verdict != verdict.Violated && tcp.Rest(ctx, time.Second); try++ {
+	if v.Verdict == verdict.Unknown && !s.endsWithQuorum() {
+		return uncompared(verdict.Untested, "the run ends without a healthy majority")
+	}
+	for try := 1; try < compareTries && v.Verdict == verdict.Unknown && tcp.Rest(ctx, time.Second); try++ {
 		v = s.compareOnce(ctx)
 	}
-	return []verdict.Verdict{v}
+	return v
 }
 
-// compareOnce makes one attempt. The verdict is untested if no leader puts a mark in the log.
+// endsWithQuorum reports whether the faults leave some node enough peers to make progress.
+func (s *stage) endsWithQuorum() bool {
+	members := s.play.Run.Cluster.Voters()
+	members = slices.DeleteFunc(slices.Clone(members), s.uses)
+	return slices.ContainsFunc(members, func(id protocols.NodeID) bool {
+		group := slices.DeleteFunc(slices.Clone(members), func(peer protocols.NodeID) bool { return !s.canCooperate(id, peer) })
+		return s.play.Service.Progresses(s.parameters(), members, group)
+	})
+}
+
+// canCooperate reports whether two nodes work, and messages of any size get through between them.
+func (s *stage) canCooperate(a, b protocols.NodeID) bool {
+	ledger := s.play.Ledger
+	works := func(cell *sim.Cell) bool { return cell.Up && !cell.Paused && !cell.Disk.Hung }
+	reaches := func(from, to protocols.NodeID) bool {
+		return from == to || ledger.World.Network.Reachable(from, to) && ledger.Conditions(from, to).MTU == 0
+	}
+	return works(&ledger.World.Nodes[a-1]) && works(&ledger.World.Nodes[b-1]) && reaches(a, b) && reaches(b, a)
+}
+
+// compareOnce makes one attempt. The verdict is unknown if no leader puts a mark in the log.
 func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 	leader, w := s.Leader(), s.play.Ledger.World
-	if leader == 0 || w.Nodes[leader-1].Paused {
-		return uncompared("there is no leader at the end")
+	if leader == 0 || !s.canCooperate(leader, leader) {
+		return uncompared(verdict.Unknown, "the copies could not be compared: there is no leader at the end")
 	}
 	var admins []string
 	var copies []nodeCopy
 	for _, node := range s.cluster.Layout().Nodes {
-		reached := node.ID == leader || w.Network.Reachable(leader, node.ID) && w.Network.Reachable(node.ID, leader)
-		if cell := &w.Nodes[node.ID-1]; cell.Up && !cell.Paused && reached {
+		if s.canCooperate(leader, node.ID) {
 			admins, copies = append(admins, node.Admin), append(copies, nodeCopy{id: node.ID, name: w.Setup().Name(node.ID)})
 		}
 	}
@@ -126,7 +149,7 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 	defer cancel()
 	var marked door.Digest
 	if err := door.Ask(ctx, http.MethodPost, admins, "/mark?timeout=1s", nil, &marked); err != nil {
-		return uncompared(err.Error())
+		return uncompared(verdict.Unknown, "the copies could not be compared: "+err.Error())
 	}
 	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
 	for i := range copies {
@@ -138,8 +161,8 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 // copiesEqual is the property that compare judges.
 const copiesEqual = "copies-equal"
 
-func uncompared(why string) verdict.Verdict {
-	return verdict.Verdict{Property: copiesEqual, Verdict: verdict.Untested, Witness: why}
+func uncompared(result verdict.Judgement, why string) verdict.Verdict {
+	return verdict.Verdict{Property: copiesEqual, Verdict: result, Witness: why}
 }
 
 // nodeCopy is a node's digest, or the reason why it gave none.
@@ -170,6 +193,9 @@ func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict 
 				first.name, first.digest.Revision, c.name, c.digest.Revision)
 			return v
 		}
+	}
+	if v.Verdict == verdict.Holds && v.Vacuous() {
+		return uncompared(verdict.Untested, "only one node has a copy at the end")
 	}
 	return v
 }

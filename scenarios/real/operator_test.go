@@ -15,7 +15,7 @@ import (
 func TestEqualCopies(t *testing.T) {
 	for digests, want := range map[string]verdict.Judgement{
 		"aaaa": verdict.Holds, "aaa-": verdict.Holds, "-aaa": verdict.Unknown, "----": verdict.Unknown,
-		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated,
+		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated, "a": verdict.Untested,
 	} {
 		copies := make([]nodeCopy, len(digests))
 		for i, digest := range digests {

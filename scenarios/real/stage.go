@@ -21,6 +21,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/machine"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
 
@@ -40,6 +41,9 @@ type Options struct {
 	// Services are the services whose clients speak their own protocol, keyed by the nodes'
 	// protocol. All others are accessed through package door.
 	Services map[string]Service
+	// Written are the runs as the scenario has them, before anything was drawn. Clients never skip
+	// the operations of their scripts.
+	Written []language.Run
 }
 
 // Stage returns a stage factory for scenarios.Options. The stages end with the context.
@@ -47,7 +51,7 @@ func (o Options) Stage(ctx context.Context) func(scenarios.Play) (scenarios.Stag
 	return func(play scenarios.Play) (scenarios.Stage, error) {
 		return &stage{
 			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), doomed: map[protocols.NodeID]sim.FaultKind{}, spared: map[protocols.NodeID]time.Time{},
-			answers: make(chan sim.ClientStep),
+			answers: make(chan sim.ClientStep), replaced: map[protocols.NodeID]int{},
 		}, nil
 	}
 }
@@ -70,7 +74,9 @@ type stage struct {
 	// doomed are nodes that should exit on their own, from a fault of this kind.
 	doomed map[protocols.NodeID]sim.FaultKind
 	// spared is when such a fault was canceled; a node may learn of that too late.
-	spared   map[protocols.NodeID]time.Time
+	spared map[protocols.NodeID]time.Time
+	// replaced counts how often each node was given an empty disk or an older copy.
+	replaced map[protocols.NodeID]int
 	leader   leader
 	unplayed []string
 	jobs     jobs
@@ -226,6 +232,9 @@ func (s *stage) InjectFault(f sim.Fault) error {
 	if ledger.Steps == before && f.Kind != sim.RestartNode { // which calls off what waits
 		return nil // there was nothing to strike
 	}
+	if f.Kind == sim.LoseDisk {
+		s.replaced[f.Node]++
+	}
 	s.jobs.count(f, ledger.World, ledger.Steps > before)
 	switch f.Kind {
 	case sim.CutLinks, sim.HealLinks:
@@ -275,6 +284,10 @@ func (s *stage) strike(f sim.Fault) error {
 		s.lack("power failures: processes are killed, but their machine keeps running")
 	case !s.packets() && (c.Loss > 0 || c.Duplicate > 0 || c.Reorder > 0):
 		s.lack("links that lose, duplicate or reorder: the nodes use TCP")
+	}
+	if f.Conditions.MTU > 0 && s.options.Namespaces {
+		s.lack("links that lose large packets: only the proxy has them, and --netns replaces it")
+		f.Conditions.MTU = 0
 	}
 	if f.Kind == sim.SetLinks || f.Kind == sim.CutLinks || f.Kind == sim.HealLinks {
 		if f.Pairs = s.strikeLinks(f); len(f.Pairs) == 0 {
@@ -399,7 +412,12 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 		better = append(better, *gone)
 	}
 	seen, err := s.clients.stop()
-	better = append(better, s.compare(ctx)...)
+	c.Skipped = int(s.clients.skipped.Load())
+	if compared := s.compare(ctx); compared.Verdict == verdict.Untested {
+		c.Unchecked = append(c.Unchecked, language.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Witness})
+	} else {
+		better = append(better, compared)
+	}
 	s.cluster.Close()
 	if s.links != nil {
 		s.links.Close()
@@ -420,7 +438,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	if locks := s.applications.locks; locks != nil {
 		better = append(better, locks.Findings()...)
 	}
-	c.Findings = replace(report.Findings, better...)
+	c.Findings = append(replace(report.Findings, better...), report.FsyncVerdict(s.replaced))
 	return c, nil
 }
 

@@ -17,6 +17,7 @@ import (
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/language"
 )
 
 // together checks that the flags make sense together, and that the arguments are one model; with
@@ -126,6 +127,14 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 		l.hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
 	}
 	c.run, f.StatesMax = &scenario.Runs[at], cmp.Or(f.StatesMax, aroundStatesMax)
+	if err := refuseUnplayedExpectations(scenario.Runs, []language.Run{*c.run}); err != nil {
+		return nil, err
+	}
+	for _, unchecked := range scenarios.UncheckedByExploration(*c.run) {
+		if slices.Contains(c.run.Required, unchecked.Expectation) {
+			return nil, usage(unchecked.Reason, "--set expects %q, which check cannot demand", unchecked.Expectation)
+		}
+	}
 	if from, given := set["from"]; given { // of the faults before it no bound is made
 		if c.run.Check == nil {
 			c.run.Check = map[string]string{}

@@ -45,6 +45,8 @@ type checkReport struct {
 	Ended []string `json:"ended,omitempty"`
 	// Unplayed are faults of the scenario that are not explored.
 	Unplayed []string `json:"unplayed,omitempty"`
+	// Unchecked lists the scenario's expectations that are not demanded, with reasons.
+	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
 	// NeverTaken names the kinds of step and the branches that were never taken.
 	NeverTaken []string `json:"never_taken"`
 }
@@ -92,6 +94,7 @@ func (c *checking) report(r *explore.Result) *checkReport {
 	}
 	if c.run != nil {
 		report.Unplayed = scenarios.Unplayed(c.run, c.values["from"])
+		report.Unchecked = scenarios.UncheckedByExploration(*c.run)
 	}
 	judged := c.judge(r)
 	for i, f := range r.Findings {
@@ -155,9 +158,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	if report.Bounds != nil {
 		paragraph(l.out, "  bounds: ", "      ", strings.Join(report.Bounds, "; "))
 	}
-	if c.run != nil && slices.ContainsFunc(c.run.Expect.Happens, func(c language.Condition) bool { return !scenarios.Explorable(c) }) {
-		fmt.Fprintln(l.out, "  not judged: the counts in `happens`, which tell the scenario's own story; see `quorumlab run`")
-	}
+	l.printUnchecked(report.Unchecked, false)
 	if c.flags.scheduler != "" {
 		c.printWalks(l, r)
 	} else {

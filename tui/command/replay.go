@@ -252,7 +252,7 @@ func (l *lab) replayLives(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(seen, found.Findings...)}
+	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(slices.Concat(seen, found.Findings), found.FsyncVerdict(nil))}
 	for _, life := range found.Lives {
 		report.Steps += life.Steps
 		report.Lives = append(report.Lives, liveLife{

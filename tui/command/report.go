@@ -79,6 +79,9 @@ func (l *lab) report(ctx context.Context, flags reportFlags) error {
 	}
 	again := l.given("protocols", "scenario", "history", "initial", "seeds", "lang") // without the folder
 	report := collected.Summary(commandLine(append([]string{"report"}, again...)...), l.lang)
+	if report.Unchecked, err = l.uncheckedByReport(flags); err != nil {
+		return err
+	}
 	// An interrupted report is still written: that takes only a moment.
 	err = collected.Write(context.WithoutCancel(ctx), l.Lab, report, func(name string, write func(io.Writer) error) error {
 		name = filepath.Join(flags.out, filepath.FromSlash(name))
@@ -203,5 +206,6 @@ func (l *lab) printSummaryOf(report *reports.Report) {
 	for _, bug := range report.Bugs {
 		paragraph(l.out, l.paint.violated("✗ bug of the lab: "), "    ", bug)
 	}
+	l.printUnchecked(report.Unchecked, true)
 	fmt.Fprintln(l.out, report.Command)
 }

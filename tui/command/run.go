@@ -72,6 +72,9 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		}
 		one := *scenario
 		one.Runs = one.Runs[at : at+1]
+		if err := refuseUnplayedExpectations(scenario.Runs, one.Runs); err != nil {
+			return err
+		}
 		scenario, last = &one, last+" --run "+flags.run
 	}
 	if flags.refine {

@@ -60,6 +60,7 @@ func (l *lab) scenario(argument string, p *played) (*language.Scenario, error) {
 	if err != nil {
 		return nil, err
 	}
+	l.requireExpectations(scenario, p)
 	if p.foreign.node != "" && l.verb.Flag("seed") != nil && scenario.Swarms() {
 		scenario = l.Drawn(scenario, p.seed) // the faults of --faults; a sweep draws them for each seed
 	}

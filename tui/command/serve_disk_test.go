@@ -60,7 +60,7 @@ func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
 		}
 	}
 	await("/readyz", http.StatusOK, "ok")
-	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.SlowDisk, By: time.Hour})
+	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.HangDisk, On: true})
 	go func() {
 		for tcp.Rest(ctx, 100*time.Millisecond) { // A mark is a write.
 			if response, err := http.Post(admin+"/mark", "", nil); err == nil {

@@ -54,7 +54,7 @@ func (o *serveOptions) suffer(driver *tcp.Config, disk *durable.Options) {
 	}
 	driver.Clock = o.injector.Clock
 	driver.Observe = append(driver.Observe, func(tcp.Step) { o.injector.Step() })
-	disk.BeforeForce = o.injector.BeforeForce
+	disk.BeforeForce, disk.FS = o.injector.BeforeForce, o.injector.FS()
 	forced := disk.Forced
 	disk.Forced = func(took time.Duration) {
 		o.injector.AfterForce()

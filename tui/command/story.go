@@ -139,6 +139,10 @@ func (l *lab) printRun(result *scenarios.Result, operations int) {
 		}
 		paragraph(l.out, "  ", "    ", l.say(text))
 	}
+	if result.Work != nil {
+		paragraph(l.out, "  skipped: ", "    ", plural(result.Work.Skipped, "overdue request")+", which count as unanswered")
+	}
+	l.printUnchecked(result.Unchecked, false)
 	if result.Maintenance != "" {
 		paragraph(l.out, "  maintenance: ", "    ", result.Maintenance)
 	}
@@ -263,6 +267,9 @@ func (l *lab) printSummary(report *scenarios.Report) {
 	if report.Mutant != "" {
 		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
 	}
+	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), func(u language.Unchecked) bool { // The others stand with their runs.
+		return slices.ContainsFunc(report.Runs, func(r scenarios.Result) bool { return r.Run.Name == u.Run })
+	}), true)
 	l.printOutcome(report.Verdicts)
 }
 

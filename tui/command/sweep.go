@@ -103,6 +103,10 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		if err != nil {
 			return err
 		}
+		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r language.Run) bool { return sweep.Mode == scenarios.Swarming && !r.Swarms() })
+		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
+			return err
+		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
 	}

@@ -34,6 +34,10 @@ func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.
 	fmt.Fprintln(l.out)
 	l.printFailures(verdict.Violated, report.Failed, kept)
 	l.printFailures(verdict.Unknown, report.Undecided, nil)
+	if len(report.Unchecked) > 0 {
+		fmt.Fprintln(l.out, "  in swarm mode:")
+		l.printUnchecked(report.Unchecked, true)
+	}
 	l.printNames("never reached:", report.NeverReached)
 	l.printNames("never put to the test:", report.NeverTested)
 	fmt.Fprintf(l.out, "%s, %s steps, %.1f h of virtual time in %.1f s: %.0f seeds an hour\n", plural(report.Done, "seed"),

@@ -45,16 +45,24 @@ func newTorture(l *lab) *cobra.Command {
 		Short: "Play a scenario on a real cluster, and judge it as `run` does",
 		Long: "Torture starts the nodes of a scenario as processes, has its clients send their requests\n" +
 			"at the given times, and injects the scenario's faults: kill -9, pauses (SIGSTOP), cut\n" +
-			"and slow links, slow and full disks, clocks that jump. At the end it judges what\n" +
-			"happened against the scenario's `expect`, in the words of `run`. Faults that real\n" +
-			"processes cannot have are left out, and reported. With the protocol\n" +
-			"zookeeper, clients and applications have sessions of ZooKeeper's own.\n\n" +
+			"and slow links, links that lose large packets (not with --netns), slow, hung and full disks,\n" +
+			"clocks that jump. At the end it judges what happened against the scenario's `expect`, in the\n" +
+			"words of `run`. Faults that real processes cannot have are left out, and reported; so are\n" +
+			"expectations that are not checked. With the protocol zookeeper, clients and applications have\n" +
+			"sessions of ZooKeeper's own.\n\n" +
 			"With --mode swarm the seed chooses the faults, as in a sweep, but never exchanges disks or edits\n" +
-			"configurations. A scenario\n" +
-			"without scripted faults is always played like that. If none is named it plays `" + tortureScenario + "`; with --mutant\n" +
-			"it plays `" + mutantScenario + "`, or another one that shows the mutant on real processes.\n\n" +
-			"At the end the nodes that the leader reaches must have equal copies (copies-equal), as `cluster\n" +
-			"compare` checks. Each run's summary counts the maintenance jobs that were really played.\n\n" +
+			"configurations. They come in episodes of a few seconds, and after each the cluster gets time to\n" +
+			"recover. A scenario without scripted faults is always played like that. If none is named it plays\n" +
+			"`" + tortureScenario + "`; with --mutant it plays `" + mutantScenario + "`, or another one that shows the mutant\n" +
+			"on real processes.\n\n" +
+			"Clients skip random requests that are overdue by half the scenario's deadline; these count as\n" +
+			"unanswered. A run is inconclusive (enough-work) if too few operations are acknowledged between its\n" +
+			"first fault and its last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
+			"scripted ones a fiftieth, unless the scenario bounds availability itself.\n\n" +
+			"A restarted node must find every write whose fsync was acknowledged (fsync-durability), unless a\n" +
+			"fault replaced its disk. At the end the nodes that the leader reaches must have equal copies\n" +
+			"(copies-equal), as `cluster compare` checks. Each run's summary counts the maintenance jobs that\n" +
+			"were really played.\n\n" +
 			"Each run has a folder below DIR, with everything that each node did (for `quorumlab\n" +
 			"replay`) and what clients saw (for `quorumlab linearize`).\n\n" + exitCodes,
 		Example: "  quorumlab torture --dir /tmp/t --duration 1m\n" +
@@ -85,7 +93,11 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	if err != nil {
 		return err
 	}
+	written := scenario.Runs
 	if scenario.Runs, err = l.playable(scenario, &flags); err != nil {
+		return err
+	}
+	if err := refuseUnplayedExpectations(written, scenario.Runs); err != nil {
 		return err
 	}
 	if err := flags.folder(); err != nil {
@@ -99,22 +111,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		flags.netns = false
 		l.hint("--netns is ignored: %s; a proxy is used", why)
 	}
-	stage := real.Options{
-		Dir: flags.dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Namespaces: flags.netns,
-		Extra: func(dir string, id protocols.NodeID) []string {
-			return append(traced(dir, id), "--mutant", flags.mutant)
-		},
-		Judge: func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error) {
-			return l.judgeLives(ctx, clusterTraces(dir), watcher)
-		},
-		Services: map[string]real.Service{},
-	}
-	for _, name := range l.served() {
-		if cluster.Znodes(name) {
-			stage.Services[name] = zookeeperClients{}
-		}
-	}
-	play := stage.Stage(ctx)
+	play := l.realOptions(&flags, program, written).Stage(ctx)
 	report, ended := l.Run(ctx, scenario, scenarios.Options{Seed: flags.seed, Stage: func(p scenarios.Play) (scenarios.Stage, error) {
 		l.hint("%s is played for %v", p.Run.Name, p.Run.Until)
 		return play(p)
@@ -123,6 +120,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		return ended
 	}
 	report.Mutant = flags.mutant
+	report.Unchecked = append(report.Unchecked, l.uncheckedByTorture(written, scenario.Runs, &flags)...)
 	for i := range report.Runs {
 		result := &report.Runs[i]
 		if err := writeHistory(filepath.Join(flags.dir, result.Run.Name, historyName), result); err != nil {
@@ -136,6 +134,26 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		}
 	})
 	return cmp.Or(ended, finished(reportCode(report))) // it may have ended in a run after those
+}
+
+// realOptions describes the processes that play the runs of a scenario.
+func (l *lab) realOptions(flags *tortureFlags, program string, written []language.Run) real.Options {
+	options := real.Options{
+		Dir: flags.dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Namespaces: flags.netns,
+		Extra: func(dir string, id protocols.NodeID) []string {
+			return append(traced(dir, id), "--mutant", flags.mutant)
+		},
+		Judge: func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error) {
+			return l.judgeLives(ctx, clusterTraces(dir), watcher)
+		},
+		Services: map[string]real.Service{}, Written: written,
+	}
+	for _, name := range l.served() {
+		if cluster.Znodes(name) {
+			options.Services[name] = zookeeperClients{}
+		}
+	}
+	return options
 }
 
 // playable returns the runs that are to be played, as the flags want them.
@@ -168,7 +186,7 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			continue
 		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
 			written := run.Parameters
-			run = l.Swarm(run, f.seed)
+			run = l.SwarmInEpisodes(run, f.seed)
 			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
 				if value := run.Parameters[name]; value != written[name] {
 					l.hint("%s: the seed draws the parameter %s=%s", run.Name, name, value)
@@ -194,6 +212,23 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 	}
 	protocols := slices.Compact(mapped(scenario.Runs, func(r language.Run) string { return r.Protocol }))
 	return nil, usage("", "the scenario has %s; what can be played is %s", strings.Join(protocols, ", "), strings.Join(playable, ", "))
+}
+
+// uncheckedByTorture lists the expectations of the runs that torture leaves out although --run does not.
+func (l *lab) uncheckedByTorture(written, played []language.Run, f *tortureFlags) (unchecked []language.Unchecked) {
+	for _, run := range written {
+		if f.run != "" || slices.ContainsFunc(played, func(r language.Run) bool { return r.Name == run.Name }) {
+			continue
+		}
+		reason := "the run was not played: the mutant belongs to another protocol"
+		if !slices.Contains(l.served(), run.Protocol) {
+			reason = "the run was not played: its protocol cannot run on real processes"
+		} else if f.mode == string(scenarios.Swarming) && !run.Swarms() {
+			reason = "the run was not played: it has no `swarm`"
+		}
+		unchecked = append(unchecked, scenarios.AllUnchecked(run, reason)...)
+	}
+	return unchecked
 }
 
 // folder checks the folder for the clusters.

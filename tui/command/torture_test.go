@@ -49,6 +49,27 @@ func testTorture(t *testing.T, protocol string) {
 	}
 }
 
+// Clients that nobody serves while the faults last skip their backlog, and the run is inconclusive.
+func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "idle.yaml")
+	const text = `{name: idle, protocol: zab, until: 4500ms, clients: [{at: n1, timeout: 1s}], workload: {random: {rate: 200/s}},
+  timeline: [{at: 500ms, pause: all, for: 2s}]}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command(programName, "torture", file, "--dir", filepath.Join(dir, "torture"), "--json")
+	out, _ := command.Output()
+	var r scenarios.Report
+	if err := json.Unmarshal(out, &r); err != nil || len(r.Work) != 1 {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if code, work := command.ProcessState.ExitCode(), r.Work[0]; code != exitInconclusive || work.Acknowledged >= work.Needed || work.Skipped < 100 {
+		t.Errorf("exit code %d, %+v", code, work)
+	}
+}
+
 // TestTortureWithoutSwarm: what has neither faults nor a swarm is played as it is, and held
 // against all that it expects.
 func TestTortureWithoutSwarm(t *testing.T) {

@@ -25,8 +25,6 @@ func Possible(f sim.Fault) error {
 	switch {
 	case f.Kind == sim.RotRecord, f.Kind == sim.RotMeta, f.Kind == sim.RotSnapshot:
 		return fmt.Errorf("%w: a disk does not rot when told to", ErrImpossible)
-	case f.Kind == sim.HangDisk, f.Conditions.MTU > 0:
-		return fmt.Errorf("%w: the supervisor injects neither a hung disk nor an MTU", ErrImpossible)
 	case f.Kind == sim.EditConfig:
 		return fmt.Errorf("%w: the supervisor does not edit a node's configuration", ErrImpossible)
 	case f.Kind == sim.JumpClock && f.By < 0:
@@ -154,7 +152,7 @@ func (s *Supervisor) strikeLinks(f sim.Fault) error {
 func (s *Supervisor) tell(f sim.Fault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if slices.Contains([]sim.FaultKind{sim.SlowNode, sim.SlowDisk, sim.FillDisk, sim.DriftClock}, f.Kind) { // also after a restart
+	if slices.Contains([]sim.FaultKind{sim.SlowNode, sim.SlowDisk, sim.HangDisk, sim.FillDisk, sim.DriftClock}, f.Kind) { // also after a restart
 		s.lasting = slices.DeleteFunc(s.lasting, func(l sim.Fault) bool { return l.Kind == f.Kind && l.Node == f.Node })
 		s.lasting = append(s.lasting, f)
 	}

@@ -25,10 +25,18 @@ type Injector struct {
 	slow, force   time.Duration // that a step, and a force, take longer
 	full, failing bool
 	traps         []sim.Fault // crashes at a force to come: Count forces to go
+	// hung is true while no fsync returns.
+	hung bool
+	// resumed is signaled when hung changes.
+	resumed sync.Cond
 }
 
 // NewInjector returns an Injector that does nothing yet.
-func NewInjector() *Injector { return &Injector{began: time.Now()} }
+func NewInjector() *Injector {
+	i := &Injector{began: time.Now()}
+	i.resumed.L = &i.mu
+	return i
+}
 
 // Follow reads faults, one JSON object each, until there are no more.
 func (i *Injector) Follow(r io.Reader) {
@@ -51,6 +59,9 @@ func (i *Injector) injectFault(f sim.Fault) {
 		i.slow = f.By
 	case sim.SlowDisk:
 		i.force = f.By
+	case sim.HangDisk:
+		i.hung = f.On
+		i.resumed.Broadcast()
 	case sim.FillDisk:
 		i.full = f.On
 	case sim.FailForce:

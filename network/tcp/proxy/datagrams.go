@@ -39,7 +39,7 @@ func (m *Mesh) carryPackets(ctx context.Context, direction network.Pair, from, t
 			continue
 		}
 		fate := m.fate(direction, len(frame))
-		if fate.Lost || fate.Corrupted || m.cut(direction) != nil {
+		if fate.Lost || fate.Corrupted || m.cut(direction) != nil || m.exceedsMTU(direction, len(frame)) != nil {
 			continue
 		}
 		delays := []time.Duration{fate.Delay}

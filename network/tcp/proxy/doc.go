@@ -15,7 +15,8 @@
 //   - The end of a connection is delayed like the data before it: a crashed node is heard
 //     until its last bytes have arrived, and a cut keeps the news from getting through.
 //   - Set applies the conditions of a virtual link to one direction: its delay, its
-//     bandwidth, and flipped bits. A stream does not lose, duplicate or reorder.
+//     bandwidth, and flipped bits. A stream does not lose, duplicate or reorder. A piece
+//     above the MTU holds up all behind it until the MTU is raised or the connection ends.
 //
 // The package imports protocols, network and network/tcp, and nothing else of this module.
 package proxy

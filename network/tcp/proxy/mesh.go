@@ -34,7 +34,9 @@ type way struct {
 	healed     chan struct{} // closed when the cut ends; nil if there is none
 	flip       bool          // a bit of the next piece
 	conditions network.Conditions
-	free       time.Time // when the link has transmitted all that it has taken
+	// changed, if not nil, is closed when the conditions change.
+	changed chan struct{}
+	free    time.Time // when the link has transmitted all that it has taken
 }
 
 // wire is one connection from end to end. Its context ends when it is broken, or when one
@@ -107,7 +109,12 @@ func (m *Mesh) Heal(pairs ...network.Pair) {
 // Set gives some directions, or all if none is given, the conditions of a link. On a stream
 // each piece that is read is a packet, and none overtakes another.
 func (m *Mesh) Set(conditions network.Conditions, pairs ...network.Pair) {
-	m.change(pairs, func(w *way) { w.conditions = conditions })
+	m.change(pairs, func(w *way) {
+		if w.changed != nil {
+			close(w.changed)
+		}
+		w.conditions, w.changed = conditions, nil
+	})
 }
 
 // Corrupt flips one bit of the next piece in each direction.
@@ -215,7 +222,7 @@ func (m *Mesh) carryStream(ctx context.Context, direction network.Pair, from, to
 	pieces := make(chan piece, underWay)
 	go m.read(direction, from, pieces)
 	for p := range pieces {
-		if m.arrives(ctx, direction, p.due) {
+		if m.awaitMTU(ctx, direction, len(p.content)) && m.arrives(ctx, direction, p.due) {
 			to.Write(p.content) // to nobody, if it fails
 		}
 	}
@@ -277,4 +284,33 @@ func (m *Mesh) cut(direction network.Pair) <-chan struct{} {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.ways[direction].healed
+}
+
+// packetOverhead is the size in bytes of the headers of IP and TCP.
+const packetOverhead = 40
+
+// exceedsMTU returns nil if so many bytes fit through a direction in one packet. Otherwise it returns
+// a channel that is closed when the conditions of that direction change.
+func (m *Mesh) exceedsMTU(direction network.Pair, bytes int) <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	w := m.ways[direction]
+	if w.conditions.MTU == 0 || uint64(bytes+packetOverhead) <= w.conditions.MTU {
+		return nil
+	}
+	w.changed = cmp.Or(w.changed, make(chan struct{}))
+	return w.changed
+}
+
+// awaitMTU holds up a stream for as long as its next piece is too large, as TCP does while it
+// retransmits in vain. It reports false if the context ends meanwhile.
+func (m *Mesh) awaitMTU(ctx context.Context, direction network.Pair, bytes int) bool {
+	for changed := m.exceedsMTU(direction, bytes); changed != nil; changed = m.exceedsMTU(direction, bytes) {
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return false
+		}
+	}
+	return true
 }

@@ -186,3 +186,26 @@ func TestMeshDeliversLastWords(t *testing.T) {
 		<-talk
 	}
 }
+
+func TestMeshHoldsUpLargePackets(t *testing.T) {
+	m := echoes(t, 2)
+	m.Set(network.Conditions{MTU: 1500}, network.Pair{From: 1, To: 2})
+	conn := dial(t, m, 1, 2)
+	if _, err := echo(t, conn, patience); err != nil {
+		t.Fatalf("a small packet is lost: %v", err)
+	}
+	if _, err := conn.Write(make([]byte, 2000)); err != nil {
+		t.Fatal(err)
+	}
+	if said, err := echo(t, conn, 100*time.Millisecond); err == nil || said != "" {
+		t.Fatalf("%d bytes came back from behind a large packet", len(said))
+	}
+	if _, err := echo(t, dial(t, m, 1, 2), patience); err != nil {
+		t.Fatalf("a new connection does not work: %v", err)
+	}
+	m.Set(network.Conditions{})
+	conn.SetDeadline(time.Now().Add(patience))
+	if said, err := bufio.NewReader(conn).ReadString('\n'); len(said) != 2000+len("hello\n") {
+		t.Fatalf("without the MTU, %d bytes came back: %v", len(said), err)
+	}
+}
