@@ -176,6 +176,23 @@ func (s *Server) resume(now time.Duration, id protocols.NodeID, out *protocols.E
 	}
 }
 
+// answerHeartbeats answers the heartbeats that wait behind other calls. A commit may take longer than
+// a client waits for a sign of life, although the cluster is healthy. The server does this once a
+// tick, so heartbeats keep their place in the order if commits are fast.
+func (s *Server) answerHeartbeats(id protocols.NodeID, c *Connection, out *protocols.Effects) {
+	isHeartbeat := func(w Waiting) bool { return w.Op == Ping && w.Number == 0 && w.Call.(Call).Xid == HeartbeatXid }
+	if !slices.ContainsFunc(c.Waiting, isHeartbeat) {
+		return
+	}
+	for _, w := range c.Waiting {
+		if isHeartbeat(w) {
+			s.answerRead(id, c, new(w.Call.(Call)), out)
+		}
+	}
+	c.Waiting = slices.DeleteFunc(c.Waiting, isHeartbeat)
+	s.Connections[id] = *c
+}
+
 // answerRead executes a read on the server's own tree.
 func (s *Server) answerRead(id protocols.NodeID, c *Connection, call *Call, out *protocols.Effects) {
 	var result tree.Result

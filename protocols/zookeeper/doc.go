@@ -39,6 +39,10 @@
 //   - A client that names a session with a wrong password is refused, and nothing else
 //     happens. ZooKeeper also closes the session's own connection, so anybody who knows
 //     its number can disconnect a client.
+//   - A ping that waits for earlier requests of its client is answered ahead of them at the next
+//     tick (100 ms), so that a slow commit does not cost the client its connection.
+//   - A server disconnects a client if the leader has not answered for a third of the session
+//     timeout. That timeout must therefore exceed six round trips between servers plus 600 ms.
 //   - Servers know their peers' addresses from their configuration files. A client can
 //     give a vote only to a server that they know.
 //   - A new ensemble begins only when all its servers have been up, so that none with an

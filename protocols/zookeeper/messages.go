@@ -32,7 +32,7 @@ type Welcome struct {
 	ReadOnly bool
 }
 
-// Call is a request. Answers come in the order of calls.
+// Call is a request. Answers come in the order of calls, but one with HeartbeatXid may come early.
 type Call struct {
 	// Xid is the client's number for it.
 	Xid       int32
@@ -55,6 +55,10 @@ const (
 	SetWatches2   tree.Op = 105
 	AddWatch      tree.Op = 106
 )
+
+// HeartbeatXid is the Xid of the pings by which a client keeps its session. Clients recognize the
+// answers by it, not by their position.
+const HeartbeatXid = -2
 
 // Watching is a request about watches.
 type Watching struct {

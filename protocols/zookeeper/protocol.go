@@ -72,8 +72,9 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	return p
 }
 
-// latencies adds the session timeouts to those of the replicator. A client waits for an answer
-// for two thirds of its session timeout, and its write may wait for the batch before it.
+// latencies adds the session timeouts to those of the replicator. A client that sends a write just
+// before its next heartbeat would be due waits for the answer for only a third of its timeout. That
+// write may have to wait for the batch before it, and a follower's batch takes two round trips.
 func latencies(replicator protocols.Protocol) func(map[string]string) map[string]int {
 	if replicator.Timeouts.Latencies == nil {
 		return nil
@@ -81,7 +82,7 @@ func latencies(replicator protocols.Protocol) func(map[string]string) map[string
 	return func(parameters map[string]string) map[string]int {
 		all := replicator.Timeouts.Latencies(parameters)
 		if all != nil {
-			all["minSessionTimeout"], all["maxSessionTimeout"] = 8, 8
+			all["minSessionTimeout"], all["maxSessionTimeout"] = 12, 12
 		}
 		return all
 	}

@@ -131,7 +131,7 @@ func (s *Session) watchOver(now time.Duration, out *protocols.Effects) (told []T
 	} else if now-s.Heard >= 2*s.third() {
 		told = s.lose(now, out)
 	} else if s.Attached && now-s.Spoken >= s.third() {
-		s.send(now, Call{Xid: -2, Operation: tree.Operation{Op: Ping}}, out)
+		s.send(now, Call{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}, out)
 	}
 	s.look(now, out)
 	return told
@@ -197,11 +197,12 @@ func (s *Session) receive(now time.Duration, message protocols.Message, out *pro
 		s.fired(m.Change)
 		return []Told{m}
 	case Answer:
-		if len(s.Open) == 0 || s.Open[0].Xid != m.Xid {
+		at := slices.IndexFunc(s.Open, func(c Call) bool { return c.Xid == m.Xid })
+		if at < 0 || at > 0 && m.Xid != HeartbeatXid {
 			return s.lose(now, out) // it answers another one
 		}
-		call := s.Open[0]
-		s.Open = s.Open[1:]
+		call := s.Open[at]
+		s.Open = slices.Delete(s.Open, at, at+1)
 		if m.Zxid > 0 { // the answer to what is about watches alone shows nothing
 			s.LastZxid = max(s.LastZxid, m.Zxid)
 			s.note(&call, &m, out)

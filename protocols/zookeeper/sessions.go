@@ -47,6 +47,7 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 			s.hangUp(id, ReasonNoLeader, out)
 		case c.Session != 0 && now-c.Heard <= c.Timeout/3:
 			heard = append(heard, c.Session)
+			s.answerHeartbeats(id, &c, out)
 		}
 	}
 	if s.ReadOnly = s.readOnly(now); s.LedBy == 0 {

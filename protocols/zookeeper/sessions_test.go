@@ -2,6 +2,7 @@ package zookeeper
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -148,5 +149,28 @@ func TestSlowBatchIsSubmittedOnce(t *testing.T) {
 	b.tickOnly()
 	if submitted := len(b.got[1]); submitted != 2 {
 		t.Errorf("after a broken connection a batch was submitted %d times in all, want 2", submitted)
+	}
+}
+
+// TestHeartbeatOvertakesSlowWrite checks that only a heartbeat is answered ahead of a write, and
+// only when it has to wait for a tick.
+func TestHeartbeatOvertakesSlowWrite(t *testing.T) {
+	for slow, want := range map[bool][]int32{false: {1, HeartbeatXid, 2}, true: {HeartbeatXid, 1, 2}} {
+		b := newBench(t)
+		b.connect(5, "a")
+		b.call(5, tree.Operation{Op: tree.Create, Path: "/x"}, false)
+		b.step(protocols.Received{From: 5, Message: Call{Xid: HeartbeatXid, Operation: tree.Operation{Op: Ping}}})
+		b.call(5, tree.Operation{Op: Ping}, false)
+		if slow {
+			b.tickOnly()
+		}
+		b.commit()
+		var got []int32
+		for _, message := range b.got[5] {
+			got = append(got, message.(Answer).Xid)
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("with a slow commit (%v) the answers are %v, want %v", slow, got, want)
+		}
 	}
 }

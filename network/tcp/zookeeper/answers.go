@@ -29,6 +29,9 @@ func (c *connection) Send(message protocols.Message) bool {
 		}
 		r.asked = c.answered()
 	case zookeeper.Answer:
+		if m.Xid == zookeeper.HeartbeatXid && m.Result.Op == zookeeper.Ping {
+			c.moveHeartbeatFirst()
+		}
 		if r.asked = c.answered(); r.asked.code != tree.OK {
 			r.message = zookeeper.Answer{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
 		}
@@ -56,6 +59,20 @@ const writeTimePerByte = time.Nanosecond
 func (c *connection) hold(bytes int) {
 	c.own += bytes
 	c.port.output.add(bytes)
+}
+
+// moveHeartbeatFirst moves the oldest unanswered heartbeat to the front of the requests, because the
+// node may answer it ahead of them. The caller holds mu.
+func (c *connection) moveHeartbeatFirst() {
+	at := slices.IndexFunc(c.under[:c.admitted], func(r asked) bool {
+		// The node has got a ping in the place of a request that the port refuses.
+		return r.xid == zookeeper.HeartbeatXid && (r.op == zookeeper.Ping || r.code != tree.OK)
+	})
+	if at > 0 {
+		heartbeat := c.under[at]
+		copy(c.under[1:at+1], c.under[:at])
+		c.under[0] = heartbeat
+	}
 }
 
 // answered removes the answered request; mu is held.

@@ -152,7 +152,9 @@ func (a *Application) send(server protocols.NodeID, message protocols.Message) {
 		a.drop(server)
 	case zookeeper.Call:
 		if l := a.lines[server]; l != nil && l.conn != nil {
-			l.asked = append(l.asked, m.Operation.Op)
+			if m.Xid != zookeeper.HeartbeatXid { // The answer to a heartbeat may come out of order.
+				l.asked = append(l.asked, m.Operation.Op)
+			}
 			l.conn.Write(jute.AppendCall(nil, &m)) // an error shows where the connection is read
 		}
 	}
@@ -216,6 +218,8 @@ func (l *line) read(conn net.Conn, packet []byte, secret string) (protocols.Mess
 	switch {
 	case jute.IsEvent(packet):
 		return jute.DecodeEvent(packet)
+	case jute.IsHeartbeat(packet):
+		return jute.DecodeAnswer(packet, zookeeper.Ping)
 	case len(l.asked) == 0:
 		return nil, jute.ErrHeader
 	}

@@ -21,7 +21,7 @@
 // # Bounds
 //
 // One client's load must not cost another its session. So the server slows clients down instead of
-// dropping them, and answers each connection in order.
+// dropping them, and answers each connection in order; only heartbeats may overtake a slow write.
 //
 //   - Time. Connections take turns at the node (tcp.Admission). Pings go first, then cheap requests,
 //     then large requests and expensive reads, such as a list of thousands of children.

@@ -78,7 +78,7 @@ func (p *puppet) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 			}
 			p.asked <- m.Xid
 			behind := slices.ContainsFunc(p.held, func(held protocols.Send) bool { return held.To == e.From })
-			if behind || m.Operation.Op == tree.SetData {
+			if behind && m.Xid != service.HeartbeatXid || m.Operation.Op == tree.SetData {
 				p.held = append(p.held, protocols.Send{To: e.From, Message: answer})
 				return
 			}
@@ -297,6 +297,24 @@ func TestSessionIsOver(t *testing.T) {
 		t.Errorf("%+v", welcome)
 	}
 	c.ends()
+}
+
+// A heartbeat that the node answers early does not take the place of the requests before it.
+func TestHeartbeatAnsweredEarly(t *testing.T) {
+	s := newStage(t, zookeeper.Config{})
+	c, _ := s.connect(service.Hello{})
+	malformed := []byte("\x00\x00\x00\x09\x00\x00\x00\x02\x00\x00\x00\x01x")
+	c.write(slices.Concat(call(1, tree.SetData), malformed, call(service.HeartbeatXid, service.Ping)))
+	if got := c.answer(service.Ping); got.Xid != service.HeartbeatXid || got.Result.Code != tree.OK {
+		t.Errorf("first answer: %+v", got)
+	}
+	s.finishWrites()
+	if got := c.answer(tree.SetData); got.Xid != 1 || got.Result.Code != tree.OK {
+		t.Errorf("second answer: %+v", got)
+	}
+	if got := c.answer(0); got.Xid != 2 || got.Result.Code != tree.MarshallingError {
+		t.Errorf("third answer: %+v", got)
+	}
 }
 
 // What makes no sense is answered in its turn, and nothing of it reaches the node.

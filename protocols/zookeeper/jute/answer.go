@@ -40,8 +40,13 @@ func AppendEvent(to []byte, e zookeeper.Event) []byte {
 }
 
 // IsEvent reports whether a server's packet, after the Welcome, is an Event and not an Answer.
-func IsEvent(packet []byte) bool {
-	return len(packet) >= 4 && int32(binary.BigEndian.Uint32(packet)) == eventXid
+func IsEvent(packet []byte) bool { return hasXid(packet, eventXid) }
+
+// IsHeartbeat reports whether a server's packet, after the Welcome, answers a heartbeat.
+func IsHeartbeat(packet []byte) bool { return hasXid(packet, zookeeper.HeartbeatXid) }
+
+func hasXid(packet []byte, xid int32) bool {
+	return len(packet) >= 4 && int32(binary.BigEndian.Uint32(packet)) == xid
 }
 
 // DecodeEvent reads an event.
