@@ -16,7 +16,7 @@ const EnoughWork = "enough-work"
 // Work counts what the clients of a run on real processes got done.
 type Work struct {
 	Run string `json:"run"`
-	// Seconds is the time from the first fault to the last, including the pauses between them.
+	// Seconds is the time from the start of the first fault to the end of the last, including the pauses between them.
 	Seconds float64 `json:"seconds"`
 	// Due counts the operations that were to start in that time.
 	Due int `json:"due"`
@@ -60,18 +60,18 @@ func measureWork(result *Result, from, to time.Duration) Work {
 
 // checkWork measures the work of a run on real processes, and adds the verdict on it.
 func (j *judgement) checkWork() {
-	from, _, faulty := j.x.phases.faults()
-	to := j.x.phases.settled()
-	if faulty && to == from { // The only fault never ends.
-		to = j.result.Virtual
+	from, to, _ := j.x.phases.faults()
+	if j.x.run.Episodic { // What a swarm leaves broken for good is no part of its phase of faults.
+		to = j.x.phases.settled()
 	}
+	to = min(to, j.result.Virtual)
 	work := measureWork(j.result, from, to)
 	work.Skipped = j.x.conclusion.Skipped
 	j.result.Work = &work
 	if work.Needed == 0 {
 		return
 	}
-	fact := fmt.Sprintf("%d of %d operations were acknowledged in the %.0f s from the first fault to the last", work.Acknowledged, work.Due, work.Seconds)
+	fact := fmt.Sprintf("%d of %d operations were acknowledged in the %.0f s of faults", work.Acknowledged, work.Due, work.Seconds)
 	v := verdict.Verdict{Verdict: verdict.Holds, AsExpected: true, Fact: fact, Checked: 1}
 	if work.Acknowledged < work.Needed {
 		v = verdict.Verdict{Verdict: verdict.Unknown, Witness: fmt.Sprintf(

@@ -7,7 +7,8 @@
 // runs are alike: a seed determines what is tried, not the outcome.
 //
 // Anything in a scenario that real processes cannot do is left out, and reported at the
-// end.
+// end. A client that falls behind skips its overdue random requests, so that it asks at the
+// scenario's pace again as soon as it is served.
 //
 // The package may import scenarios and its language, network, network/tcp with cluster,
 // door and proxy, protocols and sim.

@@ -26,7 +26,7 @@ func (s *stage) known(id protocols.NodeID) bool {
 			continue
 		}
 		peer := &w.Nodes[pair.To-1]
-		if !peer.Up || peer.Paused || !w.Network.Reachable(id, pair.To) || !w.Network.Reachable(pair.To, id) {
+		if !peer.Up || peer.Paused || peer.Disk.Hung || !w.Network.Reachable(id, pair.To) || !w.Network.Reachable(pair.To, id) {
 			return false
 		}
 	}

@@ -56,8 +56,8 @@ func newTorture(l *lab) *cobra.Command {
 			"`" + tortureScenario + "`; with --mutant it plays `" + mutantScenario + "`, or another one that shows the mutant\n" +
 			"on real processes.\n\n" +
 			"Clients skip random requests that are overdue by half the scenario's deadline; these count as\n" +
-			"unanswered. A run is inconclusive (enough-work) if too few operations are acknowledged between its\n" +
-			"first fault and its last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
+			"unanswered. A run is inconclusive (enough-work) if too few operations are acknowledged while its\n" +
+			"faults last: drawn faults must let through a fifth of those due, or 40 a second, and\n" +
 			"scripted ones a fiftieth, unless the scenario bounds availability itself.\n\n" +
 			"A restarted node must find every write whose fsync was acknowledged (fsync-durability), unless a\n" +
 			"fault replaced its disk. At the end the nodes that the leader reaches must have equal copies\n" +
