@@ -236,6 +236,8 @@ const (
 	// stragglerWaitMin is the least time that the other peers get once enough have answered. They
 	// get more on slow links: twice as long as those answers took.
 	stragglerWaitMin = 500 * time.Millisecond
+	// censusRetryInterval is how often a peer that is down is tried again during one round.
+	censusRetryInterval = 50 * time.Millisecond
 )
 
 // founder is a node that starts: it asks its peers how the cluster began, or, if it knows,
@@ -349,9 +351,21 @@ func (f *founder) askAll(ctx context.Context, within time.Duration, probe bool) 
 	var mu sync.Mutex
 	answers = map[protocols.NodeID]Founding{}
 	start := time.Now()
+	var firstAttempts sync.WaitGroup
+	firstAttempts.Add(len(f.config.Peers))
+	waiting, endWaiting := context.WithCancel(ctx)
+	all.Go(func() {
+		firstAttempts.Wait()
+		endWaiting()
+	})
 	for id, address := range f.config.Peers {
 		all.Go(func() {
 			answer, err := f.ask(ctx, id, address, probe)
+			firstAttempts.Done()
+			// While a silent peer holds up the round, one that was down may come up and end the wait.
+			for err != nil && !errors.As(err, new(*refusal)) && Rest(waiting, censusRetryInterval) {
+				answer, err = f.ask(waiting, id, address, probe)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			if err == nil {

@@ -1,6 +1,7 @@
 package tcp
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net"
@@ -95,5 +96,39 @@ func TestCensusWaitsForADistantPeer(t *testing.T) {
 	}
 	if found, err := Found(t.Context(), config, []protocols.NodeID{1, 2}); err != nil || found.serial(1) == 0 {
 		t.Errorf("the older copy went unnoticed: %+v, %v", found, err)
+	}
+}
+
+// A node that starts while one peer is silent and the other is restarting waits only for the latter.
+func TestCensusNoticesAPeerThatComesUp(t *testing.T) {
+	t.Parallel()
+	peers := map[protocols.NodeID]string{}
+	var listeners []net.Listener
+	for id := protocols.NodeID(2); id <= 3; id++ {
+		listener, err := net.Listen("tcp", "127.0.0.1:0")
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer listener.Close()
+		peers[id], listeners = listener.Addr().String(), append(listeners, listener)
+	}
+	restarting := &Config{Cluster: "test", Self: 2, Peers: map[protocols.NodeID]string{1: ""}}
+	go func() {
+		for up := false; ; up = true {
+			conn, err := listeners[0].Accept()
+			if err != nil {
+				return
+			}
+			if up {
+				restarting.identify(conn, func(hello) Founding { return Founding{Disk: 2, Begun: true} })
+			}
+			conn.Close()
+		}
+	}()
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+	defer cancel()
+	f := &founder{config: Config{Cluster: "test", Self: 1, Peers: peers, Limits: Limits{Handshake: time.Hour}}, members: []protocols.NodeID{1, 2, 3}}
+	if answers, _ := f.askAll(ctx, time.Hour, true); len(answers) != 1 || ctx.Err() != nil {
+		t.Errorf("%d peers answered, %v", len(answers), ctx.Err())
 	}
 }
