@@ -96,6 +96,15 @@ func (b *budget) hasWaiters() bool {
 	return len(b.waiters) > 0
 }
 
+// partBytes is about the memory that each operation of a multi takes once it is decoded.
+const partBytes = 256
+
+// requestBytes returns the size of a request for all limits. A short packet may hold a multi of
+// hundreds of operations, which costs as much time and memory as a large request.
+func requestBytes(packet []byte, call *zookeeper.Call) int {
+	return len(packet) + partBytes*len(call.Operation.Parts)
+}
+
 func (r *asked) isLarge() bool { return r.bytes > smallRequestBytesMax }
 
 // hasUnboundedAnswer reports whether the request's size does not bound the time and the memory that

@@ -262,6 +262,16 @@ func TestLargeWritesWait(t *testing.T) {
 	}
 }
 
+// A multi of many operations counts as a large request, although its packet is short.
+func TestLongMultiIsLarge(t *testing.T) {
+	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{RequestBytes: 20 << 10}})
+	parts := slices.Repeat([]tree.Operation{{Op: tree.Delete, Path: "/a"}}, 100)
+	multi := jute.AppendCall(nil, &service.Call{Xid: 2, Operation: tree.Operation{Op: tree.Multi, Parts: parts}})
+	s.unbuffered(time.Minute).write(slices.Concat(call(1, tree.SetData), multi, multi))
+	s.awaitHeldBack(1)
+	s.finishWrites()
+}
+
 // Clients that begin a large request and never finish it do not keep others from sending theirs.
 func TestUnfinishedRequestsDoNotStarveOthers(t *testing.T) {
 	t.Parallel()

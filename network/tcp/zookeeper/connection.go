@@ -275,7 +275,7 @@ func (c *connection) read() error {
 	for c.awaitRoom(); !c.isOver(); c.awaitRoom() {
 		calls, under = calls[:0], under[:0]
 		bytes, now := 0, time.Time{}
-		for len(calls) == 0 || len(calls) < queuedRequestsMax && jute.HasPacket(c.reader) {
+		for len(calls) == 0 || len(calls) < queuedRequestsMax && bytes <= smallRequestBytesMax && jute.HasPacket(c.reader) {
 			packet, err := c.readPacket()
 			if err != nil {
 				return err
@@ -284,7 +284,7 @@ func (c *connection) read() error {
 				now = time.Now()
 			}
 			call, err := jute.DecodeCall(packet)
-			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: len(packet), at: now, audited: c.port.audited(&call.Operation)}
+			a := asked{op: call.Operation.Op, xid: call.Xid, bytes: requestBytes(packet, &call), at: now, audited: c.port.audited(&call.Operation)}
 			switch {
 			case err == jute.ErrHeader, err != nil && a.op == tree.Authenticate:
 				return dropFor(reasonMalformed, err.Error())
@@ -305,7 +305,7 @@ func (c *connection) read() error {
 				c.named(call.Operation.Identities)
 				c.mu.Unlock()
 			}
-			calls, under, bytes = append(calls, call), append(under, a), bytes+len(packet)
+			calls, under, bytes = append(calls, call), append(under, a), bytes+a.bytes
 		}
 		c.deliver(calls, under, bytes)
 		clear(calls)
@@ -336,7 +336,7 @@ var (
 	errConnectionOver = net.ErrClosed
 )
 
-// deliver queues requests for the node. Their packets have the given size in all.
+// deliver queues requests for the node. The sum of their sizes is bytes.
 func (c *connection) deliver(messages []protocols.Message, under []asked, bytes int) {
 	c.mu.Lock()
 	c.under = append(c.under, under...)

@@ -180,9 +180,20 @@ func list[T any](c *coder, v *[]T, least int) []T {
 }
 
 func (c *coder) texts(v *[]string) {
-	for i := range list(c, v, 4) {
-		c.text(&(*v)[i])
+	texts := list(c, v, 4)
+	if !c.writing {
+		for i := range texts {
+			c.text(&texts[i])
+		}
+		return
 	}
+	// A list may have 100,000 names, so this loop avoids the calls and the pointers of the general way.
+	out := c.out
+	for _, text := range texts {
+		text = surrogates(text)
+		out = append(binary.BigEndian.AppendUint32(out, uint32(len(text))), text...)
+	}
+	c.out = out
 }
 
 func (c *coder) acl(v *[]tree.ACL) {
