@@ -113,6 +113,10 @@
 // Every node logs a restore and a change of the members when it applies them, and counts
 // them in quorumlab_restores_total and quorumlab_member_changes_total.
 //
+// A node logs the start and the end of each snapshot that it sends to a peer or receives from
+// one, and counts them in quorumlab_snapshot_transfers_started_total, …_completed_total and
+// …_aborted_total, and their size in quorumlab_snapshot_transfer_bytes_total.
+//
 // Digests at the same mark are equal, or the copies differ. A node knows its digests at
 // the last two marks. The leader makes a mark about once a minute; a node whose digest
 // differs from the leader's logs an error and counts it in digest_mismatches_count.

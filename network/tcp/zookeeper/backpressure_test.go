@@ -315,17 +315,19 @@ func TestDropReasons(t *testing.T) {
 		c.write([]byte(packet))
 		c.ends()
 	}
-	http := s.dial()
-	http.write([]byte("GET / HTTP/1.1\r\n\r\n"))
-	http.ends()
+	for _, start := range []string{"GET / HTTP/1.1\r\n\r\n", "\x00\x08\x00\x00"} { // The second begins a Hello of 512 KiB.
+		c := s.dial()
+		c.write([]byte(start))
+		c.ends()
+	}
 	s.session().conn.Close()
 	leaving := s.session()
 	leaving.ask(tree.Operation{Op: tree.CloseSession})
 	leaving.ends()
 	silent, _ := s.connect(service.Hello{Timeout: 600})
 	silent.ends()
-	s.wantDrops(map[string]float64{"packet_too_large": 1, "malformed_request": 2, "session_expired": 1})
-	if got := s.word("mntr"); !strings.Contains(got, "zk_stale_sessions_expired\t1\n") || !strings.Contains(got, "zk_connection_drop_count\t4\n") {
+	s.wantDrops(map[string]float64{"packet_too_large": 1, "malformed_request": 3, "session_expired": 1})
+	if got := s.word("mntr"); !strings.Contains(got, "zk_stale_sessions_expired\t1\n") || !strings.Contains(got, "zk_connection_drop_count\t5\n") {
 		t.Errorf("mntr answers\n%s", got)
 	}
 }

@@ -212,7 +212,8 @@ func (b begun) Read(into []byte) (int, error) { return b.reader.Read(into) }
 
 // greet hands on the client's Hello.
 func (c *connection) greet() error {
-	if length, _ := jute.PeekLength(c.reader); length < 0 || length > c.port.config.Limits.Packet {
+	// A Hello has about 50 bytes. The low limit keeps connections without a session from taking memory.
+	if length, _ := jute.PeekLength(c.reader); length < 0 || length > min(smallRequestBytesMax, c.port.config.Limits.Packet) {
 		return dropFor(reasonMalformed, "its first bytes are not ZooKeeper's protocol; HTTP is served at the admin address")
 	}
 	packet, err := jute.ReadPacket(c.reader, c.port.config.Limits.Packet)

@@ -38,7 +38,8 @@
 //   - Connections. Those that have sent nothing count too, and are the first to make room.
 //
 // Every client that the server drops or refuses is counted by reason, and logged at a bounded rate
-// (drops.go). So is every session that expires.
+// (drops.go, quorumlab_clients_dropped_total). So is every session that expires, at the leader
+// (quorumlab_sessions_expired_total).
 //
 // # The other end
 //
