@@ -93,7 +93,7 @@ func (x *Running) whole() []protocols.NodeID {
 	var running []protocols.NodeID
 	for i := range w.Nodes {
 		if id := w.Nodes[i].ID; w.Nodes[i].Up {
-			apart := func(other protocols.NodeID) bool { return !bothWays(w, id, other) }
+			apart := func(other protocols.NodeID) bool { return !x.wellConnected(id, other) }
 			if x.phases.impaired(id) || slices.ContainsFunc(running, apart) {
 				return x.core(x.phases.settled())
 			}

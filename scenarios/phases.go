@@ -16,8 +16,12 @@ type phases struct {
 	normal func(from, to protocols.NodeID) network.Conditions // of the links before all changes
 	spans  []span
 	bent   []network.Pair // links whose conditions are worse than normal
-	losses []loss
-	cuts   map[string][]network.Pair // what each partition cut, by its name
+	// mtus holds the MTU of each link that has one now.
+	mtus map[network.Pair]uint64
+	// linksChanged is when links last changed while some had an MTU.
+	linksChanged time.Duration
+	losses       []loss
+	cuts         map[string][]network.Pair // what each partition cut, by its name
 }
 
 // loss describes a disk that was lost or partly damaged.
@@ -100,7 +104,8 @@ func (p *phases) fault(w *sim.World, f *sim.Fault, now time.Duration) {
 		p.healed(&w.Network, now)
 	case sim.SetLinks:
 		p.bend(f)
-		p.turn(len(p.bent) > 0, language.FaultLinks, at, now)
+		p.recordMTUs(f, now)
+		p.turn(len(p.bent)+len(p.mtus) > 0, language.FaultLinks, at, now)
 	case sim.SlowNode:
 		p.turn(f.By > 0, language.FaultSlow, at, now)
 	case sim.SlowDisk:
@@ -192,6 +197,7 @@ func worse(now, normal network.Conditions) bool {
 	}
 	now.Loss, now.Duplicate = max(now.Loss, normal.Loss), max(now.Duplicate, normal.Duplicate)
 	now.Reorder, now.Corrupt = max(now.Reorder, normal.Reorder), max(now.Corrupt, normal.Corrupt)
+	now.MTU = normal.MTU // See recordMTUs.
 	return now != normal
 }
 
@@ -211,7 +217,7 @@ func (p *phases) faults() (from, to time.Duration, ok bool) {
 // settled returns the last time a fault began or ended; 0 if there was none. From then on
 // nothing changes, though things may stay broken.
 func (p *phases) settled() time.Duration {
-	last := time.Duration(0)
+	last := p.linksChanged
 	for _, s := range p.spans {
 		last = max(last, s.from)
 		if s.to != sim.Forever {
@@ -219,11 +225,6 @@ func (p *phases) settled() time.Duration {
 		}
 	}
 	return last
-}
-
-// lasts reports whether a fault of the given kind is still active.
-func (p *phases) lasts(kind language.FaultKind) bool {
-	return slices.ContainsFunc(p.spans, func(s span) bool { return s.to == sim.Forever && s.kind == kind })
 }
 
 // impaired reports whether a fault in the node itself is still active.

@@ -23,6 +23,7 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.cuts = sim.Stream(seed, "cuts", 0)
+	s.grays = sim.Stream(seed, "gray failures", 0)
 	s.aims = network.Below(&s.cuts, 4) == 0
 	s.handsOver = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
 	s.workload()
@@ -58,6 +59,7 @@ type swarm struct {
 	mounts    sim.Random // draws which disks are exchanged
 	extras    sim.Random // see sometimes
 	cuts      sim.Random // see interrupt
+	grays     sim.Random // draws gray failures
 	aims      bool       // this seed cuts after messages
 	handsOver bool       // this seed adds handovers to crashes
 	nodes     int
@@ -76,6 +78,8 @@ type swarm struct {
 	gone   bool
 	halted []protocols.NodeID // those that need another disk: see repair
 	until  time.Duration      // the end of the part that is drawn: see parts
+	// grayUntil is when the latest passing gray failure ends.
+	grayUntil time.Duration
 }
 
 func (s *swarm) draw() {
@@ -157,6 +161,7 @@ func (s *swarm) part(at time.Duration, long bool) {
 		default:
 			s.fault(s.kinds[s.below(len(s.kinds))], at, lasts)
 			s.interrupt(at, lasts)
+			s.passingGrayFailure(at, lasts)
 		}
 	}
 }
@@ -192,6 +197,9 @@ func (s *swarm) settle(at time.Duration) {
 	}
 	if s.run.Program != nil {
 		return // as in Maelstrom, all is healed: the final reads are at every node
+	}
+	if s.lastingGrayFailure(order, at) {
+		return
 	}
 	outside := order[len(core):]
 	cut := s.allows(language.FaultPartition)

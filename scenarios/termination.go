@@ -9,7 +9,6 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
 	"quorumlab/sim"
 )
 
@@ -17,7 +16,8 @@ import (
 // begins must succeed within the run's bound, and nodes must have recovered what their
 // disks lost. This is required only if the healthy nodes are enough for the protocol, with
 // its parameters. For operations, some client must also still ask those nodes in the second
-// half of that time, when elections are over, and the links must lose no call.
+// half of that time, when elections are over, and the links must lose no call. While a gray
+// failure lasts, only some writes count (gray.go), and only in that second half.
 func (j *judgement) termination() (verdict.Judgement, string) {
 	x := j.x
 	if x.run.Liveness == 0 {
@@ -26,10 +26,16 @@ func (j *judgement) termination() (verdict.Judgement, string) {
 	from := x.phases.settled()
 	due := from + x.run.Liveness
 	core := x.core(from)
+	gray := x.phases.grayFailureLasts()
+	exposed := !gray // A node cannot notice its gray failure before somebody writes.
 	asked, served := false, false
 	for i := range j.result.History {
 		op := &j.result.History[i]
-		if time.Duration(op.Invoke) < from || op.Error == measure.Unsupported {
+		if time.Duration(op.Invoke) < from || op.Error == measure.Unsupported || gray && !x.probesGrayFailure(op, core) {
+			continue
+		}
+		if gray && time.Duration(op.Invoke) < from+x.run.Liveness/2 {
+			exposed = exposed || time.Duration(op.Invoke) < from+x.run.Liveness/4
 			continue
 		}
 		served = served || measure.Served(op) && time.Duration(op.Return) <= due
@@ -38,19 +44,24 @@ func (j *judgement) termination() (verdict.Judgement, string) {
 	}
 	late := slices.IndexFunc(core, func(id protocols.NodeID) bool { return x.phases.lacks(id, due) })
 	switch {
-	case late >= 0 && due <= x.run.Until && !x.phases.lasts(language.FaultLinks):
+	case late >= 0 && due <= x.run.Until && len(x.phases.bent) == 0:
 		return verdict.Violated, fmt.Sprintf("%s did not get back by %v what its disk had lost, though from %v on the others had it",
 			x.run.Cluster.Nodes[core[late]-1].Name, due, from)
 	case served:
 		return verdict.Holds, ""
-	case x.phases.lasts(language.FaultLinks):
+	case len(x.phases.bent) > 0:
 		return verdict.Unknown, "at the end the links are still worse than at the start"
 	case len(core) == 0:
 		return verdict.Unknown, fmt.Sprintf("the protocol waits by design: the nodes that are up, undamaged, at their usual speed and connected after %v are not enough for it, or any of them may be left out", from)
 	case due > x.run.Until:
 		return verdict.Unknown, fmt.Sprintf("the run ends at %v, before progress is due at %v", x.run.Until, due)
+	case !exposed:
+		return verdict.Unknown, fmt.Sprintf("no client wrote a large enough value at a healthy node soon after %v, so the gray failure could not be noticed in time", from)
 	case !asked:
 		return verdict.Unknown, fmt.Sprintf("no client asked one of the nodes that are whole, and cannot be left out, late enough after %v and in time for an answer by %v", from, due)
+	}
+	if gray {
+		return verdict.Violated, fmt.Sprintf("a gray failure of a minority stops the healthy nodes: none of their writes between %v and %v succeeded", from+x.run.Liveness/2, due)
 	}
 	return verdict.Violated, fmt.Sprintf("no operation that began after %v, when the last fault was over, succeeded by %v", from, due)
 }
@@ -97,7 +108,7 @@ func (x *Running) around(position int, sets [][]protocols.NodeID) (group []proto
 	w := x.sim.World
 	for k := range w.Nodes {
 		cell := &w.Nodes[(position+k)%len(w.Nodes)]
-		apart := func(other protocols.NodeID) bool { return !bothWays(w, cell.ID, other) }
+		apart := func(other protocols.NodeID) bool { return !x.wellConnected(cell.ID, other) }
 		if cell.Up && !x.phases.impaired(cell.ID) && belongs(cell.ID, sets) && !slices.ContainsFunc(group, apart) {
 			group = append(group, cell.ID)
 		}

@@ -210,6 +210,7 @@ func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effect
 	if !s.Done(mark) {
 		return
 	}
+	n.DiskHealth.OnPersisted(out)
 	for len(s.Held) > 0 && s.Held[0].Write <= s.Durable {
 		held := s.Held[0]
 		s.Held = s.Held[1:]
@@ -276,6 +277,8 @@ func (m Accepted) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	g := &n.Leading
 	first := n.Chosen + 1
+	g.Progress = protocols.Watchdog{}
+	n.Candidacy.OnLeaderWorks()
 	for len(g.Open) > 0 && g.Open[0].Chosen {
 		g.Open = g.Open[1:]
 		n.apply(out)
@@ -377,6 +380,9 @@ func pause(bytes int) uint64 { return 1 + uint64(bytes/batchBytes) }
 func (n *Node) dueAgain(w *Wait) bool {
 	if !w.Handed {
 		return true
+	}
+	if n.starvedBytes() > 0 {
+		return false // On a stream the command would block the report of its loss.
 	}
 	pause := pause(machine.SizeOf(w.Command))
 	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.To != n.Leader)

@@ -111,7 +111,7 @@ func (n *Node) hand(now time.Duration, w *Wait, out *protocols.Effects) {
 		n.enqueue(Command{Client: w.Client, Request: w.Request, Command: w.Command})
 	case n.Options.AllPropose:
 		// If the timer runs although nothing has failed, it is only waiting for a leader.
-		if n.Leading.Stage == 0 && (!n.Armed || n.Failures == 0) && n.votes(n.Chosen+1) {
+		if n.Leading.Stage == 0 && (!n.Armed || n.Failures == 0) && n.votes(n.Chosen+1) && !n.DiskHealth.Stalled {
 			n.disarm(out)
 			n.prepare(now, out)
 		}
@@ -190,6 +190,7 @@ func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *
 		return
 	}
 	w := &n.Waits[at]
+	n.Starvation.OnApplied(machine.SizeOf(c.Command))
 	if _, change := c.Command.(protocols.Reconfigure); change {
 		w.Handed, w.Force = true, n.latest().From
 		return

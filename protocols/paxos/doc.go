@@ -31,6 +31,8 @@
 //     leader's lease, as a command in the log, or locally.
 //   - Members (configuration.go): a command in slot i that changes the members takes
 //     effect from slot i+alpha on. Other nodes follow as learners.
+//   - Gray failures (gray.go): a node whose disk has stalled is silent, and a leader that is
+//     heard but gets nothing chosen gives way.
 //   - Recovery (recovery.go): a node continues with what its disk kept. With another
 //     disk, even an older copy of its own, it comes back as a new acceptor, without a
 //     vote until a readmission has gone through the log. If its votes are damaged, it

@@ -32,7 +32,8 @@ func (n *Node) follow(from int, ballot Ballot, out *protocols.Effects) {
 		n.depose("heard another leader", out)
 	}
 	n.Leader = n.Nodes[from]
-	n.Failures, n.Bereft = 0, false
+	n.Failures, n.Bereft, n.Unhelpful = 0, false, 0
+	n.Candidacy.OnLeaderWorks()
 	n.disarm(out)
 }
 
@@ -127,7 +128,7 @@ func (n *Node) again(out *protocols.Effects) {
 	if n.Options.Backoff {
 		longest = n.Options.Tick << min(n.Failures, backoffMost)
 	}
-	out.SetTimer(protocols.Timer{Name: timerElection}, 0, longest)
+	n.setElectionTimer(longest, out)
 }
 
 // electionOnTick counts the silence, and the time that an attempt takes.
@@ -136,7 +137,7 @@ func (n *Node) electionOnTick(out *protocols.Effects) {
 	if g.Stage != 0 && g.Stage != Established {
 		if g.Age++; g.Age > n.attempt() {
 			n.tellLost(out)
-			n.depose("no quorum answered in time", out)
+			n.loseQuorum("no quorum answered in time", out)
 			n.Silence = n.Options.Election
 			n.Failures++
 		} else {
@@ -180,7 +181,7 @@ func (n *Node) arm(out *protocols.Effects) {
 	if n.Options.Backoff {
 		longest <<= min(n.Failures, silentMost)
 	}
-	out.SetTimer(protocols.Timer{Name: timerElection}, 0, longest)
+	n.setElectionTimer(longest, out)
 }
 
 // repeatAttempt asks the nodes that have not answered again, and re-requests the chosen
@@ -202,7 +203,7 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 	n.Armed = false
 	votes := n.votes(n.Chosen + 1)
 	wanted := votes && n.Options.AllPropose && len(n.Waits) > 0
-	if n.Leading.Stage != 0 || n.Leader != 0 && !wanted || !n.member(n.Position, n.Chosen+1) {
+	if n.Leading.Stage != 0 || n.Leader != 0 && !wanted || !n.member(n.Position, n.Chosen+1) || n.DiskHealth.Stalled {
 		return
 	}
 	if votes && !n.Bereft && (!n.Options.Canvass || n.Options.AllPropose) {

@@ -118,6 +118,8 @@ type Heartbeat struct {
 	Round   uint64
 	Chosen  uint64
 	Lineage protocols.Nonce // see Commit
+	// Padding is empty unless the leader tests large messages (gray.go).
+	Padding protocols.Padding
 }
 
 // HeartbeatReply reports that the sender got a heartbeat while it had promised nothing
@@ -127,6 +129,11 @@ type HeartbeatReply struct {
 	Round  uint64
 	Unsure uint64
 	Disk   uint64
+	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
+	// are lost, or 0 if it has no such loss to report.
+	StarvedBytes int
+	// Padding is that of the message which this one answers.
+	Padding protocols.Padding
 }
 
 // Canvass (pre-vote) asks whether a Prepare would be welcome.

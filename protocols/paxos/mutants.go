@@ -197,6 +197,16 @@ check: {from: 5s, clients: 2, timers: 1}
 		World: protocols.World{Breaks: "linearizable", Steps: 14, Set: protocols.Settings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
 		Rule:  mutant.After(endSession),
 	},
+	{
+		Name: "paxos-leader-never-gives-way", Property: "termination",
+		Error:    "a leader stays as long as its heartbeats are answered, although its large messages are lost",
+		Source:   "an earlier version of this package",
+		Scenario: "paxos-gray-failures", Seeds: 20, Seed: 1,
+		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Rule: mutant.Alters(func(n *Node) {
+			n.Candidacy, n.Starvation, n.Leading.Progress = protocols.Candidacy{}, protocols.Starvation{}, protocols.Watchdog{}
+		}),
+	},
 }
 
 // forgetPromises keeps promises made to others off the disk.

@@ -28,12 +28,12 @@ const (
 	timerElection = "election" // who tries first to lead is chosen by its range
 )
 
-// Step implements protocols.Node. The clock is read for leases and nonces.
+// Step implements protocols.Node. The clock is read for leases, nonces and gray failures.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Received:
 		position, known := n.lookup(e.From)
-		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.heeds(e) {
+		if m, ok := e.Message.(message); ok && known && e.From != n.Self && n.heeds(e) && !n.DiskHealth.Stalled {
 			m.arrive(n, now, position, out)
 		}
 	case protocols.Persisted:
@@ -46,12 +46,15 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 			n.onTick(now, out)
 		case timerElection:
 			n.onElection(now, out)
+		case protocols.ForgetFailuresTimer:
+			n.Candidacy = protocols.Candidacy{}
 		}
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Disconnected: // whatever was lost is asked for again
 	}
 	n.flush(out)
+	n.checkHealth(now, out)
 }
 
 // message is sent between nodes and defines how it is handled on arrival. From is the
@@ -69,6 +72,10 @@ func (n *Node) onTick(now time.Duration, out *protocols.Effects) {
 	}
 	n.learnerOnTick(out)
 	n.clientsOnTick(now, out)
+	if n.DiskHealth.Stalled {
+		return
+	}
+	n.watchForwardedWrites()
 	n.leaderOnTick(now, out)
 	n.electionOnTick(out)
 }

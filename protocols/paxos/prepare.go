@@ -99,7 +99,7 @@ func (n *Node) promise(m Prepare) Promise {
 
 func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || n.resignsIfBehind(m.Chosen, out) {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || n.ignoresPromise(from, m.Chosen) || n.resignsIfBehind(m.Chosen, out) {
 		return
 	}
 	n.takeUpVotes(from, m.Chosen, m.Accepted, out)
@@ -158,6 +158,9 @@ func (n *Node) resignsIfBehind(chosen uint64, out *protocols.Effects) bool {
 // takeUpVotes processes the contents of a promise, or of a part of one.
 func (n *Node) takeUpVotes(from int, chosen uint64, votes []Vote, out *protocols.Effects) {
 	g := &n.Leading
+	if chosen > max(g.Known, n.Chosen) {
+		g.Ahead = bit(from)
+	}
 	g.Known = max(g.Known, chosen)
 	for _, vote := range votes {
 		g.Settled = max(g.Settled, vote.Chosen)
@@ -227,7 +230,7 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 			return
 		}
 		g.Stage, g.Age, g.OpenBytes = Recovering, 0, 0
-		g.Next = n.Chosen + 1
+		g.Next, g.Progress = n.Chosen+1, protocols.Watchdog{}
 		g.Inherited = slices.DeleteFunc(g.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		n.Leader = n.Self
 		n.tellResumed(out)
@@ -250,7 +253,7 @@ func (n *Node) establish(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	g.Stage = Established
-	n.Failures, n.Bereft = 0, false
+	n.Failures, n.Bereft, n.Unhelpful = 0, false, 0
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(g.Ballot)})
 	n.takeUp(now, out)
 }
@@ -320,7 +323,8 @@ func (m Continue) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 
 func (m PromisePart) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk || n.resignsIfBehind(m.Chosen, out) {
+	if g.Stage < Preparing || m.Ballot != g.Ballot || g.Answered&bit(from) != 0 && g.Disks[from] == m.Disk ||
+		n.ignoresPromise(from, m.Chosen) || n.resignsIfBehind(m.Chosen, out) {
 		return
 	}
 	if g.Told == nil {

@@ -34,7 +34,7 @@ func Protocol() protocols.Protocol {
 			"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
-		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed},
+		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
 		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 		Milestones: milestones(),
 		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.

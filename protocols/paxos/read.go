@@ -197,7 +197,7 @@ func (n *Node) beat(now time.Duration, out *protocols.Effects) {
 	g.Round++
 	g.Acked[n.Position], g.AckedAs[n.Position] = g.Round, n.Life.Disk
 	n.grantSelf(now)
-	n.tell(everybody, Heartbeat{Ballot: g.Ballot, Round: g.Round, Chosen: n.Chosen, Lineage: n.Lineage}, out)
+	n.tell(everybody, Heartbeat{Ballot: g.Ballot, Round: g.Round, Chosen: n.Chosen, Lineage: n.Lineage, Padding: g.Padding}, out)
 	n.renew(out)
 	n.confirmReads(now, out)
 }
@@ -208,7 +208,11 @@ func (m Heartbeat) arrive(n *Node, now time.Duration, from int, out *protocols.E
 	}
 	n.follow(from, m.Ballot, out)
 	n.grant(now, n.Nodes[from])
-	out.Send(n.Nodes[from], HeartbeatReply{Ballot: m.Ballot, Round: m.Round, Disk: n.Life.Disk, Unsure: n.unsure().Slot})
+	n.Starvation.OnHeartbeat(m.Padding)
+	out.Send(n.Nodes[from], HeartbeatReply{
+		Ballot: m.Ballot, Round: m.Round, Disk: n.Life.Disk, Unsure: n.unsure().Slot,
+		StarvedBytes: n.starvedBytes(), Padding: m.Padding,
+	})
 	n.hear(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 }
 
@@ -218,6 +222,7 @@ func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protoc
 		return
 	}
 	g.Heard[from] = 0
+	n.probeLargeMessages(from, &m)
 	g.Fill = max(g.Fill, m.Unsure)
 	if g.Disks[from] != m.Disk && n.at(n.Chosen+1).has(n.Nodes[from], m.Disk) {
 		g.Answered &^= bit(from) // what the lost disk promised the new one did not
@@ -247,7 +252,7 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	if heard < n.needed(c) {
-		n.depose("no contact to a quorum", out)
+		n.loseQuorum("no contact to a quorum", out)
 		return
 	}
 	n.proposeReadmissions(out)

@@ -63,6 +63,15 @@ type Node struct {
 	Leading Leading
 	Lease   Grant
 
+	// DiskHealth detects a stalled disk (gray.go).
+	DiskHealth protocols.DiskHealth
+	// Candidacy says whether the node gives way to other candidates.
+	Candidacy protocols.Candidacy
+	// Starvation detects forwarded writes that never reach the leader.
+	Starvation protocols.Starvation
+	// Unhelpful is the set of nodes whose promises made the last attempts wait in vain for chosen slots.
+	Unhelpful uint64
+
 	// Waits are the commands that clients asked of this node, Reads the reads
 	// whose index it waits for, both in the order asked.
 	Waits      []Wait
@@ -181,6 +190,14 @@ type Leading struct {
 	Told []Told
 	// Known is the highest Chosen that a promise reported.
 	Known uint64
+	// Ahead is the node that first reported Known, as a set, if that was more than this node had.
+	Ahead uint64
+	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
+	Progress protocols.Watchdog
+	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
+	Padding protocols.Padding
+	// Echoed is the set of nodes that have echoed it.
+	Echoed uint64
 	// Inherited are the votes that promises reported, the highest for each slot, in slot
 	// order.
 	Inherited []Vote

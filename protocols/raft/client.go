@@ -135,6 +135,7 @@ func (n *Node) execute(c Command, out *protocols.Effects) {
 	if i < 0 {
 		return
 	}
+	n.Starvation.OnApplied(c.Size())
 	if fresh {
 		out.Reply(c.Client, c.Request, result)
 	} else {
@@ -170,6 +171,7 @@ func (n *Node) onRetryTimeout(now time.Duration, out *protocols.Effects) {
 		}
 	}
 	c.Writes = waiting
+	n.watchForwardedWrites()
 	n.retryReads(now, patience, out)
 }
 

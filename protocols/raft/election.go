@@ -44,13 +44,15 @@ func (n *Node) follow(now time.Duration, leader protocols.NodeID, out *protocols
 	n.resetElectionTimer(out)
 	if n.Leader != leader {
 		n.Leader = leader
+		n.Candidacy.OnLeaderWorks()
 		n.resubmit(now, out)
 	}
 }
 
 // resetElectionTimer leaves the random choice, which breaks ties, to the environment.
 func (n *Node) resetElectionTimer(out *protocols.Effects) {
-	out.SetTimer(electionTimer, n.Options.timeout(), 2*n.Options.timeout())
+	backoff := n.Candidacy.Backoff(n.Options.backoff())
+	out.SetTimer(electionTimer, backoff+n.Options.timeout(), backoff+2*n.Options.timeout())
 }
 
 func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
@@ -59,6 +61,7 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	n.reportLostDisks(out)
 	n.mend(out)
 	switch {
+	case n.DiskHealth.Stalled:
 	case !n.eligible() && (!n.Stranded || n.damaged()) || n.boundByLease(now):
 	case n.Options.PreVote || n.Stranded:
 		n.become(PreCandidate, out)
@@ -164,6 +167,7 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 func (n *Node) onHeartbeatTimeout(now time.Duration, out *protocols.Effects) {
 	if !n.quorum(n.configuration(), n.responsive) {
 		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: noQuorum})
+		n.recordLostQuorum(out)
 		n.become(Follower, out)
 		return
 	}

@@ -51,6 +51,8 @@ type AppendEntries struct {
 	// Round and Lease come back in the reply (read.go).
 	Round uint64
 	Lease time.Duration
+	// Padding is empty unless the leader tests large messages (gray.go).
+	Padding protocols.Padding
 }
 
 // AppendReply answers AppendEntries, and the last chunk of a snapshot.
@@ -62,6 +64,11 @@ type AppendReply struct {
 	Match Position
 	Round uint64
 	Lease time.Duration
+	// StarvedBytes is the size from which on the writes that the sender forwards to this leader
+	// are lost, or 0 if it has no such loss to report.
+	StarvedBytes int
+	// Padding is that of the message which this one answers.
+	Padding protocols.Padding
 }
 
 // InstallSnapshot carries one chunk of the state as of Last.

@@ -116,6 +116,16 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 		World: protocols.World{None: "exploration does not damage records"},
 		Rule:  mutant.Alters(func(n *Node) { n.Meta.Had = Position{} }),
 	},
+	{
+		Name: "raft-leader-never-gives-way", Property: "termination",
+		Error:    "a leader stays as long as its heartbeats are answered, although its large messages are lost",
+		Source:   "an earlier version of this package",
+		Scenario: "raft-gray-failures", Seeds: 20, Seed: 1,
+		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Rule: mutant.Alters(func(n *Node) {
+			n.Candidacy, n.Starvation, n.Leadership.Progress = protocols.Candidacy{}, protocols.Starvation{}, protocols.Watchdog{}
+		}),
+	},
 }
 
 // changeEarly proposes the waiting requests as if the leader's no-op were committed.

@@ -11,6 +11,7 @@ var (
 	electionTimer  = protocols.Timer{Name: "election"}  // of everybody but the leader
 	heartbeatTimer = protocols.Timer{Name: "heartbeat"} // of the leader, every tick
 	retryTimer     = protocols.Timer{Name: "retry"}     // every tick while clients wait
+	forgetTimer    = protocols.Timer{Name: protocols.ForgetFailuresTimer}
 )
 
 // Step implements protocols.Node. Handlers record what an event means; whatever has become
@@ -23,7 +24,9 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)
 	case protocols.Received:
-		n.receive(now, e.From, e.Message, out)
+		if !n.DiskHealth.Stalled {
+			n.receive(now, e.From, e.Message, out)
+		}
 	case protocols.Persisted:
 		n.onPersisted(now, e.Mark, out)
 	case protocols.Requested:
@@ -36,6 +39,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 			n.onHeartbeatTimeout(now, out)
 		case retryTimer:
 			n.onRetryTimeout(now, out)
+		case forgetTimer:
+			n.Candidacy = protocols.Candidacy{}
 		}
 	case protocols.Disconnected: // whatever was lost is sent again
 	}
@@ -46,6 +51,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		n.replicate(out)
 		n.handOver(out)
 	}
+	n.checkHealth(now, out)
 	n.serveClients(out)
 }
 

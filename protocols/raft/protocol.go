@@ -33,7 +33,7 @@ func Protocol() protocols.Protocol {
 			protocols.Milestones(protocols.Restored, protocols.Configured, protocols.Lost, protocols.Leased, protocols.Lapsed),
 			protocols.Synchronized.With(bySnapshot, byFetching), SteppedDown.With(noQuorum, handedOver),
 		),
-		Rare: []protocols.NoteKind{protocols.Halted, protocols.Resumed},
+		Rare: []protocols.NoteKind{protocols.Halted, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
 		// A write and a read in a cluster with a leader, an election at any moment, and a crash
 		// that may cost the disk.
 		World:    protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),

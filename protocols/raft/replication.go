@@ -65,11 +65,13 @@ func (n *Node) sendAppend(p *Peer, prev uint64, entries []Entry, out *protocols.
 	p.Told = max(p.Told, min(n.Commit, p.Match))
 	out.Send(p.Server.Node, AppendEntries{
 		Term: n.Meta.Term, Prev: n.Log.at(prev), Entries: entries, Commit: n.Commit, Round: own.Round, Lease: own.Lease,
+		Padding: n.Leadership.Padding,
 	})
 }
 
 func (n *Node) onAppendEntries(m AppendEntries, out *protocols.Effects) {
-	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease}
+	n.Starvation.OnHeartbeat(m.Padding)
+	reply := AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Prev, Round: m.Round, Lease: m.Lease, StarvedBytes: n.starvedBytes(), Padding: m.Padding}
 	// Entries that the log has are skipped: a late message must not cut off later ones.
 	entries := m.Entries
 	for len(entries) > 0 && n.Log.matches(entries[0].At) {
@@ -104,8 +106,12 @@ func (n *Node) onAppendReply(from protocols.NodeID, m AppendReply, out *protocol
 		*p = Peer{Server: Server{from, m.Disk}, Next: p.Next, Probing: true, Awaits: p.Awaits}
 	}
 	p.Silence, p.Round, p.Lease = 0, max(p.Round, m.Round), max(p.Lease, m.Lease)
+	n.probeLargeMessages(p, &m)
 	switch {
 	case m.Rejected == 0:
+		if m.Match.Index > p.Match && p.Match <= n.Commit && from != n.Self.Node {
+			n.recordProgress(p)
+		}
 		p.Match = max(p.Match, m.Match.Index)
 		p.InFlight = slices.DeleteFunc(p.InFlight, func(last uint64) bool { return last <= p.Match })
 		if p.Match >= p.Next-1 || len(p.Sending.Chunks) > 0 && p.Match >= p.Sending.Last.Index {
@@ -141,7 +147,9 @@ func (n *Node) commitAsLeader(index uint64, out *protocols.Effects) {
 	established := n.Commit < n.Leadership.First && index >= n.Leadership.First
 	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.at(index)})
 	n.commit(index, out)
+	n.Leadership.Progress = protocols.Watchdog{}
 	if established {
+		n.Candidacy.OnLeaderWorks()
 		out.Note(protocols.Note{Kind: protocols.Leading, Term: n.Meta.Term})
 	}
 	n.checkAdmitted(out)

@@ -86,6 +86,7 @@ func (n *Node) sendChunk(p *Peer, out *protocols.Effects) {
 func (n *Node) onSnapshotReply(from protocols.NodeID, m SnapshotReply, out *protocols.Effects) {
 	if p := n.peer(from); p != nil && p.Sending.Last == m.Last && p.Sending.Next != m.Next {
 		p.Sending.Next = m.Next
+		n.recordProgress(p)
 		n.sendChunk(p, out)
 	}
 }

@@ -41,6 +41,13 @@ type Node struct {
 	Receiving machine.Assembly // the chunks of a snapshot that have arrived
 	Stranded  bool             // it has found, or was told, that most voters have lost their disks
 	Halted    bool
+
+	// DiskHealth detects a stalled disk (gray.go).
+	DiskHealth protocols.DiskHealth
+	// Candidacy says whether the node gives way to other candidates.
+	Candidacy protocols.Candidacy
+	// Starvation detects forwarded writes that never reach the leader.
+	Starvation protocols.Starvation
 }
 
 // Server is what votes: a node with a particular disk (protocols.Disk.Serial). With another
@@ -102,6 +109,8 @@ type Peer struct {
 
 	// Silence counts the heartbeats since its last reply.
 	Silence uint64
+	// Echoed is true if it has echoed the current Leadership.Padding.
+	Echoed bool
 	// Round and Lease are the highest that it has acknowledged (read.go). Those of the
 	// leader itself are the ones that it currently sends.
 	Round uint64
@@ -114,6 +123,10 @@ type Leadership struct {
 	First uint64
 	// Proposed holds each client's request that is in the log but not applied yet.
 	Proposed map[protocols.ClientID]uint64
+	// Progress measures how long entries have been uncommitted while no voter got any nearer to them.
+	Progress protocols.Watchdog
+	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
+	Padding protocols.Padding
 	// Reads wait for a round of heartbeats.
 	Reads []Unconfirmed
 	// Lease is until when, by its own clock, no other leader can be elected.

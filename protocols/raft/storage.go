@@ -55,6 +55,7 @@ func (n *Node) sendWhenDurable(to protocols.NodeID, message protocols.Message, o
 func (n *Node) onPersisted(now time.Duration, mark uint64, out *protocols.Effects) {
 	s := &n.Storage
 	s.Durable = mark
+	n.DiskHealth.OnPersisted(out)
 	for len(s.Held) > 0 && s.Held[0].Mark <= mark {
 		held := s.Held[0]
 		s.Held = s.Held[1:]

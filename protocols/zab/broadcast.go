@@ -74,6 +74,7 @@ func (n *Node) leaderOnDurable(out *protocols.Effects) {
 		n.commit(out)
 		return
 	}
+	n.chooseEpoch(out)
 	n.promise(out)
 	n.leaderAdopt(out)
 }
@@ -103,7 +104,7 @@ func (n *Node) commit(out *protocols.Effects) {
 		zxid = n.committable() // what comes after is the new members' to decide
 	}
 	if zxid > g.Committed {
-		g.Committed = zxid
+		g.Committed, g.Progress = zxid, protocols.Watchdog{}
 		n.tellCommitted(false, out)
 		n.deliver(zxid, out)
 	}

@@ -1,6 +1,9 @@
 package zab
 
-import "quorumlab/protocols"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/machine"
+)
 
 // A client's write must take effect once, however often and wherever it is submitted, and
 // must be answered only from delivered transactions. A node refuses only requests that it
@@ -100,6 +103,7 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 		return
 	}
 	n.Writes = behind(n.Writes)
+	n.Starvation.OnApplied(machine.SizeOf(t.Command))
 	if _, _, over := n.Sessions.Answered(t.Client, t.Request); fresh || !over { // else its result is lost
 		out.Reply(t.Client, t.Request, result)
 	}

@@ -20,7 +20,7 @@ func (n *Node) introduce(out *protocols.Effects) {
 	f.Stage = Introduced
 	info := FollowerInfo{
 		Disk: n.Disks[n.Position], Attempt: f.Attempt, AcceptedEpoch: n.AcceptedEpoch, Version: n.Active.Configuration.Version,
-		HandedOver: n.HandedOver,
+		HandedOver: n.HandedOver, StarvedBytes: n.starvedBytes(),
 	}
 	if n.Role == ObservingLeader {
 		out.Send(f.Leader, ObserverInfo(info))
@@ -74,6 +74,7 @@ func (n *Node) admit(position int, m FollowerInfo) {
 		Deadline: tick + n.Options.InitLimit + n.Options.SyncLimit,
 		Informed: l.Informed, Promised: l.Promised, Synced: l.Synced,
 	}
+	n.suspectLoss(m.StarvedBytes)
 	if g.Epoch == 0 {
 		g.EpochSeen = max(g.EpochSeen, m.AcceptedEpoch)
 		l.Informed = true
@@ -86,6 +87,10 @@ func (n *Node) chooseEpoch(out *protocols.Effects) {
 	g := &n.Leading
 	switch {
 	case g.Epoch != 0:
+		return
+	case n.DiskHealth.Fsync.Waited > n.Options.syncTimeout():
+		// A disk that hangs would collect one epoch for each attempt. When it recovers, an epoch
+		// above that of the working leader would depose it.
 		return
 	case n.quorum(func(p int) bool { return g.Learners[p].Informed }):
 		g.Epoch = g.EpochSeen + 1

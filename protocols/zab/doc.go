@@ -36,6 +36,8 @@
 //     of silent clients, by a transaction.
 //   - A leader without recent contact to a quorum, and a follower without contact to its
 //     leader, start looking again (role.go).
+//   - Gray failures (gray.go): a node whose disk has stalled stays out of elections, and a
+//     leader that keeps failing gives way, although either may have the longest log.
 //
 // # Durable order
 //

@@ -54,6 +54,12 @@ func (m Notification) agrees(other Notification) bool {
 // elect begins a round of election.
 func (n *Node) elect(out *protocols.Effects) {
 	e := &n.Election
+	if n.DiskHealth.Stalled {
+		*e = Election{Round: e.Round}
+		out.CancelTimer(protocols.Timer{Name: timerNotification})
+		out.CancelTimer(protocols.Timer{Name: timerFinalize})
+		return
+	}
 	e.Round++
 	e.Votes = make([]Notification, len(n.Nodes))
 	e.Settled = make([]Notification, len(n.Nodes))
@@ -69,12 +75,22 @@ func (n *Node) elect(out *protocols.Effects) {
 func (n *Node) ownVote() Vote {
 	vote := Vote{Zxid: n.Had, Round: n.Election.Round, PeerEpoch: n.CurrentEpoch}
 	switch {
-	case n.eligible():
+	case n.stands():
 		vote.Leader, vote.Zxid = n.Self, n.History.Last()
-	case vote.Zxid == 0: // with another disk it has nothing that a leader must have
+	case vote.Zxid == 0: // it gives way, or has another disk and so nothing that a leader must have
 		vote.PeerEpoch = 0
 	}
 	return vote
+}
+
+// accepts reports whether a node that does not stand for election can back a vote: it must be for
+// another node, which has all that this one may have acknowledged.
+func (n *Node) accepts(vote Vote) bool {
+	required := n.ownVote()
+	if n.eligible() {
+		required = Vote{Zxid: n.History.Last(), PeerEpoch: n.CurrentEpoch}
+	}
+	return vote.Leader != n.Self && vote.better(required)
 }
 
 // propose makes a vote this node's own, in the current round, and tells all.
@@ -115,7 +131,7 @@ func (n *Node) armNotification(out *protocols.Effects) {
 
 func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	e := &n.Election
-	if n.eligible() { // who only asks is no trouble to the others
+	if n.stands() { // who only asks is no trouble to the others
 		e.Wait = min(2*e.Wait, notificationWaitMax*n.Options.Tick)
 	}
 	// Send to all: none of the voters this node knows of may be left.
@@ -143,7 +159,7 @@ func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {
 		}
 	}
 	n.Disks[position] = m.Disk
-	if !n.eligible() && m.State == Looking && (m.Vote.Leader == n.Self || !m.Vote.better(n.ownVote())) {
+	if !n.stands() && m.State == Looking && !n.accepts(m.Vote) {
 		return // that one could not lead, or not make up for what is missing here
 	}
 	// As far as this node knows, the leader may not be a voter: it may belong to a pending
@@ -264,7 +280,7 @@ func (n *Node) onSettledVote(position int, m Notification, out *protocols.Effect
 // nodes would keep electing a dead leader that others still follow.
 func (n *Node) leads(vote Vote, votes []Notification) bool {
 	if vote.Leader == n.Self {
-		return vote.Round == n.Election.Round && n.eligible()
+		return vote.Round == n.Election.Round && n.stands()
 	}
 	position, _ := n.lookup(vote.Leader)
 	return votes[position].State == LeadingFollowers && votes[position].Vote.Leader == vote.Leader

@@ -174,6 +174,9 @@ func (n *Node) onPersisted(mark uint64, out *protocols.Effects) {
 		return
 	}
 	n.Stable.IndexDurable = n.Stable.IndexHanded
+	if n.DiskHealth.OnPersisted(out) {
+		n.elect(out)
+	}
 	switch n.Role {
 	case FollowingLeader, ObservingLeader:
 		n.followerOnDurable(out)

@@ -47,6 +47,9 @@ type FollowerInfo struct {
 	// HandedOver is the epoch whose leader named the receiver its successor,
 	// or 0.
 	HandedOver Epoch
+	// StarvedBytes is the size from which on the writes that the sender forwarded to this leader
+	// in earlier attempts were lost, or 0 if none were.
+	StarvedBytes int
 }
 
 // ObserverInfo (OBSERVERINFO) begins an attempt of a node that does not vote.
@@ -185,6 +188,8 @@ type HandOver struct {
 type Ping struct {
 	Epoch Epoch
 	Round uint64
+	// Padding is empty unless the leader tests large messages (gray.go).
+	Padding protocols.Padding
 }
 
 // Pong (the answer to PING) confirms that the sender got the ping of Round while following

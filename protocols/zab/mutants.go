@@ -12,7 +12,7 @@ type zoo struct{}
 
 func (zoo) Mutants() []protocols.Mutant { return mutants }
 
-var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants)
+var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants, grayMutants)
 
 // diskMutants are errors that a node of Zab makes with its disk.
 var diskMutants = []protocols.Mutant{

@@ -22,10 +22,11 @@ const (
 	timerNotification = "notification" // resend the vote
 	timerFinalize     = "finalize"     // wait for a better vote
 	timerTick         = "tick"         // heartbeats and time-outs
+	timerBackoff      = "backoff"      // stand for election after giving way
 )
 
-// Step implements protocols.Node. Zab sees time only through timers; it uses the clock only
-// to make a nonce.
+// Step implements protocols.Node. Zab's timeouts count timers; it uses the clock only to make a
+// nonce and to detect gray failures.
 func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if n.Halted {
 		return
@@ -53,6 +54,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	if !n.Halted {
 		n.flush(out)
+		n.checkHealth(now, out)
 	}
 }
 
@@ -79,6 +81,10 @@ type (
 func (n *Node) receive(from protocols.NodeID, message protocols.Message, out *protocols.Effects) {
 	position, ok := n.lookup(from)
 	if !ok || from == n.Self {
+		return
+	}
+	if n.DiskHealth.Stalled {
+		n.receiveWhileStalled(from, message, out)
 		return
 	}
 	switch m := message.(type) {
@@ -135,5 +141,9 @@ func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.onNotificationTimeout(out)
 	case timer.Name == timerFinalize && n.Role == Looking:
 		n.onFinalizeTimeout(out)
+	case timer.Name == timerBackoff:
+		n.onBackoffTimeout(out)
+	case timer.Name == protocols.ForgetFailuresTimer:
+		n.Candidacy = protocols.Candidacy{}
 	}
 }

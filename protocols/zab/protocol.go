@@ -28,7 +28,7 @@ func Protocol() protocols.Protocol {
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
 		New:        newNode,
-		Rare:       []protocols.NoteKind{protocols.Configured, protocols.HandingOver, Mended, protocols.Resumed},
+		Rare:       []protocols.NoteKind{protocols.Configured, protocols.HandingOver, Mended, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
 		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 		Milestones: milestones(),
 		Invariants: protocols.Shared(

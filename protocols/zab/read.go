@@ -90,7 +90,7 @@ func (n *Node) ping(out *protocols.Effects) {
 	g := &n.Leading
 	g.Round++
 	g.Learners[n.Position].Ponged = g.Round
-	n.sendLearners(false, Ping{Epoch: g.Epoch, Round: g.Round}, out)
+	n.sendLearners(false, Ping{Epoch: g.Epoch, Round: g.Round, Padding: n.padding()}, out)
 	n.confirmRound(out)
 }
 
@@ -99,6 +99,7 @@ func (m Ping) atLearner(n *Node, out *protocols.Effects) {
 		n.look("PING does not fit", out)
 		return
 	}
+	n.Starvation.OnHeartbeat(m.Padding)
 	out.Send(n.Following.Leader, Pong(m))
 	if len(n.Touched) > 0 {
 		out.Send(n.Following.Leader, Touch{Epoch: m.Epoch, Clients: n.Touched})
@@ -124,6 +125,9 @@ func (n *Node) confirmRound(out *protocols.Effects) {
 		if ponged > g.Confirmed && n.quorum(func(p int) bool { return g.Learners[p].Ponged >= ponged }) {
 			g.Confirmed = ponged
 		}
+	}
+	if g.Probe.Round != 0 && g.Confirmed >= g.Probe.Round {
+		g.Probe = Probe{}
 	}
 	for len(g.Reads) > 0 && g.Reads[0].Round <= g.Confirmed {
 		read := g.Reads[0]

@@ -31,6 +31,7 @@ func (n *Node) look(why string, out *protocols.Effects) {
 	n.Following = Following{}
 	n.Leading = Leading{}
 	out.Note(protocols.Note{Kind: protocols.Role, Text: Looking.String()})
+	n.backOff(out)
 	n.elect(out)
 }
 
@@ -45,13 +46,18 @@ func (n *Node) follow(leader protocols.NodeID, out *protocols.Effects) {
 	n.Following = Following{Leader: leader, Stage: Connecting}
 	out.Note(protocols.Note{Kind: protocols.Role, Text: n.Role.String()})
 	out.SetTimer(protocols.Timer{Name: timerTick}, n.Options.Tick, n.Options.Tick)
+	n.closeParked(out)
+	n.introduce(out)
+}
+
+// closeParked tells the nodes that wait for this one to lead that it will not.
+func (n *Node) closeParked(out *protocols.Effects) {
 	for p := range n.Parked {
 		if n.Parked[p].Attempt != 0 {
 			out.Send(n.Nodes[p], Close{Attempt: n.Parked[p].Attempt})
 			n.Parked[p] = FollowerInfo{}
 		}
 	}
-	n.introduce(out)
 }
 
 // lead takes up the role of a leader, at first of an unknown epoch.
@@ -111,6 +117,7 @@ func (n *Node) reject(position int, out *protocols.Effects) {
 // drop forgets the connection of a learner. What the learner promised stays.
 func (n *Node) drop(position int, out *protocols.Effects) {
 	l := &n.Leading.Learners[position]
+	n.suspectLossIfSynchronizing(l)
 	*l = Learner{Informed: l.Informed, Promised: l.Promised, Synced: l.Synced}
 	n.needQuorum(out)
 }
@@ -127,7 +134,7 @@ func (n *Node) needQuorum(out *protocols.Effects) {
 		return p == n.Position || stage != 0 && stage != Ahead
 	}
 	if !n.quorum(helps) {
-		n.look("too few followers are connected", out)
+		n.loseQuorum("too few followers are connected", out)
 	}
 }
 
@@ -148,12 +155,15 @@ func (n *Node) leaderOnTick(out *protocols.Effects) {
 	}
 	tick := g.HalfTicks / 2
 	if n.Phase != Broadcast && tick >= g.Since+n.Options.InitLimit {
-		n.look("no quorum within initLimit", out)
+		n.loseQuorum("no quorum within initLimit", out)
 		return
 	}
 	inContact := func(p int) bool { return p == n.Position || g.Learners[p].Stage != 0 && g.Learners[p].Deadline >= tick }
 	if n.Phase == Broadcast && !n.quorum(inContact) {
-		n.look("no contact to a quorum within syncLimit", out)
+		n.loseQuorum("no contact to a quorum within syncLimit", out)
+		return
+	}
+	if n.Phase == Broadcast && !n.reviewTerm(tick, out) {
 		return
 	}
 	for p := range g.Learners {
@@ -199,6 +209,7 @@ func (n *Node) followerOnTick(out *protocols.Effects) {
 	if n.Phase != Broadcast {
 		limit = n.Options.InitLimit
 	}
+	n.watchForwardedWrites()
 	f.Silence++
 	if f.Silence > limit {
 		n.look("the leader was not heard in time", out)

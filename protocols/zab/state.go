@@ -39,6 +39,15 @@ type Node struct {
 	// Bereft: the node has reported that most voting disks are lost.
 	Bereft bool
 
+	// DiskHealth detects a stalled disk (gray.go).
+	DiskHealth protocols.DiskHealth
+	// Candidacy says whether the node gives way to other candidates.
+	Candidacy protocols.Candidacy
+	// BackingOff is true while the node, giving way, votes for others only.
+	BackingOff bool
+	// Starvation detects forwarded writes that never reach the leader.
+	Starvation protocols.Starvation
+
 	// Halted says that the node found its disk broken, or a member that is not among its
 	// Nodes (Unknown), and does nothing more.
 	Halted  bool
@@ -252,6 +261,10 @@ type Leading struct {
 	// Counter is that of the last proposal, Committed the last zxid committed.
 	Counter   uint32
 	Committed Zxid
+	// Progress measures how long the leader has waited to establish its epoch or to commit.
+	Progress protocols.Watchdog
+	// Probe is the running test of large messages, if any.
+	Probe Probe
 	// Successor is the operator's choice of leader, or 0.
 	Successor protocols.NodeID
 	// HalfTicks counts the heartbeats; Since is the tick when the phase began or a follower
@@ -281,6 +294,8 @@ type Learner struct {
 	// to be sent.
 	Snap   Zxid
 	Chunks []machine.Chunk
+	// Fetched is true once it has confirmed parts of that snapshot by asking for more.
+	Fetched bool
 	// Acked is the zxid up to which its log is known to be on its disk.
 	Acked Zxid
 	// Sent is the last transaction sent to an observer.

@@ -121,7 +121,7 @@ func (m SnapNext) atLeader(n *Node, position int, out *protocols.Effects) {
 		n.reject(position, out)
 		return
 	}
-	l.Joined = g.HalfTicks/2 + uint64(m.Received)/partsPerTick
+	l.Joined, l.Fetched = g.HalfTicks/2+uint64(m.Received)/partsPerTick, true
 	if n.Phase != Broadcast {
 		g.Since = max(g.Since, l.Joined)
 	}
@@ -270,7 +270,7 @@ func (m AckNewLeader) atLeader(n *Node, position int, out *protocols.Effects) {
 			n.enlist(position, out)
 		}
 	}
-	l.Stage = Serving
+	l.Stage, l.Fetched = Serving, false
 	l.Synced = true
 	l.Acked = m.Zxid
 	if n.Phase == Broadcast {
@@ -291,7 +291,7 @@ func (n *Node) establish(out *protocols.Effects) {
 	}
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = g.Epoch
-	g.Committed = n.History.Last()
+	g.Committed, g.Progress = n.History.Last(), protocols.Watchdog{}
 	if g.Resuming {
 		out.Note(protocols.Note{Kind: protocols.Resumed, Term: uint64(g.Epoch), Slot: uint64(g.Committed)})
 	}
@@ -323,6 +323,7 @@ func (m UpToDate) atLearner(n *Node, out *protocols.Effects) {
 	}
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = f.Epoch
+	n.Candidacy.OnLeaderWorks()
 	out.Note(protocols.Note{
 		Kind: protocols.Synchronized, Term: uint64(f.Epoch), Slot: uint64(n.History.Last()), Text: f.How,
 	})

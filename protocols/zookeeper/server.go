@@ -164,6 +164,7 @@ func (s *Server) passAll(now time.Duration, out *protocols.Effects) {
 		}
 		s.pass(now, &outcomes[i], out)
 	}
+	s.recordApplied(s.Queue[:seen])
 	s.Queue, s.Handed = slices.Delete(s.Queue, 0, seen), max(0, s.Handed-seen)
 	for i := range outcomes {
 		if id, here := s.Attached[cmp.Or(outcomes[i].Session, outcomes[i].Result.Session)]; here {

@@ -53,6 +53,9 @@ func (s *Server) tick(now time.Duration, out *protocols.Effects) {
 	if s.ReadOnly = s.readOnly(now); s.LedBy == 0 {
 		return
 	}
+	if s.LedBy != s.Self {
+		s.watchSubmittedBatch()
+	}
 	if s.Handed > 0 && now > s.ResubmitAt {
 		s.Handed = 0
 	}

@@ -10,6 +10,8 @@ import (
 type Swarm struct {
 	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit, and a quarter add handover if the protocol has it.
 	Faults []FaultKind `yaml:"faults"`
+	// Gray failures that may occur too, each on a minority of the servers: hung-disk, and mtu (links lose messages above 1500 bytes). For most seeds one of them lasts to the end of the run, and the other servers must make progress meanwhile. Default: none.
+	Gray []GrayFailure `yaml:"gray,omitempty"`
 	// When the faults begin; for half of the seeds, at the very start. Default 1s.
 	From time.Duration `yaml:"from" as:"instant"`
 	// When the faults end: from then on a majority is healthy. Default: two thirds of the
@@ -25,6 +27,17 @@ type Swarm struct {
 	// has.
 	Nodes int `yaml:"nodes"`
 }
+
+// GrayFailure names a fault that leaves a node running and reachable.
+type GrayFailure string
+
+// The gray failures.
+const (
+	GrayHungDisk GrayFailure = "hung-disk"
+	GrayMTU      GrayFailure = "mtu"
+)
+
+func (GrayFailure) choices() []string { return texts(GrayHungDisk, GrayMTU) }
 
 func (s *Swarm) decode(d *decoder, t *tree) {
 	nodes := len(d.run.Cluster.Nodes)
@@ -44,6 +57,9 @@ func (s *Swarm) decode(d *decoder, t *tree) {
 		if at := slices.Index(s.Faults, FaultHandover); at >= 0 {
 			d.changeable(items[at].place, "handovers")
 		}
+	}
+	if len(s.Gray) > 0 {
+		d.once(child(t, "gray").items, "%s a second time", "each gray failure once")
 	}
 	if s.From >= s.Until {
 		d.fail(t.place, "faults from "+s.From.String()+" until "+s.Until.String(), "`from` before `until`", "")

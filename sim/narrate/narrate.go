@@ -264,6 +264,8 @@ var verbs = map[protocols.NoteKind]string{
 	protocols.Resumed: "resumes without most disks; acknowledged writes beyond its history may be lost",
 	protocols.Lost:    "reports that", protocols.Leased: "holds the lease", protocols.Lapsed: "gives up the lease",
 	protocols.Acquired: "acquires", protocols.Released: "releases", protocols.Admitted: "admits a request to",
+	protocols.DiskStalled: "stays out because its fsync has stalled", protocols.DiskRecovered: "rejoins because its disk has recovered",
+	protocols.GivingWay: "gives way:",
 	protocols.Published: "publishes", protocols.Learned: "uses",
 	protocols.Due: "waits for", protocols.Performed: "performs", protocols.Configured: "has new members",
 }

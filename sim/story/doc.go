@@ -35,6 +35,7 @@
 //	rot record 2 of n1       also: rot meta of n1, rot snapshot of n1
 //	lose disk n1             of a node that is down: it will boot with an empty one
 //	copy disk n1 / restore disk n1    the same, but the node will boot with the last copy
+//	hang disk n1 / repair disk n1     no fsync returns in between
 //	jump clock n1 by -5s
 //
 //	c1 asks n1: put x 1      get, put, cas x OLD NEW, create, delete, add

@@ -154,6 +154,11 @@ func (p *player) replaceDisk(copies map[protocols.NodeID]protocols.Disk) func([]
 	}
 }
 
+// hangDisk returns the command that makes a node's disk hang, or work again.
+func (p *player) hangDisk(hung bool) func([]string) {
+	return func(words []string) { p.injectFault(sim.Fault{Kind: sim.HangDisk, Node: p.ofDisk(words), On: hung}) }
+}
+
 // ofDisk returns the node whose disk a command is about.
 func (p *player) ofDisk(words []string) protocols.NodeID {
 	if len(words) != 2 || words[0] != "disk" {

@@ -67,6 +67,7 @@ func (p *player) commands() map[string]func(words []string) {
 		"pause": p.strike(sim.PauseNode, "up"), "resume": p.strike(sim.ResumeNode, "paused"),
 		"sync": p.sync, "fire": p.fire, "jump": p.jump,
 		"rot": p.rot, "lose": p.replaceDisk(nil), "copy": p.copyDisk, "restore": p.replaceDisk(p.copies),
+		"hang": p.hangDisk(true), "repair": p.hangDisk(false),
 		"deliver": p.handle(sim.Deliver), "drop": p.handle(sim.Drop), "duplicate": p.handle(sim.Duplicate),
 		"hold": p.hold, "release": p.release, "cut": p.cut, "split": p.split, "heal": p.heal, "break": p.breakStream,
 		"settle": p.settle, "run": p.run, "from": p.fromHere, "expect": p.expect, "each": p.each,

@@ -406,6 +406,13 @@ func (s *server) tellRole(step tcp.Step) {
 			s.log.Info("the node leads", "epoch", protocols.TermText(note.Term))
 		case zab.Left:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
+		case protocols.DiskStalled:
+			s.log.Error("the node neither leads nor votes until its stalled fsync returns")
+		case protocols.DiskRecovered:
+			s.log.Info("the node rejoins the cluster, because its fsync has returned")
+		case protocols.GivingWay:
+			s.log.Warn("the node gives way to other candidates", "reason", note.Text,
+				"hint", "check whether large packets get through between the servers (ping -M do -s 1472), and the disks")
 		case protocols.Diverged:
 			if s.machine == "journal" {
 				s.setAside(step.Node)

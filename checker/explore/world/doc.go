@@ -43,7 +43,9 @@
 // in which timers never stop, is judged on endings (ending.go).
 //
 // Not explored: other partitions (clients are never cut off), clocks that are set,
-// pauses, torn writes (they count as not written), damaged records and full disks.
+// pauses, torn writes (they count as not written), damaged records, full and hung disks, and
+// links that lose large messages. Nodes detect these gray failures by their clocks, so without a
+// budget of time they never step down or give way because of one.
 //
 // Of this module the package may import protocols, protocols/state, network,
 // sim, checker, checker/verdict, checker/linear and checker/explore. It knows no protocol
