@@ -76,16 +76,16 @@ func (c *connection) moveHeartbeatFirst() {
 }
 
 // answered removes the answered request; mu is held.
-func (c *connection) answered() asked {
+func (c *connection) answered() *asked {
 	if c.admitted == 0 {
-		return asked{}
+		return &asked{}
 	}
-	c.last = c.under[0]
-	c.under = c.under[1:]
+	request := &c.under[0]
+	c.last, c.under = *request, c.under[1:]
 	c.admitted--
-	c.port.countInFlight(&c.last, -1)
+	c.port.countInFlight(request, -1)
 	c.resume()
-	return c.last
+	return request
 }
 
 // Ring implements tcp.Client.

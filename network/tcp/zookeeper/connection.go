@@ -95,7 +95,8 @@ type asked struct {
 // reply is a message for the client, and the request that it answers.
 type reply struct {
 	message protocols.Message
-	asked   asked
+	// asked is nil for an Event or a Bye. It is a pointer because millions of events may be queued.
+	asked *asked
 }
 
 func newConnection(p *Port, conn net.Conn) *connection {
