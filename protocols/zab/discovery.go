@@ -36,6 +36,10 @@ func (m ObserverInfo) arrive(n *Node, position int, out *protocols.Effects) {
 func (m FollowerInfo) arrive(n *Node, position int, out *protocols.Effects) {
 	switch n.Role {
 	case Looking:
+		if n.BackingOff { // The sender would wait for it until the others' election is over.
+			out.Send(n.Nodes[position], Close{Attempt: m.Attempt})
+			return
+		}
 		n.Parked[position] = m // the others may have settled sooner
 	case FollowingLeader, ObservingLeader:
 		if m.HandedOver != 0 && m.HandedOver == n.Following.Epoch {

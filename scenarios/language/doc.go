@@ -56,7 +56,8 @@
 //
 // Gray failures leave a node running and reachable. With `{at: …, disk: n1, hung: true}` no
 // fsync of n1 returns. With `{at: …, links: {mtu: 1500}, between: [n1 -> n2, n1 -> n3]}` these links
-// lose only messages above 1500 bytes.
+// lose only messages above 1500 bytes. `swarm: {gray: [hung-disk, mtu]}` has sweeps draw both, and
+// termination then demands that the healthy nodes serve writes while the failure lasts.
 //
 // The voters are set by `cluster: {members: …}` at the start, and changed by `{at: …,
 // reconfigure: …}`: an operator, who is not a client, asks the nodes in turn until one
