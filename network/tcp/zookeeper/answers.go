@@ -32,7 +32,11 @@ func (c *connection) Send(message protocols.Message) bool {
 		if m.Xid == zookeeper.HeartbeatXid && m.Result.Op == zookeeper.Ping {
 			c.moveHeartbeatFirst()
 		}
-		if r.asked = c.answered(); r.asked.code != tree.OK {
+		if r.asked = c.answered(); r.asked.isAnswered {
+			c.sent.Signal() // A port that closes waits for the last answer.
+			return false
+		}
+		if r.asked.code != tree.OK {
 			r.message = zookeeper.Answer{Xid: m.Xid, Zxid: m.Zxid, Result: tree.Result{Code: r.asked.code}}
 		}
 		if r.asked.code == tree.AuthRequired { // A client without a login does not even learn the zxid.
@@ -42,14 +46,19 @@ func (c *connection) Send(message protocols.Message) bool {
 	case zookeeper.Bye:
 		c.byeReason = m.Reason
 	}
+	if size := c.enqueue(r); size > writeFrom {
+		c.link.Charge(time.Duration(size) * writeTimePerByte)
+	}
+	return len(c.out) == 1
+}
+
+// enqueue queues a message for the writer, and returns about how many bytes it has. The caller holds mu.
+func (c *connection) enqueue(r reply) int {
 	unsent, own := sizes(r.message)
 	c.unsent += unsent
 	c.hold(own)
-	if unsent > writeFrom {
-		c.link.Charge(time.Duration(unsent) * writeTimePerByte)
-	}
 	c.out = append(c.out, r)
-	return len(c.out) == 1
+	return unsent
 }
 
 // writeTimePerByte is roughly the processor time that encoding and writing an answer take.

@@ -209,6 +209,22 @@ func TestSlowReaderKeepsItsSession(t *testing.T) {
 	}
 }
 
+// A client whose request is held back gets an answer to its heartbeat meanwhile, and only one.
+func TestWaitingClientHearsTheServer(t *testing.T) {
+	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{Silence: 200 * time.Millisecond}})
+	c := s.unbuffered(1200 * time.Millisecond)
+	c.write(slices.Concat(call(1, tree.SetData), list(2), call(service.HeartbeatXid, service.Ping)))
+	if got := c.answer(service.Ping); got.Xid != service.HeartbeatXid {
+		t.Fatalf("the first answer is %+v", got)
+	}
+	s.finishWrites()
+	c.answer(tree.SetData)
+	c.answer(tree.GetChildren)
+	if c.write(call(3, tree.Exists)); c.answer(tree.Exists).Xid != 3 {
+		t.Error("the heartbeat was answered twice")
+	}
+}
+
 // Watch events cannot wait, so a client for which they pile up beyond the hard limit is dropped.
 func TestEventsAreBounded(t *testing.T) {
 	s := newStage(t, zookeeper.Config{Limits: zookeeper.Limits{Queue: 10 << 10, Silence: 200 * time.Millisecond}})

@@ -88,6 +88,8 @@ type asked struct {
 	code  tree.Code
 	// wasHeldBack is true if the request was counted as throttled.
 	wasHeldBack bool
+	// isAnswered is true for a heartbeat that the port has answered while it waited for the node.
+	isAnswered bool
 	// audited is what the audit log needs of it, nil if it is not logged.
 	audited *tree.Operation
 }

@@ -21,7 +21,7 @@
 // # Bounds
 //
 // One client's load must not cost another its session. So the server slows clients down instead of
-// dropping them, and answers each connection in order; only heartbeats may overtake a slow write.
+// dropping them, and answers each connection in order; only heartbeats may overtake a slow request.
 //
 //   - Time. Connections take turns at the node (tcp.Admission). Pings go first, then cheap requests,
 //     then large requests and expensive reads, such as a list of thousands of children.
@@ -30,8 +30,8 @@
 //   - Answers. A client's requests wait while it has too much to read. If all clients together have
 //     too much, each gets one small answer at a time. Equal large answers share their memory
 //     (shared.go), and a node's data is written from the tree.
-//   - Sessions. The port keeps the session of a client whose requests wait (housekeeping.go). The
-//     client library may still give up the connection if it hears nothing for too long.
+//   - Sessions. The port keeps the session of a client whose requests wait, and answers its
+//     heartbeats as far as it has read them (housekeeping.go).
 //   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
 //     happens after Limits.Silence if other clients wait for the memory of answers. A client that reads
 //     is dropped only if watch events, which cannot wait, take four times Limits.Queue.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
 )
 
 // outputHardLimitFactor is the multiple of Limits.Queue at which even clients that read are dropped.
@@ -26,8 +27,18 @@ func (p *Port) runHousekeeping() {
 		case <-ticker.C:
 		}
 		connections, now := p.connections(), time.Now()
+		var backlogged []*connection
 		for _, c := range connections {
-			c.checkBacklog(now)
+			if c.checkBacklog(now) {
+				backlogged = append(backlogged, c)
+			}
+		}
+		// A client trusts its session while it hears the server. So the node must be running: it is the
+		// node that disconnects clients when it loses its leader.
+		if len(backlogged) > 0 && p.look(func(server) {}) {
+			for _, c := range backlogged {
+				c.answerQueuedHeartbeats(now)
+			}
 		}
 		if p.output.isExhausted() {
 			p.reclaimOutput(connections, now)
@@ -37,21 +48,43 @@ func (p *Port) runHousekeeping() {
 
 // checkBacklog keeps the session of a client whose requests wait, because its pings wait behind them.
 // A client that has stopped reading gets no such help. It also takes the read slot away from a client
-// that is slow to send its request, or to read the answers before it.
-func (c *connection) checkBacklog(now time.Time) {
+// that is slow to send its request, or to read the answers before it. It reports whether it kept the session.
+func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
 	interval := c.port.config.Limits.checkInterval()
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.session == 0 || c.givenUp {
-		return
+		return false
 	}
 	hasQueued := c.admitted < len(c.under)
 	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.under[c.admitted].at) >= interval
-	if waits && c.socket.stalledFor(now) < 4*interval {
+	if isBacklogged = waits && c.socket.stalledFor(now) < 4*interval; isBacklogged {
 		c.link.DeliverAhead(zookeeper.Backlogged{})
 	}
 	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsent > 0) {
 		c.releaseReadSlot()
+	}
+	return isBacklogged
+}
+
+// answerQueuedHeartbeats answers the heartbeats that have waited long behind a request that is held
+// back, so that the client library does not give up the connection. A client sends one after a third
+// of its session timeout, and gives up after another third. The node's own answer is discarded later.
+func (c *connection) answerQueuedHeartbeats(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.givenUp || c.unsent > 0 { // The client hears the server anyway.
+		return
+	}
+	waitMax := time.Duration(c.timeout) * time.Millisecond / 12
+	for i := c.admitted; i < len(c.under); i++ {
+		r := &c.under[i]
+		if r.op != zookeeper.Ping || r.xid != zookeeper.HeartbeatXid || r.code != tree.OK || r.isAnswered || now.Sub(r.at) < waitMax {
+			continue
+		}
+		r.isAnswered = true
+		c.enqueue(reply{zookeeper.Answer{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
+		c.Ring()
 	}
 }
 
