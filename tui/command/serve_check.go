@@ -35,6 +35,9 @@ type startPlan struct {
 // begin with it, so they refuse the same configurations in the same way.
 func (s *server) plan() (p startPlan, err error) {
 	c := s.config
+	if err := c.CheckFlags(); err != nil {
+		return p, err
+	}
 	if p.protocol, p.parameters, err = s.lab.serveProtocol(c); err != nil {
 		return p, err
 	}

@@ -180,10 +180,27 @@ func TestAdminPortOnLoopback(t *testing.T) {
 	s.await("GET /metrics", "quorumlab_members")
 	s.await("GET /debug/pprof/", "quorumlab.http.hosts=NAME")
 	s.kill()
-	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\nquorumlab.http.hosts=zk.example.com\n")
+	s.start("admin.serverAddress=127.0.0.1\nadmin.snapshot.enabled=false\nquorumlab.http.hosts=zk.example.com\naudit.enable=true\n")
 	s.await("GET /debug/pprof/", "goroutine")
 	s.await("GET /backup?local=yes", "set admin.snapshot.enabled=true")
 	s.await("PUT /members", "set reconfigEnabled=true")
+	if status, _ := s.request("GET /debug/pprof/", "alice:guessed", ""); status != http.StatusOK || strings.Contains(s.read("zookeeper_audit.log"), "alice") {
+		t.Errorf("status %d; the audit log must not name a user who has not logged in:\n%s", status, s.read("zookeeper_audit.log"))
+	}
+}
+
+func TestFlagsAreNotIgnoredBesideYAML(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.write("node.yaml", "id: 1\ncluster: a\nprotocol: zookeeper\ndata: d\nlisten: {clients: ':2181'}\n")
+	for flags, want := range map[string]int{
+		"-Dzookeeper.enforce.auth.enabled=true": exitUsage, "-Dzookeeper.sslQuorum=true": exitUsage,
+		"-Xmx1g -Dzookeeper.sslQuorum=false -Dzookeeper.log.dir=/log -Djavax.net.ssl.trustStore=x": 0,
+	} {
+		if code, output := s.runShell("SERVER_JVMFLAGS='" + flags + "' quorumlab serve --config node.yaml --check"); code != want {
+			t.Errorf("%s: code %d, want %d: %s", flags, code, want, output)
+		}
+	}
 }
 
 // The test follows the hint with which a server refuses ZooKeeper's data, and then changes the members.

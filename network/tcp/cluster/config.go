@@ -15,6 +15,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode/utf8"
 
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
@@ -309,13 +310,19 @@ func (c *Config) Example(path, value string) string {
 	return path + ": " + value
 }
 
-// excerpt returns a line of the file with a caret below a column.
+// secretValue matches a YAML key whose value must not get into a log, with that value.
+var secretValue = regexp.MustCompile(`(?i)(login|superDigest)\w*"?: +("[^"]*"|'[^']*'|[^,}]*)`)
+
+// excerpt returns a line of the file, without secrets, and a caret below a column.
 func (c *Config) excerpt(line, column int) string {
 	lines := strings.Split(string(c.source), "\n")
 	if line < 1 || line > len(lines) {
 		return ""
 	}
-	text := strings.ReplaceAll(lines[line-1], "\t", " ")
+	text := secretValue.ReplaceAllStringFunc(strings.ReplaceAll(lines[line-1], "\t", " "), func(match string) string {
+		key, value, _ := strings.Cut(match, ": ")
+		return key + ": " + strings.Repeat("*", utf8.RuneCountInString(value)) // The columns stay where they are.
+	})
 	return fmt.Sprintf("  %s\n  %s^", text, strings.Repeat(" ", max(0, column-1)))
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"fmt"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -32,7 +33,7 @@ func (p property) place() string {
 	return fmt.Sprintf("%s:%d", p.source, p.line)
 }
 
-var secretKey = regexp.MustCompile(`(?i)passw|secret|superDigest|http\.login`)
+var secretKey = regexp.MustCompile(`(?i)passw|secret|credential|token$|superDigest|http\.login`)
 
 // String returns key=value, but hides a value that may be a secret.
 func (p property) String() string {
@@ -101,23 +102,46 @@ var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
 // apostrophe in one value cannot hide the flags that follow it.
 var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
 
+var (
+	// furtherFlag matches the start of a flag inside a quoted text.
+	furtherFlag    = regexp.MustCompile(`\s-D`)
+	quotesToBlanks = strings.NewReplacer(`"`, " ", `'`, " ")
+)
+
 // parseFlags returns the -D flags in the value of an environment variable, and the names of the
 // argument files (@FILE) from which the JVM would read more flags.
 func parseFlags(variable, text string) (all []property, argumentFiles []string) {
 	for _, match := range jvmFlag.FindAllStringSubmatch(text, -1) {
-		if quoted := match[1] + match[2]; strings.Contains(quoted, " -D") {
-			// Docker's env files keep the quotes around a whole list of flags.
-			more, files := parseFlags(variable, quoted)
+		if furtherFlag.MatchString(match[0]) {
+			// Docker's env files keep the quotes around a whole list of flags, and zkServer.sh splits
+			// the list at blanks even inside quotes.
+			more, files := parseFlags(variable, quotesToBlanks.Replace(match[0]))
 			all, argumentFiles = append(all, more...), append(argumentFiles, files...)
 			continue
 		}
 		flag := strings.TrimLeft(strings.Join(match[1:], ""), `"'`)
 		if definition, ok := strings.CutPrefix(flag, "-D"); ok {
 			name, value, _ := strings.Cut(definition, "=")
-			all = append(all, newProperty(name, value, variable, 0))
-		} else if strings.HasPrefix(flag, "@") {
+			all = append(all, newProperty(strings.Trim(name, `"'`), value, variable, 0))
+		} else if strings.HasPrefix(flag, "@") || strings.HasPrefix(flag, "-XX:VMOptionsFile=") {
 			argumentFiles = append(argumentFiles, flag)
 		}
 	}
 	return all, argumentFiles
+}
+
+// flagsInScript returns the -D flags that a shell script such as java.env mentions for a server, with
+// their lines. It does not run the script, so a value may still contain variables.
+func flagsInScript(file string, text []byte) (all []property) {
+	for i, line := range lineEnd.Split(string(text), -1) {
+		if line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #"); strings.Contains(line, "CLIENT_JVMFLAGS=") {
+			continue
+		}
+		flags, _ := parseFlags(file, quotesToBlanks.Replace(strings.ReplaceAll(line, "FLAGS=", " ")))
+		for _, p := range slices.DeleteFunc(flags, isForJVM) {
+			p.line = i + 1
+			all = append(all, p)
+		}
+	}
+	return all
 }

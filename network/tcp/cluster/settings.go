@@ -128,6 +128,12 @@ func classify(p property) (Setting, *Problem) {
 	return setting, nil
 }
 
+// isUnsafeToIgnore reports whether a property asks for something that has a concern.
+func isUnsafeToIgnore(p property) bool {
+	setting, problem := classify(p)
+	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern
+}
+
 // describeUnknown suggests the key that was probably meant, and reports whether ignoring the unknown
 // key could be dangerous.
 func describeUnknown(key string) (advice string, guarded bool) {
@@ -177,6 +183,9 @@ names each key that it cannot accept, with its place and what to do.
   A later flag overrides an earlier one, in that order of the variables, and the file overrides all
   flags, as in ZooKeeper. If the file and a flag disagree on a setting that concerns security, quorums
   or where data lives, the server refuses to start. Flags for the JVM itself are ignored.
+- The scripts java.env and zookeeper-env.sh beside the file are not run. If one of them has a flag for
+  such a setting, and neither the file nor the environment has that key, the server refuses to start.
+  It also refuses such a flag in the environment if its configuration is YAML.
 - An unknown key is refused if it looks like a misspelling of such a setting, if it begins with
   server., group, weight, %s,
   or if it contains %s.

@@ -6,8 +6,8 @@ import "strings"
 const (
 	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
 		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority instead."
-	useDigest = "SASL and Kerberos are not implemented. Clients can log in with a digest or a certificate, " +
-		"and enforce.auth.enabled with enforce.auth.schemes requires that."
+	useDigest = "SASL and Kerberos are not implemented. To keep others out, use ACLs with the scheme digest, " +
+		"or require certificates with enforce.auth.enabled and enforce.auth.schemes=x509."
 	usePEM = "Only PEM files without a password can be read. Convert a Java store with keytool -importkeystore " +
 		"-deststoretype PKCS12 and then openssl pkcs12 -nodes."
 	useProxy = "The admin port speaks plain HTTP only. Set admin.serverAddress=127.0.0.1 and quorumlab.http.login, and put a proxy with TLS in front of it."
@@ -26,14 +26,15 @@ var settingsTable = []settingGroup{
 	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes when the cluster is new. The election port and further addresses after a | are not used."),
 	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
 	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
-	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens."),
+	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
 	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
-	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms."),
+	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
 	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper."),
 	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
 	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
 	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
 	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
+		"As in ZooKeeper, every password is a digest login and every client has an ip, so only x509 or ACLs keep others out. "+
 		"The admin port then needs a login on loopback, too."),
 	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
 	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),

@@ -99,6 +99,9 @@ func TestSettingsThatAskForNothingAreAccepted(t *testing.T) {
 		"electionAlg=3":                   cluster.Harmless,
 		"autopurge.purgeInterval=1":       cluster.Harmless,
 		"enforce.auth.enabled=false":      cluster.Honoured,
+		"maxClientCnxns=-1":               cluster.Honoured,
+		"maxCnxns=-1":                     cluster.Honoured,
+		"secureClientPort=0":              cluster.Honoured,
 		"forceSync=no":                    cluster.Unsupported,
 		"zookeeper.sasl.client=false":     cluster.Harmless,
 		"serverId=1":                      cluster.Unknown,
@@ -145,6 +148,7 @@ func TestFlagsAreRefusedLikeLines(t *testing.T) {
 			for _, flags := range []string{
 				"-Xmx1g -Dzookeeper.sslQuorum=true", `"-Dzookeeper.sslQuorum=true"`, `-DsslQuorum='true'`, "-Da=it's\n-Dzookeeper.sslQuorum=true -Db=it's",
 				`"-Xmx1g -Dzookeeper.sslQuorum=true"`, "-Djava.security.auth.login.config=/jaas.conf", "-Dzookeeper.ssl.new=1", "-Dzookeeper.sslQuorum", "@flags",
+				"\"-Xmx1g\n-Dzookeeper.sslQuorum=true\"", `-D"zookeeper.sslQuorum"=true`, `-Da="x -Dzookeeper.sslQuorum=true -Db="y`, "-XX:VMOptionsFile=flags",
 			} {
 				t.Setenv(variable, flags)
 				_, _, err := zoo(t, minimalZooCfg, "")
@@ -185,6 +189,66 @@ func TestClientPortDoesNotWidenTheAddress(t *testing.T) {
 	c, _, err := zoo(t, minimalZooCfg+"server.1=a:2888:3888;127.0.0.1:2181", "")
 	if err != nil || c.Listen.Clients != "127.0.0.1:2181" {
 		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestNoPortIsWiderThanAskedFor(t *testing.T) {
+	const secure = "dataDir=DIR\nsecureClientPort=2281\nssl.keyStore.location=a.pem\nssl.trustStore.location=a.pem\n"
+	c, _, err := zoo(t, secure+"clientPort=0", "")
+	if err != nil || c.Listen.Clients != ":2281" || c.ZooKeeper.Secure != "" || c.ZooKeeper.TLS == nil {
+		t.Errorf("clientPort=0 must leave only the port with TLS: %+v, %v", c, err)
+	}
+	for _, text := range []string{
+		secure + "clientPortAddress=127.0.0.1", minimalZooCfg + "secureClientPortAddress=10.0.0.1",
+		minimalZooCfg + "server.1=a:2888:3888;127.0.0.1:2181;127.0.0.1:2281", minimalZooCfg + "server.1=a:2888:3888;2181;2281",
+		minimalZooCfg + "server.1=a:2888:3888;::1:2181",
+	} {
+		if _, _, err := zoo(t, text, ""); len(refusals(t, err)) != 1 {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestLongInitLimitIsCut(t *testing.T) {
+	c, _, err := zoo(t, minimalZooCfg+"tickTime=2000\ninitLimit=30000", "")
+	if err != nil || c.Parameters["initLimit"] != "65535" {
+		t.Errorf("%+v, %v", c, err)
+	}
+}
+
+func TestProtectionsInStartScriptsAreNotIgnored(t *testing.T) {
+	c, dir, err := zoo(t, minimalZooCfg, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	script := `# SERVER_JVMFLAGS=-Dzookeeper.sslQuorum=true
+export CLIENT_JVMFLAGS="-Djava.security.auth.login.config=/client.conf"
+export JVMFLAGS="-Xmx1g -Dzookeeper.log.dir=$LOGS -Djute.maxbuffer=5 -Dzookeeper.sslQuorum=false"
+export SERVER_JVMFLAGS=-Dzookeeper.audit.enable=true
+`
+	if err := os.WriteFile(filepath.Join(dir, "java.env"), []byte(script), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Setenv("JVMFLAGS", "-Dzookeeper.log.dir=/log")
+	_, err = c.Again()
+	if got := refusals(t, err); len(got) != 1 || !strings.HasPrefix(got[0], "java.env:4:1: zookeeper.audit.enable=true") {
+		t.Errorf("%q", got)
+	}
+	t.Setenv("SERVER_JVMFLAGS", "-Dzookeeper.audit.enable=true")
+	c, err = c.Again()
+	if err != nil || !slices.ContainsFunc(c.ZooCfg.Settings, func(s cluster.Setting) bool {
+		return s.Text == "jute.maxbuffer=5" && s.Support == cluster.Unsupported
+	}) {
+		t.Errorf("with the flag exported, want only a warning about jute.maxbuffer: %+v, %v", c, err)
+	}
+}
+
+func TestErrorsInYAMLShowNoSecret(t *testing.T) {
+	for _, line := range []string{`http: {login: "ops:hunter2", host: [a]}`, "http: {login: hunter2}", "zookeeper: {superdigest: 'a:hunter2'}"} {
+		_, err := cluster.Parse("file", []byte("id: 1\ncluster: a\nprotocol: zookeeper\ndata: d\nlisten: {clients: ':2181'}\n"+line))
+		if err == nil || strings.Contains(err.Error(), "hunter2") {
+			t.Errorf("%s: %v", line, err)
+		}
 	}
 }
 

@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"errors"
+	"io/fs"
 	"maps"
 	"math"
 	"os"
@@ -87,6 +88,7 @@ func parseZooCfg(name string, source []byte) (*Config, error) {
 		r.add(parseProperties(file, dynamic))
 	}
 	r.classifyAll()
+	r.checkStartScripts()
 	r.readFolders()
 	r.readServers()
 	r.readClientAddresses()
@@ -117,15 +119,51 @@ func (r *zooReader) readFlags() []property {
 				"the argument file %s is not read, and may hold settings that concern security", file))
 		}
 	}
+	return all
+}
+
+// checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does not
+// run them, so it refuses a protection that only they ask for.
+func (r *zooReader) checkStartScripts() {
+	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
 	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
 		path := filepath.Join(filepath.Dir(r.config.name), script)
-		if _, err := os.Stat(path); err == nil && len(all) == 0 {
-			r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, Setting{
-				Text: script, Place: path, Support: Unsupported, Note: "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets.",
-			})
+		text, err := tcp.ReadSettings(path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			r.problems = append(r.problems, property{source: path}.problem("make it readable, or move it away",
+				"the script may hold settings that concern security, and cannot be read: %v", err))
+		}
+		for _, p := range flagsInScript(path, text) {
+			if _, set := r.properties[p.key]; set {
+				continue
+			}
+			if setting, _ := classify(p); isUnsafeToIgnore(p) {
+				r.problems = append(r.problems, p.problem(notRun, "%v would have no effect, and concerns security, quorums or where data lives", p))
+			} else if setting.Support == Honoured {
+				setting.Support, setting.Note = Unsupported, notRun
+				r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, setting)
+			}
 		}
 	}
-	return all
+}
+
+// CheckFlags returns a Problem for each -D flag in the environment that a ZooKeeper server with a YAML
+// configuration would ignore, although it concerns security, quorums or where data lives.
+func (c *Config) CheckFlags() error {
+	if c.ZooCfg != nil || !Znodes(c.Protocol) {
+		return nil
+	}
+	var problems []error
+	for _, variable := range flagVariables {
+		flags, _ := parseFlags(variable, os.Getenv(variable))
+		for _, p := range flags {
+			if !isForJVM(p) && isUnsafeToIgnore(p) {
+				problems = append(problems, p.problem("remove the flag and write the setting in "+c.name+", or start from a zoo.cfg",
+					"%v has no effect with a configuration in YAML, and concerns security, quorums or where data lives", p))
+			}
+		}
+	}
+	return errors.Join(problems...)
 }
 
 // add adds the properties of one source, which override those of earlier sources. A repeated name
@@ -214,6 +252,15 @@ func (r *zooReader) port(key, path string) string {
 		r.refuse(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
 	}
 	return text
+}
+
+// clientPort returns the value of a key that is a port for clients, or "" if it is not set. As in
+// ZooKeeper, 0 means that the port is closed.
+func (r *zooReader) clientPort(key, path string) string {
+	if port := r.port(key, path); strings.Trim(port, "0") != "" {
+		return port
+	}
+	return ""
 }
 
 // list returns the value of a key that is a list with commas or blanks between its items.

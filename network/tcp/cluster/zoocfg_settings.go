@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"cmp"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -65,6 +66,9 @@ func (r *zooReader) readServerLine(key string) serverLine {
 	value, clients, hasClients := strings.Cut(r.text(key), ";")
 	if line.clients = strings.TrimSpace(clients); hasClients && !strings.Contains(clients, ":") {
 		line.clients = ":" + line.clients
+	}
+	if _, _, err := net.SplitHostPort(line.clients); hasClients && (err != nil || strings.Contains(clients, ";")) {
+		r.refuse(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
 	}
 	for _, address := range strings.Split(value, "|") {
 		parts := serverAddress.FindStringSubmatch(strings.TrimSpace(address))
@@ -163,11 +167,18 @@ func (r *zooReader) readClientAddresses() {
 	c, z := r.config, &r.config.ZooKeeper
 	// The server's own line may restrict the address, and a plain clientPort must not widen it.
 	host, port, _ := net.SplitHostPort(c.Listen.Clients)
-	if port = cmp.Or(r.port("clientPort", "listen.clients"), port); port != "" {
+	if port = cmp.Or(r.clientPort("clientPort", "listen.clients"), port); port != "" {
 		c.Listen.Clients = net.JoinHostPort(cmp.Or(r.host("clientPortAddress"), host), port)
 	}
-	if port := r.port("secureClientPort", "zookeeper.secure"); port != "" {
+	if port := r.clientPort("secureClientPort", "zookeeper.secure"); port != "" {
 		z.Secure = net.JoinHostPort(r.host("secureClientPortAddress"), port)
+	}
+	// ZooKeeper refuses an address without its port, too. The operator may believe that it restricts the other port.
+	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && r.text("clientPortAddress") != "" && r.text("secureClientPortAddress") == "" {
+		r.refuse("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
+	}
+	if z.Secure == "" && r.text("secureClientPortAddress") != "" {
+		r.refuse("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
 	}
 	z.Unified = r.boolean("client.portUnification", false) && c.Listen.Clients != ""
 	r.readClientTLS()
@@ -258,6 +269,9 @@ func (r *zooReader) readTimes() {
 			number = setting.byDefault
 		}
 		ours := time.Duration(number) * time.Duration(setting.unit) * time.Millisecond / DefaultTick
+		if setting.key == "initLimit" { // ClickHouse's manual recommended many hours, which stands for no limit.
+			ours = min(ours, math.MaxUint16)
+		}
 		r.config.Parameters[setting.parameter] = strconv.FormatInt(max(1, int64(ours)), 10)
 	}
 }
@@ -272,8 +286,9 @@ func (r *zooReader) readClientLimits() {
 	if r.boolean("enforceQuota", false) {
 		c.Parameters["enforceQuota"] = "yes"
 	}
-	z.PerAddress = cmp.Or(r.number("maxClientCnxns", 60, 0), -1)
-	z.Connections = r.number("maxCnxns", 0, 0)
+	// In ZooKeeper both 0 and -1 stand for any number of connections.
+	z.PerAddress = cmp.Or(r.number("maxClientCnxns", 60, -1), -1)
+	z.Connections = max(0, r.number("maxCnxns", 0, -1))
 	z.Packet = r.number("jute.maxbuffer", 0, 0)
 	z.Requests = r.number("globalOutstandingLimit", 0, 0)
 }

@@ -78,7 +78,13 @@ func (d *Door) GuardAdmin(next http.Handler, access AdminAccess) http.Handler {
 		case fault != nil && fault.Kind == "forbidden" && !d.named(r.Host):
 			fault.Hint = access.HostHint
 		}
-		d.serveAudited(w, r, next, access, fault)
+		user, _, hasPassword := strings.Cut(login, ":")
+		// A text without a colon may be a password. A caller who needs no login must not be able to
+		// act under somebody else's name.
+		if !hasPassword || fault == nil && !loggedIn {
+			user = ""
+		}
+		d.serveAudited(w, r, next, access, user, fault)
 	})
 }
 
@@ -90,11 +96,7 @@ type authorizedKey struct{}
 func IsAuthorized(r *http.Request) bool { return r.Context().Value(authorizedKey{}) != nil }
 
 // serveAudited refuses a request with a fault, or serves it if that is nil, and records the outcome.
-func (d *Door) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access AdminAccess, fault *Fault) {
-	user, _, hasPassword := strings.Cut(loginOf(r), ":")
-	if !hasPassword { // The text may be a password without a name.
-		user = ""
-	}
+func (d *Door) serveAudited(w http.ResponseWriter, r *http.Request, next http.Handler, access AdminAccess, user string, fault *Fault) {
 	user, operation := user[:min(len(user), auditTextMax)], operationOf(r)
 	audit := func(result string) {
 		if access.Audit != nil {
