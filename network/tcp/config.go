@@ -97,7 +97,7 @@ type Limits struct {
 // defaults fills in what is 0.
 func (l Limits) defaults() Limits {
 	return Limits{
-		Frame: cmp.Or(l.Frame, 16<<20), Queue: cmp.Or(l.Queue, 64<<20), Mailbox: cmp.Or(l.Mailbox, 16<<20),
+		Frame: cmp.Or(l.Frame, FrameBytes), Queue: cmp.Or(l.Queue, 64<<20), Mailbox: cmp.Or(l.Mailbox, 16<<20),
 		Requests: cmp.Or(l.Requests, 4096), RequestBytes: cmp.Or(l.RequestBytes, RequestBytes),
 		Strangers: cmp.Or(l.Strangers, 64), Handshake: cmp.Or(l.Handshake, 2*time.Second),
 		KeepAlive: cmp.Or(l.KeepAlive, time.Second), Silence: cmp.Or(l.Silence, 5*time.Second),
@@ -107,6 +107,9 @@ func (l Limits) defaults() Limits {
 
 // RequestBytes is the default of Limits.RequestBytes.
 const RequestBytes = 64 << 20
+
+// FrameBytes is the default of Limits.Frame.
+const FrameBytes = 16 << 20
 
 // defaults fills in what is not given.
 func (c Config) defaults() Config {

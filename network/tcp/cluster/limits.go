@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -27,6 +28,9 @@ const (
 	bytesMost  = 1 << 30
 	countMost  = 1 << 20
 )
+
+// frameOverhead is the room in a frame for what is sent together with the largest request of a client.
+const frameOverhead = 4 << 20
 
 // DriverLimits returns the limits as the driver takes them. The configuration was checked.
 func (c *Config) DriverLimits() tcp.Limits {
@@ -61,6 +65,23 @@ func (c *Config) limits() (tcp.Limits, error) {
 			return l, c.Wrong("$.limits."+field.name, field.name+": use "+allowed, "limits.%s is %q", field.name, field.text)
 		}
 		*field.into = value
+	}
+	return c.fitLargestRequest(l)
+}
+
+// fitLargestRequest enlarges the default frame and queue if clients may send more than these hold, and
+// refuses configured ones that are too small. A request that cannot be passed on would break the
+// connections between the servers.
+func (c *Config) fitLargestRequest(l tcp.Limits) (tcp.Limits, error) {
+	const hint = "remove this setting, and the limit follows jute.maxbuffer (zookeeper.packet in YAML)"
+	needed := min(c.ZooKeeper.Packet+frameOverhead, bytesMost)
+	switch {
+	case l.Frame != 0 && l.Frame < needed:
+		return l, c.Wrong("$.limits.frame", hint, "limits.frame is %q, but the largest request needs %d bytes", c.Limits.Frame, needed)
+	case l.Queue != 0 && l.Queue < min(c.ZooKeeper.Packet, bytesMost):
+		return l, c.Wrong("$.limits.queue", hint, "limits.queue is %q, which is less than the largest request", c.Limits.Queue)
+	case needed > tcp.FrameBytes:
+		l.Frame, l.Queue = cmp.Or(l.Frame, needed), cmp.Or(l.Queue, min(4*needed, bytesMost))
 	}
 	return l, nil
 }

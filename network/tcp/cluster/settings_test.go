@@ -209,6 +209,18 @@ func TestNoPortIsWiderThanAskedFor(t *testing.T) {
 	}
 }
 
+func TestFramesHoldTheLargestRequest(t *testing.T) {
+	c, _, err := zoo(t, minimalZooCfg+"jute.maxbuffer=50000000", "")
+	if err != nil || c.DriverLimits().Frame <= 50_000_000 || c.DriverLimits().Queue <= 100_000_000 {
+		t.Errorf("%+v, %v", c, err)
+	}
+	for _, limit := range []string{"frame", "queue"} {
+		if _, _, err := zoo(t, minimalZooCfg+"jute.maxbuffer=50000000\nquorumlab.limits."+limit+"=32MiB", ""); len(refusals(t, err)) != 1 {
+			t.Errorf("a %s that is too small: %v", limit, err)
+		}
+	}
+}
+
 func TestLongInitLimitIsCut(t *testing.T) {
 	c, _, err := zoo(t, minimalZooCfg+"tickTime=2000\ninitLimit=30000", "")
 	if err != nil || c.Parameters["initLimit"] != "65535" {
