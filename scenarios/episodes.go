@@ -44,6 +44,13 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 		turn := min(s.between(w.Last.Min, w.Last.Max), (s.until-from)/time.Duration(s.nodes+1))
 		jobs[number%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
+	if len(w.Gray) > 0 && number%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
+		sick, at := language.Target{Node: s.server(s.node())}, from+(s.until-from)/8
+		if s.below(2) == 0 {
+			sick = language.Target{Role: language.Leader}
+		}
+		s.grayFailure(sick, at.Truncate(time.Microsecond), ((s.until - at) * 7 / 8).Truncate(time.Microsecond))
+	}
 	calm := time.Duration(1 << s.below(3)) // With few faults at a time, clients are served during them too.
 	for at := from + s.gap(1); at+w.Last.Min < s.until; at += calm * s.gap(1) {
 		if lasts := s.between(w.Last.Min, min(w.Last.Max, s.until-at)); at+lasts < s.until {

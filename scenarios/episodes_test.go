@@ -19,15 +19,19 @@ func TestEpisodesLeaveTimeToRecover(t *testing.T) {
 		}
 		for seed := range uint64(50) {
 			run := lab.SwarmInEpisodes(Lasting(scenario.Runs[0], time.Minute), seed)
-			rests := 0
+			rests, gray := 0, 0
 			for i, entry := range run.Timeline[:len(run.Timeline)-1] {
 				_, repairs := entry.Action.(language.Restart)
 				if repairs && run.Timeline[i+1].At-entry.At >= 5*time.Second {
 					rests++
 				}
+				disk, _ := entry.Action.(language.DiskFault)
+				if links, _ := entry.Action.(language.LinksChange); disk.Hung || links.Change.MTU != nil {
+					gray++
+				}
 			}
-			if rests < 4 || len(run.Expect.Happens) == 0 {
-				t.Errorf("%s, seed %d: %d pauses, and %v is not checked", name, seed, rests, run.Unchecked)
+			if rests < 4 || gray < 2 || len(run.Expect.Happens) == 0 {
+				t.Errorf("%s, seed %d: %d pauses, %d gray failures, and %v is not checked", name, seed, rests, gray, run.Unchecked)
 			}
 		}
 	}

@@ -18,6 +18,10 @@ import (
 // swarmMTU is the MTU of links that lose large messages in a swarm: that of Ethernet.
 const swarmMTU = 1500
 
+// grayRecoveryTicks is the shortest `liveness` under which a gray failure may last for good. Nodes
+// need several timeouts in a row to tell such a failure from an ordinary one.
+const grayRecoveryTicks = 60
+
 func (s *swarm) grayBelow(n int) int { return int(network.Below(&s.grays, uint64(n))) }
 
 // passingGrayFailure sometimes adds a gray failure of one server to another fault. It lasts long
@@ -41,7 +45,8 @@ func (s *swarm) lastingGrayFailure(order []protocols.NodeID, until time.Duration
 	if s.run.Cluster.Members != nil {
 		minority = (len(s.run.Cluster.Members) - 1) / 2
 	}
-	if len(w.Gray) == 0 || minority == 0 || s.gone || s.rotted || s.grayBelow(4) == 0 {
+	hurried := s.run.Liveness > 0 && s.run.Liveness < grayRecoveryTicks*s.run.Cluster.Tick
+	if len(w.Gray) == 0 || hurried || minority == 0 || s.gone || s.rotted || s.grayBelow(4) == 0 {
 		return false
 	}
 	servers := slices.DeleteFunc(slices.Clone(order), func(id protocols.NodeID) bool { return s.server(id) != id })

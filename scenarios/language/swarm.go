@@ -10,7 +10,7 @@ import (
 type Swarm struct {
 	// Kinds of fault that may occur; each seed uses a random subset of them. With crash, a quarter of the seeds add edit, and a quarter add handover if the protocol has it.
 	Faults []FaultKind `yaml:"faults"`
-	// Gray failures that may occur too, each on a minority of the servers: hung-disk, and mtu (links lose messages above 1500 bytes). For most seeds one of them lasts to the end of the run, and the other servers must make progress meanwhile. Default: none.
+	// Gray failures that may occur too, each on a minority of the servers: hung-disk, and mtu (links lose messages above 1500 bytes). If `liveness` allows at least 60 ticks, then for most seeds one of them lasts to the end of the run, and the other servers must make progress meanwhile. Default: none.
 	Gray []GrayFailure `yaml:"gray,omitempty"`
 	// When the faults begin; for half of the seeds, at the very start. Default 1s.
 	From time.Duration `yaml:"from" as:"instant"`

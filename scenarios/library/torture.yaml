@@ -4,9 +4,9 @@ about: |
   Twenty-four clients write, read, and compare and swap, while the seed chooses the faults:
   crashes of one node, of some, of all at once, at any fsync; pauses, partitions of all
   shapes, slow links, nodes and disks, clocks that jump, disks that are lost or replaced
-  by older copies, changes of members. `quorumlab torture` plays this on real processes,
-  and `quorumlab sweep` in the simulator. `quorumlab run` draws no faults, and shows
-  only the load.
+  by older copies, disks that hang, links that lose large packets, changes of members.
+  `quorumlab torture` plays this on real processes, and `quorumlab sweep` in the
+  simulator. `quorumlab run` draws no faults, and shows only the load.
 source: Kingsbury, Jepsen (2013-); Zhou et al., FoundationDB (SIGMOD 2021), section 4
 
 protocol: zab
@@ -17,7 +17,9 @@ clients:
   - {name: b, count: 8, at: n2, timeout: 1s, retry: all}
   - {name: c, count: 8, at: n3, timeout: 1s, retry: all}
 workload:
-  random: {from: 500ms, until: 18s, rate: 10/s, keys: 100, mix: {read: 40, write: 45, cas: 15}}
+  random:
+    - {from: 500ms, until: 18s, rate: 10/s, keys: 100, mix: {read: 40, write: 45, cas: 15}}
+    - {from: 500ms, until: 18s, rate: 2/s, keys: [large], size: 2000, mix: {write: 1}, clients: [a1, b1, c1]} # above the MTU
 timeline:
   - {at: 0s, say: "Twenty-four clients keep three members busy; a fourth node may replace one of them. The seed chooses the faults."}
   - at: 1s
@@ -29,6 +31,7 @@ deadline: 1s
 liveness: {within: 5s}
 swarm:
   faults: [partition, crash, pause, slow, clock, disk, links, membership]
+  gray: [hung-disk, mtu]
   from: 1s
   until: 13s
   every: [50ms, 800ms]
