@@ -19,6 +19,26 @@ import (
 // partLeast is the minimum length of a part.
 const partLeast = 30 * time.Second
 
+// drawParts draws the faults of a simulated run.
+func (s *swarm) drawParts() {
+	w := s.run.Swarm
+	from, parts := w.From, s.parts()
+	if s.wide && s.run.Program == nil { // a program may rely on a quiet start
+		from = 0
+	}
+	for i, until := range parts {
+		s.until = until
+		if i+1 < len(parts) {
+			s.until -= s.rest()
+		}
+		s.part(from, len(parts) > 1)
+		if i+1 < len(parts) {
+			s.repair(s.until)
+			from = until
+		}
+	}
+}
+
 // parts returns when each part of the swarm ends.
 func (s *swarm) parts() (ends []time.Duration) {
 	w := s.run.Swarm

@@ -96,26 +96,6 @@ func (s *swarm) draw() {
 	slices.SortStableFunc(s.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
-// drawParts draws the faults of a simulated run.
-func (s *swarm) drawParts() {
-	w := s.run.Swarm
-	from, parts := w.From, s.parts()
-	if s.wide && s.run.Program == nil { // a program may rely on a quiet start
-		from = 0
-	}
-	for i, until := range parts {
-		s.until = until
-		if i+1 < len(parts) {
-			s.until -= s.rest()
-		}
-		s.part(from, len(parts) > 1)
-		if i+1 < len(parts) {
-			s.repair(s.until)
-			from = until
-		}
-	}
-}
-
 // gap draws the time between two faults. Occasionally it has any order of magnitude: work
 // that the first fault interrupts is over after a round trip.
 func (s *swarm) gap(pace time.Duration) time.Duration {
