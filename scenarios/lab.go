@@ -207,20 +207,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	if err := x.takeStage(setup, service, options); err != nil {
 		return nil, err
 	}
-	x.tally = newTally(run, &x.phases, setup)
-	x.doubts, x.usage = newDoubts(), newUsage()
-	x.members.begin(run)
-	heard := &notes{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
-	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
-		x.sim.Watch(o)
-	}
-	if len(run.Applications) > 0 {
-		heard.listeners = append(heard.listeners, x.usage)
-		x.sim.Watch(x.usage)
-	}
-	if options.Stage == nil { // The checks of timing look into the nodes, which only the simulator has.
-		x.watchTiming(heard)
-	}
+	x.addObservers(setup, options)
 	if options.Cost {
 		x.cost = cost.New(l.codec)
 		x.sim.Watch(x.cost)
@@ -248,6 +235,25 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 		x.sim.Watch(x.agenda.operator)
 	}
 	return x, nil
+}
+
+// addObservers adds the observers on which the verdicts are based.
+func (x *Running) addObservers(setup *sim.Setup, options Options) {
+	run := x.run
+	x.tally = newTally(run, &x.phases, setup)
+	x.doubts, x.usage = newDoubts(), newUsage()
+	x.members.begin(run)
+	heard := &notes{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
+	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
+		x.sim.Watch(o)
+	}
+	if len(run.Applications) > 0 {
+		heard.listeners = append(heard.listeners, x.usage)
+		x.sim.Watch(x.usage)
+	}
+	if options.Stage == nil { // The checks of timing look into the nodes, which only the simulator has.
+		x.watchTiming(heard)
+	}
 }
 
 // wrapper returns a function that turns nodes into mutants, or nil if none are wanted.

@@ -131,9 +131,10 @@ checker/live: protocols protocols/hint protocols/state protocols/catalog protoco
 	checker checker/refine checker/verdict github.com/cespare/xxhash/v2
 checker/shrink pure:
 
-# The scenario language and the stages on which it is played.
+# The scenario language and the stages on which it is played. The checks of sessions look into the
+# coordination service, because they must know of faults, which its own invariants do not.
 scenarios: protocols protocols/hint protocols/machine protocols/maelstrom protocols/recipes protocols/state protocols/catalog network sim sim/narrate sim/trace
-	checker/... scenarios/language
+	protocols/zookeeper protocols/zookeeper/tree checker/... scenarios/language
 # Scenarios on processes.
 scenarios/real: protocols protocols/machine network network/tcp network/tcp/cluster network/tcp/door network/tcp/proxy sim
 	checker checker/live checker/verdict scenarios scenarios/language
