@@ -54,7 +54,7 @@
 // # Imports
 //
 // The package may import protocols, protocols/hint, protocols/machine, protocols/state,
-// protocols/maelstrom,
+// protocols/maelstrom, protocols/recipes, protocols/zookeeper and its tree,
 // protocols/catalog, network, sim, sim/trace, checker/… and scenarios/language. It has
 // goroutines (Sweep) and reads the clock to report how long a sweep took, never to decide
 // anything; it opens no file.
