@@ -74,7 +74,7 @@ func (s *swarm) interrupt(at, lasts time.Duration) {
 func (s *swarm) handOverTo(node protocols.NodeID, lost time.Duration) {
 	if slices.Contains(s.kinds, language.FaultHandover) {
 		later := network.Between(&s.extras, 0, handoverTicksMax*s.run.Cluster.Tick).Truncate(time.Microsecond)
-		s.add(lost+later, language.Handover{To: language.Target{Node: node}})
+		s.add(min(lost+later, s.run.Until), language.Handover{To: language.Target{Node: node}})
 	}
 }
 

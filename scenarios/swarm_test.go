@@ -117,6 +117,12 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 	// Rot and edits show when a node boots.
 	restarts := slices.Contains(s.Faults, language.FaultDisk) || slices.Contains(s.Faults, language.FaultEdit)
 	for _, entry := range run.Timeline {
+		if gray, lasts, is := asGrayFailure(entry.Action); is { // It stops no node, and may last to the end.
+			if !slices.Contains(s.Gray, gray) || entry.At > s.Until || lasts > 0 && entry.At+lasts >= s.Until {
+				t.Fatalf("%+v is not allowed, or is too late", entry)
+			}
+			continue
+		}
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
 			!(kind == language.FaultCrash && restarts) && !((kind == language.FaultEdit || kind == language.FaultHandover) && slices.Contains(s.Faults, language.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
@@ -197,6 +203,17 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 	if whole <= nodes/2 {
 		t.Fatalf("at the end only %d of %d nodes are whole:\n%+v", whole, nodes, run.Timeline)
 	}
+}
+
+// asGrayFailure returns the kind and the duration of an action, if it is a gray failure.
+func asGrayFailure(action language.Action) (kind language.GrayFailure, lasts time.Duration, is bool) {
+	switch a := action.(type) {
+	case language.DiskFault:
+		return language.GrayHungDisk, a.For, a.Hung
+	case language.LinksChange:
+		return language.GrayMTU, a.For, a.Change.MTU != nil
+	}
+	return "", 0, false
 }
 
 func countDown(down []time.Duration, at time.Duration) int {

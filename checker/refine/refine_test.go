@@ -99,9 +99,12 @@ var caught = map[string]struct{ action, did string }{
 	"zab-snap-behind-newleader":   {"LeaderProcessACKEPOCH", "sends SNAP("},
 }
 
-// unspecified are errors in what the specification does not speak of: it has no reads, and
-// its servers never lose their disks, nor are they ever replaced by others.
-var unspecified = []string{"zab-read-by-old-round", "zab-empty-disk-votes", "zab-older-copy-votes", "zab-snapshot-without-members"}
+// unspecified are errors in what the specification does not speak of: it has no reads, it
+// promises no progress, and its servers never lose their disks, nor are they ever replaced by others.
+var unspecified = []string{
+	"zab-read-by-old-round", "zab-empty-disk-votes", "zab-older-copy-votes", "zab-snapshot-without-members",
+	"zab-stalled-node-stands", "zab-leader-never-gives-way",
+}
 
 // TestMutants: each error of Zab parts from the specification, by the step that is
 // the error and not by what comes of it later.

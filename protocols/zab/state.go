@@ -39,15 +39,6 @@ type Node struct {
 	// Bereft: the node has reported that most voting disks are lost.
 	Bereft bool
 
-	// DiskHealth detects a stalled disk (gray.go).
-	DiskHealth protocols.DiskHealth
-	// Candidacy says whether the node gives way to other candidates.
-	Candidacy protocols.Candidacy
-	// BackingOff is true while the node, giving way, votes for others only.
-	BackingOff bool
-	// Starvation detects forwarded writes that never reach the leader.
-	Starvation protocols.Starvation
-
 	// Halted says that the node found its disk broken, or a member that is not among its
 	// Nodes (Unknown), and does nothing more.
 	Halted  bool
@@ -91,6 +82,15 @@ type Node struct {
 	// Touched are the clients heard since the last ping that no other message reports to
 	// the leader.
 	Touched []protocols.ClientID
+
+	// DiskHealth detects a stalled disk (gray.go).
+	DiskHealth protocols.DiskHealth
+	// Candidacy says whether the node gives way to other candidates.
+	Candidacy protocols.Candidacy
+	// BackingOff is true while the node, giving way, votes for others only.
+	BackingOff bool
+	// Starvation detects forwarded writes that never reach the leader.
+	Starvation protocols.Starvation
 }
 
 // Rest implements protocols.Unsettled. After a restart, and until it has a leader, that is all
