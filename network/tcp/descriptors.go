@@ -16,7 +16,7 @@ const (
 	// sharedDescriptorsMin is the least that the listeners need together.
 	sharedDescriptorsMin = 56
 	// adminConnectionsMax is enough for all operators and monitors of a node.
-	adminConnectionsMax = 1024
+	adminConnectionsMax = 128
 )
 
 // ConnectionLimits are the maximum numbers of open connections at a node's listeners.

@@ -19,6 +19,12 @@ func TestDivideDescriptors(t *testing.T) {
 			}
 		}
 	}
+	// Operators size the limit as the number of clients plus a few hundred.
+	for _, clients := range []int{1000, 3000, 60_000} {
+		if c, err := tcp.DivideDescriptors(clients+400, 4, tcp.Limits{}); err != nil || c.Clients < clients {
+			t.Errorf("%d clients and 400 more descriptors: %+v, %v", clients, c, err)
+		}
+	}
 	if c, err := tcp.DivideDescriptors(64, 2, tcp.Limits{}); err == nil {
 		t.Errorf("64 descriptors are enough for %+v", c)
 	}

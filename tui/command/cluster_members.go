@@ -48,7 +48,11 @@ func newClusterMembers(l *lab) *cobra.Command {
 			return err
 		}
 		if c.isRemote() {
-			return reconfigure(ctx, c, members)
+			if err := reconfigure(ctx, c, members); err != nil {
+				return err
+			}
+			fmt.Fprintln(l.out, joinNodes(members))
+			return nil
 		}
 		lock, err := lockMembers(c)
 		if err != nil {

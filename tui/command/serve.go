@@ -46,7 +46,7 @@ func newServe(l *lab) *cobra.Command {
 			"exits and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
 			"own configuration file. With the others it speaks HTTP and JSON (`go doc ./network/tcp/door`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
-			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" +
+			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" + serveEventsHelp + "\n\n" +
 			"A new cluster begins to serve only when all its members have been up at the same time. From then\n" +
 			"on a majority is enough.\n\n" +
 			"To upgrade a running cluster, stop one node, start it with the new program, and continue with the\n" +
@@ -165,7 +165,7 @@ func (s *server) runNode(ctx context.Context) error {
 		case <-hangups: // whoever tends daemons sends it to have files read again
 			log.Info("hangup: reloading the configuration")
 			if err := s.reload(ctx); err != nil {
-				log.Error("the configuration is unchanged", "error", err)
+				log.Error("the reload failed, and the node keeps its running configuration", "error", err)
 			}
 		case told := <-s.reloads:
 			told <- s.reload(ctx)

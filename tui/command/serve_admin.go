@@ -11,6 +11,18 @@ import (
 	"quorumlab/network/tcp/zookeeper"
 )
 
+// serveEventsHelp lists what an operator can monitor. TestDocumentedMetricsExist checks the names.
+const serveEventsHelp = `These events have a line in the log, and metrics at /metrics:
+
+  a session expired            quorumlab_sessions_expired_total; at the leader only
+  the server dropped a client  quorumlab_clients_dropped_total, by the reason in the log
+  an fsync is stalled          quorumlab_fsync_outstanding_seconds, quorumlab_fsync_slow_total;
+                               quorumlab_fsync_stalled is 1 once the node is not ready
+  a snapshot transfer started  quorumlab_snapshot_transfers_started_total, and likewise completed
+                               and aborted; a node that lags only a little needs no snapshot
+  a restore is complete        quorumlab_restores_total, quorumlab_restore_in_progress
+  the members have changed     quorumlab_member_changes_total, quorumlab_members`
+
 // httpAddress returns the address at which HTTP is served: on loopback, if the address has no host.
 func httpAddress(address string) string {
 	if host, port, err := net.SplitHostPort(address); err == nil && host == "" {
@@ -55,6 +67,7 @@ func (s *server) listenAdmin() error {
 		if cluster.Znodes(c.Protocol) {
 			access.LoginHint += " or " + c.Example("zookeeper.superDigest", "NAME:DIGEST")
 		}
+		access.LoginHint += ", and restart the node"
 		s.log.Warn("the admin address serves only health and metrics", "address", listener.Addr().String(), "hint", access.LoginHint)
 	}
 	handler := s.door.Admin()

@@ -96,7 +96,8 @@ func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data
 // awaitRestore keeps clients away until onRestored is called.
 func (s *server) awaitRestore() error {
 	s.awaitsRestore.Store(true)
-	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
+	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
+		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.Example("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
 	err := os.MkdirAll(s.config.Data, 0o700)
 	if err == nil {

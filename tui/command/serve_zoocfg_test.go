@@ -189,6 +189,24 @@ func TestAdminPortOnLoopback(t *testing.T) {
 	}
 }
 
+func TestDocumentedMetricsExist(t *testing.T) {
+	t.Parallel()
+	s := newZooServer(t, 1)
+	s.start("admin.serverAddress=127.0.0.1\n")
+	_, help := s.runShell("quorumlab help serve")
+	names := regexp.MustCompile(`quorumlab_\w+`).FindAllString(help, -1)
+	if len(names) == 0 {
+		t.Fatal("the help names no metrics")
+	}
+	s.await("GET /readyz", "ok\n")
+	_, metrics := s.request("GET /metrics", "", "")
+	for _, name := range names {
+		if !strings.Contains(metrics, "\n"+name+"{") {
+			t.Errorf("there is no metric %s", name)
+		}
+	}
+}
+
 func TestFlagsAreNotIgnoredBesideYAML(t *testing.T) {
 	t.Parallel()
 	s := newZooServer(t, 1)

@@ -5,7 +5,7 @@ import "strings"
 // These notes are shared by several rows of the table.
 const (
 	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
-		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority instead."
+		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority to PEM files instead; the certificate of server N needs the DNS name node-N.zookeeper."
 	useDigest = "SASL and Kerberos are not implemented. To keep others out, use ACLs with the scheme digest, " +
 		"or require certificates with enforce.auth.enabled and enforce.auth.schemes=x509."
 	usePEM = "Only PEM files without a password can be read. Convert a Java store with keytool -importkeystore " +

@@ -57,12 +57,13 @@ func (d *Door) reportMembers(note protocols.Note) {
 // ordinary transactions, so other nodes could not recognize a restore without it.
 const restoreMarkPrefix = "restore-"
 
-// reportRestore reports the progress of a restore in the node's state machine.
-func (d *Door) reportRestore(state protocols.StateMachine) {
+// reportRestore reports the progress of a restore in the node's state machine. fromSnapshot says that
+// a snapshot has just replaced that state.
+func (d *Door) reportRestore(state protocols.StateMachine, fromSnapshot bool) {
 	switch m := state.(type) {
 	case *machine.Journal:
 		if strings.HasPrefix(m.Marked.Name, restoreMarkPrefix) {
-			d.reportRestored(m.Marked.Name, "revision", m.Marked.Revision)
+			d.reportRestored(m.Marked.Name, fromSnapshot, "revision", m.Marked.Revision)
 		}
 	case *tree.Tree:
 		before := d.loaded
@@ -72,7 +73,7 @@ func (d *Door) reportRestore(state protocols.StateMachine) {
 		d.restoring.Store(m.Loaded.Unfinished())
 		switch {
 		case m.Loaded.Done:
-			d.reportRestored(m.Loaded.Backup, "znodes", m.Nodes.Count)
+			d.reportRestored(m.Loaded.Backup, fromSnapshot, "znodes", m.Nodes.Count)
 			if d.config.OnRestored != nil {
 				d.config.OnRestored()
 			}
@@ -85,12 +86,18 @@ func (d *Door) reportRestore(state protocols.StateMachine) {
 	}
 }
 
-func (d *Door) reportRestored(backup string, details ...any) {
+// reportRestored reports a complete restore once. One that comes with a snapshot may be years old,
+// so it is not counted.
+func (d *Door) reportRestored(backup string, fromSnapshot bool, details ...any) {
 	if backup == d.reported.Restore {
 		return
 	}
-	d.metrics.restores.count()
-	d.config.Log.With("backup", backup).Info("a restore is complete", details...)
+	if fromSnapshot {
+		d.config.Log.Info("the snapshot includes an earlier restore", "backup", backup)
+	} else {
+		d.metrics.restores.count()
+		d.config.Log.With("backup", backup).Info("a restore is complete", details...)
+	}
 	d.reported.Restore = backup
 	d.saveReported()
 }

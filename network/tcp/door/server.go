@@ -107,6 +107,7 @@ func (d *Door) Observe(step tcp.Step) {
 	if persisted, ok := step.Event.(protocols.Persisted); ok {
 		d.metrics.stored(persisted.Mark)
 	}
+	fromSnapshot := false
 	for _, effect := range step.Effects {
 		switch e := effect.(type) {
 		case protocols.Persist:
@@ -115,6 +116,8 @@ func (d *Door) Observe(step tcp.Step) {
 			switch e.Kind { // only these cost anything
 			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed:
 				d.take(e)
+			case protocols.Restored:
+				fromSnapshot = true
 			case protocols.Configured:
 				d.reportMembers(e)
 				d.take(e)
@@ -124,7 +127,7 @@ func (d *Door) Observe(step tcp.Step) {
 	if !d.config.Bare {
 		state := held(step.Node)
 		d.compare(state)
-		d.reportRestore(state)
+		d.reportRestore(state, fromSnapshot)
 	}
 }
 
