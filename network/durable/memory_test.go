@@ -16,6 +16,9 @@ func (m inMemory) Create(name string) (durable.File, error) {
 }
 
 func (m inMemory) Open(name string) (durable.File, error) {
+	if _, err := m.FS.Stat(name); err != nil { // OpenReadWrite would create the file.
+		return nil, err
+	}
 	return m.FS.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
 }
 

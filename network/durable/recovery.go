@@ -130,7 +130,8 @@ func (s *Store) openWitness() (said witness, whole bool, err error) {
 		s.damaged(witnessName, what)
 	default:
 		_, err = s.witness.WriteAt(said.encode(), 0)
-		return said, true, errors.Join(err, s.witness.Sync())
+		// An earlier process may have created the file, and died before it synced the folder.
+		return said, true, errors.Join(err, s.witness.Sync(), s.fs.SyncFolder(s.dir))
 	}
 	return said, whole, err
 }
