@@ -68,7 +68,7 @@ check: {from: 8s, refine: "on"}
 		Name: "zab-counter-runs-over", Property: "zab-total-order",
 		Error:    "a leader whose counter is used up continues into the next epoch's numbers",
 		Source:   "ZOOKEEPER-1277",
-		Scenario: "zab-rollover", Seeds: 1000, Seed: 8,
+		Scenario: "zab-rollover", Seeds: 1000, Seed: 11,
 		Torture: "zab-rollover",
 		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
 		World: protocols.World{Breaks: "primary-integrity", Steps: 4, Scenario: `
