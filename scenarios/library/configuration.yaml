@@ -38,6 +38,11 @@ runs:
     parameters: {publish: 1, changes: 50}
     applications: {publisher: 2, subscriber: 1}
     cluster: {tick: 20ms}
+    links: # The machine is far away, so that with every seed a change comes before it has read the last one.
+      between:
+        - {from: subscriber1, to: n1, delay: 40ms}
+        - {from: subscriber1, to: n2, delay: 40ms}
+        - {from: subscriber1, to: n3, delay: 40ms}
     until: 8s
     timeline:
       - {at: 0s, say: "A machine reads the configuration and is notified of the next change, once. Then it reads again."}
