@@ -51,7 +51,7 @@ func Properties() []checker.Description {
 		},
 		{
 			Name:     SessionExpiry,
-			Sentence: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus 3 s, however many clients crash together.",
+			Sentence: "While the servers are healthy, the session of a client that has crashed ends within four thirds of its timeout plus three ticks and 3 s, however many clients crash together.",
 			Source:   "Apache ZooKeeper: Programmer's Guide, ZooKeeper Sessions",
 		},
 		{
