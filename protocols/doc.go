@@ -37,7 +37,7 @@
 //   - State, messages and records are exported plain data (package state), so that they
 //     can be copied, compared, encoded and shown without code of their own.
 //
-// The test of package checker/architecture ensures that nothing below this folder reads a
+// The test of package checker/internal/architecture ensures that nothing below this folder reads a
 // clock, a random source, a file or map order, and checks who may import whom.
 //
 // # A protocol of your own

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/scenarios"
 )
@@ -84,14 +84,14 @@ func (r *Row) costs(phase string) bool { return phase == costAt || len(r.Phases)
 // Recording is a history from elsewhere.
 type Recording struct {
 	Name    string // of its file
-	History linear.History
+	History history.History
 	// Transactions on lists are judged by the levels of isolation instead.
-	Transactions linear.History
+	Transactions history.History
 	Registers    bool // they write registers, and append to no lists
 	// Initial holds the keys' initial values, Faults the faults that struck.
-	Initial map[string]linear.Value
-	Faults  []linear.Fault
-	Clock   linear.Clock
+	Initial map[string]history.Value
+	Faults  []history.Fault
+	Clock   history.Clock
 }
 
 // Recorded measures histories, one row each. Anything only an observer could know stays
@@ -116,13 +116,13 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 			ops[i].Side = SideAll
 		}
 		s.end = max(s.end, ops[i].Invoke)
-		if ops[i].Return != linear.Never {
+		if ops[i].Return != history.Never {
 			s.end = max(s.end, ops[i].Return)
 		}
 	}
 	s.windows(ops)
 	deadline := int64(time.Second)
-	if r.Clock == linear.Lines {
+	if r.Clock == history.Lines {
 		deadline = math.MaxInt64 / 2 // there are no times to be late by
 	}
 	var struck []measure.Window
@@ -132,16 +132,16 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 	}
 	s.lasting = measure.Struck(struck, deadline, s.end)
 	s.clientSide(ops, deadline)
-	if r.Clock == linear.Lines {
+	if r.Clock == history.Lines {
 		s.latencies, s.rates, s.timeline = nil, [3]*float64{}, nil
 		for i := range s.reads {
 			s.reads[i].Age, s.reads[i].Since = 0, -1
 		}
 	}
 	s.ops = ops
-	model := linear.ListAppend()
+	model := history.ListAppend()
 	if r.Registers {
-		model = linear.RWRegister()
+		model = history.RWRegister()
 	}
 	h := newJudged(ctx, r.History, r.Transactions, model, r.Initial, r.Clock)
 	h.Quiet = quiet

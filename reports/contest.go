@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Contender is a protocol, with parameters, that takes part in the contest: all suffer the
@@ -189,14 +189,14 @@ func (s setting) Names(letter string) string {
 type Row struct {
 	Contender
 	// Scenario is nil for a recorded history.
-	Scenario *language.Scenario
+	Scenario *spec.Scenario
 	Phases   []string // the names of its runs
 
 	samples [][]sample // by phase and seed, once they are collected
 }
 
-func (r *Row) run(phase string) *language.Run {
-	return find(r.Scenario.Runs, func(run *language.Run) bool { return run.Name == phase })
+func (r *Row) run(phase string) *spec.Run {
+	return find(r.Scenario.Runs, func(run *spec.Run) bool { return run.Name == phase })
 }
 
 // Contest returns the rows of the contest: of all contenders, or of those that
@@ -224,7 +224,7 @@ func Contest(lab *scenarios.Lab, names []string) ([]Row, error) {
 
 // RunsOf returns a row for each run of a scenario, or for those of the protocols
 // that are named.
-func RunsOf(scenario *language.Scenario, protocols []string) []Row {
+func RunsOf(scenario *spec.Scenario, protocols []string) []Row {
 	var rows []Row
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]

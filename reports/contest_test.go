@@ -14,7 +14,7 @@ import (
 	"sync"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
@@ -100,9 +100,9 @@ func level(t *testing.T, row *reports.RowReport) *reports.VerdictReport {
 	return &row.Verdicts[at]
 }
 
-func sideOf(t *testing.T, p *reports.PhaseReport, side string) map[linear.Kind]float64 {
+func sideOf(t *testing.T, p *reports.PhaseReport, side string) map[history.Kind]float64 {
 	t.Helper()
-	shares := map[linear.Kind]float64{}
+	shares := map[history.Kind]float64{}
 	for _, s := range p.Sides {
 		for _, k := range s.Kinds {
 			if ratio, ok := k.Available.Ratio(); ok && s.Side == side && k.Offered {
@@ -138,7 +138,7 @@ func TestContestHasTheShapeOfTheory(t *testing.T) {
 			if row.Verdicts[0].Verdict != verdict.Violated || row.Label.P != "A" {
 				t.Errorf("%s is %s, %s", row.ID, row.Verdicts[0].Verdict, row.Label.Text)
 			}
-			if minority[linear.Write] < 0.95 || majority[linear.Write] < 0.95 || minority[linear.Read] < 0.95 {
+			if minority[history.Write] < 0.95 || majority[history.Write] < 0.95 || minority[history.Read] < 0.95 {
 				t.Errorf("%s answers %v | %v, want all on both sides", row.ID, minority, majority)
 			}
 			continue
@@ -146,14 +146,14 @@ func TestContestHasTheShapeOfTheory(t *testing.T) {
 		if row.Verdicts[0].Verdict != verdict.Holds || row.Label.P != "C" {
 			t.Errorf("%s is %s, %s: %s", row.ID, row.Verdicts[0].Verdict, row.Label.Text, row.Verdicts[0].Why)
 		}
-		if minority[linear.Write] > 0.4 {
+		if minority[history.Write] > 0.4 {
 			t.Errorf("%s answers %v on the minority side", row.ID, minority)
 		}
 		if v := level(t, row); v.Verdict != verdict.Unknown != (row.Protocol != "quorumstore") || row.Protocol != "quorumstore" && (v.Verdict != verdict.Holds || v.Tested < 100) {
 			t.Errorf("%s: its transactions: %s, %d links tested", row.ID, v.Verdict, v.Tested)
 		}
 		if row.ID == "paxos" || row.ID == "zab" {
-			if majority[linear.Write] < 0.8 || cut.Failover == nil || cut.Failover.Median < 100 || cut.Recovery == nil {
+			if majority[history.Write] < 0.8 || cut.Failover == nil || cut.Failover.Median < 100 || cut.Recovery == nil {
 				t.Errorf("%s: majority %v, fail-over %v, recovery %v", row.ID, majority, cut.Failover, cut.Recovery)
 			}
 		}
@@ -176,7 +176,7 @@ func TestContestHasTheShapeOfTheory(t *testing.T) {
 	}
 	// The least a write can wait for: itself and a majority and back, from a follower.
 	for _, s := range row(t, r, "zab").Steady {
-		if s.Kind == linear.Write && (s.Slope.Median < 3.5 || s.Slope.Median > 4.5) {
+		if s.Kind == history.Write && (s.Slope.Median < 3.5 || s.Slope.Median > 4.5) {
 			t.Errorf("zab's writes wait for %.2f message delays, want about 4", s.Slope.Median)
 		}
 	}
@@ -269,7 +269,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 			}
 		}
 		if strings.HasSuffix(name, "history.jsonl") {
-			if _, _, err := linear.Decode(bytes.NewReader(data), linear.Reading{}); err != nil {
+			if _, _, err := history.Decode(bytes.NewReader(data), history.Reading{}); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/scenarios"
 )
 
@@ -80,7 +80,7 @@ func (r *Report) violations() (all []section) {
 				continue
 			}
 			not, nor := " is not ", ", nor "
-			if slices.ContainsFunc(linear.Levels(), func(l linear.Level) bool { return l.Name == v.Model }) { // "is not read-uncommitted" would be praise
+			if slices.ContainsFunc(history.Levels(), func(l history.Level) bool { return l.Name == v.Model }) { // "is not read-uncommitted" would be praise
 				not, nor = " violates the level ", ", and also "
 			}
 			if last := len(all) - 1; last >= 0 && w.Command != "" && all[last].Code == w.Command && all[last].Text == w.Words+"." { // one witness of several models

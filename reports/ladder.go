@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"quorumlab/checker"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
@@ -31,7 +31,7 @@ const linearizable = scenarios.Linearizable
 // Models returns the ladder, the strongest first.
 func Models() []Model {
 	var sessions []string
-	for _, g := range linear.Guarantees() {
+	for _, g := range history.Guarantees() {
 		sessions = append(sessions, string(g))
 	}
 	models := []Model{
@@ -50,7 +50,7 @@ func Models() []Model {
 func ladderOf(transactions bool) []Model {
 	models, after := Models(), len(Models())
 	var weaker []string
-	for _, level := range linear.Levels() {
+	for _, level := range history.Levels() {
 		if transactions {
 			sticky := level.Name == "read-uncommitted" || level.Name == "read-committed"
 			models = slices.Insert(models, after, Model{Name: level.Name, Sticky: sticky, Isolation: true, Implies: weaker})
@@ -58,7 +58,7 @@ func ladderOf(transactions bool) []Model {
 		weaker = append(weaker, level.Name)
 	}
 	for i := range models {
-		models[i].Meaning = find(scenarios.Properties(), func(d *checker.Description) bool { return d.Name == models[i].Name }).Sentence
+		models[i].Meaning = find(scenarios.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Sentence
 	}
 	return models
 }
@@ -67,23 +67,23 @@ func ladderOf(transactions bool) []Model {
 type judged struct {
 	scenarios.Seen
 	// plain is the history without transfers or anything touching their keys.
-	plain linear.History
+	plain history.History
 	// linearizable is the verdict on that, if it is known already.
 	linearizable *judgement
 	// transactions are those on lists; isolation is the verdict on them.
-	transactions linear.History
-	isolation    linear.Result
+	transactions history.History
+	isolation    history.Result
 	invalid      error // of the transactions
 }
 
 // judgement is a verdict on one history. Vacuous: nothing could have violated it.
 type judgement struct {
-	linear.Result
+	history.Result
 	vacuous bool
 }
 
 func unknown(words string, vacuous bool) judgement {
-	return judgement{linear.Result{Verdict: verdict.Unknown, Explanation: words}, vacuous}
+	return judgement{history.Result{Verdict: verdict.Unknown, Explanation: words}, vacuous}
 }
 
 // The bounds of the searches; beyond them a verdict is unknown.
@@ -97,13 +97,13 @@ const (
 const settle = int64(2e9)
 
 // newJudged prepares a history. Its transactions are judged by the model.
-func newJudged(ctx context.Context, single, transactions linear.History, model linear.Model, initial map[string]linear.Value, clock linear.Clock) *judged {
+func newJudged(ctx context.Context, single, transactions history.History, model history.Model, initial map[string]history.Value, clock history.Clock) *judged {
 	h := &judged{
-		Seen:  scenarios.Seen{History: single, Initial: initial, Search: linear.Options{Steps: linearSteps, Clock: clock}, Settle: settle},
+		Seen:  scenarios.Seen{History: single, Initial: initial, Search: history.Options{Steps: linearSteps, Clock: clock}, Settle: settle},
 		plain: plainOf(single), transactions: transactions,
 	}
 	if len(transactions) > 0 {
-		h.isolation, h.invalid = linear.Check(ctx, transactions, model, linear.Options{Clock: clock})
+		h.isolation, h.invalid = history.Check(ctx, transactions, model, history.Options{Clock: clock})
 	}
 	return h
 }
@@ -124,7 +124,7 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 	case m.Name == scenarios.Sequential:
 		seen.Search.Steps = sequentialSteps
 	case m.Name == scenarios.Eventual:
-		if seen.Search.Clock == linear.Lines {
+		if seen.Search.Clock == history.Lines {
 			return unknown("the history has no times, and eventual is a matter of time", true)
 		}
 		seen.History = readTwice(h.plain, h.Quiet+h.Settle)
@@ -170,12 +170,12 @@ func (h *judged) level(name string) judgement {
 	case h.invalid != nil:
 		return unknown(h.invalid.Error(), false)
 	}
-	at := slices.IndexFunc(h.isolation.Levels, func(v linear.LevelVerdict) bool { return v.Level == name })
+	at := slices.IndexFunc(h.isolation.Levels, func(v history.LevelVerdict) bool { return v.Level == name })
 	found := h.isolation.Levels[at]
 	if found.Verdict == verdict.Holds && h.isolation.Statements == 0 {
 		return unknown("no list transaction observed another one", true)
 	}
-	return judgement{Result: linear.Result{Verdict: found.Verdict, Witness: found.Witness, Explanation: found.Explanation, Statements: h.isolation.Statements}}
+	return judgement{Result: history.Result{Verdict: found.Verdict, Witness: found.Witness, Explanation: found.Explanation, Statements: h.isolation.Statements}}
 }
 
 // all judges by all models, the weakest first: violating one violates all that imply it.
@@ -196,27 +196,27 @@ func (h *judged) all(ctx context.Context, models []Model) []judgement {
 
 // readTwice leaves out the keys read at most once after a given instant: nobody can
 // disagree about them.
-func readTwice(history linear.History, from int64) linear.History {
+func readTwice(ops history.History, from int64) history.History {
 	reads := map[string]int{}
-	for i := range history {
-		if op := &history[i]; op.Kind == linear.Read && op.Outcome == linear.OK && op.Invoke >= from {
+	for i := range ops {
+		if op := &ops[i]; op.Kind == history.Read && op.Outcome == history.OK && op.Invoke >= from {
 			reads[op.Key]++
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return reads[op.Key] <= 1 })
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return reads[op.Key] <= 1 })
 }
 
 // plainOf leaves out transfers and everything that touches their keys: the weaker models
 // cannot be judged on balances that nobody wrote. A violation on some of the keys is a
 // violation overall.
-func plainOf(history linear.History) linear.History {
+func plainOf(ops history.History) history.History {
 	moved := map[string]bool{}
-	for i := range history {
-		if op := &history[i]; op.Kind == linear.Transfer {
+	for i := range ops {
+		if op := &ops[i]; op.Kind == history.Transfer {
 			moved[op.Key], moved[op.To] = true, true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(history), func(op linear.Operation) bool { return moved[op.Key] })
+	return slices.DeleteFunc(slices.Clone(ops), func(op history.Operation) bool { return moved[op.Key] })
 }
 
 // transacts reports whether a row's clients do transactions on lists.

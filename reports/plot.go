@@ -6,10 +6,10 @@ import (
 	"regexp"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
-	"quorumlab/reports/charts"
+	"quorumlab/reports/internal/charts"
 	"quorumlab/scenarios"
 )
 
@@ -126,10 +126,10 @@ func answered(samples []sample) []charts.Series {
 
 // latencies is every operation of the first run, by its outcome.
 func latencies(samples []sample) (all []charts.Series) {
-	for style, outcome := range []linear.Outcome{linear.OK, linear.Fail, linear.Info} {
+	for style, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
 		series := charts.Series{Style: style, Dots: true}
 		for _, op := range samples[0].ops {
-			if op.Begun && op.Return != linear.Never && op.Outcome == outcome {
+			if op.Begun && op.Return != history.Never && op.Outcome == outcome {
 				series.Points = append(series.Points, charts.Point{X: float64(op.Intended) / 1e9, Y: max(millis(op.Return-op.Intended), 0.05)})
 			}
 		}
@@ -153,14 +153,14 @@ func divergence(samples []sample) []charts.Series {
 // tradeoff draws latency against consistency: a line for each row, in the order of the ladder of
 // verdicts, so that no label can cover another.
 func (r *Report) tradeoff() []charts.Panel {
-	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return row.Normal[linear.Write].P50 == nil })
+	rows := slices.DeleteFunc(slices.Clone(r.Rows), func(row RowReport) bool { return row.Normal[history.Write].P50 == nil })
 	if len(rows) == 0 {
 		return nil
 	}
 	slices.SortStableFunc(rows, func(a, b RowReport) int {
 		first, _ := a.strongest()
 		second, _ := b.strongest()
-		return cmp.Or(second-first, cmp.Compare(*b.Normal[linear.Write].P50, *a.Normal[linear.Write].P50))
+		return cmp.Or(second-first, cmp.Compare(*b.Normal[history.Write].P50, *a.Normal[history.Write].P50))
 	})
 	panel := charts.Panel{X: "median latency of writes, ms"}
 	for i := range rows {
@@ -169,7 +169,7 @@ func (r *Report) tradeoff() []charts.Panel {
 			model = "none of these"
 		}
 		panel.Names = append(panel.Names, rows[i].ID+" – "+model)
-		panel.Series = append(panel.Series, charts.Series{Dots: true, Points: []charts.Point{{X: *rows[i].Normal[linear.Write].P50, Y: float64(i)}}})
+		panel.Series = append(panel.Series, charts.Series{Dots: true, Points: []charts.Point{{X: *rows[i].Normal[history.Write].P50, Y: float64(i)}}})
 	}
 	return []charts.Panel{panel}
 }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 )
@@ -63,7 +63,7 @@ func (p *PhaseReport) side(name string) *SideReport {
 }
 
 // of returns the report of a kind of operation, or nil.
-func (s *SideReport) of(kind linear.Kind) *KindReport {
+func (s *SideReport) of(kind history.Kind) *KindReport {
 	if s == nil {
 		return nil
 	}
@@ -72,7 +72,7 @@ func (s *SideReport) of(kind linear.Kind) *KindReport {
 
 // ratio returns the share of a kind that was answered on a side; ok is false if
 // none was asked, or it is not offered.
-func (s *SideReport) ratio(kind linear.Kind) (float64, bool) {
+func (s *SideReport) ratio(kind history.Kind) (float64, bool) {
 	k := s.of(kind)
 	if k == nil || !k.Offered {
 		return 0, false
@@ -132,7 +132,7 @@ func (r *Report) elseLabel(row *RowReport) (label, why string) {
 		return "?", "latency without faults was not compared at several network delays, so nothing is known about E"
 	}
 	for _, s := range row.Steady {
-		if s.Kind != linear.Transfer && s.Slope != nil && s.Slope.Median < 1 {
+		if s.Kind != history.Transfer && s.Slope != nil && s.Slope.Median < 1 {
 			return "L", fmt.Sprintf("without faults, half of all %ss are answered before any other node has replied (%.2f message delays)", s.Kind, s.Slope.Median)
 		}
 	}
@@ -195,7 +195,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 			gave = append(gave, fmt.Sprintf("time, in the %s phase: locks stay in doubt for %.1f s (median of the longest)", p.Name, d.Longest.Median/1000))
 		}
 	}
-	for _, level := range linear.Levels() { // the weakest first: violating it violates all stronger ones
+	for _, level := range history.Levels() { // the weakest first: violating it violates all stronger ones
 		if v := find(row.Verdicts, func(v *VerdictReport) bool { return v.Model == level.Name && v.Verdict == verdict.Violated }); v != nil {
 			gave = append(gave, "isolation: its transactions violate the level "+level.Name+v.where())
 			break
@@ -254,6 +254,6 @@ func (r *Report) impossible(row *RowReport) []string {
 
 // fullyWritable reports whether a side answered everything, and writes among it.
 func (s *SideReport) fullyWritable() bool {
-	writes, _ := s.ratio(linear.Write)
+	writes, _ := s.ratio(history.Write)
 	return s.full() && writes > 0
 }

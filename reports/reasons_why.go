@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 )
 
@@ -45,7 +45,7 @@ func (r *RowReport) because(format string, args ...any) {
 }
 
 // notOffered returns a kind of operation that was asked for and is not supported, or "".
-func (r *RowReport) notOffered() linear.Kind {
+func (r *RowReport) notOffered() history.Kind {
 	for _, p := range r.Phases {
 		for _, side := range p.Sides {
 			if k := find(side.Kinds, func(k *KindReport) bool { return !k.Offered && k.Available.Of > 0 }); k != nil {
@@ -59,22 +59,22 @@ func (r *RowReport) notOffered() linear.Kind {
 // explainCut explains a phase with a partition. Nothing is known about a side that got no requests.
 func (r *RowReport) explainCut(cut *PhaseReport) {
 	minority, majority := cut.side(SideMinority), cut.side(SideMajority)
-	elsewhere, asked := majority.ratio(linear.Write)
+	elsewhere, asked := majority.ratio(history.Write)
 	if asked && elsewhere < deadEnd {
 		r.because("Even on the side with more than half of the nodes only %s of writes are answered: here a write waits for all nodes, including those that are cut off. Only protocols that count a majority benefit from one.", percentWords(elsewhere))
 	}
 	if cut.Failover.median() >= 300 && majority != nil && !majority.full() && majority.available() {
 		r.because("The majority side answers %s, not all: it took %.0f ms (median) until the first write was answered there. That is the time to notice the silence and elect a new leader.", percentOf(majority.All), cut.Failover.Median)
 	}
-	for _, kind := range []linear.Kind{linear.Read, linear.Write, linear.Transfer} {
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
 		if k, before := majority.of(kind), r.Normal[kind].P50; k != nil && k.Latency.P50 != nil && before != nil && *k.Latency.P50 >= slower**before {
 			r.because("On the majority side, half of the answered %ss take %s ms or more during the partition, compared with %s ms before: one that contacts unreachable nodes has to time out before it tries others, and meanwhile delays its own session and everybody who needs its locks.",
 				kind, digits(*k.Latency.P50), digits(*before))
 			break
 		}
 	}
-	reads, _ := minority.ratio(linear.Read)
-	switch writes, asked := minority.ratio(linear.Write); {
+	reads, _ := minority.ratio(history.Read)
+	switch writes, asked := minority.ratio(history.Write); {
 	case !asked || cut.Verdicts[0] == verdict.Violated:
 	case writes >= deadEnd:
 		r.because("The minority side answers %s of writes without harm: a write needs the owners of its key, and for some keys enough of them are on that side. For those keys the other side waits.", percentWords(writes))
@@ -92,7 +92,7 @@ func (r *Report) explainContest(row *RowReport) {
 	}
 	for _, phase := range []string{PhaseCrash, PhaseOwner} {
 		p := row.named(phase)
-		if ratio, asked := p.side(SideOthers).ratio(linear.Write); asked && ratio < deadEnd {
+		if ratio, asked := p.side(SideOthers).ratio(history.Write); asked && ratio < deadEnd {
 			row.because("With one of five nodes down (phase %s) the others answer only %s of writes: each write waits for the node that is down.", phase, percentWords(ratio))
 			break
 		} else if asked && ratio < 0.95 && phase == PhaseOwner && p.Copies == nil {

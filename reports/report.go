@@ -1,10 +1,10 @@
 package reports
 
 import (
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Report is what a report says. Its JSON form is report.json.
@@ -26,7 +26,7 @@ type Report struct {
 	// Bugs are impossible findings: they are bugs in the lab.
 	Bugs []string `json:"bugs"`
 	// Unchecked lists what the user's scenario expects: a report measures, and checks none of it.
-	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
 
 // Seeds are those of the runs.
@@ -48,7 +48,7 @@ type RowReport struct {
 	Phases   []PhaseReport   `json:"phases"`
 	Verdicts []VerdictReport `json:"verdicts"`
 	// Normal is the latency by kind before any fault, in the first phase.
-	Normal map[linear.Kind]Timing `json:"normal"`
+	Normal map[history.Kind]Timing `json:"normal"`
 	// Steady is the latency without faults, and how it grows with the delay.
 	Steady []SteadyReport `json:"steady"`
 	Cost   []CostReport   `json:"cost"`
@@ -105,9 +105,9 @@ type SideReport struct {
 
 // KindReport is the same for one kind of operation.
 type KindReport struct {
-	Kind      linear.Kind `json:"kind"`
-	Available Available   `json:"available"`
-	Latency   Timing      `json:"latency"`
+	Kind      history.Kind `json:"kind"`
+	Available Available    `json:"available"`
+	Latency   Timing       `json:"latency"`
 	// Offered is false if the protocol refuses this kind always.
 	Offered bool `json:"offered"`
 }
@@ -210,7 +210,7 @@ type Witness struct {
 
 // SteadyReport is the latency of a kind of operation without faults.
 type SteadyReport struct {
-	Kind   linear.Kind   `json:"kind"`
+	Kind   history.Kind  `json:"kind"`
 	Delays []DelayReport `json:"delays"`
 	// Slope is how much the median grows with the one-way delay, in milliseconds per
 	// millisecond: message delays per operation.

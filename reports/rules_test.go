@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 )
@@ -16,7 +16,7 @@ import (
 func sketch(minority, majority [2]int, verdicts ...verdict.Judgement) (*Report, *RowReport) {
 	side := func(name string, answered [2]int) SideReport {
 		s := SideReport{Side: name}
-		for i, kind := range []linear.Kind{linear.Read, linear.Write} {
+		for i, kind := range []history.Kind{history.Read, history.Write} {
 			a := Available{Share: measure.Share{Answered: answered[i], Of: 100}}
 			s.All.Add(a.Share)
 			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Available: a, Offered: true})
@@ -32,8 +32,8 @@ func sketch(minority, majority [2]int, verdicts ...verdict.Judgement) (*Report, 
 		}},
 		Verdicts: []VerdictReport{{Model: linearizable, Verdict: verdicts[0], Runs: 3}, {Model: "read-your-writes", Verdict: verdicts[1], Runs: 3}},
 		Steady: []SteadyReport{
-			{Kind: linear.Read, Slope: &Figure{Spread: measure.Spread{Median: 2, N: 3}}},
-			{Kind: linear.Write, Slope: &Figure{Spread: measure.Spread{Median: 4, N: 3}}},
+			{Kind: history.Read, Slope: &Figure{Spread: measure.Spread{Median: 2, N: 3}}},
+			{Kind: history.Write, Slope: &Figure{Spread: measure.Spread{Median: 4, N: 3}}},
 		},
 	}
 	r.Rows = []RowReport{row}
@@ -138,19 +138,19 @@ func TestWordsOfFigures(t *testing.T) {
 }
 
 func TestRecordedHistories(t *testing.T) {
-	op := func(id int, session uint64, kind linear.Kind, value string, invoke, ret int64) linear.Operation {
-		o := linear.Operation{ID: id, Session: session, Key: "x", Kind: kind, Invoke: invoke, Return: ret, Outcome: linear.OK}
-		if kind == linear.Write {
-			o.In = linear.Some(value)
+	op := func(id int, session uint64, kind history.Kind, value string, invoke, ret int64) history.Operation {
+		o := history.Operation{ID: id, Session: session, Key: "x", Kind: kind, Invoke: invoke, Return: ret, Outcome: history.OK}
+		if kind == history.Write {
+			o.In = history.Some(value)
 		} else {
-			o.Out = linear.Some(value)
+			o.Out = history.Some(value)
 		}
 		return o
 	}
-	stale := linear.History{
-		op(1, 1, linear.Write, "a", 0, 1e6), op(2, 1, linear.Write, "b", 2e6, 3e6), op(3, 2, linear.Read, "a", 4e6, 5e6),
+	stale := history.History{
+		op(1, 1, history.Write, "a", 0, 1e6), op(2, 1, history.Write, "b", 2e6, 3e6), op(3, 2, history.Read, "a", 4e6, 5e6),
 	}
-	for _, clock := range []linear.Clock{linear.Nanoseconds, linear.Lines} {
+	for _, clock := range []history.Clock{history.Nanoseconds, history.Lines} {
 		c, err := Recorded(context.Background(), []Recording{{Name: "h", History: stale, Clock: clock}})
 		if err != nil {
 			t.Fatal(err)
@@ -164,7 +164,7 @@ func TestRecordedHistories(t *testing.T) {
 		if p.Stale.Stale != 1 || p.Copies != nil || p.Lost.Runs != 0 {
 			t.Errorf("the phase is %+v", p)
 		}
-		if timed := p.Stale.AgeP50 != nil; timed != (clock == linear.Nanoseconds) {
+		if timed := p.Stale.AgeP50 != nil; timed != (clock == history.Nanoseconds) {
 			t.Errorf("clock %v: an age is known: %v", clock, timed)
 		}
 		plots := c.Plots(r)
@@ -179,12 +179,12 @@ func TestRecordedHistories(t *testing.T) {
 }
 
 func TestRecordedTransactions(t *testing.T) {
-	appends := func(key, element string) linear.Step { return linear.Step{Key: key, In: element} }
-	reads := func(key string, list ...string) linear.Step { return linear.Step{Key: key, Read: true, Out: list} }
-	skew := linear.History{
-		{ID: 1, Session: 1, Kind: linear.Txn, Steps: []linear.Step{appends("x", "1"), appends("y", "1")}, Invoke: 1, Return: 9, Outcome: linear.OK},
-		{ID: 2, Session: 2, Kind: linear.Txn, Steps: []linear.Step{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: linear.OK},
-		{ID: 3, Session: 3, Kind: linear.Txn, Steps: []linear.Step{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: linear.OK},
+	appends := func(key, element string) history.Step { return history.Step{Key: key, In: element} }
+	reads := func(key string, list ...string) history.Step { return history.Step{Key: key, Read: true, Out: list} }
+	skew := history.History{
+		{ID: 1, Session: 1, Kind: history.Txn, Steps: []history.Step{appends("x", "1"), appends("y", "1")}, Invoke: 1, Return: 9, Outcome: history.OK},
+		{ID: 2, Session: 2, Kind: history.Txn, Steps: []history.Step{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: history.OK},
+		{ID: 3, Session: 3, Kind: history.Txn, Steps: []history.Step{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: history.OK},
 	}
 	c, err := Recorded(context.Background(), []Recording{{Name: "skew", Transactions: skew}})
 	if err != nil {

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/cost"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // The sides of a fault. A scenario may name others, but not those of a cut.
@@ -40,7 +40,7 @@ type sample struct {
 	rates     [3]*float64 // answers a second before, during and after the fault
 	errors    []measure.ErrorCount
 	latencies map[class][]int64 // of those that succeeded
-	refused   []linear.Kind     // operations that the protocol does not have
+	refused   []history.Kind    // operations that the protocol does not have
 	// In milliseconds; nil if it never happened.
 	failover, recovery, convergence *float64
 
@@ -63,7 +63,7 @@ type sample struct {
 // class is one kind of operation on one side, scheduled to start in one part of the run.
 type class struct {
 	part, side string
-	kind       linear.Kind
+	kind       history.Kind
 }
 
 // The parts of a run.
@@ -82,11 +82,11 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 	s.clientSide(ops, deadline)
 	s.onlooker(result, deadline)
 	single, transactions := result.History.Apart()
-	h := newJudged(ctx, single, transactions, linear.ListAppend(), scenarios.Before(&result.Run), linear.Nanoseconds)
+	h := newJudged(ctx, single, transactions, history.ListAppend(), scenarios.Before(&result.Run), history.Nanoseconds)
 	h.Settle, h.Quiet = scenarios.Settle(&result.Run), result.Quiet()
 	for _, v := range result.Verdicts {
 		if v.Property == linearizable && v.Verdict == verdict.Holds {
-			h.linearizable = &judgement{Result: linear.Result{Verdict: verdict.Holds, Statements: int(v.Checked)}}
+			h.linearizable = &judgement{Result: history.Result{Verdict: verdict.Holds, Statements: int(v.Checked)}}
 		}
 		if v.Invariant && v.Verdict == verdict.Violated && !v.AsExpected {
 			s.failing = append(s.failing, v.Property)
@@ -101,8 +101,8 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
 	for op := range result.Due() {
 		op.Side = sideOf(result, int(op.Session), time.Duration(op.Intended))
-		if op.Kind == linear.Kind(language.Delete) {
-			op.Kind = linear.Write
+		if op.Kind == history.Kind(spec.Delete) {
+			op.Kind = history.Write
 		}
 		ops = append(ops, op)
 	}
@@ -111,7 +111,7 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 }
 
 // isCut reports whether a fault left the nodes in groups.
-func isCut(f scenarios.FaultSpan) bool { return f.Kind == language.FaultPartition && len(f.Groups) > 1 }
+func isCut(f scenarios.FaultSpan) bool { return f.Kind == spec.FaultPartition && len(f.Groups) > 1 }
 
 // lastingOf returns the windows in which availability is measured. Cuts have their own: an
 // answer after the heal says nothing about a side, even if another fault is still active.
@@ -134,7 +134,7 @@ func sideOf(result *scenarios.Result, session int, at time.Duration) string {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
 	cut := slices.IndexFunc(faults, isCut)
-	silences := []language.FaultKind{language.FaultCrash, language.FaultPause, language.FaultDisk}
+	silences := []spec.FaultKind{spec.FaultCrash, spec.FaultPause, spec.FaultDisk}
 	struck := slices.ContainsFunc(faults, func(f scenarios.FaultSpan) bool {
 		return f.Node == home && (cut < 0 || slices.Contains(silences, f.Kind)) // no cut silenced it
 	})
@@ -190,26 +190,26 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 		return unsupported
 	})
 	s.timeline = measure.OverTime(offered, int64(time.Second), deadline, s.end)
-	history := make(linear.History, 0, len(ops))
+	recordedOps := make(history.History, 0, len(ops))
 	for i := range ops {
 		if ops[i].Begun {
-			history = append(history, ops[i].Operation)
-			if ops[i].Kind == linear.Write && ops[i].Outcome == linear.OK {
+			recordedOps = append(recordedOps, ops[i].Operation)
+			if ops[i].Kind == history.Write && ops[i].Outcome == history.OK {
 				s.lost.Acknowledged++
 			}
 		}
 	}
-	s.reads = measure.Staleness(history)
-	lost, of := measure.LostReads(history)
+	s.reads = measure.Staleness(recordedOps)
+	lost, of := measure.LostReads(recordedOps)
 	s.lost.ByReads, s.lost.ByReadsOf = len(lost), of
 	if !s.struck {
 		return
 	}
 	stands := func(op *measure.Operation) bool {
-		return op.Kind != linear.Read && op.Kind != linear.Txn && op.Side != SideMinority && op.Side != SideStruck
+		return op.Kind != history.Read && op.Kind != history.Txn && op.Side != SideMinority && op.Side != SideStruck
 	}
 	s.broken = slices.ContainsFunc(s.faults, func(f scenarios.FaultSpan) bool {
-		return f.Kind == language.FaultPartition || f.Kind == language.FaultCrash
+		return f.Kind == spec.FaultPartition || f.Kind == spec.FaultCrash
 	})
 	if s.broken {
 		s.failover = knownMillis(measure.Failover(ops, s.during, stands))
@@ -225,7 +225,7 @@ func (s *sample) takeLatencies(ops []measure.Operation) {
 			of.part = partDuring
 		}
 		counts := of.part == partBefore || slices.ContainsFunc(s.lasting, func(w measure.Window) bool { return w.Contains(op.Intended) })
-		if op.Begun && op.Outcome == linear.OK && counts {
+		if op.Begun && op.Outcome == history.OK && counts {
 			s.latencies[of] = append(s.latencies[of], op.Return-op.Intended)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/scenarios"
 )
@@ -31,7 +31,7 @@ func (c *Collected) Summary(command, lang string) *Report {
 
 // report sums up all samples of a row.
 func (r *Row) report(models []Model) RowReport {
-	row := RowReport{Contender: r.Contender, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[linear.Kind]Timing{}}
+	row := RowReport{Contender: r.Contender, Failing: []string{}, Cost: []CostReport{}, Steady: r.steady(), Why: []string{}, Normal: map[history.Kind]Timing{}}
 	if r.Scenario != nil {
 		row.Scenario = r.Scenario.Name
 	}
@@ -99,8 +99,8 @@ func (r *Row) phase(phase int, models []Model) PhaseReport {
 }
 
 // sidesReport sums up by side and kind.
-func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
-	kinds := map[string][]linear.Kind{} // by side
+func sidesReport(samples []sample, offered map[history.Kind]bool) []SideReport {
+	kinds := map[string][]history.Kind{} // by side
 	for i := range samples {
 		for _, s := range samples[i].shares {
 			kinds[s.Side] = append(kinds[s.Side], s.Kind)
@@ -108,7 +108,7 @@ func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
 	}
 	sides := []SideReport{}
 	for name, asked := range kinds {
-		available := func(counts func(linear.Kind) bool) Available {
+		available := func(counts func(history.Kind) bool) Available {
 			return availableOf(samples, func(run *sample) (sum measure.Share) {
 				for _, s := range run.shares {
 					if s.Side == name && counts(s.Kind) {
@@ -118,10 +118,10 @@ func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
 				return sum
 			})
 		}
-		side := SideReport{Side: name, All: available(func(k linear.Kind) bool { return offered[k] })}
+		side := SideReport{Side: name, All: available(func(k history.Kind) bool { return offered[k] })}
 		for _, kind := range slices.Compact(slices.Sorted(slices.Values(asked))) {
 			side.Kinds = append(side.Kinds, KindReport{
-				Kind: kind, Available: available(func(k linear.Kind) bool { return k == kind }),
+				Kind: kind, Available: available(func(k history.Kind) bool { return k == kind }),
 				Latency: timingOf(latenciesOf(samples, partDuring, name, kind)), Offered: offered[kind],
 			})
 		}
@@ -135,7 +135,7 @@ func sidesReport(samples []sample, offered map[linear.Kind]bool) []SideReport {
 }
 
 // latenciesOf returns the sorted latencies of a part, side and kind, for each run; the side "" matches any.
-func latenciesOf(samples []sample, part, side string, kind linear.Kind) [][]int64 {
+func latenciesOf(samples []sample, part, side string, kind history.Kind) [][]int64 {
 	runs := make([][]int64, len(samples))
 	for i := range samples {
 		for of, took := range samples[i].latencies {
@@ -196,8 +196,8 @@ func inDoubtReport(samples []sample) *InDoubtReport {
 
 // offered returns the kinds of operation that the protocol supports: those it did not
 // refuse as unsupported, or answered at least once, in any phase.
-func (r *Row) offered() map[linear.Kind]bool {
-	kinds := map[linear.Kind]bool{}
+func (r *Row) offered() map[history.Kind]bool {
+	kinds := map[history.Kind]bool{}
 	for _, run := range slices.Concat(r.samples...) {
 		for of := range run.latencies {
 			kinds[of.kind] = true

@@ -3,16 +3,16 @@ package reports
 import (
 	"slices"
 
-	"quorumlab/checker/cost"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
 )
 
 // steady sums up the latencies without faults, by kind and delay.
 func (r *Row) steady() []SteadyReport {
 	reports := []SteadyReport{}
-	for _, kind := range []linear.Kind{linear.Read, linear.Write, linear.Transfer} {
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer} {
 		steady := SteadyReport{Kind: kind}
 		points := make([][]measure.Point, len(r.samples[0]))
 		for p, name := range r.Phases {

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 )
 
@@ -29,7 +29,7 @@ func (r *Report) headline() section {
 		cut := row.foremost()
 		t.Rows = append(t.Rows, []string{
 			row.Title, row.Verdicts[0].short(), kindsShort(cut.side(SideMinority)), kindsShort(cut.side(SideMajority)),
-			kindsShort(row.named(PhaseOwner).side(SideOthers)), row.normal(linear.Read), row.normal(linear.Write),
+			kindsShort(row.named(PhaseOwner).side(SideOthers)), row.normal(history.Read), row.normal(history.Write),
 			cut.Failover.orNever(cut.Broken), cut.Recovery.orNever(cut.Struck), row.crashDoubt().LockSeconds.short(), row.Label.Text,
 		})
 	}
@@ -70,7 +70,7 @@ func (r *Report) headlineRecorded() section {
 		_, strongest := row.strongest()
 		p := &row.Phases[0]
 		t.Rows = append(t.Rows, []string{
-			row.Title, row.Verdicts[0].short(), strongest, answeredByKind(p), row.normal(linear.Read), row.normal(linear.Write),
+			row.Title, row.Verdicts[0].short(), strongest, answeredByKind(p), row.normal(history.Read), row.normal(history.Write),
 			fmt.Sprintf("%d of %d", p.Stale.Stale, p.Stale.Reads), fmt.Sprint(p.Stale.KMax),
 		})
 	}
@@ -79,7 +79,7 @@ func (r *Report) headlineRecorded() section {
 
 // answeredByKind shows what was answered on all sides together.
 func answeredByKind(p *PhaseReport) string {
-	shares := map[linear.Kind]measure.Share{}
+	shares := map[history.Kind]measure.Share{}
 	for _, side := range p.Sides {
 		for _, k := range side.Kinds {
 			sum := shares[k.Kind]
@@ -100,7 +100,7 @@ func kindsShort(s *SideReport) string {
 		return none
 	}
 	var lines []string
-	for _, kind := range []linear.Kind{linear.Read, linear.Write, linear.Transfer, linear.Txn, linear.CAS, linear.Append} {
+	for _, kind := range []history.Kind{history.Read, history.Write, history.Transfer, history.Txn, history.CAS, history.Append} {
 		if k := s.of(kind); k != nil && k.Offered {
 			lines = append(lines, string(kind)+"s "+percentOf(k.Available))
 		} else if k != nil {
@@ -111,7 +111,7 @@ func kindsShort(s *SideReport) string {
 }
 
 // normal shows the latency of a kind before any fault, in the first phase.
-func (r *RowReport) normal(kind linear.Kind) string {
+func (r *RowReport) normal(kind history.Kind) string {
 	t := r.Normal[kind]
 	if t.N == 0 {
 		return none

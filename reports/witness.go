@@ -12,12 +12,12 @@ import (
 	"strconv"
 	"strings"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 )
 
 // Create writes a file of a report by a function; the name is relative to the
@@ -77,8 +77,8 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		return err
 	}
 	shown, first := row.Phases[0], c.seeds[0]
-	done := map[string]*timeline.Timeline{} // a run may be the witness of several verdicts
-	replays := map[string]string{}          // and so may the same operations
+	done := map[string]*stepper.Timeline{} // a run may be the witness of several verdicts
+	replays := map[string]string{}         // and so may the same operations
 	for v := range report.Verdicts {
 		w := report.Verdicts[v].Witness
 		if w == nil {
@@ -132,9 +132,9 @@ func (w *Witness) locate(result *scenarios.Result) {
 const stepsBefore, stepsAfter = 40, 5
 
 // again executes the run of a witness once more, for the stepper, and writes its trace.
-func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*timeline.Timeline, error) {
-	phase := slices.IndexFunc(row.Scenario.Runs, func(run language.Run) bool { return run.Name == w.Phase })
-	t, err := timeline.Judged(ctx, &timeline.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
+func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*stepper.Timeline, error) {
+	phase := slices.IndexFunc(row.Scenario.Runs, func(run spec.Run) bool { return run.Name == w.Phase })
+	t, err := stepper.Judged(ctx, &stepper.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
 	if err == nil {
 		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Line(), out) })
 	}
@@ -148,7 +148,7 @@ func pages(ctx context.Context, folder, run, key string, result *scenarios.Resul
 	left := append(scenarios.Initial(&result.Run), single...)
 	wanted := ""
 	for ctx.Err() == nil {
-		found, err := linear.Check(ctx, left, linear.KV(), linear.Options{Steps: linearSteps})
+		found, err := history.Check(ctx, left, history.KV(), history.Options{Steps: linearSteps})
 		if err != nil || found.Verdict != verdict.Violated {
 			return wanted, err
 		}
@@ -156,7 +156,7 @@ func pages(ctx context.Context, folder, run, key string, result *scenarios.Resul
 		if wanted == "" || found.Key == key {
 			wanted = name
 		}
-		err = create(name, func(w io.Writer) error { return linear.Visualize(w, left, found, result.FaultsInHistory()) })
+		err = create(name, func(w io.Writer) error { return history.Visualize(w, left, found, result.FaultsInHistory()) })
 		if err != nil {
 			return wanted, err
 		}
@@ -175,7 +175,7 @@ func faultsWords(faults []scenarios.FaultSpan) string {
 			words += " of " + f.Node
 		case isCut(f):
 			words = "cut: " + f.GroupsInWords()
-		case f.Kind == language.FaultLinks:
+		case f.Kind == spec.FaultLinks:
 			words = "the links change"
 		}
 		if !slices.Contains(list, words) {

@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -19,7 +19,7 @@ import (
 // agenda carries out a timeline: what is due when, the ends of temporary faults, and items
 // waiting for a leader.
 type agenda struct {
-	run   *language.Run
+	run   *spec.Run
 	stage Stage
 	// sim is the stage itself, or the ledger of another.
 	sim     *sim.Simulator
@@ -56,7 +56,7 @@ type item struct {
 	entry int
 }
 
-func newAgenda(run *language.Run, x *Running, seed uint64) *agenda {
+func newAgenda(run *spec.Run, x *Running, seed uint64) *agenda {
 	a := &agenda{
 		run: run, stage: x.stage, sim: x.sim, random: sim.Stream(seed, "faults", 0), lasting: map[struck][]lasting{},
 		members: &x.members, phases: &x.phases,
@@ -68,10 +68,10 @@ func newAgenda(run *language.Run, x *Running, seed uint64) *agenda {
 		x.sim.Watch(a)
 	}
 	for i, entry := range run.Timeline {
-		if f, is := entry.Action.(language.DiskFault); is && f.Replaces() {
+		if f, is := entry.Action.(spec.DiskFault); is && f.Replaces() {
 			a.addLoss(entry.At, f, i+1)
 		} else if !entry.Narrates() {
-			leader := entry.Action.Kind() == language.FaultHandover || needsLeader(reflect.ValueOf(entry.Action))
+			leader := entry.Action.Kind() == spec.FaultHandover || needsLeader(reflect.ValueOf(entry.Action))
 			a.add(item{at: entry.At, do: func() error { return a.do(entry.Action) }, leader: leader, entry: i + 1})
 		}
 	}
@@ -188,50 +188,50 @@ func (a *agenda) missed() (what []string) {
 	return what
 }
 
-func (a *agenda) do(action language.Action) error {
+func (a *agenda) do(action spec.Action) error {
 	switch f := action.(type) {
-	case language.Partition:
+	case spec.Partition:
 		return a.partition(f)
-	case language.Heal:
+	case spec.Heal:
 		return a.heal(f)
-	case language.LinksChange:
+	case spec.LinksChange:
 		return a.changeLinks(f)
-	case language.Crash:
+	case spec.Crash:
 		return a.crash(f)
-	case language.Restart:
+	case spec.Restart:
 		return a.injectFault(sim.Fault{Kind: sim.RestartNode}, f.Node)
-	case language.Pause:
+	case spec.Pause:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.PauseNode}, sim.Fault{Kind: sim.ResumeNode})
-	case language.Slow:
+	case spec.Slow:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowNode, By: f.By}, sim.Fault{Kind: sim.SlowNode})
-	case language.ClockFault:
+	case spec.ClockFault:
 		if f.Jump != nil {
 			return a.injectFault(sim.Fault{Kind: sim.JumpClock, By: *f.Jump}, f.Node)
 		}
 		return a.injectFault(sim.Fault{Kind: sim.DriftClock, Drift: *f.Drift}, f.Node)
-	case language.DiskFault:
+	case spec.DiskFault:
 		return a.disk(f)
-	case language.Edit:
+	case spec.Edit:
 		return a.edit(f)
-	case language.Reconfigure:
+	case spec.Reconfigure:
 		a.reconfigure(f)
 		return nil
-	case language.Handover:
+	case spec.Handover:
 		a.operator.handOver(a.resolve(f.To))
 		return nil
-	case language.Core:
+	case spec.Core:
 		return a.core(f)
-	case language.Deliver:
+	case spec.Deliver:
 		return a.deliver(f)
-	case language.Fire:
+	case spec.Fire:
 		return a.fire(f)
-	case language.Fsync:
+	case spec.Fsync:
 		return a.choose(sim.Choice{Kind: sim.Sync, Node: a.resolve(f.Node)})
 	}
 	panic(fmt.Sprintf("scenarios: no action %T", action))
 }
 
-func (a *agenda) crash(f language.Crash) error {
+func (a *agenda) crash(f spec.Crash) error {
 	node := a.resolve(f.Node)
 	if node == 0 {
 		return nil
@@ -240,7 +240,7 @@ func (a *agenda) crash(f language.Crash) error {
 	if f.OnFsync > 0 {
 		fault.Kind, fault.Count, fault.Before = sim.CrashAtSync, uint64(f.OnFsync), !f.AfterFsync
 	}
-	if f.Keep == language.KeepRandom {
+	if f.Keep == spec.KeepRandom {
 		fault.Keep = a.keep(node, f.OnFsync > 0)
 	}
 	return a.stage.InjectFault(fault)
@@ -263,7 +263,7 @@ func (a *agenda) keep(node protocols.NodeID, later bool) int {
 }
 
 // disk injects a fault that leaves the node its disk; see addLoss for the others.
-func (a *agenda) disk(f language.DiskFault) error {
+func (a *agenda) disk(f spec.DiskFault) error {
 	switch {
 	case f.Slow != nil:
 		return a.last(f.Node, f.For, sim.Fault{Kind: sim.SlowDisk, By: *f.Slow}, sim.Fault{Kind: sim.SlowDisk})
@@ -280,21 +280,21 @@ func (a *agenda) disk(f language.DiskFault) error {
 	switch {
 	case f.Spared && !a.spared(node):
 		return nil
-	case f.Rot.Part == language.RotMeta:
-		return a.injectFault(sim.Fault{Kind: sim.RotMeta}, language.Target{Node: node})
-	case f.Rot.Part == language.RotSnapshot:
-		return a.injectFault(sim.Fault{Kind: sim.RotSnapshot}, language.Target{Node: node})
+	case f.Rot.Part == spec.RotMeta:
+		return a.injectFault(sim.Fault{Kind: sim.RotMeta}, spec.Target{Node: node})
+	case f.Rot.Part == spec.RotSnapshot:
+		return a.injectFault(sim.Fault{Kind: sim.RotSnapshot}, spec.Target{Node: node})
 	}
 	var err error
 	for range f.Rot.Records {
-		err = cmp.Or(err, a.injectFault(sim.Fault{Kind: sim.RotRecord, Count: a.random.Uint64()}, language.Target{Node: node}))
+		err = cmp.Or(err, a.injectFault(sim.Fault{Kind: sim.RotRecord, Count: a.random.Uint64()}, spec.Target{Node: node}))
 	}
 	return err
 }
 
 // addLoss schedules a disk loss and, if an older copy is to replace the disk, the earlier
 // making of that copy. The leader is not known until the loss, so every disk is copied.
-func (a *agenda) addLoss(at time.Duration, f language.DiskFault, entry int) {
+func (a *agenda) addLoss(at time.Duration, f spec.DiskFault, entry int) {
 	copies := make([]protocols.Disk, len(a.sim.World.Nodes))
 	if f.Older > 0 {
 		a.add(item{at: max(0, at-f.Older), do: func() error {
@@ -315,7 +315,7 @@ func (a *agenda) addLoss(at time.Duration, f language.DiskFault, entry int) {
 }
 
 // exchange stops two nodes, and gives each the disk that the other has.
-func (a *agenda) exchange(f language.DiskFault) error {
+func (a *agenda) exchange(f spec.DiskFault) error {
 	node, peer := a.resolve(f.Node), a.resolve(f.Exchanged)
 	if node == 0 || peer == 0 || node == peer {
 		return nil
@@ -334,7 +334,7 @@ func (a *agenda) strike(faults ...sim.Fault) error {
 }
 
 // edit changes a node's configuration, and cuts the node off from the peers that it omits.
-func (a *agenda) edit(f language.Edit) error {
+func (a *agenda) edit(f spec.Edit) error {
 	node := a.resolve(f.Node)
 	if node == 0 {
 		return nil
@@ -372,7 +372,7 @@ func (a *agenda) spared(node protocols.NodeID) bool {
 }
 
 // injectFault lets a fault strike the node that a target resolves to, if any.
-func (a *agenda) injectFault(fault sim.Fault, target language.Target) error {
+func (a *agenda) injectFault(fault sim.Fault, target spec.Target) error {
 	if fault.Node = a.resolve(target); fault.Node == 0 {
 		return nil
 	}
@@ -392,7 +392,7 @@ type lasting struct {
 }
 
 // deliver has the oldest message of a link arrive, if there is one.
-func (a *agenda) deliver(d language.Deliver) error {
+func (a *agenda) deliver(d spec.Deliver) error {
 	choice := sim.Choice{Kind: sim.Deliver, Node: a.resolve(d.Link.From), Peer: a.resolve(d.Link.To)}
 	if choice.Node == 0 || choice.Peer == 0 || choice.Node == choice.Peer {
 		return nil
@@ -406,7 +406,7 @@ func (a *agenda) deliver(d language.Deliver) error {
 }
 
 // fire has a timer run out, if it is armed.
-func (a *agenda) fire(f language.Fire) error {
+func (a *agenda) fire(f spec.Fire) error {
 	choice := sim.Choice{Kind: sim.Fire, Node: a.resolve(f.Node)}
 	if choice.Node == 0 {
 		return nil
@@ -431,7 +431,7 @@ func (a *agenda) choose(choice sim.Choice) error {
 // last injects a lasting fault, and puts its end on the agenda. If several of one kind
 // overlap at a node, the latest is in force; when it ends, the latest remaining one takes
 // over again.
-func (a *agenda) last(target language.Target, lasts time.Duration, begin, end sim.Fault) error {
+func (a *agenda) last(target spec.Target, lasts time.Duration, begin, end sim.Fault) error {
 	node := a.resolve(target)
 	if node == 0 {
 		return nil

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
@@ -57,7 +57,7 @@ func TestStoriesOfApplications(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		scenario.Runs = slices.DeleteFunc(slices.Clone(scenario.Runs), func(r language.Run) bool { return r.Name != test.run })
+		scenario.Runs = slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return r.Name != test.run })
 		for seed := range uint64(10) {
 			report, err := lab.Run(t.Context(), scenario, Options{Seed: seed + 1})
 			if err != nil {

@@ -12,18 +12,18 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Around returns what `check SCENARIO` explores: the run's cluster, clients and operations.
 // Up to an instant, the parameter `from`, the run is played as written. From then on each
 // fault of the timeline may come at any time, at any node, and every order of events is
 // explored, within the bounds that the parameters set.
-func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant string) (*explore.Entry, error) {
+func (l *Lab) Around(scenario *spec.Scenario, run *spec.Run, mutant string) (*explore.Entry, error) {
 	wrap, err := l.wrapper(mutant, run.Protocol)
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (l *Lab) Around(scenario *language.Scenario, run *language.Run, mutant stri
 	return l.around(scenario, run, mutant, wrap)
 }
 
-func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant string, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
+func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap func(protocols.Node) protocols.Node) (*explore.Entry, error) {
 	if run.Program != nil {
 		return nil, errProgram
 	}
@@ -78,7 +78,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant stri
 			for _, p := range own {
 				set[p.Name] = values[p.Name]
 			}
-			config := world.Config{
+			config := nodes.Config{
 				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap, Trusting: known.Trusting,
 				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.Machine, Seen: watched(run),
 			}
@@ -90,7 +90,7 @@ func (l *Lab) around(scenario *language.Scenario, run *language.Run, mutant stri
 			if ended := l.ended(run); ended != nil && values.Number("endings") > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
 				ending, options := course.ending(from, numbers), Options{Seed: 1, Mutant: mutant, Hashless: true}
 				ending.Parameters = set
-				config.Ending = world.Ending{Properties: ended, Most: values.Number("endings"), Play: func(ctx context.Context, lead world.Lead) ([]verdict.Verdict, error) {
+				config.Ending = nodes.Ending{Properties: ended, Most: values.Number("endings"), Play: func(ctx context.Context, lead nodes.Lead) ([]verdict.Verdict, error) {
 					return l.playOn(ctx, ending, options, lead, ended)
 				}}
 			}
@@ -137,21 +137,21 @@ func aroundParameters(from string) []explore.Parameter {
 
 // course is a run as a sequence of events, instant by instant.
 type course struct {
-	run *language.Run
+	run *spec.Run
 	// electing: the protocol has leaders, for which the scenario leaves time.
 	electing bool
-	entries  []language.Entry // with the ends of partitions
-	jumped   int              // how many clocks have jumped of those that jump together
+	entries  []spec.Entry // with the ends of partitions
+	jumped   int          // how many clocks have jumped of those that jump together
 }
 
-func newCourse(run *language.Run, protocol protocols.Protocol) *course {
+func newCourse(run *spec.Run, protocol protocols.Protocol) *course {
 	c := &course{run: run, electing: protocol.Promises("one-leader-an-epoch"), entries: slices.Clone(run.Timeline)}
 	for _, entry := range run.Timeline {
-		if p, ok := entry.Action.(language.Partition); ok && p.For > 0 {
-			c.entries = append(c.entries, language.Entry{At: entry.At + p.For, Action: language.Heal{All: true}})
+		if p, ok := entry.Action.(spec.Partition); ok && p.For > 0 {
+			c.entries = append(c.entries, spec.Entry{At: entry.At + p.For, Action: spec.Heal{All: true}})
 		}
 	}
-	slices.SortStableFunc(c.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(c.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 	return c
 }
 
@@ -180,19 +180,19 @@ const electionTicks = 5
 
 // play returns what happens up to an instant, given the numbers of the clients. Between two
 // instants everything in flight arrives and, if they are far enough apart, a leader is elected.
-func (c *course) play(from time.Duration, numbers map[protocols.ClientID]int) ([]world.Act, error) {
+func (c *course) play(from time.Duration, numbers map[protocols.ClientID]int) ([]nodes.Act, error) {
 	c.jumped = 0
 	if from == 0 {
 		return nil, nil
 	}
-	var acts []world.Act
+	var acts []nodes.Act
 	last := time.Duration(0)
 	until := func(at time.Duration) {
 		if at > last {
-			acts = append(acts, world.Act{Kind: world.Settle})
+			acts = append(acts, nodes.Act{Kind: nodes.Settle})
 		}
 		if c.electing && at-last > electionTicks*c.run.Cluster.Tick {
-			acts = append(acts, world.Act{Kind: world.Elect})
+			acts = append(acts, nodes.Act{Kind: nodes.Elect})
 		}
 		last = at
 	}
@@ -203,7 +203,7 @@ func (c *course) play(from time.Duration, numbers map[protocols.ClientID]int) ([
 		switch {
 		case operation && (!entry || script[0].At <= entries[0].At):
 			until(script[0].At)
-			acts = append(acts, world.Act{Kind: world.Invoke, Client: numbers[script[0].Client]})
+			acts = append(acts, nodes.Act{Kind: nodes.Invoke, Client: numbers[script[0].Client]})
 			script = script[1:]
 		case entry:
 			happens, err := c.acts(entries[0].Action, from-entries[0].At)
@@ -224,12 +224,12 @@ func (c *course) play(from time.Duration, numbers map[protocols.ClientID]int) ([
 
 // clients returns the clients with their requests, and their numbers by id: everything
 // scripted up to an instant, then the given numbers of clients and operations after it.
-func (c *course) clients(from time.Duration, clients, operations int) ([]world.Client, map[protocols.ClientID]int) {
+func (c *course) clients(from time.Duration, clients, operations int) ([]nodes.Client, map[protocols.ClientID]int) {
 	later := c.later(from)
-	var asked []world.Client
+	var asked []nodes.Client
 	numbers := map[protocols.ClientID]int{}
 	for _, client := range c.run.Clients {
-		one := world.Client{Name: client.Name, Contacts: client.Nodes}
+		one := nodes.Client{Name: client.Name, Contacts: client.Nodes}
 		for i := range c.run.Script {
 			if o := &c.run.Script[i]; o.Client == client.ID && o.At <= from {
 				one.Commands = append(one.Commands, command(o))
@@ -254,9 +254,9 @@ func (c *course) clients(from time.Duration, clients, operations int) ([]world.C
 
 // later returns the clients' requests after an instant: the scripted ones, and the
 // random ones drawn from then on.
-func (c *course) later(from time.Duration) []language.Operation {
+func (c *course) later(from time.Duration) []spec.Operation {
 	run := *c.run
-	run.Script = slices.DeleteFunc(slices.Clone(run.Script), func(o language.Operation) bool { return o.At <= from })
+	run.Script = slices.DeleteFunc(slices.Clone(run.Script), func(o spec.Operation) bool { return o.At <= from })
 	run.Random = slices.Clone(run.Random)
 	for i := range run.Random {
 		run.Random[i].From = max(run.Random[i].From, from)
@@ -266,13 +266,13 @@ func (c *course) later(from time.Duration) []language.Operation {
 
 // acts translates an action for an explored world; the result is empty where all orders and
 // delays are explored anyway. The action began some time before exploration does.
-func (c *course) acts(action language.Action, before time.Duration) ([]world.Act, error) {
-	node := func(t language.Target) protocols.NodeID { return t.Node } // 0 for the leader
-	act := func(kind world.ActKind, t language.Target) []world.Act {
-		return []world.Act{{Kind: kind, Node: node(t), Keep: int(language.KeepAll)}}
+func (c *course) acts(action spec.Action, before time.Duration) ([]nodes.Act, error) {
+	node := func(t spec.Target) protocols.NodeID { return t.Node } // 0 for the leader
+	act := func(kind nodes.ActKind, t spec.Target) []nodes.Act {
+		return []nodes.Act{{Kind: kind, Node: node(t), Keep: int(spec.KeepAll)}}
 	}
 	switch a := action.(type) {
-	case language.Partition:
+	case spec.Partition:
 		if a.After != "" {
 			return nil, errors.New("a partition waits for a message; set `from` before it, and every instant of the cut is explored")
 		}
@@ -280,41 +280,41 @@ func (c *course) acts(action language.Action, before time.Duration) ([]world.Act
 		if !ok {
 			return nil, errors.New("more than one node is cut off, which is not explored")
 		}
-		return []world.Act{{Kind: world.Isolate, Node: alone}}, nil
-	case language.Heal:
-		return act(world.Heal, language.Target{}), nil
-	case language.Crash:
-		crash := act(world.Crash, a.Node)
-		crash[0].Keep = int(max(a.Keep, language.KeepAll)) // also for KeepRandom
+		return []nodes.Act{{Kind: nodes.Isolate, Node: alone}}, nil
+	case spec.Heal:
+		return act(nodes.Heal, spec.Target{}), nil
+	case spec.Crash:
+		crash := act(nodes.Crash, a.Node)
+		crash[0].Keep = int(max(a.Keep, spec.KeepAll)) // also for KeepRandom
 		return crash, nil
-	case language.Restart:
-		return act(world.Restart, a.Node), nil
-	case language.Deliver:
-		return []world.Act{{Kind: world.Deliver, Node: node(a.Link.From), Peer: node(a.Link.To)}}, nil
-	case language.Fire:
-		return []world.Act{{Kind: world.Fire, Node: node(a.Node), Timer: a.Timer}}, nil
-	case language.Fsync:
-		return []world.Act{{Kind: world.Sync, Node: node(a.Node)}}, nil
-	case language.ClockFault:
+	case spec.Restart:
+		return act(nodes.Restart, a.Node), nil
+	case spec.Deliver:
+		return []nodes.Act{{Kind: nodes.Deliver, Node: node(a.Link.From), Peer: node(a.Link.To)}}, nil
+	case spec.Fire:
+		return []nodes.Act{{Kind: nodes.Fire, Node: node(a.Node), Timer: a.Timer}}, nil
+	case spec.Fsync:
+		return []nodes.Act{{Kind: nodes.Sync, Node: node(a.Node)}}, nil
+	case spec.ClockFault:
 		if a.Jump != nil {
 			return c.jump(a)
 		}
-	case language.Pause: // the clocks go on meanwhile, and the node does whatever it does later
+	case spec.Pause: // the clocks go on meanwhile, and the node does whatever it does later
 		if a.For != 0 {
 			before = min(before, a.For)
 		}
-		return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(before/c.run.Cluster.Tick)), nil
-	case language.DiskFault, language.Edit, language.Reconfigure, language.Handover, language.Core:
-		if f, is := a.(language.DiskFault); is && f.Slow != nil {
+		return slices.Repeat([]nodes.Act{{Kind: nodes.Tick}}, int(before/c.run.Cluster.Tick)), nil
+	case spec.DiskFault, spec.Edit, spec.Reconfigure, spec.Handover, spec.Core:
+		if f, is := a.(spec.DiskFault); is && f.Slow != nil {
 			break
 		}
-		return nil, fmt.Errorf("there is `%s`, which exploration does not support", (&language.Entry{Action: a}).Notation(c.run))
+		return nil, fmt.Errorf("there is `%s`, which exploration does not support", (&spec.Entry{Action: a}).Notation(c.run))
 	}
 	return nil, nil
 }
 
 // jump returns the ticks by which all clocks jump: there is an entry for each of them.
-func (c *course) jump(j language.ClockFault) ([]world.Act, error) {
+func (c *course) jump(j spec.ClockFault) ([]nodes.Act, error) {
 	if c.jumped++; j.Node.Node != protocols.NodeID(c.jumped) {
 		return nil, errors.New("only one node's clock jumps, which is not explored")
 	}
@@ -322,14 +322,14 @@ func (c *course) jump(j language.ClockFault) ([]world.Act, error) {
 		return nil, nil
 	}
 	c.jumped = 0
-	return slices.Repeat([]world.Act{{Kind: world.Tick}}, int(*j.Jump/c.run.Cluster.Tick)), nil
+	return slices.Repeat([]nodes.Act{{Kind: nodes.Tick}}, int(*j.Jump/c.run.Cluster.Tick)), nil
 }
 
 // isolated returns the node that a partition cuts off from all others, 0 if that is the
 // leader; ok is false if it cuts something else.
-func (c *course) isolated(p language.Partition) (alone protocols.NodeID, ok bool) {
+func (c *course) isolated(p spec.Partition) (alone protocols.NodeID, ok bool) {
 	nodes, leading := len(c.run.Cluster.Nodes), false
-	pairs := p.Cuts(nodes, func(t language.Target) protocols.NodeID {
+	pairs := p.Cuts(nodes, func(t spec.Target) protocols.NodeID {
 		leading = leading || t.Node == 0
 		return max(t.Node, 1) // whoever leads stands for node 1
 	})
@@ -367,24 +367,24 @@ func (c *course) faults(from time.Duration) map[string]string {
 			continue
 		}
 		switch a := entry.Action.(type) {
-		case language.Crash:
+		case spec.Crash:
 			count["crashes"]++
-		case language.Edit:
+		case spec.Edit:
 			count["edits"]++
-		case language.DiskFault:
+		case spec.DiskFault:
 			if a.Full || a.FailFsync || a.Replaces() { // all stop a node
 				count["crashes"]++
 			}
 			if a.Replaces() {
 				count["losses"]++
 			}
-		case language.Partition:
+		case spec.Partition:
 			count["cuts"]++
-		case language.LinksChange:
+		case spec.LinksChange:
 			conditions(a.Change.Loss, a.Change.Duplicate, a.Change.Corrupt)
-		case language.Reconfigure:
+		case spec.Reconfigure:
 			count["changes"]++
-		case language.ClockFault:
+		case spec.ClockFault:
 			if a.Drift != nil {
 				drift = max(drift, *a.Drift, -*a.Drift)
 			}
@@ -394,7 +394,7 @@ func (c *course) faults(from time.Duration) map[string]string {
 		set["ticks"], set["skew"] = "2", strconv.FormatInt(drift, 10)+"ppm"
 	}
 	for name, n := range count {
-		set[name] = strconv.Itoa(min(n, world.BudgetMax))
+		set[name] = strconv.Itoa(min(n, nodes.BudgetMax))
 	}
 	return set
 }

@@ -7,13 +7,13 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // around returns what is explored around the only run of a document.
-func around(t *testing.T, document string, set map[string]string) (*world.Model, error) {
+func around(t *testing.T, document string, set map[string]string) (*nodes.Model, error) {
 	t.Helper()
 	lab := newTestLab(t)
 	scenario, err := lab.Parse("test.yaml", strings.NewReader("name: test\n"+document))
@@ -28,11 +28,11 @@ func around(t *testing.T, document string, set map[string]string) (*world.Model,
 	if err != nil {
 		return nil, err
 	}
-	return model.(*world.Model), nil
+	return model.(*nodes.Model), nil
 }
 
 // exploreAround explores the world around a run, and returns it with what was found.
-func exploreAround(t *testing.T, lab *Lab, scenario *language.Scenario, run *language.Run) (explore.Model, *explore.Result) {
+func exploreAround(t *testing.T, lab *Lab, scenario *spec.Scenario, run *spec.Run) (explore.Model, *explore.Result) {
 	t.Helper()
 	entry, err := lab.Around(scenario, run, "")
 	if err != nil {
@@ -91,7 +91,7 @@ func TestAround(t *testing.T) {
 			if len(f.Path.Steps) != test.steps {
 				t.Errorf("%s %s: %s in %d steps, want %d", test.scenario, test.run, f.Property.Name, len(f.Path.Steps), test.steps)
 			}
-			if err := model.(*world.Model).Replay(f.Path); err != nil {
+			if err := model.(*nodes.Model).Replay(f.Path); err != nil {
 				t.Errorf("%s %s: %v", test.scenario, test.run, err)
 			}
 		}

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // BenchmarkSweep measures seeds a second, a seed being both scenarios of Zab in
 // both modes, on one goroutine and on two.
 func BenchmarkSweep(b *testing.B) {
 	lab := newLab(b)
-	all := []*language.Scenario{shipped(b, lab, "zab-partition"), shipped(b, lab, "zab-leader-crash")}
+	all := []*spec.Scenario{shipped(b, lab, "zab-partition"), shipped(b, lab, "zab-leader-crash")}
 	for _, jobs := range []int{1, 2} {
 		b.Run(fmt.Sprintf("jobs=%d", jobs), func(b *testing.B) {
 			b.ReportAllocs()

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 //go:embed course.yaml
@@ -26,12 +26,12 @@ type Lesson struct {
 	// Minutes is how long reading and answering take.
 	Minutes int `json:"minutes"`
 	// Scenario tells its story in the language of the course. A lesson begins with its first run.
-	Scenario *language.Scenario `json:"-"`
+	Scenario *spec.Scenario `json:"-"`
 }
 
 // Course returns the lessons in the order in which they build on each other, told in a language.
 func (l *Lab) Course(lang string) ([]Chapter, error) {
-	read, err := language.Decode[[]struct {
+	read, err := spec.Decode[[]struct {
 		Title   map[string]string `yaml:"title" jsonschema:"required"` // by language
 		Lessons []string          `yaml:"lessons" jsonschema:"required"`
 	}]("course.yaml", syllabus)
@@ -77,7 +77,7 @@ func FindLesson(course []Chapter, name string) (lesson, next *Lesson) {
 const wordsPerMinute = 100
 
 // minutes estimates a lesson's length from its text; a line shared by several runs counts once.
-func minutes(s *language.Scenario) int {
+func minutes(s *spec.Scenario) int {
 	words := len(strings.Fields(s.About))
 	read := map[string]bool{}
 	for _, run := range s.Runs {

@@ -1,4 +1,4 @@
-# The course: its chapters follow the lecture notes (language.Rows), and a lesson is a scenario of the library.
+# The course: its chapters follow the lecture notes (spec.Rows), and a lesson is a scenario of the library.
 # Behind its name may stand what to set in it, such as fewer nodes than a screen can show. TestChapters checks that every lesson exists, and that nothing of the notes is missing.
 - title: {en: From one machine to many, zh: 从一台机器到多台}
   lessons: [one-application, tiers, scaling-out, service-registry]

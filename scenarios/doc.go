@@ -1,5 +1,5 @@
 // Package scenarios runs scenarios: it turns a scenario of the language
-// (scenarios/language) into a simulated world, injects the faults of its timeline, and
+// (scenarios/spec) into a simulated world, injects the faults of its timeline, and
 // judges what the clients and the nodes showed against what is expected.
 //
 // The way of a run:
@@ -28,13 +28,13 @@
 //   - A run is determined by the scenario, the seed and the mutant: equal ones give equal
 //     traces on every machine, however many goroutines there are.
 //   - Everything drawn before a run is written out as a scenario of its own
-//     (language.Render), so a failure in a swarm is a scenario like any other.
+//     (spec.Render), so a failure in a swarm is a scenario like any other.
 //   - Nothing passes vacuously: what must happen is counted (expect.happens), and so are
 //     the protocols' milestones; a sweep lists what no seed has reached, and the
 //     invariants that nothing in any run could have violated.
 //
 // The nodes may also be a foreign program (program.go), if the lab was given a way to open one:
-// see Lab.WithPrograms and package protocols/maelstrom.
+// see Lab.WithPrograms and package protocols/external.
 //
 // # Library and regressions
 //
@@ -53,9 +53,9 @@
 //
 // # Imports
 //
-// The package may import protocols, protocols/hint, protocols/machine, protocols/state,
-// protocols/maelstrom, protocols/recipes, protocols/zookeeper and its tree,
-// protocols/catalog, network, sim, sim/trace, checker/… and scenarios/language. It has
+// The package may import protocols, protocols/hint, protocols/kv, protocols/codec,
+// protocols/external, protocols/recipes, protocols/zookeeper and its tree,
+// protocols/catalog, network, sim, sim/trace, checker/… and scenarios/spec. It has
 // goroutines (Sweep) and reads the clock to report how long a sweep took, never to decide
 // anything; it opens no file.
 package scenarios

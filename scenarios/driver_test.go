@@ -7,14 +7,14 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // These tests show why drivers do what they do: what would be without it.
 
 // driven plays a run by a driver that is changed before, and judges it.
-func driven(t *testing.T, lab *Lab, scenario *language.Scenario, run *language.Run, seed uint64, change func(*Running)) *Result {
+func driven(t *testing.T, lab *Lab, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Running)) *Result {
 	t.Helper()
 	running, err := lab.Begin(scenario, run, Options{Seed: seed})
 	if err != nil {

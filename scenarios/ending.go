@@ -8,12 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -26,13 +26,13 @@ const Lost = "lost"
 
 // ended returns the properties that a run has judged on endings: its figures, and those
 // that it names and that need time or an end.
-func (l *Lab) ended(run *language.Run) (properties []explore.Property) {
+func (l *Lab) ended(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
-	described := append(checker.All(protocol), Properties()...)
+	described := append(invariant.All(protocol), Properties()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
 		at := protocols.Named(protocol.Invariants, name)
-		if run.Expect.Properties[name] != language.Any && (atEnd(name) || at >= 0 && checker.AtEnd(protocol.Invariants[at])) {
-			d := described[slices.IndexFunc(described, func(d checker.Description) bool { return d.Name == name })]
+		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.AtEnd(protocol.Invariants[at])) {
+			d := described[slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })]
 			properties = append(properties, explore.Property{Name: name, Sentence: d.Sentence})
 		}
 	}
@@ -49,7 +49,7 @@ func atEnd(property string) bool {
 
 // endings returns how many runs are played on by default: some seconds' worth, guessing a
 // step for each node in each tick, and ten for each operation.
-func endings(run *language.Run) int {
+func endings(run *spec.Run) int {
 	const stepsInAll, least = 5_000_000, 100
 	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+expected(run.Random))
 	return min(max(least, stepsInAll/(1+steps)), endingsMax)
@@ -60,9 +60,9 @@ func endings(run *language.Run) int {
 // scenario, and the run is longer by as much. It is repaired when the scenario repairs its last
 // one, and never if it repairs none, or leaves that node down. Faults that are not explored are played as written.
 // The explored clients come first, by their numbers.
-func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) *language.Run {
+func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) *spec.Run {
 	run, ids := *c.run, maps.Clone(numbers)
-	run.Clients = make([]language.Client, len(run.Clients))
+	run.Clients = make([]spec.Client, len(run.Clients))
 	for _, client := range c.run.Clients {
 		if _, explored := ids[client.ID]; !explored {
 			ids[client.ID] = len(ids)
@@ -70,7 +70,7 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 		client.ID = protocols.ClientID(ids[client.ID] + 1)
 		run.Clients[client.ID-1] = client
 	}
-	earlier := slices.DeleteFunc(slices.Clone(run.Script), func(o language.Operation) bool { return o.At > from })
+	earlier := slices.DeleteFunc(slices.Clone(run.Script), func(o spec.Operation) bool { return o.At > from })
 	run.Script, run.Random = append(earlier, c.later(from)...), nil
 	for i := range run.Script {
 		o := &run.Script[i]
@@ -80,22 +80,22 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 	}
 	run.Timeline, run.Cluster.Clocks = nil, nil
 	var repaired time.Duration
-	down := map[language.Target]bool{} // for good
+	down := map[spec.Target]bool{} // for good
 	for _, entry := range c.entries {
 		written := false // exploration lacks the fault, or its length
 		switch a := entry.Action.(type) {
-		case language.Crash:
+		case spec.Crash:
 			down[a.Node] = true
-		case language.Heal:
+		case spec.Heal:
 			repaired = entry.At
-		case language.Restart:
+		case spec.Restart:
 			repaired, down[a.Node] = entry.At, false
-		case language.Partition:
+		case spec.Partition:
 			_, explored := c.isolated(a)
 			written = !explored
-		case language.LinksChange, language.Pause, language.Slow, language.Handover:
+		case spec.LinksChange, spec.Pause, spec.Slow, spec.Handover:
 			written = true
-		case language.DiskFault:
+		case spec.DiskFault:
 			written = a.Slow != nil || a.Hung
 		}
 		if written && entry.At > from {
@@ -103,10 +103,10 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 		}
 	}
 	if repaired > from {
-		run.Timeline, run.Until = append(run.Timeline, language.Entry{At: repaired, Action: language.Heal{All: true}}), run.Until+from
+		run.Timeline, run.Until = append(run.Timeline, spec.Entry{At: repaired, Action: spec.Heal{All: true}}), run.Until+from
 		for _, node := range run.Cluster.Nodes {
-			if target := (language.Target{Node: node.ID}); !down[target] {
-				run.Timeline = append(run.Timeline, language.Entry{At: repaired, Action: language.Restart{Node: target}})
+			if target := (spec.Target{Node: node.ID}); !down[target] {
+				run.Timeline = append(run.Timeline, spec.Entry{At: repaired, Action: spec.Restart{Node: target}})
 			}
 		}
 	}
@@ -115,7 +115,7 @@ func (c *course) ending(from time.Duration, numbers map[protocols.ClientID]int) 
 }
 
 // playOn executes an ending, and returns its verdicts on the given properties.
-func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, lead world.Lead, wanted []explore.Property) ([]verdict.Verdict, error) {
+func (l *Lab) playOn(ctx context.Context, run *spec.Run, options Options, lead nodes.Lead, wanted []explore.Property) ([]verdict.Verdict, error) {
 	x, err := l.prepare(nil, run, options)
 	if err == nil {
 		err = x.follow(lead)
@@ -150,7 +150,7 @@ func (l *Lab) playOn(ctx context.Context, run *language.Run, options Options, le
 
 // follow makes the explored steps. They take no time, so the history gets their numbers as
 // its first nanoseconds: the judges need to know what came first.
-func (x *Running) follow(lead world.Lead) (failed error) {
+func (x *Running) follow(lead nodes.Lead) (failed error) {
 	clients := x.sim.World.Clients
 	placed := slices.Clone(clients)
 	for i := range clients {
@@ -186,18 +186,18 @@ type boundFigure struct {
 }
 
 // boundFigures returns a run's bounds on availability, waits, times in doubt and lost writes.
-func boundFigures(run *language.Run) (all []boundFigure) {
-	add := func(name, words string, bound language.Bound, best int64, met, missed string) {
+func boundFigures(run *spec.Run) (all []boundFigure) {
+	add := func(name, words string, bound spec.Bound, best int64, met, missed string) {
 		if !slices.ContainsFunc(all, func(f boundFigure) bool { return f.name == name }) {
 			all = append(all, boundFigure{name, map[bool]string{true: met, false: missed}[bound.Met(best)], words, wants(bound, best)})
 		}
 	}
 	for _, e := range run.Expect.Availability {
-		add(figureName(AvailableAs, sideInWords(e.Side, e.Kind)), "", e.Bound, language.Whole,
+		add(figureName(AvailableAs, sideInWords(e.Side, e.Kind)), "", e.Bound, spec.Whole,
 			fmt.Sprintf("The share of these requests that is answered within %v is %s.", run.Deadline, boundInProse(e.Bound, "%")),
 			fmt.Sprintf("All of these requests are answered within %v.", run.Deadline))
 	}
-	within := func(name, what string, bound language.Bound, unit string) {
+	within := func(name, what string, bound spec.Bound, unit string) {
 		limit := boundInProse(bound, unit)
 		add(name, "the "+what+" ("+limit+")", bound, 0, "The "+what+" is "+limit+".", "The "+what+" is never "+limit+" (in the scenario, it is).")
 	}
@@ -218,7 +218,7 @@ func boundFigures(run *language.Run) (all []boundFigure) {
 
 // Explorable reports whether exploration judges a condition: one that says whether writes are
 // lost. The others count what happens in the scenario's own story.
-func Explorable(c language.Condition) bool { return c.Lost && !(c.Count.Met(0) && c.Count.Met(1)) }
+func Explorable(c spec.Condition) bool { return c.Lost && !(c.Count.Met(0) && c.Count.Met(1)) }
 
 // figureName returns the name of a property together with the figure that it bounds, if any.
 func figureName(property, subject string) string {

@@ -6,10 +6,10 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestEndings: what needs time or the end of a run is judged by exploration too, and a
@@ -86,7 +86,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		if f.Path == nil {
 			continue
 		}
-		reason := model.(*world.Model).Reason(f.Path, test.property)
+		reason := model.(*nodes.Model).Reason(f.Path, test.property)
 		if len(f.Path.Steps) != test.steps || !strings.Contains(reason, test.reason) || !explore.Breaks(model, f.Path, at) {
 			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
 		}
@@ -107,7 +107,7 @@ func TestWhatExplorationLeavesToRun(t *testing.T) {
 		t.Errorf("not explored: %q", left)
 	}
 	for _, entry := range newCourse(run, protocols.Protocol{}).ending(0, map[protocols.ClientID]int{}).Timeline {
-		if restart, ok := entry.Action.(language.Restart); ok && restart.Node.Node == 1 {
+		if restart, ok := entry.Action.(spec.Restart); ok && restart.Node.Node == 1 {
 			t.Error("the database is restarted")
 		}
 	}

@@ -3,7 +3,7 @@ package scenarios
 import (
 	"time"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // A simulation can afford seeds whose faults never let up, because the next seed is milliseconds away.
@@ -13,7 +13,7 @@ import (
 // SwarmInEpisodes is Swarm for real processes. The faults come in episodes of a few seconds. After each
 // all is repaired, and the cluster has as long to recover and serve as `liveness` allows it, at most 5 s.
 // Between the faults, links and disks are as fast as the scenario says.
-func (l *Lab) SwarmInEpisodes(run language.Run, seed uint64) language.Run {
+func (l *Lab) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
 	run.Episodic = true
 	return l.Swarm(run, seed)
 }
@@ -45,9 +45,9 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 		jobs[number%len(jobs)](from, turn.Truncate(time.Microsecond))
 	}
 	if len(w.Gray) > 0 && number%2 == 0 { // It lasts for most of the episode, since nodes need time to notice it.
-		sick, at := language.Target{Node: s.server(s.node())}, from+(s.until-from)/8
+		sick, at := spec.Target{Node: s.server(s.node())}, from+(s.until-from)/8
 		if s.below(2) == 0 {
-			sick = language.Target{Role: language.Leader}
+			sick = spec.Target{Role: spec.Leader}
 		}
 		s.grayFailure(sick, at.Truncate(time.Microsecond), ((s.until - at) * 7 / 8).Truncate(time.Microsecond))
 	}

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/linear"
-	"quorumlab/scenarios/language"
+	"quorumlab/checker/history"
+	"quorumlab/scenarios/spec"
 )
 
 // Whatever the seed, a good part of a minute of torture is free of faults, in pieces that are long
@@ -21,12 +21,12 @@ func TestEpisodesLeaveTimeToRecover(t *testing.T) {
 			run := lab.SwarmInEpisodes(Lasting(scenario.Runs[0], time.Minute), seed)
 			rests, gray := 0, 0
 			for i, entry := range run.Timeline[:len(run.Timeline)-1] {
-				_, repairs := entry.Action.(language.Restart)
+				_, repairs := entry.Action.(spec.Restart)
 				if repairs && run.Timeline[i+1].At-entry.At >= 5*time.Second {
 					rests++
 				}
-				disk, _ := entry.Action.(language.DiskFault)
-				if links, _ := entry.Action.(language.LinksChange); disk.Hung || links.Change.MTU != nil {
+				disk, _ := entry.Action.(spec.DiskFault)
+				if links, _ := entry.Action.(spec.LinksChange); disk.Hung || links.Change.MTU != nil {
 					gray++
 				}
 			}
@@ -40,24 +40,24 @@ func TestEpisodesLeaveTimeToRecover(t *testing.T) {
 func TestWorkThatIsNeeded(t *testing.T) {
 	for _, c := range []struct {
 		name        string
-		run         language.Run
+		run         spec.Run
 		due, needed int
 	}{
-		{"drawn", language.Run{Episodic: true}, 1000, 200},
-		{"drawn, few requests", language.Run{Episodic: true}, 3, 1},
-		{"drawn, more than a cluster can do", language.Run{Episodic: true}, 10_000, 400},
-		{"scripted", language.Run{}, 1000, 20},
-		{"scripted, with its own bound", language.Run{Expect: language.Expectation{Availability: []language.AvailabilityExpectation{{}}}}, 1000, 0},
+		{"drawn", spec.Run{Episodic: true}, 1000, 200},
+		{"drawn, few requests", spec.Run{Episodic: true}, 3, 1},
+		{"drawn, more than a cluster can do", spec.Run{Episodic: true}, 10_000, 400},
+		{"scripted", spec.Run{}, 1000, 20},
+		{"scripted, with its own bound", spec.Run{Expect: spec.Expectation{Availability: []spec.AvailabilityExpectation{{}}}}, 1000, 0},
 	} {
 		result := &Result{Run: c.run}
-		result.Run.Clients = make([]language.Client, 1)
+		result.Run.Clients = make([]spec.Client, 1)
 		for range c.due {
-			result.Run.Script = append(result.Run.Script, language.Operation{At: 2 * time.Second, Client: 1})
+			result.Run.Script = append(result.Run.Script, spec.Operation{At: 2 * time.Second, Client: 1})
 		}
-		result.History = linear.History{
-			{ID: 1, Outcome: linear.OK, Return: int64(3 * time.Second)},
-			{ID: 2, Outcome: linear.OK, Return: int64(12 * time.Second)}, // The faults are over by then.
-			{ID: 3, Outcome: linear.Info, Return: int64(3 * time.Second)},
+		result.History = history.History{
+			{ID: 1, Outcome: history.OK, Return: int64(3 * time.Second)},
+			{ID: 2, Outcome: history.OK, Return: int64(12 * time.Second)}, // The faults are over by then.
+			{ID: 3, Outcome: history.Info, Return: int64(3 * time.Second)},
 		}
 		if work := measureWork(result, time.Second, 11*time.Second); work.Due != c.due || work.Acknowledged != 1 || work.Needed != c.needed {
 			t.Errorf("%s: %+v, want %d needed", c.name, work, c.needed)

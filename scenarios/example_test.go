@@ -9,7 +9,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // A lab knows the protocols that it is given, with their scenarios and mutants. In a test,
@@ -25,7 +25,7 @@ func ExampleLab_Sweep() {
 	}
 	for _, mutant := range []string{"", "skeleton-local-reads"} {
 		report, err := lab.Sweep(context.Background(), scenarios.Sweep{
-			Scenarios: []*language.Scenario{scenario}, From: 1, To: 3, Mutant: mutant,
+			Scenarios: []*spec.Scenario{scenario}, From: 1, To: 3, Mutant: mutant,
 		})
 		if err != nil {
 			log.Fatal(err)

@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 )
@@ -117,7 +117,7 @@ func (l *Lab) exploreMutant(
 // Remake has the simulator reproduce the runs found in a model of real nodes: it must show
 // whatever a world shows.
 func Remake(model explore.Model, r *explore.Result) error {
-	w, ok := model.(*world.Model)
+	w, ok := model.(*nodes.Model)
 	if !ok {
 		return nil
 	}

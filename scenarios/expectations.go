@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Some ways of playing a run cannot check all that it expects: a swarm replaces the faults for which
@@ -24,11 +24,11 @@ type expectationItem struct {
 	// text describes the item with its bound.
 	text string
 	// verdict is what is expected of a property, and empty for all other items.
-	verdict language.Verdict
+	verdict spec.Verdict
 	// figure is the name that exploration has for a bound on a figure, and empty for all other items.
 	figure string
 	// condition is not nil for an item of `happens`.
-	condition *language.Condition
+	condition *spec.Condition
 	// required is true if the item was given on the command line.
 	required bool
 }
@@ -36,39 +36,39 @@ type expectationItem struct {
 // waive takes the expectations for which reason returns a text out of a run, and adds them to
 // run.Unchecked. A waived property is still checked and shown, but either result is accepted. A waived
 // condition is still counted (run.Sometimes). The run's slices and maps are replaced, not modified.
-func waive(run *language.Run, reason func(expectationItem) string) {
+func waive(run *spec.Run, reason func(expectationItem) string) {
 	keeps := func(item expectationItem) bool {
 		item.required = slices.Contains(run.Required, item.text)
 		why := reason(item)
 		if why != "" {
-			run.Unchecked = append(slices.Clip(run.Unchecked), language.Unchecked{Run: run.Name, Expectation: item.text, Reason: why})
+			run.Unchecked = append(slices.Clip(run.Unchecked), spec.Unchecked{Run: run.Name, Expectation: item.text, Reason: why})
 		}
 		return why == ""
 	}
-	keepsFigure := func(key, subject string, bound language.Bound, unit string) bool {
+	keepsFigure := func(key, subject string, bound spec.Bound, unit string) bool {
 		name := figureName(key, subject)
 		return keeps(expectationItem{key: key, text: name + " " + boundInWords(bound, unit), figure: name})
 	}
 	expect := &run.Expect
 	expect.Properties = maps.Clone(expect.Properties)
 	for _, name := range slices.Sorted(maps.Keys(expect.Properties)) {
-		if v := expect.Properties[name]; v != language.Any && !keeps(expectationItem{key: name, text: name + " " + string(v), verdict: v}) {
-			expect.Properties[name] = language.Any
+		if v := expect.Properties[name]; v != spec.Any && !keeps(expectationItem{key: name, text: name + " " + string(v), verdict: v}) {
+			expect.Properties[name] = spec.Any
 		}
 	}
-	expect.Availability = filter(expect.Availability, func(e language.AvailabilityExpectation) bool {
+	expect.Availability = filter(expect.Availability, func(e spec.AvailabilityExpectation) bool {
 		return keepsFigure(AvailableAs, sideInWords(e.Side, e.Kind), e.Bound, "%")
 	})
-	expect.Waits = filter(expect.Waits, func(e language.WaitExpectation) bool { return keepsFigure(WaitsAs, waitInWords(e), e.Bound, "ns") })
+	expect.Waits = filter(expect.Waits, func(e spec.WaitExpectation) bool { return keepsFigure(WaitsAs, waitInWords(e), e.Bound, "ns") })
 	for _, doubt := range []struct {
 		name, unit string
-		bound      **language.Bound
+		bound      **spec.Bound
 	}{{"longest", "ns", &expect.InDoubt.Longest}, {"lock-time", "ns", &expect.InDoubt.LockTime}, {"bystanders", "", &expect.InDoubt.Bystanders}} {
 		if *doubt.bound != nil && !keepsFigure(InDoubtAs, doubt.name, **doubt.bound, doubt.unit) {
 			*doubt.bound = nil
 		}
 	}
-	expect.Happens = filter(expect.Happens, func(c language.Condition) bool {
+	expect.Happens = filter(expect.Happens, func(c spec.Condition) bool {
 		text := fmt.Sprintf("%s (count %s)", cmp.Or(c.Phrase, conditionInWords(c, run)), boundInWords(c.Count, ""))
 		kept := keeps(expectationItem{key: Happens, text: text, condition: &c})
 		if !kept {
@@ -92,7 +92,7 @@ func filter[S ~[]E, E any](all S, keep func(E) bool) (kept S) {
 }
 
 // expectationItems lists all that a run expects.
-func expectationItems(run language.Run) (items []expectationItem) {
+func expectationItems(run spec.Run) (items []expectationItem) {
 	waive(&run, func(item expectationItem) string {
 		items = append(items, item)
 		return ""
@@ -102,17 +102,17 @@ func expectationItems(run language.Run) (items []expectationItem) {
 
 // AllUnchecked lists all that a run expects as not checked, for a caller that does not play the run
 // or does not compare it with its expectations.
-func AllUnchecked(run language.Run, reason string) []language.Unchecked {
+func AllUnchecked(run spec.Run, reason string) []spec.Unchecked {
 	waive(&run, func(expectationItem) string { return reason })
 	return run.Unchecked
 }
 
 // waiveUnderDrawnFaults waives what was written for the faults of a run's own timeline, unless the
 // user has asked for it.
-func waiveUnderDrawnFaults(run *language.Run, hadFaults bool) {
+func waiveUnderDrawnFaults(run *spec.Run, hadFaults bool) {
 	waive(run, func(item expectationItem) string {
 		switch {
-		case item.required, item.key == livenessKey, item.verdict == language.Holds:
+		case item.required, item.key == livenessKey, item.verdict == spec.Holds:
 			return ""
 		case run.Episodic && !hadFaults && item.condition != nil && demandsWork(*item.condition):
 			return ""
@@ -122,15 +122,15 @@ func waiveUnderDrawnFaults(run *language.Run, hadFaults bool) {
 }
 
 // UncheckedByExploration lists what a run expects and `check` does not demand.
-func UncheckedByExploration(run language.Run) []language.Unchecked {
+func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 	demanded := expectedExplored(&run)
 	waive(&run, func(item expectationItem) string {
 		switch {
 		case item.condition != nil && !Explorable(*item.condition):
 			return "exploration does not count events; `quorumlab run` does"
-		case item.figure != "" && demanded[item.figure] == language.Any:
+		case item.figure != "" && demanded[item.figure] == spec.Any:
 			return "exploration moves the scenario's faults to any node, so it shows this figure but does not demand it; `quorumlab run` does"
-		case item.key == livenessKey && cmp.Or(demanded[Termination], language.Any) == language.Any:
+		case item.key == livenessKey && cmp.Or(demanded[Termination], spec.Any) == spec.Any:
 			return "exploration checks it only if `expect` names termination; `quorumlab run` always does"
 		}
 		return ""
@@ -162,7 +162,7 @@ func expectationPath(override string) (run, key string, sets bool) {
 
 // Require marks the expectations that overrides have put into a scenario, so that they are never
 // waived for drawn faults. original is the scenario without those overrides, or nil if there is none.
-func Require(scenario, original *language.Scenario, overrides []string) {
+func Require(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
 		var before []expectationItem

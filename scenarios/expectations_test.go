@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
-// expectingEverything sets every field of language.Expectation; TestNoExpectationIsDroppedSilently
+// expectingEverything sets every field of spec.Expectation; TestNoExpectationIsDroppedSilently
 // fails until a new field is added here.
 const expectingEverything = `
 name: everything
@@ -27,7 +27,7 @@ expect:
     happens: [{operation: write, count: ">= 500"}]
 `
 
-func parseExpecting(t *testing.T, text string, overrides ...string) (*Lab, *language.Scenario) {
+func parseExpecting(t *testing.T, text string, overrides ...string) (*Lab, *spec.Scenario) {
 	t.Helper()
 	lab, err := NewLab(catalog.All())
 	if err != nil {
@@ -56,26 +56,26 @@ func leafFields(of reflect.Type) (paths [][]int) {
 
 func TestNoExpectationIsDroppedSilently(t *testing.T) {
 	lab, scenario := parseExpecting(t, expectingEverything)
-	for _, path := range leafFields(reflect.TypeFor[language.Expectation]()) {
-		name := reflect.TypeFor[language.Expectation]().FieldByIndex(path).Name
+	for _, path := range leafFields(reflect.TypeFor[spec.Expectation]()) {
+		name := reflect.TypeFor[spec.Expectation]().FieldByIndex(path).Name
 		value := reflect.ValueOf(scenario.Runs[0].Expect).FieldByIndex(path)
 		if value.IsZero() {
 			t.Errorf("%s: add it to expectingEverything, and to waive", name)
 			continue
 		}
 		run := scenario.Runs[0]
-		run.Expect, run.Liveness = language.Expectation{}, 0
+		run.Expect, run.Liveness = spec.Expectation{}, 0
 		reflect.ValueOf(&run.Expect).Elem().FieldByIndex(path).Set(value)
 
 		if listed := AllUnchecked(run, "a test"); len(listed) != 1 {
 			t.Errorf("%s: waive lists %v", name, listed)
 		}
-		required := language.Scenario{Runs: []language.Run{run}}
+		required := spec.Scenario{Runs: []spec.Run{run}}
 		Require(&required, nil, []string{"expect.all={}"})
 		if drawn := lab.Swarm(required.Runs[0], 1); !reflect.DeepEqual(drawn.Expect, run.Expect) || drawn.Unchecked != nil {
 			t.Errorf("%s: it was given with --set, yet a swarm expects %+v", name, drawn.Expect)
 		}
-		for how, derived := range map[string]language.Run{
+		for how, derived := range map[string]spec.Run{
 			"swarm": lab.Swarm(run, 1), "torture": lab.SwarmInEpisodes(run, 1), "shrink": focus(run, &Failure{}),
 		} {
 			if kept := reflect.DeepEqual(derived.Expect, run.Expect); kept == (len(derived.Unchecked) > 0) {
@@ -83,7 +83,7 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 			}
 		}
 		explored := len(UncheckedByExploration(run)) == 0
-		demanded := slices.ContainsFunc(sortedKeys(expectedExplored(&run)), func(key string) bool { return expectedExplored(&run)[key] != language.Any })
+		demanded := slices.ContainsFunc(sortedKeys(expectedExplored(&run)), func(key string) bool { return expectedExplored(&run)[key] != spec.Any })
 		if explored != demanded {
 			t.Errorf("%s in check: demanded is %v, and %v is reported", name, demanded, UncheckedByExploration(run))
 		}
@@ -112,11 +112,11 @@ func TestSectionsOfExpectHideOnlyWhatTheyReplace(t *testing.T) {
 		main: {linearizable: violated, availability: {n1: {read: 0%}}},
 		all: {linearizable: holds, availability: {n1: {read: 100%, write: 100%}}}}}`
 	_, scenario := parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "))
-	if e := scenario.Runs[0].Expect; e.Properties[Linearizable] != language.Violated || len(e.Availability) != 2 {
+	if e := scenario.Runs[0].Expect; e.Properties[Linearizable] != spec.Violated || len(e.Availability) != 2 {
 		t.Errorf("the run expects %+v", e)
 	}
 	_, scenario = parseExpecting(t, strings.ReplaceAll(text, "\n\t\t", " "), "expect.all={linearizable: holds}")
-	if e := scenario.Runs[0].Expect; e.Properties[Linearizable] != language.Holds {
+	if e := scenario.Runs[0].Expect; e.Properties[Linearizable] != spec.Holds {
 		t.Errorf("the run's own section hides --set: %+v", e)
 	}
 }

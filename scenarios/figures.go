@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/recipes"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // figures compares availability, waiting times and what must happen with what
@@ -56,9 +56,9 @@ func (j *judgement) figures() {
 const idleSubject = "operations"
 
 // idle returns an unknown verdict if a run has no expectations and no client request was put to the test.
-func idle(run *language.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdict {
+func idle(run *spec.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdict {
 	for _, expected := range run.Expect.Properties {
-		if expected != language.Any {
+		if expected != spec.Any {
 			return nil
 		}
 	}
@@ -88,7 +88,7 @@ func (j *judgement) figure(property, subject string, v verdict.Verdict) {
 
 // measured judges a figure. Its property is the ideal (all are answered, nobody waits): a
 // bound that the ideal does not meet expects a violation.
-func measured(bound language.Bound, unit string, figure, best int64, fact string) verdict.Verdict {
+func measured(bound spec.Bound, unit string, figure, best int64, fact string) verdict.Verdict {
 	v := verdict.Verdict{
 		Verdict: verdict.Holds, Expected: wants(bound, best), AsExpected: bound.Met(figure),
 		Fact: fact + within(bound, unit, figure), Wanted: boundInWords(bound, unit), Checked: 1,
@@ -100,7 +100,7 @@ func measured(bound language.Bound, unit string, figure, best int64, fact string
 }
 
 // within says that a figure is within its tolerance, if it has one and is.
-func within(bound language.Bound, unit string, figure int64) string {
+func within(bound spec.Bound, unit string, figure int64) string {
 	if bound.Tolerance == 0 || !bound.Met(figure) {
 		return ""
 	}
@@ -108,7 +108,7 @@ func within(bound language.Bound, unit string, figure int64) string {
 }
 
 // wants says whether a bound expects the best figure to be met or not.
-func wants(bound language.Bound, best int64) string {
+func wants(bound spec.Bound, best int64) string {
 	if bound.Met(best) {
 		return string(verdict.Holds)
 	}
@@ -117,7 +117,7 @@ func wants(bound language.Bound, best int64) string {
 
 // happened judges how often something happened. The phrase says what is true if
 // that is as expected.
-func happened(c language.Condition, n int64, phrase, condition string) verdict.Verdict {
+func happened(c spec.Condition, n int64, phrase, condition string) verdict.Verdict {
 	v := verdict.Verdict{
 		Verdict: verdict.Holds, AsExpected: c.Count.Met(n), Fact: phrase + ": " + times(n) + within(c.Count, "", n),
 		Wanted: boundInWords(c.Count, ""), Checked: 1,
@@ -136,7 +136,7 @@ func happened(c language.Condition, n int64, phrase, condition string) verdict.V
 
 // phrases returns a distinct name for each condition of a run: those that are expected to
 // happen or, in a swarm, that may.
-func phrases(run *language.Run) []string {
+func phrases(run *spec.Run) []string {
 	var names []string
 	for _, c := range slices.Concat(run.Expect.Happens, run.Sometimes) {
 		phrase := cmp.Or(c.Phrase, conditionInWords(c, run))
@@ -149,7 +149,7 @@ func phrases(run *language.Run) []string {
 	return names
 }
 
-func (j *judgement) available(e language.AvailabilityExpectation) verdict.Verdict {
+func (j *judgement) available(e spec.AvailabilityExpectation) verdict.Verdict {
 	var share measure.Share
 	for _, a := range j.result.Availability {
 		if a.Side == e.Side && (e.Kind == "" || string(e.Kind) == string(a.Kind)) {
@@ -158,22 +158,22 @@ func (j *judgement) available(e language.AvailabilityExpectation) verdict.Verdic
 	}
 	if share.Of == 0 {
 		return verdict.Verdict{
-			Verdict: verdict.Unknown, Expected: wants(e.Bound, language.Whole),
+			Verdict: verdict.Unknown, Expected: wants(e.Bound, spec.Whole),
 			Witness: fmt.Sprintf("no %s at %s shows how it was served%s", cmp.Or(e.Kind, "operation"), e.Side, j.result.meanwhile(e.Side)),
 		}
 	}
-	millionths := int64(share.Answered) * language.Whole / int64(share.Of)
-	v := measured(e.Bound, "%", millionths, language.Whole, j.result.Answered(e.Side, e.Kind, share))
+	millionths := int64(share.Answered) * spec.Whole / int64(share.Of)
+	v := measured(e.Bound, "%", millionths, spec.Whole, j.result.Answered(e.Side, e.Kind, share))
 	if v.Verdict == verdict.Violated {
 		v.Fact += map[bool]string{true: ": given up", false: ": partly given up"}[share.Answered == 0]
 	}
 	return v
 }
 
-func (j *judgement) waits(e language.WaitExpectation) verdict.Verdict {
+func (j *judgement) waits(e spec.WaitExpectation) verdict.Verdict {
 	var all []time.Duration
 	for op := range j.result.Due() {
-		if e.Since == "" && op.Outcome == linear.OK && (e.Side == "" || e.Side == op.Side) && (e.Kind == "" || string(e.Kind) == string(op.Kind)) {
+		if e.Since == "" && op.Outcome == history.OK && (e.Side == "" || e.Side == op.Side) && (e.Kind == "" || string(e.Kind) == string(op.Kind)) {
 			all = append(all, time.Duration(op.Return-op.Intended))
 		}
 	}
@@ -189,21 +189,21 @@ func (j *judgement) waits(e language.WaitExpectation) verdict.Verdict {
 		return verdict.Verdict{Verdict: verdict.Unknown, Expected: wants(e.Bound, 0), Witness: "none of the " + waited + " was " + found}
 	}
 	slices.Sort(all)
-	counted := (int64(len(all))*cmp.Or(e.Of, language.Whole) + language.Whole - 1) / language.Whole
+	counted := (int64(len(all))*cmp.Or(e.Of, spec.Whole) + spec.Whole - 1) / spec.Whole
 	longest := all[max(counted, 1)-1]
 	if e.Of != 0 {
 		waited = percent(e.Of) + " of the " + waited
 	}
 	fact := fmt.Sprintf("the longest wait of %s was %v", waited, rounded(longest))
 	if e.Since != "" {
-		fact = fmt.Sprintf("from %s to %s it took %s of the nodes up to %v", e.Since, e.Until, percent(cmp.Or(e.Of, language.Whole)), rounded(longest))
+		fact = fmt.Sprintf("from %s to %s it took %s of the nodes up to %v", e.Since, e.Until, percent(cmp.Or(e.Of, spec.Whole)), rounded(longest))
 	}
 	return measured(e.Bound, "ns", int64(longest), 0, fact)
 }
 
 // Answered says how many operations of a side were answered; "" is every kind. A side is
 // named after the node that answers, or after the clients that ask.
-func (r *Result) Answered(side string, kind language.OperationKind, share measure.Share) string {
+func (r *Result) Answered(side string, kind spec.OperationKind, share measure.Share) string {
 	count := fmt.Sprintf("%d of %d", share.Answered, share.Of)
 	words, what := side+" got answers to "+count, " requests"
 	if slices.Contains(NodeNames(&r.Run), side) {
@@ -226,7 +226,7 @@ func (r *Result) Answered(side string, kind language.OperationKind, share measur
 func (r *Result) answeredLate(side string) bool {
 	struck := r.Struck()
 	for op := range r.Due() {
-		late := op.Side == side && op.Outcome == linear.OK && r.Run.Deadline > 0 && op.Return-op.Intended > int64(r.Run.Deadline)
+		late := op.Side == side && op.Outcome == history.OK && r.Run.Deadline > 0 && op.Return-op.Intended > int64(r.Run.Deadline)
 		if late && (!r.FaultsLasted() || slices.ContainsFunc(struck, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
 			return true
 		}
@@ -253,11 +253,11 @@ func (r *Result) meanwhile(side string) string {
 		return " while faults lasted"
 	}
 	switch {
-	case first.Kind == language.FaultCrash && first.Node == side:
+	case first.Kind == spec.FaultCrash && first.Node == side:
 		return " while it was down"
-	case first.Kind == language.FaultCrash:
+	case first.Kind == spec.FaultCrash:
 		return " while " + first.Node + " was down"
-	case first.Kind != language.FaultPartition:
+	case first.Kind != spec.FaultPartition:
 		return " while faults lasted"
 	case slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return !r.cutOff(side, f.Groups) }):
 		return " during the partition"
@@ -305,15 +305,15 @@ func (r *Result) Due() iter.Seq[measure.Operation] {
 		for i := range r.History {
 			op := measure.Operation{Operation: r.History[i], Begun: true}
 			begun[op.ID-1] = true
-			op.Intended, op.Kind = int64(r.Run.Script[op.ID-1].At), linear.Kind(kindOf(&op.Operation))
+			op.Intended, op.Kind = int64(r.Run.Script[op.ID-1].At), history.Kind(kindOf(&op.Operation))
 			if !yield(op) {
 				return
 			}
 		}
 		for i := range r.Run.Script {
 			o := &r.Run.Script[i]
-			if !begun[i] && !yield(measure.Operation{Intended: int64(o.At), Operation: linear.Operation{
-				ID: i + 1, Session: uint64(o.Client), Side: r.Run.Clients[o.Client-1].Side, Kind: linear.Kind(o.Kind), Key: o.Key, Return: linear.Never,
+			if !begun[i] && !yield(measure.Operation{Intended: int64(o.At), Operation: history.Operation{
+				ID: i + 1, Session: uint64(o.Client), Side: r.Run.Clients[o.Client-1].Side, Kind: history.Kind(o.Kind), Key: o.Key, Return: history.Never,
 			}}) {
 				return
 			}

@@ -8,39 +8,39 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 func TestAvailability(t *testing.T) {
-	const r, w = linear.Read, linear.Write
-	history := linear.History{
-		operation("A", r, 1999, 1, linear.OK),      // before the faults
-		operation("A", r, 2000, 1000, linear.OK),   // in time, if only just
-		operation("A", r, 3000, 1001, linear.OK),   // too late
-		operation("A", w, 4000, 10, linear.Fail),   // refused
-		operation("A", w, 5000, 10, linear.Info),   // unknown
-		operation("A", w, 10000, 999, linear.OK),   // answered once the last fault was over
-		operation("A", w, 10001, 999, linear.Fail), // after the faults
-		operation("B", r, 5000, -1, linear.Info),   // never answered
-		operation("B", r, 9000, 500, linear.OK),
+	const r, w = history.Read, history.Write
+	ops := history.History{
+		operation("A", r, 1999, 1, history.OK),      // before the faults
+		operation("A", r, 2000, 1000, history.OK),   // in time, if only just
+		operation("A", r, 3000, 1001, history.OK),   // too late
+		operation("A", w, 4000, 10, history.Fail),   // refused
+		operation("A", w, 5000, 10, history.Info),   // unknown
+		operation("A", w, 10000, 999, history.OK),   // answered once the last fault was over
+		operation("A", w, 10001, 999, history.Fail), // after the faults
+		operation("B", r, 5000, -1, history.Info),   // never answered
+		operation("B", r, 9000, 500, history.OK),
 	}
-	deleted := operation("B", w, 6000, 1, linear.OK)
-	deleted.In = linear.Value{}
-	history = append(history, deleted)
+	deleted := operation("B", w, 6000, 1, history.OK)
+	deleted.In = history.Value{}
+	ops = append(ops, deleted)
 	faults := []span{{from: 2 * time.Second, to: 3 * time.Second}, {from: 5 * time.Second, to: 10 * time.Second}}
 	const rest = `expect: {all: {availability: {A: {read: 50%, write: "< 50%"}, B: ">= 66.6666%"}}}`
-	j := made(t, rest, faults, history)
-	answered := func(side string, kind language.OperationKind, answered, of int) Availability {
-		return Availability{"main", measure.SideShare{Side: side, Kind: linear.Kind(kind), Share: measure.Share{Answered: answered, Of: of}}}
+	j := made(t, rest, faults, ops)
+	answered := func(side string, kind spec.OperationKind, answered, of int) Availability {
+		return Availability{"main", measure.SideShare{Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Of: of}}}
 	}
 	want := []Availability{
-		answered("A", language.Read, 1, 2), answered("A", language.Write, 0, 1),
-		answered("B", language.Delete, 1, 1), answered("B", language.Read, 1, 2),
+		answered("A", spec.Read, 1, 2), answered("A", spec.Write, 0, 1),
+		answered("B", spec.Delete, 1, 1), answered("B", spec.Read, 1, 2),
 	}
 	if !slices.Equal(j.result.Availability, want) {
 		t.Errorf("%+v, want %+v", j.result.Availability, want)
@@ -50,7 +50,7 @@ func TestAvailability(t *testing.T) {
 			t.Errorf("%+v", v)
 		}
 	}
-	j = made(t, `expect: {all: {availability: {A: 100%, B: {cas: 0%}}}}`, faults, history)
+	j = made(t, `expect: {all: {availability: {A: 100%, B: {cas: 0%}}}}`, faults, ops)
 	if v := judgedAs(t, j.result, AvailableAs, "side A"); v.Verdict != verdict.Violated || v.AsExpected {
 		t.Errorf("2 of 5 are 100%%: %+v", v)
 	}
@@ -58,10 +58,10 @@ func TestAvailability(t *testing.T) {
 		t.Errorf("none was asked: %+v", v)
 	}
 	// Without faults all count, but for what the end came too soon for.
-	late := linear.History{
-		operation("A", r, 1000, -1, linear.Info), operation("A", r, 11001, -1, linear.Info), operation("A", r, 11900, 10, linear.OK),
+	late := history.History{
+		operation("A", r, 1000, -1, history.Info), operation("A", r, 11001, -1, history.Info), operation("A", r, 11900, 10, history.OK),
 	}
-	if got := made(t, rest, nil, late).result.Availability; !slices.Equal(got, []Availability{answered("A", language.Read, 1, 2)}) {
+	if got := made(t, rest, nil, late).result.Availability; !slices.Equal(got, []Availability{answered("A", spec.Read, 1, 2)}) {
 		t.Errorf("at the end: %+v", got)
 	}
 }
@@ -98,9 +98,9 @@ expect:
 }
 
 func TestWaits(t *testing.T) {
-	history := linear.History{
-		operation("A", linear.Read, 1000, 700, linear.OK), operation("A", linear.Write, 2000, 900, linear.OK),
-		operation("A", linear.Read, 3000, 5000, linear.Info), operation("B", linear.Read, 3000, 30, linear.OK),
+	history := history.History{
+		operation("A", history.Read, 1000, 700, history.OK), operation("A", history.Write, 2000, 900, history.OK),
+		operation("A", history.Read, 3000, 5000, history.Info), operation("B", history.Read, 3000, 30, history.OK),
 	}
 	j := made(t, `expect: {all: {waits: [{longest: 900ms}, {side: A, operation: read, longest: "< 701ms"}, {side: B, longest: "> 30ms"}, {side: B, operation: write, longest: "< 1s"}]}}`, nil, history)
 	for subject, want := range map[string]string{
@@ -123,18 +123,18 @@ func TestWaits(t *testing.T) {
 
 // TestHappens: conditions of each form, counted.
 func TestHappens(t *testing.T) {
-	read := operation("A", linear.Read, 1000, 5, linear.OK)
-	read.Out = linear.Some("old")
-	cas := operation("B", linear.CAS, 6000, 5, linear.OK)
+	read := operation("A", history.Read, 1000, 5, history.OK)
+	read.Out = history.Some("old")
+	cas := operation("B", history.CAS, 6000, 5, history.OK)
 	cas.Swapped = true
-	deleted := operation("B", linear.Write, 6000, 1, linear.Fail)
-	deleted.In = linear.Value{}
-	history := linear.History{
-		read, operation("A", linear.Read, 5500, 5, linear.Fail), operation("A", linear.Write, 5600, 5, linear.OK), cas, deleted,
+	deleted := operation("B", history.Write, 6000, 1, history.Fail)
+	deleted.In = history.Value{}
+	history := history.History{
+		read, operation("A", history.Read, 5500, 5, history.Fail), operation("A", history.Write, 5600, 5, history.OK), cas, deleted,
 	}
 	faults := []span{
-		{kind: language.FaultPartition, from: 5 * time.Second, to: 7 * time.Second},
-		{kind: language.FaultClock, from: 9 * time.Second, to: 9 * time.Second},
+		{kind: spec.FaultPartition, from: 5 * time.Second, to: 7 * time.Second},
+		{kind: spec.FaultClock, from: 9 * time.Second, to: 9 * time.Second},
 	}
 	conditions := map[string]string{ // with the count that is right
 		"operation: any":                         "5",
@@ -197,19 +197,19 @@ func TestHappens(t *testing.T) {
 
 // A figure is said first, then what it means, then whether it was expected.
 func TestFiguresInWords(t *testing.T) {
-	ops := func(answered, all int) linear.History {
-		var history linear.History
+	ops := func(answered, all int) history.History {
+		var ops history.History
 		for i := range all {
-			outcome := linear.OK
+			outcome := history.OK
 			if i >= answered {
-				outcome = linear.Fail
+				outcome = history.Fail
 			}
-			history = append(history, operation("A", linear.Read, 3000+int64(i), 1, outcome))
+			ops = append(ops, operation("A", history.Read, 3000+int64(i), 1, outcome))
 		}
-		return history
+		return ops
 	}
-	cut := []span{{kind: language.FaultPartition, from: 2 * time.Second, to: 5 * time.Second}}
-	down := []span{{kind: language.FaultCrash, place: place{node: 2}, from: 2 * time.Second, to: 5 * time.Second}}
+	cut := []span{{kind: spec.FaultPartition, from: 2 * time.Second, to: 5 * time.Second}}
+	down := []span{{kind: spec.FaultCrash, place: place{node: 2}, from: 2 * time.Second, to: 5 * time.Second}}
 	for _, c := range []struct {
 		faults        []span
 		answered, all int
@@ -237,7 +237,7 @@ func TestFiguresInWords(t *testing.T) {
 
 // The phrase of a condition says what is true if it is met, also of what must not happen.
 func TestHappeningsInWords(t *testing.T) {
-	history := linear.History{operation("A", linear.Read, 3000, 1, linear.OK)}
+	history := history.History{operation("A", history.Read, 3000, 1, history.OK)}
 	for condition, want := range map[string]string{
 		"{operation: read, phrase: A reads}":                         "✓ A reads: once, as expected",
 		"{operation: cas, phrase: A swaps}":                          "✗ A swaps: never, but expected was >= 1",

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
 
@@ -58,7 +58,7 @@ func (x *Running) converged() (verdict.Judgement, string) {
 	if len(running) < 2 {
 		return verdict.Unknown, "at the end, fewer than two healthy nodes are up and connected"
 	}
-	written := func(op linear.Operation) bool { return changes(&op) && op.Outcome != linear.Fail }
+	written := func(op history.Operation) bool { return changes(&op) && op.Outcome != history.Fail }
 	if len(x.run.Initial) == 0 && !slices.ContainsFunc(x.clients.history, written) {
 		return verdict.Unknown, "nothing was ever written"
 	}
@@ -66,8 +66,8 @@ func (x *Running) converged() (verdict.Judgement, string) {
 }
 
 // changes reports whether an operation may change something.
-func changes(op *linear.Operation) bool {
-	return op.Writes() || op.Kind == linear.Transfer || slices.ContainsFunc(op.Steps, func(s linear.Step) bool { return !s.Read })
+func changes(op *history.Operation) bool {
+	return op.Writes() || op.Kind == history.Transfer || slices.ContainsFunc(op.Steps, func(s history.Step) bool { return !s.Read })
 }
 
 // quietFor is how many deadlines must pass without a write for a run to be quiet.
@@ -75,7 +75,7 @@ const quietFor = 3
 
 // restless returns a change near the given nodes that began too late for the run to end
 // quietly, or nil if there is none.
-func (x *Running) restless(nodes []protocols.NodeID) *linear.Operation {
+func (x *Running) restless(nodes []protocols.NodeID) *history.Operation {
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
 		late := time.Duration(op.Invoke) > x.sim.World.Now-quietFor*x.run.Deadline
@@ -123,7 +123,7 @@ func (x *Running) equal(running []replica) (verdict.Judgement, string) {
 func keysEqual(running []replica) (verdict.Judgement, string) {
 	keys := map[string]bool{}
 	for _, r := range running {
-		for key := range r.machine.(*machine.KV).Values {
+		for key := range r.machine.(*kv.KV).Values {
 			keys[key] = true
 		}
 	}
@@ -146,12 +146,12 @@ func keysEqual(running []replica) (verdict.Judgement, string) {
 }
 
 // valueAt returns a node's value for a key.
-func valueAt(r *replica, key string) linear.Value {
-	answer, _ := r.machine.Query(machine.Command{Op: machine.Get, Key: key})
-	if result, ok := answer.(machine.Result); ok && result.Found {
-		return linear.Some(result.Value)
+func valueAt(r *replica, key string) history.Value {
+	answer, _ := r.machine.Query(kv.Command{Op: kv.Get, Key: key})
+	if result, ok := answer.(kv.Result); ok && result.Found {
+		return history.Some(result.Value)
 	}
-	return linear.Value{}
+	return history.Value{}
 }
 
 // lost counts the acknowledged writes that are gone at the end: no running node has the
@@ -169,15 +169,15 @@ func (x *Running) lost() (n int64, idle string) {
 		op := &x.clients.history[i]
 		gone := false
 		switch {
-		case op.Outcome != linear.OK || !changes(op):
+		case op.Outcome != history.OK || !changes(op):
 			continue
-		case op.Kind == linear.Transfer:
+		case op.Kind == history.Transfer:
 			transferred = transferred || op.Swapped
 			continue
-		case op.Kind == linear.Txn:
-			gone = slices.ContainsFunc(op.Steps, func(s linear.Step) bool {
+		case op.Kind == history.Txn:
+			gone = slices.ContainsFunc(op.Steps, func(s history.Step) bool {
 				return !s.Read && !slices.ContainsFunc(running, func(r replica) bool {
-					return slices.Contains(strings.Split(valueAt(&r, s.Key).Text, machine.Separator), s.In)
+					return slices.Contains(strings.Split(valueAt(&r, s.Key).Text, kv.Separator), s.In)
 				})
 			})
 		default:
@@ -216,20 +216,20 @@ func (x *Running) awayWithAll() bool {
 }
 
 // written returns the keys that an operation changed, or may have.
-func written(op *linear.Operation) []string {
+func written(op *history.Operation) []string {
 	switch {
 	case op.Writes():
 		return []string{op.Key}
-	case op.Kind == linear.Transfer && (op.Swapped || op.Outcome == linear.Info):
+	case op.Kind == history.Transfer && (op.Swapped || op.Outcome == history.Info):
 		return []string{op.Key, op.To}
 	}
 	return nil
 }
 
 // writes are the operations that may have changed each key, in the order in which they began.
-type writes map[string][]*linear.Operation
+type writes map[string][]*history.Operation
 
-func writesOf(history linear.History) writes {
+func writesOf(history history.History) writes {
 	all := writes{}
 	for i := range history {
 		for _, key := range written(&history[i]) {
@@ -241,9 +241,9 @@ func writesOf(history linear.History) writes {
 
 // last reports whether all other writes of a write's key were certainly over before it began. One
 // with an unknown outcome may take effect at any time.
-func (w writes) last(op *linear.Operation) bool {
+func (w writes) last(op *history.Operation) bool {
 	for _, other := range slices.Backward(w[op.Key]) { // the latest nearly always decides
-		if other.ID != op.ID && (other.Outcome == linear.Info || other.Return >= op.Invoke) {
+		if other.ID != op.ID && (other.Outcome == history.Info || other.Return >= op.Invoke) {
 			return false
 		}
 	}
@@ -252,12 +252,12 @@ func (w writes) last(op *linear.Operation) bool {
 
 // present reports whether some node holds a value of a key, alone or beside
 // siblings.
-func present(running []replica, key string, value linear.Value) bool {
+func present(running []replica, key string, value history.Value) bool {
 	return slices.ContainsFunc(running, func(r replica) bool {
 		held := valueAt(&r, key)
 		if !held.Present || !value.Present {
 			return held == value && r.mustHold(key)
 		}
-		return slices.Contains(strings.Split(held.Text, machine.Siblings), value.Text)
+		return slices.Contains(strings.Split(held.Text, kv.Siblings), value.Text)
 	})
 }

@@ -4,20 +4,20 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 func TestGivenUp(t *testing.T) {
 	judged := func(j verdict.Judgement) verdict.Verdict {
 		return verdict.Verdict{Property: scenarios.Linearizable, Checked: 1, Verdict: j}
 	}
-	figure := func(side string, kind language.OperationKind, answered, invoked int) scenarios.Availability {
+	figure := func(side string, kind spec.OperationKind, answered, invoked int) scenarios.Availability {
 		return scenarios.Availability{SideShare: measure.SideShare{
-			Side: side, Kind: linear.Kind(kind), Share: measure.Share{Answered: answered, Of: invoked},
+			Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Of: invoked},
 		}}
 	}
 	for _, c := range []struct {
@@ -27,21 +27,21 @@ func TestGivenUp(t *testing.T) {
 	}{
 		{"all is well", scenarios.Result{
 			Verdicts:     []verdict.Verdict{judged(verdict.Holds)},
-			Availability: []scenarios.Availability{figure("N1", language.Read, 3, 3)},
+			Availability: []scenarios.Availability{figure("N1", spec.Read, 3, 3)},
 		}, []string{"nothing"}},
 		{"an old answer", scenarios.Result{
 			Verdicts:     []verdict.Verdict{judged(verdict.Violated)},
-			Availability: []scenarios.Availability{figure("N1", language.Read, 3, 3)},
+			Availability: []scenarios.Availability{figure("N1", spec.Read, 3, 3)},
 		}, []string{"consistency (not linearizable)"}},
 		{"no answer on one side", scenarios.Result{
 			Verdicts: []verdict.Verdict{judged(verdict.Holds)},
 			Availability: []scenarios.Availability{
-				figure("N1", language.Read, 3, 3), figure("N2", language.Read, 0, 1), figure("N2", language.Write, 2, 2),
+				figure("N1", spec.Read, 3, 3), figure("N2", spec.Read, 0, 1), figure("N2", spec.Write, 2, 2),
 			},
 		}, []string{"availability: N2 answered 2 of 3"}},
 		{"both, and not sure", scenarios.Result{
 			Verdicts:     []verdict.Verdict{judged(verdict.Unknown)},
-			Availability: []scenarios.Availability{figure("N1", language.CAS, 999, 1000)},
+			Availability: []scenarios.Availability{figure("N1", spec.CAS, 999, 1000)},
 		}, []string{
 			"perhaps consistency (not known to be linearizable)", "availability: N1 answered 999 of 1000 (99.9%)",
 		}},
@@ -54,17 +54,17 @@ func TestGivenUp(t *testing.T) {
 		}, []string{"guarantees (prefix)"}},
 		{"unanswered users do not hide a stuck lock", scenarios.Result{
 			Verdicts:     []verdict.Verdict{{Property: scenarios.LockAvailable, Verdict: verdict.Violated}},
-			Availability: []scenarios.Availability{figure("users", language.Read, 0, 3)},
+			Availability: []scenarios.Availability{figure("users", spec.Read, 0, 3)},
 		}, []string{"the use of the lock, which is never free again (lock-available)", "availability: users got answers to 0 of 3 requests"}},
 		{"as many answers as the scenario demands", scenarios.Result{
 			Verdicts:     []verdict.Verdict{{Property: scenarios.AvailableAs, Subject: "side N1", Verdict: verdict.Holds}},
-			Availability: []scenarios.Availability{figure("N1", language.Read, 96, 100)},
+			Availability: []scenarios.Availability{figure("N1", spec.Read, 96, 100)},
 		}, []string{"nothing"}},
 		{"a long wait", scenarios.Result{
 			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Verdict: verdict.Violated, Fact: "it took 5m (within 5m ± 1s)"}},
 		}, []string{"time: it took 5m"}},
 	} {
-		c.result.Run.Cluster.Nodes = []language.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}
+		c.result.Run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}
 		if got := c.result.GivenUp(0); !slices.Equal(got, c.want) {
 			t.Errorf("%s: given up %q, want %q", c.name, got, c.want)
 		}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker"
-	"quorumlab/scenarios/language"
+	"quorumlab/checker/invariant"
+	"quorumlab/scenarios/spec"
 )
 
 //go:embed glossary.yaml glossary-zh.yaml
@@ -30,7 +30,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	if err != nil {
 		return nil, err
 	}
-	meanings, err := language.Decode[language.Translation](file, data)
+	meanings, err := spec.Decode[spec.Translation](file, data)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +43,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 		terms = append(terms, term)
 	}
 	say := Phrases(lang).Say
-	for _, d := range append(checker.All(l.Catalog...), Properties()...) {
+	for _, d := range append(invariant.All(l.Catalog...), Properties()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
 			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Sentence)})
 		}

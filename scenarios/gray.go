@@ -4,10 +4,10 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -32,7 +32,7 @@ func (s *swarm) passingGrayFailure(at, lasts time.Duration) {
 	}
 	if lasts *= time.Duration(1 + s.grayBelow(4)); at+lasts < s.until {
 		s.grayUntil = at + lasts
-		s.grayFailure(language.Target{Node: s.server(protocols.NodeID(1 + s.grayBelow(s.nodes)))}, at, lasts)
+		s.grayFailure(spec.Target{Node: s.server(protocols.NodeID(1 + s.grayBelow(s.nodes)))}, at, lasts)
 	}
 }
 
@@ -52,7 +52,7 @@ func (s *swarm) lastingGrayFailure(order []protocols.NodeID, until time.Duration
 	servers := slices.DeleteFunc(slices.Clone(order), func(id protocols.NodeID) bool { return s.server(id) != id })
 	sick := known(servers[:1+s.grayBelow(minority)])
 	if s.grayBelow(2) == 0 {
-		sick[0] = language.Target{Role: language.Leader}
+		sick[0] = spec.Target{Role: spec.Leader}
 	}
 	for _, node := range sick {
 		earliest := max(s.grayUntil, w.From, until-w.Last.Max)
@@ -62,21 +62,21 @@ func (s *swarm) lastingGrayFailure(order []protocols.NodeID, until time.Duration
 }
 
 // grayFailure draws the kind of a node's gray failure. A duration of 0 lasts for ever.
-func (s *swarm) grayFailure(node language.Target, at, lasts time.Duration) {
-	if kinds := s.run.Swarm.Gray; kinds[s.grayBelow(len(kinds))] == language.GrayHungDisk {
-		s.add(at, language.DiskFault{Node: node, Hung: true, For: lasts})
+func (s *swarm) grayFailure(node spec.Target, at, lasts time.Duration) {
+	if kinds := s.run.Swarm.Gray; kinds[s.grayBelow(len(kinds))] == spec.GrayHungDisk {
+		s.add(at, spec.DiskFault{Node: node, Hung: true, For: lasts})
 		return
 	}
 	const outgoing, incoming = 1, 2
 	directions := 1 + s.grayBelow(outgoing|incoming)
-	change := language.LinksChange{Change: language.ConditionsChange{MTU: new(uint64(swarmMTU))}, For: lasts}
+	change := spec.LinksChange{Change: spec.ConditionsChange{MTU: new(uint64(swarmMTU))}, For: lasts}
 	for id := range protocols.NodeID(s.nodes - s.protocol.Users) {
-		peer := language.Target{Node: id + 1}
+		peer := spec.Target{Node: id + 1}
 		if peer != node && directions&outgoing != 0 {
-			change.Pairs = append(change.Pairs, language.TargetPair{From: node, To: peer})
+			change.Pairs = append(change.Pairs, spec.TargetPair{From: node, To: peer})
 		}
 		if peer != node && directions&incoming != 0 {
-			change.Pairs = append(change.Pairs, language.TargetPair{From: peer, To: node})
+			change.Pairs = append(change.Pairs, spec.TargetPair{From: peer, To: node})
 		}
 	}
 	if change.Pairs != nil {
@@ -115,8 +115,8 @@ func (x *Running) wellConnected(a, b protocols.NodeID) bool {
 // probesGrayFailure reports whether an operation's success shows that the healthy nodes serve
 // during a gray failure. Reads, small writes and requests to the sick node may succeed although
 // they do not. So it must be a write above every MTU, at a healthy node.
-func (x *Running) probesGrayFailure(op *linear.Operation, healthy []protocols.NodeID) bool {
-	if op.Kind != linear.Write {
+func (x *Running) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
+	if op.Kind != history.Write {
 		return false
 	}
 	for _, pair := range pairsAmong(x.run.Cluster.IDs()) {
@@ -125,5 +125,5 @@ func (x *Running) probesGrayFailure(op *linear.Operation, healthy []protocols.No
 		}
 	}
 	servers := x.run.Cluster.Nodes[:x.sim.World.Setup().Servers()]
-	return !slices.ContainsFunc(servers, func(n language.Node) bool { return n.Name == op.Node && !slices.Contains(healthy, n.ID) })
+	return !slices.ContainsFunc(servers, func(n spec.Node) bool { return n.Name == op.Node && !slices.Contains(healthy, n.ID) })
 }

@@ -5,27 +5,27 @@ import (
 	"reflect"
 	"strconv"
 
-	"quorumlab/checker/linear"
-	"quorumlab/checker/workloads"
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/maelstrom"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // recorder is an observer that writes down what the clients see.
 type recorder struct {
-	history linear.History // of operations begun, in that order
-	moments []Moment       // of the same places in history
-	at      []int          // position in history, by the operation's number
-	lost    map[int]bool   // operations, by number, of which the links lost a call
-	clients int            // those of the run; the operator comes after them
+	history history.History // of operations begun, in that order
+	moments []Moment        // of the same places in history
+	at      []int           // position in history, by the operation's number
+	lost    map[int]bool    // operations, by number, of which the links lost a call
+	clients int             // those of the run; the operator comes after them
 }
 
-func newRecorder(run *language.Run) *recorder {
+func newRecorder(run *spec.Run) *recorder {
 	return &recorder{
-		history: make(linear.History, 0, len(run.Script)), moments: make([]Moment, 0, len(run.Script)),
+		history: make(history.History, 0, len(run.Script)), moments: make([]Moment, 0, len(run.Script)),
 		at: make([]int, len(run.Script)+1), lost: map[int]bool{}, clients: len(run.Clients),
 	}
 }
@@ -51,7 +51,7 @@ func (r *recorder) Observe(w *sim.World, step *sim.Step) {
 		return
 	}
 	r.moments[r.at[c.Operation]].Return = step.Number
-	op.Return, op.Outcome, op.Error = int64(step.Time), linear.Outcome(c.Outcome), c.Reason
+	op.Return, op.Outcome, op.Error = int64(step.Time), history.Outcome(c.Outcome), c.Reason
 	if c.Outcome != sim.OK {
 		return
 	}
@@ -70,69 +70,69 @@ func (r *recorder) lose(w *sim.World, call uint64) {
 }
 
 // came fills in what a client got; ok is false if no machine gives that answer.
-func came(op *linear.Operation, got protocols.Result) (ok bool) {
+func came(op *history.Operation, got protocols.Result) (ok bool) {
 	switch result := got.(type) {
-	case maelstrom.Answer:
+	case external.Answer:
 		workloads.Answered(op, result)
 		return true
-	case machine.TransactionResult:
-		if op.Kind == linear.Txn {
+	case kv.TransactionResult:
+		if op.Kind == history.Txn {
 			return seen(op, &result)
 		}
-		if op.Kind == linear.Transfer && result.Error == "" {
+		if op.Kind == history.Transfer && result.Error == "" {
 			moves(op, result)
 			return true
 		}
-	case machine.Result:
+	case kv.Result:
 		// A faulty node may answer what was never asked: only what the client would look at
 		// counts.
-		if op.Kind == linear.Read && result.Found {
-			op.Out = linear.Some(result.Value)
+		if op.Kind == history.Read && result.Found {
+			op.Out = history.Some(result.Value)
 		}
-		op.Swapped = op.Kind == linear.CAS && result.Swapped
+		op.Swapped = op.Kind == history.CAS && result.Swapped
 		return result.Error == ""
 	}
 	return false
 }
 
-func begun(w *sim.World, step *sim.Step) linear.Operation {
+func begun(w *sim.World, step *sim.Step) history.Operation {
 	c := &step.Client
-	op := linear.Operation{
+	op := history.Operation{
 		ID: c.Operation, Session: uint64(c.Client), Client: w.Clients[c.Client-1].Name,
 		Node: w.Setup().Name(c.Node), Side: w.Clients[c.Client-1].Side,
-		Invoke: int64(step.Time), Return: linear.Never, Outcome: linear.Info, Error: sim.TimedOut,
+		Invoke: int64(step.Time), Return: history.Never, Outcome: history.Info, Error: sim.TimedOut,
 	}
 	wanted(&op, c.Command)
 	return op
 }
 
 // wanted fills in what a client asks.
-func wanted(op *linear.Operation, asked protocols.Command) {
-	if request, ok := asked.(maelstrom.Request); ok {
+func wanted(op *history.Operation, asked protocols.Command) {
+	if request, ok := asked.(external.Request); ok {
 		workloads.Asked(op, request)
 		return
 	}
-	if t, ok := asked.(machine.Transaction); ok {
+	if t, ok := asked.(kv.Transaction); ok {
 		if isTransfer(t) {
 			transferred(op, t)
 		} else {
-			op.Kind, op.Steps = linear.Txn, listOps(t)
+			op.Kind, op.Steps = history.Txn, listOps(t)
 		}
 		return
 	}
-	command := asked.(machine.Command)
+	command := asked.(kv.Command)
 	op.Key = command.Key
 	switch command.Op {
-	case machine.Get:
-		op.Kind = linear.Read
-	case machine.Put:
-		op.Kind, op.In = linear.Write, linear.Some(command.Value)
-	case machine.Delete:
-		op.Kind = linear.Write // of the absent value
-	case machine.CAS:
-		op.Kind, op.In = linear.CAS, linear.Some(command.Value)
+	case kv.Get:
+		op.Kind = history.Read
+	case kv.Put:
+		op.Kind, op.In = history.Write, history.Some(command.Value)
+	case kv.Delete:
+		op.Kind = history.Write // of the absent value
+	case kv.CAS:
+		op.Kind, op.In = history.CAS, history.Some(command.Value)
 		if !command.Absent {
-			op.Expected = linear.Some(command.Expect)
+			op.Expected = history.Some(command.Expect)
 		}
 	default:
 		panic("scenarios: no operation " + string(command.Op))
@@ -141,23 +141,23 @@ func wanted(op *linear.Operation, asked protocols.Command) {
 
 // moves fills in a transfer's result. (A faulty node may return another transfer's answer,
 // without the values this one read.)
-func moves(op *linear.Operation, done machine.TransactionResult) {
+func moves(op *history.Operation, done kv.TransactionResult) {
 	op.Swapped = !done.Aborted
 	if op.Swapped && op.Look != "" && len(done.Results) == 3 && done.Results[2].Found {
-		op.Out = linear.Some(done.Results[2].Value)
+		op.Out = history.Some(done.Results[2].Value)
 	}
 }
 
 // isTransfer tells transfers from transactions on lists.
-func isTransfer(t machine.Transaction) bool {
-	return len(t.Commands) > 0 && t.Commands[0].Op == machine.Add
+func isTransfer(t kv.Transaction) bool {
+	return len(t.Commands) > 0 && t.Commands[0].Op == kv.Add
 }
 
 // transferred fills in what a transfer moves.
-func transferred(op *linear.Operation, t machine.Transaction) {
+func transferred(op *history.Operation, t kv.Transaction) {
 	amount, err := strconv.ParseInt(t.Commands[1].Value, 10, 64)
-	op.Kind, op.Key, op.To, op.Amount = linear.Transfer, t.Commands[0].Key, t.Commands[1].Key, amount
-	made := machine.Transfer(op.Key, op.To, amount)
+	op.Kind, op.Key, op.To, op.Amount = history.Transfer, t.Commands[0].Key, t.Commands[1].Key, amount
+	made := kv.Transfer(op.Key, op.To, amount)
 	if len(t.Commands) == 3 {
 		op.Look = t.Commands[2].Key
 		made = made.Looking(op.Look)
@@ -169,9 +169,9 @@ func transferred(op *linear.Operation, t machine.Transaction) {
 
 // kindOf returns the scenario's name for an operation: a history represents a delete as a
 // write of the absent value.
-func kindOf(op *linear.Operation) language.OperationKind {
-	if op.Kind == linear.Write && !op.In.Present {
-		return language.Delete
+func kindOf(op *history.Operation) spec.OperationKind {
+	if op.Kind == history.Write && !op.In.Present {
+		return spec.Delete
 	}
-	return language.OperationKind(op.Kind)
+	return spec.OperationKind(op.Kind)
 }

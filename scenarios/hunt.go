@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Hunt is the search for mutants: each in its scenario, within its budget.
@@ -103,7 +103,7 @@ func (l *Lab) twins(ctx context.Context, report *HuntReport, name string, sweep 
 	if err != nil {
 		return err
 	}
-	sweep.Scenarios = []*language.Scenario{scenario}
+	sweep.Scenarios = []*spec.Scenario{scenario}
 	swept, err := l.Sweep(ctx, sweep)
 	if err != nil || len(swept.Failed) == 0 {
 		return cmp.Or(err, ctx.Err())
@@ -155,7 +155,7 @@ func (l *Lab) hunt(ctx context.Context, m protocols.Mutant, tell func(format str
 
 // failures executes all runs of a scenario with one seed, as scripted and as a swarm, and
 // returns all unexpected violations.
-func (l *Lab) failures(ctx context.Context, scenario *language.Scenario, options Options) ([]Failure, error) {
+func (l *Lab) failures(ctx context.Context, scenario *spec.Scenario, options Options) ([]Failure, error) {
 	var found []Failure
 	_, err := l.each(ctx, scenario, BothModes, options, func(result *Result, mode Mode) {
 		for k := range result.Verdicts {
@@ -168,7 +168,7 @@ func (l *Lab) failures(ctx context.Context, scenario *language.Scenario, options
 }
 
 // failureOf converts a verdict to a failure.
-func failureOf(scenario *language.Scenario, result *Result, v *verdict.Verdict, mode Mode, options Options) Failure {
+func failureOf(scenario *spec.Scenario, result *Result, v *verdict.Verdict, mode Mode, options Options) Failure {
 	return Failure{
 		Scenario: scenario.Name, Verdict: *v, Seed: options.Seed, Mode: mode, Mutant: options.Mutant, Document: alone(scenario, result.Run),
 	}

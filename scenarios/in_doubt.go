@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -118,7 +118,7 @@ func (d *doubts) measured(run string, now time.Duration) *InDoubt {
 }
 
 // inDoubt compares them with what is expected.
-func (j *judgement) inDoubt(figure string, bound language.Bound) verdict.Verdict {
+func (j *judgement) inDoubt(figure string, bound spec.Bound) verdict.Verdict {
 	longest, locks := j.x.doubts.total(j.x.sim.World.Now)
 	if j.x.doubts.branches == 0 {
 		return verdict.Verdict{Verdict: verdict.Unknown, Witness: "nothing was ever in doubt"}

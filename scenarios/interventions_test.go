@@ -12,7 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -54,8 +54,8 @@ func TestVerdictNamesTheOperation(t *testing.T) {
 // written of that run replays.
 func TestInterventionCancelsAPartition(t *testing.T) {
 	_, plain, _ := answering(t)
-	cut := 1 + slices.IndexFunc(plain.Run.Timeline, func(e language.Entry) bool {
-		_, is := e.Action.(language.Partition)
+	cut := 1 + slices.IndexFunc(plain.Run.Timeline, func(e spec.Entry) bool {
+		_, is := e.Action.(spec.Partition)
 		return is
 	})
 	lab, result, file := answering(t, trace.Intervention{After: 10, Cancel: cut})

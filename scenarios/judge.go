@@ -8,10 +8,10 @@ import (
 	"maps"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/verdict"
-	"quorumlab/checker/workloads"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -48,7 +48,7 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.Quiet(), Settle: Settle(x.run),
 	}
 	if !x.explored {
-		j.isolation(ctx, transactions, linear.ListAppend())
+		j.isolation(ctx, transactions, history.ListAppend())
 		for _, model := range historyModels(x.run) {
 			j.history(ctx, model)
 		}
@@ -87,7 +87,7 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 
 // historyModels returns the models by which the clients' history is judged as it stands,
 // however the run goes on. They always include linearizability if there are registers.
-func historyModels(run *language.Run) []string {
+func historyModels(run *spec.Run) []string {
 	if run.Program != nil && run.Program.Workload != workloads.Registers {
 		return nil
 	}
@@ -119,10 +119,10 @@ func (j *judgement) asked(property string) bool {
 // scenario does not mention, are expected to hold. A property that the scenario mentions
 // cannot hold merely because nothing happened.
 func (j *judgement) add(v verdict.Verdict) {
-	expected := language.Holds
+	expected := spec.Holds
 	if e, asked := j.x.run.Expect.Properties[v.Property]; asked {
 		expected = e
-		if v.Verdict == verdict.Holds && v.Vacuous() && expected != language.Any {
+		if v.Verdict == verdict.Holds && v.Vacuous() && expected != spec.Any {
 			v.Verdict, v.Witness = verdict.Unknown, cmp.Or(v.Witness, "nothing in the run could have violated it")
 		}
 	}
@@ -136,7 +136,7 @@ func (j *judgement) add(v verdict.Verdict) {
 func (j *judgement) unjudged() {
 	for _, property := range slices.Sorted(maps.Keys(j.x.run.Expect.Properties)) {
 		about := func(v verdict.Verdict) bool { return v.Property == property }
-		if j.x.run.Expect.Properties[property] != language.Any && !slices.ContainsFunc(j.result.Verdicts, about) {
+		if j.x.run.Expect.Properties[property] != spec.Any && !slices.ContainsFunc(j.result.Verdicts, about) {
 			j.add(verdict.Verdict{Property: property, Verdict: verdict.Unknown, Witness: "nothing in the run tests it"})
 		}
 	}
@@ -171,7 +171,7 @@ func (j *judgement) history(ctx context.Context, model string) {
 	if model == Linearizable {
 		j.linearizable = found.Verdict == verdict.Holds
 	} else if j.linearizable && model != Eventual && found.Verdict == verdict.Unknown { // what is weaker follows
-		found = linear.Result{Verdict: verdict.Holds, Statements: j.seen.observed()}
+		found = history.Result{Verdict: verdict.Holds, Statements: j.seen.observed()}
 	}
 	v := verdict.Verdict{Property: model, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements)}
 	if v.Operation = found.Offender; v.Operation != 0 {
@@ -200,7 +200,7 @@ func (j *judgement) over(operation int) uint64 {
 
 // evident fills in the operation at which a client history becomes evidently wrong: the
 // last one in a witness to finish.
-func (j *judgement) evident(v verdict.Verdict, witness linear.History) verdict.Verdict {
+func (j *judgement) evident(v verdict.Verdict, witness history.History) verdict.Verdict {
 	for i := range witness {
 		if step := j.over(witness[i].ID); step > v.Step {
 			v.Step, v.Operation = step, witness[i].ID

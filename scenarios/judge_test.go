@@ -7,11 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -24,16 +24,16 @@ func TestPhases(t *testing.T) {
 	s.play()
 	second := func(tenths int) time.Duration { return time.Duration(tenths) * 100 * time.Millisecond }
 	tests := []struct {
-		phase   language.Phase
+		phase   spec.Phase
 		in, out []int // tenths of a second
 	}{
-		{language.Always, []int{0, 50, 120}, nil},
-		{language.BeforeFaults, []int{0, 19}, []int{20, 55}},
-		{language.DuringFaults, []int{20, 40, 55, 120}, []int{19}},
-		{language.AfterFaults, nil, []int{10, 100, 120}}, // the last crash lasts for ever
-		{language.DuringPartition, []int{20, 40, 80, 85}, []int{19, 41, 79, 86}},
-		{language.DuringCrash, []int{30, 50, 65, 80, 90, 120}, []int{29, 51, 64, 81, 89}},
-		{language.DuringPause, []int{60, 65}, []int{59, 66, 70}}, // who crashes stands still no more
+		{spec.Always, []int{0, 50, 120}, nil},
+		{spec.BeforeFaults, []int{0, 19}, []int{20, 55}},
+		{spec.DuringFaults, []int{20, 40, 55, 120}, []int{19}},
+		{spec.AfterFaults, nil, []int{10, 100, 120}}, // the last crash lasts for ever
+		{spec.DuringPartition, []int{20, 40, 80, 85}, []int{19, 41, 79, 86}},
+		{spec.DuringCrash, []int{30, 50, 65, 80, 90, 120}, []int{29, 51, 64, 81, 89}},
+		{spec.DuringPause, []int{60, 65}, []int{59, 66, 70}}, // who crashes stands still no more
 	}
 	for _, test := range tests {
 		for _, at := range test.in {
@@ -47,7 +47,7 @@ func TestPhases(t *testing.T) {
 			}
 		}
 	}
-	counts := map[language.FaultKind]int64{"partition": 2, "crash": 3, "pause": 1, "clock": 1, "slow": 0, "disk": 0, "links": 0}
+	counts := map[spec.FaultKind]int64{"partition": 2, "crash": 3, "pause": 1, "clock": 1, "slow": 0, "disk": 0, "links": 0}
 	for kind, want := range counts {
 		if got := s.phases.count(kind); got != want {
 			t.Errorf("%d faults of kind %s, want %d", got, kind, want)
@@ -58,14 +58,14 @@ func TestPhases(t *testing.T) {
 	}
 	whole := newScene(t, head("zab", 3)+"timeline: [{at: 1s, restart: n1}, {at: 2s, heal: all}]}", Options{Seed: 1})
 	whole.play()
-	if _, _, faulty := whole.phases.faults(); faulty || !whole.phases.in(language.BeforeFaults, time.Hour) || whole.phases.in(language.AfterFaults, 0) {
+	if _, _, faulty := whole.phases.faults(); faulty || !whole.phases.in(spec.BeforeFaults, time.Hour) || whole.phases.in(spec.AfterFaults, 0) {
 		t.Errorf("restarts and heals of what is whole count as faults: %+v", whole.phases.spans)
 	}
 }
 
 // made returns a judgement of a run that never took place: its history and
 // faults are made up. It lasts 12s, with a deadline of 1s.
-func made(t *testing.T, rest string, faults []span, history linear.History) *judgement {
+func made(t *testing.T, rest string, faults []span, history history.History) *judgement {
 	t.Helper()
 	s := newScene(t, head("zab", 3)+"clients: [{at: n1, side: A}, {at: n2, side: B}], "+rest+"}", Options{})
 	s.sim.World.Now = s.run.Until
@@ -73,7 +73,7 @@ func made(t *testing.T, rest string, faults []span, history linear.History) *jud
 	s.run.Script = nil
 	for i := range history {
 		history[i].ID = i + 1
-		s.run.Script = append(s.run.Script, language.Operation{At: time.Duration(history[i].Invoke), Client: protocols.ClientID(history[i].Session)})
+		s.run.Script = append(s.run.Script, spec.Operation{At: time.Duration(history[i].Invoke), Client: protocols.ClientID(history[i].Session)})
 	}
 	j := &judgement{x: s.Running, result: &Result{Run: *s.run, History: history, Faults: s.spansOf(), Virtual: s.run.Until}}
 	j.result.Availability = j.result.availability()
@@ -81,17 +81,17 @@ func made(t *testing.T, rest string, faults []span, history linear.History) *jud
 	return j
 }
 
-func operation(side string, kind linear.Kind, invoke, lasts int64, outcome linear.Outcome) linear.Operation {
+func operation(side string, kind history.Kind, invoke, lasts int64, outcome history.Outcome) history.Operation {
 	const ms = int64(time.Millisecond)
-	op := linear.Operation{
+	op := history.Operation{
 		Session: uint64(side[0]-'A') + 1, Side: side, Key: "k", Kind: kind,
 		Invoke: invoke * ms, Return: (invoke + lasts) * ms, Outcome: outcome,
 	}
 	if lasts < 0 {
-		op.Return = linear.Never
+		op.Return = history.Never
 	}
-	if kind != linear.Read {
-		op.In = linear.Some("v")
+	if kind != history.Read {
+		op.In = history.Some("v")
 	}
 	return op
 }
@@ -99,37 +99,37 @@ func operation(side string, kind linear.Kind, invoke, lasts int64, outcome linea
 // TestLost: an acknowledged write is lost if no node has it at the end and
 // nothing can have overwritten it.
 func TestLost(t *testing.T) {
-	const ok, fail, info = linear.OK, linear.Fail, linear.Info
-	write := func(value string, invoke, lasts int64, outcome linear.Outcome) linear.Operation {
-		op := operation("A", linear.Write, invoke, lasts, outcome)
-		op.In = linear.Value{Text: value, Present: value != ""}
+	const ok, fail, info = history.OK, history.Fail, history.Info
+	write := func(value string, invoke, lasts int64, outcome history.Outcome) history.Operation {
+		op := operation("A", history.Write, invoke, lasts, outcome)
+		op.In = history.Value{Text: value, Present: value != ""}
 		return op
 	}
-	cas := func(value string, invoke int64, swapped bool) linear.Operation {
-		op := operation("B", linear.CAS, invoke, 10, ok)
-		op.In, op.Swapped = linear.Some(value), swapped
+	cas := func(value string, invoke int64, swapped bool) history.Operation {
+		op := operation("B", history.CAS, invoke, 10, ok)
+		op.In, op.Swapped = history.Some(value), swapped
 		return op
 	}
 	tests := []struct {
 		name    string
-		history linear.History
+		history history.History
 		holds   []string // at each node that runs; "" is absent
 		lost    int64
 	}{
-		{"present at one node", linear.History{write("a", 0, 10, ok)}, []string{"", "a"}, 0},
-		{"gone", linear.History{write("a", 0, 10, ok)}, []string{"", ""}, 1},
-		{"never acknowledged", linear.History{write("a", 0, 10, info), write("b", 0, 10, fail)}, []string{""}, 0},
-		{"overwritten", linear.History{write("a", 0, 10, ok), write("b", 20, 10, ok)}, []string{"b"}, 0},
-		{"the earlier one is back", linear.History{write("a", 0, 10, ok), write("b", 20, 10, ok)}, []string{"a"}, 1},
-		{"either of two at once", linear.History{write("a", 0, 10, ok), write("b", 10, 10, ok)}, []string{"a"}, 0},
-		{"neither of two at once", linear.History{write("a", 0, 10, ok), write("b", 10, 10, ok)}, []string{""}, 0},
-		{"maybe overwritten", linear.History{write("a", 0, 10, ok), write("b", 20, -1, info)}, []string{"b"}, 0},
-		{"an old write may come late", linear.History{write("b", 0, 5, info), write("a", 10, 10, ok)}, []string{"b"}, 0},
-		{"what failed overwrites nothing", linear.History{write("a", 0, 10, ok), write("b", 20, 10, fail)}, []string{""}, 1},
-		{"deleted, and back", linear.History{write("a", 0, 10, ok), write("", 20, 10, ok)}, []string{"a"}, 1},
-		{"deleted", linear.History{write("a", 0, 10, ok), write("", 20, 10, ok)}, []string{""}, 0},
-		{"swapped, and gone", linear.History{write("a", 0, 10, ok), cas("b", 20, true)}, []string{"a"}, 1},
-		{"not swapped", linear.History{write("a", 0, 10, ok), cas("b", 20, false)}, []string{"a"}, 0},
+		{"present at one node", history.History{write("a", 0, 10, ok)}, []string{"", "a"}, 0},
+		{"gone", history.History{write("a", 0, 10, ok)}, []string{"", ""}, 1},
+		{"never acknowledged", history.History{write("a", 0, 10, info), write("b", 0, 10, fail)}, []string{""}, 0},
+		{"overwritten", history.History{write("a", 0, 10, ok), write("b", 20, 10, ok)}, []string{"b"}, 0},
+		{"the earlier one is back", history.History{write("a", 0, 10, ok), write("b", 20, 10, ok)}, []string{"a"}, 1},
+		{"either of two at once", history.History{write("a", 0, 10, ok), write("b", 10, 10, ok)}, []string{"a"}, 0},
+		{"neither of two at once", history.History{write("a", 0, 10, ok), write("b", 10, 10, ok)}, []string{""}, 0},
+		{"maybe overwritten", history.History{write("a", 0, 10, ok), write("b", 20, -1, info)}, []string{"b"}, 0},
+		{"an old write may come late", history.History{write("b", 0, 5, info), write("a", 10, 10, ok)}, []string{"b"}, 0},
+		{"what failed overwrites nothing", history.History{write("a", 0, 10, ok), write("b", 20, 10, fail)}, []string{""}, 1},
+		{"deleted, and back", history.History{write("a", 0, 10, ok), write("", 20, 10, ok)}, []string{"a"}, 1},
+		{"deleted", history.History{write("a", 0, 10, ok), write("", 20, 10, ok)}, []string{""}, 0},
+		{"swapped, and gone", history.History{write("a", 0, 10, ok), cas("b", 20, true)}, []string{"a"}, 1},
+		{"not swapped", history.History{write("a", 0, 10, ok), cas("b", 20, false)}, []string{"a"}, 0},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -138,7 +138,7 @@ func TestLost(t *testing.T) {
 				t.Errorf("no node runs, yet %+v", v)
 			}
 			for i, value := range test.holds {
-				kv := machine.NewKV()
+				kv := kv.NewKV()
 				if value != "" {
 					kv.Values["k"] = value
 				}
@@ -153,7 +153,7 @@ func TestLost(t *testing.T) {
 }
 
 // keeper is a node that does nothing but hold a machine.
-type keeper struct{ *machine.KV }
+type keeper struct{ *kv.KV }
 
 func (k keeper) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 func (k keeper) Replicated() protocols.StateMachine                      { return k.KV }

@@ -12,16 +12,16 @@ import (
 	"slices"
 	"sync"
 
-	"quorumlab/checker"
-	"quorumlab/checker/cost"
-	"quorumlab/checker/explore/world"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/maelstrom"
-	"quorumlab/protocols/state"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/external"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -31,13 +31,13 @@ import (
 type Lab struct {
 	// Catalog has the protocols that it knows.
 	Catalog catalog.Catalog
-	codec   *state.Codec
+	codec   *codec.Codec
 	shelves map[string]fs.FS // see shelve
 	// worldCodec knows what is in the worlds of all protocols.
-	worldCodec func() (*state.Codec, error)
-	vocabulary language.Vocabulary // with all protocols
+	worldCodec func() (*codec.Codec, error)
+	vocabulary spec.Vocabulary // with all protocols
 	mutant     func(name string) (protocols.Mutant, error)
-	open       func(path string) (maelstrom.Program, error) // nil: see WithPrograms
+	open       func(path string) (external.Program, error) // nil: see WithPrograms
 }
 
 // NewLab returns a lab that knows the protocols of a catalog. The error says what is wrong
@@ -51,15 +51,15 @@ func NewLab(known catalog.Catalog) (*Lab, error) {
 			return nil, err
 		}
 	}
-	codec, err := state.NewCodec(slices.Concat(known.Types(), maelstrom.Description().Types, sim.Types())...)
+	c, err := codec.NewCodec(slices.Concat(known.Types(), external.Description().Types, sim.Types())...)
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	worldCodec := sync.OnceValues(func() (*state.Codec, error) {
-		return state.NewCodec(slices.Concat(known.Types(), sim.Types(), world.Types(), refine.Types())...)
+	worldCodec := sync.OnceValues(func() (*codec.Codec, error) {
+		return codec.NewCodec(slices.Concat(known.Types(), sim.Types(), nodes.Types(), refine.Types())...)
 	})
 	shelves, err := shelve(known)
-	return &Lab{Catalog: known, codec: codec, worldCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
+	return &Lab{Catalog: known, codec: c, worldCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err
 }
 
 // Options is how a scenario is run.
@@ -90,7 +90,7 @@ type Options struct {
 // Run executes all runs of a scenario. The error is a usage error, the Trace writer's or
 // the context's, and the report has the runs before it. A run that misses its expectations
 // is not an error.
-func (l *Lab) Run(ctx context.Context, scenario *language.Scenario, options Options) (*Report, error) {
+func (l *Lab) Run(ctx context.Context, scenario *spec.Scenario, options Options) (*Report, error) {
 	report := &Report{Schema: ReportVersion, Scenario: scenario.Name, Seed: options.Seed, Mutant: options.Mutant}
 	for i := range scenario.Runs {
 		result, err := l.Execute(ctx, scenario, &scenario.Runs[i], options)
@@ -135,11 +135,11 @@ func (r *Report) add(result Result) {
 // Running is a run under way. It is executed in stages, so that callers can inspect it in
 // between: Begin, Watch, CarryOut, Judge.
 type Running struct {
-	run        *language.Run
+	run        *spec.Run
 	stage      Stage
-	sim        *sim.Simulator     // the stage itself, or the ledger of another
-	conclusion Conclusion         // of another
-	programs   *maelstrom.Cluster // nil if the nodes run none
+	sim        *sim.Simulator    // the stage itself, or the ledger of another
+	conclusion Conclusion        // of another
+	programs   *external.Cluster // nil if the nodes run none
 	agenda     *agenda
 	leaders    Leaders
 	members    members
@@ -150,21 +150,21 @@ type Running struct {
 	usage      *usage
 	stability  *stabilityChecker // nil unless the run expects that property
 	expiry     *expiryChecker    // nil unless the run expects that property
-	invariants *checker.Set
+	invariants *invariant.Set
 	trace      *trace.Recorder     // nil: no hash is wanted
 	cost       *cost.Meter         // nil: it is not wanted
 	truth      *omniscientObserver // nil: likewise
 	refinement *refine.Watch       // nil: likewise, or there is no specification
 	explored   bool                // it is an ending: exploration has judged what clients see
 	failure    error               // of a node
-	search     linear.Options      // for an order of what clients saw
+	search     history.Options     // for an order of what clients saw
 }
 
 // Execute executes one run of a scenario, and judges it. The run need not be the scenario's
 // own (it may be a Swarm's, or a smaller one), but then its trace does not replay:
 // replaying takes the run from the scenario. The error is a usage error, the Trace writer's
 // or the context's.
-func (l *Lab) Execute(ctx context.Context, scenario *language.Scenario, run *language.Run, options Options) (*Result, error) {
+func (l *Lab) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
 	running, err := l.Begin(scenario, run, options)
 	if err != nil {
 		return nil, err
@@ -176,7 +176,7 @@ func (l *Lab) Execute(ctx context.Context, scenario *language.Scenario, run *lan
 }
 
 // prepare makes a simulator and all that watches it.
-func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Options) (*Running, error) {
+func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Running, error) {
 	wrap, err := l.wrapper(options.Mutant, run.Protocol)
 	if err != nil {
 		return nil, err
@@ -191,7 +191,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	}
 	x := &Running{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
-		search: linear.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},
+		search: history.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},
 	}
 	if x.programs, err = l.host(run, setup, options); err != nil {
 		return nil, err
@@ -200,7 +200,7 @@ func (l *Lab) prepare(scenario *language.Scenario, run *language.Run, options Op
 	if options.Stage != nil {
 		invariants = nil // another stage has them judged: see Conclusion
 	}
-	if x.invariants, err = checker.NewSet(invariants...); err != nil {
+	if x.invariants, err = invariant.NewSet(invariants...); err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
 	service, _ := l.Catalog.Lookup(run.Protocol) // applications may have none
@@ -273,7 +273,7 @@ func (l *Lab) wrapper(mutant, protocol string) (func(protocols.Node) protocols.N
 }
 
 // header tells what a run is one of.
-func header(scenario *language.Scenario, run *language.Run, options Options) trace.Header {
+func header(scenario *spec.Scenario, run *spec.Run, options Options) trace.Header {
 	h := trace.Header{
 		Trace: trace.Version, Scenario: scenario.Name, Run: run.Name, Seed: options.Seed, Mutant: options.Mutant, Interventions: options.Interventions,
 		Refine:   options.Refine,
@@ -283,7 +283,7 @@ func header(scenario *language.Scenario, run *language.Run, options Options) tra
 		h.Clients = append(h.Clients, client.Name)
 	}
 	for range operatorSessions(run) {
-		h.Clients = append(h.Clients, language.Operator)
+		h.Clients = append(h.Clients, spec.Operator)
 	}
 	return h
 }

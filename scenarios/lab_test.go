@@ -18,7 +18,7 @@ import (
 	"quorumlab/checker/effort"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")
@@ -32,7 +32,7 @@ func newLab(t testing.TB) *scenarios.Lab {
 	return lab
 }
 
-func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *language.Scenario {
+func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Shipped(name, sets...)
 	if err != nil {
@@ -41,9 +41,9 @@ func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *lan
 	return scenario
 }
 
-func library(t testing.TB, lab *scenarios.Lab) []*language.Scenario {
+func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	t.Helper()
-	var all []*language.Scenario
+	var all []*spec.Scenario
 	for _, name := range lab.Names() {
 		all = append(all, shipped(t, lab, name))
 	}
@@ -68,7 +68,7 @@ func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.Sweep
 
 func TestLibraryShowsWhatItExpects(t *testing.T) {
 	lab := newLab(t)
-	var some []*language.Scenario
+	var some []*spec.Scenario
 	for i, scenario := range library(t, lab) {
 		if i%effort.Of(4, 1, 1) == 0 {
 			some = append(some, scenario)
@@ -131,8 +131,8 @@ func TestGoldenHashes(t *testing.T) {
 
 // someRuns yields the runs of the library: all in the long run, and in the usual one the
 // first of each protocol and set of applications.
-func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*language.Scenario, *language.Run] {
-	return func(yield func(*language.Scenario, *language.Run) bool) {
+func someRuns(t testing.TB, lab *scenarios.Lab) iter.Seq2[*spec.Scenario, *spec.Run] {
+	return func(yield func(*spec.Scenario, *spec.Run) bool) {
 		seen := map[string]bool{}
 		for _, scenario := range library(t, lab) {
 			for i := range scenario.Runs {
@@ -168,7 +168,7 @@ func TestDeterminismOfSwarms(t *testing.T) {
 func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.Sweep{
-		Scenarios: []*language.Scenario{shipped(t, lab, "zab-leader-crash")},
+		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-leader-crash")},
 		From:      1, To: 30, Mode: scenarios.Swarming, Mutant: "zab-ack-before-durable",
 	}
 	var reports [2]*scenarios.SweepReport
@@ -191,7 +191,7 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 func TestShardsMakeUpTheWhole(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.Sweep{
-		Scenarios: []*language.Scenario{shipped(t, lab, "primarybackup-failover")},
+		Scenarios: []*spec.Scenario{shipped(t, lab, "primarybackup-failover")},
 		From:      3, To: 19,
 	}
 	whole := sweep(t, lab, s)
@@ -225,7 +225,7 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	lab := newLab(t)
 	s := scenarios.Sweep{
-		Scenarios: []*language.Scenario{shipped(t, lab, "zab-partition"), shipped(t, lab, "zab-leader-crash")},
+		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-partition"), shipped(t, lab, "zab-leader-crash")},
 		From:      1, To: 20, Mutant: "zab-ack-before-durable",
 	}
 	report := sweep(t, lab, s)

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 //go:embed library/*.yaml
@@ -40,7 +40,7 @@ func (l *Lab) Library() ([]Entry, error) {
 		}
 		entry, title := Entry{Name: name}, titleLine.Find(data)
 		if title != nil {
-			head, err := language.Decode[map[string]string](name+".yaml", title)
+			head, err := spec.Decode[map[string]string](name+".yaml", title)
 			if err != nil {
 				return nil, err
 			}
@@ -80,7 +80,7 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 
 // Shipped returns a scenario from the library. Each element of sets is a `path=value` that
 // overrides part of the document. If the name is unknown, the error suggests another.
-func (l *Lab) Shipped(name string, sets ...string) (*language.Scenario, error) {
+func (l *Lab) Shipped(name string, sets ...string) (*spec.Scenario, error) {
 	if l.shelves[name] == nil {
 		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.Names()))
 	}
@@ -88,16 +88,16 @@ func (l *Lab) Shipped(name string, sets ...string) (*language.Scenario, error) {
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return language.Parse(name+".yaml", data, l.vocabulary, sets...)
+	return spec.Parse(name+".yaml", data, l.vocabulary, sets...)
 }
 
 // Parse reads a scenario that somebody wrote. file is its name for messages.
-func (l *Lab) Parse(file string, r io.Reader, sets ...string) (*language.Scenario, error) {
-	return language.Load(file, r, l.vocabulary, sets...)
+func (l *Lab) Parse(file string, r io.Reader, sets ...string) (*spec.Scenario, error) {
+	return spec.Load(file, r, l.vocabulary, sets...)
 }
 
-func vocabulary(known catalog.Catalog) language.Vocabulary {
-	v := language.Vocabulary{Protocols: known, Applications: recipes.Names(), Around: recipes.Around}
+func vocabulary(known catalog.Catalog) spec.Vocabulary {
+	v := spec.Vocabulary{Protocols: known, Applications: recipes.Names(), Around: recipes.Around}
 	for _, d := range Properties() {
 		v.Properties = append(v.Properties, d.Name)
 	}
@@ -107,7 +107,7 @@ func vocabulary(known catalog.Catalog) language.Vocabulary {
 	return v
 }
 
-func runNamed(scenario *language.Scenario, name string) (*language.Run, error) {
+func runNamed(scenario *spec.Scenario, name string) (*spec.Run, error) {
 	for i := range scenario.Runs {
 		if scenario.Runs[i].Name == name {
 			return &scenario.Runs[i], nil

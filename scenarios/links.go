@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -20,7 +20,7 @@ type flap struct {
 	until time.Duration
 }
 
-func (a *agenda) partition(p language.Partition) error {
+func (a *agenda) partition(p spec.Partition) error {
 	if p.After != "" {
 		a.awaited = append(a.awaited, awaited{p, a.sim.World.Now})
 		return nil
@@ -41,7 +41,7 @@ func (a *agenda) partition(p language.Partition) error {
 
 // awaited is a partition that waits for a message, since an instant.
 type awaited struct {
-	language.Partition
+	spec.Partition
 	since time.Duration
 }
 
@@ -62,7 +62,7 @@ func (a *agenda) Observe(w *sim.World, step *sim.Step) {
 			return false
 		}
 		a.add(item{at: w.Now, do: func() error {
-			return a.partition(language.Partition{Cut: p.Cut, For: max(p.For-waited, 0)})
+			return a.partition(spec.Partition{Cut: p.Cut, For: max(p.For-waited, 0)})
 		}})
 		a.cutDue = true
 		return true
@@ -92,10 +92,10 @@ func (a *agenda) mend(cut string) error {
 
 // heal permanently ends partitions, entirely or for some pairs: a flapping partition no
 // longer cuts these pairs.
-func (a *agenda) heal(h language.Heal) error {
+func (a *agenda) heal(h spec.Heal) error {
 	fault := sim.Fault{Kind: sim.HealLinks}
 	if !h.All {
-		fault.Pairs = append(pairsAmong(a.resolveAll(h.Among)), language.ResolvePairs(h.Pairs, a.resolve)...)
+		fault.Pairs = append(pairsAmong(a.resolveAll(h.Among)), spec.ResolvePairs(h.Pairs, a.resolve)...)
 		if len(fault.Pairs) == 0 {
 			return nil
 		}
@@ -110,13 +110,13 @@ func (a *agenda) heal(h language.Heal) error {
 type change struct {
 	number int
 	pairs  []network.Pair
-	to     language.ConditionsChange
+	to     spec.ConditionsChange
 }
 
 // changeLinks changes links and schedules the end of the change. Changes stack in the order
 // in which they began; each ends independently.
-func (a *agenda) changeLinks(c language.LinksChange) error {
-	pairs := language.ResolvePairs(c.Pairs, a.resolve)
+func (a *agenda) changeLinks(c spec.LinksChange) error {
+	pairs := spec.ResolvePairs(c.Pairs, a.resolve)
 	if c.Pairs == nil {
 		pairs = pairsAmong(a.run.Cluster.IDs())
 	}
@@ -180,7 +180,7 @@ func pairsAmong(nodes []protocols.NodeID) []network.Pair {
 }
 
 // Awaits reports whether an entry waits for a message. Only the simulator can play that.
-func Awaits(entry language.Entry) bool {
-	p, ok := entry.Action.(language.Partition)
+func Awaits(entry spec.Entry) bool {
+	p, ok := entry.Action.(spec.Partition)
 	return ok && p.After != ""
 }

@@ -6,12 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/checker"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 )
 
 // listStepsMax is the maximum number of steps in a random transaction.
@@ -19,8 +19,8 @@ const listStepsMax = 4
 
 // drawLists draws the steps of a transaction. The first step is on key; elements are built
 // from a unique string.
-func drawLists(keys []string, key, own string, random network.Source) []language.ListStep {
-	steps := make([]language.ListStep, 1+network.Below(random, listStepsMax))
+func drawLists(keys []string, key, own string, random network.Source) []spec.ListStep {
+	steps := make([]spec.ListStep, 1+network.Below(random, listStepsMax))
 	for i := range steps {
 		if i > 0 {
 			key = keys[network.Below(random, uint64(len(keys)))]
@@ -34,12 +34,12 @@ func drawLists(keys []string, key, own string, random network.Source) []language
 }
 
 // transaction is what a client asks of the nodes for a transaction on lists.
-func transaction(steps []language.ListStep) machine.Transaction {
-	var t machine.Transaction
+func transaction(steps []spec.ListStep) kv.Transaction {
+	var t kv.Transaction
 	for _, step := range steps {
-		c := machine.Command{Op: machine.Get, Key: step.Key}
+		c := kv.Command{Op: kv.Get, Key: step.Key}
 		if step.Element != "" {
-			c = machine.Command{Op: machine.Append, Key: step.Key, Value: step.Element}
+			c = kv.Command{Op: kv.Append, Key: step.Key, Value: step.Element}
 		}
 		t.Commands = append(t.Commands, c)
 	}
@@ -47,13 +47,13 @@ func transaction(steps []language.ListStep) machine.Transaction {
 }
 
 // listOps returns the list operations that a client requests.
-func listOps(t machine.Transaction) []linear.Step {
-	ops := make([]linear.Step, len(t.Commands))
+func listOps(t kv.Transaction) []history.Step {
+	ops := make([]history.Step, len(t.Commands))
 	for i, c := range t.Commands {
 		switch ops[i].Key = c.Key; c.Op {
-		case machine.Get:
+		case kv.Get:
 			ops[i].Read = true
-		case machine.Append:
+		case kv.Append:
 			ops[i].In = c.Value
 		default:
 			panic(fmt.Sprintf("scenarios: no transaction on lists: %+v", t))
@@ -64,42 +64,42 @@ func listOps(t machine.Transaction) []linear.Step {
 
 // seen fills in what a transaction read, if it was executed. A faulty node may answer
 // something that was never asked; the lists then stay empty.
-func seen(op *linear.Operation, answer *machine.TransactionResult) bool {
+func seen(op *history.Operation, answer *kv.TransactionResult) bool {
 	if answer.Error != "" || answer.Aborted {
 		return false
 	}
 	for i, r := range answer.Results {
 		if i < len(op.Steps) && op.Steps[i].Read && r.Found {
-			op.Steps[i].Out = strings.Split(r.Value, machine.Separator)
+			op.Steps[i].Out = strings.Split(r.Value, kv.Separator)
 		}
 	}
 	return true
 }
 
 // Transacts reports whether a run's clients issue list transactions.
-func Transacts(run *language.Run) bool {
-	return requests(run, func(kind language.OperationKind) bool { return kind == language.Transaction })
+func Transacts(run *spec.Run) bool {
+	return requests(run, func(kind spec.OperationKind) bool { return kind == spec.Transaction })
 }
 
 // requests reports whether a run's clients issue operations of certain kinds.
-func requests(run *language.Run, of func(language.OperationKind) bool) bool {
-	return slices.ContainsFunc(run.Script, func(o language.Operation) bool { return of(o.Kind) }) ||
-		slices.ContainsFunc(run.Random, func(g language.Generator) bool {
-			return slices.ContainsFunc(g.Mix, func(w language.Weight) bool { return of(w.Kind) })
+func requests(run *spec.Run, of func(spec.OperationKind) bool) bool {
+	return slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return of(o.Kind) }) ||
+		slices.ContainsFunc(run.Random, func(g spec.Generator) bool {
+			return slices.ContainsFunc(g.Mix, func(w spec.Weight) bool { return of(w.Kind) })
 		})
 }
 
 // Strictest is the isolation level that is checked in every run with list transactions.
 func Strictest() string {
-	levels := linear.Levels()
+	levels := history.Levels()
 	return levels[len(levels)-1].Name
 }
 
 // isolationLevels returns the isolation levels against which a run's transactions are
 // judged: those requested, and always the strictest.
-func isolationLevels(run *language.Run) []string {
+func isolationLevels(run *spec.Run) []string {
 	var levels []string
-	for _, level := range linear.Levels() {
+	for _, level := range history.Levels() {
 		if _, asked := run.Expect.Properties[level.Name]; asked || level.Name == Strictest() {
 			levels = append(levels, level.Name)
 		}
@@ -108,11 +108,11 @@ func isolationLevels(run *language.Run) []string {
 }
 
 // isolation judges transactions.
-func (j *judgement) isolation(ctx context.Context, transactions linear.History, model linear.Model) {
+func (j *judgement) isolation(ctx context.Context, transactions history.History, model history.Model) {
 	if len(transactions) == 0 {
 		return
 	}
-	result, err := linear.Check(ctx, transactions, model, j.x.search)
+	result, err := history.Check(ctx, transactions, model, j.x.search)
 	if err != nil && j.x.run.Program != nil { // the language does not look into requests
 		j.add(verdict.Verdict{Property: Strictest(), Verdict: verdict.Unknown, Witness: err.Error()})
 		return
@@ -128,14 +128,14 @@ func (j *judgement) isolation(ctx context.Context, transactions linear.History, 
 }
 
 // levels describes the isolation levels, strictest first.
-func levels() []checker.Description {
-	var all []checker.Description
-	for _, level := range linear.Levels() {
+func levels() []invariant.Description {
+	var all []invariant.Description
+	for _, level := range history.Levels() {
 		names := make([]string, len(level.Forbids))
 		for i, anomaly := range level.Forbids {
 			names[i] = string(anomaly)
 		}
-		all = append(all, checker.Description{
+		all = append(all, invariant.Description{
 			Name:     level.Name,
 			Sentence: "No list transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
 			Source:   "Adya: Weak consistency, 1999; Kingsbury, Alvaro: Elle: inferring isolation anomalies from experimental observations, VLDB 2020",

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 const listed = `
@@ -49,16 +49,16 @@ func TestTransactionsOnLists(t *testing.T) {
 		if !judged[Linearizable].Vacuous() || judged[Happens].Verdict != verdict.Holds {
 			t.Errorf("%s: %+v, %+v", replication, judged[Linearizable], judged[Happens])
 		}
-		history, moments := report.Runs[0].History, report.Runs[0].Moments
+		ops, moments := report.Runs[0].History, report.Runs[0].Moments
 		over := map[uint64]bool{}
-		for i := range history {
+		for i := range ops {
 			over[moments[i].Return] = true
 		}
 		if strict.Verdict == verdict.Violated && (!over[strict.Step] || strict.Operation == 0) {
 			t.Errorf("%s is violated at %d, with operation %d", strict.Property, strict.Step, strict.Operation)
 		}
-		last := history[len(history)-1]
-		if last.Kind != linear.Txn || len(last.Steps) != 4 || len(last.Steps[3].Out) != len(last.Steps[0].Out)+1 {
+		last := ops[len(ops)-1]
+		if last.Kind != history.Txn || len(last.Steps) != 4 || len(last.Steps[3].Out) != len(last.Steps[0].Out)+1 {
 			t.Errorf("the last is %+v", last)
 		}
 	}
@@ -68,9 +68,9 @@ func TestTransactionsOnLists(t *testing.T) {
 func TestTransactionsAreDrawn(t *testing.T) {
 	scenario := parsed(t, newTestLab(t), strings.ReplaceAll(listed, "REPLICATION", "sync"))[0]
 	run := Concrete(scenario.Runs[0], 7)
-	seen, reads, longest := map[language.ListStep]bool{}, 0, 0
+	seen, reads, longest := map[spec.ListStep]bool{}, 0, 0
 	for _, o := range run.Script {
-		if o.Kind != language.Transaction || o.Key != "" || len(o.Lists) == 0 {
+		if o.Kind != spec.Transaction || o.Key != "" || len(o.Lists) == 0 {
 			t.Fatalf("drawn: %+v", o)
 		}
 		longest = max(longest, len(o.Lists))

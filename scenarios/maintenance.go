@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // This file covers what operators do in a swarm, and how a long swarm is divided. A swarm that runs
@@ -61,12 +61,12 @@ func (s *swarm) rest() time.Duration {
 // repair ends all ongoing faults. A node that does not know what it promised stays down
 // until an operator gives it another disk.
 func (s *swarm) repair(at time.Duration) {
-	s.add(at, language.Heal{All: true})
+	s.add(at, spec.Heal{All: true})
 	for _, id := range s.halted {
-		s.add(at, language.DiskFault{Node: language.Target{Node: id}, Lost: true, Spared: true})
+		s.add(at, spec.DiskFault{Node: spec.Target{Node: id}, Lost: true, Spared: true})
 	}
 	for id := range protocols.NodeID(s.nodes) {
-		s.add(at, language.Restart{Node: language.Target{Node: id + 1}})
+		s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 	}
 	s.rotted, s.gone, s.halted = false, false, nil
 	clear(s.busy)
@@ -79,32 +79,32 @@ type job func(at, lasts time.Duration) bool
 // jobs returns the operator's jobs in a part, limited to the faults that the scenario
 // allows. The older copy comes first, then the rolling restart: both need all nodes.
 func (s *swarm) jobs() (all []job) {
-	if s.allows(language.FaultDisk) && s.spares(s.rotten) {
+	if s.allows(spec.FaultDisk) && s.spares(s.rotten) {
 		all = append(all, func(at, lasts time.Duration) bool {
 			return at > time.Second && s.replace(at, lasts, s.span(time.Millisecond, at))
 		})
 	}
-	if s.allows(language.FaultCrash) {
+	if s.allows(spec.FaultCrash) {
 		all = append(all, s.restartAll)
 	}
-	if s.allows(language.FaultCrash) && s.protocol.Reconfigures {
+	if s.allows(spec.FaultCrash) && s.protocol.Reconfigures {
 		all = append(all, func(at, _ time.Duration) bool {
-			s.add(at, language.Handover{To: language.Target{Role: language.Follower}})
+			s.add(at, spec.Handover{To: spec.Target{Role: spec.Follower}})
 			return true
 		})
 	}
-	if s.allows(language.FaultMembership) {
+	if s.allows(spec.FaultMembership) {
 		all = append(all, func(at, _ time.Duration) bool {
 			change := s.membership()
-			change.Remove, change.Add = []language.Target{{Role: language.AnyNode}}, []language.Target{{Role: language.Spare}}
+			change.Remove, change.Add = []spec.Target{{Role: spec.AnyNode}}, []spec.Target{{Role: spec.Spare}}
 			s.add(at, change)
 			return true
 		})
 	}
-	if s.allows(language.FaultDisk) && s.spares(s.rotten) {
+	if s.allows(spec.FaultDisk) && s.spares(s.rotten) {
 		all = append(all, func(at, lasts time.Duration) bool { return s.replace(at, lasts, 0) })
 	}
-	if s.allows(language.FaultDisk) && s.run.Swarm.Down > 1 {
+	if s.allows(spec.FaultDisk) && s.run.Swarm.Down > 1 {
 		all = append(all, func(at, lasts time.Duration) bool {
 			a, b := s.server(s.node()), s.server(s.node())
 			free := a != b && s.take(a, at, lasts) && s.take(b, at, lasts)
@@ -123,9 +123,9 @@ func (s *swarm) replace(at, lasts, older time.Duration) bool {
 		return false
 	}
 	s.rotted = s.rotted || !s.repairs(s.rotten)
-	node := language.Target{Node: s.rotten}
-	s.add(at, language.DiskFault{Node: node, Lost: older == 0, Older: older})
-	s.add(at+lasts, language.Restart{Node: node})
+	node := spec.Target{Node: s.rotten}
+	s.add(at, spec.DiskFault{Node: node, Lost: older == 0, Older: older})
+	s.add(at+lasts, spec.Restart{Node: node})
 	return true
 }
 
@@ -137,9 +137,9 @@ func (s *swarm) restartAll(at, lasts time.Duration) bool {
 		return false
 	}
 	for i, id := range s.shuffled() {
-		node, down := language.Target{Node: id}, begin+time.Duration(i)*turn
-		s.add(down, language.Crash{Node: node, Keep: language.KeepAll})
-		s.add(down+turn/2, language.Restart{Node: node})
+		node, down := spec.Target{Node: id}, begin+time.Duration(i)*turn
+		s.add(down, spec.Crash{Node: node, Keep: spec.KeepAll})
+		s.add(down+turn/2, spec.Restart{Node: node})
 		s.busy[id-1] = end // nothing else stops a node meanwhile
 	}
 	return true
@@ -148,29 +148,29 @@ func (s *swarm) restartAll(at, lasts time.Duration) bool {
 // exchange swaps the disks of two nodes that are down. Neither starts with the wrong disk,
 // so the operator notices and swaps them back.
 func (s *swarm) exchange(a, b protocols.NodeID, at, lasts time.Duration) {
-	node, other := language.Target{Node: a}, language.Target{Node: b}
+	node, other := spec.Target{Node: a}, spec.Target{Node: b}
 	for _, at := range []time.Duration{at, at + lasts/2} {
-		s.add(at, language.DiskFault{Node: node, Exchanged: other})
-		s.add(at+lasts/2, language.Restart{Node: node})
-		s.add(at+lasts/2, language.Restart{Node: other})
+		s.add(at, spec.DiskFault{Node: node, Exchanged: other})
+		s.add(at+lasts/2, spec.Restart{Node: node})
+		s.add(at+lasts/2, spec.Restart{Node: other})
 	}
 }
 
 // membership draws a membership change: one member joins or leaves, or up to two are replaced. It
 // never asks for fewer than three, unless there are fewer to begin with: losses in the smallest
 // cluster are by design.
-func (s *swarm) membership() language.Reconfigure {
-	change := language.Reconfigure{Least: min(3, len(s.run.Cluster.Voters()))}
-	out := []language.Role{language.Leader, language.Follower, language.AnyNode}[s.below(3)]
+func (s *swarm) membership() spec.Reconfigure {
+	change := spec.Reconfigure{Least: min(3, len(s.run.Cluster.Voters()))}
+	out := []spec.Role{spec.Leader, spec.Follower, spec.AnyNode}[s.below(3)]
 	kind := s.below(4) // a replacement is drawn twice as often
 	if kind != 0 {
-		change.Remove = []language.Target{{Role: out}}
+		change.Remove = []spec.Target{{Role: out}}
 	}
 	if kind != 1 {
-		change.Add = []language.Target{{Role: language.Spare}}
+		change.Add = []spec.Target{{Role: spec.Spare}}
 	}
 	if kind > 1 && s.sometimes(2) { // the old and the new members have majorities with nothing in common
-		change.Remove = append(change.Remove, language.Target{Role: language.AnyNode})
+		change.Remove = append(change.Remove, spec.Target{Role: spec.AnyNode})
 		change.Add = append(change.Add, change.Add[0])
 	}
 	return change
@@ -181,16 +181,16 @@ func (s *swarm) membership() language.Reconfigure {
 // refuses to start, or lacks peers, the operator notices and restores its configuration. Ticks change
 // only if the scenario asks for edits, because its time limits depend on them; parameters do not
 // change if applications rely on them.
-func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
+func (s *swarm) edit(node spec.Target, at, lasts time.Duration) {
 	if !s.take(node.Node, at, lasts) {
 		return
 	}
 	tick, tunes := s.run.Cluster.Tick, s.protocol.Users == 0
-	edit := language.Edit{Node: node, Newer: s.below(2) == 0}
-	if s.allows(language.FaultPartition) && s.below(3) == 0 {
+	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
+	if s.allows(spec.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = known(s.shuffled()[:1+s.below(s.nodes)])
 	}
-	if s.below(2) == 0 && s.allows(language.FaultEdit) {
+	if s.below(2) == 0 && s.allows(spec.FaultEdit) {
 		edit.Tick = s.between(tick/2, 2*tick)
 	}
 	edited := map[string]string{}
@@ -205,10 +205,10 @@ func (s *swarm) edit(node language.Target, at, lasts time.Duration) {
 	}
 	maps.Copy(edited, edit.Parameters)
 	s.add(at, edit)
-	s.add(at, language.Crash{Node: node, Keep: language.KeepAll})
-	s.add(at+lasts/2, language.Restart{Node: node})
+	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
+	s.add(at+lasts/2, spec.Restart{Node: node})
 	if edit.Peers != nil || s.protocol.Terms(cmp.Or(edit.Tick, tick), edited) != s.protocol.Terms(tick, s.run.Parameters) {
-		s.add(at+lasts, language.Edit{Node: node})
-		s.add(at+lasts, language.Restart{Node: node})
+		s.add(at+lasts, spec.Edit{Node: node})
+		s.add(at+lasts, spec.Restart{Node: node})
 	}
 }

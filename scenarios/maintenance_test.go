@@ -6,14 +6,14 @@ import (
 	"time"
 
 	"quorumlab/checker/effort"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // longTorture returns the scenario whose swarms last as long as anybody likes.
-func longTorture(t *testing.T) (*Lab, *language.Scenario) {
+func longTorture(t *testing.T) (*Lab, *spec.Scenario) {
 	t.Helper()
 	lab, err := NewLab(catalog.All())
 	if err != nil {
@@ -37,7 +37,7 @@ func TestLongSwarmsMaintain(t *testing.T) {
 		lost, lostAt := protocols.NodeID(0), time.Duration(0)
 		for _, entry := range run.Timeline {
 			switch a := entry.Action.(type) {
-			case language.DiskFault:
+			case spec.DiskFault:
 				if a.Exchanged.Node != 0 {
 					jobs["exchanged disks"]++
 				}
@@ -52,11 +52,11 @@ func TestLongSwarmsMaintain(t *testing.T) {
 					t.Errorf("seed %d: at %v the disk of n%d is lost, and that of n%d was %v before", seed, entry.At, a.Node.Node, lost, entry.At-lostAt)
 				}
 				lost, lostAt = a.Node.Node, entry.At
-			case language.Reconfigure:
+			case spec.Reconfigure:
 				jobs["other members"]++
-			case language.Crash:
+			case spec.Crash:
 				restarted = append(restarted, a.Node.Node)
-			case language.Restart:
+			case spec.Restart:
 				if len(restarted) > 0 && restarted[len(restarted)-1] == a.Node.Node {
 					order = append(order, a.Node.Node)
 				} else {
@@ -89,7 +89,7 @@ func TestLongSwarmsServe(t *testing.T) {
 		}
 		served := make([]int, run.Until/partLeast+1)
 		for _, op := range result.History {
-			if op.Outcome == linear.OK {
+			if op.Outcome == history.OK {
 				served[op.Return/int64(partLeast)]++
 			}
 		}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -25,7 +25,7 @@ type configuration struct {
 }
 
 // begin records the initial voters.
-func (m *members) begin(run *language.Run) {
+func (m *members) begin(run *spec.Run) {
 	voters := run.Cluster.Voters()
 	m.last, m.delivered = make([]configuration, len(run.Cluster.Nodes)), make([]uint64, len(run.Cluster.Nodes))
 	for i := range m.last {
@@ -117,7 +117,7 @@ func repairs(setup *sim.Setup, nodes, whole []protocols.NodeID, sets [][]protoco
 }
 
 // reconfigure makes the operator request the members that an action now resolves to.
-func (a *agenda) reconfigure(r language.Reconfigure) {
+func (a *agenda) reconfigure(r spec.Reconfigure) {
 	current := a.members.latest()
 	who := a.resolveAll(r.Members)
 	if r.Members == nil {
@@ -139,12 +139,12 @@ func (a *agenda) reconfigure(r language.Reconfigure) {
 	if len(who) < max(1, r.Least) || slices.Equal(who, current) {
 		return
 	}
-	a.phases.strike(language.FaultMembership, place{}, a.sim.World.Now)
+	a.phases.strike(spec.FaultMembership, place{}, a.sim.World.Now)
 	a.operator.want(who)
 }
 
-// core leaves only some of the nodes healthy: see language.Core.
-func (a *agenda) core(c language.Core) error {
+// core leaves only some of the nodes healthy: see spec.Core.
+func (a *agenda) core(c spec.Core) error {
 	sets := a.configurations()
 	if a.operator != nil {
 		a.operator.wanted = nil
@@ -165,11 +165,11 @@ func (a *agenda) core(c language.Core) error {
 	case len(outside) == 0:
 		return nil
 	case !c.Crash:
-		groups := [][]language.Target{known(order[:size]), known(outside)}
-		return a.partition(language.Partition{Cut: language.Cut{Form: language.FormGroups, Groups: groups}})
+		groups := [][]spec.Target{known(order[:size]), known(outside)}
+		return a.partition(spec.Partition{Cut: spec.Cut{Form: spec.FormGroups, Groups: groups}})
 	}
 	for _, id := range outside {
-		if err := a.crash(language.Crash{Node: language.Target{Node: id}, Keep: c.Keep}); err != nil {
+		if err := a.crash(spec.Crash{Node: spec.Target{Node: id}, Keep: c.Keep}); err != nil {
 			return err
 		}
 	}

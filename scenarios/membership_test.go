@@ -13,9 +13,9 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -26,7 +26,7 @@ type council struct {
 	Nodes    []protocols.NodeID
 	Members  []protocols.NodeID
 	Slot     uint64
-	Store    machine.KV
+	Store    kv.KV
 	Stubborn bool // refuses all changes
 }
 
@@ -82,17 +82,17 @@ func councils(t testing.TB) *Lab {
 		Name: "council", Links: protocols.Datagram, Learners: true, Reconfigures: true,
 		Rare:       []protocols.NoteKind{protocols.Leading, protocols.Configured},
 		Parameters: []protocols.Parameter{{Name: "stubborn", Default: "no"}},
-		Types:      append(machine.Types(), (*council)(nil), decree{}),
+		Types:      append(kv.Types(), (*council)(nil), decree{}),
 		New: func(c protocols.Config) (protocols.Node, error) {
 			return &council{
-				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *machine.NewKV(),
+				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *kv.NewKV(),
 				Stubborn: c.Parameters["stubborn"] == "yes",
 			}, nil
 		},
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)
 	types := append(append(catalog.All().Types(), protocol.Types...), sim.Types()...)
-	if lab.codec, err = state.NewCodec(types...); err != nil {
+	if lab.codec, err = codec.NewCodec(types...); err != nil {
 		t.Fatal(err)
 	}
 	return lab
@@ -175,7 +175,7 @@ func TestTheOperatorInsists(t *testing.T) {
 func TestMembersInForce(t *testing.T) {
 	id := func(ids ...protocols.NodeID) []protocols.NodeID { return ids }
 	var m members
-	m.begin(&language.Run{Cluster: language.Cluster{Nodes: make([]language.Node, 5), Members: id(1, 2, 3)}})
+	m.begin(&spec.Run{Cluster: spec.Cluster{Nodes: make([]spec.Node, 5), Members: id(1, 2, 3)}})
 	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(1, 2, 3)}) {
 		t.Errorf("at the start %v", got)
 	}
@@ -230,7 +230,7 @@ func TestCoreFollowsTheMembers(t *testing.T) {
 			t.Fatal(err)
 		}
 		in, out := "", ""
-		first := scenario.Runs[0].Timeline[len(scenario.Runs[0].Timeline)-1].Action.(language.Core).Order[0].Node
+		first := scenario.Runs[0].Timeline[len(scenario.Runs[0].Timeline)-1].Action.(spec.Core).Order[0].Node
 		for id := protocols.NodeID(1); id <= 5; id++ {
 			name := fmt.Sprint(id)
 			if !x.sim.World.Nodes[id-1].Up {
@@ -269,7 +269,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 			t.Fatalf("read again it is\n%+v\nnot\n%+v", again.Runs[0], run)
 		}
 		for _, entry := range run.Timeline {
-			if r, is := entry.Action.(language.Reconfigure); is {
+			if r, is := entry.Action.(spec.Reconfigure); is {
 				seen[fmt.Sprintf("remove %d add %d least %d", len(r.Remove), len(r.Add), r.Least)]++
 			}
 		}

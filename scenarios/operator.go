@@ -5,18 +5,18 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // operatorSessions returns how many sessions a run's operator needs. The first changes the members.
 // The second asks for handovers, so that one can come while a change is under way.
-func operatorSessions(run *language.Run) (sessions int) {
+func operatorSessions(run *spec.Run) (sessions int) {
 	for _, entry := range run.Timeline {
 		switch entry.Action.(type) {
-		case language.Reconfigure:
+		case spec.Reconfigure:
 			sessions = 1
-		case language.Handover:
+		case spec.Handover:
 			return 2
 		}
 	}
@@ -25,9 +25,9 @@ func operatorSessions(run *language.Run) (sessions int) {
 
 // operatorClient is a session of a run's operator. It has no location, so no partition
 // cuts it off: the operator walks over to the machines.
-func operatorClient(run *language.Run, id protocols.ClientID) sim.Client {
+func operatorClient(run *spec.Run, id protocols.ClientID) sim.Client {
 	return sim.Client{
-		ID: id, Name: language.Operator, Side: language.Operator, Contacts: []protocols.NodeID{1}, Timeout: 10 * run.Cluster.Tick,
+		ID: id, Name: spec.Operator, Side: spec.Operator, Contacts: []protocols.NodeID{1}, Timeout: 10 * run.Cluster.Tick,
 	}
 }
 
@@ -59,7 +59,7 @@ func (o *operator) handOver(to protocols.NodeID) {
 		return
 	}
 	o.handing = true
-	a.phases.strike(language.FaultHandover, place{}, a.sim.World.Now)
+	a.phases.strike(spec.FaultHandover, place{}, a.sim.World.Now)
 	o.tally.tell(&sim.Step{Time: a.sim.World.Now}, Strikes, "the operator asks %s to hand over to %s", a.sim.World.Setup().Name(leader), a.sim.World.Setup().Name(to))
 	a.stage.Operate(o.client+1, []protocols.NodeID{leader}, o.number(), protocols.TransferLeadership{To: to})
 }

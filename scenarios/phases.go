@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -34,7 +34,7 @@ type loss struct {
 // span is an interval in which a fault was active; to is sim.Forever while it still is. Its
 // place is what it struck: a node, a named cut, or all links.
 type span struct {
-	kind     language.FaultKind
+	kind     spec.FaultKind
 	place    place
 	from, to time.Duration
 }
@@ -55,11 +55,11 @@ func (p *phases) Observe(w *sim.World, step *sim.Step) {
 		p.fault(w, step.Fault, now)
 	case step.Stopped != 0:
 		p.end(place{fault: sim.PauseNode, node: step.Stopped}, now) // who is down stands still no more
-		p.begin(language.FaultCrash, place{fault: sim.CrashNode, node: step.Stopped}, now)
+		p.begin(spec.FaultCrash, place{fault: sim.CrashNode, node: step.Stopped}, now)
 	case step.Choice.Kind == sim.Restart:
 		p.end(place{fault: sim.CrashNode, node: step.Choice.Node}, now)
 	case step.Choice.Kind == sim.Pause:
-		p.begin(language.FaultPause, place{fault: sim.PauseNode, node: step.Choice.Node}, now)
+		p.begin(spec.FaultPause, place{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	case step.Choice.Kind == sim.Resume:
 		p.end(place{fault: sim.PauseNode, node: step.Choice.Node}, now)
 	}
@@ -87,7 +87,7 @@ func (l *loss) observe(w *sim.World, now time.Duration) {
 // process would be: its disk may have lost data that no other node has.
 func (p *phases) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	if note.Kind == protocols.Halted {
-		p.begin(language.FaultCrash, place{fault: sim.CrashNode, node: step.Node}, step.Time)
+		p.begin(spec.FaultCrash, place{fault: sim.CrashNode, node: step.Node}, step.Time)
 	}
 }
 
@@ -99,38 +99,38 @@ func (p *phases) fault(w *sim.World, f *sim.Fault, now time.Duration) {
 			p.cuts = map[string][]network.Pair{}
 		}
 		p.cuts[f.Cut] = slices.Clone(f.Pairs)
-		p.begin(language.FaultPartition, place{fault: sim.CutLinks, cut: f.Cut}, now)
+		p.begin(spec.FaultPartition, place{fault: sim.CutLinks, cut: f.Cut}, now)
 	case sim.HealLinks:
 		p.healed(&w.Network, now)
 	case sim.SetLinks:
 		p.bend(f)
 		p.recordMTUs(f, now)
-		p.turn(len(p.bent)+len(p.mtus) > 0, language.FaultLinks, at, now)
+		p.turn(len(p.bent)+len(p.mtus) > 0, spec.FaultLinks, at, now)
 	case sim.SlowNode:
-		p.turn(f.By > 0, language.FaultSlow, at, now)
+		p.turn(f.By > 0, spec.FaultSlow, at, now)
 	case sim.SlowDisk:
-		p.turn(f.By > 0, language.FaultDisk, at, now)
+		p.turn(f.By > 0, spec.FaultDisk, at, now)
 	case sim.FillDisk, sim.HangDisk:
-		p.turn(f.On, language.FaultDisk, at, now)
+		p.turn(f.On, spec.FaultDisk, at, now)
 	case sim.RotRecord, sim.RotMeta, sim.RotSnapshot, sim.LoseDisk:
 		p.losses = slices.DeleteFunc(p.losses, func(l loss) bool { return l.node == f.Node })
 		p.losses = append(p.losses, loss{node: f.Node, repaired: sim.Forever})
-		p.strike(language.FaultDisk, at, now)
+		p.strike(spec.FaultDisk, at, now)
 	case sim.FailForce, sim.ExchangeDisks:
-		p.strike(language.FaultDisk, at, now)
+		p.strike(spec.FaultDisk, at, now)
 	case sim.JumpClock, sim.DriftClock:
-		p.strike(language.FaultClock, at, now)
+		p.strike(spec.FaultClock, at, now)
 	case sim.EditConfig:
-		p.strike(language.FaultEdit, at, now)
+		p.strike(spec.FaultEdit, at, now)
 	}
 }
 
 // strike records an instantaneous fault.
-func (p *phases) strike(kind language.FaultKind, at place, now time.Duration) {
+func (p *phases) strike(kind spec.FaultKind, at place, now time.Duration) {
 	p.spans = append(p.spans, span{kind: kind, place: at, from: now, to: now})
 }
 
-func (p *phases) turn(on bool, kind language.FaultKind, at place, now time.Duration) {
+func (p *phases) turn(on bool, kind spec.FaultKind, at place, now time.Duration) {
 	if on {
 		p.begin(kind, at, now)
 	} else {
@@ -138,7 +138,7 @@ func (p *phases) turn(on bool, kind language.FaultKind, at place, now time.Durat
 	}
 }
 
-func (p *phases) begin(kind language.FaultKind, at place, now time.Duration) {
+func (p *phases) begin(kind spec.FaultKind, at place, now time.Duration) {
 	if p.open(at) < 0 {
 		p.spans = append(p.spans, span{kind: kind, place: at, from: now, to: sim.Forever})
 	}
@@ -238,37 +238,37 @@ func (p *phases) lacks(node protocols.NodeID, at time.Duration) bool {
 }
 
 // in reports whether an instant lies in a phase.
-func (p *phases) in(phase language.Phase, at time.Duration) bool {
+func (p *phases) in(phase spec.Phase, at time.Duration) bool {
 	from, to, faulty := p.faults()
 	switch phase {
-	case language.Always:
+	case spec.Always:
 		return true
-	case language.BeforeFaults:
+	case spec.BeforeFaults:
 		return !faulty || at < from
-	case language.DuringFaults:
+	case spec.DuringFaults:
 		return faulty && at >= from && at <= to
-	case language.AfterFaults:
+	case spec.AfterFaults:
 		return faulty && at > to
 	}
-	return slices.ContainsFunc(p.spans, func(s span) bool { return s.kind == language.FaultKind(phase) && at >= s.from && at <= s.to })
+	return slices.ContainsFunc(p.spans, func(s span) bool { return s.kind == spec.FaultKind(phase) && at >= s.from && at <= s.to })
 }
 
 // came reports whether such a phase occurred.
-func (p *phases) came(phase language.Phase) bool {
+func (p *phases) came(phase spec.Phase) bool {
 	from, to, faulty := p.faults()
 	switch phase {
-	case language.BeforeFaults:
+	case spec.BeforeFaults:
 		return !faulty || from > 0
-	case language.DuringFaults:
+	case spec.DuringFaults:
 		return faulty
-	case language.AfterFaults:
+	case spec.AfterFaults:
 		return faulty && to != sim.Forever
 	}
-	return phase == language.Always || p.count(language.FaultKind(phase)) > 0
+	return phase == spec.Always || p.count(spec.FaultKind(phase)) > 0
 }
 
 // count returns how many faults of a kind took effect.
-func (p *phases) count(kind language.FaultKind) int64 {
+func (p *phases) count(kind spec.FaultKind) int64 {
 	n := int64(0)
 	for _, s := range p.spans {
 		if s.kind == kind {

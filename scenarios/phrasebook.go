@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 //go:embed phrases-zh.yaml
@@ -41,7 +41,7 @@ func Phrases(lang string) *Phrasebook {
 }
 
 var chinese = sync.OnceValue(func() *Phrasebook {
-	entries, err := language.Decode[language.Translation]("phrases-zh.yaml", chinesePhrases)
+	entries, err := spec.Decode[spec.Translation]("phrases-zh.yaml", chinesePhrases)
 	if err != nil {
 		panic(err) // the file is embedded, and a test reads it
 	}

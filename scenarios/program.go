@@ -6,25 +6,25 @@ import (
 	"fmt"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/verdict"
-	"quorumlab/checker/workloads"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/maelstrom"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/external"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // This file handles runs whose nodes are an external program: see package
-// protocols/maelstrom. Their world has one extra node, for the services; the scenario does
+// protocols/external. Their world has one extra node, for the services; the scenario does
 // not include it, so no timeline fault strikes it.
 
 // Workload is the property that clients see what the workload of a program requires.
 const Workload = "workload"
 
 // WithPrograms returns a lab that can run programs; open opens them by path.
-func (l *Lab) WithPrograms(open func(path string) (maelstrom.Program, error)) *Lab {
+func (l *Lab) WithPrograms(open func(path string) (external.Program, error)) *Lab {
 	with := *l
 	with.open = open
 	return &with
@@ -34,7 +34,7 @@ func (l *Lab) WithPrograms(open func(path string) (maelstrom.Program, error)) *L
 var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
 
 // program opens the program of a run; nil if it has none.
-func (l *Lab) program(run *language.Run) (maelstrom.Program, error) {
+func (l *Lab) program(run *spec.Run) (external.Program, error) {
 	switch {
 	case run.Program == nil:
 		return nil, nil
@@ -46,7 +46,7 @@ func (l *Lab) program(run *language.Run) (maelstrom.Program, error) {
 
 // host makes the nodes of a setup execute the run's program, and adds the services. It
 // returns nil if the run has no program.
-func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maelstrom.Cluster, error) {
+func (l *Lab) host(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
 	program, err := l.program(run)
 	if program == nil {
 		return nil, err
@@ -54,7 +54,7 @@ func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maels
 	if options.Stage != nil {
 		return nil, errProgram
 	}
-	c := &maelstrom.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}
+	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}
 	if run.Program.Workload == workloads.Broadcast {
 		c.Topology = run.Program.Topology
 	}
@@ -66,15 +66,15 @@ func (l *Lab) host(run *language.Run, setup *sim.Setup, options Options) (*maels
 }
 
 // NodeNames returns the names of the nodes in the world of a run.
-func NodeNames(run *language.Run) []string {
+func NodeNames(run *spec.Run) []string {
 	if run.Program != nil {
-		return append(run.Cluster.Names(), maelstrom.ServicesName)
+		return append(run.Cluster.Names(), external.ServicesName)
 	}
 	return run.Cluster.Names()
 }
 
 // conditions returns the initial conditions of a run's links. Links to the services only add delay.
-func conditions(run *language.Run) func(from, to protocols.NodeID) network.Conditions {
+func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
 	return func(from, to protocols.NodeID) network.Conditions {
 		if int(max(from, to)) > len(run.Cluster.Nodes) {
 			return network.Conditions{Delay: run.Links.Default.Delay}
@@ -84,16 +84,16 @@ func conditions(run *language.Run) func(from, to protocols.NodeID) network.Condi
 }
 
 // request returns what a client asks of a program.
-func request(o *language.Operation) protocols.Command {
-	if o.Kind == language.Request {
-		return maelstrom.Request(o.Body)
+func request(o *spec.Operation) protocols.Command {
+	if o.Kind == spec.Request {
+		return external.Request(o.Body)
 	}
-	return workloads.OnRegister(linear.Kind(o.Kind), o.Key, o.Expect, o.Value)
+	return workloads.OnRegister(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
 // requested turns the operations that were drawn for a run into those of its program's workload,
 // and adds the final requests. Values are small numbers, as in Maelstrom.
-func requested(run *language.Run, drawn []language.Operation, seed uint64) (script []language.Operation) {
+func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
 	w, random := workloads.Named(run.Program.Workload), sim.Stream(seed, "requests", 0)
 	turn := workloads.Turn{Random: &random}
 	if len(run.Script) > 0 {
@@ -104,19 +104,19 @@ func requested(run *language.Run, drawn []language.Operation, seed uint64) (scri
 	}
 	ask := func(at time.Duration, client protocols.ClientID, bodies []string) {
 		for _, body := range bodies {
-			script = append(script, language.Operation{At: at, Client: client, Kind: language.Request, Body: language.Body(body)})
+			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
 		}
 	}
 	written := map[string][]string{}
 	for _, o := range byStart(drawn) {
-		turn.Number, turn.Reads = turn.Number+1, o.Kind == language.Read
+		turn.Number, turn.Reads = turn.Number+1, o.Kind == spec.Read
 		if w.Draw != nil {
 			ask(o.At, o.Client, w.Draw(turn))
 			continue
 		}
-		values, op := written[o.Key], language.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
+		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
 		switch {
-		case o.Kind != language.CAS:
+		case o.Kind != spec.CAS:
 		case len(values) == 0 || turn.Number%8 == 0: // a cas must not create a key
 			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
 			script = append(script, op)
@@ -131,7 +131,7 @@ func requested(run *language.Run, drawn []language.Operation, seed uint64) (scri
 		script = append(script, op)
 	}
 	for i := 0; w.Final != nil && i < len(run.Clients); i++ {
-		ask(max(0, run.Until-language.FinalFor), run.Clients[i].ID, w.Final(turn.Keys))
+		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.Final(turn.Keys))
 	}
 	return script
 }
@@ -155,6 +155,6 @@ func (j *judgement) workload(ctx context.Context) {
 
 // Drawn returns a scenario of one run with the faults that a seed draws for it: what a sweep
 // runs as a swarm.
-func (l *Lab) Drawn(scenario *language.Scenario, seed uint64) *language.Scenario {
+func (l *Lab) Drawn(scenario *spec.Scenario, seed uint64) *spec.Scenario {
 	return alone(scenario, l.Swarm(scenario.Runs[0], seed))
 }

@@ -1,14 +1,14 @@
 package scenarios
 
 import (
-	"quorumlab/checker"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
 )
 
 // Properties describes what a scenario may expect besides its protocol's invariants. These
 // properties concern a whole run and are judged at its end.
-func Properties() []checker.Description {
-	return append(append(guarantees(), levels()...), []checker.Description{
+func Properties() []invariant.Description {
+	return append(append(guarantees(), levels()...), []invariant.Description{
 		{
 			Name:     Linearizable,
 			Sentence: "Clients see what a single copy of the data would show, with each operation taking effect between its start and its end.",
@@ -68,26 +68,26 @@ func Properties() []checker.Description {
 }
 
 // guarantees describes the session guarantees.
-func guarantees() []checker.Description {
+func guarantees() []invariant.Description {
 	const source = "Terry et al.: Session guarantees for weakly consistent replicated data, PDIS 1994"
-	return []checker.Description{
+	return []invariant.Description{
 		{
-			Name:     string(linear.ReadYourWrites),
+			Name:     string(history.ReadYourWrites),
 			Sentence: "A session never reads anything older than its own earlier writes.",
 			Source:   source,
 		},
 		{
-			Name:     string(linear.MonotonicReads),
+			Name:     string(history.MonotonicReads),
 			Sentence: "A session never reads anything older than what it has read before.",
 			Source:   source,
 		},
 		{
-			Name:     string(linear.MonotonicWrites),
+			Name:     string(history.MonotonicWrites),
 			Sentence: "A client that has seen a session's write has also seen the session's earlier writes.",
 			Source:   source,
 		},
 		{
-			Name:     string(linear.WritesFollowReads),
+			Name:     string(history.WritesFollowReads),
 			Sentence: "A client that has seen a session's write has also seen what the session had read before it.",
 			Source:   source,
 		},

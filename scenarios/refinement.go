@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/refine"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // This file checks runs against a specification of their protocol (package checker/refine),
@@ -19,8 +19,8 @@ func (f *Failure) Refines() bool { return f.Property == refine.Property }
 
 // Refinable returns an error if no run of a scenario can be checked against a
 // specification.
-func Refinable(s *language.Scenario) error {
-	if slices.ContainsFunc(s.Runs, func(r language.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 }) {
+func Refinable(s *spec.Scenario) error {
+	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 }) {
 		return nil
 	}
 	protocols := map[string]bool{}

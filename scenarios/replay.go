@@ -6,7 +6,7 @@ import (
 	"io"
 	"reflect"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
 
@@ -32,8 +32,8 @@ func (l *Lab) Replay(ctx context.Context, r io.Reader) (*Report, error) {
 }
 
 // replay executes the section whose header was read last.
-func (l *Lab) replay(ctx context.Context, reader *trace.Reader, read trace.Header) (*language.Scenario, *Result, error) {
-	scenario, err := language.Parse("the trace's scenario", read.Document, l.vocabulary)
+func (l *Lab) replay(ctx context.Context, reader *trace.Reader, read trace.Header) (*spec.Scenario, *Result, error) {
+	scenario, err := spec.Parse("the trace's scenario", read.Document, l.vocabulary)
 	if err != nil {
 		return nil, nil, reader.Damaged(err)
 	}

@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -45,8 +45,8 @@ func needsLeader(part reflect.Value) bool {
 			}
 		}
 	case reflect.Struct:
-		if target, is := part.Interface().(language.Target); is {
-			return target.Role == language.Leader
+		if target, is := part.Interface().(spec.Target); is {
+			return target.Role == spec.Leader
 		}
 		for _, field := range part.Fields() {
 			if needsLeader(field) {
@@ -58,28 +58,28 @@ func needsLeader(part reflect.Value) bool {
 }
 
 // resolve returns the node that a target means now, 0 if there is none.
-func (a *agenda) resolve(t language.Target) protocols.NodeID {
-	if t.Node != 0 || t.Role == "" || t.Role == language.Rest {
+func (a *agenda) resolve(t spec.Target) protocols.NodeID {
+	if t.Node != 0 || t.Role == "" || t.Role == spec.Rest {
 		return t.Node
 	}
 	return a.resolveAmong(t, func(protocols.NodeID) bool { return true })
 }
 
 // resolveAmong is resolve for a role that only some nodes may have.
-func (a *agenda) resolveAmong(t language.Target, may func(protocols.NodeID) bool) protocols.NodeID {
+func (a *agenda) resolveAmong(t spec.Target, may func(protocols.NodeID) bool) protocols.NodeID {
 	switch {
 	case t.Node != 0:
 		return t.Node
-	case t.Role == language.Leader && may(a.stage.Leader()):
+	case t.Role == spec.Leader && may(a.stage.Leader()):
 		return a.stage.Leader()
-	case t.Role == language.Leader:
+	case t.Role == spec.Leader:
 		return 0
 	}
 	var candidates []protocols.NodeID
 	follows := func(id protocols.NodeID) bool { return id != a.stage.Leader() && int(id) <= len(a.run.Servers()) }
 	for i := range a.run.Cluster.Nodes {
 		cell := &a.sim.World.Nodes[i]
-		if cell.Up && may(cell.ID) && (t.Role != language.Follower || follows(cell.ID)) {
+		if cell.Up && may(cell.ID) && (t.Role != spec.Follower || follows(cell.ID)) {
 			candidates = append(candidates, cell.ID)
 		}
 	}
@@ -89,7 +89,7 @@ func (a *agenda) resolveAmong(t language.Target, may func(protocols.NodeID) bool
 	return candidates[network.Below(&a.random, uint64(len(candidates)))]
 }
 
-func (a *agenda) resolveAll(ts []language.Target) []protocols.NodeID {
+func (a *agenda) resolveAll(ts []spec.Target) []protocols.NodeID {
 	var nodes []protocols.NodeID
 	for _, t := range ts {
 		if node := a.resolve(t); node != 0 && !slices.Contains(nodes, node) {

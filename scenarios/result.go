@@ -6,11 +6,11 @@ import (
 	"strconv"
 	"time"
 
-	"quorumlab/checker/cost"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // ReportVersion is the version of the JSON forms of Report and SweepReport.
@@ -37,7 +37,7 @@ type Report struct {
 	// Unplayed lists the scenario's unplayed parts, with reasons.
 	Unplayed []string `json:"unplayed,omitempty"`
 	// Unchecked lists the expectations that were not checked, with reasons.
-	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// Work is what the clients got done, for each run on real processes.
 	Work []Work   `json:"work,omitempty"`
 	Runs []Result `json:"-"`
@@ -70,12 +70,12 @@ type RunCost struct {
 
 // Result is what one run showed.
 type Result struct {
-	Run   language.Run
+	Run   spec.Run
 	Steps uint64
 	// Virtual is the virtual time that passed.
 	Virtual      time.Duration
 	Hash         string
-	History      linear.History
+	History      history.History
 	Moments      []Moment // of the operations of the same places in History
 	Verdicts     []verdict.Verdict
 	Availability []Availability
@@ -87,7 +87,7 @@ type Result struct {
 	// Unplayed lists the run's unplayed parts, with reasons.
 	Unplayed []string
 	// Unchecked lists the expectations that were not checked, with reasons.
-	Unchecked []language.Unchecked
+	Unchecked []spec.Unchecked
 	// Work is what the clients of a real cluster got done; nil in a simulation.
 	Work *Work
 	// Maintenance counts the operators' jobs on a real cluster, in words; "" in a simulation.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Row is what a library run teaches about a system or claim in the project's source.
@@ -37,13 +37,13 @@ func (l *Lab) Rows() ([]Row, error) {
 			}
 		}
 	}
-	order := language.Rows()
+	order := spec.Rows()
 	slices.SortStableFunc(rows, func(a, b Row) int { return slices.Index(order, a.Row) - slices.Index(order, b.Row) })
 	return rows, nil
 }
 
 // subjects returns the words for a run's properties and figures.
-func subjects(run *language.Run) map[string]string {
+func subjects(run *spec.Run) map[string]string {
 	all := map[string]string{}
 	for property, words := range forgone {
 		all[property] = words + " (" + property + ")"
@@ -56,10 +56,10 @@ func subjects(run *language.Run) map[string]string {
 }
 
 // demanded returns the verdicts that a run must reach.
-func demanded(run *language.Run) map[string]string {
+func demanded(run *spec.Run) map[string]string {
 	all := map[string]string{}
 	for property, want := range run.Expect.Properties {
-		if want != language.Any {
+		if want != spec.Any {
 			all[property] = string(want)
 		}
 	}

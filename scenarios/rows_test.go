@@ -7,10 +7,10 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestRows checks that every row of the source is shown by a run that some verdict is expected of, in the order
@@ -30,8 +30,8 @@ func TestRows(t *testing.T) {
 			t.Errorf("%s, run %s, teaches %q of %s and expects %v", r.Scenario, r.Run, r.Lesson, r.Row, r.Expected)
 		}
 	}
-	if shown = slices.Compact(shown); !slices.Equal(shown, language.Rows()) {
-		t.Errorf("the library shows\n%q of\n%q", shown, language.Rows())
+	if shown = slices.Compact(shown); !slices.Equal(shown, spec.Rows()) {
+		t.Errorf("the library shows\n%q of\n%q", shown, spec.Rows())
 	}
 }
 
@@ -54,7 +54,7 @@ func TestRowsExplored(t *testing.T) {
 			t.Fatal(err)
 		}
 		violated := slices.DeleteFunc(slices.Sorted(maps.Keys(run.Expect.Properties)), func(property string) bool {
-			return run.Expect.Properties[property] != language.Violated
+			return run.Expect.Properties[property] != spec.Violated
 		})
 		if explored[[2]string{row.Scenario, row.Run}] || len(violated) == 0 {
 			continue
@@ -80,7 +80,7 @@ func TestRowsExplored(t *testing.T) {
 
 // missedAround explores up to so many states. It returns those of the properties that it neither finds
 // violated nor explains why not, and whether it has reached every state.
-func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *language.Run, properties []string, states int) (missed []string, complete bool) {
+func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
 	model, _, err := entry.Make(nil)
 	if err != nil {
 		t.Fatal(err)
@@ -94,7 +94,7 @@ func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *language.Ru
 		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
 		why := judged[at].Witness
 		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Untested {
-			why = model.(*world.Model).Waits(property)
+			why = model.(*nodes.Model).Waits(property)
 		}
 		if judged[at].Verdict != verdict.Violated && why == "" {
 			missed = append(missed, property)

@@ -5,18 +5,18 @@ import (
 	"errors"
 	"slices"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // Begin prepares the run that Execute would execute. The error is a usage error or comes
 // from the Trace's writer.
-func (l *Lab) Begin(scenario *language.Scenario, run *language.Run, options Options) (*Running, error) {
+func (l *Lab) Begin(scenario *spec.Scenario, run *spec.Run, options Options) (*Running, error) {
 	return l.prepare(scenario, new(Concrete(*run, options.Seed)), options)
 }
 
 // Run returns the run, its random operations drawn.
-func (x *Running) Run() *language.Run { return x.run }
+func (x *Running) Run() *spec.Run { return x.run }
 
 // World returns the current world. It belongs to the run: clone it to keep or change it.
 func (x *Running) World() *sim.World { return x.sim.World }

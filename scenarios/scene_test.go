@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -17,7 +17,7 @@ import (
 type scene struct {
 	testing.TB
 	lab      *Lab
-	scenario *language.Scenario
+	scenario *spec.Scenario
 	*Running
 }
 

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestConvergenceOfParts: each node keeps a part of the keys; those that keep one
@@ -29,7 +29,7 @@ func TestConvergenceOfParts(t *testing.T) {
 // TestSessionGuarantees: they are judged if asked for, by the values that the keys
 // begin with, and a merge of siblings is taken for what it is.
 func TestSessionGuarantees(t *testing.T) {
-	if linear.Siblings != machine.Siblings {
+	if history.Siblings != kv.Siblings {
 		t.Fatal("siblings are joined in one way, and taken apart in another")
 	}
 	const text = `initial: {x: old}, clients: [{name: w, at: n1}, {name: r, at: n2}],

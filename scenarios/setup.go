@@ -6,8 +6,8 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -16,7 +16,7 @@ import (
 const auditEvery = 4999
 
 // setup makes what a run's worlds share.
-func (l *Lab) setup(run *language.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
+func (l *Lab) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
 	protocol, known := l.vocabulary.Protocol(run)
 	if !known {
 		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
@@ -28,13 +28,13 @@ func (l *Lab) setup(run *language.Run, wrap func(protocols.Node) protocols.Node)
 	return &sim.Setup{
 		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
 		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
-		Machine: machine.For(protocol, run.Initial), Names: run.Cluster.Names(),
+		Machine: kv.For(protocol, run.Initial), Names: run.Cluster.Names(),
 	}, nil
 }
 
 // clients creates the sessions with all their requests. The run must be concrete: its
 // random operations already drawn.
-func clients(run *language.Run) []sim.Client {
+func clients(run *spec.Run) []sim.Client {
 	made := make([]sim.Client, 0, len(run.Clients))
 	for _, c := range run.Clients {
 		client := sim.Client{ID: c.ID, Name: c.Name, Side: c.Side, Place: c.Nodes[0], Contacts: c.Nodes, Timeout: c.Timeout}
@@ -60,29 +60,29 @@ func clients(run *language.Run) []sim.Client {
 	return made
 }
 
-func command(o *language.Operation) protocols.Command {
+func command(o *spec.Operation) protocols.Command {
 	switch o.Kind {
-	case language.Read:
-		return machine.Command{Op: machine.Get, Key: o.Key}
-	case language.Write:
-		return machine.Command{Op: machine.Put, Key: o.Key, Value: o.Value}
-	case language.CAS:
-		return machine.Command{Op: machine.CAS, Key: o.Key, Value: o.Value, Expect: o.Expect, Absent: o.Absent}
-	case language.Delete:
-		return machine.Command{Op: machine.Delete, Key: o.Key}
-	case language.Transfer:
+	case spec.Read:
+		return kv.Command{Op: kv.Get, Key: o.Key}
+	case spec.Write:
+		return kv.Command{Op: kv.Put, Key: o.Key, Value: o.Value}
+	case spec.CAS:
+		return kv.Command{Op: kv.CAS, Key: o.Key, Value: o.Value, Expect: o.Expect, Absent: o.Absent}
+	case spec.Delete:
+		return kv.Command{Op: kv.Delete, Key: o.Key}
+	case spec.Transfer:
 		if o.Look != "" {
-			return machine.Transfer(o.Key, o.To, o.Amount).Looking(o.Look)
+			return kv.Transfer(o.Key, o.To, o.Amount).Looking(o.Look)
 		}
-		return machine.Transfer(o.Key, o.To, o.Amount)
-	case language.Transaction:
+		return kv.Transfer(o.Key, o.To, o.Amount)
+	case spec.Transaction:
 		return transaction(o.Lists)
 	}
 	panic(fmt.Sprintf("scenarios: no operation %q", o.Kind))
 }
 
 // config makes what the simulator draws from.
-func config(run *language.Run, seed uint64) sim.Config {
+func config(run *spec.Run, seed uint64) sim.Config {
 	return sim.Config{
 		Seed:        seed,
 		Conditions:  conditions(run),

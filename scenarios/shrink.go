@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
 
@@ -30,7 +30,7 @@ type Shrunk struct {
 
 // focus returns a run with only the expectations that concern a failure: a smaller run need
 // not show the rest.
-func focus(run language.Run, failure *Failure) language.Run {
+func focus(run spec.Run, failure *Failure) spec.Run {
 	figureFailed := slices.Contains([]string{AvailableAs, WaitsAs, InDoubtAs, Happens}, failure.Property)
 	waive(&run, func(item expectationItem) string {
 		if item.verdict != "" || item.key == livenessKey && failure.Property == Termination || item.key != livenessKey && figureFailed {
@@ -44,8 +44,8 @@ func focus(run language.Run, failure *Failure) language.Run {
 // planned is one fault or operation of a plan.
 type planned struct {
 	at        time.Duration
-	entry     *language.Entry
-	operation *language.Operation
+	entry     *spec.Entry
+	operation *spec.Operation
 }
 
 // Shrink minimizes a failure: it drops faults and operations as long as the same property
@@ -87,7 +87,7 @@ type shrinking struct {
 	lab     *Lab
 	ctx     context.Context
 	failure *Failure
-	run     language.Run // all but what is left out
+	run     spec.Run // all but what is left out
 	options shrink.Options
 	tests   int
 	// struck: whether faults took effect in the failing run; nil until it is executed.
@@ -120,7 +120,7 @@ func (s *shrinking) shorten(items []planned) {
 
 // witness executes a run and returns the verdict that shows the failure, nil if
 // there is none.
-func (s *shrinking) witness(run language.Run) *verdict.Verdict {
+func (s *shrinking) witness(run spec.Run) *verdict.Verdict {
 	options := Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, Hashless: true, Refine: s.failure.Refines()}
 	result, err := s.lab.Execute(s.ctx, s.failure.Document, &run, options)
 	if err != nil {
@@ -147,7 +147,7 @@ func (s *shrinking) witness(run language.Run) *verdict.Verdict {
 const shrinkBudget = 4000
 
 // plan returns everything that can be left out of a run.
-func plan(run language.Run) []planned {
+func plan(run spec.Run) []planned {
 	var items []planned
 	for i := range run.Timeline {
 		if !run.Timeline[i].Narrates() {
@@ -160,7 +160,7 @@ func plan(run language.Run) []planned {
 	return items
 }
 
-func assemble(run language.Run, items []planned) language.Run {
+func assemble(run spec.Run, items []planned) spec.Run {
 	run.Timeline, run.Script = nil, nil
 	for _, item := range items {
 		if item.entry != nil {

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
 
@@ -93,7 +93,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 		t.Fatal(err)
 	}
 	report, err := lab.Sweep(context.Background(), Sweep{
-		Scenarios: []*language.Scenario{scenario}, From: 1, To: 4, Mutant: "zab-ack-before-durable",
+		Scenarios: []*spec.Scenario{scenario}, From: 1, To: 4, Mutant: "zab-ack-before-durable",
 	})
 	if err != nil {
 		t.Fatal(err)

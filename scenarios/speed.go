@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -120,9 +120,9 @@ func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulato
 	s, err := l.Bare(run, func(c *sim.Client) {
 		i := int(c.ID) - 1
 		for n := range int(steps+speedAnswered) / clients {
-			command := machine.Command{Op: machine.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
+			command := kv.Command{Op: kv.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
 			if n%2 == 0 {
-				command.Op, command.Value = machine.Put, fmt.Sprintf("%d.%d", i, n)
+				command.Op, command.Value = kv.Put, fmt.Sprintf("%d.%d", i, n)
 			}
 			c.Script = append(c.Script, sim.Operation{Number: n*clients + i + 1, At: 2 * time.Second, Command: command})
 		}
@@ -137,7 +137,7 @@ func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulato
 
 // Bare returns the simulator of a run with seed 1, its nodes booted and nobody watching. The
 // timeline is left out, and script may change what each client asks.
-func (l *Lab) Bare(run *language.Run, script func(*sim.Client)) (*sim.Simulator, error) {
+func (l *Lab) Bare(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
 	setup, err := l.setup(run, nil)
 	if err != nil {
 		return nil, err

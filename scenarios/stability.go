@@ -8,7 +8,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -28,8 +28,8 @@ func (x *Running) watchTiming(heard *notes) {
 
 // firstFault returns the time of the first entry of a timeline that is not narration, or
 // sim.Forever if there is none.
-func firstFault(run *language.Run) time.Duration {
-	at := slices.IndexFunc(run.Timeline, func(entry language.Entry) bool { return !entry.Narrates() })
+func firstFault(run *spec.Run) time.Duration {
+	at := slices.IndexFunc(run.Timeline, func(entry spec.Entry) bool { return !entry.Narrates() })
 	if at < 0 {
 		return sim.Forever
 	}

@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -39,14 +39,14 @@ type Conclusion struct {
 	// Unplayed lists the run's unplayable parts, with reasons.
 	Unplayed []string
 	// Unchecked lists the stage's own checks that it could not make, with reasons.
-	Unchecked []language.Unchecked
+	Unchecked []spec.Unchecked
 	// Skipped counts the operations that clients left out because they were overdue.
 	Skipped int
 }
 
 // Play is what a Stage other than the simulator gets to play.
 type Play struct {
-	Run *language.Run
+	Run *spec.Run
 	// Service is the protocol of the nodes that are not applications.
 	Service protocols.Protocol
 	// Clients have all their requests in their scripts, in order.
@@ -110,7 +110,7 @@ func (absent) Repaired() bool { return false }
 
 // Lasting returns the run with a new end time. The swarm's faults and the longest-running
 // random operations keep their distance from the end; scripted events keep their times.
-func Lasting(run language.Run, until time.Duration) language.Run {
+func Lasting(run spec.Run, until time.Duration) spec.Run {
 	later, last := until-run.Until, time.Duration(0)
 	run.Until, run.Random = until, slices.Clone(run.Random)
 	run.Swarm.Until = max(run.Swarm.From, run.Swarm.Until+later)

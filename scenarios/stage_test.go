@@ -5,16 +5,16 @@ import (
 	"time"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestLasting: the drawn part of a run gets longer or shorter, the scripted keeps its times.
 func TestLasting(t *testing.T) {
-	run := language.Run{
+	run := spec.Run{
 		Until: 20 * time.Second,
-		Swarm: language.Swarm{From: 2 * time.Second, Until: 12 * time.Second},
-		Workload: language.Workload{
-			Random: []language.Generator{{Until: 5 * time.Second}, {From: 5 * time.Second, Until: 18 * time.Second}},
+		Swarm: spec.Swarm{From: 2 * time.Second, Until: 12 * time.Second},
+		Workload: spec.Workload{
+			Random: []spec.Generator{{Until: 5 * time.Second}, {From: 5 * time.Second, Until: 18 * time.Second}},
 		},
 	}
 	for _, test := range []struct{ until, swarm, first, last time.Duration }{

@@ -9,7 +9,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // This file holds what a swarm draws before any fault: the number of nodes, the protocol's
@@ -32,9 +32,9 @@ func (s *swarm) workload() {
 	run.Random = slices.Clone(run.Random)
 	for i := range run.Random {
 		mix := run.Random[i].Mix
-		at := slices.IndexFunc(mix, func(w language.Weight) bool { return w.Kind == language.Write })
-		if at >= 0 && !slices.ContainsFunc(mix, func(w language.Weight) bool { return w.Kind == language.Delete }) {
-			run.Random[i].Mix = append(slices.Clone(mix), language.Weight{Kind: language.Delete, Weight: max(1, mix[at].Weight/4)})
+		at := slices.IndexFunc(mix, func(w spec.Weight) bool { return w.Kind == spec.Write })
+		if at >= 0 && !slices.ContainsFunc(mix, func(w spec.Weight) bool { return w.Kind == spec.Delete }) {
+			run.Random[i].Mix = append(slices.Clone(mix), spec.Weight{Kind: spec.Delete, Weight: max(1, mix[at].Weight/4)})
 		}
 	}
 }
@@ -44,17 +44,17 @@ const alikeMost = 16
 
 // alike returns generators of operations like the scripted ones: one per client and kind,
 // with the same keys.
-func alike(run *language.Run) []language.Generator {
-	var generators []language.Generator
+func alike(run *spec.Run) []spec.Generator {
+	var generators []spec.Generator
 	w := &run.Swarm
 	for i := range run.Script {
 		o := &run.Script[i]
-		at := slices.IndexFunc(generators, func(g language.Generator) bool { return g.Clients[0] == o.Client && g.Mix[0].Kind == o.Kind })
+		at := slices.IndexFunc(generators, func(g spec.Generator) bool { return g.Clients[0] == o.Client && g.Mix[0].Kind == o.Kind })
 		if at < 0 {
 			at = len(generators)
-			generators = append(generators, language.Generator{
+			generators = append(generators, spec.Generator{
 				From: w.From, Until: w.Until, Gap: (w.Until - w.From) / alikeMost,
-				Mix: []language.Weight{{Kind: o.Kind, Weight: 1}}, Clients: []protocols.ClientID{o.Client},
+				Mix: []spec.Weight{{Kind: o.Kind, Weight: 1}}, Clients: []protocols.ClientID{o.Client},
 			})
 		}
 		g := &generators[at]
@@ -68,11 +68,11 @@ func alike(run *language.Run) []language.Generator {
 }
 
 // touched returns the keys that an operation is about.
-func touched(o *language.Operation) []string {
+func touched(o *spec.Operation) []string {
 	switch o.Kind {
-	case language.Transfer:
+	case spec.Transfer:
 		return []string{o.Key, o.To}
-	case language.Transaction:
+	case spec.Transaction:
 		var keys []string
 		for _, step := range o.Lists {
 			keys = append(keys, step.Key)
@@ -98,10 +98,10 @@ func (s *swarm) size() {
 	cluster.Nodes = slices.Clone(cluster.Nodes)
 	for id := few + 1; id <= s.nodes; id++ {
 		name := fmt.Sprintf("n%d", id)
-		for slices.ContainsFunc(cluster.Nodes, func(n language.Node) bool { return n.Name == name }) {
+		for slices.ContainsFunc(cluster.Nodes, func(n spec.Node) bool { return n.Name == name }) {
 			name += "x"
 		}
-		cluster.Nodes = append(cluster.Nodes, language.Node{ID: protocols.NodeID(id), Name: name})
+		cluster.Nodes = append(cluster.Nodes, spec.Node{ID: protocols.NodeID(id), Name: name})
 	}
 	if s.run.Swarm.Down == (few-1)/2 && cluster.Members == nil {
 		s.run.Swarm.Down = (s.nodes - 1) / 2 // a minority still
@@ -139,7 +139,7 @@ func (s *swarm) surroundings() {
 		delay = network.LogNormalDelay(least, uint32(200+s.below(800)))
 	}
 	s.run.Links.Default.Delay = delay
-	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(language.FaultLinks) && s.sometimes(2) {
+	if s.run.Links.Kind == protocols.Datagram && s.run.Program == nil && s.allows(spec.FaultLinks) && s.sometimes(2) {
 		s.run.Links.Default.Duplicate = 300_000
 	}
 	if s.below(2) == 0 && s.run.Program == nil { // its clients make their final requests only once

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestSwarmsKeepClientsAtWork: clients that a script has ask now and then ask more of the
@@ -33,21 +33,21 @@ swarm: {faults: [crash], from: 4s, until: 12s}
 	}
 	deletes := 0
 	for seed := range uint64(20) {
-		asked := map[language.OperationKind]int{}
+		asked := map[spec.OperationKind]int{}
 		for _, o := range lab.Swarm(scenario.Runs[0], seed).Script[3:] {
 			if o.At < 4*time.Second || o.At >= 12*time.Second {
 				t.Errorf("seed %d: an operation at %v, where there are no faults", seed, o.At)
 			}
-			teller, transfer := o.Client == 1, o.Kind == language.Transfer
-			note := o.Kind == language.Write || o.Kind == language.Delete
+			teller, transfer := o.Client == 1, o.Kind == spec.Transfer
+			note := o.Kind == spec.Write || o.Kind == spec.Delete
 			if teller != transfer || note != (o.Key == "note") {
 				t.Errorf("seed %d: %+v is like nothing in the script", seed, o)
 			}
 			asked[o.Kind]++
 		}
-		deletes += asked[language.Delete]
-		asked[language.Write] += asked[language.Delete]
-		for _, kind := range []language.OperationKind{language.Transfer, language.Read, language.Write} {
+		deletes += asked[spec.Delete]
+		asked[spec.Write] += asked[spec.Delete]
+		for _, kind := range []spec.OperationKind{spec.Transfer, spec.Read, spec.Write} {
 			if asked[kind] < 5 {
 				t.Errorf("seed %d: %d %s", seed, asked[kind], kind.Plural())
 			}

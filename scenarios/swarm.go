@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -19,7 +19,7 @@ import (
 // majority is healed for good, faults outside it remain, and progress is required. Of the
 // expectations, those that a property holds are kept, and those in run.Required; all others
 // are listed in run.Unchecked.
-func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
+func (l *Lab) Swarm(run spec.Run, seed uint64) spec.Run {
 	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.cuts = sim.Stream(seed, "cuts", 0)
@@ -39,7 +39,7 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 	s.draw()
 	waiveUnderDrawnFaults(&run, HasFaults(&run))
 	run.Timeline = s.entries
-	run.Swarm = language.Swarm{}
+	run.Swarm = spec.Swarm{}
 	return run
 }
 
@@ -47,13 +47,13 @@ func (l *Lab) Swarm(run language.Run, seed uint64) language.Run {
 var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
 
 // HasFaults reports whether a run's own timeline has any.
-func HasFaults(run *language.Run) bool {
-	return slices.ContainsFunc(run.Timeline, func(entry language.Entry) bool { return entry.Action.Kind() != "" })
+func HasFaults(run *spec.Run) bool {
+	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool { return entry.Action.Kind() != "" })
 }
 
 // swarm draws a timeline.
 type swarm struct {
-	run       *language.Run
+	run       *spec.Run
 	protocol  protocols.Protocol
 	random    sim.Random
 	mounts    sim.Random // draws which disks are exchanged
@@ -63,12 +63,12 @@ type swarm struct {
 	aims      bool       // this seed cuts after messages
 	handsOver bool       // this seed adds handovers to crashes
 	nodes     int
-	kinds     []language.FaultKind // that this seed enables
+	kinds     []spec.FaultKind // that this seed enables
 	// wide: this seed explores unusual cases: other parameters, a node that never returns,
 	// and faults from the first instant, some much shorter or longer. The other half of the
 	// seeds look deeper.
 	wide    bool
-	entries []language.Entry
+	entries []spec.Entry
 	// busy holds until when each node is down or paused. rotten is the one node whose
 	// records may rot, so that a quorum's disks stay readable; rotted is whether they did
 	// although the others restore nothing to it; gone is whether it is down for good.
@@ -93,7 +93,7 @@ func (s *swarm) draw() {
 	if len(w.Faults) > 0 {
 		s.settle(w.Until)
 	}
-	slices.SortStableFunc(s.entries, func(a, b language.Entry) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(s.entries, func(a, b spec.Entry) int { return cmp.Compare(a.At, b.At) })
 }
 
 // gap draws the time between two faults. Occasionally it has any order of magnitude: work
@@ -112,12 +112,12 @@ func (s *swarm) part(at time.Duration, long bool) {
 	s.rotten = s.server(s.node())
 	s.kinds = s.subset(w.Faults)
 	// Whoever may restart a node may also edit its configuration, or upgrade it.
-	if s.run.Program == nil && s.allows(language.FaultCrash) && s.sometimes(4) {
-		s.kinds = append(s.kinds, language.FaultEdit)
+	if s.run.Program == nil && s.allows(spec.FaultCrash) && s.sometimes(4) {
+		s.kinds = append(s.kinds, spec.FaultEdit)
 	}
 	// A leader that is shut down cleanly hands over first. In a long swarm that is one of the jobs.
-	if s.protocol.Reconfigures && s.allows(language.FaultCrash) && s.handsOver && !long {
-		s.kinds = append(s.kinds, language.FaultHandover)
+	if s.protocol.Reconfigures && s.allows(spec.FaultCrash) && s.handsOver && !long {
+		s.kinds = append(s.kinds, spec.FaultHandover)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row
 	var jobs []job
@@ -147,8 +147,8 @@ func (s *swarm) part(at time.Duration, long bool) {
 }
 
 // subset draws which kinds of fault this seed enables: at least one.
-func (s *swarm) subset(all []language.FaultKind) []language.FaultKind {
-	var chosen []language.FaultKind
+func (s *swarm) subset(all []spec.FaultKind) []spec.FaultKind {
+	var chosen []spec.FaultKind
 	for _, kind := range all {
 		if s.below(2) == 0 {
 			chosen = append(chosen, kind)
@@ -169,10 +169,10 @@ func (s *swarm) settle(at time.Duration) {
 		order = append(slices.Delete(order, i, i+1), s.rotten)
 	}
 	core := order[:s.nodes/2+1+s.below(s.nodes-s.nodes/2)]
-	s.add(at, language.Heal{All: true})
+	s.add(at, spec.Heal{All: true})
 	for id := range protocols.NodeID(s.nodes) {
 		if !s.gone || id+1 != s.rotten {
-			s.add(at, language.Restart{Node: language.Target{Node: id + 1}})
+			s.add(at, spec.Restart{Node: spec.Target{Node: id + 1}})
 		}
 	}
 	if s.run.Program != nil {
@@ -182,13 +182,13 @@ func (s *swarm) settle(at time.Duration) {
 		return
 	}
 	outside := order[len(core):]
-	cut := s.allows(language.FaultPartition)
-	crash := s.allows(language.FaultCrash) && len(outside) <= s.run.Swarm.Down
+	cut := s.allows(spec.FaultPartition)
+	crash := s.allows(spec.FaultCrash) && len(outside) <= s.run.Swarm.Down
 	if cut && crash {
 		cut = s.below(2) == 0
 	}
 	if s.gone || len(outside) > 0 && (cut || crash) { // who is gone may be needed
-		end := language.Core{Order: known(order), Size: len(core), Keep: language.KeepRandom}
+		end := spec.Core{Order: known(order), Size: len(core), Keep: spec.KeepRandom}
 		if !cut {
 			end.Crash, end.Keep = true, s.keep()
 		}
@@ -198,58 +198,58 @@ func (s *swarm) settle(at time.Duration) {
 }
 
 // allows reports whether the scenario lets a swarm draw faults of a kind.
-func (s *swarm) allows(kind language.FaultKind) bool {
+func (s *swarm) allows(kind spec.FaultKind) bool {
 	return slices.Contains(s.run.Swarm.Faults, kind)
 }
 
-func (s *swarm) fault(kind language.FaultKind, at, lasts time.Duration) {
-	node := language.Target{Node: s.node()}
-	if kind != language.FaultPause {
+func (s *swarm) fault(kind spec.FaultKind, at, lasts time.Duration) {
+	node := spec.Target{Node: s.node()}
+	if kind != spec.FaultPause {
 		node.Node = s.server(node.Node)
 	}
 	switch kind {
-	case language.FaultPartition:
+	case spec.FaultPartition:
 		s.partition(at, lasts)
-	case language.FaultCrash:
+	case spec.FaultCrash:
 		s.crash(at, lasts)
-	case language.FaultPause:
+	case spec.FaultPause:
 		if s.take(node.Node, at, lasts) {
-			s.add(at, language.Pause{Node: node, For: lasts})
+			s.add(at, spec.Pause{Node: node, For: lasts})
 		}
-	case language.FaultSlow:
-		s.add(at, language.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: lasts})
-	case language.FaultClock:
+	case spec.FaultSlow:
+		s.add(at, spec.Slow{Node: node, By: s.between(time.Millisecond, 50*time.Millisecond), For: lasts})
+	case spec.FaultClock:
 		if s.below(2) == 0 {
-			s.add(at, language.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
+			s.add(at, spec.ClockFault{Node: node, Jump: new(s.between(0, 20*time.Second) - 10*time.Second)})
 		} else {
-			s.add(at, language.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
+			s.add(at, spec.ClockFault{Node: node, Drift: new(int64(s.below(100_001) - 50_000))})
 		}
-	case language.FaultDisk:
+	case spec.FaultDisk:
 		s.disk(node, at, lasts)
-	case language.FaultLinks:
+	case spec.FaultLinks:
 		// Messages in flight must arrive before the phase ends.
 		longest := s.until - at - lasts
-		s.add(at, language.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
-	case language.FaultMembership:
+		s.add(at, spec.LinksChange{Change: s.conditions(longest), Pairs: s.directions(), For: lasts})
+	case spec.FaultMembership:
 		s.mute(at, lasts)
 		s.add(at, s.membership())
-	case language.FaultHandover:
+	case spec.FaultHandover:
 		s.mute(at, lasts)
-		s.add(at, language.Handover{To: node})
-	case language.FaultEdit:
+		s.add(at, spec.Handover{To: node})
+	case spec.FaultEdit:
 		s.edit(node, at, lasts)
 	}
 }
 
 // crash draws a crash of one node, or of several at once.
 func (s *swarm) crash(at, lasts time.Duration) {
-	if s.below(4) == 0 && slices.Contains(s.kinds, language.FaultDisk) {
+	if s.below(4) == 0 && slices.Contains(s.kinds, spec.FaultDisk) {
 		s.powerFailure(at, lasts)
 		return
 	}
 	if s.wide && s.below(8) == 0 && s.nodes > 2 && s.spares(s.rotten) && s.take(s.rotten, at, s.until-at) {
 		s.gone = true
-		s.add(at, language.Crash{Node: language.Target{Node: s.rotten}, Keep: s.keep()})
+		s.add(at, spec.Crash{Node: spec.Target{Node: s.rotten}, Keep: s.keep()})
 		return
 	}
 	count := 1
@@ -266,19 +266,19 @@ func (s *swarm) crash(at, lasts time.Duration) {
 		if !s.take(id, at, lasts) {
 			continue
 		}
-		node := language.Target{Node: id}
-		crash := language.Crash{Node: node, Keep: s.keep(), Torn: s.below(2) == 0, Power: power}
+		node := spec.Target{Node: id}
+		crash := spec.Crash{Node: node, Keep: s.keep(), Torn: s.below(2) == 0, Power: power}
 		if s.server(id) == id {
 			down = append(down, id)
 			crash.OnFsync, crash.AfterFsync = onFsync, !before && onFsync > 0
 		}
 		s.add(at, crash)
-		s.add(at+lasts, language.Restart{Node: node})
+		s.add(at+lasts, spec.Restart{Node: node})
 	}
 	if len(down) == 1 && s.nodes > 1 {
 		s.delayPastRestart(down[0], at, lasts)
 	}
-	if len(down) > 1 && slices.Contains(s.kinds, language.FaultDisk) && network.Below(&s.mounts, 2) == 0 {
+	if len(down) > 1 && slices.Contains(s.kinds, spec.FaultDisk) && network.Below(&s.mounts, 2) == 0 {
 		s.exchange(down[0], down[1], at, lasts)
 	}
 }
@@ -292,10 +292,10 @@ func (s *swarm) powerFailure(at, lasts time.Duration) {
 		if !s.take(id+1, at, lasts) {
 			continue
 		}
-		node := language.Target{Node: id + 1}
-		s.add(at, language.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: lasts})
-		s.add(off, language.Crash{Node: node, Keep: keep, Power: true})
-		s.add(at+lasts, language.Restart{Node: node})
+		node := spec.Target{Node: id + 1}
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(10*time.Millisecond, 300*time.Millisecond)), For: lasts})
+		s.add(off, spec.Crash{Node: node, Keep: keep, Power: true})
+		s.add(at+lasts, spec.Restart{Node: node})
 	}
 }
 
@@ -317,18 +317,18 @@ func (s *swarm) take(id protocols.NodeID, at, lasts time.Duration) bool {
 
 // disk draws a fault of a disk. One that stops the node is followed by a
 // restart.
-func (s *swarm) disk(node language.Target, at, lasts time.Duration) {
+func (s *swarm) disk(node spec.Target, at, lasts time.Duration) {
 	switch kind := s.below(4); kind {
 	case 0:
-		s.add(at, language.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: lasts})
+		s.add(at, spec.DiskFault{Node: node, Slow: new(s.between(time.Millisecond, 200*time.Millisecond)), For: lasts})
 	case 1, 2:
-		f := language.DiskFault{Node: node, FailFsync: true}
+		f := spec.DiskFault{Node: node, FailFsync: true}
 		if kind == 1 {
-			f = language.DiskFault{Node: node, Full: true, For: lasts}
+			f = spec.DiskFault{Node: node, Full: true, For: lasts}
 		}
 		if s.take(node.Node, at, lasts) {
 			s.add(at, f)
-			s.add(at+lasts, language.Restart{Node: node})
+			s.add(at+lasts, spec.Restart{Node: node})
 		}
 	default: // rot is found when the node boots
 		spared := s.repairs(node.Node)
@@ -341,20 +341,20 @@ func (s *swarm) disk(node language.Target, at, lasts time.Duration) {
 		if s.take(node.Node, at, lasts) {
 			s.rotted = s.rotted || !spared
 			s.rot(node, spared, at)
-			s.add(at+lasts, language.Restart{Node: node})
+			s.add(at+lasts, spec.Restart{Node: node})
 		}
 	}
 }
 
 // rot draws what a disk loses, and stops its node.
-func (s *swarm) rot(node language.Target, spared bool, at time.Duration) {
-	f := language.DiskFault{Node: node, Spared: spared}
+func (s *swarm) rot(node spec.Target, spared bool, at time.Duration) {
+	f := spec.DiskFault{Node: node, Spared: spared}
 	switch s.below(8) {
 	case 0:
-		f.Rot.Part = language.RotMeta
+		f.Rot.Part = spec.RotMeta
 		s.halted = append(s.halted, node.Node)
 	case 1:
-		f.Rot.Part = language.RotSnapshot
+		f.Rot.Part = spec.RotSnapshot
 	case 2, 3, 4:
 		if s.below(2) == 0 {
 			f.Older = s.span(time.Millisecond, at)
@@ -366,43 +366,43 @@ func (s *swarm) rot(node language.Target, spared bool, at time.Duration) {
 		f.Rot.Records = 1 + s.below(2)
 	}
 	s.add(at, f)
-	s.add(at, language.Crash{Node: node, Keep: language.KeepAll})
+	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 }
 
 func (s *swarm) partition(at, lasts time.Duration) {
 	if s.nodes < 2 {
 		return
 	}
-	p := language.Partition{For: lasts}
+	p := spec.Partition{For: lasts}
 	order := known(s.shuffled())
 	half := 1 + s.below(s.nodes-1)
 	switch shape := s.below(7); {
 	case shape == 0 && s.nodes > 3:
-		p.Form = language.FormRing
+		p.Form = spec.FormRing
 	case shape == 1 && s.nodes > 2:
-		p.Form, p.Node = language.FormBridge, order[0]
+		p.Form, p.Node = spec.FormBridge, order[0]
 	case shape == 2:
-		p.Form, p.Pairs = language.FormCut, []language.TargetPair{{From: order[0], To: order[1]}}
+		p.Form, p.Pairs = spec.FormCut, []spec.TargetPair{{From: order[0], To: order[1]}}
 	case shape == 3:
-		p.Form, p.Pairs = language.FormCut, []language.TargetPair{
+		p.Form, p.Pairs = spec.FormCut, []spec.TargetPair{
 			{From: order[0], To: order[1]}, {From: order[1], To: order[0]},
 		}
 	case shape == 4:
-		p.Form, p.Groups = language.FormGroups, [][]language.Target{order[:half], order[half:]}
+		p.Form, p.Groups = spec.FormGroups, [][]spec.Target{order[:half], order[half:]}
 		p.Every = s.between(50*time.Millisecond, time.Second)
 	default:
-		p.Form, p.Groups = language.FormGroups, [][]language.Target{order[:half], order[half:]}
+		p.Form, p.Groups = spec.FormGroups, [][]spec.Target{order[:half], order[half:]}
 	}
 	s.add(at, p)
 }
 
 // keep draws how many unforced writes a crash keeps.
-func (s *swarm) keep() language.Keep {
-	return []language.Keep{language.KeepNone, language.KeepNone, 1, 2, 3, language.KeepAll}[s.below(6)]
+func (s *swarm) keep() spec.Keep {
+	return []spec.Keep{spec.KeepNone, spec.KeepNone, 1, 2, 3, spec.KeepAll}[s.below(6)]
 }
 
-func (s *swarm) add(at time.Duration, action language.Action) {
-	s.entries = append(s.entries, language.Entry{At: at, Action: action})
+func (s *swarm) add(at time.Duration, action spec.Action) {
+	s.entries = append(s.entries, spec.Entry{At: at, Action: action})
 }
 
 func (s *swarm) node() protocols.NodeID { return protocols.NodeID(1 + s.below(s.nodes)) }
@@ -417,10 +417,10 @@ func (s *swarm) shuffled() []protocols.NodeID {
 	return order
 }
 
-func known(nodes []protocols.NodeID) []language.Target {
-	var all []language.Target
+func known(nodes []protocols.NodeID) []spec.Target {
+	var all []spec.Target
 	for _, id := range nodes {
-		all = append(all, language.Target{Node: id})
+		all = append(all, spec.Target{Node: id})
 	}
 	return all
 }

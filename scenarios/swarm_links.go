@@ -5,20 +5,20 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // directions draws which links change: all (nil), those from or to one node, or a single link.
-func (s *swarm) directions() []language.TargetPair {
+func (s *swarm) directions() []spec.TargetPair {
 	order, shape := known(s.shuffled()), s.below(4)
 	if shape == 0 || s.nodes < 2 {
 		return nil
 	}
-	var pairs []language.TargetPair
+	var pairs []spec.TargetPair
 	for _, peer := range order[1:] {
-		pair := language.TargetPair{From: order[0], To: peer}
+		pair := spec.TargetPair{From: order[0], To: peer}
 		if shape == 1 {
-			pair = language.TargetPair{From: peer, To: order[0]}
+			pair = spec.TargetPair{From: peer, To: order[0]}
 		}
 		pairs = append(pairs, pair)
 	}
@@ -30,9 +30,9 @@ func (s *swarm) directions() []language.TargetPair {
 
 // conditions draws a temporary change to the links: message delay ranges from a fraction of
 // a round trip to the maximum allowed, which can span several leader terms.
-func (s *swarm) conditions(longest time.Duration) language.ConditionsChange {
+func (s *swarm) conditions(longest time.Duration) spec.ConditionsChange {
 	share := func(most int) *network.Probability { return new(network.Probability(s.below(most + 1))) }
-	var c language.ConditionsChange
+	var c spec.ConditionsChange
 	datagram := s.run.Links.Kind == protocols.Datagram
 	switch s.below(4) {
 	case 0:

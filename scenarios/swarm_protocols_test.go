@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestSwarmsStrikeEveryProtocol: the swarms of the library, those of each protocol
@@ -69,12 +69,12 @@ func strikes(protocol protocols.Protocol) []string {
 }
 
 // kindOfShape is shape without the size of groups.
-func kindOfShape(action language.Action) string {
+func kindOfShape(action spec.Action) string {
 	switch a := action.(type) {
-	case language.Reconfigure:
+	case spec.Reconfigure:
 		return "membership"
-	case language.Partition:
-		if a.Form == language.FormGroups && a.Every == 0 {
+	case spec.Partition:
+		if a.Form == spec.FormGroups && a.Every == 0 {
 			return "groups"
 		}
 	}

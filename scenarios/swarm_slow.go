@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -35,13 +35,13 @@ const (
 // to the stated minimum, but the tick stays: anything else that counts ticks is a hidden assumption
 // about speed. The first half of the run has no fault, and is checked for Stability. If the scenario
 // allows crashes, the second half begins with one, and the cluster must recover at its slow pace.
-func (l *Lab) slowSwarm(written language.Run, seed uint64) (run language.Run, drawn bool) {
+func (l *Lab) slowSwarm(written spec.Run, seed uint64) (run spec.Run, drawn bool) {
 	s := &swarm{run: &written, random: sim.Stream(seed, "slow", 0)}
 	s.protocol, _ = l.vocabulary.Protocol(&written)
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
-	mayCrash := s.allows(language.FaultCrash)
+	mayCrash := s.allows(spec.FaultCrash)
 	// This run comes on top of the seed's ordinary swarm, which checks or reports each expectation.
 	written.Required = nil
 	run = l.Swarm(written, seed)
@@ -118,7 +118,7 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 		run.Clients[i].Timeout = max(run.Clients[i].Timeout, 2*timeout)
 	}
 	step := max(1, len(run.Script)/max(1, slowOperations*len(run.Clients)))
-	var script []language.Operation
+	var script []spec.Operation
 	for i := 0; i < len(run.Script); i += step {
 		operation := run.Script[i]
 		operation.At = (until / time.Duration(len(run.Script)) * time.Duration(i)).Truncate(time.Microsecond)
@@ -130,12 +130,12 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 // expectStability adds that expectation if the protocol has a leader. Clients are busy until the
 // end, so the properties of a cluster at rest are left to the other runs of the sweep.
 func (s *swarm) expectStability() {
-	properties := map[string]language.Verdict{}
+	properties := map[string]spec.Verdict{}
 	maps.Copy(properties, s.run.Expect.Properties)
 	s.run.Expect.Properties = properties
-	maps.DeleteFunc(properties, func(name string, _ language.Verdict) bool { return atEnd(name) || name == SessionExpiry })
+	maps.DeleteFunc(properties, func(name string, _ spec.Verdict) bool { return atEnd(name) || name == SessionExpiry })
 	if s.protocol.Leads() {
-		properties[Stability] = language.Holds
+		properties[Stability] = spec.Holds
 	}
 }
 
@@ -145,11 +145,11 @@ func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
 	if s.protocol.Users > 0 && s.below(2) == 0 {
 		for _, node := range run.Cluster.Nodes[len(run.Servers()):] {
-			s.add(at, language.Crash{Node: language.Target{Node: node.ID}, Power: s.below(2) == 0})
+			s.add(at, spec.Crash{Node: spec.Target{Node: node.ID}, Power: s.below(2) == 0})
 		}
-		run.Expect.Properties[SessionExpiry], run.Liveness = language.Holds, 0
+		run.Expect.Properties[SessionExpiry], run.Liveness = spec.Holds, 0
 	} else if s.protocol.Leads() && s.spares(run.Cluster.Voters()[0]) {
-		s.add(at, language.Crash{Node: language.Target{Role: language.Leader}, Power: s.below(2) == 0})
+		s.add(at, spec.Crash{Node: spec.Target{Role: spec.Leader}, Power: s.below(2) == 0})
 	}
 	run.Timeline = s.entries
 }

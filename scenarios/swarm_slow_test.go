@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
@@ -51,7 +51,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 }
 
 // slowest returns the first slow run that reaches the limits of both round trips and fsyncs.
-func slowest(t *testing.T, lab *Lab, written language.Run) (language.Run, uint64) {
+func slowest(t *testing.T, lab *Lab, written spec.Run) (spec.Run, uint64) {
 	t.Helper()
 	for seed := range uint64(1000) {
 		run, drawn := lab.slowSwarm(written, seed)

@@ -12,14 +12,14 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // swarmRuns returns all runs of the library, and some whose clusters and limits
 // are at the edge.
-func swarmRuns(t testing.TB, lab *Lab) []language.Run {
+func swarmRuns(t testing.TB, lab *Lab) []spec.Run {
 	t.Helper()
-	var runs []language.Run
+	var runs []spec.Run
 	entries, err := lab.Library()
 	if err != nil {
 		t.Fatal(err)
@@ -41,8 +41,8 @@ func swarmRuns(t testing.TB, lab *Lab) []language.Run {
 			runs = append(runs, scenario.Runs...)
 		}
 	}
-	for _, kind := range language.FaultKinds() {
-		if kind == language.FaultMembership {
+	for _, kind := range spec.FaultKinds() {
+		if kind == spec.FaultMembership {
 			continue // not with Zab: see TestSwarmsChangeMembers
 		}
 		scenario, err := lab.Parse("one.yaml", strings.NewReader(head("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
@@ -68,7 +68,7 @@ func TestSwarmsRender(t *testing.T) {
 		if len(run.Random) > 0 {
 			t.Fatal("random operations are left")
 		}
-		document := alone(&language.Scenario{Heading: language.Heading{Name: "drawn", Title: "drawn"}}, run)
+		document := alone(&spec.Scenario{Heading: spec.Heading{Name: "drawn", Title: "drawn"}}, run)
 		again, err := lab.Parse("drawn.yaml", strings.NewReader(document.Canonical))
 		if err != nil {
 			t.Fatalf("%v\n%s", err, document.Canonical)
@@ -81,7 +81,7 @@ func TestSwarmsRender(t *testing.T) {
 }
 
 // plain makes runs comparable that differ only in how nothing is written.
-func plain(run language.Run) language.Run {
+func plain(run spec.Run) spec.Run {
 	run.Sometimes, run.Unchecked = nil, nil // no file has them
 	if len(run.Script) == 0 {
 		run.Script = nil
@@ -101,7 +101,7 @@ func plain(run language.Run) language.Run {
 // keepsItsLimits follows a timeline: not too many nodes may be down at a time,
 // nothing is drawn that was not allowed, and at the end a majority is whole, of
 // nodes whose records did not rot.
-func keepsItsLimits(t *rapid.T, limits, run language.Run) {
+func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
 	s := limits.Swarm
 	nodes := len(run.Cluster.Nodes)
 	if nodes > len(limits.Cluster.Nodes) && run.Cluster.Members == nil {
@@ -113,9 +113,9 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 	for id := range disks {
 		disks[id] = protocols.NodeID(id)
 	}
-	var parts [][]language.Target // at the end
+	var parts [][]spec.Target // at the end
 	// Rot and edits show when a node boots.
-	restarts := slices.Contains(s.Faults, language.FaultDisk) || slices.Contains(s.Faults, language.FaultEdit)
+	restarts := slices.Contains(s.Faults, spec.FaultDisk) || slices.Contains(s.Faults, spec.FaultEdit)
 	for _, entry := range run.Timeline {
 		if gray, lasts, is := asGrayFailure(entry.Action); is { // It stops no node, and may last to the end.
 			if !slices.Contains(s.Gray, gray) || entry.At > s.Until || lasts > 0 && entry.At+lasts >= s.Until {
@@ -124,10 +124,10 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 			continue
 		}
 		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
-			!(kind == language.FaultCrash && restarts) && !((kind == language.FaultEdit || kind == language.FaultHandover) && slices.Contains(s.Faults, language.FaultCrash)) {
+			!(kind == spec.FaultCrash && restarts) && !((kind == spec.FaultEdit || kind == spec.FaultHandover) && slices.Contains(s.Faults, spec.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
-		if entry.Action.Kind() == language.FaultHandover && entry.At <= s.Until+handoverTicksMax*run.Cluster.Tick {
+		if entry.Action.Kind() == spec.FaultHandover && entry.At <= s.Until+handoverTicksMax*run.Cluster.Tick {
 			continue
 		}
 		if entry.At > s.Until {
@@ -136,9 +136,9 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 		forGood := entry.At == s.Until
 		lasts := time.Duration(0)
 		switch a := entry.Action.(type) {
-		case language.Crash:
+		case spec.Crash:
 			down[a.Node.Node] = 1 << 62
-		case language.DiskFault:
+		case spec.DiskFault:
 			node, other := a.Node.Node, a.Exchanged.Node
 			if lasts = a.For; a.Slow == nil && !a.Rots() {
 				down[node] = 1 << 62
@@ -150,23 +150,23 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 				down[other] = 1 << 62
 				disks[node], disks[other] = disks[other], disks[node]
 			}
-		case language.Pause:
+		case spec.Pause:
 			down[a.Node.Node], lasts = entry.At+a.For, a.For
-		case language.Restart:
+		case spec.Restart:
 			if disks[a.Node.Node] == a.Node.Node {
 				down[a.Node.Node] = 0
 			}
-		case language.Slow:
+		case spec.Slow:
 			lasts = a.For
-		case language.LinksChange:
+		case spec.LinksChange:
 			lasts = a.For
-		case language.Partition:
+		case spec.Partition:
 			lasts = a.For
-		case language.Core:
+		case spec.Core:
 			if !forGood {
 				t.Fatalf("%+v before the end", entry)
 			}
-			parts = [][]language.Target{a.Order[:a.Size], a.Order[a.Size:]}
+			parts = [][]spec.Target{a.Order[:a.Size], a.Order[a.Size:]}
 			for _, out := range parts[1] {
 				if a.Crash {
 					down[out.Node] = 1 << 62
@@ -184,9 +184,9 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 		t.Fatalf("of %d nodes %v rot", nodes, rotten)
 	}
 	if parts == nil {
-		parts = [][]language.Target{{}}
+		parts = [][]spec.Target{{}}
 		for id := range run.Cluster.Nodes {
-			parts[0] = append(parts[0], language.Target{Node: protocols.NodeID(id + 1)})
+			parts[0] = append(parts[0], spec.Target{Node: protocols.NodeID(id + 1)})
 		}
 	}
 	whole := 0
@@ -196,7 +196,7 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 		}
 	}
 	for node := range rotten {
-		if nodes > 2 && slices.Contains(parts[0], language.Target{Node: node}) && down[node] == 0 {
+		if nodes > 2 && slices.Contains(parts[0], spec.Target{Node: node}) && down[node] == 0 {
 			whole--
 		}
 	}
@@ -206,12 +206,12 @@ func keepsItsLimits(t *rapid.T, limits, run language.Run) {
 }
 
 // asGrayFailure returns the kind and the duration of an action, if it is a gray failure.
-func asGrayFailure(action language.Action) (kind language.GrayFailure, lasts time.Duration, is bool) {
+func asGrayFailure(action spec.Action) (kind spec.GrayFailure, lasts time.Duration, is bool) {
 	switch a := action.(type) {
-	case language.DiskFault:
-		return language.GrayHungDisk, a.For, a.Hung
-	case language.LinksChange:
-		return language.GrayMTU, a.For, a.Change.MTU != nil
+	case spec.DiskFault:
+		return spec.GrayHungDisk, a.For, a.Hung
+	case spec.LinksChange:
+		return spec.GrayMTU, a.For, a.Change.MTU != nil
 	}
 	return "", 0, false
 }
@@ -264,7 +264,7 @@ func TestSwarmsDrawEverything(t *testing.T) {
 			if entry.At == 0 {
 				seen["at the first instant"]++
 			}
-			if a, is := entry.Action.(language.LinksChange); is {
+			if a, is := entry.Action.(spec.LinksChange); is {
 				seen[fmt.Sprintf("%d links change", len(a.Pairs))]++
 				if delay := a.Change.Delay; delay != nil && delay.Max > 0 {
 					seen[fmt.Sprintf("delay of %d digits", len(fmt.Sprint(delay.Max.Microseconds())))]++
@@ -298,24 +298,24 @@ func TestSwarmsDrawEverything(t *testing.T) {
 }
 
 // shape names what an action does.
-func shape(action language.Action) string {
+func shape(action spec.Action) string {
 	sign := func(n int64) string { return map[bool]string{true: " back", false: " forward"}[n < 0] }
 	switch a := action.(type) {
-	case language.Partition:
+	case spec.Partition:
 		switch {
 		case a.After != "":
 			return "cut after a message"
 		case a.Every > 0:
 			return "flap"
-		case a.Form == language.FormGroups:
+		case a.Form == spec.FormGroups:
 			return fmt.Sprint("groups ", len(a.Groups[0]))
-		case a.Form == language.FormCut && a.Pairs[0].From.Role == language.Leader:
+		case a.Form == spec.FormCut && a.Pairs[0].From.Role == spec.Leader:
 			return "muted leader"
-		case a.Form == language.FormCut:
+		case a.Form == spec.FormCut:
 			return []string{"cut one way", "cut both ways"}[len(a.Pairs)-1]
 		}
 		return string(a.Form)
-	case language.Edit:
+	case spec.Edit:
 		switch {
 		case a.Peers != nil:
 			return "edited peers"
@@ -323,7 +323,7 @@ func shape(action language.Action) string {
 			return "newer version"
 		}
 		return "edit"
-	case language.Crash:
+	case spec.Crash:
 		switch {
 		case a.OnFsync > 0 && !a.AfterFsync:
 			return "crash before fsync"
@@ -333,11 +333,11 @@ func shape(action language.Action) string {
 			return "crash torn by a power loss"
 		case a.Torn:
 			return "crash torn"
-		case a.Keep == language.KeepAll:
+		case a.Keep == spec.KeepAll:
 			return "crash keeps all"
 		}
 		return fmt.Sprint("crash keeps ", int(a.Keep))
-	case language.DiskFault:
+	case spec.DiskFault:
 		switch {
 		case a.Slow != nil:
 			return "disk slow"
@@ -353,14 +353,14 @@ func shape(action language.Action) string {
 			return "disk lost"
 		}
 		return "disks exchanged"
-	case language.Core:
+	case spec.Core:
 		return fmt.Sprintf("core of %d, %s", a.Size, map[bool]string{false: "cut", true: "crash"}[a.Crash])
-	case language.ClockFault:
+	case spec.ClockFault:
 		if a.Jump != nil {
 			return "clock" + sign(int64(*a.Jump))
 		}
 		return "drift" + sign(*a.Drift)
-	case language.LinksChange:
+	case spec.LinksChange:
 		switch {
 		case a.Change.Delay != nil:
 			return "delay " + string(a.Change.Delay.Kind)
@@ -382,8 +382,8 @@ func TestSwarmForgives(t *testing.T) {
 		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
 	before := s.scenario.Runs[0].Expect.Properties[Linearizable]
 	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
-	want := map[string]language.Verdict{Linearizable: language.Any, "durability": language.Holds, "prefix": language.Any}
-	if !reflect.DeepEqual(expect, language.Expectation{Properties: want}) {
+	want := map[string]spec.Verdict{Linearizable: spec.Any, "durability": spec.Holds, "prefix": spec.Any}
+	if !reflect.DeepEqual(expect, spec.Expectation{Properties: want}) {
 		t.Errorf("%+v", expect)
 	}
 	if s.scenario.Runs[0].Expect.Properties[Linearizable] != before {

@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Mode is what a sweep does with each seed.
@@ -35,7 +35,7 @@ type Shard struct {
 
 // Sweep runs scenarios with many seeds.
 type Sweep struct {
-	Scenarios []*language.Scenario
+	Scenarios []*spec.Scenario
 	From, To  uint64 // both included
 	Jobs      int    // goroutines; 0: 1
 	Shard     Shard  // zero: the whole
@@ -65,7 +65,7 @@ type Failure struct {
 	Trace string `json:"trace"`
 	// Document is the failing scenario, reduced to this run, with all random choices
 	// written out: see Concrete and Swarm.
-	Document *language.Scenario `json:"-"`
+	Document *spec.Scenario `json:"-"`
 }
 
 // SweepReport is what a sweep found. Its JSON form is that of `sweep --json`.
@@ -103,7 +103,7 @@ type SweepReport struct {
 	NeverTested []string          `json:"never_tested"`
 	Tested      map[string]uint64 `json:"tested"`
 	// Unchecked lists the expectations that were not checked in swarm mode, with reasons.
-	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 }
 
 // SeedRange is From to To, both included.
@@ -163,7 +163,7 @@ func (s *Sweep) check() error {
 		return fmt.Errorf("seeds %d..%d: the last seed is before the first", s.From, s.To)
 	case s.To-s.From == math.MaxUint64:
 		return fmt.Errorf("seeds %d..%d: too many to count", s.From, s.To)
-	case s.Refine && !slices.ContainsFunc(s.Scenarios, func(s *language.Scenario) bool { return Refinable(s) == nil }):
+	case s.Refine && !slices.ContainsFunc(s.Scenarios, func(s *spec.Scenario) bool { return Refinable(s) == nil }):
 		return Refinable(s.Scenarios[0])
 	case !slices.Contains(Modes(), string(s.Mode)):
 		return fmt.Errorf("no mode %q; %s", s.Mode, hint.For(string(s.Mode), Modes()))
@@ -214,11 +214,11 @@ func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepR
 
 // each executes all runs of a scenario with one seed: with its own timeline, as a swarm
 // if it has one, or both. It reports whether there were any.
-func (l *Lab) each(ctx context.Context, scenario *language.Scenario, wanted Mode, options Options, take func(*Result, Mode)) (ran bool, err error) {
+func (l *Lab) each(ctx context.Context, scenario *spec.Scenario, wanted Mode, options Options, take func(*Result, Mode)) (ran bool, err error) {
 	for i := range scenario.Runs {
 		for _, v := range l.variants(scenario.Runs[i], wanted, options.Seed) {
 			options := options
-			if v.run.Expect.Properties[Linearizable] == language.Any {
+			if v.run.Expect.Properties[Linearizable] == spec.Any {
 				options.SearchSteps = 10_000 // much work for an answer that counts for nothing
 			}
 			result, err := l.Execute(ctx, scenario, &v.run, options)
@@ -234,13 +234,13 @@ func (l *Lab) each(ctx context.Context, scenario *language.Scenario, wanted Mode
 
 // variant is one way in which a sweep executes a run of a scenario.
 type variant struct {
-	run  language.Run
+	run  spec.Run
 	mode Mode
 }
 
 // variants returns what a sweep executes for a run and a seed: the run as it is written, the run
 // with random faults and, for some seeds, the run on slow links and disks.
-func (l *Lab) variants(run language.Run, wanted Mode, seed uint64) []variant {
+func (l *Lab) variants(run spec.Run, wanted Mode, seed uint64) []variant {
 	var all []variant
 	if wanted != Swarming {
 		all = append(all, variant{run, Scripted})
@@ -255,7 +255,7 @@ func (l *Lab) variants(run language.Run, wanted Mode, seed uint64) []variant {
 }
 
 // take adds what one run showed.
-func (r *SweepReport) take(scenario *language.Scenario, result *Result, mode Mode, options Options) {
+func (r *SweepReport) take(scenario *spec.Scenario, result *Result, mode Mode, options Options) {
 	r.Steps += result.Steps
 	r.VirtualSeconds += result.Virtual.Seconds()
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
@@ -294,9 +294,9 @@ func (r *SweepReport) take(scenario *language.Scenario, result *Result, mode Mod
 }
 
 // alone returns a single-run scenario with all random choices written out.
-func alone(scenario *language.Scenario, run language.Run) *language.Scenario {
-	run.Swarm = language.Swarm{}
-	s := &language.Scenario{Heading: scenario.Heading, Runs: []language.Run{run}}
-	s.Canonical = language.Render(s)
+func alone(scenario *spec.Scenario, run spec.Run) *spec.Scenario {
+	run.Swarm = spec.Swarm{}
+	s := &spec.Scenario{Heading: scenario.Heading, Runs: []spec.Run{run}}
+	s.Canonical = spec.Render(s)
 	return s
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // merge adds the findings of a report on other seeds.
@@ -34,7 +34,7 @@ func (r *SweepReport) merge(other *SweepReport) {
 }
 
 // addUnchecked adds the expectations that are not listed yet, with a prefix before the names of their runs.
-func (r *SweepReport) addUnchecked(prefix string, unchecked []language.Unchecked) {
+func (r *SweepReport) addUnchecked(prefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {
 		if u.Run = prefix + u.Run; !slices.Contains(r.Unchecked, u) {
 			r.Unchecked = append(r.Unchecked, u)

@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // rare is a scenario so short that many seeds are done in no time, and that
@@ -20,13 +20,13 @@ const rare = `{name: rare, title: rare, protocol: primarybackup, parameters: {re
 	cluster: {nodes: 1}, until: 1s, workload: {script: [
 		{at: 10ms, write: x, value: 1}, {at: 20ms, read: x}, {at: 30ms, write: x, value: 2}, {at: 40ms, read: x}]}}`
 
-func parsed(t testing.TB, lab *Lab, text string) []*language.Scenario {
+func parsed(t testing.TB, lab *Lab, text string) []*spec.Scenario {
 	t.Helper()
 	scenario, err := lab.Parse("text.yaml", strings.NewReader(text))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return []*language.Scenario{scenario}
+	return []*spec.Scenario{scenario}
 }
 
 // TestCanary: a mutant that errs in one run of a hundred is seen in about as
@@ -296,8 +296,8 @@ func TestNothingRan(t *testing.T) {
 
 // TestSwarmSeedMayTestNothing: a sweep is inconclusive only if none of its seeds tests anything.
 func TestSwarmSeedMayTestNothing(t *testing.T) {
-	scenario := &language.Scenario{}
-	idleRun := Result{Verdicts: idle(&language.Run{}, false, nil)}
+	scenario := &spec.Scenario{}
+	idleRun := Result{Verdicts: idle(&spec.Run{}, false, nil)}
 	for busy, want := range []int{1, 0} {
 		report := SweepReport{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 		report.take(scenario, &idleRun, Swarming, Options{})

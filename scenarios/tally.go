@@ -9,10 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/recipes"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
@@ -38,7 +38,7 @@ type noted struct {
 	note protocols.Note
 }
 
-func newTally(run *language.Run, p *phases, setup *sim.Setup) *tally {
+func newTally(run *spec.Run, p *phases, setup *sim.Setup) *tally {
 	milestones := setup.Protocol.Milestones
 	t := &tally{
 		phases: p, kinds: map[protocols.NoteKind]bool{}, narrator: narrate.Of(setup),
@@ -180,9 +180,9 @@ func (x *Running) story(cited []uint64) []Line {
 	var lines []Line
 	for _, entry := range x.run.Timeline {
 		switch a := entry.Action.(type) {
-		case language.Say:
+		case spec.Say:
 			lines = append(lines, Line{At: entry.At, Kind: Says, Text: a.Text})
-		case language.Ask:
+		case spec.Ask:
 			lines = append(lines, Line{At: entry.At, Kind: Asks, Text: a.Question, Answer: a.Answer})
 		}
 	}
@@ -193,7 +193,7 @@ func (x *Running) story(cited []uint64) []Line {
 
 // count returns how often a condition's event has happened. If it never has, idle says why
 // it could not have happened, "" if it could.
-func (x *Running) count(c language.Condition) (n int64, idle string) {
+func (x *Running) count(c spec.Condition) (n int64, idle string) {
 	switch {
 	case c.Note != "":
 		n = x.tally.countNotes(c)
@@ -216,7 +216,7 @@ func (x *Running) count(c language.Condition) (n int64, idle string) {
 	return n, idle
 }
 
-func (t *tally) countNotes(c language.Condition) int64 {
+func (t *tally) countNotes(c spec.Condition) int64 {
 	n := int64(0)
 	for _, noted := range t.notes {
 		if noted.note.Kind == c.Note && (c.Node == 0 || c.Node == noted.node) &&
@@ -253,16 +253,16 @@ func (t *tally) spread(since, until protocols.NoteKind, end time.Duration) (all 
 	return all
 }
 
-func (t *tally) countOperations(c language.Condition, history linear.History) int64 {
+func (t *tally) countOperations(c spec.Condition, ops history.History) int64 {
 	n := int64(0)
-	for i := range history {
-		op := &history[i]
+	for i := range ops {
+		op := &ops[i]
 		switch {
-		case c.Operation != language.AnyOperation && c.Operation != kindOf(op),
+		case c.Operation != spec.AnyOperation && c.Operation != kindOf(op),
 			c.Side != "" && c.Side != op.Side,
 			c.Client != 0 && uint64(c.Client) != op.Session,
 			c.Outcome != "" && c.Outcome != string(op.Outcome),
-			c.Value != nil && !touches(op, linear.Some(*c.Value)),
+			c.Value != nil && !touches(op, history.Some(*c.Value)),
 			!t.phases.in(c.During, time.Duration(op.Invoke)):
 		default:
 			n++
@@ -273,14 +273,14 @@ func (t *tally) countOperations(c language.Condition, history linear.History) in
 
 // touches reports whether an operation writes or reads a value, alone or among others; a
 // transfer's value is its amount.
-func touches(op *linear.Operation, value linear.Value) bool {
+func touches(op *history.Operation, value history.Value) bool {
 	switch op.Kind {
-	case linear.Read:
+	case history.Read:
 		return op.Out == value || slices.Contains(op.Out.Values(), value)
-	case linear.Transfer:
+	case history.Transfer:
 		return strconv.FormatInt(op.Amount, 10) == value.Text
-	case linear.Txn:
-		return slices.ContainsFunc(op.Steps, func(s linear.Step) bool {
+	case history.Txn:
+		return slices.ContainsFunc(op.Steps, func(s history.Step) bool {
 			return !s.Read && s.In == value.Text || slices.Contains(s.Out, value.Text)
 		})
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -123,7 +123,7 @@ func belongs(node protocols.NodeID, sets [][]protocols.NodeID) bool {
 
 // asks reports whether an operation's client reaches one of the given nodes, possibly via a
 // node that uses them.
-func (x *Running) asks(op *linear.Operation, nodes []protocols.NodeID) bool {
+func (x *Running) asks(op *history.Operation, nodes []protocols.NodeID) bool {
 	w := x.sim.World
 	client := &w.Clients[op.Session-1]
 	if int(client.Place) > w.Setup().Servers() {

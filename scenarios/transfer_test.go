@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 
-	"quorumlab/checker/linear"
-	"quorumlab/scenarios/language"
+	"quorumlab/checker/history"
+	"quorumlab/scenarios/spec"
 )
 
 const bank = `
@@ -33,7 +33,7 @@ func TestTransfers(t *testing.T) {
 	run := Concrete(scenario.Runs[0], 3)
 	for i := range run.Script {
 		o := &run.Script[i]
-		if o.Kind == language.Transfer && (o.To == o.Key || o.To == "" || o.Amount < 1) {
+		if o.Kind == spec.Transfer && (o.To == o.Key || o.To == "" || o.Amount < 1) {
 			t.Errorf("drawn: %+v", o)
 		}
 	}
@@ -49,10 +49,10 @@ func TestTransfers(t *testing.T) {
 	moved, refused := 0, 0
 	for i := range report.Runs[0].History {
 		switch op := &report.Runs[0].History[i]; {
-		case op.Kind != linear.Transfer:
+		case op.Kind != history.Transfer:
 		case op.Swapped:
 			moved++
-		case op.Amount == 500 && op.Outcome == linear.OK:
+		case op.Amount == 500 && op.Outcome == history.OK:
 			refused++
 		}
 	}
@@ -63,13 +63,13 @@ func TestTransfers(t *testing.T) {
 
 // A value that a transfer replaced is not lost.
 func TestTransferReplaces(t *testing.T) {
-	const ok = linear.OK
-	write := operation("A", linear.Write, 1000, 1, ok)
-	move := operation("A", linear.Transfer, 2000, 1, ok)
+	const ok = history.OK
+	write := operation("A", history.Write, 1000, 1, ok)
+	move := operation("A", history.Transfer, 2000, 1, ok)
 	write.ID, move.ID = 1, 2
-	move.In, move.Key, move.To, move.Amount = linear.Value{}, "other", write.Key, 5
+	move.In, move.Key, move.To, move.Amount = history.Value{}, "other", write.Key, 5
 	for _, move.Swapped = range []bool{true, false} {
-		if last := writesOf(linear.History{write, move}).last(&write); last == move.Swapped {
+		if last := writesOf(history.History{write, move}).last(&write); last == move.Swapped {
 			t.Errorf("swapped %v: the write is the last: %v", move.Swapped, last)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 //go:embed library/zh/*.yaml
@@ -22,7 +22,7 @@ func Languages() []string { return []string{English, "zh"} }
 
 // Translation returns the named scenario's narration in a language. It is empty for an
 // untranslated scenario.
-func Translation(scenario, to string) (language.Translation, error) {
+func Translation(scenario, to string) (spec.Translation, error) {
 	if !slices.Contains(Languages(), to) {
 		return nil, fmt.Errorf("no language %q; %s", to, hint.For(to, Languages()))
 	}
@@ -34,12 +34,12 @@ func Translation(scenario, to string) (language.Translation, error) {
 	case err != nil:
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
-	return language.Decode[language.Translation](file, data)
+	return spec.Decode[spec.Translation](file, data)
 }
 
 // Translate returns a scenario that tells its story in a language; what nobody has
 // translated stays as it is.
-func Translate(s *language.Scenario, to string) (*language.Scenario, error) {
+func Translate(s *spec.Scenario, to string) (*spec.Scenario, error) {
 	t, err := Translation(s.Name, to)
 	if err != nil {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"unicode"
 
 	"quorumlab/protocols/catalog"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // lessons are the scenarios that a student without a teacher can follow.
@@ -85,9 +85,9 @@ func TestLessons(t *testing.T) {
 			asked, why, try := false, false, false
 			for _, entry := range run.Timeline {
 				switch a := entry.Action.(type) {
-				case language.Ask:
+				case spec.Ask:
 					asked = true
-				case language.Say:
+				case spec.Say:
 					why = why || asked && strings.HasPrefix(a.Text, "Why")
 					try = try || asked && strings.HasPrefix(a.Text, "Try in `step`: ")
 				}
@@ -130,14 +130,14 @@ func TestTranslate(t *testing.T) {
 	if _, err := Translate(scenario, "zhh"); err == nil || !strings.Contains(err.Error(), `did you mean "zh"?`) {
 		t.Errorf("found %v", err)
 	}
-	_, err = language.Decode[language.Translation]("t.yaml", []byte("a:\n"))
-	if _, ok := errors.AsType[language.Problems](err); !ok {
+	_, err = spec.Decode[spec.Translation]("t.yaml", []byte("a:\n"))
+	if _, ok := errors.AsType[spec.Problems](err); !ok {
 		t.Errorf("an empty line passes: %v", err)
 	}
 }
 
 // narration returns what a scenario says, asks and answers, each line once, in order.
-func narration(s *language.Scenario) []string {
+func narration(s *spec.Scenario) []string {
 	var lines []string
 	add := func(text string) {
 		if text != "" && !slices.Contains(lines, text) {
@@ -147,9 +147,9 @@ func narration(s *language.Scenario) []string {
 	for _, run := range s.Runs {
 		for _, entry := range run.Timeline {
 			switch a := entry.Action.(type) {
-			case language.Say:
+			case spec.Say:
 				add(a.Text)
-			case language.Ask:
+			case spec.Ask:
 				add(a.Question)
 				add(a.Answer)
 			}

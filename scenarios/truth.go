@@ -8,12 +8,12 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -40,7 +40,7 @@ type Truth struct {
 
 // FaultSpan is a time during which a fault lasted.
 type FaultSpan struct {
-	Kind language.FaultKind
+	Kind spec.FaultKind
 	// Node is what it struck, "" if that was the links.
 	Node string
 	// Groups are the nodes that a cut leaves connected, the largest group first.
@@ -68,10 +68,10 @@ func (r *Result) Quiet() (since int64) {
 }
 
 // FaultsInHistory returns the faults as a history records them.
-func (r *Result) FaultsInHistory() []linear.Fault {
-	var faults []linear.Fault
+func (r *Result) FaultsInHistory() []history.Fault {
+	var faults []history.Fault
 	for _, f := range r.Faults {
-		fault := linear.Fault{From: int64(f.From), To: int64(f.To), Text: string(f.Kind), Details: cmp.Or(f.Node, f.GroupsInWords())}
+		fault := history.Fault{From: int64(f.From), To: int64(f.To), Text: string(f.Kind), Details: cmp.Or(f.Node, f.GroupsInWords())}
 		faults = append(faults, fault)
 	}
 	return faults
@@ -82,13 +82,13 @@ func (r *Result) FaultsInHistory() []linear.Fault {
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.Apart()
 	err := create(file, func(w io.Writer) error {
-		return linear.Encode(w, append(Initial(&r.Run), single...), r.FaultsInHistory()...)
+		return history.Encode(w, append(Initial(&r.Run), single...), r.FaultsInHistory()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err
 	}
 	return create(transactionsFile, func(w io.Writer) error {
-		return linear.Encode(w, transactions, r.FaultsInHistory()...)
+		return history.Encode(w, transactions, r.FaultsInHistory()...)
 	})
 }
 
@@ -106,7 +106,7 @@ type asked struct {
 	request uint64
 }
 
-func newTruth(run *language.Run) *omniscientObserver {
+func newTruth(run *spec.Run) *omniscientObserver {
 	return &omniscientObserver{
 		clients: len(run.Clients),
 		held:    make([]map[string]string, len(NodeNames(run))), waiting: map[asked]int{},
@@ -173,7 +173,7 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 	if !ok || !cell.Up {
 		return
 	}
-	kv, ok := node.Replicated().(*machine.KV)
+	kv, ok := node.Replicated().(*kv.KV)
 	if !ok {
 		return
 	}
@@ -182,15 +182,15 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 	if before != nil && maps.Equal(before, kv.Values) {
 		return
 	}
-	changed := map[string]linear.Value{}
+	changed := map[string]history.Value{}
 	for key, value := range kv.Values {
 		if old, had := before[key]; (!had || old != value) && (partial == nil || partial.Keeps(key)) {
-			changed[key] = linear.Some(value)
+			changed[key] = history.Some(value)
 		}
 	}
 	for key := range before {
 		if _, has := kv.Values[key]; !has {
-			changed[key] = linear.Value{}
+			changed[key] = history.Value{}
 		}
 	}
 	for _, key := range sortedKeys(changed) {
@@ -209,13 +209,13 @@ func (t *omniscientObserver) concluded(x *Running) *Truth {
 	}
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
-		if op.Outcome != linear.OK || !op.Writes() || !t.truth.LostKnown || present(running, op.Key, op.In) {
+		if op.Outcome != history.OK || !op.Writes() || !t.truth.LostKnown || present(running, op.Key, op.In) {
 			continue
 		}
 		switch {
 		case writes.last(op):
 			t.truth.Lost = append(t.truth.Lost, op.ID)
-		case !slices.ContainsFunc(writes[op.Key], func(o *linear.Operation) bool { return o.Writes() && o.Invoke > op.Return }):
+		case !slices.ContainsFunc(writes[op.Key], func(o *history.Operation) bool { return o.Writes() && o.Invoke > op.Return }):
 			t.truth.Outrun = append(t.truth.Outrun, op.ID)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -33,7 +33,7 @@ func TestRotIsCarriedOut(t *testing.T) {
 	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
 		t.Errorf("what struck: %s", got)
 	}
-	if s.phases.count(language.FaultDisk) != 1 || !s.phases.lacks(1, s.run.Until) || s.phases.lacks(2, 0) {
+	if s.phases.count(spec.FaultDisk) != 1 || !s.phases.lacks(1, s.run.Until) || s.phases.lacks(2, 0) {
 		t.Errorf("%+v", s.phases)
 	}
 	if core := s.core(s.phases.settled()); len(core) != 2 || core[0] == 1 || core[1] == 1 {
@@ -86,7 +86,7 @@ func TestRepairedNodesCount(t *testing.T) {
 			"{at: 2s, disk: n1, lost: true, spared: true}, "+also+"{at: 3s, restart: n1}, "+
 			"{at: 6s, disk: n2, lost: true, spared: true}, {at: 6s, disk: n3, rot: 1, spared: true}]}", Options{})
 		s.play()
-		if s.phases.lacks(1, 6*time.Second) || !s.phases.lacks(2, s.run.Until) || s.phases.count(language.FaultDisk) != 2 {
+		if s.phases.lacks(1, 6*time.Second) || !s.phases.lacks(2, s.run.Until) || s.phases.count(spec.FaultDisk) != 2 {
 			t.Errorf("%s: %+v", protocol, s.phases)
 		}
 		if core := s.core(s.phases.settled()); len(core) != 2 {

@@ -7,11 +7,11 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // boundInWords shows a bound in its unit: "%" (of millionths), "ns" or "".
-func boundInWords(b language.Bound, unit string) string {
+func boundInWords(b spec.Bound, unit string) string {
 	value := strconv.FormatInt(b.Value, 10)
 	switch unit {
 	case "%":
@@ -20,18 +20,18 @@ func boundInWords(b language.Bound, unit string) string {
 		value = time.Duration(b.Value).String()
 	}
 	if b.Tolerance != 0 {
-		value += " ± " + boundInWords(language.Bound{Relation: language.Equal, Value: b.Tolerance}, unit)
+		value += " ± " + boundInWords(spec.Bound{Relation: spec.Equal, Value: b.Tolerance}, unit)
 	}
-	if b.Relation == language.Equal {
+	if b.Relation == spec.Equal {
 		return value
 	}
 	return string(b.Relation) + " " + value
 }
 
 // boundInProse is boundInWords without signs for the relation.
-func boundInProse(b language.Bound, unit string) string {
+func boundInProse(b spec.Bound, unit string) string {
 	relation := b.Relation
-	b.Relation = language.Equal
+	b.Relation = spec.Equal
 	formats := map[string]string{"<": "less than %s", "<=": "at most %s", ">": "more than %s", ">=": "%s or more"}
 	return fmt.Sprintf(cmp.Or(formats[string(relation)], "%s"), boundInWords(b, unit))
 }
@@ -42,11 +42,11 @@ var doubtsInProse = map[string]string{
 }
 
 // waitInProse names the figure that an expectation on waits bounds.
-func waitInProse(e language.WaitExpectation) string {
+func waitInProse(e spec.WaitExpectation) string {
 	who := e.Kind.Plural()
 	switch {
 	case e.Since != "":
-		return fmt.Sprintf("time from %q until %s of the nodes have %q", e.Since, percent(cmp.Or(e.Of, language.Whole)), e.Until)
+		return fmt.Sprintf("time from %q until %s of the nodes have %q", e.Since, percent(cmp.Or(e.Of, spec.Whole)), e.Until)
 	case e.Of != 0:
 		who = percent(e.Of) + " of the " + who
 	}
@@ -60,7 +60,7 @@ func percent(millionths int64) string {
 }
 
 // sideInWords names operations by their side and kind; "" stands for all.
-func sideInWords(side string, kind language.OperationKind) string {
+func sideInWords(side string, kind spec.OperationKind) string {
 	words := "every side"
 	if side != "" {
 		words = "side " + side
@@ -72,7 +72,7 @@ func sideInWords(side string, kind language.OperationKind) string {
 }
 
 // waitInWords names what waits.
-func waitInWords(e language.WaitExpectation) string {
+func waitInWords(e spec.WaitExpectation) string {
 	words := sideInWords(e.Side, e.Kind)
 	if e.Since != "" {
 		words = string(e.Until) + " after " + string(e.Since)
@@ -84,7 +84,7 @@ func waitInWords(e language.WaitExpectation) string {
 }
 
 // conditionInWords says what must happen.
-func conditionInWords(c language.Condition, run *language.Run) string {
+func conditionInWords(c spec.Condition, run *spec.Run) string {
 	var words []string
 	switch {
 	case c.Note != "":
@@ -114,7 +114,7 @@ func conditionInWords(c language.Condition, run *language.Run) string {
 	if c.Outcome != "" {
 		words = append(words, "with outcome "+c.Outcome)
 	}
-	if c.During != language.Always {
+	if c.During != spec.Always {
 		words = append(words, "during "+string(c.During))
 	}
 	return strings.Join(words, " ")

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // EnoughWork is the property of a run on real processes that its clients were served between the
@@ -45,7 +45,7 @@ func measureWork(result *Result, from, to time.Duration) Work {
 		if within(op.Intended) {
 			work.Due++
 		}
-		if op.Outcome == linear.OK && within(op.Return) {
+		if op.Outcome == history.OK && within(op.Return) {
 			work.Acknowledged++
 		}
 	}
@@ -81,7 +81,7 @@ func (j *judgement) checkWork() {
 }
 
 // demandsWork reports whether a condition only says that enough must get done, whatever the faults are.
-func demandsWork(c language.Condition) bool {
-	lowerBound := c.Count.Relation == language.AtLeast || c.Count.Relation == language.Above
-	return lowerBound && c.During == language.Always && (c.Note != "" || c.Operation != "" && c.Outcome == string(linear.OK))
+func demandsWork(c spec.Condition) bool {
+	lowerBound := c.Count.Relation == spec.AtLeast || c.Count.Relation == spec.Above
+	return lowerBound && c.During == spec.Always && (c.Note != "" || c.Operation != "" && c.Outcome == string(history.OK))
 }

@@ -10,14 +10,14 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // Concrete returns a run in which all random operations are drawn: Random is empty, and
 // Script holds them along with the scripted ones, by start time. Each client draws from its
 // own stream.
-func Concrete(run language.Run, seed uint64) language.Run {
+func Concrete(run spec.Run, seed uint64) spec.Run {
 	if len(run.Random) == 0 {
 		return run
 	}
@@ -39,7 +39,7 @@ func Concrete(run language.Run, seed uint64) language.Run {
 
 // expected estimates how many operations will be drawn, erring high but at most
 // expectedMax: this avoids copying them as the list grows.
-func expected(random []language.Generator) int {
+func expected(random []spec.Generator) int {
 	operations := 0
 	for i := range random {
 		g := &random[i]
@@ -53,13 +53,13 @@ const expectedMax = 1 << 16
 
 // byStart sorts operations by start time, keeping the order of ties. It sorts indexes:
 // moving whole operations takes far longer.
-func byStart(operations []language.Operation) []language.Operation {
+func byStart(operations []spec.Operation) []spec.Operation {
 	places := make([]int, len(operations))
 	for i := range places {
 		places[i] = i
 	}
 	slices.SortFunc(places, func(a, b int) int { return cmp.Or(cmp.Compare(operations[a].At, operations[b].At), a-b) })
-	sorted := make([]language.Operation, len(operations))
+	sorted := make([]spec.Operation, len(operations))
 	for i, place := range places {
 		sorted[i] = operations[place]
 	}
@@ -71,7 +71,7 @@ const transferMax = 9
 
 // generate draws the operations of one client, and appends them to a script: an
 // open loop with a uniform gap of mean Gap. A CAS expects what the client itself put there last.
-func generate(script []language.Operation, g *language.Generator, client protocols.ClientID, number int, random network.Source) []language.Operation {
+func generate(script []spec.Operation, g *spec.Generator, client protocols.ClientID, number int, random network.Source) []spec.Operation {
 	before := len(script)
 	written := map[string]string{}
 	weights := 0
@@ -81,17 +81,17 @@ func generate(script []language.Operation, g *language.Generator, client protoco
 	at := g.From + network.Between(random, 0, g.Gap)
 	// Time goes on even if the gap is drawn as 0.
 	for ; at < g.Until; at += time.Nanosecond + network.Between(random, g.Gap/2, g.Gap+g.Gap/2) {
-		o := language.Operation{At: at, Client: client}
+		o := spec.Operation{At: at, Client: client}
 		o.Key = g.Keys[network.Below(random, uint64(len(g.Keys)))]
 		o.Kind = kindAt(g.Mix, int(network.Below(random, uint64(weights))))
 		switch o.Kind {
-		case language.Write:
+		case spec.Write:
 			o.Value = unique(client, number, len(script)-before)
 			o.Value += strings.Repeat("_", max(0, g.Size-len(o.Value)))
-		case language.CAS:
+		case spec.CAS:
 			o.Value, o.Expect = unique(client, number, len(script)-before), written[o.Key]
 			o.Absent = o.Expect == ""
-		case language.Transfer:
+		case spec.Transfer:
 			other := network.Below(random, uint64(len(g.Keys)-1)) // among the other keys
 			if o.To = g.Keys[other]; slices.Index(g.Keys, o.Key) <= int(other) {
 				o.To = g.Keys[other+1]
@@ -100,11 +100,11 @@ func generate(script []language.Operation, g *language.Generator, client protoco
 			if g.Look > 0 && network.Below(random, uint64(network.Certain)) < uint64(g.Look) {
 				o.Look = third(g.Keys, o.Key, o.To, random)
 			}
-		case language.Transaction:
+		case spec.Transaction:
 			o.Lists = drawLists(g.Keys, o.Key, unique(client, number, len(script)-before), random)
 			o.Key = ""
 		}
-		if o.Kind == language.Write || o.Kind == language.CAS || o.Kind == language.Delete {
+		if o.Kind == spec.Write || o.Kind == spec.CAS || o.Kind == spec.Delete {
 			written[o.Key] = o.Value
 		}
 		script = append(script, o)
@@ -126,7 +126,7 @@ func unique(client protocols.ClientID, generator, before int) string {
 }
 
 // kindAt returns the kind whose share of the total weight contains a number.
-func kindAt(mix []language.Weight, number int) language.OperationKind {
+func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	for _, w := range mix {
 		if number < w.Weight {
 			return w.Kind

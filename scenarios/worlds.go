@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // The parameters of a world besides the protocol's own, and their maximum values.
@@ -54,26 +54,26 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 		{Name: "disks", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: a node receives nothing while its disk is busy"},
 		{Name: "hints", Default: "any", Choices: []string{"any", "prompt", "all"}, Help: "prompt: messages that do not affect safety (votes of an election) arrive before everything except faults, in one order; all: so does every message, which leaves the timers and faults to be explored"},
 		{Name: "calls", Default: "any", Choices: []string{"any", "prompt"}, Help: "prompt: requests and answers arrive at once; this hides nothing that is not linearizable"},
-		explore.Count("timers", 0, 0, world.BudgetMax, "how often a timer may fire at any time"),
-		explore.Count("idle", 0, 0, world.BudgetMax, "how often a timer may fire when nothing except a fault or a restart can happen"),
+		explore.Count("timers", 0, 0, nodes.BudgetMax, "how often a timer may fire at any time"),
+		explore.Count("idle", 0, 0, nodes.BudgetMax, "how often a timer may fire when nothing except a fault or a restart can happen"),
 		{Name: "fires", Free: true, Help: "the names of the timers that fire within these bounds, separated by commas, such as finalize (the end of a zab election); default: all"},
-		explore.Count("crashes", 0, 0, world.BudgetMax, "how often a node crashes"),
-		explore.Count("losses", 0, 0, world.BudgetMax, "how many disks are lost while their nodes are down, and replaced by an empty one or a copy from before the last force"),
-		explore.Count("edits", 0, 0, world.BudgetMax, "how many nodes restart with a newer version, and with other values for the parameters that may differ between nodes"),
+		explore.Count("crashes", 0, 0, nodes.BudgetMax, "how often a node crashes"),
+		explore.Count("losses", 0, 0, nodes.BudgetMax, "how many disks are lost while their nodes are down, and replaced by an empty one or a copy from before the last force"),
+		explore.Count("edits", 0, 0, nodes.BudgetMax, "how many nodes restart with a newer version, and with other values for the parameters that may differ between nodes"),
 		{Name: "power", Default: "on", Choices: []string{"on", "off"}, Help: "on: a crash may also stop the machine, so that only a prefix of what the node sent on a stream arrives; off: all of it does"},
 		{Name: "restarts", Default: "any", Choices: []string{"any", "never"}, Help: "whether a node that crashed restarts: at any time, or never"},
 		{Name: "eventually", Default: "off", Choices: []string{"off", "on", "turns"}, Help: "on: also check what must happen eventually, in infinite fair runs: that participants in doubt decide (ac5), or that clients are served; timers fire any number of times when nothing else can happen, and clients of replicating protocols do not give up; idle and effectless are ignored; turns: the same, but the nodes' clocks tick in turn, and the times of timers count"},
-		explore.Count("ticks", 0, 0, world.TicksMax, "how many ticks pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
+		explore.Count("ticks", 0, 0, nodes.TicksMax, "how many ticks pass on the nodes' clocks, for protocols that read them (reads=lease, conflicts=lww); timers have their own budgets"),
 		{Name: "skew", Default: "0%", Free: true, Help: "how much the rate of a clock may be off, such as 2% or 500ppm: in each tick one clock may lag by as much as two such clocks can diverge"},
-		explore.Count("cuts", 0, 0, world.BudgetMax, "how often one node is cut off from all others"),
-		explore.Count("expirations", 0, 0, world.ExpirationsMax, "how often a client gives up"),
-		explore.Count("breaks", 0, 0, world.BudgetMax, "how often a stream breaks, with every possible loss"),
+		explore.Count("cuts", 0, 0, nodes.BudgetMax, "how often one node is cut off from all others"),
+		explore.Count("expirations", 0, 0, nodes.ExpirationsMax, "how often a client gives up"),
+		explore.Count("breaks", 0, 0, nodes.BudgetMax, "how often a stream breaks, with every possible loss"),
 		{Name: "effectless", Default: "delivered", Choices: []string{"delivered", "skipped"}, Help: "skipped: a datagram is not delivered as long as that would change nothing"},
-		explore.Count("drops", 0, 0, world.BudgetMax, "how many datagrams are lost"),
-		explore.Count("duplicates", 0, 0, world.BudgetMax, "how many datagrams are duplicated"),
+		explore.Count("drops", 0, 0, nodes.BudgetMax, "how many datagrams are lost"),
+		explore.Count("duplicates", 0, 0, nodes.BudgetMax, "how many datagrams are duplicated"),
 	}
 	if protocol.Reconfigures {
-		bounds = append(bounds, explore.Count("changes", 0, 0, world.BudgetMax, "how often an operator asks for one member more or fewer"))
+		bounds = append(bounds, explore.Count("changes", 0, 0, nodes.BudgetMax, "how often an operator asks for one member more or fewer"))
 	}
 	if refine.Specified(protocol.Name) {
 		bounds = append(bounds, explore.Parameter{
@@ -159,7 +159,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		Name: protocol.Name, Summary: protocol.Summary,
 		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.World, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
-			return newWorld(world.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.Trusting}, values)
+			return newWorld(nodes.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.Trusting}, values)
 		},
 	}, nil
 }
@@ -190,7 +190,7 @@ func ownParameters(protocol protocols.Protocol) []explore.Parameter {
 }
 
 // newWorld makes the world that values describe, of config's protocol, codec and mutant.
-func newWorld(config world.Config, values explore.Values) (explore.Model, error) {
+func newWorld(config nodes.Config, values explore.Values) (explore.Model, error) {
 	protocol, given := config.Protocol, map[string]string{}
 	for _, p := range ownParameters(protocol) {
 		given[p.Name] = values[p.Name]
@@ -205,9 +205,9 @@ func newWorld(config world.Config, values explore.Values) (explore.Model, error)
 		return nil, err
 	}
 	config.Protocol.Links, config.Parameters, config.Tick = protocols.LinkKind(values["links"]), parameters, 200*time.Millisecond
-	config.Machine, config.Seen = machine.For(protocol, nil), watched(nil)
-	config.Limits.Before = map[string][]world.Act{
-		"rest": {{Kind: world.Settle}}, "leader": {{Kind: world.Settle}, {Kind: world.Elect}},
+	config.Machine, config.Seen = kv.For(protocol, nil), watched(nil)
+	config.Limits.Before = map[string][]nodes.Act{
+		"rest": {{Kind: nodes.Settle}}, "leader": {{Kind: nodes.Settle}, {Kind: nodes.Elect}},
 	}[values["start"]]
 	if protocol.Learners {
 		nodes, voting := values.Number("nodes")-protocol.Users, values.Number("members")
@@ -234,8 +234,8 @@ func newWorld(config world.Config, values explore.Values) (explore.Model, error)
 }
 
 // boundWorld makes a world with the bounds that values set.
-func boundWorld(config *world.Config, values explore.Values) (explore.Model, error) {
-	config.Budgets = world.Budgets{
+func boundWorld(config *nodes.Config, values explore.Values) (explore.Model, error) {
+	config.Budgets = nodes.Budgets{
 		Timers: values.Number("timers"), Crashes: values.Number("crashes"), Losses: values.Number("losses"), Expirations: values.Number("expirations"),
 		Ticks: values.Number("ticks"), Cuts: values.Number("cuts"), Idle: values.Number("idle"), Breaks: values.Number("breaks"),
 		Drops: values.Number("drops"), Duplicates: values.Number("duplicates"), Edits: values.Number("edits"),
@@ -244,20 +244,20 @@ func boundWorld(config *world.Config, values explore.Values) (explore.Model, err
 		config.Budgets.Changes = values.Number("changes")
 	}
 	var ok bool
-	if config.Skew, ok = language.ParseShare(values["skew"]); !ok {
+	if config.Skew, ok = spec.ParseShare(values["skew"]); !ok {
 		return nil, &protocols.ParameterError{Name: "skew", Value: values["skew"], Must: "a share from 0% to 100%, such as 2% or 500ppm"}
 	}
 	config.AtLast, config.Turns = values["eventually"] != "off", values["eventually"] == "turns"
 	if values["refine"] == "on" {
-		config.Shadow = func(id protocols.NodeID) world.Shadow { return refine.New(id, len(config.Names), config.Members) }
+		config.Shadow = func(id protocols.NodeID) nodes.Shadow { return refine.New(id, len(config.Names), config.Members) }
 	}
-	config.Limits = world.Limits{
+	config.Limits = nodes.Limits{
 		Before: config.Limits.Before, Fires: strings.FieldsFunc(values["fires"], func(r rune) bool { return r == ',' }), PromptDisks: values["disks"] == "prompt",
 		PromptHints: values["hints"] == "prompt", AllHints: values["hints"] == "all",
 		Power: values["power"] == "on", Deathly: values["restarts"] == "never",
 		PromptCalls: values["calls"] == "prompt", Effectless: values["effectless"] == "skipped",
 	}
-	return world.New(*config)
+	return nodes.New(*config)
 }
 
 // rangesNodes is the value of ranges that gives every node a key.
@@ -276,11 +276,11 @@ func eachItsOwn(nodes int) string {
 func worldKey(i int) string { return "k" + strconv.Itoa(i+1) }
 
 // worldClient is a client that asks its own node first, then perhaps the others.
-func worldClient(i, nodes int, values explore.Values) world.Client {
-	c := world.Client{Name: "c" + strconv.Itoa(i+1)}
-	for n := range nodes {
+func worldClient(i, contacts int, values explore.Values) nodes.Client {
+	c := nodes.Client{Name: "c" + strconv.Itoa(i+1)}
+	for n := range contacts {
 		if n == 0 || values["contacts"] != "own" {
-			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%nodes+1))
+			c.Contacts = append(c.Contacts, protocols.NodeID((i+n)%contacts+1))
 		}
 	}
 	if values["contacts"] == "back" {
@@ -302,22 +302,22 @@ func worldCommand(asks string, client, n int) protocols.Command {
 	even := client%2 == 1
 	switch {
 	case asks == "swaps":
-		return machine.Command{Op: machine.CAS, Key: "x", Value: value, Absent: true}
+		return kv.Command{Op: kv.CAS, Key: "x", Value: value, Absent: true}
 	case asks == "turns" && (client+n)%2 == 1, (asks == "sides" || asks == "parts") && even:
-		return machine.Command{Op: machine.Get, Key: "x"}
+		return kv.Command{Op: kv.Get, Key: "x"}
 	}
-	return machine.Command{Op: machine.Put, Key: "x", Value: value}
+	return kv.Command{Op: kv.Put, Key: "x", Value: value}
 }
 
 // transact makes a client of a commit protocol request transactions that write the given
 // number of keys, so that most participants take part.
-func transact(c *world.Client, keys int) {
+func transact(c *nodes.Client, keys int) {
 	for n := range c.Commands {
-		var writes []machine.Command
+		var writes []kv.Command
 		for k := range keys {
-			writes = append(writes, machine.Command{Op: machine.Put, Key: worldKey(k), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
+			writes = append(writes, kv.Command{Op: kv.Put, Key: worldKey(k), Value: fmt.Sprintf("%s.%d", c.Name, n+1)})
 		}
-		c.Commands[n] = machine.Transaction{Commands: writes}
+		c.Commands[n] = kv.Transaction{Commands: writes}
 	}
 }
 

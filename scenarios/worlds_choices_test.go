@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 )
 
@@ -63,7 +63,7 @@ func TestChosenClocks(t *testing.T) {
 }
 
 // limitedWorld is a world as `check` has it.
-func limitedWorld(t *testing.T, protocol string, set map[string]string) *world.Model {
+func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.Model {
 	t.Helper()
 	entries, err := newTestLab(t).Worlds("")
 	if err != nil {
@@ -74,7 +74,7 @@ func limitedWorld(t *testing.T, protocol string, set map[string]string) *world.M
 	if err != nil {
 		t.Fatal(err)
 	}
-	return model.(*world.Model)
+	return model.(*nodes.Model)
 }
 
 // TestWrongChoices: what a world cannot do is refused with the reason.

@@ -11,12 +11,12 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 	"quorumlab/sim"
 )
 
@@ -125,7 +125,7 @@ func (n *Turncoat) Unwrap() protocols.Node { return n.Inner }
 // TestWorldsAskReasons: who aborts what all have voted for needs a fault or a time-out
 // (ac4).
 func TestWorldsAskReasons(t *testing.T) {
-	codec, err := state.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), world.Types(), refine.Types(), []any{&Turncoat{}})...)
+	codec, err := codec.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), []any{&Turncoat{}})...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,7 +156,7 @@ func TestWorldsAskReasons(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			model, err := newWorld(world.Config{Protocol: p, Codec: codec, Wrap: test.wrap}, values)
+			model, err := newWorld(nodes.Config{Protocol: p, Codec: codec, Wrap: test.wrap}, values)
 			if err != nil {
 				t.Fatal(err)
 			}

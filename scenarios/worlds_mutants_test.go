@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -58,7 +58,7 @@ func TestWorldsShowMutants(t *testing.T) {
 	}
 }
 
-func mutantWorld(t *testing.T, m protocols.Mutant, name string) *world.Model {
+func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	t.Helper()
 	protocol, err := catalog.All().Lookup(m.Checked())
 	if err != nil {
@@ -75,7 +75,7 @@ func mutantWorld(t *testing.T, m protocols.Mutant, name string) *world.Model {
 	if err != nil {
 		t.Fatalf("%s: %v", m.Name, err)
 	}
-	return model.(*world.Model)
+	return model.(*nodes.Model)
 }
 
 // TestWorldsAskResources: who has voted YES on a record that is not on its disk has

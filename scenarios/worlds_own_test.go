@@ -10,12 +10,12 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 	"quorumlab/sim"
 )
 
@@ -53,7 +53,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 			Watch: func() protocols.Watcher { return &Safety{map[uint64]protocols.Said{}, never} },
 		})
 	}
-	codec, err := state.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), world.Types(), refine.Types(), []any{&Safety{}})...)
+	codec, err := codec.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), []any{&Safety{}})...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,7 +65,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	model, err := newWorld(world.Config{Protocol: p, Codec: codec}, values)
+	model, err := newWorld(nodes.Config{Protocol: p, Codec: codec}, values)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if f.Verdict != verdict.Violated {
 		t.Fatalf("%+v", f)
 	}
-	if why := model.(*world.Model).Reason(f.Path, "never commit"); !strings.Contains(why, " says commit of ") || strings.HasSuffix(why, " 0") {
+	if why := model.(*nodes.Model).Reason(f.Path, "never commit"); !strings.Contains(why, " says commit of ") || strings.HasSuffix(why, " 0") {
 		t.Error(why)
 	}
 }
@@ -127,7 +127,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 			if r.Complete() && f.Verdict != test.want {
 				t.Errorf("%s, %s, %+v: settled is %s, want %s", test.scenario, test.run, o, f.Verdict, test.want)
 			}
-			if told := model.(*world.Model).Waits("settled"); told == "" {
+			if told := model.(*nodes.Model).Waits("settled"); told == "" {
 				t.Error("nothing says what puts it to the test")
 			}
 			return r.Depth

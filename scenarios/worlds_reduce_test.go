@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/sim"
 )
@@ -27,7 +27,7 @@ type visits struct {
 
 // visited is a world for one worker that does so.
 type visited struct {
-	*world.Model
+	*nodes.Model
 	visits
 }
 
@@ -48,7 +48,7 @@ func (v *visits) Meanwhile(words []uint32, actor int, b *explore.Batch) bool {
 	return (!v.heedless || actor < v.nodes) && v.Divided.Meanwhile(words, actor, b)
 }
 
-func visit(t *testing.T, m *world.Model, nodes int, heedless, reduced bool) (*explore.Result, map[[2]int]bool) {
+func visit(t *testing.T, m *nodes.Model, nodes int, heedless, reduced bool) (*explore.Result, map[[2]int]bool) {
 	t.Helper()
 	v := &visited{m, visits{nodes: nodes, parts: map[[2]int]bool{}, heedless: heedless}}
 	r, err := explore.Run(context.Background(), v, explore.Options{Workers: 1, PartialOrder: reduced, Audit: true})

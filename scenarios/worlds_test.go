@@ -8,13 +8,13 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/sim"
 )
 
-func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *world.Model {
+func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *nodes.Model {
 	t.Helper()
 	entries, err := newTestLab(t).Worlds(mutant)
 	if err != nil {
@@ -34,7 +34,7 @@ func worldOf(t *testing.T, protocol, mutant string, set map[string]string) *worl
 	if err != nil {
 		t.Fatal(err)
 	}
-	return model.(*world.Model)
+	return model.(*nodes.Model)
 }
 
 // TestWorlds explores small worlds as a whole. What is violated is shown by a run

@@ -104,7 +104,7 @@ func (w *World) crash(c Choice, step *Step) {
 }
 
 // restart boots a node. It stops at once if its disk is another node's, or if its configuration
-// was edited in a way that its cluster does not allow, as a real one does (network/durable).
+// was edited in a way that its cluster does not allow, as a real one does (network/wal).
 func (w *World) restart(c Choice, step *Step) {
 	cell := w.cell(c.Node)
 	if cell.Up {

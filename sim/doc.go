@@ -11,7 +11,7 @@
 // The Simulator is one scheduler. It gives every choice that a step has made possible a
 // time, drawn from named streams of one seed (Stream), and makes the earliest. Faults
 // come from outside, through InjectFault, and single choices out of order through Choose
-// (package sim/story tells stories with it). An Observer sees each step before the
+// (package sim/simtest tells stories with it). An Observer sees each step before the
 // simulator schedules what follows from it.
 //
 // What the package guarantees:
@@ -54,6 +54,6 @@
 //     reach the node, as they do in reality if the codec knows their type for another purpose.
 //
 // The package is pure: no clock, no randomness but that of its streams, no input
-// or output, no goroutine. It may import protocols, protocols/state and network;
+// or output, no goroutine. It may import protocols, protocols/codec and network;
 // it knows no protocol by name.
 package sim

@@ -7,8 +7,8 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -56,14 +56,14 @@ func start(t testing.TB, setup *sim.Setup, config sim.Config) *sim.Simulator {
 // its operations have the same numbers.
 func replicated(t testing.TB, protocol protocols.Protocol, nodes, clients, writes int) *sim.Setup {
 	t.Helper()
-	types := append(protocol.Types, machine.Types()...)
-	codec, err := state.NewCodec(append(types, sim.Types()...)...)
+	types := append(protocol.Types, kv.Types()...)
+	codec, err := codec.NewCodec(append(types, sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 200 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Machine: func() protocols.StateMachine { return machine.NewKV() },
+		Machine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default
@@ -72,7 +72,7 @@ func replicated(t testing.TB, protocol protocols.Protocol, nodes, clients, write
 		setup.Names = append(setup.Names, fmt.Sprintf("n%d", i+1))
 	}
 	script := make([]sim.Operation, writes)
-	var command protocols.Command = machine.Command{Op: machine.Put, Key: "x", Value: "v"}
+	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "v"}
 	for i := range script {
 		script[i] = sim.Operation{Number: i + 1, At: 2 * time.Second, Command: command}
 	}

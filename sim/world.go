@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // Setup is what does not change in a world: who takes part and how nodes are
@@ -34,7 +34,7 @@ type Setup struct {
 	// Clients holds all clients; client i+1 is Clients[i].
 	Clients []Client
 	// Codec knows the types of the protocol, the machine and of State.
-	Codec *state.Codec
+	Codec *codec.Codec
 }
 
 // Servers returns how many of the nodes, the first ones, use none of the others. Only these can be

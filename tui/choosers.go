@@ -6,7 +6,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 )
 
@@ -126,13 +126,13 @@ func newBranchChooser(m *Model) *chooser {
 }
 
 // showBranch goes to a branch, at the same step number.
-func (m *Model) showBranch(l *timeline.Line) tea.Cmd {
-	m.t.GoTo(timeline.Position{Line: l, Step: m.t.Step()})
+func (m *Model) showBranch(l *stepper.Line) tea.Cmd {
+	m.t.GoTo(stepper.Position{Line: l, Step: m.t.Step()})
 	return m.search()
 }
 
 // branchText is a line of the list of branches.
-func branchText(l *timeline.Line) string {
+func branchText(l *stepper.Line) string {
 	from := ""
 	if l.Parent != nil {
 		from = fmt.Sprintf("from %s after step %d, ", l.Parent.Name, l.Fork)

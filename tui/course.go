@@ -10,8 +10,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 )
 
 // newContents is the first screen if nothing was named: the course, at the lesson that was
@@ -71,14 +71,14 @@ func newLibrary(m *Model) *chooser {
 	for _, e := range entries {
 		c.choices = append(c.choices, choice{
 			text: fmt.Sprintf("%-30s %s", e.Name, e.Title), then: func() tea.Cmd {
-				read := func(context.Context) (*language.Scenario, error) {
+				read := func(context.Context) (*spec.Scenario, error) {
 					scenario, err := lab.Shipped(e.Name)
 					if err != nil {
 						return nil, err
 					}
 					return scenarios.Translate(scenario, lang)
 				}
-				return background(m, "executing "+e.Name, read, func(scenario *language.Scenario, err error) tea.Cmd {
+				return background(m, "executing "+e.Name, read, func(scenario *spec.Scenario, err error) tea.Cmd {
 					if err != nil {
 						return m.opened(nil, err)
 					}
@@ -97,7 +97,7 @@ func newLibrary(m *Model) *chooser {
 }
 
 // openLesson opens a scenario at the start of its first run.
-func (m *Model) openLesson(scenario *language.Scenario) tea.Cmd {
+func (m *Model) openLesson(scenario *spec.Scenario) tea.Cmd {
 	subject := *m.options.Subject
 	subject.Scenario, subject.Interventions = scenario, nil
 	m.options.Subject, m.options.Run, m.options.At, m.t = &subject, 0, "", nil
@@ -190,7 +190,7 @@ func (m *Model) whoIsWho(width int) []string {
 	run := m.t.Line().Run
 	for _, c := range run.Clients {
 		switch {
-		case !slices.ContainsFunc(run.Script, func(o language.Operation) bool { return o.Client == c.ID }): // it plays no part
+		case !slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == c.ID }): // it plays no part
 		case c.Outside:
 			outside = append(outside, c.Name)
 		default:
@@ -249,9 +249,9 @@ func (m *Model) closing(width int) []string {
 	givenUp, try := m.t.Ending()
 	lines := folded(m.say(givenUp), width)
 	if run := m.run() + 1; run > 0 && run < len(m.t.Runs()) {
-		try = append(try, timeline.Suggestion{Key: "n", Text: "Next run: " + cmp.Or(m.t.Scenario.Runs[run].Title, m.t.Scenario.Runs[run].Name)})
+		try = append(try, stepper.Suggestion{Key: "n", Text: "Next run: " + cmp.Or(m.t.Scenario.Runs[run].Title, m.t.Scenario.Runs[run].Name)})
 	} else if _, next := scenarios.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
-		try = append(try, timeline.Suggestion{Key: "n", Text: "Next lesson: " + next.Title})
+		try = append(try, stepper.Suggestion{Key: "n", Text: "Next lesson: " + next.Title})
 	}
 	for _, s := range try {
 		lines = append(lines, fit(m.theme.key.Render(s.Key)+"  "+m.say(s.Text), width))
@@ -277,7 +277,7 @@ func newTerms(m *Model) *chooser {
 			}
 		}
 		if here {
-			for _, s := range timeline.Legend() {
+			for _, s := range stepper.Legend() {
 				c.choices = append(c.choices, choice{text: string(s.Glyph) + " " + s.Meaning, head: "signs"})
 			}
 		}

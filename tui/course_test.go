@@ -11,7 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // TestDecisiveMoments shows, of each lesson, the moment that decides (timeline.Line.Decisive), in the
@@ -56,7 +56,7 @@ func TestDecisiveMoments(t *testing.T) {
 // violation, and no violation hides a question by falling on the same step.
 func (s *screen) asksFirst() {
 	s.Helper()
-	questions := slices.DeleteFunc(s.t.Line().Cues(), func(c timeline.Cue) bool { return c.Answer == "" })
+	questions := slices.DeleteFunc(s.t.Line().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
 	for i, q := range questions {
 		for _, v := range s.t.Violations() {
 			// No question is about a property that the run leaves open, or about the moment in every
@@ -83,7 +83,7 @@ func TestCourse(t *testing.T) {
 	first, second := course[0].Lessons[0], course[0].Lessons[1]
 	kept := []string(nil)
 	s := &screen{t, NewModel(t.Context(), Options{
-		Subject: &timeline.Subject{Lab: made, Seed: 1}, Course: course, Lang: scenarios.English,
+		Subject: &stepper.Subject{Lab: made, Seed: 1}, Course: course, Lang: scenarios.English,
 		Keep: func(done []string) error { kept = done; return nil },
 	})}
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})

@@ -7,7 +7,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // lanes is the layout of a diagram line: one lane per node and one for the clients,
@@ -101,7 +101,7 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	}
 	clock, margin := "", " "
 	if l.time > 1 {
-		clock = strings.TrimSuffix(timeline.Seconds(m.t.Line().Time(step)), "s")
+		clock = strings.TrimSuffix(stepper.Seconds(m.t.Line().Time(step)), "s")
 	}
 	band := m.t.Line().BandAt(step)
 	if len(band.Cut) > 0 {
@@ -119,20 +119,20 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	switch {
 	case step == m.t.Step():
 		return m.theme.selected.Render(text + label)
-	case slices.ContainsFunc(m.t.Violations(), func(p timeline.Property) bool { return p.First == step }):
+	case slices.ContainsFunc(m.t.Violations(), func(p stepper.Property) bool { return p.First == step }):
 		return m.theme.violated.Render(text + fit(glyphViolated+" "+name, width-Columns(text)))
 	case step > m.t.Step():
 		return m.theme.faint.Render(text + label)
 	case past:
 		return m.theme.strong.Render(text + label)
-	case row.Mark == timeline.Faults || row.Mark == timeline.Stops:
+	case row.Mark == stepper.Faults || row.Mark == stepper.Stops:
 		return m.theme.fault.Render(text + label)
 	}
 	return text + label
 }
 
 // laneCells draws the lanes of one step.
-func (m *Model) laneCells(l *lanes, row *timeline.Row, band *timeline.Band) []rune {
+func (m *Model) laneCells(l *lanes, row *stepper.Row, band *stepper.Band) []rune {
 	cells := []rune(strings.Repeat(" ", (l.nodes+1)*l.lane))
 	for i := range l.nodes {
 		id := protocols.NodeID(i + 1)
@@ -148,14 +148,14 @@ func (m *Model) laneCells(l *lanes, row *timeline.Row, band *timeline.Band) []ru
 		}
 	}
 	switch from, to := l.at(row.From), l.at(row.Node); {
-	case row.Mark == timeline.Requests: // clients stand beside their nodes: no link is between them
+	case row.Mark == stepper.Requests: // clients stand beside their nodes: no link is between them
 		cells[to+1] = '◀'
 	case row.From != 0 && row.Node == 0:
 		cells[from+1] = '▶'
 	case row.From != 0 && from != to:
 		draw(cells, from, to)
 	}
-	if row.Mark != timeline.Faults || row.Node != 0 {
+	if row.Mark != stepper.Faults || row.Node != 0 {
 		cells[l.at(row.Node)] = row.Mark.Glyph()
 	}
 	return cells

@@ -1,4 +1,4 @@
-// Package tui is the stepper's screen: it shows a timeline (scenarios/timeline), and has
+// Package tui is the stepper's screen: it shows a timeline (scenarios/stepper), and has
 // the keys with which people walk through it and intervene.
 //
 // The Model is a Bubble Tea model: Update turns keys into calls of the timeline, and View

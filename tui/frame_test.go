@@ -11,7 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"pgregory.net/rapid"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // longScenario has more than 100,000 steps: a cluster of Zab under load.
@@ -30,7 +30,7 @@ func showLong(t rapid.TB, width, height int) *screen {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &screen{t, NewModel(context.Background(), Options{Subject: &timeline.Subject{Lab: made, Scenario: scenario, Seed: 1}})}
+	s := &screen{t, NewModel(context.Background(), Options{Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}})}
 	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
 	s.do(s.open())

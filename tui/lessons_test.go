@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -320,7 +320,7 @@ func TestEveryLessonIsForked(t *testing.T) {
 		seen := map[string]bool{}
 		for _, run := range scenario.Runs {
 			for _, entry := range run.Timeline {
-				say, ok := entry.Action.(language.Say)
+				say, ok := entry.Action.(spec.Say)
 				if !ok || !strings.HasPrefix(say.Text, "Try in") || seen[say.Text] {
 					continue
 				}

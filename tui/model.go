@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // Model is the screen and what it shows.
@@ -20,7 +20,7 @@ type Model struct {
 	ctx     context.Context
 	theme   theme
 	say     func(string) string // translates the program's own words
-	t       *timeline.Timeline  // nil while a lesson is being chosen, or executed
+	t       *stepper.Timeline   // nil while a lesson is being chosen, or executed
 	// glossary returns the terms, browsed says whether the user has been at the contents.
 	glossary func() ([]scenarios.Term, error)
 	browsed  bool
@@ -34,8 +34,8 @@ type Model struct {
 	zoomed       bool
 	scroll       map[panel]int
 
-	items    []timeline.Item // the inbox at the current step
-	itemsAt  timeline.Position
+	items    []stepper.Item // the inbox at the current step
+	itemsAt  stepper.Position
 	selected int
 	node     protocols.NodeID // whose inbox is shown; 0: of all nodes
 
@@ -54,8 +54,8 @@ type Model struct {
 	overlay overlay
 	message string
 	ended   string // what is said when the screen is left
-	facts   []timeline.Fact
-	factsAt timeline.Position
+	facts   []stepper.Fact
+	factsAt stepper.Position
 }
 
 // speeds are the playback speeds, in steps per second.
@@ -115,11 +115,11 @@ func (m *Model) stop() {
 // open opens the subject.
 func (m *Model) open() tea.Cmd {
 	subject, run := m.options.Subject, m.options.Run
-	open := func(ctx context.Context) (*timeline.Timeline, error) { return timeline.New(ctx, subject, run) }
+	open := func(ctx context.Context) (*stepper.Timeline, error) { return stepper.New(ctx, subject, run) }
 	return background(m, "executing "+subject.Scenario.Name, open, m.opened)
 }
 
-func (m *Model) opened(t *timeline.Timeline, err error) tea.Cmd {
+func (m *Model) opened(t *stepper.Timeline, err error) tea.Cmd {
 	switch {
 	case err != nil && m.browsed:
 		m.overlay, m.message = newContents(m), err.Error()
@@ -197,7 +197,7 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 }
 
 // judge judges a line beside any other work: its verdicts come a little later.
-func (m *Model) judge(l *timeline.Line) tea.Cmd {
+func (m *Model) judge(l *stepper.Line) tea.Cmd {
 	if l.Result() != nil {
 		return m.judged(l)
 	}
@@ -212,7 +212,7 @@ func (m *Model) judge(l *timeline.Line) tea.Cmd {
 }
 
 // judged tells what a branch changed, and goes to the first violation if the user asked for that.
-func (m *Model) judged(l *timeline.Line) tea.Cmd {
+func (m *Model) judged(l *stepper.Line) tea.Cmd {
 	switch {
 	case m.t == nil || m.t.Line() != l:
 	case m.options.At == AtViolation:
@@ -276,7 +276,7 @@ func (m *Model) opens() bool {
 func (m *Model) closes() bool { return m.t.Step() == m.t.Last() && m.filter == "" && m.t.Simulated() }
 
 // glance returns the facts about the nodes, cached like the inbox.
-func (m *Model) glance() []timeline.Fact {
+func (m *Model) glance() []stepper.Fact {
 	if m.factsAt != m.t.At() {
 		m.facts, m.factsAt = m.t.Glance(), m.t.At()
 	}
@@ -292,7 +292,7 @@ func (m *Model) attend(p panel) {
 }
 
 // inbox returns the items of the displayed inbox, cached while the position stays the same.
-func (m *Model) inbox() []timeline.Item {
+func (m *Model) inbox() []stepper.Item {
 	if m.itemsAt != m.t.At() {
 		m.items, m.itemsAt = m.t.Inbox(), m.t.At()
 		m.selected = 0
@@ -300,5 +300,5 @@ func (m *Model) inbox() []timeline.Item {
 	if m.node == 0 {
 		return m.items
 	}
-	return slices.DeleteFunc(slices.Clone(m.items), func(i timeline.Item) bool { return i.Node != m.node && i.Kind != timeline.Planned })
+	return slices.DeleteFunc(slices.Clone(m.items), func(i stepper.Item) bool { return i.Node != m.node && i.Kind != stepper.Planned })
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // column shows one node, or several with the same values.
@@ -68,15 +68,15 @@ func (m *Model) nodeLines(b box) []string {
 }
 
 // columns returns a column for each node or, if share is set, for each group of equal nodes.
-func (m *Model) columns(facts []timeline.Fact, share bool) []column {
+func (m *Model) columns(facts []stepper.Fact, share bool) []column {
 	var columns []column
 	for i := range facts[0].Values {
 		c, down := column{}, false
 		if names := m.t.Nodes(); len(names) == len(facts[0].Values) {
 			if c.name, down = names[i], m.t.Crashed(protocols.NodeID(i+1)); down {
-				c.sign = " " + string(timeline.Stops.Glyph())
+				c.sign = " " + string(stepper.Stops.Glyph())
 			} else if m.t.World().Nodes[i].Paused {
-				c.sign = " " + string(timeline.Pauses.Glyph())
+				c.sign = " " + string(stepper.Pauses.Glyph())
 			}
 		}
 		for _, f := range facts {

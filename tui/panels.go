@@ -10,8 +10,8 @@ import (
 
 	"charm.land/lipgloss/v2"
 
-	"quorumlab/protocols/state"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/protocols/codec"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/narrate"
 )
 
@@ -31,10 +31,10 @@ func (m *Model) inboxLines(b box) []string {
 	first := max(0, min(m.selected-rows/2, len(items)-rows))
 	var lines []string
 	for i := first; i < len(items) && len(lines) < rows; i++ {
-		_, why := items[i].Intervention(timeline.Deliver)
+		_, why := items[i].Intervention(stepper.Deliver)
 		when := strings.TrimRight(" "+m.say(items[i].In(m.t.Line().Time(m.t.Step()))), " ")
 		text := fit(items[i].Kind.Glyph()+" "+m.itemText(&items[i]), b.width-2-Columns(when)) + when
-		lines = append(lines, m.line(text, i == m.selected && m.focus == panelInbox, why != "" && items[i].Kind != timeline.Planned, b.width))
+		lines = append(lines, m.line(text, i == m.selected && m.focus == panelInbox, why != "" && items[i].Kind != stepper.Planned, b.width))
 	}
 	if foot == 0 {
 		return lines
@@ -42,14 +42,14 @@ func (m *Model) inboxLines(b box) []string {
 	lines = fill(lines, b.width, rows)
 	item := &items[m.selected]
 	about := cmp.Or(item.Detail, item.Name)
-	if _, why := item.Intervention(timeline.Deliver); why != "" {
+	if _, why := item.Intervention(stepper.Deliver); why != "" {
 		about = "× " + m.say(why)
 	}
 	return append(lines, fill(folded(m.say(string(item.Kind))+": "+m.say(about), b.width), b.width, foot)...)
 }
 
 // itemText names an item, after its source and destination.
-func (m *Model) itemText(i *timeline.Item) string {
+func (m *Model) itemText(i *stepper.Item) string {
 	name := m.t.World().Setup().Name
 	return strings.TrimPrefix(strings.TrimPrefix(name(i.From)+"→"+name(i.Node), "→")+" "+m.say(i.Name), " ")
 }
@@ -65,16 +65,16 @@ func (m *Model) inspectorLines(b box) []string {
 		return folded(m.say("This is the start: nothing has happened yet. l takes a step."), b.width)
 	}
 	l, row, whole := m.t.Line(), m.t.Row(m.t.Step()), narrate.Of(m.t.World().Setup())
-	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, timeline.Seconds(l.Time(row.Step)), m.say(row.Name))}
+	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, stepper.Seconds(l.Time(row.Step)), m.say(row.Name))}
 	if row.From != 0 && row.Node != 0 {
 		texts = append(texts, fmt.Sprintf("from %s to %s", whole.Node(row.From), whole.Node(row.Node)))
 	}
 	if row.Cause > 0 {
 		sent := l.Time(row.Cause)
-		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, timeline.Seconds(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, stepper.Seconds(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
 	}
 	if made.Node != 0 {
-		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.Node(made.Node), timeline.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.Node(made.Node), stepper.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
 	}
 	whole.Most = 0
 	for _, text := range append([]string{whole.Event(made)}, whole.Effects(made.Effects)...) {
@@ -92,13 +92,13 @@ func (m *Model) paragraphs(texts []string, width int) (lines []string) {
 }
 
 // itemLines shows an item of the inbox, and what can be done with it.
-func (m *Model) itemLines(b box, i *timeline.Item) []string {
+func (m *Model) itemLines(b box, i *stepper.Item) []string {
 	when := "does not happen in the next steps"
 	if i.Next > 0 {
-		when = fmt.Sprintf("happens at step %d, at %s", i.Next, timeline.Seconds(i.At))
+		when = fmt.Sprintf("happens at step %d, at %s", i.Next, stepper.Seconds(i.At))
 	}
 	lines := m.paragraphs([]string{m.say(string(i.Kind)) + ": " + m.itemText(i), when}, b.width)
-	for k, verb := range timeline.Verbs() {
+	for k, verb := range stepper.Verbs() {
 		if _, why := i.Intervention(verb); why != "" {
 			lines = append(lines, painted(m.theme.faint, hanging(fmt.Sprintf(" ×%-5s %s: %s", verbKeys[k], m.say(string(verb)), m.say(why)), b.width, 8))...)
 		} else {
@@ -115,8 +115,8 @@ func (m *Model) verdictLines(b box) []string {
 		return []string{m.say(beingJudged)}
 	}
 	var lines []string
-	order := []timeline.State{timeline.Violated, timeline.Open, timeline.Holds}
-	slices.SortStableFunc(all, func(a, b timeline.Property) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
+	order := []stepper.State{stepper.Violated, stepper.Open, stepper.Holds}
+	slices.SortStableFunc(all, func(a, b stepper.Property) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
 	styles := []lipgloss.Style{m.theme.violated, m.theme.faint, m.theme.holds}
 	for _, p := range all {
 		lines = append(lines, painted(styles[slices.Index(order, p.State)], folded(m.say(p.Line()), b.width))...)
@@ -137,7 +137,7 @@ func (m *Model) historyLines(b box) []string {
 		return []string{m.say("no client has sent a request yet")}
 	}
 	name := max(12, b.width*2/5)
-	width, first := max(4, b.width-name-1), slices.MinFunc(ops, func(a, b timeline.Operation) int { return a.Invoke - b.Invoke }).Invoke
+	width, first := max(4, b.width-name-1), slices.MinFunc(ops, func(a, b stepper.Operation) int { return a.Invoke - b.Invoke }).Invoke
 	place := func(at int) int { return (at - first) * (width - 1) / max(1, step-first) }
 	var lines []string
 	for _, o := range ops {
@@ -158,7 +158,7 @@ func (m *Model) historyLines(b box) []string {
 }
 
 // operationBar draws an operation from one column to another.
-func operationBar(o *timeline.Operation, from, to int) []rune {
+func operationBar(o *stepper.Operation, from, to int) []rune {
 	line, end := "─", '┤'
 	switch {
 	case o.Outcome == "":
@@ -175,8 +175,8 @@ func operationBar(o *timeline.Operation, from, to int) []rune {
 
 // diffCache keeps the last comparison.
 type diffCache struct {
-	at, base timeline.Position
-	changes  []state.Change
+	at, base stepper.Position
+	changes  []codec.Change
 }
 
 // bases lists what the world can be compared with; see Model.base.
@@ -198,15 +198,15 @@ func (m *Model) nextBase() {
 
 // compared returns where the world of the comparison is, and what it is called. A branch is
 // compared at the same time.
-func (m *Model) compared() (timeline.Position, string) {
+func (m *Model) compared() (stepper.Position, string) {
 	here := m.t.At()
 	if p, marked := m.t.Marks[m.base]; marked {
 		return p, "mark " + m.base
 	}
 	if l := m.t.Named(m.base); l != nil {
-		return timeline.Position{Line: l, Step: l.StepAt(here.Line.Time(here.Step) + 1)}, l.Name
+		return stepper.Position{Line: l, Step: l.StepAt(here.Line.Time(here.Step) + 1)}, l.Name
 	}
-	return timeline.Position{Line: here.Line, Step: here.Step - 1}, "the step before"
+	return stepper.Position{Line: here.Line, Step: here.Step - 1}, "the step before"
 }
 
 // differenceLines shows what differs, with signs and words as well as colours.
@@ -218,12 +218,12 @@ func (m *Model) differenceLines(b box) (lines []string) {
 	if m.diff.at != m.t.At() || m.diff.base != base {
 		m.diff = diffCache{m.t.At(), base, m.t.Difference(base)}
 	}
-	styles := map[state.Kind]lipgloss.Style{state.Added: m.theme.holds, state.Removed: m.theme.fault, state.Changed: m.theme.changed}
+	styles := map[codec.Kind]lipgloss.Style{codec.Added: m.theme.holds, codec.Removed: m.theme.fault, codec.Changed: m.theme.changed}
 	for _, c := range m.diff.changes {
 		if len(lines) > m.scroll[b.panel]+b.height { // the rest is out of sight
 			break
 		}
-		lines = append(lines, painted(styles[c.Kind], hanging(timeline.Change(c), b.width, 2))...)
+		lines = append(lines, painted(styles[c.Kind], hanging(stepper.Change(c), b.width, 2))...)
 	}
 	if lines == nil {
 		return []string{m.say("no differences")}

@@ -8,7 +8,7 @@ import (
 	"regexp"
 	"strings"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // The size of a character cell in a picture, in pixels.
@@ -22,7 +22,7 @@ var trueColour = regexp.MustCompile(`38;2;(\d+);(\d+);(\d+)`)
 // Picture writes the screen that the options open, 80 by 24 characters, as SVG.
 func Picture(ctx context.Context, w io.Writer, options Options) error {
 	m := NewModel(ctx, options)
-	t, err := timeline.Judged(ctx, options.Subject, options.Run)
+	t, err := stepper.Judged(ctx, options.Subject, options.Run)
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 )
 
@@ -153,7 +153,7 @@ func (m *Model) withItem(key string) tea.Cmd {
 	case len(m.inbox()) <= m.selected:
 		m.message = "no events are pending"
 	default:
-		return m.do(m.inbox()[m.selected].Intervention(timeline.Verbs()[slices.Index(verbKeys, key)]))
+		return m.do(m.inbox()[m.selected].Intervention(stepper.Verbs()[slices.Index(verbKeys, key)]))
 	}
 	return nil
 }
@@ -177,7 +177,7 @@ func (m *Model) do(intervention trace.Intervention, why string) tea.Cmd {
 }
 
 // execute makes a branch in the background.
-func (m *Model) execute(p timeline.Position, intervention trace.Intervention) tea.Cmd {
+func (m *Model) execute(p stepper.Position, intervention trace.Intervention) tea.Cmd {
 	return background(m, "executing the branch", m.t.Draft(p, intervention).Execute, m.adopt)
 }
 
@@ -188,14 +188,14 @@ func (m *Model) showRun(run int) tea.Cmd {
 		t.Adopt(l)
 		return m.search()
 	}
-	draft := func(ctx context.Context) (*timeline.Line, error) { return t.DraftRun(ctx, run) }
+	draft := func(ctx context.Context) (*stepper.Line, error) { return t.DraftRun(ctx, run) }
 	return background(m, "executing "+t.Scenario.Runs[run].Name, draft, m.adopt)
 }
 
 // adopt goes to a line that was executed.
-func (m *Model) adopt(l *timeline.Line, err error) tea.Cmd {
+func (m *Model) adopt(l *stepper.Line, err error) tea.Cmd {
 	if err != nil {
-		if m.message = err.Error(); errors.Is(err, timeline.ErrImpossible) {
+		if m.message = err.Error(); errors.Is(err, stepper.ErrImpossible) {
 			m.message = "nothing happens: " + m.message
 		}
 		return nil

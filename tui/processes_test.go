@@ -11,7 +11,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // brokenRegister is a run of a register of which each server keeps its own copy.
@@ -25,7 +25,7 @@ var brokenRegister = explore.Trace{
 // showModel opens that run on a screen of a size.
 func showModel(t *testing.T, width, height int) *screen {
 	t.Helper()
-	var subject *timeline.Subject
+	var subject *stepper.Subject
 	for _, entry := range reference.All() {
 		if entry.Name != brokenRegister.Model {
 			continue
@@ -36,13 +36,13 @@ func showModel(t *testing.T, width, height int) *screen {
 		}
 		run := brokenRegister
 		run.Parameters = values
-		if subject, err = timeline.NewChecked(nil, model, &run); err != nil {
+		if subject, err = stepper.NewChecked(nil, model, &run); err != nil {
 			t.Fatal(err)
 		}
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
 		Subject: subject,
-		Again: func(t *timeline.Timeline) string {
+		Again: func(t *stepper.Timeline) string {
 			return fmt.Sprint("again ", t.Line().Run.Name, " ", t.Origin().Step)
 		},
 	})}

@@ -15,8 +15,8 @@ import (
 
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden screens")
@@ -43,14 +43,14 @@ func show(t rapid.TB, scenario string, run, width, height int) *screen {
 	return showScenario(t, shipped, run, width, height)
 }
 
-func showScenario(t rapid.TB, scenario *language.Scenario, run, width, height int) *screen {
+func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *screen {
 	t.Helper()
 	made, err := lab()
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
-		Subject: &timeline.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: scenarios.English,
+		Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: scenarios.English,
 	})}
 	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})

@@ -9,13 +9,13 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // Options is what the stepper is to show, and where.
 type Options struct {
 	// Subject has no scenario if the contents are shown first.
-	Subject *timeline.Subject
+	Subject *stepper.Subject
 	Run     int // the run shown first
 	// At is the initial step, or AtViolation; "": the start.
 	At string
@@ -28,7 +28,7 @@ type Options struct {
 	// Verify checks a trace, in the background; nil if there is none.
 	Verify func(context.Context) error
 	// Again returns the command line that opens the current position.
-	Again func(*timeline.Timeline) string
+	Again func(*stepper.Timeline) string
 	// In and Out are the terminal.
 	In  io.Reader
 	Out io.Writer

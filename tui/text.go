@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // textMax is where a line of Text is cut, in characters.
@@ -15,7 +15,7 @@ const textMax = 800
 
 // Text writes a line of a timeline as plain text, one line per event, with narration and
 // violations in their places. The line must be judged.
-func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
+func Text(w io.Writer, t *stepper.Timeline, l *stepper.Line) error {
 	out, title := bufio.NewWriter(w), l.Name // the writer keeps the first error
 	if l.Run.Title != "" {
 		title += ": " + l.Run.Title
@@ -25,7 +25,7 @@ func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
 	}
 	fmt.Fprintln(out, title)
 	event := func(number string, at time.Duration, sign, text string) {
-		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, timeline.Seconds(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
+		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, stepper.Seconds(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
 	}
 	cues, violations := l.Cues(), l.Violations()
 	tell := func(step int) {
@@ -47,6 +47,6 @@ func Text(w io.Writer, t *timeline.Timeline, l *timeline.Line) error {
 		event(fmt.Sprint(row.Step), l.Time(row.Step), string(row.Mark.Glyph()), row.Text)
 		tell(row.Step)
 	}
-	fmt.Fprintf(out, "%d steps, %s of virtual time\n", l.Len(), timeline.Seconds(l.Until()))
+	fmt.Fprintf(out, "%d steps, %s of virtual time\n", l.Len(), stepper.Seconds(l.Until()))
 	return out.Flush()
 }

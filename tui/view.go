@@ -8,7 +8,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // View implements tea.Model.
@@ -61,7 +61,7 @@ func (m *Model) status() string {
 	if sum, known := m.t.Hashed(); known {
 		hash = fmt.Sprintf("%08x", uint32(sum>>32))
 	}
-	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), timeline.Seconds(l.Time(step)), hash)
+	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), stepper.Seconds(l.Time(step)), hash)
 	switch {
 	case m.playing:
 		right = fmt.Sprintf(" ▶ %d/s", speeds[m.speed]) + right
@@ -210,12 +210,12 @@ func (m *Model) verdictLine() string {
 	linear := ""
 	for _, p := range all {
 		switch p.State {
-		case timeline.Holds:
+		case stepper.Holds:
 			holds++
 			if p.Property == scenarios.Linearizable {
 				linear = m.say("  linearizable so far")
 			}
-		case timeline.Violated:
+		case stepper.Violated:
 			if name := glyphViolated + " " + m.say(p.Property); !slices.Contains(violated, name) {
 				violated = append(violated, name)
 			}

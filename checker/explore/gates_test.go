@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
-	"quorumlab/checker/explore/world"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
@@ -222,7 +222,7 @@ func checkRun(t *testing.T, m explore.Model, f explore.Finding) {
 	if !explore.Breaks(m, path, explore.PropertyNamed(m, f.Property.Name)) {
 		t.Errorf("%s: the run made again does not hit it", f.Property.Name)
 	}
-	if w, ok := m.(*world.Model); ok {
+	if w, ok := m.(*nodes.Model); ok {
 		if err := w.Replay(path); err != nil {
 			t.Errorf("%s: in the simulator: %v", f.Property.Name, err)
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"quorumlab/checker/cycles"
+	"quorumlab/checker/internal/cycles"
 	"quorumlab/checker/verdict"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 )
 
 // Share is how many of how many.
@@ -53,8 +53,8 @@ func (s Share) String() string {
 
 // SideShare is the answered share of one kind of operation on one side.
 type SideShare struct {
-	Side string      `json:"side"`
-	Kind linear.Kind `json:"kind"`
+	Side string       `json:"side"`
+	Kind history.Kind `json:"kind"`
 	Share
 }
 
@@ -169,7 +169,7 @@ func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 	}
 	answered := 0
 	for i := range ops {
-		if ops[i].Begun && ops[i].Outcome == linear.OK && during.Contains(ops[i].Return) {
+		if ops[i].Begun && ops[i].Outcome == history.OK && during.Contains(ops[i].Return) {
 			answered++
 		}
 	}
@@ -190,7 +190,7 @@ func Errors(ops []Operation, during Window) []ErrorCount {
 	var counts []ErrorCount
 	for i := range ops {
 		op := &ops[i]
-		if !op.Begun || op.Outcome == linear.OK || !during.Contains(op.Invoke) {
+		if !op.Begun || op.Outcome == history.OK || !during.Contains(op.Invoke) {
 			continue
 		}
 		name := cmp.Or(op.Error, "unknown")
@@ -199,7 +199,7 @@ func Errors(ops []Operation, during Window) []ErrorCount {
 			at = len(counts)
 			counts = append(counts, ErrorCount{Error: name})
 		}
-		if op.Outcome == linear.Fail {
+		if op.Outcome == history.Fail {
 			counts[at].Fail++
 		} else {
 			counts[at].Info++
@@ -222,7 +222,7 @@ func SortErrors(counts []ErrorCount) {
 func Failover(ops []Operation, fault Window, counts func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
-		if !op.Begun || op.Outcome != linear.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !counts(op) {
+		if !op.Begun || op.Outcome != history.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !counts(op) {
 			continue
 		}
 		if took := op.Return - fault.From; !ok || took < after {

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 )
 
 // Level is how far apart copies are, from an instant on.
@@ -20,7 +20,7 @@ type Level struct {
 // that changes. keepers names the nodes that keep each relevant key; a down node does not
 // count, and a running node that lacks a value that others have differs from them.
 func Divergence(holdings []Holding, keepers map[string][]string) []Level {
-	held := map[string]map[string]linear.Value{} // by key and node
+	held := map[string]map[string]history.Value{} // by key and node
 	up := map[string]bool{}
 	var levels []Level
 	for i, h := range holdings {
@@ -31,7 +31,7 @@ func Divergence(holdings []Holding, keepers map[string][]string) []Level {
 			}
 		} else {
 			if held[h.Key] == nil {
-				held[h.Key] = map[string]linear.Value{}
+				held[h.Key] = map[string]history.Value{}
 			}
 			held[h.Key][h.Node] = h.Value
 		}
@@ -50,8 +50,8 @@ func Divergence(holdings []Holding, keepers map[string][]string) []Level {
 }
 
 // apart counts the values of a key held by its running keepers, minus one.
-func apart(keepers []string, held map[string]linear.Value, up map[string]bool) int {
-	var values []linear.Value
+func apart(keepers []string, held map[string]history.Value, up map[string]bool) int {
+	var values []history.Value
 	for _, node := range keepers {
 		if v := held[node]; up[node] && !slices.Contains(values, v) {
 			values = append(values, v)
@@ -91,18 +91,18 @@ func Most(levels []Level, during Window) int {
 
 // Quiet returns the keys not written from an instant on: those for which it makes sense to
 // ask when their copies converge.
-func Quiet(history linear.History, from int64) map[string]bool {
+func Quiet(ops history.History, from int64) map[string]bool {
 	quiet := map[string]bool{}
-	for i := range history {
-		if op := &history[i]; op.Kind == linear.Write && op.Outcome != linear.Fail {
+	for i := range ops {
+		if op := &ops[i]; op.Kind == history.Write && op.Outcome != history.Fail {
 			quiet[op.Key] = true
 		}
 	}
-	for i := range history {
-		op := &history[i]
-		if op.Kind != linear.Read && op.Outcome != linear.Fail && op.Invoke >= from {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind != history.Read && op.Outcome != history.Fail && op.Invoke >= from {
 			quiet[op.Key] = false
-			if op.Kind == linear.Transfer {
+			if op.Kind == history.Transfer {
 				quiet[op.To] = false
 			}
 		}
@@ -113,23 +113,23 @@ func Quiet(history linear.History, from int64) map[string]bool {
 // LostReads returns the IDs of acknowledged writes that were never overwritten yet are
 // missing from the last read of their key, begun after all writes to it were over: the lost
 // updates that clients can detect. of is the number of writes that such a read can check.
-func LostReads(history linear.History) (lost []int, of int) {
-	last := map[string]*linear.Operation{}
-	for i := range history {
-		op := &history[i]
-		if l := last[op.Key]; op.Kind == linear.Read && op.Outcome == linear.OK && (l == nil || op.Invoke > l.Invoke) {
+func LostReads(ops history.History) (lost []int, of int) {
+	last := map[string]*history.Operation{}
+	for i := range ops {
+		op := &ops[i]
+		if l := last[op.Key]; op.Kind == history.Read && op.Outcome == history.OK && (l == nil || op.Invoke > l.Invoke) {
 			last[op.Key] = op
 		}
 	}
-	for i := range history {
-		op := &history[i]
+	for i := range ops {
+		op := &ops[i]
 		read := last[op.Key]
-		if op.Kind != linear.Write || op.Outcome != linear.OK || read == nil || read.Invoke <= op.Return {
+		if op.Kind != history.Write || op.Outcome != history.OK || read == nil || read.Invoke <= op.Return {
 			continue
 		}
-		alone := !slices.ContainsFunc(history, func(o linear.Operation) bool {
-			changes := o.Kind != linear.Read && o.Outcome != linear.Fail && (o.Key == op.Key || o.To == op.Key)
-			return changes && o.ID != op.ID && (o.Outcome == linear.Info || o.Return >= op.Invoke)
+		alone := !slices.ContainsFunc(ops, func(o history.Operation) bool {
+			changes := o.Kind != history.Read && o.Outcome != history.Fail && (o.Key == op.Key || o.To == op.Key)
+			return changes && o.ID != op.ID && (o.Outcome == history.Info || o.Return >= op.Invoke)
 		})
 		if !alone {
 			continue

@@ -13,5 +13,5 @@
 // NaN.
 //
 // The package is pure: no clock, no randomness, no input or output. Of this
-// module it may import checker/linear.
+// module it may import checker/history.
 package measure

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 )
 
@@ -16,13 +16,13 @@ const ms = int64(time.Millisecond)
 
 // op makes an operation of the side and kind given, to start at intended, and
 // answered ok took after that.
-func op(id int, side string, kind linear.Kind, intended, took int64) measure.Operation {
-	return measure.Operation{Intended: intended, Begun: true, Operation: linear.Operation{
-		ID: id, Side: side, Kind: kind, Invoke: intended, Return: intended + took, Outcome: linear.OK,
+func op(id int, side string, kind history.Kind, intended, took int64) measure.Operation {
+	return measure.Operation{Intended: intended, Begun: true, Operation: history.Operation{
+		ID: id, Side: side, Kind: kind, Invoke: intended, Return: intended + took, Outcome: history.OK,
 	}}
 }
 
-func failed(o measure.Operation, outcome linear.Outcome, why string) measure.Operation {
+func failed(o measure.Operation, outcome history.Outcome, why string) measure.Operation {
 	o.Outcome, o.Error = outcome, why
 	return o
 }
@@ -30,13 +30,13 @@ func failed(o measure.Operation, outcome linear.Outcome, why string) measure.Ope
 // Every operation that was due while a fault lasted counts, and nothing else does.
 func TestAvailability(t *testing.T) {
 	queued := func(id int, intended int64) measure.Operation {
-		return measure.Operation{Operation: linear.Operation{ID: id, Side: "cut", Kind: linear.Write}, Intended: intended}
+		return measure.Operation{Operation: history.Operation{ID: id, Side: "cut", Kind: history.Write}, Intended: intended}
 	}
 	isolated := make([]measure.Operation, 40) // a client that waits for its first answer until the end
 	for i := range isolated {
 		isolated[i] = queued(i+1, int64(100+i)*ms)
 	}
-	late := op(1, "cut", linear.Write, 150*ms, 60*ms)
+	late := op(1, "cut", history.Write, 150*ms, 60*ms)
 	late.Invoke = 205 * ms // the answer to the one before came with the heal
 	for _, c := range []struct {
 		name   string
@@ -45,30 +45,30 @@ func TestAvailability(t *testing.T) {
 		want   []measure.SideShare
 	}{
 		{"what is due before or after the fault does not count", []measure.Operation{
-			op(1, "a", linear.Read, 99*ms, ms), op(2, "a", linear.Read, 100*ms, ms), op(3, "a", linear.Read, 201*ms, ms),
-		}, nil, []measure.SideShare{{"a", linear.Read, measure.Share{Answered: 1, Of: 1}}}},
+			op(1, "a", history.Read, 99*ms, ms), op(2, "a", history.Read, 100*ms, ms), op(3, "a", history.Read, 201*ms, ms),
+		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}}},
 		{"in time or too late, refused or unknown", []measure.Operation{
-			op(1, "a", linear.Read, 100*ms, 10*ms), op(2, "a", linear.Read, 110*ms, 11*ms),
-			failed(op(3, "b", linear.Write, 130*ms, ms), linear.Fail, "no-quorum"), failed(op(4, "b", linear.Write, 140*ms, ms), linear.Info, "timeout"),
-		}, nil, []measure.SideShare{{"a", linear.Read, measure.Share{Answered: 1, Of: 2}}, {"b", linear.Write, measure.Share{Of: 2}}}},
-		{"forty on an isolated side, of which one is ever begun", isolated, nil, []measure.SideShare{{"cut", linear.Write, measure.Share{Of: 40}}}},
-		{"due during the fault, begun after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", linear.Write, measure.Share{Of: 1}}}},
-		{"an answer that the heal brought says nothing", []measure.Operation{op(1, "cut", linear.Read, 195*ms, 6*ms)}, nil, nil},
+			op(1, "a", history.Read, 100*ms, 10*ms), op(2, "a", history.Read, 110*ms, 11*ms),
+			failed(op(3, "b", history.Write, 130*ms, ms), history.Fail, "no-quorum"), failed(op(4, "b", history.Write, 140*ms, ms), history.Info, "timeout"),
+		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 2}}, {"b", history.Write, measure.Share{Of: 2}}}},
+		{"forty on an isolated side, of which one is ever begun", isolated, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Of: 40}}}},
+		{"due during the fault, begun after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Of: 1}}}},
+		{"an answer that the heal brought says nothing", []measure.Operation{op(1, "cut", history.Read, 195*ms, 6*ms)}, nil, nil},
 		{"nor does what the end left no time for", []measure.Operation{queued(1, 295*ms)}, []measure.Window{{From: 200 * ms, To: 300 * ms}}, nil},
 		{"the healthy time between two faults does not count", []measure.Operation{
-			op(1, "a", linear.Read, 10*ms, ms), op(2, "a", linear.Read, 50*ms, ms), op(3, "a", linear.Read, 100*ms, ms),
-		}, []measure.Window{{From: 90 * ms, To: 120 * ms}, {From: 0, To: 20 * ms}}, []measure.SideShare{{"a", linear.Read, measure.Share{Answered: 2, Of: 2}}}},
+			op(1, "a", history.Read, 10*ms, ms), op(2, "a", history.Read, 50*ms, ms), op(3, "a", history.Read, 100*ms, ms),
+		}, []measure.Window{{From: 90 * ms, To: 120 * ms}, {From: 0, To: 20 * ms}}, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 2, Of: 2}}}},
 		{
 			"a pause shorter than the deadline does",
-			[]measure.Operation{op(1, "a", linear.Read, 25*ms, ms)},
+			[]measure.Operation{op(1, "a", history.Read, 25*ms, ms)},
 			[]measure.Window{{From: 0, To: 20 * ms}, {From: 29 * ms, To: 40 * ms}},
-			[]measure.SideShare{{"a", linear.Read, measure.Share{Answered: 1, Of: 1}}},
+			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}},
 		},
 		{
 			"a fault without a duration is not over",
-			[]measure.Operation{op(1, "a", linear.Read, 25*ms, ms), op(2, "a", linear.Read, 5*ms, ms)},
+			[]measure.Operation{op(1, "a", history.Read, 25*ms, ms), op(2, "a", history.Read, 5*ms, ms)},
 			[]measure.Window{{From: 20 * ms, To: 20 * ms}},
-			[]measure.SideShare{{"a", linear.Read, measure.Share{Answered: 1, Of: 1}}},
+			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}},
 		},
 	} {
 		if c.faults == nil {
@@ -100,11 +100,11 @@ func TestGilbertLynch(t *testing.T) {
 
 func TestGoodputAndErrors(t *testing.T) {
 	ops := []measure.Operation{
-		op(1, "", linear.Read, 0, 100*ms), op(2, "", linear.Read, 0, 400*ms), op(3, "", linear.Read, 0, 900*ms),
-		failed(op(4, "", linear.Write, 10*ms, ms), linear.Fail, "no-quorum"),
-		failed(op(5, "", linear.Write, 20*ms, ms), linear.Info, "timeout"),
-		failed(op(6, "", linear.Write, 30*ms, ms), linear.Info, "timeout"),
-		failed(op(7, "", linear.Write, 600*ms, ms), linear.Fail, "conflict"), // after the window
+		op(1, "", history.Read, 0, 100*ms), op(2, "", history.Read, 0, 400*ms), op(3, "", history.Read, 0, 900*ms),
+		failed(op(4, "", history.Write, 10*ms, ms), history.Fail, "no-quorum"),
+		failed(op(5, "", history.Write, 20*ms, ms), history.Info, "timeout"),
+		failed(op(6, "", history.Write, 30*ms, ms), history.Info, "timeout"),
+		failed(op(7, "", history.Write, 600*ms, ms), history.Fail, "conflict"), // after the window
 	}
 	during := measure.Window{From: 0, To: 500 * ms}
 	if rate, ok := measure.Goodput(ops, during); !ok || rate != 4 {
@@ -161,10 +161,10 @@ func TestSlope(t *testing.T) {
 func TestFailover(t *testing.T) {
 	fault := measure.Window{From: 100 * ms, To: 300 * ms}
 	ops := []measure.Operation{
-		op(1, "majority", linear.Write, 90*ms, 20*ms),  // began before the fault
-		op(2, "minority", linear.Write, 110*ms, 5*ms),  // not the side asked for
-		op(3, "majority", linear.Write, 120*ms, 60*ms), // returns 80 ms after the fault
-		op(4, "majority", linear.Write, 150*ms, 10*ms), // returns 60 ms after the fault
+		op(1, "majority", history.Write, 90*ms, 20*ms),  // began before the fault
+		op(2, "minority", history.Write, 110*ms, 5*ms),  // not the side asked for
+		op(3, "majority", history.Write, 120*ms, 60*ms), // returns 80 ms after the fault
+		op(4, "majority", history.Write, 150*ms, 10*ms), // returns 60 ms after the fault
 	}
 	majority := func(o *measure.Operation) bool { return o.Side == "majority" }
 	if after, ok := measure.Failover(ops, fault, majority); !ok || after != 60*ms {
@@ -182,9 +182,9 @@ func TestRecovery(t *testing.T) {
 	var ops []measure.Operation
 	for i := range int64(100) { // one each 100 ms, for 10 s
 		at := i * 100 * ms
-		o := op(int(i), "", linear.Read, at, deadline)
+		o := op(int(i), "", history.Read, at, deadline)
 		if at >= 2*second && at < 5500*ms {
-			o = op(int(i), "", linear.Read, at, deadline+1)
+			o = op(int(i), "", history.Read, at, deadline+1)
 		}
 		ops = append(ops, o)
 	}
@@ -193,14 +193,14 @@ func TestRecovery(t *testing.T) {
 		t.Errorf("recovery took %d ms, want 1400", after/ms)
 	}
 	for i := 70; i <= 71; i++ { // a relapse: 18 of 20 are not 95 %
-		ops[i] = op(i, "", linear.Read, int64(i)*100*ms, deadline+1)
+		ops[i] = op(i, "", history.Read, int64(i)*100*ms, deadline+1)
 	}
 	if after, ok := measure.Recovery(ops, before, fault, 10*second, deadline); !ok || after != 3100*ms {
 		t.Errorf("with a relapse at 7 s recovery took %d ms, want 3100", after/ms)
 	}
 	for i := range ops {
 		if ops[i].Intended >= 9*second {
-			ops[i] = op(i, "", linear.Read, ops[i].Intended, deadline+1)
+			ops[i] = op(i, "", history.Read, ops[i].Intended, deadline+1)
 		}
 	}
 	if after, ok := measure.Recovery(ops, before, fault, 10*second, deadline); ok {

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 )
 
 // Operation is one operation that a client was to do.
 type Operation struct {
-	linear.Operation
+	history.Operation
 	// Intended is its intended start time or, if that is unknown, its Invoke.
 	Intended int64
 	// Begun is false if the history ended before its client got to it. Then only Intended,
@@ -23,18 +23,18 @@ func (o *Operation) answered(deadline int64) bool {
 }
 
 // Served reports whether an operation got an answer based on the data.
-func Served(op *linear.Operation) bool {
-	return op.Outcome == linear.OK || op.Outcome == linear.Fail && op.Error == Declined
+func Served(op *history.Operation) bool {
+	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
 // unsettled reports whether the history ends too early to say that it was not
 // answered in time.
 func (o *Operation) unsettled(deadline, end int64) bool {
-	return end-o.Intended < deadline && (!o.Begun || o.Return == linear.Never)
+	return end-o.Intended < deadline && (!o.Begun || o.Return == history.Never)
 }
 
 // Of returns the operations of a history, by actual start: the intended start is unknown.
-func Of(history linear.History) []Operation {
+func Of(history history.History) []Operation {
 	ops := make([]Operation, 0, len(history))
 	for _, op := range history {
 		ops = append(ops, Operation{Operation: op, Intended: op.Invoke, Begun: true})
@@ -65,7 +65,7 @@ type Holding struct {
 	At    int64
 	Node  string
 	Key   string // "": Down
-	Value linear.Value
+	Value history.Value
 	Down  bool
 }
 

@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 )
 
 // Read describes how stale the result of a read was.
@@ -30,20 +30,20 @@ type Read struct {
 // returned, or had been read. So it errs in the store's favor: of two concurrent writes
 // neither counts as newer. Reads whose value has an ambiguous origin (two writes wrote it)
 // are left out, and so are keys that transfers or appends change.
-func Staleness(history linear.History) []Read {
+func Staleness(ops history.History) []Read {
 	keys := map[string]*keyHistory{}
-	for i := range history {
-		op := &history[i]
+	for i := range ops {
+		op := &ops[i]
 		at(keys, op.Key).take(op)
-		if op.Kind == linear.Transfer {
+		if op.Kind == history.Transfer {
 			at(keys, op.To).murky = true
 		}
 	}
 	var reads []Read
-	for i := range history {
-		op := &history[i]
+	for i := range ops {
+		op := &ops[i]
 		k := keys[op.Key]
-		if op.Kind != linear.Read || op.Outcome != linear.OK || k.murky {
+		if op.Kind != history.Read || op.Outcome != history.OK || k.murky {
 			continue
 		}
 		settled, known := k.settledOf(op.Out)
@@ -59,36 +59,36 @@ func Staleness(history linear.History) []Read {
 // keyHistory is what staleness needs to know of one key.
 type keyHistory struct {
 	murky  bool // values come from elsewhere than writes
-	acked  []*linear.Operation
-	writes map[linear.Value]int   // how many wrote it, initial values apart
-	effect map[linear.Value]int64 // when it had surely taken effect
+	acked  []*history.Operation
+	writes map[history.Value]int   // how many wrote it, initial values apart
+	effect map[history.Value]int64 // when it had surely taken effect
 }
 
 func at(keys map[string]*keyHistory, key string) *keyHistory {
 	if keys[key] == nil {
-		keys[key] = &keyHistory{writes: map[linear.Value]int{}, effect: map[linear.Value]int64{}}
+		keys[key] = &keyHistory{writes: map[history.Value]int{}, effect: map[history.Value]int64{}}
 	}
 	return keys[key]
 }
 
-func (k *keyHistory) take(op *linear.Operation) {
+func (k *keyHistory) take(op *history.Operation) {
 	switch {
-	case op.Kind == linear.Transfer || op.Kind == linear.Append:
+	case op.Kind == history.Transfer || op.Kind == history.Append:
 		k.murky = true
 	case op.Writes():
 		k.writes[op.In]++
-		if op.Outcome == linear.OK {
+		if op.Outcome == history.OK {
 			k.acked = append(k.acked, op)
 			k.tookEffect(op.In, op.Return)
 		}
-	case op.Kind == linear.Read && op.Outcome == linear.OK:
+	case op.Kind == history.Read && op.Outcome == history.OK:
 		for _, v := range op.Out.Values() {
 			k.tookEffect(v, op.Return)
 		}
 	}
 }
 
-func (k *keyHistory) tookEffect(v linear.Value, by int64) {
+func (k *keyHistory) tookEffect(v history.Value, by int64) {
 	if before, known := k.effect[v]; !known || by < before {
 		k.effect[v] = by
 	}
@@ -96,7 +96,7 @@ func (k *keyHistory) tookEffect(v linear.Value, by int64) {
 
 // settledOf returns the time by which the value read had definitely taken effect; for
 // siblings, the latest. An unwritten value always had.
-func (k *keyHistory) settledOf(v linear.Value) (int64, bool) {
+func (k *keyHistory) settledOf(v history.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
 	for _, v := range v.Values() {
 		switch k.writes[v] {
@@ -110,7 +110,7 @@ func (k *keyHistory) settledOf(v linear.Value) (int64, bool) {
 	return latest, true
 }
 
-func (k *keyHistory) judge(read *linear.Operation, settled int64) Read {
+func (k *keyHistory) judge(read *history.Operation, settled int64) Read {
 	r := Read{ID: read.ID, Since: -1, Seen: true}
 	for _, w := range k.acked {
 		if w.Return >= read.Invoke {
@@ -132,8 +132,8 @@ func (k *keyHistory) judge(read *linear.Operation, settled int64) Read {
 // acknowledged before the read began, in the version order an onlooker sees: the order in
 // which each value of a key was first held by some node. of is the number of reads whose
 // value is a version. It is the onlooker's k-staleness.
-func StaleByVersion(history linear.History, holdings []Holding) (stale, of int) {
-	versions := map[string][]linear.Value{}
+func StaleByVersion(ops history.History, holdings []Holding) (stale, of int) {
+	versions := map[string][]history.Value{}
 	for _, h := range holdings {
 		if !h.Down && !slices.Contains(versions[h.Key], h.Value) {
 			versions[h.Key] = append(versions[h.Key], h.Value)
@@ -144,18 +144,18 @@ func StaleByVersion(history linear.History, holdings []Holding) (stale, of int) 
 		place int
 	}
 	acks := map[string][]acked{}
-	for i := range history {
-		op := &history[i]
-		if op.Kind == linear.Write && op.Outcome == linear.OK {
+	for i := range ops {
+		op := &ops[i]
+		if op.Kind == history.Write && op.Outcome == history.OK {
 			if place := slices.Index(versions[op.Key], op.In); place >= 0 {
 				acks[op.Key] = append(acks[op.Key], acked{op.Return, place})
 			}
 		}
 	}
-	for i := range history {
-		op := &history[i]
+	for i := range ops {
+		op := &ops[i]
 		place := slices.Index(versions[op.Key], op.Out)
-		if op.Kind != linear.Read || op.Outcome != linear.OK || place < 0 {
+		if op.Kind != history.Read || op.Outcome != history.OK || place < 0 {
 			continue
 		}
 		of++

@@ -5,26 +5,26 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 )
 
-func write(id int, key, value string, invoke, ret int64) linear.Operation {
-	return linear.Operation{
-		ID: id, Key: key, Kind: linear.Write, In: linear.Some(value), Invoke: invoke, Return: ret, Outcome: linear.OK,
+func write(id int, key, value string, invoke, ret int64) history.Operation {
+	return history.Operation{
+		ID: id, Key: key, Kind: history.Write, In: history.Some(value), Invoke: invoke, Return: ret, Outcome: history.OK,
 	}
 }
 
-func read(id int, key, value string, invoke, ret int64) linear.Operation {
-	o := linear.Operation{ID: id, Key: key, Kind: linear.Read, Invoke: invoke, Return: ret, Outcome: linear.OK}
+func read(id int, key, value string, invoke, ret int64) history.Operation {
+	o := history.Operation{ID: id, Key: key, Kind: history.Read, Invoke: invoke, Return: ret, Outcome: history.OK}
 	if value != "" {
-		o.Out = linear.Some(value)
+		o.Out = history.Some(value)
 	}
 	return o
 }
 
 func TestStaleness(t *testing.T) {
-	history := linear.History{
+	history := history.History{
 		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), write(3, "x", "c", 40, 50),
 		read(4, "x", "a", 60, 61),                                                      // b and c are newer, b since 30
 		read(5, "x", "c", 60, 61),                                                      // fresh
@@ -52,14 +52,14 @@ func TestStaleness(t *testing.T) {
 // not that one was told.
 func TestStalenessOfWhatWasReadBefore(t *testing.T) {
 	lost := write(1, "x", "a", 0, 99)
-	lost.Outcome, lost.Error = linear.Info, "timeout"
-	history := linear.History{lost, read(2, "x", "a", 5, 10), write(3, "x", "b", 20, 30), read(4, "x", "a", 40, 41)}
-	got := measure.Staleness(history)
+	lost.Outcome, lost.Error = history.Info, "timeout"
+	ops := history.History{lost, read(2, "x", "a", 5, 10), write(3, "x", "b", 20, 30), read(4, "x", "a", 40, 41)}
+	got := measure.Staleness(ops)
 	if want := (measure.Read{ID: 4, K: 1, Age: 10, Since: 10}); got[1] != want {
 		t.Errorf("staleness of the second read is %+v, want %+v", got[1], want)
 	}
-	siblings := linear.History{
-		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+linear.Siblings+"b", 40, 41),
+	siblings := history.History{
+		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+history.Siblings+"b", 40, 41),
 	}
 	if got := measure.Staleness(siblings); got[0].K != 0 || !got[0].Seen {
 		t.Errorf("a read of both siblings is stale: %+v", got[0])
@@ -68,12 +68,12 @@ func TestStalenessOfWhatWasReadBefore(t *testing.T) {
 
 func TestStaleByVersion(t *testing.T) {
 	held := func(node, key, value string) measure.Holding {
-		return measure.Holding{Node: node, Key: key, Value: linear.Some(value)}
+		return measure.Holding{Node: node, Key: key, Value: history.Some(value)}
 	}
 	holdings := []measure.Holding{
 		held("n1", "x", "a"), held("n2", "x", "b"), held("n1", "x", "b"), held("n2", "x", "a"), {Node: "n1", Down: true},
 	}
-	history := linear.History{
+	history := history.History{
 		write(1, "x", "a", 0, 10), write(2, "x", "b", 5, 12), // concurrent, but an onlooker saw a first
 		read(3, "x", "a", 20, 21), read(4, "x", "b", 20, 21), read(5, "x", "z", 20, 21),
 	}
@@ -84,7 +84,7 @@ func TestStaleByVersion(t *testing.T) {
 
 func TestDivergence(t *testing.T) {
 	held := func(at int, node, value string) measure.Holding {
-		return measure.Holding{At: int64(at), Node: node, Key: "x", Value: linear.Some(value)}
+		return measure.Holding{At: int64(at), Node: node, Key: "x", Value: history.Some(value)}
 	}
 	keepers := map[string][]string{"x": {"n1", "n2", "n3"}}
 	holdings := []measure.Holding{
@@ -121,8 +121,8 @@ func TestDivergence(t *testing.T) {
 
 func TestQuietAndLost(t *testing.T) {
 	unknown := write(6, "u", "u", 5, 6)
-	unknown.Outcome = linear.Info
-	history := linear.History{
+	unknown.Outcome = history.Info
+	history := history.History{
 		write(1, "kept", "a", 0, 1), read(2, "kept", "a", 100, 101),
 		write(3, "lost", "b", 0, 1), read(4, "lost", "", 100, 101),
 		write(5, "u", "w", 0, 1), unknown, read(7, "u", "u", 100, 101), // may have been overwritten

@@ -13,7 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -31,9 +31,9 @@ func newLab(t testing.TB) *scenarios.Lab {
 	return lab
 }
 
-func shipped(t testing.TB, lab *scenarios.Lab, names ...string) []*language.Scenario {
+func shipped(t testing.TB, lab *scenarios.Lab, names ...string) []*spec.Scenario {
 	t.Helper()
-	var all []*language.Scenario
+	var all []*spec.Scenario
 	for _, name := range names {
 		scenario, err := lab.Shipped(name)
 		if err != nil {

@@ -3,7 +3,7 @@ package refine
 import (
 	"fmt"
 
-	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/sim"
@@ -14,8 +14,8 @@ import (
 const Property = "refines-zab-spec"
 
 // Description says in a sentence what it demands.
-func Description() checker.Description {
-	return checker.Description{
+func Description() invariant.Description {
+	return invariant.Description{
 		Name:     Property,
 		Sentence: "Every step of a node is a step of the specification Zab.tla, or changes nothing that the specification describes.",
 		Source:   "Apache ZooKeeper, zookeeper-specifications/protocol-spec/Zab.tla",

@@ -8,7 +8,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // echo is a node that answers at once.
@@ -22,7 +22,7 @@ func (*echo) Step(_ time.Duration, event protocols.Event, out *protocols.Effects
 
 // BenchmarkRequest asks the loop, from many goroutines, as the door does.
 func BenchmarkRequest(b *testing.B) {
-	codec, err := state.NewCodec()
+	codec, err := codec.NewCodec()
 	if err != nil {
 		b.Fatal(err)
 	}

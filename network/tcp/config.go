@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // Config is what a Driver runs, and with whom.
@@ -27,7 +27,7 @@ type Config struct {
 	// Node is fresh: it has yet to be given Recovered.
 	Node protocols.Node
 	// Codec knows all messages, and what they may carry.
-	Codec *state.Codec
+	Codec *codec.Codec
 	Disk  Disk
 	// Founding is what Found returned; its zero value stands for a node that never had a
 	// different disk. Label is where it is kept, nil if nowhere.

@@ -6,11 +6,11 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 func TestBadConfigurationsAreTold(t *testing.T) {
-	codec, err := state.NewCodec()
+	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -68,5 +68,5 @@
 // nor a handshake waits for a disk that hangs.
 //
 // The package knows no protocol by name: nodes, codecs and disks are passed in. Of this
-// module it may import protocols, protocols/state and network.
+// module it may import protocols, protocols/codec and network.
 package tcp

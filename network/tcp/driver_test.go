@@ -12,7 +12,7 @@ import (
 
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 func TestMessagesArriveInOrderBothWays(t *testing.T) {
@@ -114,7 +114,7 @@ func TestAMessageThatNoFrameHoldsBreaksTheStream(t *testing.T) {
 // alone starts the driver of a node without peers.
 func alone(t *testing.T, node protocols.Node, disk tcp.Disk, clock func() time.Duration) *tcp.Driver {
 	t.Helper()
-	codec, err := state.NewCodec()
+	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -251,7 +251,7 @@ func TestWhatIsKnownOfARequest(t *testing.T) {
 
 func TestRequestsAreBounded(t *testing.T) {
 	node := newPuppet()
-	codec, err := state.NewCodec()
+	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // FuzzHandshake: whatever a stranger says, it is understood as what it encodes to,
@@ -55,22 +55,22 @@ func FuzzHandshake(f *testing.F) {
 
 // FuzzFrames: a frame gives the messages that were put into it, or an error.
 func FuzzFrames(f *testing.F) {
-	codec, err := state.NewCodec(protocols.Requested{})
+	c, err := codec.NewCodec(protocols.Requested{})
 	if err != nil {
 		f.Fatal(err)
 	}
-	d := &Driver{config: Config{Codec: codec}, log: slog.New(slog.DiscardHandler), mailbox: newMailbox(0)}
+	d := &Driver{config: Config{Codec: c}, log: slog.New(slog.DiscardHandler), mailbox: newMailbox(0)}
 	s := &stream{peer: &peer{driver: d}}
 	out := outbox{frame: 1 << 10, most: 1 << 20}
 	for _, message := range []protocols.Message{"a", 7, nil, []byte("bytes")} {
-		if err := out.add(codec, message); err != nil {
+		if err := out.add(c, message); err != nil {
 			f.Fatal(err)
 		}
 	}
 	f.Add(out.frames[0][network.FrameHeader:])
 	f.Add([]byte{0, 0, 0, 9, 1})
 	type novelty struct{}
-	newer, err := state.NewCodec(novelty{}, protocols.Requested{})
+	newer, err := codec.NewCodec(novelty{}, protocols.Requested{})
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -93,7 +93,7 @@ func FuzzFrames(f *testing.F) {
 		again := outbox{frame: 1 << 20, most: 1 << 30}
 		var payload []byte
 		for _, message := range messages {
-			if err := again.add(codec, message); err != nil {
+			if err := again.add(c, message); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -110,7 +110,7 @@ func FuzzFrames(f *testing.F) {
 // What is queued is what comes out, in frames within the limit; and what is
 // refused leaves no trace.
 func TestOutbox(t *testing.T) {
-	codec, err := state.NewCodec()
+	codec, err := codec.NewCodec()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestOutbox(t *testing.T) {
 
 // BenchmarkDecodeFrame takes a full frame apart, as a stream does.
 func BenchmarkDecodeFrame(b *testing.B) {
-	codec, err := state.NewCodec(protocols.Requested{})
+	codec, err := codec.NewCodec(protocols.Requested{})
 	if err != nil {
 		b.Fatal(err)
 	}

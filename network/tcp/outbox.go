@@ -6,7 +6,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // A frame's payload is a sequence of messages, each preceded by its length, 32 bits, most
@@ -32,7 +32,7 @@ type outbox struct {
 }
 
 // add queues a message. An error leaves everything as it was.
-func (o *outbox) add(codec *state.Codec, message protocols.Message) error {
+func (o *outbox) add(codec *codec.Codec, message protocols.Message) error {
 	began := len(o.frames) == 0 || len(o.frames[len(o.frames)-1]) >= frameFull
 	if began {
 		o.frames = append(o.frames, o.fresh())

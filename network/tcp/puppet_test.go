@@ -14,7 +14,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // patience is how long a test waits for what must happen.
@@ -138,7 +138,7 @@ type lab struct {
 	limits  tcp.Limits
 	mesh    *proxy.Mesh
 	listen  map[protocols.NodeID]string
-	codec   *state.Codec
+	codec   *codec.Codec
 	nodes   map[protocols.NodeID]*puppet
 	drivers map[protocols.NodeID]*tcp.Driver
 	request uint64
@@ -155,7 +155,7 @@ func quick() tcp.Limits {
 
 func newLab(t testing.TB, nodes int, links protocols.LinkKind, change func(*tcp.Config)) *lab {
 	t.Helper()
-	codec, err := state.NewCodec(big{})
+	codec, err := codec.NewCodec(big{})
 	if err != nil {
 		t.Fatal(err)
 	}

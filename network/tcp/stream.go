@@ -14,7 +14,7 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // stream is a connection with a peer on which both have agreed: a goroutine reads,
@@ -185,7 +185,7 @@ func (s *stream) decode(frame []byte, messages []protocols.Message) ([]protocols
 // end, or nil if the message is a new one of a newer version, and dropped.
 func (s *stream) undecoded(why error) error {
 	d, from := s.peer.driver, s.peer.id
-	unknown, ok := errors.AsType[*state.UnknownTypeError](why)
+	unknown, ok := errors.AsType[*codec.UnknownTypeError](why)
 	switch {
 	case !ok:
 		return fmt.Errorf("the peer sent no message of this format: %w", why)

@@ -13,7 +13,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // letter is a message as this version knows it.
@@ -42,7 +42,7 @@ func versions(t *testing.T) (l *lab, newLetter func(text string, content any) pr
 			c.Log = slog.New(slog.NewTextHandler(said, nil))
 		}
 		var err error
-		if c.Codec, err = state.NewCodec(types...); err != nil {
+		if c.Codec, err = codec.NewCodec(types...); err != nil {
 			t.Fatal(err)
 		}
 	})

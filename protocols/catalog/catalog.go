@@ -12,17 +12,17 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit/paxoscommit"
+	"quorumlab/protocols/commit/threepc"
+	"quorumlab/protocols/commit/twopc"
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/paxos"
-	"quorumlab/protocols/paxoscommit"
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/protocols/raft"
 	"quorumlab/protocols/recipes"
-	"quorumlab/protocols/threepc"
-	"quorumlab/protocols/twopc"
 	"quorumlab/protocols/zab"
 	"quorumlab/protocols/zookeeper"
 )
@@ -123,7 +123,7 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 // lab's state machine puts where the contract says Node, Message, Record, Command, Result or
 // Note.Value, and of every Watcher. They are for state.NewCodec; a type may occur twice.
 func (c Catalog) Types() []any {
-	types := append(machine.Types(), recipes.Types()...)
+	types := append(kv.Types(), recipes.Types()...)
 	for _, protocol := range c {
 		types = append(types, protocol.Types...)
 		for _, i := range protocol.Invariants {

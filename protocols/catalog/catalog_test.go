@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state/statetest"
+	"quorumlab/protocols/codec/codectest"
+	"quorumlab/protocols/kv"
 )
 
 func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
@@ -35,7 +35,7 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 			t.Fatal(err)
 		}
 		node, err := protocol.New(protocols.Config{
-			Self: 2, Nodes: []protocols.NodeID{1, 2, 3}, Machine: machine.For(protocol, nil)(), Tick: time.Second, Parameters: filled,
+			Self: 2, Nodes: []protocols.NodeID{1, 2, 3}, Machine: kv.For(protocol, nil)(), Tick: time.Second, Parameters: filled,
 		})
 		if err != nil {
 			t.Fatalf("%s with its defaults: %v", protocol.Name, err)
@@ -105,7 +105,7 @@ func TestParameters(t *testing.T) {
 
 // Random states, messages and records of every protocol are cloned, encoded,
 // decoded, compared and shown as package state promises.
-func TestTypesOfAllProtocolsArePlainData(t *testing.T) { statetest.Check(t, All().Types()...) }
+func TestTypesOfAllProtocolsArePlainData(t *testing.T) { codectest.Check(t, All().Types()...) }
 
 func TestValidate(t *testing.T) {
 	for want, change := range map[string]func(*protocols.Protocol){

@@ -9,10 +9,10 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/primarybackup"
-	"quorumlab/protocols/state"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 )
@@ -20,7 +20,7 @@ import (
 var commands = flag.Int("commands", 30_000, "commands of TestMemoryIsBounded; a million is what it is for")
 
 // The limits that a protocol with compaction must keep to, whatever the number
-// of commands. The state machine has a hundred keys; at most machine.SessionLimit
+// of commands. The state machine has a hundred keys; at most kv.SessionLimit
 // sessions are open, and of EndedPerSession times as many the numbers are kept.
 const (
 	every        = 500     // commands after which a snapshot is taken
@@ -63,13 +63,13 @@ const (
 )
 
 func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]string) {
-	codec, err := state.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
+	codec, err := codec.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: parameters, Names: []string{"n1", "n2", "n3"},
-		Machine: func() protocols.StateMachine { return machine.NewKV() }, Codec: codec, Clients: runners(*commands),
+		Machine: func() protocols.StateMachine { return kv.NewKV() }, Codec: codec, Clients: runners(*commands),
 	}
 	world, err := sim.NewWorld(setup)
 	if err != nil {
@@ -112,7 +112,7 @@ func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]s
 	if w.over < *commands || w.done < *commands*8/10 {
 		t.Errorf("%d of %d commands ended by %v, %d of them well", w.over, *commands, s.World.Now, w.done)
 	}
-	if w.open < min(machine.SessionLimit, len(setup.Clients)) {
+	if w.open < min(kv.SessionLimit, len(setup.Clients)) {
 		t.Errorf("of %d clients there were never more than %d sessions", len(setup.Clients), w.open)
 	}
 	t.Logf("%d commands in %d steps; at most: %d records, a node of %d bytes, a snapshot of %d, %d sessions and %d ended, %d messages, %d unforced writes, %d timers",
@@ -124,7 +124,7 @@ func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]s
 func runners(commands int) []sim.Client {
 	puts := make([]protocols.Command, 100)
 	for i := range puts {
-		puts[i] = machine.Command{Op: machine.Put, Key: fmt.Sprint("key ", i), Value: fmt.Sprint("value ", i)}
+		puts[i] = kv.Command{Op: kv.Put, Key: fmt.Sprint("key ", i), Value: fmt.Sprint("value ", i)}
 	}
 	var clients []sim.Client
 	for made := 0; made < commands; {
@@ -148,7 +148,7 @@ func runners(commands int) []sim.Client {
 // watch measures a run.
 type watch struct {
 	t     *testing.T
-	codec *state.Codec
+	codec *codec.Codec
 	bytes []byte
 	// over counts the commands that ended, done those that succeeded.
 	over, done                       int
@@ -194,8 +194,8 @@ func (o *watch) look(w *sim.World) {
 			o.most(&o.node, len(o.bytes), nodeMost, "bytes of a node")
 		}
 		if sessions := sessionsOf(w.Nodes[i].Node); sessions != nil {
-			o.most(&o.open, len(sessions.Open), machine.SessionLimit, "open sessions")
-			o.most(&o.ended, len(sessions.Ended), machine.EndedPerSession*machine.SessionLimit, "ended sessions")
+			o.most(&o.open, len(sessions.Open), kv.SessionLimit, "open sessions")
+			o.most(&o.ended, len(sessions.Ended), kv.EndedPerSession*kv.SessionLimit, "ended sessions")
 		}
 		o.bytes, _ = o.codec.AppendCanonical(o.bytes[:0], w.Nodes[i].Disk.Durable.Snapshot)
 		o.most(&o.snapshot, len(o.bytes), snapshotMost, "bytes of a snapshot")
@@ -203,7 +203,7 @@ func (o *watch) look(w *sim.World) {
 }
 
 // sessionsOf returns the sessions of a node, nil if it is down.
-func sessionsOf(node protocols.Node) *machine.Sessions {
+func sessionsOf(node protocols.Node) *kv.Sessions {
 	switch n := node.(type) {
 	case *zab.Node:
 		return &n.Sessions

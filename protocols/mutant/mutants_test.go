@@ -9,11 +9,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/recipes"
-	"quorumlab/protocols/state"
 )
 
 // Scripted is a node that emits what it was told to, and writes down what it
@@ -251,7 +251,7 @@ func TestCrossedAnswers(t *testing.T) {
 
 // A clone goes on like the original, and does not share its state.
 func TestWrappersCanBeCloned(t *testing.T) {
-	codec, err := state.NewCodec(append(catalog.All().Types(), (*Scripted)(nil), protocols.Note{}, protocols.Persist{},
+	codec, err := codec.NewCodec(append(catalog.All().Types(), (*Scripted)(nil), protocols.Note{}, protocols.Persist{},
 		protocols.Append{}, protocols.Send{}, protocols.Reply{}, protocols.TimerFired{},
 		protocols.Requested{}, protocols.Persisted{})...)
 	if err != nil {
@@ -286,7 +286,7 @@ func TestZoo(t *testing.T) {
 	for _, r := range recipes.All() {
 		applications.Invariants = append(applications.Invariants, r.Invariants...)
 	}
-	for _, d := range checker.All(append(catalog.All(), applications)...) {
+	for _, d := range invariant.All(append(catalog.All(), applications)...) {
 		if invariants[d.Name] {
 			t.Errorf("the invariant %s is there twice", d.Name)
 		}

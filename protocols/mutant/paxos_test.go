@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/paxos"
 )
 
@@ -18,7 +18,7 @@ func paxosNode(t *testing.T, name string) (wrapper protocols.Node, n *paxos.Node
 		parameters[p.Name] = p.Default
 	}
 	inner, err := paxos.Protocol().New(protocols.Config{
-		Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Machine: machine.NewKV(), Tick: time.Second, Parameters: parameters,
+		Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Machine: kv.NewKV(), Tick: time.Second, Parameters: parameters,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -70,7 +70,7 @@ func TestPaxosAcceptorsErr(t *testing.T) {
 		t.Errorf("an Accept has changed the promise to %v, on disk %v", n.Promised, meta.Promised)
 	}
 	node, n = paxosNode(t, "paxos-executes-past-hole")
-	value := []protocols.Record{paxos.Command{Client: 1, Request: 1, Command: machine.Command{Op: machine.Put, Key: "x"}}}
+	value := []protocols.Record{paxos.Command{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x"}}}
 	hears(node, from(2, paxos.Accept{Ballot: ballot, First: 2, Values: value}), from(2, paxos.Commit{Ballot: ballot, Chosen: 2}))
 	if n.Chosen != 2 {
 		t.Errorf("it has executed up to slot %d, which is no hole", n.Chosen)

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 )
@@ -33,7 +33,7 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 		ClientDelay:   network.UniformDelay(50*time.Microsecond, 250*time.Microsecond),
 		StreamTimeout: 3 * time.Second, DialTimeout: 100 * time.Millisecond,
 	})
-	set, err := checker.NewSet(protocol.Invariants...)
+	set, err := invariant.NewSet(protocol.Invariants...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,14 +62,14 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.Node) protocols.Node) *sim.World {
 	t.Helper()
 	types := append(protocol.Types, catalog.All().Types()...)
-	codec, err := state.NewCodec(append(types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
+	codec, err := codec.NewCodec(append(types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{},
 		Names: []string{"n1", "n2", "n3"}, Wrap: wrap, Codec: codec,
-		Machine: func() protocols.StateMachine { return machine.NewKV() },
+		Machine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default
@@ -83,7 +83,7 @@ func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.
 		for k := range 900 {
 			client.Script = append(client.Script, sim.Operation{
 				Number: int(i)*900 + k + 1, At: time.Duration(k) * 20 * time.Millisecond,
-				Command: machine.Command{Op: machine.Put, Key: "x", Value: fmt.Sprint(k)},
+				Command: kv.Command{Op: kv.Put, Key: "x", Value: fmt.Sprint(k)},
 			})
 		}
 		setup.Clients = append(setup.Clients, client)

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // The second phase must let a value be chosen only if a quorum of the slot's
@@ -85,7 +85,7 @@ const batchBytes = 256 << 10
 // sizeOf returns the size of a value, to within a few bytes.
 func sizeOf(value protocols.Record) int {
 	if carrier, ok := value.(protocols.Carrier); ok {
-		return machine.SizeOf(carrier.Carries())
+		return kv.SizeOf(carrier.Carries())
 	}
 	return 0
 }
@@ -384,7 +384,7 @@ func (n *Node) dueAgain(w *Wait) bool {
 	if n.starvedBytes() > 0 {
 		return false // On a stream the command would block the report of its loss.
 	}
-	pause := pause(machine.SizeOf(w.Command))
+	pause := pause(kv.SizeOf(w.Command))
 	return w.Client != 0 && (w.Age%pause == 0 || pause > 1 && w.To != n.Leader)
 }
 

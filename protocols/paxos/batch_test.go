@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestBatchesOfLargeValues: however large values are, what is put into one message
@@ -18,7 +18,7 @@ func TestBatchesOfLargeValues(t *testing.T) {
 	} {
 		cluster := newCluster(t, map[string]string{"alpha": "400"})
 		for i := range c.commands {
-			command := machine.Transaction{Commands: []machine.Command{{Op: machine.Put, Key: "k", Value: strings.Repeat("v", c.size)}}}
+			command := kv.Transaction{Commands: []kv.Command{{Op: kv.Put, Key: "k", Value: strings.Repeat("v", c.size)}}}
 			cluster.step(1, protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: command})
 		}
 		most := 0

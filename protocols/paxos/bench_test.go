@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // cluster is three replicas of which node 1 leads, with links and disks that
@@ -40,7 +40,7 @@ func newClusterAt(b testing.TB, now time.Duration, sets map[string]string) *clus
 		config.Parameters[name] = value
 	}
 	for id := protocols.NodeID(1); id <= 3; id++ {
-		config.Self, config.Machine = id, machine.NewKV()
+		config.Self, config.Machine = id, kv.NewKV()
 		node, err := Protocol().New(config)
 		if err != nil {
 			b.Fatal(err)
@@ -83,7 +83,7 @@ func (c *cluster) drain() {
 // not lead: every step from the request to the last delivery, snapshots included.
 func BenchmarkWrite(b *testing.B) {
 	c := newCluster(b, nil)
-	var command protocols.Command = machine.Command{Op: machine.Put, Key: "x", Value: "1"}
+	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
 	b.ReportAllocs()
 	c.steps = 0
 	for i := 0; b.Loop(); i++ {
@@ -99,7 +99,7 @@ func BenchmarkWrite(b *testing.B) {
 // BenchmarkBatch is 32 commands at a time, asked of the leader.
 func BenchmarkBatch(b *testing.B) {
 	c := newCluster(b, map[string]string{"pipeline": "1"})
-	var command protocols.Command = machine.Command{Op: machine.Put, Key: "x", Value: "1"}
+	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
 	b.ReportAllocs()
 	c.steps = 0
 	for i := 0; b.Loop(); i++ {
@@ -116,7 +116,7 @@ func BenchmarkRead(b *testing.B) {
 	for _, mode := range []string{"index", "lease"} {
 		b.Run(mode, func(b *testing.B) {
 			c := newCluster(b, map[string]string{"reads": mode})
-			var command protocols.Command = machine.Command{Op: machine.Get, Key: "x"}
+			var command protocols.Command = kv.Command{Op: kv.Get, Key: "x"}
 			b.ReportAllocs()
 			c.steps = 0
 			for i := 0; b.Loop(); i++ {

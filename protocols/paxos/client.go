@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A client's command must take effect once, however often and wherever it is submitted, and
@@ -117,7 +117,7 @@ func (n *Node) hand(now time.Duration, w *Wait, out *protocols.Effects) {
 		}
 	case n.Leader != 0 && n.Leader != n.Self:
 		w.Handed = true
-		if machine.SizeOf(w.Command) >= batchBytes {
+		if kv.SizeOf(w.Command) >= batchBytes {
 			w.To = n.Leader
 		}
 		out.Send(n.Leader, Submit{Client: w.Client, Request: w.Request, Command: w.Command})
@@ -190,7 +190,7 @@ func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *
 		return
 	}
 	w := &n.Waits[at]
-	n.Starvation.OnApplied(machine.SizeOf(c.Command))
+	n.Starvation.OnApplied(kv.SizeOf(c.Command))
 	if _, change := c.Command.(protocols.Reconfigure); change {
 		w.Handed, w.Force = true, n.latest().From
 		return

@@ -3,10 +3,10 @@ package paxos_test
 import (
 	"testing"
 
+	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/paxos"
-	"quorumlab/protocols/state/statetest"
 )
 
 func TestTypesArePlainData(t *testing.T) {
-	statetest.Check(t, paxos.Protocol().Types...)
+	codectest.Check(t, paxos.Protocol().Types...)
 }

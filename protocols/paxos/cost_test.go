@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/cost"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/scenarios/labtest"
 )
 
@@ -195,7 +195,7 @@ workload:
 			report := labtest.Run(t, fmt.Sprintf(document, at), fmt.Sprint("parameters.pipeline=", pipeline))
 			took := time.Duration(0)
 			for _, o := range report.Runs[0].History {
-				if o.Outcome != linear.OK {
+				if o.Outcome != history.OK {
 					t.Fatalf("%+v", o)
 				}
 				took = max(took, time.Duration(o.Return-o.Invoke))

@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
 
@@ -73,7 +73,7 @@ func newWard(t *testing.T, seed uint64) *ward {
 }
 
 func (w *ward) boot(p int) {
-	w.config.Self, w.config.Machine = w.config.Nodes[p], machine.NewKV()
+	w.config.Self, w.config.Machine = w.config.Nodes[p], kv.NewKV()
 	node, err := Protocol().New(w.config)
 	if err != nil {
 		w.t.Fatal(err)
@@ -147,7 +147,7 @@ func (w *ward) stir() {
 
 func (w *ward) ask(p int) {
 	w.asked++
-	w.step(p, protocols.Requested{Client: 1, Request: w.asked, Command: machine.Command{Op: machine.Put, Key: "k", Value: strconv.FormatUint(w.asked, 10)}})
+	w.step(p, protocols.Requested{Client: 1, Request: w.asked, Command: kv.Command{Op: kv.Put, Key: "k", Value: strconv.FormatUint(w.asked, 10)}})
 }
 
 func (w *ward) crash(p int) {
@@ -203,7 +203,7 @@ func (w *ward) sound(without int) bool {
 	restarted := make([]*Node, len(w.disks))
 	best := 0
 	for p := range w.disks {
-		w.config.Self, w.config.Machine = w.config.Nodes[p], machine.NewKV()
+		w.config.Self, w.config.Machine = w.config.Nodes[p], kv.NewKV()
 		node, err := Protocol().New(w.config)
 		if err != nil {
 			w.t.Fatal(err)

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestDivergedLog: a node comes back from another history, with the same ballots and slots, be it
@@ -18,7 +18,7 @@ func TestDivergedLog(t *testing.T) {
 			here, there := newClusterAt(t, 7, sets), newClusterAt(t, 8, sets)
 			write := func(c *cluster, to int, value string) {
 				for request := 1; request <= to; request++ {
-					c.step(1, protocols.Requested{Client: 1, Request: uint64(request), Command: machine.Command{Op: machine.Put, Key: fmt.Sprint(request), Value: value}})
+					c.step(1, protocols.Requested{Client: 1, Request: uint64(request), Command: kv.Command{Op: kv.Put, Key: fmt.Sprint(request), Value: value}})
 					c.drain()
 				}
 				c.tick(1) // the last is told to be chosen

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A sick minority must not stop a healthy majority. Heartbeats are small and need no disk, so they
@@ -93,7 +93,7 @@ func (n *Node) watchForwardedWrites() {
 	largest := 0
 	for i := range n.Waits {
 		if w := &n.Waits[i]; w.Handed {
-			largest = max(largest, machine.SizeOf(w.Command))
+			largest = max(largest, kv.SizeOf(w.Command))
 		}
 	}
 	n.Starvation.OnTick(n.Leader, largest)

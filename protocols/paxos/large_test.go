@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 func (c *cluster) tick(id protocols.NodeID) {
@@ -18,14 +18,14 @@ func (c *cluster) tick(id protocols.NodeID) {
 func TestCommandWithoutNameIsExecutedOnce(t *testing.T) {
 	for id := protocols.NodeID(1); id <= 2; id++ {
 		c := newCluster(t, nil)
-		c.step(id, protocols.Requested{Request: 7, Command: machine.Command{Op: machine.Add, Key: "k", Value: "1"}})
+		c.step(id, protocols.Requested{Request: 7, Command: kv.Command{Op: kv.Add, Key: "k", Value: "1"}})
 		for range 3 {
 			c.tick(id)
 		}
 		c.drain()
 		c.tick(1)
 		c.drain()
-		if got := c.nodes[1].Sessions.Machine.(*machine.KV).Values["k"]; got != "1" {
+		if got := c.nodes[1].Sessions.Machine.(*kv.KV).Values["k"]; got != "1" {
 			t.Errorf("asked of node %d it was executed so that the sum is %q", id, got)
 		}
 	}
@@ -36,7 +36,7 @@ func TestCommandWithoutNameIsExecutedOnce(t *testing.T) {
 func TestLargeCommandsAreRepeatedSeldom(t *testing.T) {
 	for _, test := range []struct{ bytes, submits, accepts int }{{4 << 20, 1, 2}, {10, 11, 20}} {
 		c := newCluster(t, nil)
-		command := machine.Command{Op: machine.Put, Key: "k", Value: strings.Repeat("v", test.bytes)}
+		command := kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", test.bytes)}
 		count := func() (submits, accepts int) {
 			for _, l := range c.queue {
 				received, _ := l.event.(protocols.Received)
@@ -75,7 +75,7 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	value := strings.Repeat("v", 1<<20)
 	for i := range 100 {
 		c.step(1, protocols.Requested{
-			Client: protocols.ClientID(i + 1), Request: 1, Command: machine.Command{Op: machine.Put, Key: "k", Value: value},
+			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
 	}
 	if open := len(c.nodes[1].Leading.Open); open != 8 {
@@ -97,7 +97,7 @@ func TestAttemptTakesTheTimeOfLargeValues(t *testing.T) {
 	for _, bytes := range []int{10, 4 << 20} {
 		c := newCluster(t, nil)
 		n := c.nodes[1]
-		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: machine.Command{Op: machine.Put, Key: "k", Value: strings.Repeat("v", bytes)}})
+		c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: strings.Repeat("v", bytes)}})
 		n.Leading.Stage = Recovering
 		ticks := uint64(0)
 		for ; n.Leading.Stage == Recovering && ticks < 1000; ticks++ {
@@ -124,7 +124,7 @@ func TestSnapshotThatHelpsNobodyIsLetGo(t *testing.T) {
 		return c.queue[0].event.(protocols.Received).Message.(Part).Slot
 	}
 	for slot := uint64(1); slot <= 3; slot++ {
-		c.step(1, protocols.Requested{Client: 1, Request: slot, Command: machine.Command{Op: machine.Put, Key: "k"}})
+		c.step(1, protocols.Requested{Client: 1, Request: slot, Command: kv.Command{Op: kv.Put, Key: "k"}})
 		c.drain()
 		got := served(slot)
 		for range 2 {
@@ -159,7 +159,7 @@ func TestTransfer(t *testing.T) {
 	}
 	c.tick(1)
 	c.drain()
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: machine.Command{Op: machine.Put, Key: "k", Value: "v"}})
+	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: "v"}})
 	if got := refusal(1, 3); got != "" {
 		t.Errorf("node 3 is to lead: %q", got)
 	}
@@ -174,9 +174,9 @@ func TestTransfer(t *testing.T) {
 func TestSnapshotOfFewerNodes(t *testing.T) {
 	c := newCluster(t, map[string]string{"snapshot": "1", "retain": "0"})
 	c.nodes[1].Disks[2] = 7
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: machine.Command{Op: machine.Put, Key: "k"}})
+	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "k"}})
 	c.drain()
-	config := protocols.Config{Self: 2, Nodes: []protocols.NodeID{2, 3, 4, 5}, Members: []protocols.NodeID{2, 3}, Tick: 100, Parameters: map[string]string{}, Machine: machine.NewKV()}
+	config := protocols.Config{Self: 2, Nodes: []protocols.NodeID{2, 3, 4, 5}, Members: []protocols.NodeID{2, 3}, Tick: 100, Parameters: map[string]string{}, Machine: kv.NewKV()}
 	for _, p := range Protocol().Parameters {
 		config.Parameters[p.Name] = p.Default
 	}

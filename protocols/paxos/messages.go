@@ -5,7 +5,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Messages may be lost, duplicated, delayed and reordered. So each says what it belongs to
@@ -173,13 +173,13 @@ type Fetch struct {
 type Part struct {
 	Slot           uint64
 	Lineage        protocols.Nonce
-	Chunk          machine.Chunk
+	Chunk          kv.Chunk
 	Configurations []Configuration
 	Disks          []Member
 }
 
-// SnapshotChunk implements machine.ChunkCarrier.
-func (m Part) SnapshotChunk() machine.Chunk { return m.Chunk }
+// SnapshotChunk implements kv.ChunkCarrier.
+func (m Part) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // Submit hands a client's command to the leader.
 type Submit Command

@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 )
 
 // frame is what a driver's frame holds.
@@ -18,14 +18,14 @@ const frame = 16 << 20
 // under way, which the others have accepted. What does not go into a frame never
 // arrives; somebody is elected all the same, and nothing is lost.
 func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
-	codec, err := state.NewCodec(Protocol().Types...)
+	codec, err := codec.NewCodec(Protocol().Types...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := newCluster(t, nil)
-	var command machine.Transaction
+	var command kv.Transaction
 	for i := range 8 {
-		command.Commands = append(command.Commands, machine.Command{Op: machine.Put, Key: fmt.Sprint("k", i), Value: strings.Repeat("v", 1<<20-100)})
+		command.Commands = append(command.Commands, kv.Command{Op: kv.Put, Key: fmt.Sprint("k", i), Value: strings.Repeat("v", 1<<20-100)})
 	}
 	for i := range 8 {
 		c.step(1, protocols.Requested{Client: protocols.ClientID(i + 1), Request: 1, Command: command})
@@ -188,7 +188,7 @@ func newSoup(t *testing.T, seed uint64) *soup {
 		}})
 		for slot := uint64(1); slot <= 12; slot++ {
 			if ballot := protocols.NewBallot(1+s.random.Uint64N(4), 5); s.random.IntN(4) > 0 {
-				command := machine.Command{Op: machine.Put, Key: fmt.Sprint(slot, " in ", ballot), Value: large[int(slot+ballot.Count())%2*len(large):]}
+				command := kv.Command{Op: kv.Put, Key: fmt.Sprint(slot, " in ", ballot), Value: large[int(slot+ballot.Count())%2*len(large):]}
 				s.apply(id, protocols.Append{Record: Vote{Slot: slot, Ballot: ballot, Value: Command{Command: command}}})
 			}
 		}
@@ -198,7 +198,7 @@ func newSoup(t *testing.T, seed uint64) *soup {
 }
 
 func (s *soup) boot(id protocols.NodeID) {
-	s.config.Self, s.config.Machine = id, machine.NewKV()
+	s.config.Self, s.config.Machine = id, kv.NewKV()
 	node, err := Protocol().New(s.config)
 	if err != nil {
 		s.t.Fatal(err)

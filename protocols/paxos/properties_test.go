@@ -9,7 +9,7 @@ import (
 
 	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // parameters are those that the property tests draw from.
@@ -22,9 +22,9 @@ func parameters() map[string][]string {
 }
 
 // otherFaults are all kinds but changes of members.
-func otherFaults() []language.FaultKind {
-	return slices.DeleteFunc(language.FaultKinds(), func(kind language.FaultKind) bool {
-		return kind == language.FaultMembership
+func otherFaults() []spec.FaultKind {
+	return slices.DeleteFunc(spec.FaultKinds(), func(kind spec.FaultKind) bool {
+		return kind == spec.FaultMembership
 	})
 }
 
@@ -40,7 +40,7 @@ func TestProperties(t *testing.T) {
 // TestPropertiesOfMembers: the same while members change.
 func TestPropertiesOfMembers(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: language.FaultKinds(),
+		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 2}, Faults: spec.FaultKinds(),
 		Liveness: 14 * time.Second,
 	})
 }
@@ -49,7 +49,7 @@ func TestPropertiesOfMembers(t *testing.T) {
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4}, Liveness: 14 * time.Second,
-		Faults: []language.FaultKind{language.FaultDisk, language.FaultMembership},
+		Faults: []spec.FaultKind{spec.FaultDisk, spec.FaultMembership},
 	})
 }
 
@@ -60,18 +60,18 @@ func TestPropertiesOfLeases(t *testing.T) {
 	parameters := parameters()
 	parameters["reads"] = []string{"lease"}
 	parameters["lease"], parameters["drift"] = []string{"2", "1", "8"}, []string{"10%"}
-	faults := slices.DeleteFunc(language.FaultKinds(), func(kind language.FaultKind) bool {
-		return kind == language.FaultClock
+	faults := slices.DeleteFunc(spec.FaultKinds(), func(kind spec.FaultKind) bool {
+		return kind == spec.FaultClock
 	})
 	labtest.Check(t, labtest.Space{
 		Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{3, 5, 4, 2}, Faults: faults,
-		Shape: func(t *rapid.T, run *language.Run) { driftWithin(t, run, 100_000) },
+		Shape: func(t *rapid.T, run *spec.Run) { driftWithin(t, run, 100_000) },
 	})
 }
 
 // driftWithin has every clock run wrong by up to a share, in parts per million, and
 // change that now and then.
-func driftWithin(t *rapid.T, run *language.Run, most int) {
+func driftWithin(t *rapid.T, run *spec.Run, most int) {
 	for _, node := range run.Cluster.Nodes {
 		for _, at := range []time.Duration{0, 5 * time.Second, 8 * time.Second} {
 			drift := int64(rapid.SampledFrom([]int{-most, most, 0, most / 2}).Draw(t, "drift"))
@@ -81,8 +81,8 @@ func driftWithin(t *rapid.T, run *language.Run, most int) {
 				run.Cluster.Clocks[node.Name] = clock
 				continue
 			}
-			run.Timeline = append(run.Timeline, language.Entry{
-				At: at, Action: language.ClockFault{Node: language.Target{Node: node.ID}, Drift: &drift},
+			run.Timeline = append(run.Timeline, spec.Entry{
+				At: at, Action: spec.ClockFault{Node: spec.Target{Node: node.ID}, Drift: &drift},
 			})
 		}
 	}
@@ -96,8 +96,8 @@ func TestPropertiesOfFlexibleQuorums(t *testing.T) {
 			parameters := parameters()
 			parameters["q1"], parameters["q2"] = quorums[:1], quorums[1:]
 			parameters["reads"] = []string{"index", "lease"}
-			faults := slices.DeleteFunc(otherFaults(), func(kind language.FaultKind) bool {
-				return kind == language.FaultClock // a clock that is set breaks leases
+			faults := slices.DeleteFunc(otherFaults(), func(kind spec.FaultKind) bool {
+				return kind == spec.FaultClock // a clock that is set breaks leases
 			})
 			labtest.Check(t, labtest.Space{Protocol: paxos.Protocol(), Parameters: parameters, Nodes: []int{5}, Faults: faults})
 		})
@@ -113,6 +113,6 @@ func TestPropertiesOfTheSynod(t *testing.T) {
 			"proposers": {"all"}, "backoff": {"on", "off"}, "slots": {"0", "1", "20"}, "alpha": {"64", "2"},
 		},
 		Nodes:  []int{3, 2, 5},
-		Faults: language.FaultKinds(),
+		Faults: spec.FaultKinds(),
 	})
 }

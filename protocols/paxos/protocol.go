@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -19,7 +19,7 @@ func Protocol() protocols.Protocol {
 		Summary:    "Multi-Paxos: a leader's ballot, a log of slots, each chosen by a quorum; changeable members",
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
-		Types: append(machine.Types(),
+		Types: append(kv.Types(),
 			(*Node)(nil), Command{}, Noop{}, Readmission{}, Vote{}, Meta{}, Snapshot{}, protocols.Reconfigure{}, protocols.TransferLeadership{},
 			protocols.Append{}, protocols.SetMeta{}, protocols.SaveSnapshot{}, // in Stable.Waiting
 			[]protocols.NodeID(nil), // in notes
@@ -123,7 +123,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r.Require(len(r.Nodes) <= nodesMost, "%d nodes are more than %d", len(r.Nodes), nodesMost)
 	n := &Node{
 		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r),
-		Disks: make([]uint64, len(r.Nodes)), Sessions: machine.Read(r),
+		Disks: make([]uint64, len(r.Nodes)), Sessions: kv.Read(r),
 	}
 	if wrong := n.Options.quorumsFit(len(r.Voters())); wrong != "" {
 		name, other := "q1", "q2"

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/paxos"
 	"quorumlab/scenarios/labtest"
 )
@@ -40,7 +40,7 @@ func TestParametersThatCannotWork(t *testing.T) {
 				parameters[name] = value
 			}
 			_, err := paxos.Protocol().New(protocols.Config{
-				Self: 1, Nodes: five, Members: test.members, Machine: machine.NewKV(), Tick: time.Second, Parameters: parameters,
+				Self: 1, Nodes: five, Members: test.members, Machine: kv.NewKV(), Tick: time.Second, Parameters: parameters,
 			})
 			switch {
 			case test.want == "" && err != nil:

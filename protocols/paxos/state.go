@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one replica: acceptor, learner and, at times, the leader (proposer). Per-node
@@ -44,7 +44,7 @@ type Node struct {
 	// one. Disks are the disks that nodes vote with in future configurations.
 	Configurations []Configuration
 	Disks          []uint64
-	machine.Sessions
+	kv.Sessions
 	// Snapshot is the one on disk, a Snapshot; nil if there is none.
 	Snapshot  protocols.Record
 	Serving   Serving
@@ -214,7 +214,7 @@ type Leading struct {
 	// each client that is in Queue or proposed and not executed.
 	Queue    []protocols.Record
 	Pending  map[protocols.ClientID]uint64
-	Activity machine.Activity
+	Activity kv.Activity
 	// Round numbers the heartbeats, SentAt is when the last ones were sent
 	// (own clock, with leases only), by round. Acked is the last round that
 	// each node answered, with the disk AckedAs; Heard is how many half

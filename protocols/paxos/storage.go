@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // This file keeps the log in memory and on disk. It must guarantee that the
@@ -20,7 +20,7 @@ import (
 type Log struct {
 	First   uint64
 	Entries []Entry
-	Weight  machine.Weight
+	Weight  kv.Weight
 }
 
 // Entry is a slot: what the node accepted there last, or learned. Ballot 0:
@@ -137,7 +137,7 @@ type Snapshot struct {
 // does, though newer ones are made.
 type Serving struct {
 	Snapshot // its Slot is 0 if there is none; its Sessions are in Chunks
-	Chunks   []machine.Chunk
+	Chunks   []kv.Chunk
 	// Idle counts the half ticks since a part was asked for.
 	Idle uint64
 }
@@ -146,7 +146,7 @@ type Serving struct {
 type Receiving struct {
 	Slot     uint64 // 0: none
 	From     int
-	Assembly machine.Assembly
+	Assembly kv.Assembly
 	// Age counts the half ticks since the last part came.
 	Age uint64
 }
@@ -174,7 +174,7 @@ func (n *Node) retained() uint64 {
 		if e := n.Log.at(first - 1); e != nil {
 			bytes += sizeOf(e.Value)
 		}
-		if bytes > machine.WeightKept {
+		if bytes > kv.WeightKept {
 			break
 		}
 	}

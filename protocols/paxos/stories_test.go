@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"quorumlab/protocols/paxos"
-	"quorumlab/sim/story"
+	"quorumlab/sim/simtest"
 )
 
 // TestStories plays what testdata tells.
 func TestStories(t *testing.T) {
-	story.Run(t, paxos.Protocol(), "testdata")
+	simtest.Run(t, paxos.Protocol(), "testdata")
 }

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 )
 
 // cluster is a small world for the tests: nodes, disks and stream links, in
@@ -19,7 +19,7 @@ import (
 // must hold in every mode.
 type cluster struct {
 	t          failer
-	codec      *state.Codec
+	codec      *codec.Codec
 	parameters map[string]string
 	ids        []protocols.NodeID
 	nodes      map[protocols.NodeID]*Node // nil while crashed
@@ -57,7 +57,7 @@ type disk struct {
 }
 
 func newCluster(t failer, nodes int, parameters map[string]string) *cluster {
-	codec, err := state.NewCodec(append(Protocol().Types, protocols.Disk{})...)
+	codec, err := codec.NewCodec(append(Protocol().Types, protocols.Disk{})...)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}
@@ -102,7 +102,7 @@ func (c *cluster) start(id protocols.NodeID) {
 }
 
 // initial is the state that every machine is given with, and must never lose.
-func initial() *machine.KV { return &machine.KV{Values: map[string]string{"given": "kept"}} }
+func initial() *kv.KV { return &kv.KV{Values: map[string]string{"given": "kept"}} }
 
 // crash stops a node; of its writes under way the disk keeps the first few.
 func (c *cluster) crash(id protocols.NodeID, keep int) {
@@ -163,7 +163,7 @@ func (c *cluster) step(id protocols.NodeID, event protocols.Event) {
 	node.Step(0, event, &effects)
 	twin.Step(0, event, &again)
 	if !bytes.Equal(c.codec.Canonical(node), c.codec.Canonical(twin)) || !reflect.DeepEqual(effects, again) {
-		c.t.Fatalf("node %d and its clone part on %T: %v", id, event, state.Diff(node, twin))
+		c.t.Fatalf("node %d and its clone part on %T: %v", id, event, codec.Diff(node, twin))
 	}
 	if applied := max(node.Durable, node.Snapshot.End.Index); node.Applied > min(node.Commit, applied) {
 		c.t.Fatalf("node %d applied %d, committed are %d, durable %d", id, node.Applied, node.Commit, applied)
@@ -384,16 +384,16 @@ func (c *cluster) reply(client protocols.ClientID, request uint64) []protocols.R
 	return found
 }
 
-func put(value string) machine.Command {
-	return machine.Command{Op: machine.Put, Key: "v", Value: value}
+func put(value string) kv.Command {
+	return kv.Command{Op: kv.Put, Key: "v", Value: value}
 }
 
-func get() machine.Command { return machine.Command{Op: machine.Get, Key: "v"} }
+func get() kv.Command { return kv.Command{Op: kv.Get, Key: "v"} }
 
 // wantRead fails the test unless a request got one answer: this value.
 func (c *cluster) wantRead(client protocols.ClientID, request uint64, value string) {
 	c.t.Helper()
-	want := machine.Result{Value: value, Found: value != ""}
+	want := kv.Result{Value: value, Found: value != ""}
 	if got := c.reply(client, request); len(got) != 1 || got[0].Result != want {
 		c.t.Fatalf("client %d request %d: got %+v, want one answer %q", client, request, got, value)
 	}
@@ -401,7 +401,7 @@ func (c *cluster) wantRead(client protocols.ClientID, request uint64, value stri
 
 func (c *cluster) wantWritten(client protocols.ClientID, request uint64) {
 	c.t.Helper()
-	if got := c.reply(client, request); len(got) != 1 || got[0].Result != (machine.Result{}) {
+	if got := c.reply(client, request); len(got) != 1 || got[0].Result != (kv.Result{}) {
 		c.t.Fatalf("client %d request %d: got %+v, want one answer", client, request, got)
 	}
 }
@@ -435,11 +435,11 @@ func (c *cluster) wantNote(id protocols.NodeID, kind protocols.NoteKind, text st
 func (c *cluster) wantConverged() {
 	c.t.Helper()
 	first := c.nodes[c.ids[0]]
-	if kept := first.Sessions.Machine.(*machine.KV).Values["given"]; kept != "kept" {
+	if kept := first.Sessions.Machine.(*kv.KV).Values["given"]; kept != "kept" {
 		c.t.Fatalf("the state that the machine was given with is lost")
 	}
 	for _, id := range c.ids[1:] {
-		if changes := state.Diff(first.Sessions, c.nodes[id].Sessions); len(changes) > 0 {
+		if changes := codec.Diff(first.Sessions, c.nodes[id].Sessions); len(changes) > 0 {
 			c.t.Fatalf("node %d differs from node %d: %+v", id, first.Settings.Self, changes)
 		}
 	}

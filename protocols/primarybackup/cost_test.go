@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/cost"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/scenarios/labtest"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // message is sent between a primary and its backups: it names the sender's term, and
@@ -40,7 +40,7 @@ type Sync struct {
 // snapshot's machine, which the Sync in it leaves out.
 type Part struct {
 	Sync  Sync
-	Chunk machine.Chunk
+	Chunk kv.Chunk
 }
 
 // Append ships entries, each following the one before.

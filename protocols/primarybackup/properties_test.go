@@ -7,7 +7,7 @@ import (
 	"quorumlab/protocols/primarybackup"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestPropertiesWithoutTakeover: while nobody takes over, reads that ask the
@@ -18,7 +18,7 @@ func TestPropertiesWithoutTakeover(t *testing.T) {
 		Protocol:   primarybackup.Protocol(),
 		Parameters: map[string][]string{"replication": {"sync", "async"}, "snapshot_every": {"1000", "3", "0"}},
 		Nodes:      []int{2, 3, 1},
-		Faults:     language.FaultKinds(),
+		Faults:     spec.FaultKinds(),
 		Liveness:   12 * time.Second,
 	})
 }
@@ -33,8 +33,8 @@ func TestPropertiesWithTakeover(t *testing.T) {
 			"takeover": {"timeout"}, "takeover_after": {"10", "2"}, "snapshot_every": {"1000", "3", "0"},
 		},
 		Nodes:  []int{2, 3, 4},
-		Faults: language.FaultKinds(),
-		Expect: map[string]language.Verdict{scenarios.Linearizable: language.Any},
+		Faults: spec.FaultKinds(),
+		Expect: map[string]spec.Verdict{scenarios.Linearizable: spec.Any},
 	})
 }
 
@@ -49,7 +49,7 @@ func TestPropertiesOfWaitingForAll(t *testing.T) {
 // older copy takes its place.
 func TestPropertiesOfLostDisks(t *testing.T) {
 	space := waitingForAll()
-	space.Faults = []language.FaultKind{language.FaultDisk}
+	space.Faults = []spec.FaultKind{spec.FaultDisk}
 	labtest.Check(t, space)
 }
 
@@ -61,6 +61,6 @@ func waitingForAll() labtest.Space {
 			"snapshot_every": {"1000", "3", "0"},
 		},
 		Nodes:  []int{2, 3, 4},
-		Faults: language.FaultKinds(),
+		Faults: spec.FaultKinds(),
 	}
 }

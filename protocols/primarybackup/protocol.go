@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -36,7 +36,7 @@ func Protocol() protocols.Protocol {
 		Links:      protocols.Stream,
 		Parameters: parameters(),
 		Timeouts:   protocols.Timeouts{Latencies: latencies},
-		Types: append(machine.Types(),
+		Types: append(kv.Types(),
 			(*Node)(nil), Snapshot{}, Entry{}, Meta{},
 			Follow{}, Sync{}, Part{}, Append{}, Heartbeat{}, Ack{}, Newer{}, Forward{}, ReadAsk{}, ReadIndex{}, Bereft{}),
 		New:        newFromConfig,
@@ -150,5 +150,5 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	if settings.Replication == replicationNone && settings.Reads == readsConfirmed {
 		r.Fail("reads", fmt.Sprintf("%q: without replication a backup never gets as far", readsLocal), "replication")
 	}
-	return r.Result(&Node{Settings: settings, Sessions: machine.Read(r)})
+	return r.Result(&Node{Settings: settings, Sessions: kv.Read(r)})
 }

@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // run drives a cluster with random choices and records what its clients saw.
@@ -120,7 +120,7 @@ func (r *run) observe() {
 		}
 		operation.Output, operation.Return = reply.Result, r.clock
 		r.history = append(r.history, *operation)
-		if operation.Input.(machine.Command).Op == machine.Put {
+		if operation.Input.(kv.Command).Op == kv.Put {
 			r.acked = append(r.acked, request)
 		}
 	}
@@ -130,11 +130,11 @@ func (r *run) observe() {
 var register = porcupine.Model{
 	Init: func() any { return "" },
 	Step: func(state, input, output any) (bool, any) {
-		command := input.(machine.Command)
-		if command.Op == machine.Put {
+		command := input.(kv.Command)
+		if command.Op == kv.Put {
 			return true, command.Value
 		}
-		return output == nil || output.(machine.Result).Value == state, state
+		return output == nil || output.(kv.Result).Value == state, state
 	},
 }
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Replication must keep every synced backup's log a prefix of the primary's, and treat as
@@ -57,7 +57,7 @@ func (n *Node) onOutdated(from protocols.NodeID, m message, out *protocols.Effec
 // follow asks the term's primary to ship its log. The answer comes sooner or
 // later, unless the link breaks or a higher term begins.
 func (n *Node) follow(out *protocols.Effects) {
-	n.Asked, n.Following, n.Incoming = false, false, machine.Assembly{}
+	n.Asked, n.Following, n.Incoming = false, false, kv.Assembly{}
 	primary := n.Settings.owner(n.Term)
 	if n.Role != RoleBackup || primary == n.Settings.Self || n.Settings.Replication == replicationNone {
 		return
@@ -76,7 +76,7 @@ func (part Part) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 		return
 	}
 	snapshot, err := n.Sessions.Join(n.Incoming)
-	n.Incoming = machine.Assembly{}
+	n.Incoming = kv.Assembly{}
 	if err != nil {
 		n.follow(out)
 		return
@@ -309,7 +309,7 @@ func (n *Node) onDisconnected(peer protocols.NodeID, out *protocols.Effects) {
 		n.dropHeld(peer)
 		n.retryLater(peer, out)
 	case n.Role == RoleBackup && peer == n.Settings.owner(n.Term) && n.Settings.Replication != replicationNone:
-		n.Asked, n.Following, n.Incoming = false, false, machine.Assembly{}
+		n.Asked, n.Following, n.Incoming = false, false, kv.Assembly{}
 		n.retryLater(peer, out)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A session that ended: a retry is refused, and never executed, by all nodes;
@@ -15,7 +15,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 	c.request(1, 5, 1, put("once"))
 	c.drain()
 	c.wantWritten(5, 1)
-	c.request(1, 0, 1, machine.Expire{Clients: []machine.Idle{{Client: 5, Request: 1}}})
+	c.request(1, 0, 1, kv.Expire{Clients: []kv.Idle{{Client: 5, Request: 1}}})
 	c.drain()
 	last := c.nodes[1].last()
 	for _, node := range []protocols.NodeID{1, 2} {
@@ -48,7 +48,7 @@ func TestCopyAfterItsSessionIsGone(t *testing.T) {
 		result, fresh := n.Sessions.Apply(client, 1, put("v"))
 		n.answer(Entry{Client: client, Request: 1}, result, fresh, &out)
 	}
-	if want := (protocols.Reply{Client: 6, Request: 1, Result: machine.Result{}}); len(out) != 1 || out[0] != want {
+	if want := (protocols.Reply{Client: 6, Request: 1, Result: kv.Result{}}); len(out) != 1 || out[0] != want {
 		t.Fatalf("%+v, want only %+v", out, want)
 	}
 	if len(n.Writes) != 0 {

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A large snapshot is shipped in messages of bounded size, and a stream that breaks
@@ -16,8 +16,8 @@ func TestSnapshotIsShippedInParts(t *testing.T) {
 	c.drain()
 	c.crash(2, 0)
 	for i := range uint64(40) {
-		c.request(1, 1, i+1, machine.Command{
-			Op: machine.Put, Key: fmt.Sprint("key ", i), Value: strings.Repeat("x", 10_000),
+		c.request(1, 1, i+1, kv.Command{
+			Op: kv.Put, Key: fmt.Sprint("key ", i), Value: strings.Repeat("x", 10_000),
 		})
 		c.drain()
 	}

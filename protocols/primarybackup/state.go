@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one participant: protocols.Node as plain data.
@@ -31,7 +31,7 @@ type Node struct {
 	// Commit is the highest index known to be committed; Applied, at most
 	// Commit, the highest in the state machine.
 	Commit, Applied uint64
-	machine.Sessions
+	kv.Sessions
 
 	// The disk. DiskNext is the index that the next record will have there;
 	// it differs from the entry's index once a snapshot was received.
@@ -46,7 +46,7 @@ type Node struct {
 	// Asked: Follow was sent, and is not yet answered. Following: it was.
 	Synced, Asked, Following bool
 	// Incoming is what has arrived of the snapshot that is to replace the log.
-	Incoming machine.Assembly
+	Incoming kv.Assembly
 
 	// As a primary. Claim is the mark of the Persist of its claim. Barrier is the last index inherited from earlier terms.
 	Claim   uint64

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"quorumlab/protocols/primarybackup"
-	"quorumlab/sim/story"
+	"quorumlab/sim/simtest"
 )
 
 // TestStories plays what testdata tells.
 func TestStories(t *testing.T) {
-	story.Run(t, primarybackup.Protocol(), "testdata")
+	simtest.Run(t, primarybackup.Protocol(), "testdata")
 }

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state/statetest"
+	"quorumlab/protocols/codec/codectest"
+	"quorumlab/protocols/kv"
 )
 
 type set = map[string]string
@@ -123,7 +123,7 @@ func TestAsyncFailoverLosesAnAcknowledgedWrite(t *testing.T) {
 	c.drain()
 	c.recover()
 	c.wantConverged()
-	if kept := c.nodes[1].Sessions.Machine.(*machine.KV).Values["v"]; kept != "lost" {
+	if kept := c.nodes[1].Sessions.Machine.(*kv.KV).Values["v"]; kept != "lost" {
 		t.Fatalf("the restarted primary claimed term 3, so its log wins, but v is %q", kept)
 	}
 	c.wantNote(2, Discarded, "applied entry given up")
@@ -215,7 +215,7 @@ func TestSyncPairThatDropsTheSilentDiverges(t *testing.T) {
 func TestWriteAtABackupIsExecutedOnce(t *testing.T) {
 	c := newCluster(t, 3, nil)
 	c.drain()
-	add := machine.Command{Op: machine.CAS, Key: "v", Absent: true, Value: "mine"}
+	add := kv.Command{Op: kv.CAS, Key: "v", Absent: true, Value: "mine"}
 	c.request(2, 1, 1, add)
 	c.deliver(link{2, 1})
 	c.cut(1, 2) // the primary has it, the backup waits
@@ -227,7 +227,7 @@ func TestWriteAtABackupIsExecutedOnce(t *testing.T) {
 		t.Fatal("never answered")
 	}
 	for _, reply := range replies {
-		if reply.Result != (machine.Result{Swapped: true}) {
+		if reply.Result != (kv.Result{Swapped: true}) {
 			t.Errorf("answer %+v", reply)
 		}
 	}
@@ -421,7 +421,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 		{"snapshot_every", "-1", "snapshot_every"},
 		{"replication", "none", "reads"},
 	} {
-		config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Machine: machine.NewKV(), Tick: 1, Parameters: set{}}
+		config := protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Machine: kv.NewKV(), Tick: 1, Parameters: set{}}
 		for _, p := range Protocol().Parameters {
 			config.Parameters[p.Name] = p.Default
 		}
@@ -435,4 +435,4 @@ func TestWrongParametersAreNamed(t *testing.T) {
 	}
 }
 
-func TestTypesArePlainData(t *testing.T) { statetest.Check(t, Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types...) }

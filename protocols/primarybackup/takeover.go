@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Take-over must make terms increase and give each at most one primary. It cannot ensure
@@ -46,7 +46,7 @@ func (n *Node) onPrimarySilent(out *protocols.Effects) {
 func (n *Node) claim(term uint64, out *protocols.Effects) {
 	out.CancelTimer(protocols.Timer{Name: timerTakeover})
 	out.CancelTimer(retryOf(n.Settings.owner(n.Term)))
-	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, machine.Assembly{}
+	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
 	n.TermsLost = false
 	n.take(RoleClaiming, out)
 	n.persist(out, protocols.SetMeta{Meta: n.meta()})
@@ -127,7 +127,7 @@ func (n *Node) adopt(term uint64, out *protocols.Effects) {
 		return
 	}
 	n.leaveBackups(out)
-	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, machine.Assembly{}
+	n.Term, n.Synced, n.Asked, n.Following, n.Incoming = term, false, false, false, kv.Assembly{}
 	n.Backups, n.Held = nil, nil
 	if n.Role != RoleBackup {
 		n.take(RoleBackup, out)

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Two replicas of a thousand keys differ in two: of the tree four levels cross
@@ -60,7 +60,7 @@ func TestOnlyWhatDiffersIsShipped(t *testing.T) {
 // Equal replicas cost one hash each way.
 func TestEqualReplicasAgreeAtTheRoot(t *testing.T) {
 	c := newCluster(t, nil)
-	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: machine.Command{Op: machine.Put, Key: "x", Value: "1"}})
+	c.step(1, protocols.Requested{Client: 1, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x", Value: "1"}})
 	c.drain()
 	c.steps = 0
 	c.step(1, protocols.TimerFired{Timer: protocols.Timer{Name: timerSync}})

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // cluster is three nodes with links and disks that take no time.
@@ -72,17 +72,17 @@ func benchmark(b *testing.B, given map[string]string, command protocols.Command)
 // answer of an owner.
 
 func BenchmarkWriteABD(b *testing.B) {
-	benchmark(b, nil, machine.Command{Op: machine.Put, Key: "x", Value: "1"})
+	benchmark(b, nil, kv.Command{Op: kv.Put, Key: "x", Value: "1"})
 }
 
 func BenchmarkWriteLWW(b *testing.B) {
-	benchmark(b, map[string]string{"conflicts": "lww"}, machine.Command{Op: machine.Put, Key: "x", Value: "1"})
+	benchmark(b, map[string]string{"conflicts": "lww"}, kv.Command{Op: kv.Put, Key: "x", Value: "1"})
 }
 
 func BenchmarkWriteSiblings(b *testing.B) {
-	benchmark(b, map[string]string{"conflicts": "siblings"}, machine.Command{Op: machine.Put, Key: "x", Value: "1"})
+	benchmark(b, map[string]string{"conflicts": "siblings"}, kv.Command{Op: kv.Put, Key: "x", Value: "1"})
 }
 
 func BenchmarkRead(b *testing.B) {
-	benchmark(b, nil, machine.Command{Op: machine.Get, Key: "x"})
+	benchmark(b, nil, kv.Command{Op: kv.Get, Key: "x"})
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // The node that a client asks coordinates the operation, whether it owns the key or not. It
@@ -30,7 +30,7 @@ type Operation struct {
 	Number  uint64
 	Client  protocols.ClientID
 	Request uint64
-	Command machine.Command
+	Command kv.Command
 	Phase   Phase
 	// Replied: the client has its answer.
 	Replied bool
@@ -62,8 +62,8 @@ type Answer struct {
 type HintedAt struct{ Node, Owner protocols.NodeID }
 
 func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protocols.Effects) {
-	command, known := r.Command.(machine.Command)
-	if !known || command.Op != machine.Get && command.Op != machine.Put && command.Op != machine.Delete {
+	command, known := r.Command.(kv.Command)
+	if !known || command.Op != kv.Get && command.Op != kv.Put && command.Op != kv.Delete {
 		// A write that depends on the old value needs consensus.
 		out.Refuse(r.Client, r.Request, protocols.Unsupported)
 		return
@@ -88,7 +88,7 @@ func (n *Node) onRequested(now time.Duration, r protocols.Requested, out *protoc
 	})
 	o := &n.Operations[len(n.Operations)-1]
 	n.wakeLater(o.Number, out)
-	if command.Op != machine.Get && n.Settings.Conflicts == conflictsLWW {
+	if command.Op != kv.Get && n.Settings.Conflicts == conflictsLWW {
 		n.write(now, o, nil, out)
 		return
 	}
@@ -143,7 +143,7 @@ func (n *Node) answered(
 		for _, answer := range o.Answers {
 			merged = merge(merged, answer.Versions)
 		}
-		if o.Command.Op == machine.Get {
+		if o.Command.Op == kv.Get {
 			n.read(o, merged, out)
 		} else {
 			n.write(now, o, merged, out)
@@ -189,7 +189,7 @@ func (n *Node) write(now time.Duration, o *Operation, merged []Version, out *pro
 	o.Phase = PhaseStore
 	version := Version{
 		Stamp: Stamp{Client: o.Client, Request: o.Request}, Value: o.Command.Value,
-		Deleted: o.Command.Op == machine.Delete,
+		Deleted: o.Command.Op == kv.Delete,
 	}
 	if version.Deleted {
 		before, _ := result(merged)
@@ -269,11 +269,11 @@ func (n *Node) stored(from protocols.NodeID, number uint64, owner protocols.Node
 		o.Hinted = append(o.Hinted, hinted)
 	}
 	if o.Phase == PhaseStore && !o.Replied && n.enough(o) {
-		if o.Command.Op == machine.Get {
+		if o.Command.Op == kv.Get {
 			n.replyRead(o, out)
 			return
 		}
-		n.reply(o, protocols.Reply{Result: machine.Result{Found: o.Found}}, out)
+		n.reply(o, protocols.Reply{Result: kv.Result{Found: o.Found}}, out)
 	}
 	n.finish(o, out)
 }
@@ -354,7 +354,7 @@ func (n *Node) onResendDue(now time.Duration, number uint64, out *protocols.Effe
 // nothing and is refused. Once it has asked any node to store, its write may surface at any
 // time; the outcome is unknown, so there is no answer.
 func (n *Node) giveUp(o *Operation, out *protocols.Effects) {
-	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == machine.Get) {
+	if !o.Replied && (o.Phase == PhaseFetch || o.Command.Op == kv.Get) {
 		n.reply(o, protocols.Reply{Refusal: protocols.NoQuorum}, out)
 	}
 	n.end(o, out)

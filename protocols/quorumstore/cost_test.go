@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/checker/cost"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/scenarios/labtest"
 )
 

@@ -9,23 +9,23 @@ import (
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestPropertiesOfTheRegister: with write-back, quorums that meet and clients that
 // ask no second node, whatever strikes, every key is linearizable, and once all is
 // repaired the nodes serve again.
 func TestPropertiesOfTheRegister(t *testing.T) {
-	labtest.Check(t, register(language.FaultKinds()...))
+	labtest.Check(t, register(spec.FaultKinds()...))
 }
 
 // TestPropertiesOfLostDisks: the same while one disk is lost, and an empty one or an
 // older copy takes its place.
 func TestPropertiesOfLostDisks(t *testing.T) {
-	labtest.Check(t, register(language.FaultDisk))
+	labtest.Check(t, register(spec.FaultDisk))
 }
 
-func register(faults ...language.FaultKind) labtest.Space {
+func register(faults ...spec.FaultKind) labtest.Space {
 	return labtest.Space{
 		Protocol: quorumstore.Protocol(),
 		Parameters: map[string][]string{
@@ -36,7 +36,7 @@ func register(faults ...language.FaultKind) labtest.Space {
 		Faults:   faults,
 		Liveness: 12 * time.Second,
 		// A retry at another node is another write of the same value.
-		Shape: func(_ *rapid.T, run *language.Run) {
+		Shape: func(_ *rapid.T, run *spec.Run) {
 			for i := range run.Clients {
 				run.Clients[i].Nodes = run.Clients[i].Nodes[:1]
 			}
@@ -54,8 +54,8 @@ func TestPropertiesOfOtherModes(t *testing.T) {
 			"r": {"1", "2"}, "w": {"1", "2"}, "sync_every": {"20", "5"}, "snapshot_every": {"1000", "3"},
 		},
 		Nodes:    []int{3, 5, 4},
-		Faults:   language.FaultKinds(),
+		Faults:   spec.FaultKinds(),
 		Liveness: 12 * time.Second,
-		Expect:   map[string]language.Verdict{scenarios.Linearizable: language.Any},
+		Expect:   map[string]spec.Verdict{scenarios.Linearizable: spec.Any},
 	})
 }

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -29,7 +29,7 @@ func Protocol() protocols.Protocol {
 		Links:      protocols.Datagram,
 		Parameters: parameters(),
 		Timeouts:   protocols.Timeouts{Latencies: latencies},
-		Types: append(machine.Types(),
+		Types: append(kv.Types(),
 			(*Node)(nil), Kept{}, Handed{}, Meta{}, Snapshot{},
 			Fetch{}, Fetched{}, Store{}, Stored{}, Digest{}, Agreed{}, Contents{}),
 		New: newFromConfig, Suffices: suffices, Restores: restores,
@@ -98,8 +98,8 @@ func parameters() []protocols.Parameter {
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	r := config.Read(parameters())
 	settings := settingsOf(r, slices.Clone(r.Voters()))
-	kv, ok := r.Machine.(*machine.KV)
-	if r.Require(ok, "versions of keys are kept: the state machine must be a machine.KV, not a %T", r.Machine); r.Err != nil {
+	kv, ok := r.Machine.(*kv.KV)
+	if r.Require(ok, "versions of keys are kept: the state machine must be a kv.KV, not a %T", r.Machine); r.Err != nil {
 		return nil, r.Err
 	}
 	return &Node{Settings: settings, Initial: maps.Clone(kv.Values)}, nil

@@ -8,14 +8,14 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state/statetest"
+	"quorumlab/protocols/codec/codectest"
+	"quorumlab/protocols/kv"
 )
 
 // configOf is the configuration of a node with the defaults, but for some parameters.
 func configOf(self protocols.NodeID, nodes int, given map[string]string) protocols.Config {
 	config := protocols.Config{
-		Self: self, Machine: machine.NewKV(), Tick: 100 * time.Millisecond, Parameters: map[string]string{},
+		Self: self, Machine: kv.NewKV(), Tick: 100 * time.Millisecond, Parameters: map[string]string{},
 	}
 	for i := range nodes {
 		config.Nodes = append(config.Nodes, protocols.NodeID(i+1))
@@ -51,7 +51,7 @@ func TestWrongParametersAreNamed(t *testing.T) {
 	for name, spoil := range map[string]func(*protocols.Config){
 		"not among the nodes":            func(c *protocols.Config) { c.Self = 9 },
 		"tick is 0s, must be more":       func(c *protocols.Config) { c.Tick = 0 },
-		"must be a machine.KV, not a <n": func(c *protocols.Config) { c.Machine = nil },
+		"must be a kv.KV, not a <n": func(c *protocols.Config) { c.Machine = nil },
 	} {
 		config := configOf(1, 3, nil)
 		spoil(&config)
@@ -82,9 +82,9 @@ func TestWhatNeedsConsensusIsRefused(t *testing.T) {
 		t.Fatal(err)
 	}
 	for i, command := range []protocols.Command{
-		machine.Command{Op: machine.CAS, Key: "x", Absent: true, Value: "1"},
-		machine.Command{Op: machine.Add, Key: "x", Value: "1"},
-		machine.Transfer("x", "y", 1),
+		kv.Command{Op: kv.CAS, Key: "x", Absent: true, Value: "1"},
+		kv.Command{Op: kv.Add, Key: "x", Value: "1"},
+		kv.Transfer("x", "y", 1),
 		protocols.Reconfigure{Members: []protocols.NodeID{1}},
 	} {
 		var out protocols.Effects
@@ -96,4 +96,4 @@ func TestWhatNeedsConsensusIsRefused(t *testing.T) {
 	}
 }
 
-func TestTypesArePlainData(t *testing.T) { statetest.Check(t, Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types...) }

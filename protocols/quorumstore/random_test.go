@@ -10,13 +10,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/checker"
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/quorumstore"
-	"quorumlab/protocols/state"
 	"quorumlab/sim"
 )
 
@@ -25,21 +25,21 @@ type run struct {
 	t       *rapid.T
 	world   *sim.World
 	step    sim.Step
-	set     *checker.Set
-	history linear.History
+	set     *invariant.Set
+	history history.History
 	open    map[protocols.ClientID]int // place in history
 }
 
 func newRun(t *rapid.T, given map[string]string) *run {
 	protocol := quorumstore.Protocol()
-	codec, err := state.NewCodec(append(protocol.Types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
+	codec, err := codec.NewCodec(append(protocol.Types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	nodes := rapid.IntRange(3, 4).Draw(t, "nodes")
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 10 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Names: []string{"n1", "n2", "n3", "n4"}[:nodes], Machine: func() protocols.StateMachine { return machine.NewKV() },
+		Names: []string{"n1", "n2", "n3", "n4"}[:nodes], Machine: func() protocols.StateMachine { return kv.NewKV() },
 	}
 	for _, p := range protocol.Parameters {
 		setup.Parameters[p.Name] = p.Default
@@ -58,7 +58,7 @@ func newRun(t *rapid.T, given map[string]string) *run {
 	if r.world, err = sim.NewWorld(setup); err != nil {
 		t.Fatal(err)
 	}
-	if r.set, err = checker.NewSet(protocol.Invariants...); err != nil {
+	if r.set, err = invariant.NewSet(protocol.Invariants...); err != nil {
 		t.Fatal(err)
 	}
 	for id := range protocols.NodeID(nodes) {
@@ -67,14 +67,14 @@ func newRun(t *rapid.T, given map[string]string) *run {
 	return r
 }
 
-func draw(t *rapid.T, client protocols.ClientID, number int) machine.Command {
+func draw(t *rapid.T, client protocols.ClientID, number int) kv.Command {
 	switch rapid.IntRange(0, 5).Draw(t, "operation") {
 	case 0, 1, 2:
-		return machine.Command{Op: machine.Get, Key: "x"}
+		return kv.Command{Op: kv.Get, Key: "x"}
 	case 3:
-		return machine.Command{Op: machine.Delete, Key: "x"}
+		return kv.Command{Op: kv.Delete, Key: "x"}
 	}
-	return machine.Command{Op: machine.Put, Key: "x", Value: fmt.Sprint(client, ".", number)}
+	return kv.Command{Op: kv.Put, Key: "x", Value: fmt.Sprint(client, ".", number)}
 }
 
 func (r *run) apply(c sim.Choice) {
@@ -94,21 +94,21 @@ func (r *run) record() {
 	c := r.step.Client
 	switch {
 	case c.Invoked:
-		command := c.Command.(machine.Command)
-		op := linear.Operation{
+		command := c.Command.(kv.Command)
+		op := history.Operation{
 			ID: len(r.history) + 1, Session: uint64(c.Client), Invoke: int64(r.world.Now),
-			Return: linear.Never, Outcome: linear.Info, Kind: linear.Read,
+			Return: history.Never, Outcome: history.Info, Kind: history.Read,
 		}
-		if command.Op != machine.Get {
-			op.Kind, op.In = linear.Write, linear.Value{Text: command.Value, Present: command.Op == machine.Put}
+		if command.Op != kv.Get {
+			op.Kind, op.In = history.Write, history.Value{Text: command.Value, Present: command.Op == kv.Put}
 		}
 		r.open[c.Client] = len(r.history)
 		r.history = append(r.history, op)
 	case c.Returned:
 		op := &r.history[r.open[c.Client]]
-		op.Return, op.Outcome = int64(r.world.Now), linear.Outcome(c.Outcome)
-		if result, is := c.Result.(machine.Result); is && op.Kind == linear.Read {
-			op.Out = linear.Value{Text: result.Value, Present: result.Found}
+		op.Return, op.Outcome = int64(r.world.Now), history.Outcome(c.Outcome)
+		if result, is := c.Result.(kv.Result); is && op.Kind == history.Read {
+			op.Out = history.Value{Text: result.Value, Present: result.Found}
 		}
 	}
 }
@@ -209,7 +209,7 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			if !test.linearizable {
 				return
 			}
-			found, err := linear.Check(context.Background(), r.history, linear.KV(), linear.Options{})
+			found, err := history.Check(context.Background(), r.history, history.KV(), history.Options{})
 			if err != nil || found.Verdict != verdict.Holds {
 				t.Fatal(found.Verdict, found.Explanation, err)
 			}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one participant: protocols.Node as plain data.
@@ -200,7 +200,7 @@ func (n *Node) Keeps(key string) bool { return n.Settings.owns(n.Settings.Self, 
 // see, with siblings side by side, and, for keys it holds nothing of itself, what it keeps
 // for others.
 func (n *Node) Replicated() protocols.StateMachine {
-	kv := machine.NewKV()
+	kv := kv.NewKV()
 	for i := range n.Hints {
 		if value, values := result(n.Hints[i].Versions); values > 0 {
 			kv.Values[n.Hints[i].Key] = value.Value

@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"quorumlab/protocols/quorumstore"
-	"quorumlab/sim/story"
+	"quorumlab/sim/simtest"
 )
 
 // TestStories plays what testdata tells.
 func TestStories(t *testing.T) {
-	story.Run(t, quorumstore.Protocol(), "testdata")
+	simtest.Run(t, quorumstore.Protocol(), "testdata")
 }

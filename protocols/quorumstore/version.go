@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A key has versions. Merging two replicas' versions must give the same result regardless
@@ -182,14 +182,14 @@ func highest(held []Version) int64 {
 // result returns the answer to a read of these versions, and how many values it has. All
 // siblings are returned, side by side: a register cannot show two values, and picking one
 // would hide that the other was accepted.
-func result(held []Version) (machine.Result, int) {
+func result(held []Version) (kv.Result, int) {
 	var values []string
 	for i := range held {
 		if !held[i].Deleted {
 			values = append(values, held[i].Value)
 		}
 	}
-	return machine.Result{Value: strings.Join(values, machine.Siblings), Found: len(values) > 0}, len(values)
+	return kv.Result{Value: strings.Join(values, kv.Siblings), Found: len(values) > 0}, len(values)
 }
 
 // expired reports whether all that is left of a key is a tombstone older than an age, by

@@ -6,7 +6,7 @@ import (
 	"sort"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Position names an entry. Two logs that have the same position are identical up to it
@@ -60,7 +60,7 @@ func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Requ
 func (c Command) Carries() protocols.Command { return c.Command }
 
 // Size implements protocols.Sized.
-func (c Command) Size() int { return machine.SizeOf(c.Command) }
+func (c Command) Size() int { return kv.SizeOf(c.Command) }
 
 // Log is the part of the log that is in memory. Everything up to Base is committed, and has
 // been replaced by a snapshot.

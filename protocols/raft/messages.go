@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Messages may be lost, duplicated, delayed and reordered. Whoever waits for an answer asks
@@ -76,11 +76,11 @@ type InstallSnapshot struct {
 	Term          uint64
 	Last          Position
 	Configuration Configuration
-	Chunk         machine.Chunk
+	Chunk         kv.Chunk
 }
 
-// SnapshotChunk implements machine.ChunkCarrier.
-func (m InstallSnapshot) SnapshotChunk() machine.Chunk { return m.Chunk }
+// SnapshotChunk implements kv.ChunkCarrier.
+func (m InstallSnapshot) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapshotReply asks for a chunk of the snapshot that ends at Last.
 type SnapshotReply struct {

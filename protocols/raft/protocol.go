@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -18,7 +18,7 @@ func Protocol() protocols.Protocol {
 		Parameters: parameters(),
 		New:        newNode,
 		Learners:   true, Reconfigures: true,
-		Types: append(machine.Types(),
+		Types: append(kv.Types(),
 			(*Node)(nil), Meta{}, Entry{}, Snapshot{}, Noop{}, Command{}, Configuration{}, Position{},
 			protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			PreVote{}, PreVoteReply{}, RequestVote{}, Vote{}, TimeoutNow{}, StaleTerm{},
@@ -106,7 +106,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.Read(parameters())
 	n := &Node{
 		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: optionsOf(r),
-		Sessions: machine.Read(r), Configurations: make([]Configuration, 1),
+		Sessions: kv.Read(r), Configurations: make([]Configuration, 1),
 	}
 	for _, id := range r.Voters() {
 		n.Configurations[0].Voters = append(n.Configurations[0].Voters, Server{Node: id})

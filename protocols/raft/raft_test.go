@@ -6,18 +6,18 @@ import (
 	"time"
 
 	"quorumlab/checker/effort"
+	"quorumlab/protocols/codec/codectest"
 	"quorumlab/protocols/raft"
-	"quorumlab/protocols/state/statetest"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
-	"quorumlab/sim/story"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/simtest"
 )
 
 func TestMain(m *testing.M) { effort.Main(m, 30) }
 
-func TestStories(t *testing.T) { story.Run(t, raft.Protocol(), "testdata") }
+func TestStories(t *testing.T) { simtest.Run(t, raft.Protocol(), "testdata") }
 
-func TestTypesArePlainData(t *testing.T) { statetest.Check(t, raft.Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, raft.Protocol().Types...) }
 
 func parameters(reads string) map[string][]string {
 	return map[string][]string{
@@ -26,17 +26,17 @@ func parameters(reads string) map[string][]string {
 	}
 }
 
-func faultsBut(kind language.FaultKind) []language.FaultKind {
-	return slices.DeleteFunc(language.FaultKinds(), func(k language.FaultKind) bool { return k == kind })
+func faultsBut(kind spec.FaultKind) []spec.FaultKind {
+	return slices.DeleteFunc(spec.FaultKinds(), func(k spec.FaultKind) bool { return k == kind })
 }
 
 // TestProperties: under random faults Raft is linearizable and keeps its invariants, and once
 // they are over it serves again.
 func TestProperties(t *testing.T) {
 	for name, space := range map[string]labtest.Space{
-		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds()},
-		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []language.FaultKind{language.FaultDisk}},
-		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(language.FaultClock)},
+		"all faults": {Parameters: parameters("index"), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds()},
+		"lost disks": {Parameters: parameters("index"), Nodes: []int{3, 5, 4}, Faults: []spec.FaultKind{spec.FaultDisk}},
+		"leases":     {Parameters: parameters("lease"), Nodes: []int{3, 5, 2}, Faults: faultsBut(spec.FaultClock)},
 	} {
 		space.Protocol, space.Liveness = raft.Protocol(), 14*time.Second
 		t.Run(name, func(t *testing.T) { labtest.Check(t, space) })

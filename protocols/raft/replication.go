@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Replication (section 3.5) must keep any two logs identical up to every position that they
@@ -55,7 +55,7 @@ func (n *Node) batch(first uint64) []Entry {
 	entries := n.Log.after(first - 1)
 	count := 0
 	for bytes := 0; count < min(len(entries), n.Options.Batch) && bytes < batchBytes; count++ {
-		bytes += machine.SizeOf(entries[count].Value)
+		bytes += kv.SizeOf(entries[count].Value)
 	}
 	return entries[:count:count]
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A snapshot (section 5.1) must stand for everything in the entries that it replaces: the
@@ -22,7 +22,7 @@ type Snapshot struct {
 type Sending struct {
 	Last          Position
 	Configuration Configuration
-	Chunks        []machine.Chunk
+	Chunks        []kv.Chunk
 	Next          uint32 // the chunk that the follower wants, from 1
 }
 
@@ -108,7 +108,7 @@ func (n *Node) onInstallSnapshot(m InstallSnapshot, out *protocols.Effects) {
 		}
 		n.install(Snapshot{Last: m.Last, Configuration: m.Configuration, Sessions: sessions}, out)
 	}
-	n.Receiving = machine.Assembly{}
+	n.Receiving = kv.Assembly{}
 	n.sendWhenDurable(n.Leader, AppendReply{Term: m.Term, Disk: n.Self.Disk, Match: m.Last}, out)
 }
 

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one Raft server. Its fields are exported plain data, so that the lab can copy,
@@ -31,15 +31,15 @@ type Node struct {
 	// Commit is the last index known to be committed. Entries are applied as soon as they
 	// are committed, so it is also the last index applied to Sessions.
 	Commit uint64
-	machine.Sessions
+	kv.Sessions
 	// Configurations holds the configuration as of Commit, then those later in the log.
 	Configurations []Configuration
 
 	Clients   Clients
 	Storage   Storage
-	Weight    machine.Weight   // of the commands since the last snapshot
-	Receiving machine.Assembly // the chunks of a snapshot that have arrived
-	Stranded  bool             // it has found, or was told, that most voters have lost their disks
+	Weight    kv.Weight   // of the commands since the last snapshot
+	Receiving kv.Assembly // the chunks of a snapshot that have arrived
+	Stranded  bool        // it has found, or was told, that most voters have lost their disks
 	Halted    bool
 
 	// DiskHealth detects a stalled disk (gray.go).

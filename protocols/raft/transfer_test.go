@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestTransfer drives one node by hand, because stories have no word for this request.
@@ -16,7 +16,7 @@ func TestTransfer(t *testing.T) {
 		values[p.Name] = p.Default
 	}
 	node, err := newNode(protocols.Config{
-		Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Machine: machine.NewJournal(), Tick: time.Second, Parameters: values,
+		Self: 1, Nodes: []protocols.NodeID{1, 2, 3}, Machine: kv.NewJournal(), Tick: time.Second, Parameters: values,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -40,7 +40,7 @@ func TestTransfer(t *testing.T) {
 		return protocols.Received{From: 2, Message: AppendReply{Term: 1, Match: Position{1, index}}}
 	}
 	write := func(client protocols.ClientID) {
-		step(protocols.Requested{Client: client, Request: 1, Command: machine.Command{Op: machine.Put, Key: "x"}})
+		step(protocols.Requested{Client: client, Request: 1, Command: kv.Command{Op: kv.Put, Key: "x"}})
 	}
 
 	step(protocols.Recovered{})

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Bank keeps some of the accounts on its disk, and no other database takes part in its
@@ -298,7 +298,7 @@ func (b *Bank) Pending(transfer uint64) (sum int64) {
 // round-robin, in name order.
 func (p *Place) accounts() (banks map[string]protocols.NodeID, balances map[string]int64) {
 	banks, balances = map[string]protocols.NodeID{}, map[string]int64{}
-	store, ok := p.Machine.(*machine.KV)
+	store, ok := p.Machine.(*kv.KV)
 	if all := p.Applications["bank"]; ok && len(all) > 0 {
 		for i, account := range slices.Sorted(maps.Keys(store.Values)) {
 			banks[account] = all[i%len(all)]

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -42,10 +42,10 @@ const settingKey = "setting"
 // Step implements Setting.
 func (k *Key) Step(now time.Duration, event protocols.Event, out *protocols.Effects) (version uint64, told bool) {
 	result, _ := k.Caller.Step(now, event, out)
-	r, told := result.(machine.Result)
+	r, told := result.(kv.Result)
 	if k.Each {
-		asked, _ := k.Caller.Command.(machine.Command)
-		reads := asked.Op == machine.Get
+		asked, _ := k.Caller.Command.(kv.Command)
+		reads := asked.Op == kv.Get
 		if !told || reads && !r.Found {
 			return 0, false
 		}
@@ -74,15 +74,15 @@ func (k *Key) Ask(publishes bool, _ time.Duration, out *protocols.Effects) {
 	switch {
 	case !k.Caller.Free():
 	case k.Each && publishes:
-		k.Caller.Ask(machine.Command{Op: machine.CAS, Key: next, Absent: true, Value: fmt.Sprint(k.Caller.Self)}, out)
+		k.Caller.Ask(kv.Command{Op: kv.CAS, Key: next, Absent: true, Value: fmt.Sprint(k.Caller.Self)}, out)
 	case k.Each:
-		k.Caller.Ask(machine.Command{Op: machine.Get, Key: next}, out)
+		k.Caller.Ask(kv.Command{Op: kv.Get, Key: next}, out)
 	case publishes:
-		k.Caller.Ask(machine.Command{Op: machine.Add, Key: settingKey, Value: "1"}, out)
+		k.Caller.Ask(kv.Command{Op: kv.Add, Key: settingKey, Value: "1"}, out)
 	case k.Retry != 0:
-		k.Caller.Ask(machine.Command{Op: machine.Get, Key: settingKey, Expect: fmt.Sprint(k.Version)}, out)
+		k.Caller.Ask(kv.Command{Op: kv.Get, Key: settingKey, Expect: fmt.Sprint(k.Version)}, out)
 	default:
-		k.Caller.Ask(machine.Command{Op: machine.Get, Key: settingKey}, out)
+		k.Caller.Ask(kv.Command{Op: kv.Get, Key: settingKey}, out)
 	}
 }
 
@@ -202,11 +202,11 @@ func (d *Dump) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 	}
 	fired, _ := event.(protocols.TimerFired)
 	d.Waiting = slices.DeleteFunc(d.Waiting, func(r protocols.Requested) bool {
-		asked, _ := r.Command.(machine.Command)
+		asked, _ := r.Command.(kv.Command)
 		known, _ := strconv.ParseUint(asked.Expect, 10, 64)
 		due := d.Follower.Version > known || fired.Timer == protocols.Timer{Name: timerHeld, Key: uint64(r.Client)}
 		if due {
-			out.Reply(r.Client, r.Request, machine.Result{Value: fmt.Sprint(d.Follower.Version), Found: true})
+			out.Reply(r.Client, r.Request, kv.Result{Value: fmt.Sprint(d.Follower.Version), Found: true})
 		}
 		return due || d.Hold == 0
 	})

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A job is to run once at each instant of a schedule. A crontab runs it on one machine, which nobody
@@ -168,7 +168,7 @@ var timerDone = protocols.Timer{Name: "done"}
 func (w *Worker) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := w.Caller.Step(now, event, out); ready {
 		if result != nil {
-			w.learn(result.(machine.Result), out)
+			w.learn(result.(kv.Result), out)
 		} else {
 			w.Booted = now
 			out.SetTimer(timerLook, w.Tick, w.Tick)
@@ -243,7 +243,7 @@ func (w *Worker) next(now time.Duration, out *protocols.Effects) {
 	case row.Worker == "" && due != 0 && !row.Paused:
 		row.Worker, row.Doing, row.Instant = w.Name, due, due
 	default:
-		w.Caller.Ask(machine.Command{Op: machine.Get, Key: s.Key}, out)
+		w.Caller.Ask(kv.Command{Op: kv.Get, Key: s.Key}, out)
 		return
 	}
 	row.Since = now
@@ -261,9 +261,9 @@ func (w *Worker) due(last, now time.Duration) (due time.Duration) {
 // obey carries out an order that an operator writes to the key of a shard.
 func (w *Worker) obey(out *protocols.Effects) {
 	o := w.Orders[0]
-	command, _ := o.Command.(machine.Command)
+	command, _ := o.Command.(kv.Command)
 	at := slices.IndexFunc(w.Shards, func(s Shard) bool { return s.Key == command.Key })
-	if w.Shard = max(at, 0); at >= 0 && command.Op == machine.Put {
+	if w.Shard = max(at, 0); at >= 0 && command.Op == kv.Put {
 		if row := w.Shards[at].Row; row.Obey(command.Value) {
 			w.Obeys = true
 			w.replace(row, out)
@@ -280,16 +280,16 @@ func (w *Worker) replace(row Row, out *protocols.Effects) {
 	w.Lapsed = false
 	out.SetTimer(timerLapse, w.TTL/2, w.TTL/2)
 	s := &w.Shards[w.Shard]
-	w.Caller.Ask(machine.Command{Op: machine.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
+	w.Caller.Ask(kv.Command{Op: kv.CAS, Key: s.Key, Expect: s.Text, Absent: s.Text == "", Value: row.Text()}, out)
 }
 
 // learn processes the service's answer. The worker that has put its name into the row runs the job.
-func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
-	s, asked, text := &w.Shards[w.Shard], w.Caller.Command.(machine.Command), r.Value
+func (w *Worker) learn(r kv.Result, out *protocols.Effects) {
+	s, asked, text := &w.Shards[w.Shard], w.Caller.Command.(kv.Command), r.Value
 	if r.Swapped {
 		text = asked.Value
 	}
-	won, again := asked.Op == machine.CAS && text == asked.Value, s.Row.Again
+	won, again := asked.Op == kv.CAS && text == asked.Value, s.Row.Again
 	if text != s.Text {
 		row, _ := ParseRow(text)
 		*s = Shard{Key: s.Key, Text: text, Row: row}
@@ -299,7 +299,7 @@ func (w *Worker) learn(r machine.Result, out *protocols.Effects) {
 	case w.Obeys:
 		if w.Obeys = false; won {
 			out.Note(protocols.Note{Kind: Operated, Term: uint64(w.Shard) + 1, Text: s.Row.story()})
-			out.Reply(w.Orders[0].Client, w.Orders[0].Request, machine.Result{})
+			out.Reply(w.Orders[0].Client, w.Orders[0].Request, kv.Result{})
 			w.Orders = w.Orders[1:]
 		}
 	case mine && won && w.Doing == 0 && !w.Lapsed:

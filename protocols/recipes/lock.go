@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -128,7 +128,7 @@ const leaseKey = "lock"
 func (l *Lease) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if result, ready := l.Caller.Step(now, event, out); ready {
 		if result != nil {
-			l.learn(result.(machine.Result), out)
+			l.learn(result.(kv.Result), out)
 		} else {
 			l.look(out)
 		}
@@ -161,7 +161,7 @@ func (l *Lease) look(out *protocols.Effects) {
 		return
 	}
 	owner, token := parseLease(l.Seen)
-	command := machine.Command{Op: machine.CAS, Key: leaseKey, Expect: l.Seen, Absent: l.Seen == ""}
+	command := kv.Command{Op: kv.CAS, Key: leaseKey, Expect: l.Seen, Absent: l.Seen == ""}
 	switch {
 	case l.Token != 0 && l.Wanted && l.Once:
 		return
@@ -171,24 +171,24 @@ func (l *Lease) look(out *protocols.Effects) {
 	case l.Token != 0:
 		command.Value = leaseValue(0, l.Token, 0)
 		if l.Careless {
-			command = machine.Command{Op: machine.Put, Key: leaseKey, Value: command.Value}
+			command = kv.Command{Op: kv.Put, Key: leaseKey, Value: command.Value}
 		}
 		l.Token = 0 // another may have it before the answer comes
 	case !l.Known || owner != 0 && !l.Stale:
-		command = machine.Command{Op: machine.Get, Key: leaseKey}
+		command = kv.Command{Op: kv.Get, Key: leaseKey}
 	default:
 		command.Value = leaseValue(l.Caller.Self, token+1, 0)
 	}
-	if l.Late = false; command.Op != machine.Get && l.TTL != 0 && !l.Once {
+	if l.Late = false; command.Op != kv.Get && l.TTL != 0 && !l.Once {
 		out.SetTimer(timerLapse, l.TTL*2/3, l.TTL*2/3)
 	}
 	l.Caller.Ask(command, out)
 }
 
 // learn processes the service's answer.
-func (l *Lease) learn(r machine.Result, out *protocols.Effects) {
-	value, asked := r.Value, l.Caller.Command.(machine.Command)
-	wrote := r.Swapped || asked.Op == machine.Put
+func (l *Lease) learn(r kv.Result, out *protocols.Effects) {
+	value, asked := r.Value, l.Caller.Command.(kv.Command)
+	wrote := r.Swapped || asked.Op == kv.Put
 	if wrote {
 		value = asked.Value
 	}

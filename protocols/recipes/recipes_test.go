@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // sent returns the only message among effects.
@@ -44,7 +44,7 @@ func TestCallerAsksAnew(t *testing.T) {
 			t.Fatal("it is not ready when its life is on the disk")
 		}
 		out = nil
-		c.Ask(machine.Command{Op: machine.Get, Key: "x"}, &out)
+		c.Ask(kv.Command{Op: kv.Get, Key: "x"}, &out)
 		first, ask := sent[Ask](t, out)
 		if ask.Client <= last || ask.Client <= protocols.ClientsMost {
 			t.Errorf("life %d asks as client %d, the one before was %d", life, ask.Client, last)

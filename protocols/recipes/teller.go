@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Teller moves money between accounts at different banks, for clients who ask it to, without a transaction
@@ -90,8 +90,8 @@ func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 
 // begin takes up what a client asks.
 func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
-	ask, ok := e.Command.(machine.Transaction)
-	unknown := func(c machine.Command) bool { return c.Op != machine.Add || t.Banks[c.Key] == 0 }
+	ask, ok := e.Command.(kv.Transaction)
+	unknown := func(c kv.Command) bool { return c.Op != kv.Add || t.Banks[c.Key] == 0 }
 	if !ok || len(ask.Commands) != 2 || !ask.Conserves() || slices.ContainsFunc(ask.Commands, unknown) {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
@@ -149,7 +149,7 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 		out.Refuse(x.Client, x.Request, protocols.Aborted)
 	default:
 		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(number), Text: protocols.Commit})
-		out.Reply(x.Client, x.Request, machine.TransactionResult{Results: []machine.Result{{Swapped: true}, {Swapped: true}}})
+		out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{Swapped: true}, {Swapped: true}}})
 	}
 	if x.Fate == Void && !t.Way.Keeps || x.Fate == Booked && !t.Way.Holds {
 		t.close(number, out)

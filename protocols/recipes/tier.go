@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Relay is a node of a stateless tier: it forwards clients' requests to the tier behind it, and the
@@ -124,8 +124,8 @@ func (g *Gate) Unwrap() protocols.Node { return g.Service }
 func (g *Gate) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
 	case protocols.Requested:
-		if command, ok := e.Command.(machine.Command); ok && command.Op == machine.Get && g.Line != 0 && len(g.Waiting) >= g.Line {
-			out.Reply(e.Client, e.Request, machine.Result{})
+		if command, ok := e.Command.(kv.Command); ok && command.Op == kv.Get && g.Line != 0 && len(g.Waiting) >= g.Line {
+			out.Reply(e.Client, e.Request, kv.Result{})
 			out.Note(protocols.Note{Kind: Degraded})
 			return
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestRelayHandsOnAnew: a request under way at a node whose connection breaks goes to another one,
@@ -39,10 +39,10 @@ func TestRelayHandsOnAnew(t *testing.T) {
 // TestGateKeepsRoomForWhoeverChangesSomething: when the line is full a reader gets a plain page at once, and
 // a writer waits for the turn that it has among all others.
 func TestGateKeepsRoomForWhoeverChangesSomething(t *testing.T) {
-	g := Gate{Service: &Web{Sessions: machine.NewKV()}, Takes: time.Second, Line: 2}
+	g := Gate{Service: &Web{Sessions: kv.NewKV()}, Takes: time.Second, Line: 2}
 	var out protocols.Effects
-	ask := func(client protocols.ClientID, op machine.Op) {
-		g.Step(0, protocols.Requested{Client: client, Request: 1, Command: machine.Command{Op: op, Key: "x", Value: "1"}}, &out)
+	ask := func(client protocols.ClientID, op kv.Op) {
+		g.Step(0, protocols.Requested{Client: client, Request: 1, Command: kv.Command{Op: op, Key: "x", Value: "1"}}, &out)
 	}
 	answered := func() (clients []protocols.ClientID) {
 		for _, effect := range out {
@@ -52,10 +52,10 @@ func TestGateKeepsRoomForWhoeverChangesSomething(t *testing.T) {
 		}
 		return clients
 	}
-	ask(1, machine.Get)
-	ask(2, machine.Get)
-	ask(3, machine.Get)
-	ask(4, machine.Put)
+	ask(1, kv.Get)
+	ask(2, kv.Get)
+	ask(3, kv.Get)
+	ask(4, kv.Put)
 	if got := answered(); !slices.Equal(got, []protocols.ClientID{3}) {
 		t.Fatalf("with two in the line %v are answered at once, not only the third reader", got)
 	}

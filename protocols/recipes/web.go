@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -64,7 +64,7 @@ func web() Recipe {
 		New: func(p *Place) protocols.Node {
 			memory := p.Machine
 			if p.Znodes {
-				memory = machine.NewKV()
+				memory = kv.NewKV()
 			}
 			node := protocols.Node(&Web{Sessions: memory})
 			switch p.Parameters["sessions"] {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one participant. All its fields are exported plain data, so the lab can copy, compare
@@ -23,7 +23,7 @@ type Node struct {
 	// Acked is how many entries each follower has on disk, as far as the leader knows.
 	Acked map[protocols.NodeID]uint64
 	// Sessions is the state machine. It executes a request once, however often it is in the log.
-	Sessions machine.Sessions
+	Sessions kv.Sessions
 	Halted   bool
 }
 

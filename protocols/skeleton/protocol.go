@@ -20,7 +20,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -71,7 +71,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	read := config.Read(parameters)
 	return read.Result(&Node{
 		Self: config.Self, Nodes: config.Nodes, Tick: config.Tick, Batch: read.Number("batch", 1),
-		Acked: map[protocols.NodeID]uint64{}, Sessions: machine.Read(read),
+		Acked: map[protocols.NodeID]uint64{}, Sessions: kv.Read(read),
 	})
 }
 

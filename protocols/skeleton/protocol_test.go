@@ -5,19 +5,19 @@ import (
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
-	"quorumlab/sim/story"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/simtest"
 )
 
 // The stories in testdata, step by step.
-func TestStories(t *testing.T) { story.Run(t, skeleton.Protocol(), "testdata") }
+func TestStories(t *testing.T) { simtest.Run(t, skeleton.Protocol(), "testdata") }
 
 // The scenario, with its own timeline and with faults drawn by the seed.
 func TestSweep(t *testing.T) { labtest.Sweep(t, skeleton.Protocol(), "skeleton", 50) }
 
 // Clusters, clients and faults drawn by rapid, which shrinks a failure.
 func TestRandom(t *testing.T) {
-	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: language.FaultKinds()})
+	labtest.Check(t, labtest.Space{Protocol: skeleton.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})
 }
 
 // Every state of a small world.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 )
 
 // ensemble is three nodes that serve, with links and disks that take no time.
@@ -26,7 +26,7 @@ func newEnsemble(b testing.TB) *ensemble {
 	e := &ensemble{}
 	config := newWorld(1, 3, nil).config
 	for id := protocols.NodeID(1); id <= 3; id++ {
-		config.Self, config.Machine = id, machine.NewKV()
+		config.Self, config.Machine = id, kv.NewKV()
 		node, err := Protocol().New(config)
 		if err != nil {
 			b.Fatal(err)
@@ -70,7 +70,7 @@ func (e *ensemble) drain() {
 // step from the request to the last delivery, and the driver above.
 func BenchmarkWrite(b *testing.B) {
 	e := newEnsemble(b)
-	var command protocols.Command = machine.Command{Op: machine.Put, Key: "x", Value: "1"}
+	var command protocols.Command = kv.Command{Op: kv.Put, Key: "x", Value: "1"}
 	b.ReportAllocs()
 	e.steps = 0
 	for i := 0; b.Loop(); i++ {
@@ -88,7 +88,7 @@ func BenchmarkWrite(b *testing.B) {
 // BenchmarkRead is one linearizable read, asked of a follower.
 func BenchmarkRead(b *testing.B) {
 	e := newEnsemble(b)
-	var command protocols.Command = machine.Command{Op: machine.Get, Key: "x"}
+	var command protocols.Command = kv.Command{Op: kv.Get, Key: "x"}
 	b.ReportAllocs()
 	e.steps = 0
 	for i := 0; b.Loop(); i++ {
@@ -112,15 +112,15 @@ type content struct {
 }
 
 // newContent returns that of the leader after a few writes, and a codec for it.
-func newContent(b *testing.B) (*state.Codec, content) {
+func newContent(b *testing.B) (*codec.Codec, content) {
 	b.Helper()
-	codec, err := state.NewCodec(append(Protocol().Types, content{})...)
+	codec, err := codec.NewCodec(append(Protocol().Types, content{})...)
 	if err != nil {
 		b.Fatal(err)
 	}
 	e := newEnsemble(b)
 	for i := range 3 {
-		command := machine.Command{Op: machine.Put, Key: "x", Value: "1"}
+		command := kv.Command{Op: kv.Put, Key: "x", Value: "1"}
 		e.step(1, protocols.Requested{Client: 1, Request: uint64(i + 1), Command: command})
 		e.drain()
 	}

@@ -2,7 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Broadcast must commit a transaction only when a quorum has it on disk, and in zxid order;
@@ -215,7 +215,7 @@ func (n *Node) deliver(zxid Zxid, out *protocols.Effects) {
 		})
 		transaction := entry.Transaction.(Transaction)
 		h.Weight.Add(transaction.Command)
-		h.Delivered += machine.SizeOf(transaction.Command)
+		h.Delivered += kv.SizeOf(transaction.Command)
 		if command, ok := transaction.Command.(protocols.Reconfigure); ok {
 			n.activate(configurationOf(entry.Zxid, command), out)
 			n.writeMeta() // after a restart it is not to be in doubt

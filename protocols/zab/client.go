@@ -2,7 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A client's write must take effect once, however often and wherever it is submitted, and
@@ -103,7 +103,7 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 		return
 	}
 	n.Writes = behind(n.Writes)
-	n.Starvation.OnApplied(machine.SizeOf(t.Command))
+	n.Starvation.OnApplied(kv.SizeOf(t.Command))
 	if _, _, over := n.Sessions.Answered(t.Client, t.Request); fresh || !over { // else its result is lost
 		out.Reply(t.Client, t.Request, result)
 	}

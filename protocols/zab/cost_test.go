@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/checker/cost"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/scenarios/labtest"
 )
 

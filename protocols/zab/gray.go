@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // A sick minority must not stop a healthy majority. Fast leader election prefers the longest log,
@@ -124,7 +124,7 @@ func (n *Node) watchForwardedWrites() {
 	largest := 0
 	for i := range n.Writes {
 		if w := &n.Writes[i]; w.Sent {
-			largest = max(largest, machine.SizeOf(w.Command))
+			largest = max(largest, kv.SizeOf(w.Command))
 		}
 	}
 	n.Starvation.OnTick(n.Following.Leader, largest)

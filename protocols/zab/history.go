@@ -5,7 +5,7 @@ import (
 	"sort"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // This file keeps the log in memory and on disk. It must guarantee that the
@@ -57,7 +57,7 @@ type History struct {
 	Applied uint64
 	// Snapshot is the same index for the saved snapshot.
 	Snapshot uint64
-	Weight   machine.Weight
+	Weight   kv.Weight
 	// Delivered is the size in bytes of the delivered commands in Entries.
 	Delivered int
 }
@@ -246,7 +246,7 @@ func (n *Node) present() Snapshot {
 // is kept while it is smaller than the state, up to 4 MiB or an eighth of the state.
 func (n *Node) shed() {
 	h := &n.History
-	count, most := 0, max(machine.WeightKept, h.Weight.Room/8)
+	count, most := 0, max(kv.WeightKept, h.Weight.Room/8)
 	for last := min(h.Applied, n.Stable.IndexDurable); h.First <= last; h.First++ {
 		kept := h.Applied + 1 - h.First
 		if kept <= n.Options.CommitLogCount && h.Delivered <= most || h.Delivered+int(kept)*entryBytes <= min(most, h.Weight.State) {
@@ -254,7 +254,7 @@ func (n *Node) shed() {
 		}
 		let := h.Entries[count].Transaction.(Transaction)
 		h.Base, h.BaseNonce = let.Zxid, let.Nonce
-		h.Delivered -= machine.SizeOf(let.Command)
+		h.Delivered -= kv.SizeOf(let.Command)
 		count++
 	}
 	clear(h.Entries[:count])

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Every message names what it belongs to, so that leftovers from an earlier role or attempt
@@ -105,11 +105,11 @@ type Snap struct {
 type SnapPart struct {
 	Attempt uint64
 	Epoch   Epoch
-	Chunk   machine.Chunk
+	Chunk   kv.Chunk
 }
 
-// SnapshotChunk implements machine.ChunkCarrier.
-func (m SnapPart) SnapshotChunk() machine.Chunk { return m.Chunk }
+// SnapshotChunk implements kv.ChunkCarrier.
+func (m SnapPart) SnapshotChunk() kv.Chunk { return m.Chunk }
 
 // SnapNext asks for more parts. ZooKeeper leaves that to TCP, and to a thread for each
 // learner; here the leader would have to hold the whole snapshot ready to be sent.

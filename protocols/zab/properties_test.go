@@ -6,14 +6,14 @@ import (
 
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // TestProperties: whatever strikes, with linearizable reads Zab is linearizable
 // and breaks none of its invariants, and once all is repaired it serves again.
 func TestProperties(t *testing.T) {
 	labtest.Check(t, labtest.Space{
-		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: language.FaultKinds(),
+		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4, 1, 2}, Faults: spec.FaultKinds(),
 		Liveness: 12 * time.Second,
 	})
 }
@@ -23,7 +23,7 @@ func TestProperties(t *testing.T) {
 func TestPropertiesOfLostDisks(t *testing.T) {
 	labtest.Check(t, labtest.Space{
 		Protocol: zab.Protocol(), Parameters: parameters(), Nodes: []int{3, 5, 4},
-		Faults: []language.FaultKind{language.FaultDisk}, Liveness: 14 * time.Second,
+		Faults: []spec.FaultKind{spec.FaultDisk}, Liveness: 14 * time.Second,
 	})
 }
 

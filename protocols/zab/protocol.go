@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
 
@@ -19,7 +19,7 @@ func Protocol() protocols.Protocol {
 		Links:    protocols.Stream,
 		Learners: true, Reconfigures: true,
 		Parameters: parameters(),
-		Types: append(machine.Types(),
+		Types: append(kv.Types(),
 			(*Node)(nil), Transaction{}, Meta{}, Snapshot{}, protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			// In Stable.Waiting:
 			protocols.Append{}, protocols.SetMeta{}, protocols.CutTail{}, protocols.SaveSnapshot{},
@@ -102,7 +102,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	r := config.Read(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
 	n := &Node{
-		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: machine.Read(r),
+		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: kv.Read(r),
 		Disks: slices.Repeat([]Disk{unknownDisk}, len(r.Nodes)), Parked: make([]FollowerInfo, len(r.Nodes)),
 	}
 	n.Active = n.electorate(Configuration{Members: slices.Clone(r.Voters())})

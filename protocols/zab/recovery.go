@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Recovery must restore the promises and the history that the disk kept, and nothing else:
@@ -125,7 +125,7 @@ func (n *Node) loadLog(first uint64, records []protocols.Record, out *protocols.
 		h.Entries = append(h.Entries, Entry{Zxid: transaction.Zxid, Transaction: record})
 		if transaction.Zxid <= n.Saved.Zxid {
 			included++
-			delivered += machine.SizeOf(transaction.Command)
+			delivered += kv.SizeOf(transaction.Command)
 		}
 		n.configure(transaction.Zxid, &transaction)
 	}

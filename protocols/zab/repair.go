@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // An unreadable record must cost no more than that record: if two of three nodes have each
@@ -98,9 +98,9 @@ func (n *Node) rightBefore(next Zxid, count int) []protocols.Record {
 	}
 	bytes := 0
 	for _, record := range log[end-count : end] {
-		bytes += machine.SizeOf(record.(Transaction).Command)
+		bytes += kv.SizeOf(record.(Transaction).Command)
 	}
-	if bytes > machine.WeightKept {
+	if bytes > kv.WeightKept {
 		return nil
 	}
 	return log[end-count : end]

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestSnapshotBoundsLog: the log never grows beyond what the parameters say, in
@@ -101,8 +101,8 @@ func TestSnapshotCrashes(t *testing.T) {
 }
 
 // wholeSnapshot is a snapshot of forty writes of as many clients, in parts.
-func wholeSnapshot(p *probe) (protocols.Record, []machine.Chunk) {
-	sessions := machine.New(&tally{})
+func wholeSnapshot(p *probe) (protocols.Record, []kv.Chunk) {
+	sessions := kv.New(&tally{})
 	for i := range protocols.ClientID(40) {
 		sessions.Apply(i+1, 1, add{})
 	}
@@ -158,18 +158,18 @@ func TestSnap(t *testing.T) {
 
 // TestInterruptedSnap: nothing is left of a snapshot that did not come whole.
 func TestInterruptedSnap(t *testing.T) {
-	for name, interrupt := range map[string]func(p *probe, chunks []machine.Chunk, attempt uint64){
-		"broken link": func(p *probe, _ []machine.Chunk, _ uint64) { p.step(protocols.Disconnected{Peer: 3}) },
-		"missing part": func(p *probe, chunks []machine.Chunk, attempt uint64) {
+	for name, interrupt := range map[string]func(p *probe, chunks []kv.Chunk, attempt uint64){
+		"broken link": func(p *probe, _ []kv.Chunk, _ uint64) { p.step(protocols.Disconnected{Peer: 3}) },
+		"missing part": func(p *probe, chunks []kv.Chunk, attempt uint64) {
 			p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunks[2]})
 		},
-		"foreign part": func(p *probe, chunks []machine.Chunk, attempt uint64) {
+		"foreign part": func(p *probe, chunks []kv.Chunk, attempt uint64) {
 			chunks[1].Part = "no part of a snapshot"
 			for _, chunk := range chunks[1:] {
 				p.receive(3, SnapPart{Attempt: attempt, Epoch: 3, Chunk: chunk})
 			}
 		},
-		"proposal": func(p *probe, _ []machine.Chunk, _ uint64) {
+		"proposal": func(p *probe, _ []kv.Chunk, _ uint64) {
 			p.receive(3, Propose{Epoch: 3, Transaction: txn(1, 3)})
 		},
 	} {
@@ -210,7 +210,7 @@ func TestSyncModes(t *testing.T) {
 		p := newProbe(t, 3, protocols.Disk{
 			Meta: Meta{AcceptedEpoch: 2, CurrentEpoch: 2}, First: 5,
 			Log:      []protocols.Record{txn(2, 5), txn(2, 6), txn(2, 7)},
-			Snapshot: Snapshot{Zxid: zxidOf(2, 6), Base: zxidOf(2, 4), State: machine.New(&tally{}).Snapshot()},
+			Snapshot: Snapshot{Zxid: zxidOf(2, 6), Base: zxidOf(2, 4), State: kv.New(&tally{}).Snapshot()},
 		}, nil)
 		p.finish()
 		p.lead(3)
@@ -234,7 +234,7 @@ func TestSyncModes(t *testing.T) {
 
 // TestDamagedLog: what a node does about records that it cannot read.
 func TestDamagedLog(t *testing.T) {
-	snapshot := Snapshot{Zxid: zxidOf(1, 3), Base: zxidOf(1, 1), State: machine.New(&tally{Count: 3}).Snapshot()}
+	snapshot := Snapshot{Zxid: zxidOf(1, 3), Base: zxidOf(1, 1), State: kv.New(&tally{Count: 3}).Snapshot()}
 	for name, c := range map[string]struct {
 		damaged  []uint64
 		snapshot protocols.Record

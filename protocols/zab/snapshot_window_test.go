@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // longSnapshot is a disk with a snapshot of so many sessions, in whose place no log is.
 func longSnapshot(sessions int) protocols.Disk {
-	state := machine.New(&tally{})
+	state := kv.New(&tally{})
 	for i := range protocols.ClientID(sessions) {
 		state.Apply(i+1, 1, add{})
 	}

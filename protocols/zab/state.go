@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Node is one server of the ensemble. Every vote counts the same; a node's id
@@ -71,7 +71,7 @@ type Node struct {
 	// leads; Attempt 0 marks an empty entry.
 	Parked []FollowerInfo
 
-	machine.Sessions
+	kv.Sessions
 	// Writes are the commands that this node proposed or handed to its
 	// leader, or will when a handover is over; Reads those whose read index
 	// it waits for; both in the order asked.
@@ -203,7 +203,7 @@ type Following struct {
 	How string
 	// Snap is the SNAP whose Parts are arriving.
 	Snap  Snap
-	Parts machine.Assembly
+	Parts kv.Assembly
 	// Committed is the highest zxid that the leader called committed.
 	Committed Zxid
 	// Acked is the last zxid acknowledged to the leader.
@@ -279,7 +279,7 @@ type Leading struct {
 	Reads []ReadWaiting
 	// Activity records when clients were last heard. It is reset in each epoch, so that a
 	// new leader gives every session its full timeout.
-	Activity machine.Activity
+	Activity kv.Activity
 }
 
 // Learner is what a leader knows of one other node.
@@ -293,7 +293,7 @@ type Learner struct {
 	// Snap is the snapshot that it is getting, Chunks its parts that are still
 	// to be sent.
 	Snap   Zxid
-	Chunks []machine.Chunk
+	Chunks []kv.Chunk
 	// Fetched is true once it has confirmed parts of that snapshot by asking for more.
 	Fetched bool
 	// Acked is the zxid up to which its log is known to be on its disk.

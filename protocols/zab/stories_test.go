@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"quorumlab/protocols/zab"
-	"quorumlab/sim/story"
+	"quorumlab/sim/simtest"
 )
 
 // TestStories plays what testdata tells.
 func TestStories(t *testing.T) {
-	story.Run(t, zab.Protocol(), "testdata")
+	simtest.Run(t, zab.Protocol(), "testdata")
 }

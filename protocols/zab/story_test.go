@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // settled returns a world whose nodes all serve.
@@ -201,7 +201,7 @@ func TestAllCrash(t *testing.T) {
 // on as its original does.
 func TestPlainData(t *testing.T) {
 	types := append(Protocol().Types, (*tally)(nil), add{}, total{})
-	codec, err := state.NewCodec(types...)
+	codec, err := codec.NewCodec(types...)
 	if err != nil {
 		t.Fatal(err)
 	}

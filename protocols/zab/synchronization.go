@@ -2,7 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Synchronization must make the follower's log equal to the leader's before the follower
@@ -184,7 +184,7 @@ func (m SnapPart) atLearner(n *Node, out *protocols.Effects) {
 	n.install(Snapshot{
 		Zxid: f.Snap.Zxid, Base: f.Snap.Zxid, BaseNonce: f.Snap.Nonce, Configuration: f.Snap.Configuration, State: whole,
 	}, out)
-	f.Snap, f.Parts = Snap{}, machine.Assembly{}
+	f.Snap, f.Parts = Snap{}, kv.Assembly{}
 	n.receiveHistory(howSnap)
 }
 

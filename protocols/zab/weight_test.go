@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestLogOfLargeValuesIsCut: the log in memory, and what of it is kept for those who
@@ -16,7 +16,7 @@ func TestLogOfLargeValuesIsCut(t *testing.T) {
 	most := 0
 	for i := range 100 {
 		e.step(2, protocols.Requested{
-			Client: protocols.ClientID(i + 1), Request: 1, Command: machine.Command{Op: machine.Put, Key: "k", Value: value},
+			Client: protocols.ClientID(i + 1), Request: 1, Command: kv.Command{Op: kv.Put, Key: "k", Value: value},
 		})
 		e.drain()
 		most = max(most, len(e.nodes[2].History.Entries))
@@ -32,11 +32,11 @@ func TestLogShorterThanTheStateIsKept(t *testing.T) {
 	e := newEnsemble(t)
 	put := func(key, value string, times int) {
 		for range times {
-			e.step(3, protocols.Requested{Request: uint64(e.steps), Command: machine.Command{Op: machine.Put, Key: key, Value: value}})
+			e.step(3, protocols.Requested{Request: uint64(e.steps), Command: kv.Command{Op: kv.Put, Key: key, Value: value}})
 			e.drain()
 		}
 	}
-	e.nodes[3].Sessions.Machine = machine.NewJournal() // its snapshots know their size
+	e.nodes[3].Sessions.Machine = kv.NewJournal() // its snapshots know their size
 	h := &e.nodes[3].History
 	put("large", strings.Repeat("v", 1<<20), 40) // enough for a snapshot
 	before := h.Last()

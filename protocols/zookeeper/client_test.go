@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -21,7 +21,7 @@ func TestClientGivesUp(t *testing.T) {
 		{tree.Result{Op: tree.Create, Code: tree.NoNode}, true}, // what was above it is gone
 		{tree.Result{Op: tree.Delete, Code: tree.BadArguments}, false},
 	} {
-		client := Client{Errands: []Errand{{Client: 1, Request: 2, Command: machine.Command{Op: machine.Put, Key: "a//b"}, Xid: 3, Writing: true}}}
+		client := Client{Errands: []Errand{{Client: 1, Request: 2, Command: kv.Command{Op: kv.Put, Key: "a//b"}, Xid: 3, Writing: true}}}
 		var out protocols.Effects
 		client.answered(0, &Answer{Xid: 3, Result: tree.Result{Op: tree.Multi, Parts: []tree.Result{c.part}}}, &out)
 		if again := len(client.Errands) == 1 && client.Errands[0].Xid == 0 && len(out) == 0; again != c.again {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -23,10 +23,10 @@ func path(key string) string { return "/" + key }
 
 // keys returns the keys that a command touches, each once.
 func keys(command protocols.Command) (list []string) {
-	if one, single := command.(machine.Command); single {
+	if one, single := command.(kv.Command); single {
 		return []string{one.Key}
 	}
-	transaction, _ := command.(machine.Transaction)
+	transaction, _ := command.(kv.Transaction)
 	for _, part := range transaction.Commands {
 		if !slices.Contains(list, part.Key) {
 			list = append(list, part.Key)
@@ -39,7 +39,7 @@ func keys(command protocols.Command) (list []string) {
 // and, unless it is a Get, the guard and whether their ancestors exist (GetChildren).
 func Reading(command protocols.Command) tree.Operation {
 	read := tree.Operation{Op: tree.MultiRead}
-	if one, single := command.(machine.Command); single && one.Op == machine.Get {
+	if one, single := command.(kv.Command); single && one.Op == kv.Get {
 		read.Parts = []tree.Operation{{Op: tree.GetData, Path: path(one.Key)}}
 		return read
 	}
@@ -62,7 +62,7 @@ func Reading(command protocols.Command) tree.Operation {
 // read, which a client that read everything at once can skip.
 func Writing(command protocols.Command, read []tree.Result) (write tree.Operation, result protocols.Result, changes bool) {
 	w := writer{there: map[string]bool{"/": true}}
-	before, after := machine.NewKV(), machine.NewKV()
+	before, after := kv.NewKV(), kv.NewKV()
 	names := keys(command)
 	parts, guarded := Reading(command).Parts, read[0]
 	if len(parts) > len(names) {

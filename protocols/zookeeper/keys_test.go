@@ -9,17 +9,17 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
-// TestKeysInZnodes: commands on znodes come to what they do with a machine.KV, whatever is above and
+// TestKeysInZnodes: commands on znodes come to what they do with a kv.KV, whatever is above and
 // below their keys; and nobody is overtaken who is alone, so no client tries again for ever.
 func TestKeysInZnodes(t *testing.T) {
 	all := []string{"a", "a/b", "a/b/c", "a/d", "e"}
-	command := rapid.Custom(func(t *rapid.T) machine.Command {
-		return machine.Command{
-			Op:    rapid.SampledFrom([]machine.Op{machine.Get, machine.Put, machine.CAS, machine.Delete, machine.Add, machine.Append}).Draw(t, "op"),
+	command := rapid.Custom(func(t *rapid.T) kv.Command {
+		return kv.Command{
+			Op:    rapid.SampledFrom([]kv.Op{kv.Get, kv.Put, kv.CAS, kv.Delete, kv.Add, kv.Append}).Draw(t, "op"),
 			Key:   rapid.SampledFrom(all).Draw(t, "key"),
 			Value: rapid.SampledFrom([]string{"1", "2"}).Draw(t, "value"), Expect: "1", Absent: rapid.Bool().Draw(t, "absent"),
 		}
@@ -33,8 +33,8 @@ func TestKeysInZnodes(t *testing.T) {
 		}
 		own := apply(tree.Operation{Op: tree.Enter, Secret: "secret", Timeout: 9000}, 0, 0)
 		number = 0 // those of a session begin with 1
-		values := func() *machine.KV {
-			kv := machine.NewKV()
+		values := func() *kv.KV {
+			kv := kv.NewKV()
 			for _, key := range all {
 				if r := znodes.Read(own.Session, tree.Operation{Op: tree.GetData, Path: path(key)}); r.Code == tree.OK {
 					kv.Values[key] = r.Data
@@ -45,7 +45,7 @@ func TestKeysInZnodes(t *testing.T) {
 		for range rapid.IntRange(1, 12).Draw(t, "commands") {
 			var asked protocols.Command = command.Draw(t, "command")
 			if rapid.Bool().Draw(t, "several") {
-				asked = machine.Transaction{Commands: rapid.SliceOfN(command, 1, 4).Draw(t, "transaction")}
+				asked = kv.Transaction{Commands: rapid.SliceOfN(command, 1, 4).Draw(t, "transaction")}
 			}
 			want := values()
 			result := want.Apply(asked)
@@ -53,7 +53,7 @@ func TestKeysInZnodes(t *testing.T) {
 			if !reflect.DeepEqual(got, result) {
 				t.Fatalf("%+v came to %+v, not %+v", asked, got, result)
 			}
-			if _, one := asked.(machine.Command); one && !changes {
+			if _, one := asked.(kv.Command); one && !changes {
 				continue // it is one read, which nobody has to confirm
 			}
 			before := values()
@@ -86,7 +86,7 @@ func TestKeysInZnodes(t *testing.T) {
 func TestKeyThatCameBack(t *testing.T) {
 	b := newBench(t)
 	session := b.connect(7, "secret").Session
-	prepare := func(c machine.Command) tree.Operation {
+	prepare := func(c kv.Command) tree.Operation {
 		write, _, _ := Writing(c, b.log.Replica.Read(session, Reading(c)).Parts)
 		return write
 	}
@@ -95,10 +95,10 @@ func TestKeyThatCameBack(t *testing.T) {
 		b.commit()
 		return b.next(7).(Answer).Result
 	}
-	do(prepare(machine.Command{Op: machine.Put, Key: "x", Value: "old"}))
-	late := prepare(machine.Command{Op: machine.CAS, Key: "x", Expect: "old", Value: "late"})
-	do(prepare(machine.Command{Op: machine.Delete, Key: "x"}))
-	do(prepare(machine.Command{Op: machine.Put, Key: "x", Value: "new"}))
+	do(prepare(kv.Command{Op: kv.Put, Key: "x", Value: "old"}))
+	late := prepare(kv.Command{Op: kv.CAS, Key: "x", Expect: "old", Value: "late"})
+	do(prepare(kv.Command{Op: kv.Delete, Key: "x"}))
+	do(prepare(kv.Command{Op: kv.Put, Key: "x", Value: "new"}))
 	if got := do(late); !slices.ContainsFunc(got.Parts, func(part tree.Result) bool { return Overtaken(part.Code) }) {
 		t.Errorf("the late write came to %+v", got)
 	}

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // Format is a portable form of a run.
@@ -48,14 +48,14 @@ type Cut struct {
 // excerpt is a stretch of a judged run.
 type excerpt struct {
 	Cut
-	t    *timeline.Timeline
-	rows []timeline.Row
+	t    *stepper.Timeline
+	rows []stepper.Row
 	say  func(string) string
 }
 
 // Write exports a stretch of a timeline's current line, which must be judged. It moves the
 // timeline. If it fails it writes nothing.
-func (f Format) Write(t *timeline.Timeline, cut Cut, w io.Writer) error {
+func (f Format) Write(t *stepper.Timeline, cut Cut, w io.Writer) error {
 	if cut.To != 0 && cut.From > cut.To {
 		return fmt.Errorf("step %d is after step %d", cut.From, cut.To)
 	}

@@ -17,11 +17,11 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // judged executes a run of a shipped scenario.
-func judged(t *testing.T, name string, run int) *timeline.Timeline {
+func judged(t *testing.T, name string, run int) *stepper.Timeline {
 	t.Helper()
 	lab, err := scenarios.NewLab(catalog.All())
 	if err != nil {
@@ -31,7 +31,7 @@ func judged(t *testing.T, name string, run int) *timeline.Timeline {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := timeline.New(context.Background(), &timeline.Subject{Lab: lab, Scenario: scenario, Seed: 1}, run)
+	made, err := stepper.New(context.Background(), &stepper.Subject{Lab: lab, Scenario: scenario, Seed: 1}, run)
 	if err == nil {
 		err = made.Line().Judge(context.Background())
 	}

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // The functions of this file write to memory (see Format.Write), so they ignore write errors.
 
 // host names where a step happened: a node or a client; "" for a fault of the network.
-func (e *excerpt) host(row *timeline.Row) string {
+func (e *excerpt) host(row *stepper.Row) string {
 	if row.Node == 0 {
 		return row.Client
 	}
@@ -44,8 +44,8 @@ func (e *excerpt) diagram(w io.Writer) error {
 	}
 	for _, row := range e.rows {
 		host, level := e.host(&row), y(row.Step)
-		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, timeline.Seconds(e.t.Line().Time(row.Step)))
-		if row.Mark == timeline.Faults || row.Mark == timeline.Stops {
+		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, stepper.Seconds(e.t.Line().Time(row.Step)))
+		if row.Mark == stepper.Faults || row.Mark == stepper.Stops {
 			fmt.Fprintf(w, `<rect y="%d" width="100%%" height="%d" fill="#D55E0030"/>`, level-rowHeight/2, rowHeight)
 		}
 		from, sent := "", level
@@ -78,7 +78,7 @@ func (e *excerpt) shiViz(w io.Writer) error {
 		}
 		clock := map[string]int{}
 		maps.Copy(clock, latest[host])
-		if row.Mark == timeline.Receives || row.Mark == timeline.Requests || row.Mark == timeline.Answers {
+		if row.Mark == stepper.Receives || row.Mark == stepper.Requests || row.Mark == stepper.Answers {
 			for other, n := range after[row.Cause] {
 				clock[other] = max(clock[other], n)
 			}
@@ -86,7 +86,7 @@ func (e *excerpt) shiViz(w io.Writer) error {
 		clock[host]++
 		latest[host], after[row.Step] = clock, clock
 		vector, _ := json.Marshal(clock) // a map of numbers always marshals, its keys in order
-		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), timeline.Seconds(e.t.Line().Time(row.Step)))
+		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), stepper.Seconds(e.t.Line().Time(row.Step)))
 	}
 	return nil
 }
@@ -106,14 +106,14 @@ func (e *excerpt) asciicast(w io.Writer) error {
 		}
 	}
 	const bold, italic = 1, 3
-	colours := map[timeline.Mark]int{timeline.Faults: 33, timeline.Stops: 33, timeline.Asks: 35, timeline.Answers: 35, timeline.Receives: 36}
+	colours := map[stepper.Mark]int{stepper.Faults: 33, stepper.Stops: 33, stepper.Asks: 35, stepper.Answers: 35, stepper.Receives: 36}
 	show(0, bold, e.title())
 	for _, row := range e.rows {
 		if cue, told := line.CueAt(row.Step - 1); told && cue.Step == row.Step-1 {
 			show(0, italic, "    "+cue.Text+" "+cue.Answer)
 		}
 		at := line.Time(row.Step)
-		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Mark], fmt.Sprintf("%10s %5d  %.81s", timeline.Seconds(at), row.Step, e.say(row.Text)))
+		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Mark], fmt.Sprintf("%10s %5d  %.81s", stepper.Seconds(at), row.Step, e.say(row.Text)))
 	}
 	for _, violated := range line.Violations() {
 		show(0, bold, e.say(violated.Line()))

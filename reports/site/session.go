@@ -12,8 +12,8 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 )
 
@@ -44,9 +44,9 @@ type Session struct {
 	say     func(string) string
 	course  []scenarios.Chapter // in lang
 	whole   bool                // views have the whole state of the nodes
-	t       *timeline.Timeline  // nil until something is open
+	t       *stepper.Timeline   // nil until something is open
 	before  *View               // of the previous step, while a page is recorded
-	items   []timeline.Item     // the inbox that was shown last
+	items   []stepper.Item      // the inbox that was shown last
 	message string
 }
 
@@ -130,7 +130,7 @@ func (s *Session) open(link *Link) error {
 	if lesson, _ := scenarios.FindLesson(s.course, link.Scenario); lesson != nil {
 		scenario = lesson.Scenario // which may have fewer machines
 	}
-	run := slices.IndexFunc(scenario.Runs, func(r language.Run) bool { return r.Name == link.Run })
+	run := slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == link.Run })
 	if run < 0 && link.Run != "" {
 		return fmt.Errorf("%s has no run %q", scenario.Name, link.Run)
 	}
@@ -144,14 +144,14 @@ func (s *Session) open(link *Link) error {
 			return fmt.Errorf("the branch of the link cannot be read: %w", err)
 		}
 	}
-	t, err := timeline.New(context.Background(), &timeline.Subject{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
+	t, err := stepper.New(context.Background(), &stepper.Subject{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
 	if err != nil {
 		return err
 	}
 	before := *s
 	s.t = t
 	for _, intervention := range interventions {
-		p := timeline.Position{Line: s.t.Line(), Step: min(int(intervention.After), s.t.Last())}
+		p := stepper.Position{Line: s.t.Line(), Step: min(int(intervention.After), s.t.Last())}
 		if err := s.act(p, intervention); err != nil || s.t.Line() == p.Line {
 			*s = before
 			return errors.Join(errors.New("the branch of the link does not fit this run"), err)
@@ -173,14 +173,14 @@ func (s *Session) line(number int) error {
 	if number -= runs; number < 0 || number >= len(all) {
 		return errors.New("there is no such branch")
 	}
-	s.t.GoTo(timeline.Position{Line: all[number], Step: s.t.Step()})
+	s.t.GoTo(stepper.Position{Line: all[number], Step: s.t.Step()})
 	return nil
 }
 
 func (s *Session) judge() error { return s.t.Line().Judge(context.Background()) }
 
 // adopt goes to a line that was executed.
-func (s *Session) adopt(line *timeline.Line, err error) error {
+func (s *Session) adopt(line *stepper.Line, err error) error {
 	if err != nil {
 		return err
 	}
@@ -189,9 +189,9 @@ func (s *Session) adopt(line *timeline.Line, err error) error {
 }
 
 // act applies an intervention, and reports what it changed.
-func (s *Session) act(p timeline.Position, intervention trace.Intervention) error {
+func (s *Session) act(p stepper.Position, intervention trace.Intervention) error {
 	line, err := s.t.Draft(p, intervention).Execute(context.Background())
-	if errors.Is(err, timeline.ErrImpossible) {
+	if errors.Is(err, stepper.ErrImpossible) {
 		s.message = "nothing happens: " + err.Error()
 		return nil
 	}
@@ -222,13 +222,13 @@ func (s *Session) walk(c *Command) bool {
 }
 
 // intervention returns what a command does to the run, and where, or why it cannot.
-func (s *Session) intervention(c *Command) (p timeline.Position, intervention trace.Intervention, why string) {
+func (s *Session) intervention(c *Command) (p stepper.Position, intervention trace.Intervention, why string) {
 	t := s.t
 	p = t.At()
 	pairs := []network.Pair{{From: c.Node, To: c.Peer}, {From: c.Peer, To: c.Node}}
 	switch {
-	case slices.Contains(timeline.Verbs(), timeline.Verb(c.Do)) && c.Number >= 0 && c.Number < len(s.items):
-		intervention, why = s.items[c.Number].Intervention(timeline.Verb(c.Do))
+	case slices.Contains(stepper.Verbs(), stepper.Verb(c.Do)) && c.Number >= 0 && c.Number < len(s.items):
+		intervention, why = s.items[c.Number].Intervention(stepper.Verb(c.Do))
 	case c.Do == "crash" && c.Node > 0:
 		intervention, why = t.Crash(c.Node)
 	case c.Do == "restart" && c.Node > 0:

@@ -10,7 +10,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 func newSession(t testing.TB) *site.Session {
@@ -100,7 +100,7 @@ func TestLinksThatAreCut(t *testing.T) {
 		t.Errorf("after one is healed cut are %v", v.Cut)
 	}
 	for number, item := range v.Inbox {
-		if item.Kind == timeline.Message && len(item.Verbs) > 0 && item.Verbs[0] == timeline.Deliver {
+		if item.Kind == stepper.Message && len(item.Verbs) > 0 && item.Verbs[0] == stepper.Deliver {
 			next := say(t, s, site.Command{Do: "deliver", Number: number})
 			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.Happened, item.Detail) {
 				t.Errorf("the message %s comes, and one is told %q", item.Name, next.Happened)

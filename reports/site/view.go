@@ -13,7 +13,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 )
 
 // View is everything that the page shows at one step, in the reader's language.
@@ -35,19 +35,19 @@ type View struct {
 	// display; its Text is "" if there is none.
 	Happened string
 	Reasons  []string
-	Cue      timeline.Cue
+	Cue      stepper.Cue
 	// GivenUp and Try are set at the end of a run, Finished and Next at the end of a lesson.
 	Finished bool
 	GivenUp  string
-	Try      []timeline.Suggestion
+	Try      []stepper.Suggestion
 	Next     *scenarios.Lesson
 
 	Nodes      []Node
-	Facts      []timeline.Fact
+	Facts      []stepper.Fact
 	Cut        []network.Pair
 	Inbox      []Item
 	Verdicts   []Verdict
-	Operations []timeline.Operation
+	Operations []stepper.Operation
 	Changes    []string // by the last step
 	// Rows are the steps around this one, and Past those in its causal past.
 	Rows []Row
@@ -70,16 +70,16 @@ type Node struct {
 
 // Item is an event that may happen next. Verbs are what can be done with it.
 type Item struct {
-	Kind                      timeline.Kind
+	Kind                      stepper.Kind
 	Node, From                protocols.NodeID
 	Glyph, Name, Detail, When string
-	Verbs                     []timeline.Verb
+	Verbs                     []stepper.Verb
 }
 
 // Row is a step in the space-time diagram. Cut says whether any link is cut; Down are the nodes that are down.
 type Row struct {
 	Step int
-	timeline.Entry
+	stepper.Entry
 	Time, Glyph, Name string
 	Cut               bool
 	Down              []protocols.NodeID
@@ -87,7 +87,7 @@ type Row struct {
 
 // Verdict is the state of a property. First is the step that violates it, if any does.
 type Verdict struct {
-	State timeline.State
+	State stepper.State
 	Text  string
 	First int
 }
@@ -111,7 +111,7 @@ func (s *Session) words() Words {
 			return !strings.Contains(stepperScript, english) && !strings.Contains(stepperBody, english)
 		})
 	}
-	for _, sign := range timeline.Legend() {
+	for _, sign := range stepper.Legend() {
 		w.Legend = append(w.Legend, Sign{Glyph: string(sign.Glyph), Text: s.say(sign.Meaning)})
 	}
 	return w
@@ -123,7 +123,7 @@ func (s *Session) view() *View {
 	line, step := t.Line(), t.Step()
 	v := &View{
 		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: s.say(t.Source()), Message: s.say(s.message),
-		Last: t.Last(), Time: timeline.Seconds(line.Time(step)),
+		Last: t.Last(), Time: stepper.Seconds(line.Time(step)),
 		Signs: s.signs(), Moments: line.Moments(), Cut: line.BandAt(step).Cut, Operations: line.Operations(step, operationsMost),
 		Link: Link{Scenario: t.Scenario.Name, Run: line.Run.Name, Seed: t.Seed, Step: step, Branch: branch(line), Lang: s.lang},
 		Past: slices.Sorted(maps.Keys(line.Past(step, step-rowsBefore, step))),
@@ -145,14 +145,14 @@ func (s *Session) view() *View {
 	}
 	v.Cue, _ = line.CueAt(step)
 	if v.Happened = s.say(t.Happened()); step > 0 {
-		changes := t.Difference(timeline.Position{Line: line, Step: step - 1})
+		changes := t.Difference(stepper.Position{Line: line, Step: step - 1})
 		for _, c := range changes[:min(len(changes), changesMost)] {
-			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", timeline.Change(c)))
+			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", stepper.Change(c)))
 		}
 	}
 	for _, p := range t.Properties() {
 		v.Verdicts = append(v.Verdicts, Verdict{p.State, s.say(p.Line()), p.First})
-		if p.First == step && p.State == timeline.Violated {
+		if p.First == step && p.State == stepper.Violated {
 			v.Reasons = append(v.Reasons, s.say(p.Line()))
 		}
 	}
@@ -203,12 +203,12 @@ func (s *Session) showNodes(v *View) {
 }
 
 // branches returns the lines that have interventions.
-func branches(t *timeline.Timeline) []*timeline.Line {
-	return slices.DeleteFunc(t.Branches(), func(l *timeline.Line) bool { return l.Parent == nil })
+func branches(t *stepper.Timeline) []*stepper.Line {
+	return slices.DeleteFunc(t.Branches(), func(l *stepper.Line) bool { return l.Parent == nil })
 }
 
 // branch encodes the interventions of a line for a link.
-func branch(line *timeline.Line) string {
+func branch(line *stepper.Line) string {
 	if len(line.Interventions) == 0 {
 		return ""
 	}
@@ -223,9 +223,9 @@ func (s *Session) signs() (all []Sign) {
 	return all
 }
 
-func (s *Session) item(i *timeline.Item, now time.Duration) Item {
+func (s *Session) item(i *stepper.Item, now time.Duration) Item {
 	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Name), Detail: s.say(i.Detail), When: s.say(i.In(now))}
-	for _, verb := range timeline.Verbs() {
+	for _, verb := range stepper.Verbs() {
 		if _, why := i.Intervention(verb); why == "" {
 			item.Verbs = append(item.Verbs, verb)
 		}
@@ -240,7 +240,7 @@ func (s *Session) rows(first, last int) (all []Row) {
 		if r.Step < len(s.t.Nodes()) { // the others are about to start
 			band.Down = nil
 		}
-		all = append(all, Row{r.Step, r.Entry, timeline.Seconds(line.Time(r.Step)), string(r.Mark.Glyph()), s.say(r.Name), len(band.Cut) > 0, band.Down})
+		all = append(all, Row{r.Step, r.Entry, stepper.Seconds(line.Time(r.Step)), string(r.Mark.Glyph()), s.say(r.Name), len(band.Cut) > 0, band.Down})
 	}
 	return all
 }

@@ -7,16 +7,16 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/cost"
+	"quorumlab/checker/measure/cost"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
 // parse reads a scenario of a built-in protocol.
-func parse(t testing.TB, document string, sets []string) (*scenarios.Lab, *language.Scenario) {
+func parse(t testing.TB, document string, sets []string) (*scenarios.Lab, *spec.Scenario) {
 	t.Helper()
 	lab, err := scenarios.NewLab(catalog.All())
 	must(t, err)

@@ -7,7 +7,7 @@
 // (scenarios.Lab.Swarm), and judges each run like package scenarios.
 //
 //	func TestProperties(t *testing.T) { // in package zab_test
-//		labtest.Check(t, labtest.Space{Protocol: zab.Protocol(), Nodes: []int{3, 5}, Faults: language.FaultKinds()})
+//		labtest.Check(t, labtest.Space{Protocol: zab.Protocol(), Nodes: []int{3, 5}, Faults: spec.FaultKinds()})
 //	}
 //
 // A failure is minimized by rapid, and then by scenarios.Lab.Shrink, which can leave out

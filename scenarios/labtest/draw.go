@@ -10,7 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // A run has three parts: the cluster comes up, faults strike, and then everything is
@@ -23,7 +23,7 @@ const (
 
 // draw draws a run and returns it as a scenario, as if read from a file. Its faults and
 // operations are those that a sweep would draw with the seed.
-func (c *checks) draw(t *rapid.T, seed uint64) (*language.Scenario, error) {
+func (c *checks) draw(t *rapid.T, seed uint64) (*spec.Scenario, error) {
 	scenario, err := c.lab.Parse("drawn.yaml", strings.NewReader(c.space.document(t)))
 	if err != nil {
 		return nil, err
@@ -31,11 +31,11 @@ func (c *checks) draw(t *rapid.T, seed uint64) (*language.Scenario, error) {
 	run := &scenario.Runs[0]
 	run.Expect.Properties = maps.Clone(c.space.Expect)
 	// The limit on progress depends on the tick, which only a swarm that asks for edits changes.
-	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(c.space.Faults), func(kind language.FaultKind) bool {
-		return kind == language.FaultEdit || (kind == language.FaultMembership || kind == language.FaultHandover) && !c.space.Protocol.Reconfigures
+	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(c.space.Faults), func(kind spec.FaultKind) bool {
+		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !c.space.Protocol.Reconfigures
 	})
-	if c.space.Protocol.Learners && slices.Contains(run.Swarm.Faults, language.FaultMembership) {
-		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n language.Node) protocols.NodeID { return n.ID })
+	if c.space.Protocol.Learners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
+		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n spec.Node) protocols.NodeID { return n.ID })
 		run.Cluster.Members = rapid.SliceOfNDistinct(node, 1, len(run.Cluster.Nodes), rapid.ID).Draw(t, "members")
 	}
 	if c.space.Shape != nil {
@@ -43,11 +43,11 @@ func (c *checks) draw(t *rapid.T, seed uint64) (*language.Scenario, error) {
 	}
 	shaped := run.Timeline
 	*run = c.lab.Swarm(*run, seed)
-	run.Timeline = append(slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
-		_, lasts := e.Action.(language.Core) // it would leave nodes down or cut off
+	run.Timeline = append(slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
+		_, lasts := e.Action.(spec.Core) // it would leave nodes down or cut off
 		return lasts
 	}), shaped...)
-	return c.lab.Parse("drawn.yaml", strings.NewReader(language.Render(scenario)))
+	return c.lab.Parse("drawn.yaml", strings.NewReader(spec.Render(scenario)))
 }
 
 // document draws the parameters, the cluster with its disks and clocks, the links and the clients.

@@ -12,7 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // must ends the test if there is an error.
@@ -41,7 +41,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	document, err := lab.Shipped(scenario)
 	must(t, err)
 	report, err := lab.Sweep(context.Background(), scenarios.Sweep{
-		Scenarios: []*language.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
+		Scenarios: []*spec.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
 	})
 	must(t, err)
 	if len(report.Failed) > 0 {

@@ -9,11 +9,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // Space is what a property test draws its runs from.
@@ -24,12 +24,12 @@ type Space struct {
 	Parameters map[string][]string
 	Nodes      []int // the sizes of the cluster
 	// Faults holds the kinds that may strike; none if it is nil.
-	Faults []language.FaultKind
+	Faults []spec.FaultKind
 	// Liveness is how long after the last fault is repaired some operation
 	// must have succeeded; 0: progress is not demanded.
 	Liveness time.Duration
 	// Expect lists the properties with an expectation other than holding.
-	Expect map[string]language.Verdict
+	Expect map[string]spec.Verdict
 	// Mutant names the mutant that all nodes are wrapped in; "": none.
 	Mutant string
 	// Bank has the clients transfer money too, and leaves time for every transaction to be
@@ -37,7 +37,7 @@ type Space struct {
 	Bank bool
 	// Shape, if not nil, changes each run before its faults and operations are drawn. What
 	// it adds to the timeline stays.
-	Shape func(t *rapid.T, run *language.Run)
+	Shape func(t *rapid.T, run *spec.Run)
 }
 
 // Check draws runs, executes each with a drawn seed, and fails if one does not meet
@@ -141,7 +141,7 @@ func (c *checks) one(t *rapid.T) {
 	}
 	c.struck += len(report.Runs[0].Faults)
 	for _, op := range report.Runs[0].History {
-		if op.Outcome == linear.OK {
+		if op.Outcome == history.OK {
 			c.succeeded++
 		}
 	}

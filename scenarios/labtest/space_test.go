@@ -17,7 +17,7 @@ import (
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // trial is a test that may fail without the test around it failing.
@@ -66,8 +66,8 @@ func try(t *testing.T, most int, space Space) *trial {
 func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	made := try(t, 10_000, Space{
 		Protocol: zab.Protocol(), Nodes: []int{3}, Mutant: "zab-ack-before-durable",
-		Faults: []language.FaultKind{language.FaultCrash},
-		Expect: map[string]language.Verdict{"force-order": language.Any},
+		Faults: []spec.FaultKind{spec.FaultCrash},
+		Expect: map[string]spec.Verdict{"force-order": spec.Any},
 	})
 	if !made.failed {
 		t.Fatalf("the mutant was not found: %q", made.said)
@@ -132,13 +132,13 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 func TestEmptyChecksFail(t *testing.T) {
 	made := try(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
-		Expect: map[string]language.Verdict{scenarios.Linearizable: language.Any},
-		Faults: []language.FaultKind{},
+		Expect: map[string]spec.Verdict{scenarios.Linearizable: spec.Any},
+		Faults: []spec.FaultKind{},
 	})
 	if made.failed {
 		t.Errorf("a space without faults fails: %q", made.said)
 	}
-	c := checks{space: &Space{Faults: language.FaultKinds()}}
+	c := checks{space: &Space{Faults: spec.FaultKinds()}}
 	if !c.vacuous() {
 		t.Error("nothing happened, and nobody noticed")
 	}
@@ -178,12 +178,12 @@ func TestMembershipsAreDrawn(t *testing.T) {
 	space := Space{
 		Protocol: paxos.Protocol(), Parameters: map[string][]string{"alpha": {"5"}}, Nodes: []int{4},
 		Mutant: "paxos-reconfigure-unprepared",
-		Faults: []language.FaultKind{language.FaultMembership, language.FaultCrash, language.FaultPartition},
+		Faults: []spec.FaultKind{spec.FaultMembership, spec.FaultCrash, spec.FaultPartition},
 	}
 	if made := try(t, 10_000, space); !made.failed {
 		t.Errorf("the mutant was not found: %q", made.said)
 	}
-	space.Faults = []language.FaultKind{language.FaultCrash, language.FaultPartition}
+	space.Faults = []spec.FaultKind{spec.FaultCrash, spec.FaultPartition}
 	if made := try(t, 100, space); made.failed {
 		t.Errorf("without a change it was: %q", made.said)
 	}

@@ -12,7 +12,7 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
@@ -27,7 +27,7 @@ import (
 type applications struct {
 	running map[protocols.NodeID]*exec.Cmd
 	// locks judges what they note.
-	locks *checker.Set
+	locks *invariant.Set
 }
 
 // Noted is what an application prints, as a line of JSON, when it notes something.
@@ -50,7 +50,7 @@ func (s *stage) judgeApplications() (err error) {
 		}
 	}
 	s.applications.running = map[protocols.NodeID]*exec.Cmd{}
-	s.applications.locks, err = checker.NewSet(invariants...)
+	s.applications.locks, err = invariant.NewSet(invariants...)
 	if err == nil {
 		s.play.Ledger.Watch(s.applications.locks)
 	}

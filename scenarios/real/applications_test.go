@@ -5,11 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker"
+	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 )
 
@@ -48,7 +48,7 @@ func TestLocksAreJudged(t *testing.T) {
 			t.Fatal(err)
 		}
 		world, err := sim.NewWorld(&sim.Setup{
-			Protocol: protocol, Names: []string{"s", "ann", "bob"}, Tick: time.Second, Parameters: parameters, Machine: machine.For(protocol, nil),
+			Protocol: protocol, Names: []string{"s", "ann", "bob"}, Tick: time.Second, Parameters: parameters, Machine: kv.For(protocol, nil),
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -56,7 +56,7 @@ func TestLocksAreJudged(t *testing.T) {
 		for i := range world.Nodes {
 			world.Nodes[i].Node = idle{} // who is down has no lock
 		}
-		set, err := checker.NewSet(protocols.Shared("lock", "fencing")...)
+		set, err := invariant.NewSet(protocols.Shared("lock", "fencing")...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/scenarios/language"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -45,7 +45,7 @@ func (c *clients) start(s *stage) error {
 	c.ctx, c.cancel = ctx, cancel
 	for i := range s.play.Clients {
 		who := &s.play.Clients[i]
-		client, err := s.connect(ctx, s.reached(who), door.ClientOptions{Attempt: who.Timeout, Once: true})
+		client, err := s.connect(ctx, s.reached(who), admin.ClientOptions{Attempt: who.Timeout, Once: true})
 		if err != nil {
 			return err
 		}
@@ -107,17 +107,17 @@ func (s *stage) isOverdue(operation *sim.Operation) bool {
 
 // isScripted reports whether the scenario's author wrote an operation, and so relies on it.
 func (s *stage) isScripted(client protocols.ClientID, operation *sim.Operation) bool {
-	return slices.ContainsFunc(s.options.Written, func(run language.Run) bool {
-		return run.Name == s.play.Run.Name && slices.ContainsFunc(run.Script, func(o language.Operation) bool { return o.Client == client && o.At == operation.At })
+	return slices.ContainsFunc(s.options.Written, func(run spec.Run) bool {
+		return run.Name == s.play.Run.Name && slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == client && o.At == operation.At })
 	})
 }
 
 // fate maps an error to an operation's outcome, either definitely not executed or unknown,
 // and a one-word reason.
 func fate(command protocols.Command, err error) (sim.Outcome, string) {
-	fault, told := errors.AsType[*door.Fault](err)
-	_, unknown := errors.AsType[*door.UnknownError](err)
-	if c, single := command.(machine.Command); single && c.Op == machine.Get && !told {
+	fault, told := errors.AsType[*admin.Fault](err)
+	_, unknown := errors.AsType[*admin.UnknownError](err)
+	if c, single := command.(kv.Command); single && c.Op == kv.Get && !told {
 		unknown = true
 	}
 	outcome, reason := sim.Fail, sim.TimedOut

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -43,7 +43,7 @@ func (s *stage) introduce(id protocols.NodeID) error {
 	defer cancel()
 	address := s.cluster.Layout().Admins()[id-1]
 	for {
-		status, err := door.AskStatus(ctx, address)
+		status, err := admin.AskStatus(ctx, address)
 		if err == nil && len(status.Connected) == s.servers()-1 || !tcp.Rest(ctx, glance) {
 			return s.ctx.Err()
 		}

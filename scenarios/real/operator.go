@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -34,7 +34,7 @@ func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, 
 	}
 	patience := s.play.Ledger.World.Setup().Clients[client-1].Timeout
 	if s.operator == nil {
-		s.operator = door.NewClient(layout.Doors(), door.ClientOptions{Attempt: patience, Once: true})
+		s.operator = admin.NewClient(layout.Doors(), admin.ClientOptions{Attempt: patience, Once: true})
 	}
 	go func() {
 		var err error
@@ -44,12 +44,12 @@ func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, 
 		case protocols.TransferLeadership:
 			ctx, cancel := context.WithTimeout(s.ctx, patience)
 			defer cancel()
-			err = door.TransferLeadership(ctx, admins[0], c.To)
+			err = admin.TransferLeadership(ctx, admins[0], c.To)
 		}
 		answer := sim.ClientStep{Client: client, Command: command, Returned: true, Outcome: sim.Info, Reason: "timeout"}
 		if err == nil {
 			answer.Outcome, answer.Reason = sim.OK, ""
-		} else if refusal, told := errors.AsType[*door.Fault](err); told {
+		} else if refusal, told := errors.AsType[*admin.Fault](err); told {
 			answer.Reason = refusal.Kind
 		}
 		select {
@@ -67,11 +67,11 @@ func (s *stage) Leader() protocols.NodeID {
 	if l := &s.leader; time.Since(l.asked) > fresh {
 		ctx, cancel := context.WithTimeout(s.ctx, patience)
 		defer cancel()
-		said := make([]door.Status, len(nodes))
+		said := make([]admin.Status, len(nodes))
 		var all sync.WaitGroup
 		for i, address := range s.cluster.Layout().Admins() {
 			if nodes[i].Up && !nodes[i].Paused {
-				all.Go(func() { said[i], _ = door.AskStatus(ctx, address) })
+				all.Go(func() { said[i], _ = admin.AskStatus(ctx, address) })
 			}
 		}
 		all.Wait()
@@ -147,11 +147,11 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 	}
 	ctx, cancel := context.WithTimeout(ctx, compareWithin)
 	defer cancel()
-	var marked door.Digest
-	if err := door.Ask(ctx, http.MethodPost, admins, "/mark?timeout=1s", nil, &marked); err != nil {
+	var marked admin.Digest
+	if err := admin.Ask(ctx, http.MethodPost, admins, "/mark?timeout=1s", nil, &marked); err != nil {
 		return uncompared(verdict.Unknown, "the copies could not be compared: "+err.Error())
 	}
-	digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+	digests, errs := admin.AskEach[admin.Digest](ctx, admins, "/digest?mark="+marked.Mark)
 	for i := range copies {
 		copies[i].digest, copies[i].err = digests[i], errs[i]
 	}
@@ -169,7 +169,7 @@ func uncompared(result verdict.Judgement, why string) verdict.Verdict {
 type nodeCopy struct {
 	id     protocols.NodeID
 	name   string
-	digest door.Digest
+	digest admin.Digest
 	err    error
 }
 

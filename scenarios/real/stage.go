@@ -11,17 +11,17 @@ import (
 	"syscall"
 	"time"
 
-	"quorumlab/checker/live"
+	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -37,13 +37,13 @@ type Options struct {
 	Namespaces bool
 	// Judge judges what the nodes of a cluster's folder have recorded, and shows a watcher
 	// every step.
-	Judge func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error)
+	Judge func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error)
 	// Services are the services whose clients speak their own protocol, keyed by the nodes'
 	// protocol. All others are accessed through package door.
 	Services map[string]Service
 	// Written are the runs as the scenario has them, before anything was drawn. Clients never skip
 	// the operations of their scripts.
-	Written []language.Run
+	Written []spec.Run
 }
 
 // Stage returns a stage factory for scenarios.Options. The stages end with the context.
@@ -80,7 +80,7 @@ type stage struct {
 	leader   leader
 	unplayed []string
 	jobs     jobs
-	operator *door.Client        // who asks for other members, nil until then
+	operator *admin.Client       // who asks for other members, nil until then
 	answers  chan sim.ClientStep // that he gets
 }
 
@@ -181,12 +181,12 @@ func (s *stage) initialize(ctx context.Context, doors []string) error {
 			}
 		}
 	}
-	client, err := s.connect(ctx, doors, door.ClientOptions{})
+	client, err := s.connect(ctx, doors, admin.ClientOptions{})
 	if err != nil {
 		return err
 	}
 	for _, write := range scenarios.Initial(run) {
-		if _, err := client.Do(ctx, machine.Command{Op: machine.Put, Key: write.Key, Value: write.In.Text}); err != nil {
+		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
 		}
 	}
@@ -414,7 +414,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	seen, err := s.clients.stop()
 	c.Skipped = int(s.clients.skipped.Load())
 	if compared := s.compare(ctx); compared.Verdict == verdict.Untested {
-		c.Unchecked = append(c.Unchecked, language.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Witness})
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Witness})
 	} else {
 		better = append(better, compared)
 	}
@@ -443,7 +443,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 }
 
 // relate reports what a node did. Its faults are already known.
-func (s *stage) relate(run *live.Run, step *sim.Step) {
+func (s *stage) relate(run *recorded.Run, step *sim.Step) {
 	if step.Node == 0 || step.Node > protocols.NodesMost { // a client told what it saw
 		return
 	}

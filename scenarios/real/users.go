@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"quorumlab/network"
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -73,11 +73,11 @@ func (s *stage) strikeLinks(f sim.Fault) []network.Pair {
 }
 
 // connect returns a client that asks nodes at some addresses, until the context ends.
-func (s *stage) connect(ctx context.Context, nodes []string, options door.ClientOptions) (Client, error) {
+func (s *stage) connect(ctx context.Context, nodes []string, options admin.ClientOptions) (Client, error) {
 	if service := s.options.Services[s.play.Run.Protocol]; service != nil {
 		return service.Open(ctx, s.play.Ledger.World.Setup(), nodes, options.Attempt)
 	}
-	return door.NewClient(nodes, options), nil
+	return admin.NewClient(nodes, options), nil
 }
 
 // reached returns the addresses at which a client reaches the nodes it asks. It sits next

@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Follow returns the value at a path in plain data, such as Meta.Epoch or History.Last().
@@ -92,9 +92,9 @@ func (n *Narrator) Holds(node protocols.Node, key string) (value string, ok bool
 	if part, is := protocols.As[protocols.Partial](node); is && !part.Keeps(key) {
 		return "", true
 	}
-	get := machine.Command{Op: machine.Get, Key: key}
+	get := kv.Command{Op: kv.Get, Key: key}
 	result, known := holds.Query(get)
-	if r, is := result.(machine.Result); is && !r.Found {
+	if r, is := result.(kv.Result); is && !r.Found {
 		return None, known
 	}
 	return n.result(get, result), known
@@ -105,9 +105,9 @@ func Keys(commands []protocols.Command) []string {
 	keys := map[string]bool{}
 	for _, command := range commands {
 		switch c := command.(type) {
-		case machine.Command:
+		case kv.Command:
 			keys[c.Key] = true
-		case machine.Transaction:
+		case kv.Transaction:
 			for _, one := range c.Commands {
 				keys[one.Key] = true
 			}
@@ -141,7 +141,7 @@ func (n *Narrator) Gist(message protocols.Message) string {
 		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
 		switch v.Interface().(type) {
 		case protocols.Nonce:
-		case machine.Command, machine.Transaction:
+		case kv.Command, kv.Transaction:
 			all, chosen = append(all, text), append(chosen, text)
 		default:
 			if all = append(all, strings.ToLower(name)+" "+text); slices.Contains(decisive, name) && !slices.Contains(names, name) {
@@ -165,7 +165,7 @@ func (n *Narrator) leaves(v reflect.Value, path string, into bool, visit func(pa
 		return
 	}
 	switch v.Interface().(type) {
-	case machine.Command, machine.Transaction, worded, fmt.Stringer:
+	case kv.Command, kv.Transaction, worded, fmt.Stringer:
 		visit(path, v)
 		return
 	}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Value shows plain data: client requests as people write them, everything else by type and
@@ -38,9 +38,9 @@ func (n *Narrator) value(v reflect.Value, named bool) string {
 		return n.Who(known)
 	case time.Duration:
 		return known.String()
-	case machine.Command:
+	case kv.Command:
 		return command(&known)
-	case machine.Transaction:
+	case kv.Transaction:
 		return transaction(known.Commands)
 	case protocols.Reconfigure:
 		return "change the members to " + strings.Trim(n.value(reflect.ValueOf(known.Members), false), "[]")
@@ -132,9 +132,9 @@ func Text(text string) string {
 }
 
 // transaction shows commands that are executed as one. A transfer is shown as such.
-func transaction(all []machine.Command) string {
+func transaction(all []kv.Command) string {
 	var parts []string
-	if len(all) > 1 && all[0].Op == machine.Add && all[1].Op == machine.Add && all[0].Value == "-"+all[1].Value {
+	if len(all) > 1 && all[0].Op == kv.Add && all[1].Op == kv.Add && all[0].Value == "-"+all[1].Value {
 		parts = append(parts, fmt.Sprintf("transfer %s from %s to %s", all[1].Value, all[0].Key, all[1].Key))
 		all = all[2:]
 	}
@@ -144,16 +144,16 @@ func transaction(all []machine.Command) string {
 	return strings.Join(parts, "; ")
 }
 
-// command shows what a client asks of a machine.KV.
-func command(c *machine.Command) string {
+// command shows what a client asks of a kv.KV.
+func command(c *kv.Command) string {
 	switch c.Op {
-	case machine.Get:
+	case kv.Get:
 		return "read " + c.Key
-	case machine.Put:
+	case kv.Put:
 		return "write " + c.Key + "=" + Text(c.Value)
-	case machine.Delete:
+	case kv.Delete:
 		return "delete " + c.Key
-	case machine.CAS:
+	case kv.CAS:
 		if c.Absent {
 			return "create " + c.Key + "=" + Text(c.Value)
 		}
@@ -170,17 +170,17 @@ func (n *Narrator) result(command protocols.Command, result protocols.Result) st
 			return ""
 		}
 		return "ok"
-	case machine.Result:
-		c, _ := command.(machine.Command)
+	case kv.Result:
+		c, _ := command.(kv.Command)
 		return answer(&c, &result)
-	case machine.TransactionResult:
-		c, _ := command.(machine.Transaction)
+	case kv.TransactionResult:
+		c, _ := command.(kv.Transaction)
 		if result.Error != "" {
 			return "error: " + result.Error
 		}
 		parts := make([]string, len(result.Results))
 		for i := range result.Results {
-			var of machine.Command
+			var of kv.Command
 			if i < len(c.Commands) {
 				of = c.Commands[i]
 			}
@@ -194,7 +194,7 @@ func (n *Narrator) result(command protocols.Command, result protocols.Result) st
 	return n.Value(result)
 }
 
-func answer(c *machine.Command, r *machine.Result) string {
+func answer(c *kv.Command, r *kv.Result) string {
 	before := "nothing"
 	if r.Found {
 		before = Text(r.Value)
@@ -202,13 +202,13 @@ func answer(c *machine.Command, r *machine.Result) string {
 	switch {
 	case r.Error != "":
 		return "error: " + r.Error
-	case c.Op == machine.Get, c.Op == "" && r.Found:
+	case c.Op == kv.Get, c.Op == "" && r.Found:
 		return before
 	case c.Op == "" && !r.Swapped:
 		return ""
-	case (c.Op == machine.CAS || c.Op == machine.Add) && !r.Swapped:
+	case (c.Op == kv.CAS || c.Op == kv.Add) && !r.Swapped:
 		return "not done, there was " + before
-	case c.Op == machine.Delete && !r.Found:
+	case c.Op == kv.Delete && !r.Found:
 		return "ok, there was nothing"
 	}
 	return "ok"

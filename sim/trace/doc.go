@@ -79,6 +79,6 @@
 // 0. A section without an end is that of a node that was killed; its last line may be
 // torn.
 //
-// The package is pure. It may import protocols, protocols/state, network and sim, and
+// The package is pure. It may import protocols, protocols/codec, network and sim, and
 // knows no files: it writes to an io.Writer and reads from an io.Reader.
 package trace

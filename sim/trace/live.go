@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 	"quorumlab/sim"
 )
 
@@ -105,7 +105,7 @@ type Player struct {
 
 	reader   *Reader
 	recorder *Recorder
-	codec    *state.Codec
+	codec    *codec.Codec
 	want     bytes.Buffer
 	// line is the record of the next step, if it was peeked at.
 	line []byte
@@ -115,7 +115,7 @@ type Player struct {
 
 // NewPlayer returns a player for the section whose header was read last. The node must
 // match the header's Live and not yet have received Recovered.
-func NewPlayer(reader *Reader, header Header, codec *state.Codec, node protocols.Node) (*Player, error) {
+func NewPlayer(reader *Reader, header Header, codec *codec.Codec, node protocols.Node) (*Player, error) {
 	p := &Player{Live: header.Live(), Node: node, reader: reader, codec: codec}
 	var err error
 	p.recorder, err = NewRecorder(&p.want, codec, header)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -101,7 +101,7 @@ func playLives(t *testing.T, file []byte) (steps, sections, cut int, err error) 
 			t.Fatal("it is not known for a real node's")
 		}
 		node, err := zab.Protocol().New(protocols.Config{
-			Self: l.Self, Nodes: l.Nodes, Machine: machine.NewKV(), Tick: l.Tick, Parameters: l.Parameters,
+			Self: l.Self, Nodes: l.Nodes, Machine: kv.NewKV(), Tick: l.Tick, Parameters: l.Parameters,
 		})
 		if err != nil {
 			t.Fatal(err)

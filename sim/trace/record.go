@@ -4,12 +4,12 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 	"quorumlab/sim"
 )
 
 // appendStep appends a step's record up to, not including, its hash.
-func appendStep(b []byte, codec *state.Codec, step *sim.Step) []byte {
+func appendStep(b []byte, codec *codec.Codec, step *sim.Step) []byte {
 	b = append(b, `{"n":`...)
 	b = strconv.AppendUint(b, step.Number, 10)
 	b = appendInt(b, `,"t":`, int64(step.Time))
@@ -59,7 +59,7 @@ func appendChoice(b []byte, c sim.Choice) []byte {
 	return append(b, '}')
 }
 
-func appendEvent(b []byte, codec *state.Codec, event protocols.Event) []byte {
+func appendEvent(b []byte, codec *codec.Codec, event protocols.Event) []byte {
 	switch e := event.(type) {
 	case protocols.Received:
 		b = appendUint(b, `"received":`, uint64(e.From))
@@ -81,7 +81,7 @@ func appendEvent(b []byte, codec *state.Codec, event protocols.Event) []byte {
 	return b
 }
 
-func appendEffect(b []byte, codec *state.Codec, effect protocols.Effect) []byte {
+func appendEffect(b []byte, codec *codec.Codec, effect protocols.Effect) []byte {
 	switch e := effect.(type) {
 	case protocols.Send:
 		b = appendUint(b, `"send":`, uint64(e.To))
@@ -119,7 +119,7 @@ func appendEffect(b []byte, codec *state.Codec, effect protocols.Effect) []byte 
 	return b
 }
 
-func appendWrite(b []byte, codec *state.Codec, write protocols.Write) []byte {
+func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 	switch w := write.(type) {
 	case protocols.Append:
 		b = append(b, `"append":`...)
@@ -140,7 +140,7 @@ func appendWrite(b []byte, codec *state.Codec, write protocols.Write) []byte {
 	return b
 }
 
-func appendClient(b []byte, codec *state.Codec, c *sim.ClientStep) []byte {
+func appendClient(b []byte, codec *codec.Codec, c *sim.ClientStep) []byte {
 	b = appendUint(b, `,"client":{"id":`, uint64(c.Client))
 	b = appendUint(b, `,"operation":`, uint64(c.Operation))
 	b = appendUint(b, `,"asks":`, uint64(c.Node))
@@ -159,19 +159,19 @@ func appendClient(b []byte, codec *state.Codec, c *sim.ClientStep) []byte {
 	return append(b, '}')
 }
 
-func appendTimer(b []byte, name string, codec *state.Codec, t protocols.Timer) []byte {
+func appendTimer(b []byte, name string, codec *codec.Codec, t protocols.Timer) []byte {
 	b = appendQuoted(append(b, name...), codec, t.Name)
 	return appendNonzero(b, `,"key":`, t.Key)
 }
 
-func appendValue(b []byte, name string, codec *state.Codec, value any) []byte {
+func appendValue(b []byte, name string, codec *codec.Codec, value any) []byte {
 	if value == nil {
 		return b
 	}
 	return codec.AppendJSON(append(b, name...), value)
 }
 
-func appendText(b []byte, name string, codec *state.Codec, text string) []byte {
+func appendText(b []byte, name string, codec *codec.Codec, text string) []byte {
 	if text == "" {
 		return b
 	}
@@ -180,7 +180,7 @@ func appendText(b []byte, name string, codec *state.Codec, text string) []byte {
 
 // appendQuoted appends a JSON string. Nearly all are short constants of plain
 // letters, for which the codec's boxing would be most of the cost.
-func appendQuoted(b []byte, codec *state.Codec, text string) []byte {
+func appendQuoted(b []byte, codec *codec.Codec, text string) []byte {
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
 			return codec.AppendJSON(b, text)

@@ -11,7 +11,7 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 	"quorumlab/sim"
 )
 
@@ -60,7 +60,7 @@ type End struct {
 // Recorder is an observer that writes a section. An error of the writer stops
 // it from writing more; Close returns it.
 type Recorder struct {
-	codec *state.Codec
+	codec *codec.Codec
 	w     io.Writer
 	buf   []byte
 	raw   []byte
@@ -72,7 +72,7 @@ type Recorder struct {
 
 // NewRecorder writes the header and returns a recorder for the steps. With a
 // nil writer it only computes the hash.
-func NewRecorder(w io.Writer, codec *state.Codec, header Header) (*Recorder, error) {
+func NewRecorder(w io.Writer, codec *codec.Codec, header Header) (*Recorder, error) {
 	header.Trace = Version
 	line, err := json.Marshal(header)
 	if err != nil {

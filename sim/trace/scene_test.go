@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -29,13 +29,13 @@ var finding = map[string]any{"property": "agreement", "verdict": "holds"}
 func newRun(t testing.TB, seed uint64) *sim.Simulator {
 	t.Helper()
 	protocol := zab.Protocol()
-	codec, err := state.NewCodec(append(append(protocol.Types, machine.Types()...), sim.Types()...)...)
+	codec, err := codec.NewCodec(append(append(protocol.Types, kv.Types()...), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	setup := &sim.Setup{
 		Protocol: protocol, Tick: 20 * time.Millisecond, Parameters: map[string]string{}, Codec: codec,
-		Machine: func() protocols.StateMachine { return machine.NewKV() }, Names: header.Nodes,
+		Machine: func() protocols.StateMachine { return kv.NewKV() }, Names: header.Nodes,
 		Clients: []sim.Client{{ID: 1, Place: 1, Contacts: []protocols.NodeID{1, 2}, Timeout: time.Second}},
 	}
 	for _, p := range protocol.Parameters {
@@ -43,7 +43,7 @@ func newRun(t testing.TB, seed uint64) *sim.Simulator {
 	}
 	for i := range 3 {
 		setup.Clients[0].Script = append(setup.Clients[0].Script, sim.Operation{
-			Number: i + 1, At: 300 * time.Millisecond, Command: machine.Command{Op: machine.Put, Key: "x", Value: fmt.Sprint(i)},
+			Number: i + 1, At: 300 * time.Millisecond, Command: kv.Command{Op: kv.Put, Key: "x", Value: fmt.Sprint(i)},
 		})
 	}
 	world, err := sim.NewWorld(setup)

@@ -15,7 +15,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // benchedOn describes the machine that was measured.
@@ -157,8 +157,8 @@ func (b *bench) simulator() {
 }
 
 // virtualTime measures the run with most nodes as `sweep` does it, judges included.
-func (b *bench) virtualTime(scenario *language.Scenario) {
-	run := slices.MaxFunc(scenario.Runs, func(a, b language.Run) int { return len(a.Cluster.Nodes) - len(b.Cluster.Nodes) })
+func (b *bench) virtualTime(scenario *spec.Scenario) {
+	run := slices.MaxFunc(scenario.Runs, func(a, b spec.Run) int { return len(a.Cluster.Nodes) - len(b.Cluster.Nodes) })
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
 	b.measure(func(int) ([]float64, error) {
 		virtual, steps, started := 0.0, uint64(0), time.Now()
@@ -182,12 +182,12 @@ const scalingSeeds = 8
 
 // scaling measures a sweep on one core and on two, one job each. The garbage collector gets no
 // core of its own.
-func (b *bench) scaling(scenario *language.Scenario) {
+func (b *bench) scaling(scenario *spec.Scenario) {
 	if runtime.GOMAXPROCS(0) < 2 {
 		b.hint("only one core: the scaling of a sweep is not measured")
 		return
 	}
-	sweep := scenarios.Sweep{Scenarios: []*language.Scenario{scenario}, From: 1, To: scalingSeeds * uint64(b.seeds), Mode: scenarios.BothModes}
+	sweep := scenarios.Sweep{Scenarios: []*spec.Scenario{scenario}, From: 1, To: scalingSeeds * uint64(b.seeds), Mode: scenarios.BothModes}
 	b.measure(func(round int) ([]float64, error) {
 		took, err := inTurn(round, 2, func(i int) (float64, error) {
 			sweep.Jobs = i + 1

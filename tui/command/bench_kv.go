@@ -14,9 +14,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/tcp/load"
-	"quorumlab/network/tcp/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -136,10 +136,10 @@ func (b *kvBench) measure(ctx context.Context) error {
 	}
 	calling, end := context.WithCancel(ctx)
 	defer end()
-	callers, errs := make([]*zookeeper.Caller, b.report.Clients), make([]error, b.report.Clients)
+	callers, errs := make([]*zkport.Caller, b.report.Clients), make([]error, b.report.Clients)
 	var all sync.WaitGroup
 	for i := range callers {
-		callers[i] = zookeeper.NewCaller(calling, current, i)
+		callers[i] = zkport.NewCaller(calling, current, i)
 		all.Go(func() {
 			_, errs[i] = callers[i].Do(tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
 		})
@@ -169,7 +169,7 @@ func (b *kvBench) measure(ctx context.Context) error {
 const benchBelow = "/bench"
 
 // ask reads or writes a key. The first write creates it.
-func (b *kvBench) ask(caller *zookeeper.Caller, number int, reads bool) error {
+func (b *kvBench) ask(caller *zkport.Caller, number int, reads bool) error {
 	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
 	if !b.made[number].Load() {
 		o.Op, o.ACL = tree.Create, tree.Open()

@@ -16,11 +16,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // checkFlags are the flags of `check`.
@@ -113,7 +113,7 @@ func newCheck(l *lab) *cobra.Command {
 type checking struct {
 	lab    *lab
 	name   string
-	run    *language.Run // nil: it is no scenario that is explored around
+	run    *spec.Run // nil: it is no scenario that is explored around
 	model  explore.Model
 	values explore.Values
 	flags  checkFlags
@@ -194,7 +194,7 @@ func (c *checking) prepare(name string) error {
 // warnUnset warns that no timer has the name given for the timers allowed to fire.
 func (c *checking) warnUnset(l *lab) {
 	for only := range strings.SplitSeq(c.values["fires"], ",") {
-		if w, ok := c.model.(*world.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
+		if w, ok := c.model.(*nodes.Model); ok && only != "" && !slices.Contains(w.Timers(), only) {
 			l.hint("fires=%s: no timer with that name was set; %s", only, hint.For(only, w.Timers()))
 		}
 	}

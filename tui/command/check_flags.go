@@ -17,7 +17,7 @@ import (
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // together checks that the flags make sense together, and that the arguments are one model; with
@@ -127,7 +127,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 		l.hint("this is the run %s, but --run names another: %s", names[0], strings.Join(names[1:], ", "))
 	}
 	c.run, f.StatesMax = &scenario.Runs[at], cmp.Or(f.StatesMax, aroundStatesMax)
-	if err := refuseUnplayedExpectations(scenario.Runs, []language.Run{*c.run}); err != nil {
+	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {
 		return nil, err
 	}
 	for _, unchecked := range scenarios.UncheckedByExploration(*c.run) {

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
+	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/tui"
 )
 
@@ -46,7 +46,7 @@ type checkReport struct {
 	// Unplayed are faults of the scenario that are not explored.
 	Unplayed []string `json:"unplayed,omitempty"`
 	// Unchecked lists the scenario's expectations that are not demanded, with reasons.
-	Unchecked []language.Unchecked `json:"not_checked,omitempty"`
+	Unchecked []spec.Unchecked `json:"not_checked,omitempty"`
 	// NeverTaken names the kinds of step and the branches that were never taken.
 	NeverTaken []string `json:"never_taken"`
 }
@@ -127,7 +127,7 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 		Property: f.Property.Name, Sentence: f.Property.Sentence,
 		Expected: expectations[f.Property.Expectation], Verdict: string(f.Verdict),
 	}
-	w, ok := c.model.(*world.Model)
+	w, ok := c.model.(*nodes.Model)
 	if ok && f.Verdict == verdict.Untested {
 		v.Reason = w.Waits(f.Property.Name)
 	}
@@ -295,7 +295,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 		told += ", as expected"
 	case judged.Expected == string(verdict.Violated):
 		told += ", but a violation is expected: it may lie beyond these bounds"
-	case judged.Expected == string(language.Any) && f.Verdict == verdict.Violated:
+	case judged.Expected == string(spec.Any) && f.Verdict == verdict.Violated:
 		told += "; the scenario does not require it"
 	}
 	paragraph(l.out, "  "+l.paint.glyph(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)

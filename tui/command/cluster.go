@@ -14,8 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -163,7 +163,7 @@ func locate(given string) (located, error) {
 func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, args []string) error) *cobra.Command {
 	var dir string
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
-		ctx := door.WithLogin(cmd.Context(), os.Getenv(door.LoginVariable))
+		ctx := admin.WithLogin(cmd.Context(), os.Getenv(admin.LoginVariable))
 		if admins, _ := cmd.Flags().GetStringSlice("admin"); len(admins) > 0 {
 			if dir != "" {
 				return usage(helpHint(cmd), "use either --admin or --dir")
@@ -182,7 +182,7 @@ func clusterVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 
 // withAdminFlag lets a command work on a cluster that `cluster up` did not start.
 func withAdminFlag(cmd *cobra.Command) *cobra.Command {
-	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+door.LoginVariable)
+	cmd.Flags().StringSlice("admin", nil, "the admin `addresses` (host:port,…) of a cluster that \"cluster up\" did not start; the login, NAME:PASSWORD, is taken from "+admin.LoginVariable)
 	return cmd
 }
 

@@ -12,8 +12,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 )
 
@@ -55,8 +55,8 @@ func newClusterBackup(l *lab) *cobra.Command {
 			asked, path = admins[local-1:local], "/backup?local=yes"
 		}
 		var body io.ReadCloser
-		err := door.Ask(ctx, http.MethodGet, asked, path, nil, &body)
-		if fault, told := errors.AsType[*door.Fault](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
+		err := admin.Ask(ctx, http.MethodGet, asked, path, nil, &body)
+		if fault, told := errors.AsType[*admin.Fault](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
 			return usage(fault.Hint, "%s", fault.Message)
 		}
 		if err != nil || local != 0 {
@@ -72,10 +72,10 @@ func newClusterBackup(l *lab) *cobra.Command {
 
 // keepBackup writes a backup to a file.
 func (l *lab) keepBackup(from io.Reader, name string) error {
-	var first door.Backup
+	var first admin.Backup
 	var count int
 	if err := replace(name, func(w io.Writer) (err error) {
-		first, count, err = door.ReadBackup(io.TeeReader(from, w), nil)
+		first, count, err = admin.ReadBackup(io.TeeReader(from, w), nil)
 		return err
 	}); err != nil {
 		return err
@@ -92,7 +92,7 @@ func (l *lab) keepBackup(from io.Reader, name string) error {
 }
 
 // incomplete says why a backup may lack what its node once had; "" if it has all of that.
-func incomplete(b door.Backup) string {
+func incomplete(b admin.Backup) string {
 	if !b.Damaged && b.Missing == 0 {
 		return ""
 	}
@@ -110,7 +110,7 @@ const copyWithin = 2 * time.Second
 func (l *lab) tellCopies(ctx context.Context, admins []string) {
 	ctx, cancel := context.WithTimeout(ctx, copyWithin)
 	defer cancel()
-	copies, errs := door.AskEach[door.Backup](ctx, admins, "/backup?local=yes")
+	copies, errs := admin.AskEach[admin.Backup](ctx, admins, "/backup?local=yes")
 	for i, own := range copies {
 		switch {
 		case errs[i] != nil:
@@ -148,15 +148,15 @@ func newClusterRestore(l *lab) *cobra.Command {
 		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
 			return usage("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
 		}
-		first, _, err := door.ReadBackup(file, nil) // before anything is written
+		first, _, err := admin.ReadBackup(file, nil) // before anything is written
 		if err != nil {
 			return fileError(args[0], err)
 		}
 		if why := incomplete(first); why != "" {
 			l.hint("%s", why)
 		}
-		var restored door.Restored
-		if err := door.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
+		var restored admin.Restored
+		if err := admin.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
 			return failure(err)
 		}
 		l.hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)

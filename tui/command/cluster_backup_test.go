@@ -13,12 +13,12 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/live"
-	"quorumlab/network/durable"
-	"quorumlab/network/tcp/door"
+	"quorumlab/checker/recorded"
+	"quorumlab/network/server/admin"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 )
 
@@ -26,14 +26,14 @@ import (
 // returns the last. Acknowledged returns one that was acknowledged just now.
 func (c *town) writes() (acknowledged func() int, stop func() int) {
 	c.t.Helper()
-	client := c.gateway(door.ClientOptions{})
+	client := c.gateway(admin.ClientOptions{})
 	ctx, cancel := context.WithCancel(c.t.Context())
 	done, last := make(chan int), 0
 	go func() {
 		defer close(done)
 		for i := 1; ctx.Err() == nil; i++ {
 			value := strconv.Itoa(i)
-			_, err := client.Do(ctx, machine.Transaction{Commands: []machine.Command{{Op: machine.Put, Key: "a", Value: value}, {Op: machine.Put, Key: "b", Value: value}}})
+			_, err := client.Do(ctx, kv.Transaction{Commands: []kv.Command{{Op: kv.Put, Key: "a", Value: value}, {Op: kv.Put, Key: "b", Value: value}}})
 			if err != nil {
 				return
 			}
@@ -162,25 +162,25 @@ func (c *town) withoutDifference(t *testing.T, alike bool) {
 // checksums are right.
 func falsify(t *testing.T, data string) {
 	t.Helper()
-	codec, err := live.NewCodec(catalog.All())
+	codec, err := recorded.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	store := durable.New(data, durable.Options{Codec: codec, Identity: "local node 3, zab"})
+	store := wal.New(data, wal.Options{Codec: codec, Identity: "local node 3, zab"})
 	stable := make(chan error, 1)
 	disk, err := store.Recover(func(_ uint64, err error) { stable <- err })
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := slices.IndexFunc(disk.Log, func(record protocols.Record) bool {
-		command, _ := record.(zab.Transaction).Command.(machine.Command)
+		command, _ := record.(zab.Transaction).Command.(kv.Command)
 		return command.Key == "k"
 	})
 	writes := []protocols.Write{protocols.CutTail{From: disk.First + uint64(at)}}
 	for i, record := range disk.Log[at:] {
 		transaction := record.(zab.Transaction)
 		if i == 0 {
-			transaction.Command = machine.Command{Op: machine.Put, Key: "k", Value: "wrong"}
+			transaction.Command = kv.Command{Op: kv.Put, Key: "k", Value: "wrong"}
 		}
 		writes = append(writes, protocols.Append{Record: transaction})
 	}
@@ -223,7 +223,7 @@ func TestClusterOfDamagedDisks(t *testing.T) {
 			if s := c.status(); !s.stuck() || !strings.Contains(s.noMajority(), "3 of them with a replaced or damaged disk") {
 				t.Errorf("the status does not say why nobody serves: %+v", s)
 			}
-			if got, err := c.do(2*time.Second, machine.Command{Op: machine.Get, Key: "a"}); err == nil {
+			if got, err := c.do(2*time.Second, kv.Command{Op: kv.Get, Key: "a"}); err == nil {
 				t.Errorf("it serves all the same: %+v", got)
 			}
 			if a, b := c.restored(file, "--protocol", protocol); a != 1 || b != 2 {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 )
 
@@ -35,17 +35,17 @@ func newClusterCompare(l *lab) *cobra.Command {
 		defer cancel()
 		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n cluster.NodeLayout) bool { return n.Removed })
 		admins := cluster.Layout{Nodes: nodes}.Admins()
-		var marked door.Digest
-		if err := door.Ask(ctx, http.MethodPost, admins, "/mark?timeout=5s", nil, &marked); err != nil {
+		var marked admin.Digest
+		if err := admin.Ask(ctx, http.MethodPost, admins, "/mark?timeout=5s", nil, &marked); err != nil {
 			return &exit{code: exitInconclusive, err: err}
 		}
-		digests, errs := door.AskEach[door.Digest](ctx, admins, "/digest?mark="+marked.Mark)
+		digests, errs := admin.AskEach[admin.Digest](ctx, admins, "/digest?mark="+marked.Mark)
 		return l.judgeCopies(nodes, marked.Members, digests, errs)
 	})
 }
 
 // judgeCopies says what each node has answered.
-func (l *lab) judgeCopies(nodes []cluster.NodeLayout, members []protocols.NodeID, digests []door.Digest, errs []error) error {
+func (l *lab) judgeCopies(nodes []cluster.NodeLayout, members []protocols.NodeID, digests []admin.Digest, errs []error) error {
 	same := map[string]int{} // how many nodes have a digest
 	for i := range digests {
 		if errs[i] == nil {

@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
 	"quorumlab/protocols/zookeeper/datadir"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -101,10 +101,10 @@ func (l *lab) keepImport(data *datadir.Data, name string) error {
 		return usage(otherServer, "%s", done.Error)
 	}
 	whole.CountQuotas()
-	first := door.Backup{
+	first := admin.Backup{
 		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: uint64(load.Zxid) >> 32, Revision: uint64(load.Zxid), Time: time.Now().UTC(),
 	}
-	if err := replace(name, func(w io.Writer) error { return door.WriteBackup(w, first, whole) }); err != nil {
+	if err := replace(name, func(w io.Writer) error { return admin.WriteBackup(w, first, whole) }); err != nil {
 		return err
 	}
 	l.hint("%s: %s, as of transaction 0x%x", name, plural(whole.Nodes.Count, "znode"), data.Zxid)

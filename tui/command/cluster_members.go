@@ -14,10 +14,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/durable"
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
 
@@ -65,8 +65,8 @@ func newClusterMembers(l *lab) *cobra.Command {
 
 // printRemoteMembers prints the members as the first node that answers knows them.
 func (l *lab) printRemoteMembers(ctx context.Context, c located) error {
-	var status door.Status
-	if err := door.Ask(ctx, http.MethodGet, c.Admins(), "/v1/status", nil, &status); err != nil {
+	var status admin.Status
+	if err := admin.Ask(ctx, http.MethodGet, c.Admins(), "/v1/status", nil, &status); err != nil {
 		return failure(err)
 	}
 	fmt.Fprintln(l.out, joinNodes(status.Members))
@@ -75,9 +75,9 @@ func (l *lab) printRemoteMembers(ctx context.Context, c located) error {
 
 // transferRemoteLeadership asks each node in turn to hand over, until one of them is the leader.
 func transferRemoteLeadership(ctx context.Context, c located, to protocols.NodeID) (err error) {
-	for _, admin := range c.Admins() {
-		err = door.TransferLeadership(ctx, admin, to)
-		if fault, answered := errors.AsType[*door.Fault](err); err == nil || answered && fault.Kind != protocols.NotLeader {
+	for _, client := range c.Admins() {
+		err = admin.TransferLeadership(ctx, client, to)
+		if fault, answered := errors.AsType[*admin.Fault](err); err == nil || answered && fault.Kind != protocols.NotLeader {
 			break
 		}
 	}
@@ -91,10 +91,10 @@ const membersWithin = 15 * time.Second
 func reconfigure(ctx context.Context, c located, members []protocols.NodeID) error {
 	ctx, cancel := context.WithTimeout(ctx, membersWithin)
 	defer cancel()
-	client := door.NewClient(c.Admins(), door.ClientOptions{})
+	client := admin.NewClient(c.Admins(), admin.ClientOptions{})
 	err := client.Reconfigure(ctx, c.Admins(), members)
-	_, unknown := errors.AsType[*door.UnknownError](err)
-	if fault, told := errors.AsType[*door.Fault](err); unknown || told && fault.Unknown() {
+	_, unknown := errors.AsType[*admin.UnknownError](err)
+	if fault, told := errors.AsType[*admin.Fault](err); unknown || told && fault.Unknown() {
 		return &exit{code: exitInconclusive, err: errors.New("no node confirms that the members have changed\n  hint: `quorumlab cluster status` shows who votes as soon as there is a leader")}
 	} else if told {
 		return &exit{code: exitInconclusive, err: fmt.Errorf("the members stay as they are: %w", fault)}
@@ -105,7 +105,7 @@ func reconfigure(ctx context.Context, c located, members []protocols.NodeID) err
 // lockMembers keeps others from changing the members. Adding or removing a node reads the members
 // and then writes them, which would undo a change made in between.
 func lockMembers(c located) (io.Closer, error) {
-	lock, err := durable.OS{}.Lock(filepath.Join(c.dir, "members.lock"))
+	lock, err := wal.OS{}.Lock(filepath.Join(c.dir, "members.lock"))
 	if errors.Is(err, syscall.EWOULDBLOCK) {
 		err = errors.New("another command is changing the members\n  hint: try again when it is done")
 	}
@@ -147,7 +147,7 @@ func newClusterAdd(l *lab) *cobra.Command {
 			return n.ID == leader.ID || n.PID == 0 && !slices.Contains(members, n.ID)
 		})
 		for _, node := range append(followers, *leader) {
-			if err := door.Reload(ctx, node.Admin); err != nil {
+			if err := admin.Reload(ctx, node.Admin); err != nil {
 				l.hint("node %d does not know the new one: %v", node.ID, err)
 				continue
 			}
@@ -205,8 +205,8 @@ func newClusterLead(l *lab) *cobra.Command {
 		} else if !slices.Contains(members, id) {
 			return usage("", "node %d has no vote, so it cannot lead; the voters are %s", id, joinNodes(members))
 		}
-		err = door.TransferLeadership(ctx, leader.Admin, id)
-		if fault, refused := errors.AsType[*door.Fault](err); refused && !fault.Unknown() {
+		err = admin.TransferLeadership(ctx, leader.Admin, id)
+		if fault, refused := errors.AsType[*admin.Fault](err); refused && !fault.Unknown() {
 			return failure(err)
 		}
 		return until(ctx, func() error { // also if the answer was lost

@@ -16,7 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
 	"quorumlab/protocols"
 )
 
@@ -27,15 +27,15 @@ func TestMembersChangeOnce(t *testing.T) {
 	for _, protocol := range tried("zookeeper", "zab", "paxos") {
 		t.Run(protocol, func(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
-			admin := c.status().Nodes[0].Admin
-			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: admin})
+			client := c.status().Nodes[0].Admin
+			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: client})
 			var lost atomic.Int32
 			lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				if r.URL.Path != "/members" {
 					node.ServeHTTP(w, r)
 					return
 				}
-				r.URL.Scheme, r.URL.Host, r.RequestURI = "http", admin, ""
+				r.URL.Scheme, r.URL.Host, r.RequestURI = "http", client, ""
 				answer, err := http.DefaultClient.Do(r)
 				if err != nil || answer.StatusCode != http.StatusOK {
 					t.Errorf("the first change: %v, %v", answer, err)
@@ -50,7 +50,7 @@ func TestMembersChangeOnce(t *testing.T) {
 			for _, other := range c.status().Nodes[1:] {
 				admins = append(admins, other.Admin)
 			}
-			if err := door.NewClient(admins, door.ClientOptions{}).Reconfigure(t.Context(), admins, []protocols.NodeID{1, 2}); err != nil {
+			if err := admin.NewClient(admins, admin.ClientOptions{}).Reconfigure(t.Context(), admins, []protocols.NodeID{1, 2}); err != nil {
 				t.Error(err)
 			}
 			if lost.Load() != 1 {

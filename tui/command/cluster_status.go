@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network"
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
 )
 
@@ -34,7 +34,7 @@ type nodeStatus struct {
 	Clients string `json:"clients"`
 	Admin   string `json:"admin"`
 	// Door is the node's own status report, nil if it gives none.
-	Door *door.Status `json:"door,omitempty"`
+	Door *admin.Status `json:"door,omitempty"`
 }
 
 // newClusterStatus makes `cluster status`.
@@ -74,7 +74,7 @@ func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 		}
 		if status.State == "running" {
 			asking, cancel := context.WithTimeout(ctx, statusWithin)
-			if said, err := door.AskStatus(asking, node.Admin); err == nil {
+			if said, err := admin.AskStatus(asking, node.Admin); err == nil {
 				status.Door = &said
 			}
 			cancel()

@@ -18,7 +18,7 @@ import (
 
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // town is a real cluster, told what to do through the program's verbs. Its tests mostly wait,
@@ -349,9 +349,9 @@ func (c *town) withoutNode1(want string) {
 			c.put("other", fmt.Sprint(i))
 		}
 		c.must("cluster", "stop", "1")
-		got, err := c.do(2*time.Second, machine.Command{Op: machine.Get, Key: "k"})
+		got, err := c.do(2*time.Second, kv.Command{Op: kv.Get, Key: "k"})
 		c.must("cluster", "restart", "1")
-		if err == nil && got != (machine.Result{Found: true, Value: want}) {
+		if err == nil && got != (kv.Result{Found: true, Value: want}) {
 			c.t.Fatalf("without node 1 k is %+v, not %s", got, want)
 		} else if err == nil {
 			return

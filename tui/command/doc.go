@@ -5,7 +5,7 @@
 //
 // Each verb has a file of its own; the comment of its constructor (newRun …) says what
 // the verb promises. A verb parses its arguments, calls one method of scenarios.Lab (or
-// of checker/explore, checker/linear, reports), and prints the result: whatever can be
+// of checker/explore, checker/history, reports), and prints the result: whatever can be
 // computed without terminals and files is computed there, not here. Shared code: show
 // (streams.go) prints a result for people or as JSON, scenario.go has the flags of
 // scenarios and the line that repeats a run, openTrace (replay.go) distinguishes traces.

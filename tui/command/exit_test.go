@@ -14,8 +14,8 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/skeleton"
-	"quorumlab/protocols/state"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -128,7 +128,7 @@ func forge(t *testing.T, name string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := state.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
+	codec, err := codec.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,11 +5,11 @@ import (
 	"strings"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // requireExpectations marks the expectations of a scenario that come from --set.
-func (l *lab) requireExpectations(scenario *language.Scenario, p *played) {
+func (l *lab) requireExpectations(scenario *spec.Scenario, p *played) {
 	if !slices.ContainsFunc(p.sets, scenarios.SetsExpectation) {
 		return
 	}
@@ -20,10 +20,10 @@ func (l *lab) requireExpectations(scenario *language.Scenario, p *played) {
 
 // refuseUnplayedExpectations returns a usage error if --set gave an expectation only to runs that
 // are not among those played.
-func refuseUnplayedExpectations(all, played []language.Run) error {
+func refuseUnplayedExpectations(all, played []spec.Run) error {
 	for _, run := range all {
 		for _, expectation := range run.Required {
-			if !slices.ContainsFunc(played, func(r language.Run) bool { return slices.Contains(r.Required, expectation) }) {
+			if !slices.ContainsFunc(played, func(r spec.Run) bool { return slices.Contains(r.Required, expectation) }) {
 				return usage("set it for a run that is played, or for all", "--set expects %q of the run %s, which is not played", expectation, run.Name)
 			}
 		}
@@ -33,11 +33,11 @@ func refuseUnplayedExpectations(all, played []language.Run) error {
 
 // printUnchecked says which expectations were not checked, with one paragraph for each run and reason.
 // The runs are named if withRuns is true.
-func (l *lab) printUnchecked(unchecked []language.Unchecked, withRuns bool) {
+func (l *lab) printUnchecked(unchecked []spec.Unchecked, withRuns bool) {
 	for len(unchecked) > 0 {
 		first := unchecked[0]
 		var group []string
-		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(u language.Unchecked) bool {
+		unchecked = slices.DeleteFunc(slices.Clone(unchecked), func(u spec.Unchecked) bool {
 			same := u.Run == first.Run && u.Reason == first.Reason
 			if same {
 				group = append(group, u.Expectation)
@@ -53,7 +53,7 @@ func (l *lab) printUnchecked(unchecked []language.Unchecked, withRuns bool) {
 }
 
 // uncheckedByReport lists what the scenario of `report --scenario` expects.
-func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []language.Unchecked, err error) {
+func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, err error) {
 	if flags.scenario == "" {
 		return nil, nil
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/reports/site"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 )
 
@@ -72,7 +72,7 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	// It is made in memory first, so that a failure leaves no file.
 	var made bytes.Buffer
 	flags.Lang = l.lang
-	t, err := timeline.Judged(ctx, opened.Subject, first)
+	t, err := stepper.Judged(ctx, opened.Subject, first)
 	if err == nil {
 		err = site.Formats()[slices.Index(formatNames(), flags.format)].Write(t, flags.Cut, &made)
 	}

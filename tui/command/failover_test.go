@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/tcp/door"
-	"quorumlab/protocols/machine"
+	"quorumlab/network/server/admin"
+	"quorumlab/protocols/kv"
 )
 
 // TestFailover measures how long a cluster with default timing does not answer after
@@ -20,7 +20,7 @@ func TestFailover(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
 			client := c.gateway(door.ClientOptions{Attempt: 300 * time.Millisecond})
 			put := func(value string) {
-				if _, err := client.Do(t.Context(), machine.Command{Op: machine.Put, Key: "k", Value: value}); err != nil {
+				if _, err := client.Do(t.Context(), kv.Command{Op: machine.Put, Key: "k", Value: value}); err != nil {
 					t.Fatal(err)
 				}
 			}

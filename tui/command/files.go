@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/sim/trace"
 )
 
@@ -127,12 +127,12 @@ func read[T any](name string, decode func(io.Reader) (T, error)) (value T, err e
 }
 
 // readHistory reads a history in any of the formats that linearize takes.
-func readHistory(name string, how linear.Reading) (history linear.History, report linear.Report, err error) {
-	history, err = read(name, func(r io.Reader) (history linear.History, err error) {
-		history, report, err = linear.Decode(r, how)
-		return history, err
+func readHistory(name string, how history.Reading) (ops history.History, report history.Report, err error) {
+	ops, err = read(name, func(r io.Reader) (ops history.History, err error) {
+		ops, report, err = history.Decode(r, how)
+		return ops, err
 	})
-	return history, report, err
+	return ops, report, err
 }
 
 // writeFiles writes files, by their names below a folder, and makes the folders that they need.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/workloads"
-	"quorumlab/network/program"
+	"quorumlab/checker/history/workloads"
+	"quorumlab/network/wasi"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // foreignHelp is the part of `help run` about --node.
@@ -113,7 +113,7 @@ func (f *foreignFlags) document() string {
 }
 
 // admit opens the programs of a scenario that the user has named, and warns of native ones.
-func (l *lab) admit(scenario *language.Scenario) error {
+func (l *lab) admit(scenario *spec.Scenario) error {
 	for i := range scenario.Runs {
 		p := scenario.Runs[i].Program
 		if p == nil {
@@ -133,10 +133,10 @@ func (l *lab) admit(scenario *language.Scenario) error {
 }
 
 // newHost returns the host that opens programs, with a cache in the user's cache folder.
-func newHost() *program.Host {
+func newHost() *wasi.Host {
 	folder, err := os.UserCacheDir()
 	if err != nil {
-		return &program.Host{}
+		return &wasi.Host{}
 	}
-	return &program.Host{Cache: filepath.Join(folder, programName, "programs")}
+	return &wasi.Host{Cache: filepath.Join(folder, programName, "programs")}
 }

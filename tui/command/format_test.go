@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
 	"quorumlab/protocols/catalog"
 )
 
@@ -26,7 +26,7 @@ func TestFormats(t *testing.T) {
 			}
 		}
 	}
-	versions := fmt.Sprintf("messages %d, disks %d", tcp.ProtocolVersion, durable.FormatVersion)
+	versions := fmt.Sprintf("messages %d, disks %d", tcp.ProtocolVersion, wal.FormatVersion)
 	lines := []string{}
 	for of, fields := range now {
 		lines = append(lines, of+":"+fields)

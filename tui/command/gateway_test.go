@@ -5,15 +5,15 @@ import (
 	"slices"
 	"time"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // gateway returns a client of a cluster whose replicas hold keys and no znodes.
-func (c *town) gateway(options door.ClientOptions) *door.Client {
-	return door.NewClient(c.doors(), options)
+func (c *town) gateway(options admin.ClientOptions) *admin.Client {
+	return admin.NewClient(c.doors(), options)
 }
 
 // from returns addresses in a circle that begins with one of them.
@@ -35,21 +35,21 @@ func (c *town) doors() []string {
 func (c *town) do(within time.Duration, command protocols.Command) (protocols.Result, error) {
 	ctx, cancel := context.WithTimeout(c.t.Context(), within)
 	defer cancel()
-	return c.gateway(door.ClientOptions{}).Do(ctx, command)
+	return c.gateway(admin.ClientOptions{}).Do(ctx, command)
 }
 
 func (c *town) put(key, value string) {
 	c.t.Helper()
-	if _, err := c.do(patience, machine.Command{Op: machine.Put, Key: key, Value: value}); err != nil {
+	if _, err := c.do(patience, kv.Command{Op: kv.Put, Key: key, Value: value}); err != nil {
 		c.t.Fatal(err)
 	}
 }
 
 func (c *town) get(key string) string {
 	c.t.Helper()
-	result, err := c.do(patience, machine.Command{Op: machine.Get, Key: key})
+	result, err := c.do(patience, kv.Command{Op: kv.Get, Key: key})
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	return result.(machine.Result).Value
+	return result.(kv.Result).Value
 }

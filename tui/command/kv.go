@@ -16,10 +16,10 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/real"
 )
 
@@ -85,14 +85,14 @@ const (
 	valueMost   = 1 << 20
 )
 
-// do has the cluster execute a machine.Command or a machine.Transaction, within the time limit.
+// do has the cluster execute a kv.Command or a kv.Transaction, within the time limit.
 func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
 	var client real.Client
 	var servers []string
 	if c, missing := locate(f.dir); len(f.servers) == 0 && missing == nil && !cluster.Znodes(c.Protocol) {
-		servers, client, err = c.Doors(), door.NewClient(c.Doors(), door.ClientOptions{}), c.runs(ctx)
+		servers, client, err = c.Doors(), admin.NewClient(c.Doors(), admin.ClientOptions{}), c.runs(ctx)
 	} else if servers, client, err = f.connect(ctx); err == nil {
 		defer client.(*znodes).close()
 	}
@@ -106,7 +106,7 @@ func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (resu
 
 // kvError adds an exit code and a hint to a client error.
 func kvError(ctx context.Context, servers []string, err error) error {
-	_, unknown := errors.AsType[*door.UnknownError](err)
+	_, unknown := errors.AsType[*admin.UnknownError](err)
 	switch {
 	case err == nil:
 		return nil
@@ -144,14 +144,14 @@ type kvAnswer struct {
 	Done *bool `json:"done,omitempty"`
 	// Version is how often the value was replaced since the key was made; only `watch` tells.
 	Version *int32 `json:"version,omitempty"`
-	door.Value
+	admin.Value
 }
 
 // answerOf tells what a result says about its key.
-func answerOf(key string, r machine.Result) kvAnswer {
+func answerOf(key string, r kv.Result) kvAnswer {
 	answer := kvAnswer{Schema: 1, Key: "/" + key, Found: r.Found}
 	if r.Found {
-		answer.Value = door.ValueOf(r.Value)
+		answer.Value = admin.ValueOf(r.Value)
 	}
 	return answer
 }
@@ -173,7 +173,7 @@ func newKVPut(l *lab, flags *kvFlags) *cobra.Command {
 			if len(args) != 2 {
 				return usage(helpHint(cmd), "put needs a key, and a value or --file")
 			}
-			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Put, Key: args[0], Value: value})
+			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Put, Key: args[0], Value: value})
 		},
 	}
 	cmd.Flags().StringVar(&file, "file", "", "write the contents of a `file`, of any kind; - is the standard input")
@@ -199,21 +199,21 @@ func (l *lab) content(name string) ([]byte, error) {
 }
 
 // kv executes a command. It prints what the key holds if that was asked for, or if a condition did not hold.
-func (l *lab) kv(ctx context.Context, flags *kvFlags, c machine.Command) (err error) {
+func (l *lab) kv(ctx context.Context, flags *kvFlags, c kv.Command) (err error) {
 	if c.Key, err = keyOf(c.Key); err != nil {
 		return err
 	}
 	if len(c.Value) > valueMost {
 		return usage("", "a value may have at most %d bytes", valueMost)
 	}
-	result, err := do[machine.Result](ctx, flags, c)
+	result, err := do[kv.Result](ctx, flags, c)
 	if err != nil {
 		return err
 	}
-	answer, reads := answerOf(c.Key, result), c.Op == machine.Get
-	done := c.Op == machine.Put || result.Swapped || c.Op == machine.Delete && result.Found
+	answer, reads := answerOf(c.Key, result), c.Op == kv.Get
+	done := c.Op == kv.Put || result.Swapped || c.Op == kv.Delete && result.Found
 	if done {
-		answer.Found, answer.Value = c.Op != machine.Delete, door.Value{}
+		answer.Found, answer.Value = c.Op != kv.Delete, admin.Value{}
 	}
 	if !reads {
 		answer.Done = &done
@@ -235,7 +235,7 @@ func newKVGet(l *lab, flags *kvFlags) *cobra.Command {
 		Use: "get KEY", Short: "Read a value", Args: exactlyOne("a key"),
 		Example: "  quorumlab kv get a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Get, Key: args[0]})
+			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Get, Key: args[0]})
 		},
 	}
 }
@@ -245,7 +245,7 @@ func newKVDelete(l *lab, flags *kvFlags) *cobra.Command {
 		Use: "delete KEY", Short: "Delete a key", Args: exactlyOne("a key"),
 		Example: "  quorumlab kv delete a",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return l.kv(cmd.Context(), flags, machine.Command{Op: machine.Delete, Key: args[0]})
+			return l.kv(cmd.Context(), flags, kv.Command{Op: kv.Delete, Key: args[0]})
 		},
 	}
 }
@@ -258,7 +258,7 @@ func newKVCAS(l *lab, flags *kvFlags) *cobra.Command {
 			"such key. Otherwise it prints the value that the key has, and the exit code is 1.",
 		Example: "  quorumlab kv cas a 1 2\n  quorumlab kv cas --absent lock me",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			c := machine.Command{Op: machine.CAS, Key: args[0], Value: args[len(args)-1], Absent: absent}
+			c := kv.Command{Op: kv.CAS, Key: args[0], Value: args[len(args)-1], Absent: absent}
 			switch {
 			case absent && len(args) != 2:
 				return usage(helpHint(cmd), "cas --absent needs a key and a value")
@@ -332,7 +332,7 @@ func (f *kvFlags) follow(ctx context.Context, name string, tell func(key string,
 }
 
 // holding says what a key holds.
-func holding(key string, r machine.Result) string {
+func holding(key string, r kv.Result) string {
 	if !r.Found {
 		return "/" + key + " has no value"
 	}

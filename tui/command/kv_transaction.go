@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // txnAnswer is what `kv txn` prints as JSON. Command is the one whose condition did not hold.
@@ -27,7 +27,7 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 			"no such key) or check KEY EXPECT (write nothing). Put words with spaces in double quotes.",
 		Example: "  quorumlab kv txn 'cas a 1 2' 'put b x'\n  quorumlab kv txn 'check leader me' 'put \"a key\" \"a value\"'",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			var t machine.Transaction
+			var t kv.Transaction
 			for _, arg := range args {
 				c, err := parseCommand(arg)
 				if err != nil {
@@ -35,7 +35,7 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 				}
 				t.Commands = append(t.Commands, c)
 			}
-			done, err := do[machine.TransactionResult](cmd.Context(), flags, t)
+			done, err := do[kv.TransactionResult](cmd.Context(), flags, t)
 			switch {
 			case err != nil:
 				return err
@@ -60,7 +60,7 @@ func newKVTxn(l *lab, flags *kvFlags) *cobra.Command {
 var txnWord = regexp.MustCompile(`"(\\.|[^"\\])*"|\S+`)
 
 // parseCommand reads one command of a transaction.
-func parseCommand(text string) (c machine.Command, err error) {
+func parseCommand(text string) (c kv.Command, err error) {
 	words := txnWord.FindAllString(text, -1)
 	for i, word := range words {
 		if words[i], err = strconv.Unquote(word); word[0] != '"' {
@@ -80,12 +80,12 @@ func parseCommand(text string) (c machine.Command, err error) {
 	case len(words)-1 != arguments:
 		return c, usage("", "%q: %s takes %d arguments", text, words[0], arguments)
 	}
-	c = machine.Command{Op: machine.CAS, Value: words[len(words)-1]}
+	c = kv.Command{Op: kv.CAS, Value: words[len(words)-1]}
 	switch words[0] {
 	case "put":
-		c.Op = machine.Put
+		c.Op = kv.Put
 	case "delete":
-		c.Op, c.Value = machine.Delete, ""
+		c.Op, c.Value = kv.Delete, ""
 	case "absent":
 		c.Absent = true
 	default: // to check a value is to replace it by itself

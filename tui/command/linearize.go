@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 )
@@ -46,7 +46,7 @@ type judgedFile struct {
 	Open        int               `json:"open"`
 	Faults      int               `json:"faults"`
 	Shifted     int               `json:"shifted"`
-	Unused      []linear.Unused   `json:"unused"`
+	Unused      []history.Unused  `json:"unused"`
 	Verdict     verdict.Judgement `json:"verdict"`
 	Key         string            `json:"key"`
 	Offender    int               `json:"offender,omitempty"`
@@ -102,7 +102,7 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringVar(&flags.initial, "initial", "", "the `value` that every key had at first, or KEY=VALUE,... for each its own")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
-	countFlag(cmd, &flags.steps, "steps", linear.StepsDefault, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
+	countFlag(cmd, &flags.steps, "steps", history.StepsDefault, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
 	choices(cmd, "model", "model", modelNames)
@@ -112,31 +112,31 @@ func newLinearize(l *lab) *cobra.Command {
 }
 
 func modelNames() []string {
-	return mapped(linear.Models(), func(m linear.Model) string { return m.Name })
+	return mapped(history.Models(), func(m history.Model) string { return m.Name })
 }
 
 func levelNames() []string {
-	return mapped(linear.Levels(), func(l linear.Level) string { return l.Name })
+	return mapped(history.Levels(), func(l history.Level) string { return l.Name })
 }
 
 // modelTable lists the models for the help.
 func modelTable() string {
 	var table strings.Builder
-	for _, m := range linear.Models() {
+	for _, m := range history.Models() {
 		fmt.Fprintf(&table, "  %-12s %s\n", m.Name, m.Summary)
 	}
 	return table.String()
 }
 
 // check returns the model that the flags name.
-func (f *linearizeFlags) check(files []string) (linear.Model, error) {
+func (f *linearizeFlags) check(files []string) (history.Model, error) {
 	if f.model == "" {
-		return linear.Model{}, usage("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
+		return history.Model{}, usage("for example --model kv", "linearize needs a --model: %s", strings.Join(modelNames(), ", "))
 	}
-	model, _ := linear.ModelByName(f.model) // the flag has checked it
+	model, _ := history.ModelByName(f.model) // the flag has checked it
 	levels := levelNames()
 	if f.order == orderSession {
-		levels[len(levels)-1] = linear.SessionSerializable // the others say nothing of time
+		levels[len(levels)-1] = history.SessionSerializable // the others say nothing of time
 	}
 	switch {
 	case f.html != "" && len(files) > 1:
@@ -179,21 +179,21 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 }
 
 // judgeFile reads a history and judges it.
-func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, flags linearizeFlags) (judgedFile, error) {
-	judged := judgedFile{File: name, Order: flags.order, Unused: []linear.Unused{}, Witness: []int{}, Undecided: []string{}}
-	history, report, err := readHistory(name, linear.Reading{Model: model, Untimed: flags.order == orderSession})
+func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, flags linearizeFlags) (judgedFile, error) {
+	judged := judgedFile{File: name, Order: flags.order, Unused: []history.Unused{}, Witness: []int{}, Undecided: []string{}}
+	ops, report, err := readHistory(name, history.Reading{Model: model, Untimed: flags.order == orderSession})
 	if err != nil {
 		return judged, err
 	}
-	judged.Operations, judged.Keys, judged.Format = len(history), len(history.Keys()), report.Format
+	judged.Operations, judged.Keys, judged.Format = len(ops), len(ops.Keys()), report.Format
 	judged.Open, judged.Faults, judged.Shifted = report.Open, len(report.Faults), report.Shifted
 	judged.Unused = append(judged.Unused, report.Unused...)
 	if judged.promise = cmp.Or(model.Promise, "linearizable"); flags.order == orderSession {
 		judged.promise = "sequentially consistent"
 	}
-	initial := map[string]linear.Value{}
+	initial := map[string]history.Value{}
 	if flags.initial != "" {
-		if initial, err = linear.ParseInitial(flags.initial, model, history); err != nil {
+		if initial, err = history.ParseInitial(flags.initial, model, ops); err != nil {
 			return judged, usage("", "--initial: %w", err)
 		}
 	}
@@ -203,19 +203,19 @@ func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, fl
 		ctx = bounded
 	}
 	started := time.Now()
-	options := linear.Options{Steps: flags.steps, Clock: report.Clock, Level: flags.level, Sessions: flags.order == orderSession}
-	var result linear.Result
+	options := history.Options{Steps: flags.steps, Clock: report.Clock, Level: flags.level, Sessions: flags.order == orderSession}
+	var result history.Result
 	if flags.order == orderSession && !model.Transactional() {
-		result, err = linear.CheckSequential(ctx, history, initial, options)
+		result, err = history.CheckSequential(ctx, ops, initial, options)
 	} else {
-		history = append(linear.Initial(initial, history), history...)
-		result, err = linear.Check(ctx, history, model, options)
+		ops = append(history.Initial(initial, ops), ops...)
+		result, err = history.Check(ctx, ops, model, options)
 	}
 	judged.Seconds = time.Since(started).Seconds()
 	if err != nil {
 		return judged, inFile(name, err)
 	}
-	if why := history.Untested(model); why != "" && result.Verdict == verdict.Holds {
+	if why := ops.Untested(model); why != "" && result.Verdict == verdict.Holds {
 		result.Verdict, result.Explanation = verdict.Unknown, why
 		for i := range result.Levels {
 			result.Levels[i].Verdict = verdict.Unknown
@@ -237,7 +237,7 @@ func (l *lab) judgeFile(ctx context.Context, name string, model linear.Model, fl
 		return judged, nil
 	}
 	return judged, create(flags.html, func(w io.Writer) error {
-		return linear.Visualize(w, history, result, report.Faults)
+		return history.Visualize(w, ops, result, report.Faults)
 	})
 }
 

@@ -9,11 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker"
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
-	"quorumlab/checker/linear"
-	"quorumlab/checker/live"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/history"
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/recorded"
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
@@ -108,7 +108,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		return mapped(library, func(e scenarios.Entry) listed { return listed{e.Name, e.Title, e} }), err
 	case "models":
 		checked, err := l.checked()
-		return append(mapped(linear.Models(), func(m linear.Model) listed {
+		return append(mapped(history.Models(), func(m history.Model) listed {
 			return listed{m.Name, m.Summary + " (linearize)", object{"name": m.Name, "summary": m.Summary, "verb": "linearize"}}
 		}), mapped(checked, listChecked)...), err
 	case "mutants":
@@ -121,8 +121,8 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			return listed{m.Name, text, form}
 		}), nil
 	case "invariants":
-		all := slices.Concat(checker.All(l.promising()...), []checker.Description{refine.Description()}, scenarios.Properties())
-		return mapped(all, func(d checker.Description) listed {
+		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, scenarios.Properties())
+		return mapped(all, func(d invariant.Description) listed {
 			form := object{"name": d.Name, "sentence": d.Sentence, "source": d.Source}
 			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
 				form["stages"] = stages
@@ -196,28 +196,28 @@ func (l *lab) promising() []protocols.Protocol {
 
 // stages reports where an invariant is judged.
 func (l *lab) stages(name string) (all []listedStage) {
-	invariant := protocols.Invariant{Name: name}
+	property := protocols.Invariant{Name: name}
 	for _, p := range l.promising() {
 		if at := protocols.Named(p.Invariants, name); at >= 0 {
-			invariant = p.Invariants[at]
+			property = p.Invariants[at]
 		}
 	}
-	if _, err := checker.Missing(invariant, checker.Lacks{}); err != nil { // it is no protocol's
+	if _, err := invariant.Missing(property, invariant.Lacks{}); err != nil { // it is no protocol's
 		return []listedStage{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
 	}
 	for _, stage := range []struct {
 		verb  string
-		lacks checker.Lacks
+		lacks invariant.Lacks
 		runs  func(protocol string) bool
 	}{
-		{"run", checker.Lacks{}, func(string) bool { return true }},
-		{"check", world.Lacks(), func(string) bool { return true }},
-		{"torture", live.Lacks(), l.tortures},
+		{"run", invariant.Lacks{}, func(string) bool { return true }},
+		{"check", nodes.Lacks(), func(string) bool { return true }},
+		{"torture", recorded.Lacks(), l.tortures},
 	} {
-		why, _ := checker.Missing(invariant, stage.lacks)
+		why, _ := invariant.Missing(property, stage.lacks)
 		promise := func(p protocols.Protocol) bool { return p.Promises(name) }
 		switch {
-		case stage.verb == "check" && checker.AtEnd(invariant):
+		case stage.verb == "check" && invariant.AtEnd(property):
 			why = "" // it is judged on endings
 		case !slices.ContainsFunc(l.promising(), promise):
 			why = "no protocol has it yet"

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/checker/live"
+	"quorumlab/checker/recorded"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -26,15 +26,15 @@ var liveOne = trace.Live{
 // records it.
 func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint64) {
 	t.Helper()
-	codec, err := live.NewCodec(catalog.All())
+	codec, err := recorded.NewCodec(catalog.All())
 	if err != nil {
 		t.Fatal(err)
 	}
-	recording, err := live.Record(name, codec, liveOne, mutant)
+	recording, err := recorded.Record(name, codec, liveOne, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := live.NewNode(catalog.All(), &liveOne, mutant)
+	node, err := recorded.NewNode(catalog.All(), &liveOne, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint6
 				events = append(events, protocols.Persisted{Mark: disk.Complete()})
 			case protocols.Note:
 				if e.Kind == protocols.Leading {
-					events = append(events, protocols.Requested{Client: 1, Request: request, Command: machine.Command{Op: machine.Put, Key: "a", Value: "<1>"}})
+					events = append(events, protocols.Requested{Client: 1, Request: request, Command: kv.Command{Op: kv.Put, Key: "a", Value: "<1>"}})
 				}
 			case protocols.Reply:
 				answered = answered || e.Refusal == ""

@@ -21,7 +21,7 @@ import (
 
 	"quorumlab/protocols/skeleton"
 	"quorumlab/reports"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // newNew makes `new`, which writes starter files.
@@ -109,7 +109,7 @@ func (l *lab) checkNewName(name, pkg string) error {
 		return usage("for example my-raft", "the name %q must be lower-case letters and digits, with hyphens between words", name)
 	case token.IsKeyword(pkg) || doc.IsPredeclared(pkg) || slices.Contains(imported, pkg):
 		return usage("try my-"+name, "a package cannot be called %s here", pkg)
-	case name == language.Alone || slices.Contains(slices.Concat(l.Names(), reports.Names(l.Lab), l.checkedNames()), name):
+	case name == spec.Alone || slices.Contains(slices.Concat(l.Names(), reports.Names(l.Lab), l.checkedNames()), name):
 		return usage("try my-"+name, "the lab has a protocol, model or scenario called %s", name)
 	}
 	return nil

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"quorumlab/network/tcp"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestOlderDisk: a node comes back with the disk that it had before its last start, beside
@@ -39,7 +39,7 @@ func TestOlderDisk(t *testing.T) {
 			}
 			c.must("cluster", "restart", "1")
 			c.must("cluster", "restart", "2")
-			if got, err := c.do(1500*time.Millisecond, machine.Command{Op: machine.Get, Key: "x"}); err == nil {
+			if got, err := c.do(1500*time.Millisecond, kv.Command{Op: kv.Get, Key: "x"}); err == nil {
 				t.Errorf("without the node that has it x is %+v", got)
 			}
 			c.must("cluster", "restart", "3")

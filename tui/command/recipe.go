@@ -11,7 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/tcp/zookeeper"
+	"quorumlab/network/server/zkport"
 	"quorumlab/protocols/recipes"
 )
 
@@ -124,7 +124,7 @@ func (l *lab) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []s
 		return err
 	}
 	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
-	app := zookeeper.NewApplication(lock, servers)
+	app := zkport.NewApplication(lock, servers)
 	waits := func() string { return lock.Path + " is held by another process; waiting" }
 	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
 	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {

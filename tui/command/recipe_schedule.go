@@ -13,9 +13,9 @@ import (
 	"github.com/robfig/cron/v3"
 	"github.com/spf13/cobra"
 
-	door "quorumlab/network/tcp/zookeeper"
+	"quorumlab/network/server/zkport"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 )
@@ -101,7 +101,7 @@ func (l *lab) work(ctx context.Context, flags *recipeFlags, worker *recipes.Work
 	client := &zookeeper.Client{Session: session}
 	worker.Name = fmt.Sprint(host, ":", os.Getpid())
 	worker.Caller = recipes.Caller{Znodes: client, Patience: flags.session}
-	app := door.NewApplication(worker, servers)
+	app := zkport.NewApplication(worker, servers)
 	app.Clock = wallClock
 	var alerts sync.WaitGroup
 	defer alerts.Wait()
@@ -142,7 +142,7 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 		return row, err
 	}
 	for {
-		old, err := do[machine.Result](ctx, &f.kvFlags, machine.Command{Op: machine.Get, Key: key})
+		old, err := do[kv.Result](ctx, &f.kvFlags, kv.Command{Op: kv.Get, Key: key})
 		if err != nil {
 			return row, err
 		}
@@ -152,8 +152,8 @@ func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes
 		if !change(&row) {
 			return row, nil
 		}
-		cas := machine.Command{Op: machine.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
-		if done, err := do[machine.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
+		cas := kv.Command{Op: kv.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
+		if done, err := do[kv.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
 			return row, err
 		}
 	}

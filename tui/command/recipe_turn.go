@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	door "quorumlab/network/tcp/zookeeper"
+	"quorumlab/network/server/zkport"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 )
@@ -49,7 +49,7 @@ type turn struct {
 // turns runs an application, and yields each of its turns with a context that ends with the turn.
 // Number returns the application's current turn, 0 for none. Its session is closed when the loop
 // ends or is interrupted. If the first turn is slow to come, the user is told why it waits.
-func (l *lab) turns(ctx context.Context, app *door.Application, session *zookeeper.Session, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
+func (l *lab) turns(ctx context.Context, app *zkport.Application, session *zookeeper.Session, waits func() string, number func() uint64) iter.Seq2[context.Context, uint64] {
 	return func(yield func(context.Context, uint64) bool) {
 		present, next := turn{end: func() {}}, make(chan turn, 1)
 		app.Stepped = func() {

@@ -9,10 +9,10 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/network/tcp/load"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // TestRollingReplacement: all three machines of a cluster are replaced, one after the other,
@@ -33,7 +33,7 @@ func TestRollingReplacement(t *testing.T) {
 			known()
 			const clients = 8
 			type session struct {
-				client *door.Client
+				client *admin.Client
 				doors  *[]string
 			}
 			sessions := make([]session, clients)
@@ -44,9 +44,9 @@ func TestRollingReplacement(t *testing.T) {
 				results <- load.Run(ctx, load.Options{Clients: clients, Rate: 500, Duration: time.Minute, Do: func(_ context.Context, client int, _ uint64) error {
 					s := &sessions[client]
 					if now := doors.Load(); s.doors != now {
-						*s = session{door.NewClient(from(client, *now), door.ClientOptions{Attempt: time.Second}), now}
+						*s = session{admin.NewClient(from(client, *now), admin.ClientOptions{Attempt: time.Second}), now}
 					}
-					_, err := s.client.Do(t.Context(), machine.Command{Op: machine.Add, Key: "sum", Value: "1"})
+					_, err := s.client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 					if err == nil {
 						answered.Add(1)
 					}
@@ -85,8 +85,8 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			client := door.NewClient(layout.Doors()[leader.ID%3:][:1], door.ClientOptions{Attempt: 40 * time.Second, Once: true})
-			answer, err := client.Do(t.Context(), machine.Command{Op: machine.Add, Key: "sum", Value: "1"})
+			client := admin.NewClient(layout.Doors()[leader.ID%3:][:1], admin.ClientOptions{Attempt: 40 * time.Second, Once: true})
+			answer, err := client.Do(t.Context(), kv.Command{Op: kv.Add, Key: "sum", Value: "1"})
 			if sum := c.get("sum"); err != nil || sum != "2" {
 				t.Errorf("%+v, %v, and the sum is %s", answer, err, sum)
 			}

@@ -17,9 +17,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/explore"
-	"quorumlab/checker/explore/world"
-	"quorumlab/checker/linear"
-	"quorumlab/checker/live"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/history"
+	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
@@ -146,7 +146,7 @@ func (l *lab) replayCheck(file *traceFile) error {
 		return err
 	}
 	path, err := explore.Retrace(model, t)
-	if w, ok := model.(*world.Model); ok && err == nil {
+	if w, ok := model.(*nodes.Model); ok && err == nil {
 		err = w.Replay(path)
 	}
 	if err != nil {
@@ -166,7 +166,7 @@ func (l *lab) replayCheck(file *traceFile) error {
 			told = l.paint.judged(verdict.Unknown, t.Property+": the run does not violate it")
 		}
 		fmt.Fprintf(l.out, "  %s\n", told)
-		if w, ok := model.(*world.Model); ok && hit {
+		if w, ok := model.(*nodes.Model); ok && hit {
 			paragraph(l.out, "      ", "      ", w.Reason(path, t.Property))
 		}
 	})
@@ -208,17 +208,17 @@ func clusterTraces(dir string) []string {
 // judgeLives re-executes and judges what a cluster's nodes recorded in these files. If
 // there is anything to report, a report is returned even with an error. Each watcher is
 // shown every step.
-func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*live.Run, *sim.Step)) (*live.Report, error) {
-	var sources []live.Source
+func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
+	var sources []recorded.Source
 	for _, name := range names {
 		file, err := openFile(name)
 		if err != nil {
 			return nil, err
 		}
 		defer file.Close()
-		sources = append(sources, live.Source{Name: name, Reader: file})
+		sources = append(sources, recorded.Source{Name: name, Reader: file})
 	}
-	return live.Judge(ctx, l.Catalog, sources, watchers...)
+	return recorded.Judge(ctx, l.Catalog, sources, watchers...)
 }
 
 // historyName is the file in a cluster's folder that holds what its clients saw.
@@ -228,13 +228,13 @@ const historyName = "history.jsonl"
 // folders, one of which holds the trace: `torture` writes it there.
 func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
-	history, _, err := readHistory(name, linear.Reading{Model: linear.KV()})
+	ops, _, err := readHistory(name, history.Reading{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	found, err := scenarios.Seen{History: history, Search: linear.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
+	found, err := scenarios.Seen{History: ops, Search: history.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
 	judged := verdict.Verdict{
 		Property: scenarios.Linearizable, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements),
 	}
@@ -267,7 +267,7 @@ func (l *lab) replayLives(ctx context.Context, names []string) error {
 	return finished(reportCode(&scenarios.Report{Verdicts: report.Verdicts}))
 }
 
-func (l *lab) printLives(report *liveReplay, found *live.Report) {
+func (l *lab) printLives(report *liveReplay, found *recorded.Report) {
 	for i := range report.Lives {
 		life := &report.Lives[i]
 		mutant := ""
@@ -294,8 +294,8 @@ func (l *lab) printLives(report *liveReplay, found *live.Report) {
 }
 
 // printPlaces prints how to look at the steps that violate something.
-func (l *lab) printPlaces(verdicts []verdict.Verdict, found *live.Report) {
-	var told []live.Place
+func (l *lab) printPlaces(verdicts []verdict.Verdict, found *recorded.Report) {
+	var told []recorded.Place
 	for _, v := range verdicts {
 		if v.Step == 0 {
 			continue

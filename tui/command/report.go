@@ -14,7 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/protocols/hint"
 	"quorumlab/reports"
 )
@@ -164,19 +164,19 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 
 // readRecording reads a history of operations, transactions or both.
 func readRecording(name, initial string) (reports.Recording, error) {
-	history, report, err := readHistory(name, linear.Reading{})
+	ops, report, err := readHistory(name, history.Reading{})
 	if err != nil {
 		return reports.Recording{}, err
 	}
-	if slices.ContainsFunc(history, func(op linear.Operation) bool {
-		return op.Kind == linear.Read && op.Key == "" && strings.HasPrefix(op.Out.Text, "{")
+	if slices.ContainsFunc(ops, func(op history.Operation) bool {
+		return op.Kind == history.Read && op.Key == "" && strings.HasPrefix(op.Out.Text, "{")
 	}) {
 		return reports.Recording{}, usage("quorumlab linearize --model bank "+quoteArgument(name), "%s: its reads return all accounts, which a report cannot judge", name)
 	}
 	r := reports.Recording{Name: filepath.Base(name), Registers: report.Registers, Clock: report.Clock, Faults: report.Faults}
-	r.History, r.Transactions = history.Apart()
+	r.History, r.Transactions = ops.Apart()
 	if initial != "" {
-		if r.Initial, err = linear.ParseInitial(initial, linear.KV(), history); err != nil {
+		if r.Initial, err = history.ParseInitial(initial, history.KV(), ops); err != nil {
 			return r, usage("", "--initial: %w", err)
 		}
 	}

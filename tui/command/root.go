@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra/doc"
 	"github.com/spf13/pflag"
 
-	"quorumlab/network/program"
+	"quorumlab/network/wasi"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
@@ -25,7 +25,7 @@ import (
 type lab struct {
 	streams
 	*scenarios.Lab
-	programs *program.Host
+	programs *wasi.Host
 	// native: some program of the command is not WebAssembly.
 	native bool
 	// verb is the one that runs; json and lang are its --json and --lang, if it has them.

@@ -13,10 +13,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/workloads"
+	"quorumlab/checker/history/workloads"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -119,7 +119,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 }
 
 // record runs a scenario and writes its trace to a file, if one is named.
-func (l *lab) record(ctx context.Context, scenario *language.Scenario, options scenarios.Options, file string) (report *scenarios.Report, err error) {
+func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options scenarios.Options, file string) (report *scenarios.Report, err error) {
 	if file == "" {
 		return l.Run(ctx, scenario, options)
 	}

@@ -11,7 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // played is how a scenario is played: the flags that several verbs have.
@@ -52,7 +52,7 @@ func (l *lab) again(verb, scenario string, flags ...string) string {
 
 // scenario returns the scenario that an argument names, or the one around --node, in the language
 // of --lang, and opens its programs.
-func (l *lab) scenario(argument string, p *played) (*language.Scenario, error) {
+func (l *lab) scenario(argument string, p *played) (*spec.Scenario, error) {
 	scenario, err := l.readScenario(argument, p)
 	if err == nil {
 		err = l.admit(scenario)
@@ -68,7 +68,7 @@ func (l *lab) scenario(argument string, p *played) (*language.Scenario, error) {
 }
 
 // readScenario reads a file if the argument looks like a path, else a scenario that is shipped.
-func (l *lab) readScenario(argument string, p *played) (*language.Scenario, error) {
+func (l *lab) readScenario(argument string, p *played) (*spec.Scenario, error) {
 	if p.foreign.node != "" {
 		return l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
 	}
@@ -86,12 +86,12 @@ func (l *lab) readScenario(argument string, p *played) (*language.Scenario, erro
 	return l.Parse(argument, file, p.sets...)
 }
 
-func runNames(scenario *language.Scenario) []string {
-	return mapped(scenario.Runs, func(r language.Run) string { return r.Name })
+func runNames(scenario *spec.Scenario) []string {
+	return mapped(scenario.Runs, func(r spec.Run) string { return r.Name })
 }
 
 // runIndex returns the index of the run that --run names, 0 if it names none.
-func runIndex(scenario *language.Scenario, name string) (int, error) {
+func runIndex(scenario *spec.Scenario, name string) (int, error) {
 	names := runNames(scenario)
 	at := slices.Index(names, name)
 	if at < 0 && name != "" {

@@ -22,11 +22,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/durable"
+	"quorumlab/network/server/admin"
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
-	"quorumlab/network/tcp/zookeeper"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
@@ -44,7 +44,7 @@ func newServe(l *lab) *cobra.Command {
 		Long: "Serve runs one node until SIGTERM or SIGINT, and then shuts it down cleanly; it reloads its\n" +
 			"configuration on SIGHUP. If its disk fails, or the node halts because of what it finds there, it\n" +
 			"exits and says why. With protocol zookeeper it serves ZooKeeper's clients, and accepts ZooKeeper's\n" +
-			"own configuration file. With the others it speaks HTTP and JSON (`go doc ./network/tcp/door`). At\n" +
+			"own configuration file. With the others it speaks HTTP and JSON (`go doc ./network/server/admin`). At\n" +
 			"the admin address are /healthz, /readyz, /metrics for Prometheus and /debug/pprof.\n\n" +
 			serveZooCfgHelp + "\n\n" + serveAdminHelp + "\n\n" + serveEventsHelp + "\n\n" +
 			"A new cluster begins to serve only when all its members have been up at the same time. From then\n" +
@@ -141,7 +141,7 @@ const serveExample = `  id: 1
 func (l *lab) serve(ctx context.Context, config *cluster.Config, options serveOptions) error {
 	paceCollector()
 	log := newLog(l.err, config.Log).With("node", config.ID)
-	s := &server{lab: l, config: config, options: options, log: log, disk: durable.NewMonitor(config.Log.FsyncWarning, log)}
+	s := &server{lab: l, config: config, options: options, log: log, disk: wal.NewMonitor(config.Log.FsyncWarning, log)}
 	return s.runUnlessDiskHangs(ctx, s.runNode)
 }
 
@@ -229,9 +229,9 @@ type server struct {
 	options serveOptions
 	log     *slog.Logger
 	machine string // the state machine, as a trace names it
-	disk    *durable.Monitor
-	door    *door.Door
-	port    *zookeeper.Port // of the clients, if they are ZooKeeper's
+	disk    *wal.Monitor
+	door    *admin.Door
+	port    *zkport.Port // of the clients, if they are ZooKeeper's
 	clients net.Listener
 	// connections are the limits of the listeners.
 	connections tcp.ConnectionLimits
@@ -265,7 +265,7 @@ func (s *server) open(ctx context.Context) error {
 		}
 	}
 	protocol, parameters := plan.protocol, plan.parameters
-	doors := door.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
+	doors := admin.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
 	doors.Disk = s.disk
 	doors.FailureTimeout, _ = protocol.Timeouts.Durations(parameters, c.Tick)
 	doors.Fixed, doors.Alarm = !protocol.Reconfigures, s.alarm
@@ -277,7 +277,7 @@ func (s *server) open(ctx context.Context) error {
 		}
 		doors.Figures, doors.Counters, doors.Execute = s.port.Figures, s.port.Counters, s.execute
 	}
-	s.door = door.New(doors)
+	s.door = admin.New(doors)
 	listenClients := s.listenGateway
 	if s.port != nil {
 		listenClients = s.listenZooKeeper
@@ -478,7 +478,7 @@ func (s *server) advised(err error) error {
 	if !ok || strings.Contains(halted.Why, "peers") {
 		return err
 	}
-	advice := durable.Advice
+	advice := wal.Advice
 	if len(s.config.Peers) < 2 {
 		advice = "no majority of other nodes has its data: put back a copy of the folder, or restore a backup into a new cluster"
 	}

@@ -5,10 +5,10 @@ import (
 	"net/http"
 	"strconv"
 
+	"quorumlab/network/server/admin"
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
-	"quorumlab/network/tcp/zookeeper"
 )
 
 // serveEventsHelp lists what an operator can monitor. TestDocumentedMetricsExist checks the names.
@@ -58,7 +58,7 @@ func (s *server) listenAdmin() error {
 	if err != nil {
 		return err
 	}
-	access := door.AdminAccess{
+	access := admin.AdminAccess{
 		NeedsLogin: s.adminNeedsLogin(listensOnLoopback(listener)), Disabled: s.disabledOperations(),
 		HostHint: "use the node's address, log in, or set " + c.Example("http.hosts", "NAME"),
 	}
@@ -74,9 +74,9 @@ func (s *server) listenAdmin() error {
 	if s.port != nil {
 		mux := http.NewServeMux()
 		mux.Handle("/", handler)
-		mux.Handle("GET /commands/", s.port.Commands(door.IsAuthorized))
+		mux.Handle("GET /commands/", s.port.Commands(admin.IsAuthorized))
 		handler = withGateway(mux, s.door.Clients())
-		access.IsPublic, access.Audit = zookeeper.IsPublicCommand, s.port.AuditAdmin
+		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
 		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
 	}
 	s.run(tcp.LimitListener(listener, s.connections.Admin), s.door.GuardAdmin(handler, access))
@@ -101,9 +101,9 @@ func (s *server) disabledOperations() map[string]string {
 		name, path string
 		disabled   bool
 	}{
-		{door.OperationMembers, "http.disableMembers", c.HTTP.DisableMembers},
-		{door.OperationBackup, "http.disableBackup", c.HTTP.DisableBackup},
-		{door.OperationRestore, "http.disableRestore", c.HTTP.DisableRestore},
+		{admin.OperationMembers, "http.disableMembers", c.HTTP.DisableMembers},
+		{admin.OperationBackup, "http.disableBackup", c.HTTP.DisableBackup},
+		{admin.OperationRestore, "http.disableRestore", c.HTTP.DisableRestore},
 	} {
 		if operation.disabled {
 			disabled[operation.name] = "set " + s.enablingSetting(operation.path) + " and restart the node"

@@ -15,9 +15,9 @@ import (
 	"syscall"
 	"text/tabwriter"
 
-	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 )
 
@@ -59,8 +59,8 @@ func (s *server) plan() (p startPlan, err error) {
 	if err := checkWritable(c.ZooKeeper.Audit); err != nil {
 		return p, c.Wrong("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
 	}
-	p.hasLog, err = durable.New(c.Data, durable.Options{Identity: diskIdentity(c, p.protocol, p.parameters), LogDir: c.DataLog}).Check()
-	if errors.Is(err, durable.ErrLogMisplaced) {
+	p.hasLog, err = wal.New(c.Data, wal.Options{Identity: diskIdentity(c, p.protocol, p.parameters), LogDir: c.DataLog}).Check()
+	if errors.Is(err, wal.ErrLogMisplaced) {
 		return p, usage("", "%w", err)
 	}
 	if err = cmp.Or(err, checkWritable(c.Data), checkWritable(c.DataLog)); err != nil {

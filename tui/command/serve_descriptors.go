@@ -3,8 +3,8 @@ package command
 import (
 	"cmp"
 
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/zookeeper"
 )
 
 // httpClientsMax is how many connections the HTTP gateway has at once, if there are enough descriptors.
@@ -18,7 +18,7 @@ func (s *server) logConnectionLimits() {
 // sessionConnectionsMax returns how many of ZooKeeper's clients may be connected: as many as are
 // configured, if there are enough descriptors.
 func (s *server) sessionConnectionsMax() int {
-	configured, possible := s.config.ZooKeeper.Connections, s.connections.Clients-zookeeper.SpareConnections
+	configured, possible := s.config.ZooKeeper.Connections, s.connections.Clients-zkport.SpareConnections
 	if configured > possible {
 		s.log.Warn("the limit on open files allows fewer clients than are configured (maxCnxns)", "configured", configured, "allowed", possible,
 			"hint", "raise it with ulimit -n, or with LimitNOFILE in a systemd unit")

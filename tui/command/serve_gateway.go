@@ -10,9 +10,9 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // withGateway adds the HTTP gateway for keys to the admin API of a ZooKeeper server, whose client
@@ -30,13 +30,13 @@ func withGateway(admin, gateway http.Handler) http.Handler {
 }
 
 // execute executes a gateway command on znodes.
-func (s *server) execute(ctx context.Context, login string, c machine.Command) (result machine.Result, err error) {
+func (s *server) execute(ctx context.Context, login string, c kv.Command) (result kv.Result, err error) {
 	if c.Key, err = keyOf(c.Key); err != nil {
 		return result, err
 	}
 	z, err := openZnodes(ctx, []string{"127.0.0.1:1"}, time.Minute, func(string, string, time.Duration) (net.Conn, error) { return s.port.Dial() })
 	if err != nil {
-		return result, &door.Fault{Kind: protocols.NoQuorum, Done: "no", Message: "the node has no leader, or no quorum"}
+		return result, &admin.Fault{Kind: protocols.NoQuorum, Done: "no", Message: "the node has no leader, or no quorum"}
 	}
 	defer z.close()
 	if login != "" {
@@ -45,14 +45,14 @@ func (s *server) execute(ctx context.Context, login string, c machine.Command) (
 		}
 	}
 	got, err := z.Do(ctx, c)
-	_, unknown := errors.AsType[*door.UnknownError](err)
+	_, unknown := errors.AsType[*admin.UnknownError](err)
 	switch {
 	case unknown, errors.Is(err, context.DeadlineExceeded):
-		return result, &door.Fault{Kind: "timeout", Done: "unknown", Message: err.Error(), Hint: "read the key"}
+		return result, &admin.Fault{Kind: "timeout", Done: "unknown", Message: err.Error(), Hint: "read the key"}
 	case errors.Is(err, zk.ErrNoAuth):
-		return result, &door.Fault{Kind: "forbidden", Done: "no", Message: "the znode's access rules forbid it", Hint: "curl --user NAME:PASSWORD"}
+		return result, &admin.Fault{Kind: "forbidden", Done: "no", Message: "the znode's access rules forbid it", Hint: "curl --user NAME:PASSWORD"}
 	case err != nil:
 		return result, err
 	}
-	return got.(machine.Result), nil
+	return got.(kv.Result), nil
 }

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/network/durable"
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
+	"quorumlab/network/wal"
 )
 
 // refuseZooKeeperData returns an error if a node that has no data of its own would start beside
@@ -61,24 +61,24 @@ func (s *server) importSteps(snapshots, logs string) string {
 	if logs != snapshots {
 		arguments = append(arguments, "--logs", logs)
 	}
-	settings, admin := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
-	if admin == "" {
-		settings, admin = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
+	settings, client := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
+	if client == "" {
+		settings, client = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
 		if c.ZooCfg != nil {
 			settings = append(settings, "admin.enableServer=true")
 		}
 	}
 	login := ""
-	if s.adminNeedsLogin(isLoopback(admin)) {
-		if login = " with the login (NAME:PASSWORD) in " + door.LoginVariable; !s.hasAdminLogin() {
+	if s.adminNeedsLogin(isLoopback(client)) {
+		if login = " with the login (NAME:PASSWORD) in " + admin.LoginVariable; !s.hasAdminLogin() {
 			settings = append(settings, c.Example("http.login", "NAME:PASSWORD"))
 		}
 	}
 	if c.HTTP.DisableRestore {
 		settings = append(settings, s.enablingSetting("http.disableRestore"))
 	}
-	if host, port, _ := net.SplitHostPort(admin); net.ParseIP(host).IsUnspecified() {
-		admin = net.JoinHostPort("127.0.0.1", port)
+	if host, port, _ := net.SplitHostPort(client); net.ParseIP(host).IsUnspecified() {
+		client = net.JoinHostPort("127.0.0.1", port)
 	}
 	return fmt.Sprintf("stop all ZooKeeper servers, and import the data of the one that was the leader:\n"+
 		"          %s\n"+
@@ -86,7 +86,7 @@ func (s *server) importSteps(snapshots, logs string) string {
 		"        They accept no clients until you have run this once%s:\n"+
 		"          %s\n"+
 		"        If ZooKeeper's data is no longer needed, move the folder version-2 away instead.",
-		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", admin))
+		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", client))
 }
 
 // awaitsRestoreFile exists while the node accepts no clients. Because it outlives the process, a
@@ -103,7 +103,7 @@ func (s *server) awaitRestore() error {
 	if err == nil {
 		err = replace(s.awaitsRestoreFile(), func(io.Writer) error { return nil })
 	}
-	return failure(errors.Join(err, durable.OS{}.SyncFolder(s.config.Data), durable.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
+	return failure(errors.Join(err, wal.OS{}.SyncFolder(s.config.Data), wal.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
 }
 
 // onRestored lets clients in. The node's loop calls it when the tree holds a complete backup.

@@ -11,10 +11,10 @@ import (
 	"strings"
 	"time"
 
-	"quorumlab/checker/live"
-	"quorumlab/network/durable"
+	"quorumlab/checker/recorded"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/sim/trace"
@@ -31,11 +31,11 @@ func (s *server) live(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	codec, err := live.NewCodec(s.lab.Catalog)
+	codec, err := recorded.NewCodec(s.lab.Catalog)
 	if err != nil {
 		return internal(err)
 	}
-	disk := durable.Options{
+	disk := wal.Options{
 		Codec: codec, Identity: diskIdentity(c, protocol, parameters), LogDir: c.DataLog,
 		Forced:  s.door.ObserveFsync,
 		Monitor: s.disk,
@@ -54,7 +54,7 @@ func (s *server) live(ctx context.Context) error {
 	s.options.suffer(&driver, &disk)
 	s.protectData(c.Data)
 	s.protectData(c.DataLog)
-	store := durable.New(c.Data, disk)
+	store := wal.New(c.Data, disk)
 	s.life = []io.Closer{store}
 	driver.Disk, driver.Label = store, store
 	if driver.TLS, err = s.loadIdentity("$.tls", c.TLS); err != nil {
@@ -106,7 +106,7 @@ func (s *server) machineOf(protocol protocols.Protocol, parameters map[string]st
 
 // newNode makes the node of a life.
 func (s *server) newNode(life *trace.Live) (protocols.Node, error) {
-	node, err := live.NewNode(s.lab.Catalog, life, s.options.mutant)
+	node, err := recorded.NewNode(s.lab.Catalog, life, s.options.mutant)
 	if err != nil {
 		return nil, s.config.Wrong(parameterPath(s.config, err), "", "%v", err)
 	}

@@ -9,10 +9,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/live"
-	"quorumlab/network/durable"
+	"quorumlab/checker/recorded"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/sim/trace"
 )
@@ -48,7 +48,7 @@ func (o *serveOptions) following(ctx context.Context, supervisor io.Reader) cont
 }
 
 // suffer exposes a node to the faults its supervisor injects.
-func (o *serveOptions) suffer(driver *tcp.Config, disk *durable.Options) {
+func (o *serveOptions) suffer(driver *tcp.Config, disk *wal.Options) {
 	if o.injector == nil {
 		return
 	}
@@ -72,7 +72,7 @@ func traced(dir string, id protocols.NodeID) []string {
 
 // record writes a driver's steps to a trace, before they take effect.
 func (s *server) record(driver *tcp.Config, life trace.Live) error {
-	recording, err := live.Record(s.options.trace, driver.Codec, life, s.options.mutant)
+	recording, err := recorded.Record(s.options.trace, driver.Codec, life, s.options.mutant)
 	if err != nil {
 		return fileError(s.options.trace, err)
 	}

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/tcp/door"
+	"quorumlab/network/server/admin"
 )
 
 // superLogin is the login of superDigestLine.
@@ -126,7 +126,7 @@ func (s *zooServer) await(what, want string) {
 // runShell runs a command line in the server's folder, as an operator who has logged in.
 func (s *zooServer) runShell(line string) (code int, output string) {
 	command := exec.Command("sh", "-c", line)
-	command.Dir, command.Env = s.dir, append(os.Environ(), door.LoginVariable+"="+superLogin)
+	command.Dir, command.Env = s.dir, append(os.Environ(), admin.LoginVariable+"="+superLogin)
 	text, err := command.CombinedOutput()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		code = exit.ExitCode()
@@ -151,7 +151,7 @@ func TestAdminPortFailsClosed(t *testing.T) {
 			}
 		}
 	}
-	if code, output := s.runShell(door.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != exitUsage || !strings.Contains(output, door.LoginVariable) {
+	if code, output := s.runShell(admin.LoginVariable + "= quorumlab cluster backup b --admin " + s.admin); code != exitUsage || !strings.Contains(output, admin.LoginVariable) {
 		t.Errorf("a backup without a login: code %d, %s", code, output)
 	}
 	audit := s.read("zookeeper_audit.log")

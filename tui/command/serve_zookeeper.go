@@ -10,17 +10,17 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/zookeeper"
 )
 
 // newPort returns the port for ZooKeeper's clients.
-func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) {
+func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
-	config := zookeeper.Config{
+	config := zkport.Config{
 		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
 		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
-		Limits: zookeeper.Limits{
+		Limits: zkport.Limits{
 			Packet: int32(z.Packet), Connections: s.sessionConnectionsMax(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
 		},
 	}
@@ -48,14 +48,14 @@ func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) 
 	}
 	switch {
 	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
-	case transport(z) != zookeeper.Secure && !isLoopback(c.Listen.Clients):
+	case transport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
 		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
 			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
 	case z.ClientAuth == "want" || z.ClientAuth == "none":
 		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.Example("zookeeper.clientAuth", "need"))
 	}
 	if z.TLS == nil {
-		return zookeeper.New(config), nil
+		return zkport.New(config), nil
 	}
 	identity, err := s.loadIdentity("$.zookeeper.tls", z.TLS)
 	if err != nil {
@@ -72,18 +72,18 @@ func (s *server) newPort(parameters map[string]string) (*zookeeper.Port, error) 
 		}
 		return secured, nil
 	}}
-	return zookeeper.New(config), nil
+	return zkport.New(config), nil
 }
 
 // transport returns the transport of the client address.
-func transport(z *cluster.ZooKeeper) zookeeper.Transport {
+func transport(z *cluster.ZooKeeper) zkport.Transport {
 	switch {
 	case z.Unified:
-		return zookeeper.Unified
+		return zkport.Unified
 	case z.TLS == nil || z.Secure != "":
-		return zookeeper.Plain
+		return zkport.Plain
 	}
-	return zookeeper.Secure
+	return zkport.Secure
 }
 
 // listenZooKeeper opens the addresses of ZooKeeper's clients.
@@ -98,7 +98,7 @@ func (s *server) listenZooKeeper() (err error) {
 	}
 	secure, err := s.listen("$.zookeeper.secure", z.Secure, &s.portListeners)
 	if err == nil {
-		go s.port.Serve(secure, zookeeper.Secure)
+		go s.port.Serve(secure, zkport.Secure)
 	}
 	return err
 }

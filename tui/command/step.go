@@ -15,7 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 	"quorumlab/tui"
 )
@@ -71,7 +71,7 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		if !onScreen {
 			return l.printCourse()
 		}
-		return l.showScreen(ctx, "", flags, tui.Options{Subject: &timeline.Subject{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}})
+		return l.showScreen(ctx, "", flags, tui.Options{Subject: &stepper.Subject{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}})
 	}
 	opened, err := l.stepOpen(argument, &flags.played)
 	if err != nil {
@@ -105,7 +105,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 		}
 		options.Done, options.Keep = lessonsDone()
 	}
-	options.Again = func(t *timeline.Timeline) string {
+	options.Again = func(t *stepper.Timeline) string {
 		name, line, step := argument, t.Line(), t.Step()
 		if t.Scenario != options.Subject.Scenario { // it was chosen on the screen
 			name, flags.sets = t.Scenario.Name, nil
@@ -160,7 +160,7 @@ func (l *lab) printCourse() error {
 }
 
 // branched intervenes in a run, as --branch specifies.
-func branched(s *timeline.Subject, run int, branch string) error {
+func branched(s *stepper.Subject, run int, branch string) error {
 	var acts []trace.Intervention
 	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &acts)
 	for i := range acts {
@@ -174,11 +174,11 @@ func branched(s *timeline.Subject, run int, branch string) error {
 }
 
 // stepPrint prints runs, one line per event.
-func (l *lab) stepPrint(ctx context.Context, subject *timeline.Subject, runs []int) error {
+func (l *lab) stepPrint(ctx context.Context, subject *stepper.Subject, runs []int) error {
 	printed := stepJSON{Schema: 1, Scenario: subject.Scenario.Name, Seed: subject.Seed, Mutant: subject.Mutant}
 	report := &scenarios.Report{}
 	for _, run := range runs {
-		t, err := timeline.Judged(ctx, subject, run)
+		t, err := stepper.Judged(ctx, subject, run)
 		if err != nil {
 			return err
 		}
@@ -214,7 +214,7 @@ type eventJSON struct {
 }
 
 // eventsOf returns the steps of the timeline's current line.
-func eventsOf(t *timeline.Timeline) (events []eventJSON) {
+func eventsOf(t *stepper.Timeline) (events []eventJSON) {
 	line, name := t.Line(), t.World().Setup().Name
 	for row := range line.All() {
 		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text})

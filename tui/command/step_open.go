@@ -13,14 +13,14 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 )
 
 // stepped is what an argument of `step` or `export` means.
 type stepped struct {
-	*timeline.Subject
+	*stepper.Subject
 	// runs are a trace's runs; nil means all the scenario's runs.
 	runs []string
 	// verify re-executes a scenario's trace and compares; nil for anything else.
@@ -51,7 +51,7 @@ func (l *lab) stepOpen(argument string, p *played) (s stepped, err error) {
 		return l.stepModel(argument, t)
 	}
 	scenario, err := l.scenario(argument, p)
-	return stepped{Subject: &timeline.Subject{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
+	return stepped{Subject: &stepper.Subject{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
 // stepTrace opens a trace of any kind.
@@ -68,10 +68,10 @@ func (l *lab) stepTrace(file *traceFile) (s stepped, err error) {
 		return s, fileError(file.name, err)
 	}
 	if file.kind == ofNode {
-		s.Subject, err = timeline.NewLived(l.Lab, []timeline.File{{Name: file.name, Data: data}})
+		s.Subject, err = stepper.NewLived(l.Lab, []stepper.File{{Name: file.name, Data: data}})
 		return s, err
 	}
-	if s.Subject, s.runs, err = timeline.FromTrace(l.Lab, bytes.NewReader(data)); err != nil {
+	if s.Subject, s.runs, err = stepper.FromTrace(l.Lab, bytes.NewReader(data)); err != nil {
 		return s, inFile(file.name, err)
 	}
 	s.verify = func(ctx context.Context) error {
@@ -94,14 +94,14 @@ func keptWhole(r io.Reader) ([]byte, error) {
 
 // stepLives opens what the nodes of one cluster did.
 func (l *lab) stepLives(traces []string) (s stepped, err error) {
-	files := make([]timeline.File, len(traces))
+	files := make([]stepper.File, len(traces))
 	for i, name := range traces {
 		files[i].Name = name
 		if files[i].Data, err = read(name, keptWhole); err != nil {
 			return s, err
 		}
 	}
-	s.Subject, err = timeline.NewLived(l.Lab, files)
+	s.Subject, err = stepper.NewLived(l.Lab, files)
 	return s, err
 }
 
@@ -111,7 +111,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (s stepped, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.Subject, err = timeline.NewChecked(l.Lab, model, t)
+	s.Subject, err = stepper.NewChecked(l.Lab, model, t)
 	return s, internal(inFile(name, err))
 }
 
@@ -146,7 +146,7 @@ func (s *stepped) chosenRuns(name, at string) (first int, all []int, err error) 
 		return 0, nil, usage("", "%s has no run %q; %s", s.Scenario.Name, name, hint.For(name, names))
 	}
 	violated := slices.IndexFunc(all, func(i int) bool {
-		return at == tui.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), language.Violated)
+		return at == tui.AtViolation && slices.Contains(slices.Collect(maps.Values(s.Scenario.Runs[i].Expect.Properties)), spec.Violated)
 	})
 	return all[max(violated, 0)], all, nil
 }

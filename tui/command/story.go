@@ -9,11 +9,11 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"quorumlab/checker/linear"
+	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/spec"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 )
 
@@ -35,7 +35,7 @@ func (l *lab) printStory(story []scenarios.Line, cited []uint64) {
 		case "ask", "answer":
 			word = l.paint.holds(word)
 		}
-		paragraph(l.out, l.paint.faint(fmt.Sprintf("%10s", timeline.Seconds(at)))+"  "+word+" ", storyIndent, text)
+		paragraph(l.out, l.paint.faint(fmt.Sprintf("%10s", stepper.Seconds(at)))+"  "+word+" ", storyIndent, text)
 	}
 	for _, line := range story {
 		kind := string(line.Kind)
@@ -76,10 +76,10 @@ func withClients(result *scenarios.Result) []scenarios.Line {
 		if at := int(op.Session) - 1; at >= 0 && at < len(result.Run.Clients) {
 			client = result.Run.Clients[at].Name
 		}
-		if op.Return == linear.Never || time.Duration(op.Return-op.Invoke) >= waitTold {
+		if op.Return == history.Never || time.Duration(op.Return-op.Invoke) >= waitTold {
 			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, op.Asks())
 		}
-		if op.Return != linear.Never {
+		if op.Return != history.Never {
 			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.Asks(), op.Answer())
 		}
 	}
@@ -101,7 +101,7 @@ func paragraph(w io.Writer, lead, indent, text string) {
 
 // printReport shows a report to people: for each run the story, the verdicts, what was
 // answered and what was given up; then the overall figures.
-func (l *lab) printReport(scenario *language.Scenario, report *scenarios.Report) {
+func (l *lab) printReport(scenario *spec.Scenario, report *scenarios.Report) {
 	fmt.Fprintf(l.out, "%s: %s\n", l.paint.strong(scenario.Name), scenario.Title)
 	if scenario.Source != "" {
 		fmt.Fprintln(l.out, l.paint.faint(scenario.Source))
@@ -170,7 +170,7 @@ func (p paint) glyph(glyph, text string) string {
 
 // ofApplications returns the verdicts to print. If a run has applications it is about them: the
 // unremarkable verdicts on the service that they use are only counted, on a line of their own.
-func (l *lab) ofApplications(run *language.Run, verdicts []verdict.Verdict) []verdict.Verdict {
+func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdict.Verdict {
 	service, err := l.Catalog.Lookup(run.Protocol)
 	if err != nil || len(run.Applications) == 0 {
 		return verdicts
@@ -250,7 +250,7 @@ func (l *lab) printAvailability(result *scenarios.Result) {
 	for _, side := range sides {
 		var parts []string
 		for _, kind := range side.Kinds {
-			parts = append(parts, fmt.Sprintf("%s %s", l.say(language.OperationKind(kind.Kind).Plural()), kind.Share))
+			parts = append(parts, fmt.Sprintf("%s %s", l.say(spec.OperationKind(kind.Kind).Plural()), kind.Share))
 		}
 		fmt.Fprintln(l.out, "   ", l.say("side "+side.Name+": "+strings.Join(parts, ", ")))
 	}
@@ -267,7 +267,7 @@ func (l *lab) printSummary(report *scenarios.Report) {
 	if report.Mutant != "" {
 		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
 	}
-	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), func(u language.Unchecked) bool { // The others stand with their runs.
+	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), func(u spec.Unchecked) bool { // The others stand with their runs.
 		return slices.ContainsFunc(report.Runs, func(r scenarios.Result) bool { return r.Run.Name == u.Run })
 	}), true)
 	l.printOutcome(report.Verdicts)

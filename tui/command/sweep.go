@@ -14,7 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 // sweepFlags are the flags of `sweep`.
@@ -83,7 +83,7 @@ func newSweep(l *lab) *cobra.Command {
 	f.BoolVar(&flags.refine, "refine", false, refineHelp)
 	f.StringVar(&flags.mutants, "mutants", "", "look for known errors: all, or a comma-separated list of `names`")
 	f.BoolVar(&flags.all, "reach-all", false, "exit with 3 if something was never reached or never put to the test")
-	flags.foreign.add(cmd, string(language.FaultPartition))
+	flags.foreign.add(cmd, string(spec.FaultPartition))
 	flags.add(l, cmd)
 	choices(cmd, "mode", "mode", scenarios.Modes)
 	cmd.AddCommand(newMerge(l))
@@ -103,14 +103,14 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		if err != nil {
 			return err
 		}
-		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r language.Run) bool { return sweep.Mode == scenarios.Swarming && !r.Swarms() })
+		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarming && !r.Swarms() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
 			return err
 		}
 		sweep.Scenarios = append(sweep.Scenarios, scenario)
 		arguments[scenario.Name] = argument
 	}
-	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*language.Scenario).Swarms) {
+	if sweep.Mode == scenarios.BothModes && !slices.ContainsFunc(sweep.Scenarios, (*spec.Scenario).Swarms) {
 		sweep.Mode = scenarios.Scripted // no other has anything to draw
 	}
 	if flags.foreign.node != "" && !l.verb.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
@@ -124,7 +124,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 			return fileError(flags.keep, err)
 		}
 	}
-	l.line.show("sweep of %s: seeds %s, %d at a time", strings.Join(mapped(sweep.Scenarios, func(s *language.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
+	l.line.show("sweep of %s: seeds %s, %d at a time", strings.Join(mapped(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
 	started := time.Now()
 	sweep.Progress = func(p scenarios.Progress) { l.line.update("%s", sweepProgress(p, time.Since(started))) }
 	report, err := l.Sweep(ctx, sweep)

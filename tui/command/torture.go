@@ -13,12 +13,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/checker/live"
+	"quorumlab/checker/recorded"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/language"
 	"quorumlab/scenarios/real"
+	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
 
@@ -137,13 +137,13 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 }
 
 // realOptions describes the processes that play the runs of a scenario.
-func (l *lab) realOptions(flags *tortureFlags, program string, written []language.Run) real.Options {
+func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Run) real.Options {
 	options := real.Options{
 		Dir: flags.dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Namespaces: flags.netns,
 		Extra: func(dir string, id protocols.NodeID) []string {
 			return append(traced(dir, id), "--mutant", flags.mutant)
 		},
-		Judge: func(ctx context.Context, dir string, watcher func(*live.Run, *sim.Step)) (*live.Report, error) {
+		Judge: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
 		Services: map[string]real.Service{}, Written: written,
@@ -157,7 +157,7 @@ func (l *lab) realOptions(flags *tortureFlags, program string, written []languag
 }
 
 // playable returns the runs that are to be played, as the flags want them.
-func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language.Run, error) {
+func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, error) {
 	if _, err := runIndex(scenario, f.run); err != nil {
 		return nil, err
 	}
@@ -171,7 +171,7 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			playable = slices.DeleteFunc(playable, func(name string) bool { return name != mutant.Protocol })
 		}
 	}
-	var runs []language.Run
+	var runs []spec.Run
 	swarmless := false
 	for _, run := range scenario.Runs {
 		if f.run != "" && f.run != run.Name || !slices.Contains(playable, run.Protocol) {
@@ -195,9 +195,9 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
 			// that happens, and which of two nodes would refuse the other's disk. Nor does the
 			// supervisor edit configurations, or see single messages.
-			run.Timeline = slices.DeleteFunc(run.Timeline, func(e language.Entry) bool {
-				disk, _ := e.Action.(language.DiskFault)
-				return disk.Exchanged != language.Target{} || scenarios.Awaits(e) || e.Action.Kind() == language.FaultEdit
+			run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
+				disk, _ := e.Action.(spec.DiskFault)
+				return disk.Exchanged != spec.Target{} || scenarios.Awaits(e) || e.Action.Kind() == spec.FaultEdit
 			})
 		}
 		runs = append(runs, run)
@@ -210,14 +210,14 @@ func (l *lab) playable(scenario *language.Scenario, f *tortureFlags) ([]language
 	case len(playable) == 0:
 		return nil, usage("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.served(), ", "))
 	}
-	protocols := slices.Compact(mapped(scenario.Runs, func(r language.Run) string { return r.Protocol }))
+	protocols := slices.Compact(mapped(scenario.Runs, func(r spec.Run) string { return r.Protocol }))
 	return nil, usage("", "the scenario has %s; what can be played is %s", strings.Join(protocols, ", "), strings.Join(playable, ", "))
 }
 
 // uncheckedByTorture lists the expectations of the runs that torture leaves out although --run does not.
-func (l *lab) uncheckedByTorture(written, played []language.Run, f *tortureFlags) (unchecked []language.Unchecked) {
+func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (unchecked []spec.Unchecked) {
 	for _, run := range written {
-		if f.run != "" || slices.ContainsFunc(played, func(r language.Run) bool { return r.Name == run.Name }) {
+		if f.run != "" || slices.ContainsFunc(played, func(r spec.Run) bool { return r.Name == run.Name }) {
 			continue
 		}
 		reason := "the run was not played: the mutant belongs to another protocol"

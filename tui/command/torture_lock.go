@@ -14,10 +14,10 @@ import (
 	"github.com/go-zookeeper/zk"
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
-	door "quorumlab/network/tcp/zookeeper"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -103,7 +103,7 @@ func (u *lockUser) live(ctx context.Context, flags *recipeFlags) error {
 		return err
 	}
 	lock := &recipes.ZnodeLock{Session: session, Path: lockPath, Kind: "lock"}
-	app, stop := door.NewApplication(&recipes.Holder{Lock: lock, Hold: u.hold, Rest: u.rest}, servers), func() {}
+	app, stop := zkport.NewApplication(&recipes.Holder{Lock: lock, Hold: u.hold, Rest: u.rest}, servers), func() {}
 	app.Noted = func(n protocols.Note) {
 		if n.Kind != protocols.Acquired && n.Kind != protocols.Released {
 			return
@@ -131,7 +131,7 @@ func (u *lockUser) work(ctx context.Context, token uint64) {
 func (u *lockUser) admit(token uint64) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*briefSession)
 	defer cancel()
-	put := machine.Command{Op: machine.Put, Key: fencedKey, Value: fmt.Sprint(token, time.Now().UnixNano())}
+	put := kv.Command{Op: kv.Put, Key: fencedKey, Value: fmt.Sprint(token, time.Now().UnixNano())}
 	for {
 		was, err := u.store.read(ctx, zookeeper.Reading(put))
 		if err != nil {

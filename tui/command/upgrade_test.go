@@ -14,9 +14,9 @@ import (
 	"testing"
 	"time"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // changes make a later version of the program out of this one, as somebody would who follows the
@@ -24,10 +24,10 @@ import (
 // a record on disk and a part of snapshots. Each old text must be in its file once.
 var changes = []struct{ file, old, new string }{
 	{
-		"protocols/machine/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
+		"protocols/kv/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
 		"	Result  protocols.Result\n	Added   string\n}\n\n// Ended is what",
 	},
-	{"protocols/machine/sessions.go", "Result: result})\n", "Result: result, Added: `of a later version`})\n"},
+	{"protocols/kv/sessions.go", "Result: result})\n", "Result: result, Added: `of a later version`})\n"},
 
 	{"protocols/zab/history.go", "	Command protocols.Command\n}\n", "	Command protocols.Command\n	Added any\n}\n"},
 	{"protocols/zab/broadcast.go", "Request: request, Command: command}\n", "Request: request, Command: command, Added: Novelty{Text: novelty}}\n"},
@@ -114,7 +114,7 @@ func (c *town) write(clients int) *writers {
 	c.t.Helper()
 	l := &writers{t: c.t, acked: make(chan struct{})}
 	for i := range clients {
-		client := door.NewClient(from(i, c.doors()), door.ClientOptions{Attempt: 500 * time.Millisecond})
+		client := admin.NewClient(from(i, c.doors()), admin.ClientOptions{Attempt: 500 * time.Millisecond})
 		l.clients.Go(func() {
 			l.run(client, fmt.Sprint("k", i))
 		})
@@ -123,8 +123,8 @@ func (c *town) write(clients int) *writers {
 }
 
 // run changes a key again and again, each time only if the write before it is still there.
-func (l *writers) run(client *door.Client, key string) {
-	command := machine.Command{Op: machine.CAS, Key: key, Absent: true}
+func (l *writers) run(client *admin.Client, key string) {
+	command := kv.Command{Op: kv.CAS, Key: key, Absent: true}
 	var longest time.Duration
 	for number := 1; !l.stop.Load(); number++ {
 		command.Value = fmt.Sprint(number)
@@ -132,7 +132,7 @@ func (l *writers) run(client *door.Client, key string) {
 		ctx, cancel := context.WithTimeout(context.Background(), patience)
 		result, err := client.Do(ctx, command)
 		cancel()
-		if r, ok := result.(machine.Result); err != nil || !ok || !r.Swapped {
+		if r, ok := result.(kv.Result); err != nil || !ok || !r.Swapped {
 			l.t.Errorf("%+v after %v: %+v, %v", command, time.Since(begin), result, err)
 			return
 		}

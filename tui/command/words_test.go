@@ -13,7 +13,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/timeline"
+	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
 )
 
@@ -49,7 +49,7 @@ func TestNumbersInWords(t *testing.T) {
 		{grouped(999), "999"},
 		{grouped(1000), "1,000"},
 		{grouped(1234567), "1,234,567"},
-		{timeline.Seconds(61*time.Second + 7999999), "61.007s"},
+		{stepper.Seconds(61*time.Second + 7999999), "61.007s"},
 		{plural(1, "fault"), "1 fault"},
 		{plural(0, "fault"), "0 faults"},
 		{plural(uint64(1000), "walk"), "1,000 walks"},

@@ -13,10 +13,10 @@ import (
 
 	"github.com/go-zookeeper/zk"
 
+	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/door"
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -116,7 +116,7 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 	defer cancel()
 	for _, server := range servers {
 		// The admin address of a zookeeper node answers this too.
-		if status, err := door.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
+		if status, err := admin.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
 			return otherProtocol(server, status.Protocol)
 		}
 	}
@@ -161,7 +161,7 @@ func (z *znodes) Do(ctx context.Context, command protocols.Command) (protocols.R
 			return nil, err
 		}
 		write, result, changes := zookeeper.Writing(command, read)
-		if _, one := command.(machine.Command); one && !changes {
+		if _, one := command.(kv.Command); one && !changes {
 			return result, nil
 		}
 		if overtaken, err := z.write(ctx, write); !overtaken {
@@ -227,9 +227,9 @@ func (z *znodes) write(ctx context.Context, write tree.Operation) (overtaken boo
 	overtaken = errors.Is(err, zk.ErrBadVersion) || errors.Is(err, zk.ErrNodeExists) || errors.Is(err, zk.ErrNoNode)
 	switch {
 	case lost && overtaken:
-		return false, &door.UnknownError{Why: errors.New("the connection broke, and the znode was changed by this write or another")}
+		return false, &admin.UnknownError{Why: errors.New("the connection broke, and the znode was changed by this write or another")}
 	case lost && err != nil:
-		return false, &door.UnknownError{Why: err}
+		return false, &admin.UnknownError{Why: err}
 	case overtaken:
 		return true, nil
 	}
@@ -238,9 +238,9 @@ func (z *znodes) write(ctx context.Context, write tree.Operation) (overtaken boo
 
 // znode is what a path has.
 type znode struct {
-	machine.Result       // Found and Value
-	version        int32 // how often the value was replaced
-	zxid           int64 // of the last change
+	kv.Result       // Found and Value
+	version   int32 // how often the value was replaced
+	zxid      int64 // of the last change
 }
 
 // follow reports a path's value, and then each change to it, until tell returns false or
@@ -257,7 +257,7 @@ func (z *znodes) follow(ctx context.Context, path string, tell func(znode) bool)
 			}
 			value, stat, changed, err := z.GetW(path)
 			if now, news = (znode{}), changed; err == nil {
-				now = znode{Result: machine.Result{Found: true, Value: string(value)}, version: stat.Version, zxid: stat.Mzxid}
+				now = znode{Result: kv.Result{Found: true, Value: string(value)}, version: stat.Version, zxid: stat.Mzxid}
 			} else if errors.Is(err, zk.ErrNoNode) {
 				var found bool
 				if found, _, news, err = z.ExistsW(path); found {

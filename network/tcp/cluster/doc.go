@@ -20,6 +20,6 @@
 //	tls/           certificates, if it has any
 //
 // The package knows no protocol: names and parameters are passed on. Of this module it
-// may import protocols, protocols/hint, network, network/durable, network/tcp,
+// may import protocols, protocols/hint, network, network/wal, network/tcp,
 // network/tcp/proxy and sim.
 package cluster

@@ -1,9 +1,9 @@
 package cluster
 
-import "quorumlab/network/durable"
+import "quorumlab/network/wal"
 
 // FS returns the machine's file system, with an fsync that does not return while the disk hangs.
-func (i *Injector) FS() durable.FS { return hangingFS{injector: i} }
+func (i *Injector) FS() wal.FS { return hangingFS{injector: i} }
 
 // awaitDisk returns when the disk does not hang.
 func (i *Injector) awaitDisk() {
@@ -15,15 +15,15 @@ func (i *Injector) awaitDisk() {
 }
 
 type hangingFS struct {
-	durable.OS
+	wal.OS
 	injector *Injector
 }
 
-func (f hangingFS) Create(name string) (durable.File, error) { return f.wrap(f.OS.Create(name)) }
+func (f hangingFS) Create(name string) (wal.File, error) { return f.wrap(f.OS.Create(name)) }
 
-func (f hangingFS) Open(name string) (durable.File, error) { return f.wrap(f.OS.Open(name)) }
+func (f hangingFS) Open(name string) (wal.File, error) { return f.wrap(f.OS.Open(name)) }
 
-func (f hangingFS) wrap(file durable.File, err error) (durable.File, error) {
+func (f hangingFS) wrap(file wal.File, err error) (wal.File, error) {
 	if err != nil {
 		return nil, err
 	}
@@ -36,7 +36,7 @@ func (f hangingFS) SyncFolder(name string) error {
 }
 
 type hangingFile struct {
-	durable.File
+	wal.File
 	injector *Injector
 }
 

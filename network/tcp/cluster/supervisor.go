@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"quorumlab/network"
-	"quorumlab/network/durable"
 	"quorumlab/network/tcp"
 	"quorumlab/network/tcp/proxy"
+	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/sim"
 )
@@ -86,7 +86,7 @@ func Start(options Options) (*Supervisor, error) {
 	if err := os.MkdirAll(options.Dir, 0o755); err != nil {
 		return nil, err
 	}
-	lock, err := durable.OS{}.Lock(filepath.Join(options.Dir, "lock"))
+	lock, err := wal.OS{}.Lock(filepath.Join(options.Dir, "lock"))
 	if err != nil {
 		return nil, fmt.Errorf("%s is in use by another supervisor: %w", options.Dir, err)
 	}

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/protocols/state"
+	"quorumlab/protocols/codec"
 )
 
 // TestLoad: whatever clients did, another tree that is loaded in parts with what was left when
@@ -48,7 +48,7 @@ func TestLoad(t *testing.T) {
 				z.Data, z.NoData, z.Mzxid, z.Mtime = "", false, 0, 0
 			}
 		}
-		if diff := state.Diff(all, slices.Collect(young.Znodes())); len(diff) > 0 {
+		if diff := codec.Diff(all, slices.Collect(young.Znodes())); len(diff) > 0 {
 			t.Fatalf("%v", diff)
 		}
 		if young.Zxid <= old.Zxid+zxidsOfCluster/2 || young.Time < old.Time {

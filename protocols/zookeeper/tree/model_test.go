@@ -11,9 +11,9 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
-	"quorumlab/protocols/state"
-	"quorumlab/protocols/state/statetest"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/codec/codectest"
+	"quorumlab/protocols/kv"
 )
 
 // model is the tree as one would tell somebody of it: paths with what is there.
@@ -196,7 +196,7 @@ func invariants(t *rapid.T, tree *Tree) {
 // drawNonsense draws operations some of which mean something.
 func drawNonsense(t *rapid.T, depth int) Operation {
 	if rapid.IntRange(0, 9).Draw(t, "anything") == 0 {
-		return statetest.Draw(t, reflect.TypeFor[Operation]()).(Operation)
+		return codectest.Draw(t, reflect.TypeFor[Operation]()).(Operation)
 	}
 	o := Operation{
 		Op: rapid.SampledFrom([]Op{
@@ -253,11 +253,11 @@ func drawBatch(t *rapid.T, tree *Tree) Batch {
 // TestNonsense: whatever is in the log, no operation panics, the invariants hold, and
 // another replica, which began with a snapshot in parts, has the same tree and Outcomes.
 func TestNonsense(t *testing.T) {
-	codec, err := state.NewCodec(Types()...)
+	c, err := codec.NewCodec(Types()...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	var _ machine.Divisible = New()
+	var _ kv.Divisible = New()
 	rapid.Check(t, func(t *rapid.T) {
 		tree, other := New(), New()
 		enter(tree)
@@ -268,7 +268,7 @@ func TestNonsense(t *testing.T) {
 				size := rapid.IntRange(400, 4000).Draw(t, "size")
 				parts := tree.Divide(whole, size)
 				for _, part := range parts {
-					if bytes := len(codec.Canonical(part)); bytes > size {
+					if bytes := len(c.Canonical(part)); bytes > size {
 						t.Fatalf("a part has %d bytes, more than %d", bytes, size)
 					}
 				}
@@ -276,21 +276,21 @@ func TestNonsense(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if diff := state.Diff(whole, united); len(diff) > 0 {
+				if diff := codec.Diff(whole, united); len(diff) > 0 {
 					t.Fatalf("united: %v", diff)
 				}
 				other.Restore(united)
 			}
 			batch := drawBatch(t, tree)
 			before := tree.Snapshot()
-			kept := codec.Canonical(before)
+			kept := c.Canonical(before)
 			zxid, time := tree.Zxid, tree.Time
 			done := tree.Apply(batch).(Outcomes)
 			other.Apply(batch)
-			if diff := state.Diff(tree, other); len(diff) > 0 {
+			if diff := codec.Diff(tree, other); len(diff) > 0 {
 				t.Fatalf("after %+v: %v", batch, diff)
 			}
-			if string(kept) != string(codec.Canonical(before)) {
+			if string(kept) != string(c.Canonical(before)) {
 				t.Fatalf("%+v changed a snapshot", batch)
 			}
 			if tree.Time < time && time-tree.Time <= skewMost || tree.Zxid != zxid+int64(len(done)) {
@@ -299,14 +299,14 @@ func TestNonsense(t *testing.T) {
 			invariants(t, tree)
 			tree.Read(int64(rapid.IntRange(-1, 9).Draw(t, "reader")), drawNonsense(t, 0))
 			tree.Due(batch.Time)
-			if diff := state.Diff(tree, other); len(diff) > 0 {
+			if diff := codec.Diff(tree, other); len(diff) > 0 {
 				t.Fatalf("a read changed %v", diff)
 			}
 		}
 	})
 }
 
-func TestTypesArePlainData(t *testing.T) { statetest.Check(t, Types()...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Types()...) }
 
 func TestUniteRefuses(t *testing.T) {
 	parts := New().Divide(New().Snapshot(), 160)

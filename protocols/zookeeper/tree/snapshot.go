@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/internal/pages"
 )
 
 // Snapshot is the record that Tree.Snapshot returns.
@@ -50,7 +50,7 @@ func (t *Tree) Restore(snapshot protocols.Record) {
 // partHead is the maximum canonical size of a Part, excluding its sessions or pages.
 const partHead = 80 + backupMost + 20
 
-// Divide implements machine.Divisible.
+// Divide implements kv.Divisible.
 func (t *Tree) Divide(snapshot protocols.Record, size int) []protocols.Record {
 	whole := snapshot.(Snapshot)
 	head := Part{Zxid: whole.Zxid, Time: whole.Time, NodeCount: whole.Nodes.Count, OwnedCount: whole.Owned.Count, Loaded: whole.Loaded}
@@ -85,7 +85,7 @@ func (s Session) size() int {
 	return size
 }
 
-// Unite implements machine.Divisible.
+// Unite implements kv.Divisible.
 func (t *Tree) Unite(parts []protocols.Record) (protocols.Record, error) {
 	if len(parts) == 0 {
 		return nil, errors.New("tree: a snapshot of no parts")

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/pages"
+	"quorumlab/protocols/internal/pages"
 )
 
 // Tree is the state machine. Readers must not change it.

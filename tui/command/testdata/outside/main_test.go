@@ -4,10 +4,10 @@ import (
 	"testing"
 
 	"quorumlab/scenarios/labtest"
-	"quorumlab/scenarios/language"
+	"quorumlab/scenarios/spec"
 )
 
 func TestSolo(t *testing.T) {
-	labtest.Check(t, labtest.Space{Protocol: Solo, Nodes: []int{1, 3}, Faults: []language.FaultKind{language.FaultCrash, language.FaultPartition}})
+	labtest.Check(t, labtest.Space{Protocol: Solo, Nodes: []int{1, 3}, Faults: []language.FaultKind{language.FaultCrash, spec.FaultPartition}})
 	labtest.Explore(t, Solo, "operations=2", "crashes=1")
 }

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/protocols/machine"
+	"quorumlab/protocols/kv"
 )
 
 // Solo has only what a protocol must have. Its first node serves everybody, from a log on its disk.
@@ -18,7 +18,7 @@ var Solo = protocols.Protocol{
 // Node executes a request when it is on the disk.
 type Node struct {
 	Serves   bool
-	Sessions machine.Sessions
+	Sessions kv.Sessions
 	Waiting  []protocols.Requested
 	Done     uint64 // the mark of the last request executed
 }

@@ -1,0 +1,102 @@
+package history
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"quorumlab/checker/verdict"
+)
+
+// Eventual consistency (Vogels: Eventually consistent, 2009): once writes have stopped and
+// the system has had time to settle, all reads of a key return the same value, and one that
+// was written. No finite history can refute an "eventually", so the caller supplies the
+// time.
+
+// EventualOptions of CheckEventual.
+type EventualOptions struct {
+	// Initial holds the values of keys before the history; a key that is not
+	// in it was absent.
+	Initial map[string]Value
+	Clock   Clock
+	// Quiet is an instant from which nothing disturbs the system any more, 0
+	// if nothing ever did.
+	Quiet int64
+	// Settle is the time allowed, from then and from the end of a key's last write, until
+	// all reads of the key agree.
+	Settle int64
+}
+
+// CheckEventual judges a history. A write of unknown outcome may take effect at any time,
+// so a key is not judged if a late read returned such a write's value. If no read is late
+// enough, the verdict is Unknown. An error means that the history is not valid.
+func CheckEventual(history History, options EventualOptions) (Result, error) {
+	if err := history.Validate(); err != nil {
+		return Result{}, err
+	}
+	result := Result{Verdict: verdict.Holds}
+	for _, part := range history.parts() {
+		if options.judge(byInvocation(part), &result); result.Verdict == verdict.Violated {
+			return result, nil
+		}
+	}
+	if result.Statements == 0 && result.Explanation == "" {
+		result.Verdict = verdict.Unknown
+		result.Explanation = "eventual: nothing was read late enough, when all had been quiet for a while"
+	}
+	return result, nil
+}
+
+// judge judges the operations of keys that belong together.
+func (o *EventualOptions) judge(ops History, result *Result) {
+	quiet := o.Quiet
+	for i := range ops {
+		if op := &ops[i]; op.changes() && op.Return != Never {
+			quiet = max(quiet, op.Return)
+		}
+	}
+	first := map[string]*Operation{}
+	for i := range ops {
+		read := &ops[i]
+		if read.Kind != Read || read.Outcome != OK || read.Invoke < quiet+o.Settle {
+			continue
+		}
+		if unsure(ops, read) {
+			result.Verdict = verdict.Unknown
+			result.Explanation = fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read))
+			return
+		}
+		result.Statements++
+		first[read.Key] = cmp.Or(first[read.Key], read)
+		switch before := first[read.Key]; {
+		case o.Initial[read.Key] != read.Out && !written(ops, read):
+			result.Verdict, result.Witness = verdict.Violated, History{*read}
+			result.Explanation = fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read))
+			return
+		case before.Out != read.Out:
+			result.Verdict, result.Witness = verdict.Violated, History{*before, *read}
+			result.Explanation = fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
+				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet))
+			return
+		}
+	}
+}
+
+// unsure reports whether what was read may come from a write of unknown fate.
+func unsure(ops History, read *Operation) bool {
+	return slices.ContainsFunc(ops, func(op Operation) bool {
+		v, writes := op.writes()
+		return op.Outcome == Info && op.changes() && (!writes || op.Key == read.Key && v == read.Out)
+	})
+}
+
+// written reports whether the value read, or each of its siblings, was written. Values derived
+// from others (appends, transfers) are not checked.
+func written(ops History, read *Operation) bool {
+	return !slices.ContainsFunc(read.Out.Values(), func(sibling Value) bool {
+		return !slices.ContainsFunc(ops, func(op Operation) bool {
+			v, writes := op.writes()
+			return op.Kind == Append || op.Kind == Transfer || writes && op.Key == read.Key && (v == sibling || v == read.Out)
+		})
+	})
+}

@@ -1,0 +1,124 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Model is a sequential specification: what the answers must be if one
+// operation happens after another.
+type Model struct {
+	Name    string
+	Summary string // one line
+	kinds   []Kind
+	// byKey: every key is a separate object. A history is linearizable if and only if its
+	// part on each object is (Herlihy & Wing 1990, locality), so keys are judged one by
+	// one.
+	byKey bool
+	// Promise is what a passing history satisfies, as in "it is isolated"; "" stands for
+	// linearizable.
+	Promise string
+}
+
+// Models returns all models, by name. At first a register is absent, a queue is empty, and a
+// lock is free.
+func Models() []Model {
+	txn := []Kind{Txn}
+	return []Model{
+		{Name: "append", Summary: "transactions on lists: append, read", kinds: txn, Promise: isolated},
+		// All reads show the same total, and no balance below zero.
+		{Name: "bank", Summary: "accounts: transfer, read (of all, with a constant total)", kinds: []Kind{Transfer, Txn}, Promise: "of constant total"},
+		{Name: "cas", Summary: "one register: read, write, compare-and-set", kinds: []Kind{Read, Write, CAS}},
+		{Name: "counter", Summary: "counters: add, read (within the bounds of what was added)", kinds: txn, Promise: "within the bounds of what was added"},
+		{Name: "kv", Summary: "many keys: read, write, compare-and-set, append, transfer", kinds: []Kind{Read, Write, CAS, Append, Transfer}, byKey: true},
+		// Like Jepsen's mutex: acquired only when free, released only by the session that holds
+		// it. Fencing tokens increase (Kleppmann: How to do distributed locking, 2016).
+		{Name: "lock", Summary: "locks, with fencing tokens or without: acquire, release", kinds: []Kind{Acquire, Release}, byKey: true},
+		// A dequeue returns the oldest element, or nothing if the queue is empty.
+		{Name: "queue", Summary: "FIFO queues: enqueue, dequeue", kinds: []Kind{Enqueue, Dequeue}, byKey: true},
+		{Name: "register", Summary: "one register: read, write", kinds: []Kind{Read, Write}},
+		{Name: "rw-register", Summary: "transactions on registers: write, read", kinds: txn, Promise: isolated},
+		// Single elements are added, and sets are read whole: Jepsen's set and set-full.
+		{Name: "set", Summary: "sets: add, read (each a transaction)", kinds: txn, Promise: isolated},
+	}
+}
+
+// isolated is the promise of models that are judged by isolation levels.
+const isolated = "isolated"
+
+// Transactional reports whether the model is judged by levels of isolation.
+func (m Model) Transactional() bool { return m.Promise == isolated }
+
+// Linearizable reports whether the model is a sequential specification.
+func (m Model) Linearizable() bool { return m.Promise == "" }
+
+// singles reports whether a read or an add is a transaction by itself.
+func (m Model) singles() bool { return m.Name == "set" || m.Name == "counter" || m.Name == "bank" }
+
+// KV is a key-value store: every key is a register of its own, with compare-and-set and
+// append; a transfer joins two of them into one object.
+func KV() Model { return named("kv") }
+
+// ListAppend is about transactions that append to lists and read them whole: Elle's
+// list-append.
+func ListAppend() Model { return named("append") }
+
+// RWRegister is about transactions that write and read registers: Elle's rw-register.
+func RWRegister() Model { return named("rw-register") }
+
+func named(name string) Model {
+	all := Models()
+	return all[slices.IndexFunc(all, func(m Model) bool { return m.Name == name })]
+}
+
+// ModelByName returns the model of that name, or an error that lists all.
+func ModelByName(name string) (Model, error) {
+	var names []string
+	for _, m := range Models() {
+		if m.Name == name {
+			return m, nil
+		}
+		names = append(names, m.Name)
+	}
+	return Model{}, fmt.Errorf("unknown model %q, expected one of %s", name, strings.Join(names, ", "))
+}
+
+// fits reports the first reason why a history is not one of this model.
+func (m Model) fits(history History) error {
+	for i := range history {
+		op := &history[i]
+		if !slices.Contains(m.kinds, op.Kind) {
+			return fmt.Errorf("operation %d is %s, which the model %s does not have; %s",
+				op.ID, op.Kind.named(), m.Name, hintKind(op.Kind))
+		}
+		if !m.byKey && op.Key != history[0].Key {
+			return fmt.Errorf("the model %s is about one key, but the history has %q and %q; try the model kv",
+				m.Name, history[0].Key, op.Key)
+		}
+	}
+	return nil
+}
+
+// has reports whether the model has a kind of operation; the zero Model has all.
+func (m Model) has(kind Kind) bool { return m.kinds == nil || slices.Contains(m.kinds, kind) }
+
+// expects lists the model's kinds when another one was found.
+func (m Model) expects(kind Kind) string {
+	names := make([]string, len(m.kinds))
+	for i, known := range m.kinds {
+		names[i] = string(known)
+	}
+	return fmt.Sprintf("what the model %s has: %s; %s", m.Name, strings.Join(names, ", "), hintKind(kind))
+}
+
+// hintKind names the models that have a kind of operation.
+func hintKind(kind Kind) string {
+	var names []string
+	for _, m := range Models() {
+		if slices.Contains(m.kinds, kind) && (kind != Txn || !m.singles()) {
+			names = append(names, m.Name)
+		}
+	}
+	return "try the model " + strings.Join(names, " or ")
+}

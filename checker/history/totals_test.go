@@ -1,0 +1,129 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+)
+
+// possibleSum tells whether a read of a counter lies between the least and the most that
+// some of the adds come to: those that were over before it, and any of those that had
+// begun.
+func possibleSum(history History, read *Operation, value int) bool {
+	least, most := 1<<30, -1<<30
+	for some := range 1 << len(history) {
+		sum, fits := 0, true
+		for i := range history {
+			op := &history[i]
+			in := some>>i&1 == 1
+			adds := !op.Steps[0].Read && op.Outcome != Fail && op.Invoke <= read.Return
+			sure := adds && op.Outcome == OK && op.Return < read.Invoke
+			if fits = fits && (adds || !in) && (in || !sure); in && adds {
+				var n int
+				if _, err := fmt.Sscan(op.Steps[0].In, &n); err != nil {
+					panic(err)
+				}
+				sum += n
+			}
+		}
+		if fits {
+			least, most = min(least, sum), max(most, sum)
+		}
+	}
+	return least <= value && value <= most
+}
+
+func TestCounterAgainstAllSums(t *testing.T) {
+	found := map[verdict.Judgement]int{}
+	for seed := range effort.Of(200, 2000, 20_000) {
+		random := rand.New(rand.NewPCG(uint64(seed), 2))
+		history := make(History, 2+random.IntN(6))
+		want := verdict.Holds
+		for i := range history {
+			at := int64(random.IntN(20))
+			history[i] = Operation{
+				ID: i + 1, Session: uint64(i), Kind: Txn, Invoke: at, Return: at + int64(random.IntN(8)),
+				Outcome: []Outcome{OK, OK, OK, Info, Fail}[random.IntN(5)], Steps: []Step{{In: fmt.Sprint(random.IntN(6) - 1)}},
+			}
+		}
+		read := &history[0]
+		value := random.IntN(9)
+		read.Outcome, read.Steps = OK, []Step{{Read: true, Out: []string{fmt.Sprint(value)}}}
+		if !possibleSum(history, read, value) {
+			want = verdict.Violated
+		}
+		result, err := Check(context.Background(), history, named("counter"), Options{})
+		if err != nil || result.Verdict != want {
+			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Verdict, err, want, result.Explanation, shown(history))
+		}
+		if found[want]++; want == verdict.Violated {
+			small, err := Check(context.Background(), result.Witness, named("counter"), Options{})
+			if err != nil || small.Verdict != verdict.Violated {
+				t.Fatalf("seed %d: the witness does not prove it: %v\n%s", seed, err, shown(result.Witness))
+			}
+		}
+	}
+	if found[verdict.Holds] < 50 || found[verdict.Violated] < 50 {
+		t.Errorf("%v", found)
+	}
+}
+
+func TestBank(t *testing.T) {
+	balances := func(id int, balances ...string) Operation {
+		op := txn(id, int64(id))
+		for i, balance := range balances {
+			step := Step{Key: fmt.Sprint(i), Read: true}
+			if balance != "" {
+				step.Out = []string{balance}
+			}
+			op.Steps = append(op.Steps, step)
+		}
+		return op
+	}
+	moved := Operation{ID: 9, Kind: Transfer, Key: "0", To: "1", Amount: 3, Outcome: OK, Swapped: true}
+	for name, test := range map[string]struct {
+		history History
+		want    verdict.Judgement
+		words   string
+	}{
+		"constant":     {History{balances(1, "10", "0"), moved, balances(2, "7", "3")}, verdict.Holds, ""},
+		"money lost":   {History{balances(1, "10", "0"), moved, balances(2, "7", "0")}, verdict.Violated, "client 2 found 7 in 2 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
+		"below zero":   {History{balances(1, "12", "-2")}, verdict.Violated, "client 1 found a balance of -2 in 1 (invoked 1ns, returned 11ns)"},
+		"no balance":   {History{balances(1, "10", "")}, verdict.Violated, "client 1 found no balance of 1 (invoked 1ns, returned 11ns)"},
+		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "client 2 found 10 in 1 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
+	} {
+		result, err := Check(context.Background(), test.history, named("bank"), Options{})
+		if err != nil || result.Verdict != test.want || result.Explanation != test.words {
+			t.Errorf("%s: %s, %v: %s", name, result.Verdict, err, result.Explanation)
+		}
+	}
+}
+
+// TestBoundsOfTransactions: beyond its steps or its context a check knows nothing.
+func TestBoundsOfTransactions(t *testing.T) {
+	over, cancel := context.WithCancel(context.Background())
+	cancel()
+	blind := History{ // of x only real time can tell the order
+		txn(1, 1, writes("x", "1")), txn(2, 1, writes("x", "2")), txn(3, 1, writes("x", "3")), txn(4, 2, reads("x", "1")), txn(5, 2, reads("x", "2")),
+	}
+	counted := History{txn(1, 1, writes("", "1")), txn(2, 30, reads("", "1")), txn(3, 60, reads("", "1"))}
+	for _, test := range []struct {
+		model   Model
+		history History
+	}{{RWRegister(), blind}, {named("counter"), counted}} {
+		for _, bound := range []struct {
+			ctx   context.Context
+			steps int
+			want  verdict.Judgement
+		}{{context.Background(), 0, verdict.Holds}, {context.Background(), 1, verdict.Unknown}, {over, 0, verdict.Unknown}} {
+			result, err := Check(bound.ctx, test.history, test.model, Options{Steps: bound.steps})
+			if err != nil || result.Verdict != bound.want || (result.Explanation == "") != (bound.want == verdict.Holds) {
+				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Verdict, err, result.Explanation)
+			}
+		}
+	}
+}

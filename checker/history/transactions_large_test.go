@@ -1,0 +1,79 @@
+package history
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/verdict"
+)
+
+// executed is a long history of a store that executes each transaction at one instant
+// between its invocation and its return, on a few registers at a time.
+func executed(n int, random *rand.Rand) History {
+	history := make(History, n)
+	state := map[string][]string{}
+	for i := range history {
+		at := int64(100 * i)
+		op := Operation{ID: i + 1, Session: uint64(i % 20), Kind: Txn, Outcome: OK, Invoke: at - random.Int64N(1000), Return: at + random.Int64N(1000)}
+		if random.IntN(50) == 0 {
+			op.Outcome, op.Return = Info, Never
+		}
+		for step := range 1 + random.IntN(4) {
+			key := fmt.Sprint("k", i/300*5+random.IntN(5))
+			if random.IntN(2) == 0 {
+				s := Step{Key: key, Read: true}
+				if op.Outcome == OK {
+					s.Out = state[key]
+				}
+				op.Steps = append(op.Steps, s)
+			} else {
+				text := fmt.Sprint(i, ".", step)
+				op.Steps = append(op.Steps, Step{Key: key, In: text})
+				state[key] = []string{text}
+			}
+		}
+		history[i] = op
+	}
+	return history
+}
+
+// TestLargeRegisters: though reads do not tell the order of writes, long histories are
+// decided, also where something is wrong in their midst.
+func TestLargeRegisters(t *testing.T) {
+	n := effort.Of(500, 2000, 10_000)
+	good := executed(n, rand.New(rand.NewPCG(1, 1)))
+	half := int64(100 * n / 2)
+	wrong := func(steps ...[]Step) History {
+		history := good[:n:n]
+		for i, s := range steps {
+			history = append(history, Operation{ID: n + i + 1, Session: uint64(30 + i), Kind: Txn, Outcome: OK, Invoke: half, Return: half + 50, Steps: s})
+		}
+		return history
+	}
+	for _, test := range []struct {
+		name    string
+		history History
+		weakest int // level that is violated
+	}{
+		{"sound", good, strictSerializable + 1},
+		{"write skew", wrong([]Step{reads("a"), writes("b", "1")}, []Step{reads("b"), writes("a", "1")}), serializable},
+		{"lost update", wrong([]Step{reads("a"), writes("a", "1")}, []Step{reads("a"), writes("a", "2")}), consistentView},
+	} {
+		result, err := Check(context.Background(), test.history, RWRegister(), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, level := range result.Levels {
+			want := verdict.Holds
+			if i >= test.weakest {
+				want = verdict.Violated
+			}
+			if level.Verdict != want {
+				t.Errorf("%s: %s is %s: %s", test.name, level.Level, level.Verdict, level.Explanation)
+			}
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package workloads
+
+import (
+	"cmp"
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/protocols/external"
+)
+
+// recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
+// fields, ? is an unknown outcome and ! a failure. A line "wait" lets a minute pass.
+func recordedHistory(text string) (h history.History) {
+	now := time.Duration(0)
+	for line := range strings.SplitSeq(text, ";") {
+		if now += time.Second; strings.TrimSpace(line) == "wait" {
+			now += time.Minute
+			continue
+		}
+		asked, reply, _ := strings.Cut(line, "→")
+		kind, fields, _ := strings.Cut(strings.TrimSpace(asked), " ")
+		request := `{"type":"` + kind + `",` + cmp.Or(fields, `"":0`) + "}"
+		op := history.Operation{ID: len(h) + 1, Session: 1, Client: "c1", Node: "n1", Invoke: int64(now), Return: int64(now) + 1, Outcome: history.OK}
+		Asked(&op, external.Request(request))
+		switch reply = strings.TrimSpace(reply); reply {
+		case "?":
+			op.Outcome = history.Info
+		case "!":
+			op.Outcome = history.Fail
+		default:
+			Answered(&op, external.Answer{Asked: request, Body: "{" + reply + "}"})
+		}
+		h = append(h, op)
+	}
+	return h
+}
+
+func TestJudges(t *testing.T) {
+	const (
+		sent = `send "key":"1","msg":7 → "offset":10; send "key":"1","msg":8 → "offset":20; `
+		poll = `poll "offsets":{"1":0} → "msgs":`
+	)
+	for _, c := range []struct{ workload, history, want string }{
+		{"echo", `echo "echo":{"a":1,"b":2} → "echo":{"b":2, "a":1}`, "holds"},
+		{"echo", `echo "echo":1 → "echo":"1"`, "does not echo"},
+		{"echo", `echo "echo":1 → !`, "no request succeeded"},
+		{"unique-ids", `generate → "id":1; generate → "id":"1"; generate → "id":[1]`, "holds"},
+		{"unique-ids", `generate → "id":[1]; generate → "id":[ 1 ]`, "and so did"},
+		{"unique-ids", `generate → "uid":1`, `"id" must be there`},
+
+		{"broadcast", `broadcast "message":1 →; read → "messages":null; wait; read → "messages":[1]`, "holds"},
+		{"broadcast", `broadcast "message":1 → ?; wait; broadcast "message":2 →; read → "messages":[]`, "holds"},
+		{"broadcast", `broadcast "message":1 →; read → "messages":[1]`, "no read was answered"},
+		{"broadcast", `broadcast "message":1 →; wait; read → "messages":[]`, "lacks 1"},
+		{"broadcast", `broadcast "message":1 → ?; read → "messages":[1]; wait; read → "messages":[]`, "had returned it"},
+		{"broadcast", `broadcast "message":1 → !; read → "messages":[1]`, "no client had added"},
+		{"g-set", `read → "value":[1]; add "element":1 →`, "no client had added"},
+		{"g-set", `read → "value":1`, "must be a list"},
+
+		{"pn-counter", `add "delta":3 →; add "delta":-5 → ?; add "delta":2 → ?; read → "value":9; wait; read → "value":0`, "holds"},
+		{"pn-counter", `add "delta":3 →; add "delta":-5 → ?; add "delta":2 → ?; wait; read → "value":1`, "no choice of the 2"},
+		{"g-counter", `add "delta":3 →; add "delta":2 → !; wait; read → "value":5`, "sum to 3"},
+
+		{"kafka", sent + poll + `{"1":[[10,7]]}; poll "offsets":{"1":11} → "msgs":{"1":[[20,8]]}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[20,8]]}`, "skipped offset 10"},
+		{"kafka", sent + poll + `{"1":[[10,7],[10,7]]}`, "where 11 or more"},
+		{"kafka", sent + poll + `{"1":[[10,7],[15,9]]}`, "no client had sent"},
+		{"kafka", sent + poll + `{"1":[[10,7],[20,8],[30,7]]}`, "has it at 10"},
+		{"kafka", sent + `send "key":"1","msg":9 → "offset":20`, "has 8 there"},
+		{"kafka", sent + `send "key":"1","msg":9 → "offset":15`, "although the earlier"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":11}`, "holds"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → ?; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
+		{"kafka", sent + poll + `{"1":[[10,7]]}; commit_offsets → !; list_committed_offsets → "offsets":{"1":11}`, "no client committed offset 10"},
+		{"kafka", sent + poll + `{}`, "no poll returned any"},
+		{"broadcast", `broadcast "message":1 → ?; wait; read → "messages":[]`, "no change succeeded"},
+		{"lin-kv", `write "key":1,"value":1 → ?; read "key":1 → "type":"error"`, "no change succeeded"},
+		{"txn-rw-register", `txn "txn":[["r",1,null]] → "txn":[["r",1,[]]]`, "a single value"},
+		{"txn-list-append", `txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds a list"},
+		{"kafka", sent + `commit_offsets "offsets":{"1":10} →; list_committed_offsets → "offsets":{"1":21}`, "no client committed offset 20"},
+
+		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,[5]]]`, "holds"},
+		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,5]]; txn "txn":[["r",1,null]] → "txn":[["r",1,null]]`, "realtime"},
+		{"txn-list-append", `txn "txn":[["append",1,5]] → "txn":[["append",1,6]]`, "another transaction"},
+		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → ?; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds"},
+		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → !; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "G1a"},
+	} {
+		w := Named(c.workload)
+		found, transactions := w.Judge(Seen{History: recordedHistory(c.history), Settle: 10 * time.Second})
+		if w.Model != nil && found.Explanation == "" {
+			var err error
+			if found, err = history.Check(context.Background(), transactions, w.Model(), history.Options{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := string(found.Verdict) + ": " + found.Explanation; !strings.Contains(got, c.want) {
+			t.Errorf("%s: %s\n%s\nwant %s", c.workload, c.history, got, c.want)
+		}
+	}
+}
+
+func TestRegistersKeepNumbersAndTextsApart(t *testing.T) {
+	if got := OnRegister(history.CAS, "1", "007", "-2"); got != `{"type":"cas","key":1,"from":"007","to":-2}` {
+		t.Error(got)
+	}
+	h := recordedHistory(`read "key":1 → "value":5; read "key":1 → "value":"5"; read "key":1 → "type":"error"; cas "key":1,"from":1,"to":2 → "type":"error"`)
+	if h[0].Out != history.Some("5") || h[1].Out == h[0].Out || h[2].Out.Present || h[3].Swapped || h.Validate() != nil {
+		t.Errorf("%+v", h)
+	}
+}

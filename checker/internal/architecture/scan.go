@@ -1,0 +1,204 @@
+package architecture
+
+import (
+	"go/ast"
+	"go/token"
+	"go/types"
+	"strings"
+)
+
+// scan walks one file of a pure package.
+type scan struct {
+	module *module
+	row    Row
+	fset   *token.FileSet
+	info   *types.Info
+	// settled holds the names and products that their context has shown to be harmless.
+	settled map[ast.Node]bool
+}
+
+func (s *scan) found(n ast.Node, text, instead string) {
+	place := s.fset.Position(n.Pos())
+	s.module.found(s.module.relative(place.Filename), place.Line, Pure, text, instead)
+}
+
+// visit inspects one node, after its ancestors.
+func (s *scan) visit(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.GoStmt:
+		s.found(n, "go statement", "let the driver call; a step is one sequence")
+	case *ast.SelectStmt:
+		s.found(n, "select statement, which picks at random among what is ready",
+			"let the driver choose, and hand the choice in as an event")
+	case *ast.RangeStmt:
+		if n.Tok == token.ASSIGN {
+			s.visitWrite(n.Key)
+			s.visitWrite(n.Value)
+		}
+		if isMap(s.info.TypeOf(n.X)) {
+			s.found(n, "range over a map, whose order is random",
+				"range over slices.Sorted(maps.Keys(m)); delete with maps.DeleteFunc, copy with maps.Clone")
+		}
+	case *ast.Ident:
+		s.visitUse(n)
+	case *ast.AssignStmt:
+		if n.Tok != token.DEFINE {
+			for _, target := range n.Lhs {
+				s.visitWrite(target)
+			}
+		}
+		s.visitProductAssigned(n)
+	case *ast.IncDecStmt:
+		s.visitWrite(n.X)
+	case *ast.UnaryExpr:
+		if n.Op == token.AND {
+			s.visitWrite(n.X)
+		}
+	case *ast.CallExpr:
+		s.visitCall(n)
+	case *ast.BinaryExpr:
+		s.visitOperator(n)
+	}
+	return true
+}
+
+// visitUse looks at a name that stands for a function, method or variable.
+func (s *scan) visitUse(name *ast.Ident) {
+	object := s.info.Uses[name]
+	var full string // with its package, a method as package.Type.Method
+	switch object := object.(type) {
+	case *types.Func:
+		full = strings.NewReplacer("(", "", ")", "", "*", "").Replace(object.FullName())
+	case *types.Var:
+		if !s.isPackageVariable(name) {
+			return
+		}
+		full = object.Pkg().Path() + "." + object.Name()
+	}
+	if full == "" || object.Pkg() == nil {
+		return
+	}
+	switch full {
+	case "maps.Keys", "maps.Values", "maps.All":
+		if !s.settled[name] {
+			s.found(name, full+" outside slices.Sorted, in random order",
+				"write slices.Sorted(maps.Keys(m)) and look the values up")
+		}
+	case "reflect.Value.MapKeys", "reflect.Value.MapRange", "reflect.Value.Seq", "reflect.Value.Seq2":
+		if !s.row.Reflection {
+			s.found(name, full+", in random order", "let protocols/codec walk it")
+		}
+	}
+	for _, ban := range banned {
+		if short, of := strings.CutPrefix(full, ban.in+"."); of && object.Pkg().Path() == ban.in && ban.bans(short) {
+			s.found(name, "use of "+full, ban.instead)
+		}
+	}
+}
+
+// visitCall inspects calls of predeclared functions, conversions, and values passed
+// directly to slices.Sorted or a variant of it.
+func (s *scan) visitCall(call *ast.CallExpr) {
+	if s.info.Types[call.Fun].IsType() {
+		s.settled[ast.Unparen(call.Args[0])] = true
+		return
+	}
+	name := calledName(call)
+	function := s.info.Uses[name]
+	if function != nil && function.Pkg() != nil && function.Pkg().Path() == "slices" && strings.HasPrefix(name.Name, "Sorted") {
+		if inner, ok := ast.Unparen(call.Args[0]).(*ast.CallExpr); ok {
+			s.settled[calledName(inner)] = true
+		}
+	}
+	if _, builtin := function.(*types.Builtin); !builtin {
+		return
+	}
+	switch name.Name {
+	case "print", "println":
+		s.found(call, "use of "+name.Name, "return the text")
+	case "delete", "clear", "copy":
+		s.visitWrite(call.Args[0])
+	}
+}
+
+// calledName returns the name of the called function, without package and type arguments,
+// or nil if it has none.
+func calledName(call *ast.CallExpr) *ast.Ident {
+	function := ast.Unparen(call.Fun)
+	switch instance := function.(type) {
+	case *ast.IndexExpr:
+		function = instance.X
+	case *ast.IndexListExpr:
+		function = instance.X
+	}
+	switch function := function.(type) {
+	case *ast.Ident:
+		return function
+	case *ast.SelectorExpr:
+		return function.Sel
+	}
+	return nil
+}
+
+// visitWrite inspects a target that is written, or could be once its address is taken.
+func (s *scan) visitWrite(target ast.Expr) {
+	for {
+		switch e := target.(type) {
+		case *ast.ParenExpr:
+			target = e.X
+		case *ast.StarExpr:
+			target = e.X
+		case *ast.IndexExpr:
+			target = e.X
+		case *ast.SliceExpr:
+			target = e.X
+		case *ast.SelectorExpr:
+			if s.isPackageVariable(e.Sel) {
+				s.foundWrite(e.Sel)
+				return
+			}
+			target = e.X
+		case *ast.Ident:
+			if s.isPackageVariable(e) {
+				s.foundWrite(e)
+			}
+			return
+		default:
+			return
+		}
+	}
+}
+
+func (s *scan) isPackageVariable(name *ast.Ident) bool {
+	v, ok := s.info.Uses[name].(*types.Var)
+	return ok && v.Pkg() != nil && v.Parent() == v.Pkg().Scope()
+}
+
+func (s *scan) foundWrite(name *ast.Ident) {
+	s.found(name, "write to the package variable "+name.Name, "hold it in a value that the caller owns")
+}
+
+// isMap tells whether ranging over a value of this type walks a map. For a
+// type parameter one map among its terms is enough.
+func isMap(t types.Type) bool {
+	if t == nil {
+		return false
+	}
+	switch t := t.Underlying().(type) {
+	case *types.Map:
+		return true
+	case *types.Union:
+		for i := range t.Len() {
+			if isMap(t.Term(i).Type()) {
+				return true
+			}
+		}
+	case *types.Interface: // of a type parameter, or of a constraint in it
+		for i := range t.NumEmbeddeds() {
+			if isMap(t.EmbeddedType(i)) {
+				return true
+			}
+		}
+	}
+	return false
+}

@@ -1,0 +1,119 @@
+package recorded
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/sim"
+	"quorumlab/sim/trace"
+)
+
+// Report is what Judge found.
+type Report struct {
+	Lives []Life
+	// Findings are the verdicts; every property is expected to hold.
+	Findings []verdict.Verdict
+	// Missing says which records are missing, "" if none is known to be.
+	Missing string
+	// Absent are the nodes that had no Source: without them a node can only be checked
+	// against a specification.
+	Absent []string
+	run    *Run
+}
+
+// Life is one life of a node.
+type Life struct {
+	*trace.Live
+	Mutant string
+	Steps  uint64
+	Hash   string
+	// Time is the time of the last step, from the start. Cut: there is no end, because the
+	// node was killed or is still running.
+	Time time.Duration
+	Cut  bool
+}
+
+// Place returns where a step of the run is to be found.
+func (r *Report) Place(step uint64) Place { return r.run.places[step-1] }
+
+// Judge replays what a cluster's nodes did and checks it against all invariants of their
+// protocol, and against its specification if there is one. If a record is damaged, or a
+// node behaves differently than recorded, it returns an error along with the report. Each
+// watcher is shown every step.
+func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+	run, err := NewRun(known, sources)
+	if err != nil {
+		return nil, err
+	}
+	report := &Report{run: run}
+	for i, name := range run.setup.Names {
+		if !run.Known(protocols.NodeID(i + 1)) {
+			report.Absent = append(report.Absent, name)
+		}
+	}
+	var invariants []protocols.Invariant
+	if report.Absent == nil {
+		invariants = run.setup.Protocol.Invariants
+	}
+	set, err := invariant.NewSet(invariants...)
+	if err != nil {
+		return nil, err
+	}
+	var specification *refine.Watch
+	if refine.Specified(run.setup.Protocol.Name) {
+		specification = refine.NewWatch()
+	}
+	err = run.judge(ctx, func(step *sim.Step) {
+		set.Judge(run, step)
+		if specification != nil {
+			specification.Judge(run.setup, step)
+		}
+		for _, watch := range watchers {
+			watch(run, step)
+		}
+	})
+	if report.Missing = run.Missing(); err != nil {
+		report.Missing = err.Error()
+	}
+	if specification != nil {
+		report.Findings = append(report.Findings, specification.Finding())
+	}
+	report.Findings = append(report.Findings, set.Findings()...)
+	for i := range report.Findings {
+		f := &report.Findings[i]
+		if report.Missing != "" && f.Verdict == verdict.Holds {
+			f.Verdict, f.Witness = verdict.Unknown, report.Missing
+		}
+		f.Expect(string(verdict.Holds))
+		f.Invariant = true
+	}
+	slices.SortStableFunc(run.lives, func(a, b Life) int { return cmp.Compare(a.Self, b.Self) })
+	report.Lives = run.lives
+	return report, err
+}
+
+// judge shows every step to the judges.
+func (r *Run) judge(ctx context.Context, show func(*sim.Step)) error {
+	for {
+		step, err := r.Next()
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err == nil && step.Number%1024 == 0 {
+			err = ctx.Err()
+		}
+		if err != nil {
+			return err
+		}
+		show(step)
+	}
+}

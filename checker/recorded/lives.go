@@ -1,0 +1,81 @@
+package recorded
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/hint"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+	"quorumlab/sim/trace"
+)
+
+// NewCodec returns a codec for everything that real nodes send, store and record.
+func NewCodec(known catalog.Catalog) (*codec.Codec, error) {
+	return codec.NewCodec(append(known.Types(), sim.Types()...)...)
+}
+
+// machines are the state machines that a real node may replicate, by name.
+func machines() map[string]func() protocols.StateMachine {
+	return map[string]func() protocols.StateMachine{
+		"journal": func() protocols.StateMachine { return kv.NewJournal() },
+		"kv":      func() protocols.StateMachine { return kv.NewKV() },
+	}
+}
+
+// setup returns what the nodes of a Live's cluster have in common. Parameters are
+// completed with their defaults.
+func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
+	s := &sim.Setup{Tick: l.Tick, Members: l.Members, Machine: machines()[l.Machine]}
+	var err error
+	if s.Protocol, err = known.Lookup(l.Protocol); err != nil {
+		return nil, err
+	}
+	if s.Parameters, err = catalog.Parameters(s.Protocol, l.Parameters); err != nil {
+		return nil, err
+	}
+	if own := s.Protocol.Machine; own != nil {
+		s.Machine = func() protocols.StateMachine { return own(nil) }
+	}
+	if s.Machine == nil {
+		return nil, fmt.Errorf("no state machine %q; %s", l.Machine, hint.For(l.Machine, slices.Sorted(maps.Keys(machines()))))
+	}
+	for _, id := range l.Nodes {
+		s.Names = append(s.Names, fmt.Sprintf("n%d", id))
+	}
+	if mutant == "" {
+		return s, nil
+	}
+	m, err := known.Mutant(mutant)
+	if err != nil {
+		return nil, err
+	}
+	if m.Protocol != "" && m.Protocol != l.Protocol {
+		return nil, fmt.Errorf("the mutant %s is one of %s, and the protocol is %s", mutant, m.Protocol, l.Protocol)
+	}
+	s.Wrap = m.Wrap
+	return s, nil
+}
+
+// NewNode makes the node that a Live describes: the named mutant, or the unmodified node if
+// the name is "".
+func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
+	s, err := setup(known, l, mutant)
+	if err != nil {
+		return nil, err
+	}
+	node, err := s.Protocol.New(protocols.Config{
+		Self: l.Self, Nodes: l.Nodes, Members: l.Members, Machine: s.Machine(), Tick: l.Tick, Parameters: s.Parameters,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", l.Protocol, err)
+	}
+	if s.Wrap != nil {
+		node = s.Wrap(node)
+	}
+	return node, nil
+}

@@ -1,0 +1,31 @@
+package recorded
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// TestRecordingGoesOnAfterWholeLines: of what a kill left only whole lines stay.
+func TestRecordingGoesOnAfterWholeLines(t *testing.T) {
+	name := filepath.Join(t.TempDir(), "file")
+	long := strings.Repeat("x", 200_000)
+	for content, want := range map[string]string{
+		"": "", "a\n": "a\n", "a\nb": "a\n", "a": "", "a\n" + long: "a\n", long: "", long + "\n" + long: long + "\n",
+	} {
+		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		file, err := openWhole(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := file.Close(); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := os.ReadFile(name); err != nil || string(got) != want {
+			t.Errorf("of %d bytes %d are left: %v", len(content), len(got), err)
+		}
+	}
+}

@@ -1,0 +1,248 @@
+package zkport
+
+import (
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// Back-pressure has two stages. The node executes a connection's next request only when there is room
+// for it and for its answer (Admit), and the reader reads on only when few requests wait for that
+// (awaitRoom). TCP then slows down the client.
+
+const (
+	// queuedRequestsMax is how many requests of a connection may wait for the node before its reader
+	// pauses, and how many the reader delivers together.
+	queuedRequestsMax = 128
+	// smallRequestBytesMax is the size of the largest request that is not large.
+	smallRequestBytesMax = 16 << 10
+	// largeInFlightBytesMax bounds the large requests that the node has got and not answered. Writes
+	// are replicated in order, so a small one waits for all of these. A few batches keep the disk busy.
+	largeInFlightBytesMax = 4 << 20
+	// readSlotsMin is the least number of large requests that may be read ahead of the node.
+	readSlotsMin = 4
+	// readSlotTimeout is how long a client may keep a read slot if the delay is its own.
+	readSlotTimeout = time.Second
+)
+
+// budget counts bytes against a limit. The limit may be exceeded, because the size of an answer is
+// not known in advance. Connections then wait until the count is below the limit again.
+type budget struct {
+	limit int64
+	used  atomic.Int64
+
+	mu sync.Mutex
+	// waiters are the links to resume.
+	waiters []waiter
+	// isWaiting holds the same links as waiters.
+	isWaiting map[*tcp.Link]bool
+}
+
+// waiter is a link that waits for room in a budget.
+type waiter struct {
+	link *tcp.Link
+	// deadline is when its client's session timeout has passed since the request. The earliest goes
+	// first, because that client is the first to give up.
+	deadline time.Time
+}
+
+func (b *budget) isExhausted() bool { return b.used.Load() >= b.limit }
+
+// add counts bytes, or releases them if the number is negative.
+func (b *budget) add(bytes int) {
+	if used := b.used.Add(int64(bytes)); used >= b.limit || used-int64(bytes) < b.limit {
+		return
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	slices.SortStableFunc(b.waiters, func(x, y waiter) int { return x.deadline.Compare(y.deadline) })
+	for _, w := range b.waiters {
+		w.link.Resume()
+	}
+	b.waiters, b.isWaiting = nil, nil
+}
+
+// admit reports whether there is room. If not, the connection is resumed when there is. The caller
+// holds the connection's mu.
+func (b *budget) admit(c *connection) bool {
+	if !b.isExhausted() {
+		return true
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.isExhausted() {
+		return true
+	}
+	if b.isWaiting == nil {
+		b.isWaiting = map[*tcp.Link]bool{}
+	}
+	if !b.isWaiting[c.link] {
+		deadline := c.under[c.admitted].at.Add(time.Duration(c.timeout) * time.Millisecond)
+		b.waiters, b.isWaiting[c.link] = append(b.waiters, waiter{c.link, deadline}), true
+	}
+	return false
+}
+
+// hasWaiters reports whether a connection waits for room.
+func (b *budget) hasWaiters() bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return len(b.waiters) > 0
+}
+
+// partBytes is about the memory that each operation of a multi takes once it is decoded.
+const partBytes = 256
+
+// requestBytes returns the size of a request for all limits. A short packet may hold a multi of
+// hundreds of operations, which costs as much time and memory as a large request.
+func requestBytes(packet []byte, call *zookeeper.Call) int {
+	return len(packet) + partBytes*len(call.Operation.Parts)
+}
+
+func (r *asked) isLarge() bool { return r.bytes > smallRequestBytesMax }
+
+// hasUnboundedAnswer reports whether the request's size does not bound the time and the memory that
+// it takes, or the number of messages that answer it.
+func (r *asked) hasUnboundedAnswer() bool {
+	return r.op.Lists() || r.op == zookeeper.SetWatches || r.op == zookeeper.SetWatches2
+}
+
+// costEstimator is a node that knows which reads are expensive.
+type costEstimator interface {
+	protocols.Node
+	IsExpensive(op tree.Op, path string) bool
+}
+
+// Priority implements tcp.Admission.
+func (c *connection) Priority(node protocols.Node, message protocols.Message) tcp.Priority {
+	c.mu.Lock()
+	op, isLarge := c.under[c.admitted].op, c.under[c.admitted].isLarge()
+	c.mu.Unlock()
+	switch {
+	case isLarge:
+		return tcp.Bulk
+	case op == zookeeper.Ping || op == tree.Enter:
+		return tcp.Urgent
+	case !op.Lists():
+		return tcp.Normal
+	}
+	operation := message.(zookeeper.Call).Operation
+	if server, ok := protocols.As[costEstimator](node); ok && !server.IsExpensive(operation.Op, operation.Path) {
+		return tcp.Normal
+	}
+	return tcp.Bulk
+}
+
+// Admit implements tcp.Admission.
+func (c *connection) Admit(priority tcp.Priority) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.givenUp {
+		// Nobody reads the answer any more, but a client may close its session and its socket at once.
+		if priority == tcp.Bulk {
+			return false
+		}
+		c.under = c.under[1:]
+		return true
+	}
+	r := &c.under[c.admitted]
+	if c.isHeldBack = !c.mayExecute(r, priority); c.isHeldBack {
+		if !r.wasHeldBack {
+			r.wasHeldBack = true
+			c.port.stats.throttled.Add(1)
+		}
+		return false
+	}
+	hadRoom := c.hasRoom()
+	c.admitted++
+	c.queuedBytes -= r.bytes
+	c.port.countInFlight(r, 1)
+	if !hadRoom && c.hasRoom() {
+		c.sent.Signal()
+	}
+	return true
+}
+
+// mayExecute reports whether there is room for the connection's next request. If not, the link is
+// resumed by a budget or by the connection's own progress. The caller holds mu.
+func (c *connection) mayExecute(r *asked, priority tcp.Priority) bool {
+	p := c.port
+	switch {
+	case c.unsent > p.config.Limits.Unsent:
+		return false
+	case c.admitted > 0 && r.hasUnboundedAnswer():
+		// Behind a write, the node would execute it in the step that commits the write, together with
+		// such requests of any number of other clients.
+		return false
+	case c.admitted > 0 && p.inFlight.Load() >= int64(p.config.Limits.Requests):
+		return false
+	case r.isLarge() && !p.largeInFlight.admit(c):
+		return false
+	case c.admitted == 0 && c.unsent == 0 && (priority != tcp.Bulk || !r.hasUnboundedAnswer()):
+		// Every client may have one small answer, whoever holds the memory for answers.
+		return true
+	}
+	return p.output.admit(c)
+}
+
+// countInFlight counts a request that the node has got (sign 1), or no longer has (sign -1).
+func (p *Port) countInFlight(r *asked, sign int) {
+	p.inFlight.Add(int64(sign))
+	if r.isLarge() {
+		p.largeInFlight.add(sign * r.bytes)
+	}
+}
+
+// resume has the loop try a request again that was held back. The caller holds mu.
+func (c *connection) resume() {
+	if c.isHeldBack {
+		c.isHeldBack = false
+		c.link.Resume()
+	}
+}
+
+// hasRoom reports whether the reader may read more requests. The caller holds mu.
+func (c *connection) hasRoom() bool {
+	return len(c.under)-c.admitted < queuedRequestsMax && c.queuedBytes <= smallRequestBytesMax
+}
+
+// awaitRoom waits until the reader may read more requests, or the connection is over. The node has
+// then got any large request, so its read slot is free.
+func (c *connection) awaitRoom() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for !c.hasRoom() && !c.isOver() {
+		c.sent.Wait()
+	}
+	c.releaseReadSlot()
+}
+
+// acquireReadSlot waits until the reader may read a large request, and reports false if the
+// connection is over first.
+func (c *connection) acquireReadSlot() bool {
+	c.awaitsReadSlot.Store(true)
+	defer c.awaitsReadSlot.Store(false)
+	select {
+	case c.port.readSlots <- struct{}{}:
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		c.readSlotSince = time.Now()
+		return true
+	case <-c.dead:
+		return false
+	}
+}
+
+// releaseReadSlot frees the connection's read slot, if it has one. The caller holds mu.
+func (c *connection) releaseReadSlot() {
+	if !c.readSlotSince.IsZero() {
+		c.readSlotSince = time.Time{}
+		<-c.port.readSlots
+	}
+}

@@ -1,0 +1,79 @@
+package zkport
+
+import (
+	"crypto/sha1"
+	"crypto/subtle"
+	"encoding/base64"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// digestOf returns user:digest for user:password, as an ACL names the user.
+func digestOf(login string) string {
+	user, _, _ := strings.Cut(login, ":")
+	sum := sha1.Sum([]byte(login))
+	return user + ":" + base64.StdEncoding.EncodeToString(sum[:])
+}
+
+// isSameDigest compares two digests in a time that does not depend on where they differ.
+func isSameDigest(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
+
+// IsSuperuser reports whether user:password is the login of Config.SuperDigest.
+func (p *Port) IsSuperuser(login string) bool {
+	return isSameDigest(digestOf(login), p.config.SuperDigest)
+}
+
+// OwnsRoot reports whether the ACL of the root znode gives all permissions to the digest of
+// user:password. An entry for world:anyone does not count, because it proves nothing.
+func (p *Port) OwnsRoot(login string) bool {
+	var acl []tree.ACL
+	p.look(func(s server) {
+		if replica, ok := protocols.As[protocols.Replica](s); ok {
+			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
+			acl = replica.Replicated().(*tree.Tree).Read(0, root).ACL
+		}
+	})
+	return slices.ContainsFunc(acl, func(entry tree.ACL) bool {
+		return entry.Permissions&tree.All == tree.All && entry.Identity.Scheme == "digest" && isSameDigest(entry.Identity.ID, digestOf(login))
+	})
+}
+
+// errAwaitsRestore ends a connection while Config.AcceptsClients says no.
+var errAwaitsRestore = dropFor(reasonAwaitsRestore, "the server accepts no clients until a backup has been restored")
+
+// recordLogin records identities that the client has proved on this connection. Only the reader calls it.
+func (c *connection) recordLogin(proved []tree.Identity) {
+	c.loggedIn = c.loggedIn || slices.ContainsFunc(proved, func(who tree.Identity) bool { return slices.Contains(c.port.config.RequireAuth, who.Scheme) })
+}
+
+// lacksLogin reports whether a request must be refused because of Config.RequireAuth. As in
+// ZooKeeper, that includes pings, and a login ends with its connection.
+func (c *connection) lacksLogin(op tree.Op) bool {
+	return len(c.port.config.RequireAuth) > 0 && !c.loggedIn && op != tree.Authenticate
+}
+
+// refuseWithoutLogin delivers the earlier calls of a batch, and then a ping in the place of the refused
+// request, so that the refusal is answered in its turn. It reads nothing more, and returns when the
+// writer has sent the refusal and closed the connection. As in ZooKeeper, the session lasts until its
+// timeout, so that its owner can reconnect and log in.
+func (c *connection) refuseWithoutLogin(calls []protocols.Message, earlier []asked, bytes int, refused asked) error {
+	refused.code = tree.AuthRequired
+	ping := zookeeper.Call{Xid: refused.xid, Operation: tree.Operation{Op: zookeeper.Ping}}
+	c.deliver(append(calls, ping), append(earlier, refused), bytes+refused.bytes)
+	<-c.dead
+	return nil
+}
+
+// AuditAdmin records a request at the admin address in the audit log, if there is one.
+func (p *Port) AuditAdmin(user, address, operation, result string) {
+	if p.config.Audit == nil {
+		return
+	}
+	a := &auditor{who: []field{{"user", user}, {"ip", address}}}
+	a.line(result, field{"operation", operation})
+	p.record(a)
+}

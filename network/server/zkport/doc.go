@@ -1,0 +1,47 @@
+// Package zkport is the port of a real node that ZooKeeper's clients connect to.
+// Package jute interprets their bytes; the node, for which a connection is a peer
+// (tcp.Client), handles their requests.
+//
+// # A connection
+//
+//	client ──bytes──→ reader ──Hello, Calls──→ mailbox of the node
+//	client ←─bytes─── writer ←─Welcome, Answers, Events, Bye── Send, by the node's loop
+//
+// The reader passes on everything that has arrived at once, and the writer sends
+// everything waiting in one system call. The first four bytes may instead be a command
+// word, which is answered in text (words.go), or the beginning of TLS. The port speaks
+// no other protocol.
+//
+// A malformed request is answered in its turn, as ZooKeeper does: the node gets a ping in
+// its place, and the answer carries the error.
+//
+// If a login is required (Config.RequireAuth), any other request before it is answered
+// with the error -124, and the connection is closed.
+//
+// # Bounds
+//
+// One client's load must not cost another its session. So the server slows clients down instead of
+// dropping them, and answers each connection in order; only heartbeats may overtake a slow request.
+//
+//   - Time. Connections take turns at the node (tcp.Admission). Pings go first, then cheap requests,
+//     then large requests and expensive reads, such as a list of thousands of children.
+//   - Requests. A connection is not read further while many of its requests wait. Only a few large
+//     requests are read ahead, and only a few megabytes of them are replicated at once (admission.go).
+//   - Answers. A client's requests wait while it has too much to read. If all clients together have
+//     too much, each gets one small answer at a time. Equal large answers share their memory
+//     (shared.go), and a node's data is written from the tree.
+//   - Sessions. The port keeps the session of a client whose requests wait, and answers its
+//     heartbeats as far as it has read them (housekeeping.go).
+//   - Clients that stop reading. One that accepts no bytes for its session timeout is dropped. That
+//     happens after Limits.Silence if other clients wait for the memory of answers. A client that reads
+//     is dropped only if watch events, which cannot wait, take four times Limits.Queue.
+//   - Connections. Those that have sent nothing count too, and are the first to make room.
+//
+// Every client that the server drops or refuses is counted by reason, and logged at a bounded rate
+// (drops.go, quorumlab_clients_dropped_total). So is every session that expires, at the leader
+// (quorumlab_sessions_expired_total).
+//
+// # The other end
+//
+// An Application runs a node of the lab as a client of such ports, and a Caller puts load on them.
+package zkport

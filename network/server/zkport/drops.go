@@ -1,0 +1,159 @@
+package zkport
+
+import (
+	"errors"
+	"log/slog"
+	"maps"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/zookeeper"
+)
+
+// The reasons for which the port drops or refuses a client. The node has more (zookeeper.Reasons).
+const (
+	reasonConnectionLimit zookeeper.Reason = "too_many_connections"
+	reasonAddressLimit    zookeeper.Reason = "too_many_connections_from_address"
+	reasonConnectTimeout  zookeeper.Reason = "connect_timeout"
+	reasonTLSFailed       zookeeper.Reason = "tls_failed"
+	reasonMalformed       zookeeper.Reason = "malformed_request"
+	reasonPacketTooLarge  zookeeper.Reason = "packet_too_large"
+	reasonNotReading      zookeeper.Reason = "not_reading"
+	reasonOutputLimit     zookeeper.Reason = "output_memory_limit"
+	reasonAuthRequired    zookeeper.Reason = "login_required"
+	reasonAwaitsRestore   zookeeper.Reason = "awaiting_restore"
+	reasonNotRunning      zookeeper.Reason = "server_not_running"
+)
+
+var portReasons = []zookeeper.Reason{
+	reasonConnectionLimit, reasonAddressLimit, reasonConnectTimeout, reasonTLSFailed, reasonMalformed, reasonPacketTooLarge,
+	reasonNotReading, reasonOutputLimit, reasonAuthRequired, reasonAwaitsRestore, reasonNotRunning,
+}
+
+// dropError ends a connection by the server's decision. Any other error means that the client or the
+// network ended it.
+type dropError struct {
+	reason zookeeper.Reason
+	// detail says more for people, or is "".
+	detail string
+}
+
+func dropFor(reason zookeeper.Reason, detail string) error { return &dropError{reason, detail} }
+
+func (e *dropError) Error() string { return string(e.reason) + ": " + e.detail }
+
+// The maximum number of log lines in 5 s: for each reason to drop a client, and for expired sessions.
+const (
+	dropLinesMax   = 20
+	expiryLinesMax = 100
+)
+
+// eventCounter counts all events of one kind, and logs some of them.
+type eventCounter struct {
+	count atomic.Int64
+	log   *tcp.LimitedLog
+}
+
+func (e *eventCounter) record(attributes ...any) {
+	e.count.Add(1)
+	e.log.Log(attributes...)
+}
+
+// dropCounters counts dropped clients by reason.
+type dropCounters struct {
+	log      *slog.Logger
+	mu       sync.Mutex
+	byReason map[zookeeper.Reason]*eventCounter
+}
+
+// newDropCounters returns counters for all known reasons, so that their metrics exist from the start.
+func newDropCounters(log *slog.Logger) *dropCounters {
+	d := &dropCounters{log: log, byReason: map[zookeeper.Reason]*eventCounter{}}
+	for _, reason := range slices.Concat(portReasons, zookeeper.Reasons()) {
+		d.counter(reason)
+	}
+	return d
+}
+
+func (d *dropCounters) counter(reason zookeeper.Reason) *eventCounter {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.byReason[reason] == nil {
+		level := slog.LevelWarn
+		if reason == zookeeper.ReasonSessionExpired || reason == zookeeper.ReasonSessionMoved || reason == reasonNotRunning {
+			level = slog.LevelInfo
+		}
+		d.byReason[reason] = &eventCounter{log: tcp.NewLimitedLog(d.log.With("reason", reason), level, "the server dropped a client", dropLinesMax)}
+	}
+	return d.byReason[reason]
+}
+
+func (d *dropCounters) all() map[zookeeper.Reason]*eventCounter {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return maps.Clone(d.byReason)
+}
+
+func (d *dropCounters) total() (total int64) {
+	for _, counter := range d.all() {
+		total += counter.count.Load()
+	}
+	return total
+}
+
+// reportEnd logs and counts the end of a connection. A Bye from the node explains it better than what
+// happened to the socket afterwards.
+func (c *connection) reportEnd(why error) {
+	c.mu.Lock()
+	session, bye := c.session, c.byeReason
+	c.mu.Unlock()
+	drop, isDrop := errors.AsType[*dropError](why)
+	if bye != "" {
+		drop, isDrop = &dropError{reason: bye}, bye != zookeeper.ReasonSessionClosed
+	}
+	if !isDrop {
+		if why != nil {
+			c.port.log.Debug("a client's connection ends", "address", c.socket.RemoteAddr().String(), "error", why)
+		}
+		return
+	}
+	attributes := []any{"address", c.socket.RemoteAddr().String()}
+	if session != 0 {
+		attributes = append(attributes, "session", zookeeper.SessionID(session).String())
+	}
+	if drop.detail != "" {
+		attributes = append(attributes, "detail", drop.detail)
+	}
+	c.port.drops.counter(drop.reason).record(attributes...)
+}
+
+// Observe logs and counts the sessions that expire. It is to be called after every step of the node.
+func (p *Port) Observe(step tcp.Step) {
+	for _, effect := range step.Effects {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == zookeeper.SessionExpired {
+			p.expiries.record("session", zookeeper.SessionID(note.Term).String(), "ephemerals", note.Value)
+		}
+	}
+}
+
+// Counters reports the port's own counters for Prometheus. A label is given as its name and its value.
+func (p *Port) Counters(report func(name, help string, value float64, label ...string)) {
+	report("quorumlab_sessions_expired_total", "Sessions that expired while this server was the leader.", float64(p.expiries.count.Load()))
+	drops := p.drops.all()
+	for _, reason := range slices.Sorted(maps.Keys(drops)) {
+		report("quorumlab_clients_dropped_total", "Client connections that the server closed or refused, by reason.",
+			float64(drops[reason].count.Load()), "reason", string(reason))
+	}
+}
+
+// flushLogs logs how many lines were left out since the last such summary.
+func (p *Port) flushLogs() {
+	p.expiries.log.Flush()
+	p.acceptErrors.Flush()
+	for _, counter := range p.drops.all() {
+		counter.log.Flush()
+	}
+}

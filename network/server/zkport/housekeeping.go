@@ -1,0 +1,118 @@
+package zkport
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/protocols/zookeeper/tree"
+)
+
+// outputHardLimitFactor is the multiple of Limits.Queue at which even clients that read are dropped.
+// Only watch events can take that much memory, because holding back requests does not stop them.
+const outputHardLimitFactor = 4
+
+// checkInterval is how often connections are checked, and how often a blocked write is retried.
+func (l *Limits) checkInterval() time.Duration { return l.Silence / 8 }
+
+// runHousekeeping checks all connections periodically, until the port is closed.
+func (p *Port) runHousekeeping() {
+	ticker := time.NewTicker(p.config.Limits.checkInterval())
+	defer ticker.Stop()
+	for {
+		select {
+		case <-p.stopped:
+			return
+		case <-ticker.C:
+		}
+		connections, now := p.connections(), time.Now()
+		var backlogged []*connection
+		for _, c := range connections {
+			if c.checkBacklog(now) {
+				backlogged = append(backlogged, c)
+			}
+		}
+		// A client trusts its session while it hears the server. So the node must be running: it is the
+		// node that disconnects clients when it loses its leader.
+		if len(backlogged) > 0 && p.look(func(server) {}) {
+			for _, c := range backlogged {
+				c.answerQueuedHeartbeats(now)
+			}
+		}
+		if p.output.isExhausted() {
+			p.reclaimOutput(connections, now)
+		}
+	}
+}
+
+// checkBacklog keeps the session of a client whose requests wait, because its pings wait behind them.
+// A client that has stopped reading gets no such help. It also takes the read slot away from a client
+// that is slow to send its request, or to read the answers before it. It reports whether it kept the session.
+func (c *connection) checkBacklog(now time.Time) (isBacklogged bool) {
+	interval := c.port.config.Limits.checkInterval()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.session == 0 || c.givenUp {
+		return false
+	}
+	hasQueued := c.admitted < len(c.under)
+	waits := c.awaitsReadSlot.Load() || hasQueued && now.Sub(c.under[c.admitted].at) >= interval
+	if isBacklogged = waits && c.socket.stalledFor(now) < 4*interval; isBacklogged {
+		c.link.DeliverAhead(zookeeper.Backlogged{})
+	}
+	if now.Sub(c.readSlotSince) >= readSlotTimeout && (!hasQueued || c.unsent > 0) {
+		c.releaseReadSlot()
+	}
+	return isBacklogged
+}
+
+// answerQueuedHeartbeats answers the heartbeats that have waited long behind a request that is held
+// back, so that the client library does not give up the connection. A client sends one after a third
+// of its session timeout, and gives up after another third. The node's own answer is discarded later.
+func (c *connection) answerQueuedHeartbeats(now time.Time) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.givenUp || c.unsent > 0 { // The client hears the server anyway.
+		return
+	}
+	waitMax := time.Duration(c.timeout) * time.Millisecond / 12
+	for i := c.admitted; i < len(c.under); i++ {
+		r := &c.under[i]
+		if r.op != zookeeper.Ping || r.xid != zookeeper.HeartbeatXid || r.code != tree.OK || r.isAnswered || now.Sub(r.at) < waitMax {
+			continue
+		}
+		r.isAnswered = true
+		c.enqueue(reply{zookeeper.Answer{Xid: r.xid, Zxid: c.figures.lastZxid, Result: tree.Result{Op: r.op}}, new(*r)})
+		c.Ring()
+	}
+}
+
+// reclaimOutput frees memory for answers when there is none left. If anybody waits for it, the clients
+// that have stopped reading are dropped before their session timeout. Beyond the hard limit, so are the
+// clients for which most is queued.
+func (p *Port) reclaimOutput(connections []*connection, now time.Time) {
+	excess := p.output.used.Load() - outputHardLimitFactor*p.output.limit
+	if excess < 0 && !p.output.hasWaiters() {
+		return
+	}
+	queued := map[*connection]int64{}
+	for _, c := range connections {
+		c.mu.Lock()
+		queued[c] = int64(c.own)
+		c.mu.Unlock()
+		if c.socket.stalledFor(now) >= p.config.Limits.Silence {
+			excess -= queued[c]
+			delete(queued, c)
+			c.end(dropFor(reasonOutputLimit, "it accepts no bytes, and other clients need the memory of its answers"))
+		}
+	}
+	slices.SortFunc(connections, func(a, b *connection) int { return cmp.Compare(queued[b], queued[a]) })
+	for _, c := range connections {
+		if excess < 0 || queued[c] == 0 {
+			return
+		}
+		excess -= queued[c]
+		c.end(dropFor(reasonOutputLimit, "it reads watch events more slowly than they occur"))
+	}
+}

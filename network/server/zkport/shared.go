@@ -1,0 +1,97 @@
+package zkport
+
+import (
+	"bytes"
+	"hash/maphash"
+	"slices"
+	"sync"
+)
+
+// The clients of a herd request the same thing. They share the memory of a large answer, and the work
+// of a report on the server.
+
+// sharedBodies holds the large answers that are being written, each of them once.
+type sharedBodies struct {
+	// budget counts the bytes of the bodies.
+	budget *budget
+	seed   maphash.Seed
+
+	mu     sync.Mutex
+	byHash map[uint64]*sharedBody
+}
+
+// sharedBody is a large answer without the header that differs between clients.
+type sharedBody struct {
+	bytes []byte
+	hash  uint64
+	// writers is the number of connections that are writing it.
+	writers int
+}
+
+// acquire returns a body with a copy of the content. The caller must release it.
+func (s *sharedBodies) acquire(content []byte) *sharedBody {
+	hash := maphash.Bytes(s.seed, content)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	body := s.byHash[hash]
+	if body == nil || !bytes.Equal(body.bytes, content) {
+		body = &sharedBody{bytes: slices.Clone(content), hash: hash}
+		s.byHash[hash] = body
+		s.budget.add(len(content))
+	}
+	body.writers++
+	return body
+}
+
+func (s *sharedBodies) release(body *sharedBody) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if body.writers--; body.writers > 0 {
+		return
+	}
+	if s.byHash[body.hash] == body {
+		delete(s.byHash, body.hash)
+	}
+	s.budget.add(-len(body.bytes))
+}
+
+// coalescer computes a value for one caller at a time. All callers that were waiting when a
+// computation began share its result, so none gets a value that is older than its call.
+type coalescer[T any] struct {
+	mu sync.Mutex
+	// current is the computation that began last, or nil if it is done.
+	current *computation[T]
+	// next is the computation that has callers and has not begun, or nil.
+	next *computation[T]
+}
+
+type computation[T any] struct {
+	// done is closed when value is set.
+	done  chan struct{}
+	value T
+}
+
+// get returns the result of compute, or of the function that a concurrent caller gave.
+func (c *coalescer[T]) get(compute func() T) T {
+	c.mu.Lock()
+	if shared := c.next; shared != nil {
+		c.mu.Unlock()
+		<-shared.done
+		return shared.value
+	}
+	own := &computation[T]{done: make(chan struct{})}
+	defer close(own.done)
+	if previous := c.current; previous != nil {
+		c.next = own
+		c.mu.Unlock()
+		<-previous.done
+		c.mu.Lock()
+	}
+	c.current, c.next = own, nil
+	c.mu.Unlock()
+	own.value = compute()
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.current = nil
+	return own.value
+}

@@ -1,0 +1,53 @@
+package zkport
+
+import (
+	"errors"
+	"net"
+	"os"
+	"sync/atomic"
+	"time"
+)
+
+// socket is an accepted connection whose writes fail only if the client accepts no bytes at all for a
+// timeout, however slowly it reads. It lies below TLS, which cannot continue a write that timed out.
+type socket struct {
+	net.Conn
+	// retryInterval is how often a blocked write is retried. The kernel wakes a writer only when a
+	// third of the send buffer is free, so only a retry notices the progress of a slow reader.
+	retryInterval time.Duration
+	// timeout is how long the client may accept no bytes, as a time.Duration.
+	timeout atomic.Int64
+	// stalledSince is when the client last accepted bytes of a blocked write, or nil if none is blocked.
+	stalledSince atomic.Pointer[time.Time]
+}
+
+// Write implements net.Conn.
+func (s *socket) Write(bytes []byte) (written int, err error) {
+	var progress time.Time
+	for now := time.Now(); ; {
+		s.SetWriteDeadline(now.Add(s.retryInterval))
+		n, err := s.Conn.Write(bytes[written:])
+		if written += n; !errors.Is(err, os.ErrDeadlineExceeded) {
+			if !progress.IsZero() {
+				s.stalledSince.Store(nil)
+			}
+			return written, err
+		}
+		now = time.Now()
+		if n > 0 || progress.IsZero() {
+			progress = now
+			s.stalledSince.Store(new(now))
+		}
+		if timeout := time.Duration(s.timeout.Load()); now.Sub(progress) >= timeout {
+			return written, dropFor(reasonNotReading, "it accepted no bytes for "+timeout.String())
+		}
+	}
+}
+
+// stalledFor returns for how long the client has accepted none of the bytes that wait for it.
+func (s *socket) stalledFor(now time.Time) time.Duration {
+	if since := s.stalledSince.Load(); since != nil {
+		return now.Sub(*since)
+	}
+	return 0
+}

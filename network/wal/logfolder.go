@@ -1,0 +1,120 @@
+package wal
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// The segments of the log may be in a folder of their own (Options.LogDir). Everything else stays in
+// the store's folder, so that the count of synced frames there exposes a log that is incomplete or
+// outdated. Once the log has begun elsewhere, a file in the store's folder says where. A store
+// therefore never mistakes a changed setting or an unmounted disk for an empty log.
+
+// logLocationName is the file that names the folder of the log.
+const logLocationName = "location-of-log"
+
+// ErrLogMisplaced means that the log is not in the folder that the options name. Nothing was changed.
+var ErrLogMisplaced = errors.New("the log is not where the configuration says")
+
+// logDir returns the folder of the segments.
+func (s *Store) logDir() string { return cmp.Or(s.options.LogDir, s.dir) }
+
+func isSegmentName(name string) bool { return strings.HasPrefix(name, "log-") }
+
+// hasSegments reports whether a folder, which need not exist, holds a part of a log.
+func (s *Store) hasSegments(folder string) (bool, error) {
+	names, err := s.fs.List(folder)
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return slices.ContainsFunc(names, isSegmentName), err
+}
+
+// readLogLocation returns the folder in which the log was last kept, and whether that was a folder of its own.
+func (s *Store) readLogLocation() (folder string, separate bool, err error) {
+	names, err := s.fs.List(s.dir)
+	if !slices.Contains(names, logLocationName) {
+		if errors.Is(err, fs.ErrNotExist) {
+			err = nil
+		}
+		return s.dir, false, err
+	}
+	file, err := s.fs.Open(s.path(logLocationName))
+	if err != nil {
+		return "", true, err
+	}
+	text, err := io.ReadAll(io.NewSectionReader(file, 0, 4096))
+	return strings.TrimSpace(string(text)), true, errors.Join(err, file.Close())
+}
+
+// checkLogLocation returns ErrLogMisplaced unless the log is in logDir, or has never begun.
+func (s *Store) checkLogLocation() error {
+	last, separate, err := s.readLogLocation()
+	if err != nil || !separate && s.options.LogDir == "" {
+		return err
+	}
+	inOwn, errOwn := s.hasSegments(s.dir)
+	inPlace, errPlace := s.hasSegments(s.logDir())
+	move := func(from string) string {
+		return fmt.Sprintf("mkdir -p '%[2]s' && mv '%[1]s'/log-* '%[2]s'", from, s.logDir())
+	}
+	switch err := errors.Join(errOwn, errPlace); {
+	case err != nil:
+		return err
+	case inOwn && s.options.LogDir != "":
+		return fmt.Errorf("%w: it is in %s, not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
+			ErrLogMisplaced, s.dir, s.logDir(), move(s.dir))
+	case !separate || inPlace:
+		return nil
+	case last == absolute(s.logDir()):
+		return fmt.Errorf("%w: %s is empty or missing\n  hint: mount the disk of dataLogDir (dataLog in YAML). If that is lost for good: %s", ErrLogMisplaced, last, Advice)
+	}
+	return fmt.Errorf("%w: it was in %s, and is not in %s\n  hint: undo the change of dataLogDir (dataLog in YAML), or move the log while the node is stopped: %s",
+		ErrLogMisplaced, last, s.logDir(), move(last))
+}
+
+func absolute(folder string) string {
+	if path, err := filepath.Abs(folder); err == nil {
+		return path
+	}
+	return folder
+}
+
+// recordLogLocation updates the file that names the folder of the log. The caller must have synced a
+// segment there, or else a crash would leave a store that refuses to start.
+func (s *Store) recordLogLocation() error {
+	last, separate, err := s.readLogLocation()
+	switch {
+	case err != nil:
+		return err
+	case s.options.LogDir == "" && separate:
+		return errors.Join(s.fs.Remove(s.path(logLocationName)), s.fs.SyncFolder(s.dir))
+	case s.options.LogDir == "", separate && last == absolute(s.logDir()):
+		return nil
+	}
+	if err := s.replaceFile(logLocationName, []byte(absolute(s.logDir())+"\n")); err != nil {
+		return err
+	}
+	return s.fs.SyncFolder(s.dir)
+}
+
+// Check reports whether the store has a log, and returns the error for which Label would refuse the
+// folders. It creates, locks and changes nothing, so it may run beside the node that owns them.
+func (s *Store) Check() (hasLog bool, err error) {
+	for _, folder := range []string{s.dir, s.logDir()} {
+		if hasLog, err = s.hasSegments(folder); err != nil {
+			return false, s.named(describeFolderError(folder, err))
+		}
+	}
+	if err := s.checkLogLocation(); err != nil {
+		return hasLog, s.named(err)
+	}
+	_, err = s.findLabel()
+	return hasLog, err
+}

@@ -1,0 +1,207 @@
+package wal
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"sync"
+	"time"
+)
+
+// DefaultFsyncWarning is the default of ZooKeeper's fsync.warningthresholdms.
+const DefaultFsyncWarning = time.Second
+
+// warningInterval is the minimum time between two warnings about a slow disk.
+const warningInterval = 10 * time.Second
+
+// Monitor measures how long a store has been waiting for the file system, and logs when that is
+// too long. It times every fsync, and every write that leads up to one, because a disk that hangs
+// may block either. Its methods never wait for the disk. Successive stores may share a Monitor.
+type Monitor struct {
+	threshold time.Duration
+	log       *slog.Logger
+
+	mu       sync.Mutex
+	inFlight map[*fileCall]struct{}
+	// slowCalls counts the calls that have exceeded the threshold.
+	slowCalls uint64
+	// lastWarning is when a slow call was last logged.
+	lastWarning time.Time
+}
+
+// fileCall is a call to the file system that has not returned.
+type fileCall struct {
+	file  string
+	start time.Time
+	// counted is true if slowCalls includes this call.
+	counted bool
+	// logged is true if the log has called this one stalled, and so must report its end.
+	logged bool
+}
+
+// DiskStats is what a Monitor knows at one instant.
+type DiskStats struct {
+	// Outstanding is the age of the oldest call that has not returned, or 0 if there is none.
+	Outstanding time.Duration
+	// File is the file or folder of that call.
+	File string
+	// Stalled is true if Outstanding has reached the warning threshold.
+	Stalled bool
+	// SlowCalls counts the calls that have reached the warning threshold so far.
+	SlowCalls uint64
+}
+
+// Describe says in one sentence what the disk is waiting for.
+func (s DiskStats) Describe() string {
+	return fmt.Sprintf("the disk is stalled: an fsync of %s has been outstanding for %v", s.File, s.Outstanding.Round(100*time.Millisecond))
+}
+
+// NewMonitor returns a Monitor that warns about calls that take as long as the threshold.
+// A threshold of 0 stands for DefaultFsyncWarning.
+func NewMonitor(threshold time.Duration, log *slog.Logger) *Monitor {
+	return &Monitor{threshold: cmp.Or(threshold, DefaultFsyncWarning), log: log, inFlight: map[*fileCall]struct{}{}}
+}
+
+// Run logs stalled calls while they last, until the context ends.
+func (m *Monitor) Run(ctx context.Context) {
+	ticker := time.NewTicker(max(m.threshold/4, 10*time.Millisecond))
+	defer ticker.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-ticker.C:
+			m.warnIfStalled()
+		}
+	}
+}
+
+// Stats returns the current state of the disk. A nil Monitor reports an idle disk.
+func (m *Monitor) Stats() DiskStats {
+	if m == nil {
+		return DiskStats{}
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, stats := m.oldestCall()
+	return stats
+}
+
+// oldestCall returns the call that has been in flight longest, or nil. The caller holds the lock.
+func (m *Monitor) oldestCall() (oldest *fileCall, stats DiskStats) {
+	for call := range m.inFlight {
+		age := time.Since(call.start)
+		slow := m.countIfSlow(call, age)
+		if oldest == nil || age > stats.Outstanding {
+			oldest, stats = call, DiskStats{Outstanding: age, File: call.file, Stalled: slow}
+		}
+	}
+	stats.SlowCalls = m.slowCalls
+	return oldest, stats
+}
+
+// countIfSlow reports whether a call is slow, and counts it once. The caller holds the lock.
+func (m *Monitor) countIfSlow(call *fileCall, age time.Duration) bool {
+	if age >= m.threshold && !call.counted {
+		call.counted = true
+		m.slowCalls++
+	}
+	return call.counted
+}
+
+// takeWarning reports whether a warning may be logged now, and if so starts the next interval.
+// The caller holds the lock.
+func (m *Monitor) takeWarning() bool {
+	if time.Since(m.lastWarning) < warningInterval {
+		return false
+	}
+	m.lastWarning = time.Now()
+	return true
+}
+
+func (m *Monitor) warnIfStalled() {
+	m.mu.Lock()
+	call, stats := m.oldestCall()
+	warn := stats.Stalled && m.takeWarning()
+	if warn {
+		call.logged = true
+	}
+	m.mu.Unlock()
+	if warn { // The log may be on the disk that hangs, so it is written without the lock.
+		m.log.Warn("an fsync is stalled: the node cannot acknowledge writes until it returns",
+			"file", stats.File, "outstanding", stats.Outstanding.Round(time.Millisecond), "slow_fsyncs", stats.SlowCalls,
+			"hint", "check the device (dmesg, iostat -x), and give the log a disk of its own")
+	}
+}
+
+// measure times a call that concerns a file. A nil Monitor only makes the call.
+func (m *Monitor) measure(file string, do func() error) error {
+	if m == nil {
+		return do()
+	}
+	call := &fileCall{file: file, start: time.Now()}
+	m.mu.Lock()
+	m.inFlight[call] = struct{}{}
+	m.mu.Unlock()
+
+	err := do()
+
+	took := time.Since(call.start)
+	m.mu.Lock()
+	delete(m.inFlight, call)
+	warn := m.countIfSlow(call, took) && (call.logged || m.takeWarning())
+	slowCalls := m.slowCalls
+	m.mu.Unlock()
+	if warn {
+		m.log.Warn("a slow fsync has returned", "file", file, "took", took.Round(time.Millisecond), "slow_fsyncs", slowCalls)
+	}
+	return err
+}
+
+// monitoredFS is a file system whose writes a Monitor measures.
+type monitoredFS struct {
+	FS
+	monitor *Monitor
+}
+
+func (f monitoredFS) Create(name string) (File, error) { return f.openWith(f.FS.Create, name) }
+
+func (f monitoredFS) Open(name string) (File, error) { return f.openWith(f.FS.Open, name) }
+
+func (f monitoredFS) openWith(open func(string) (File, error), name string) (File, error) {
+	var file File
+	err := f.monitor.measure(name, func() (err error) {
+		file, err = open(name)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return monitoredFile{File: file, name: name, monitor: f.monitor}, nil
+}
+
+func (f monitoredFS) Rename(old, name string) error {
+	return f.monitor.measure(name, func() error { return f.FS.Rename(old, name) })
+}
+
+func (f monitoredFS) SyncFolder(name string) error {
+	return f.monitor.measure(name, func() error { return f.FS.SyncFolder(name) })
+}
+
+// monitoredFile is a file whose writes a Monitor measures.
+type monitoredFile struct {
+	File
+	name    string
+	monitor *Monitor
+}
+
+func (f monitoredFile) WriteAt(b []byte, offset int64) (n int, err error) {
+	err = f.monitor.measure(f.name, func() (err error) {
+		n, err = f.File.WriteAt(b, offset)
+		return err
+	})
+	return n, err
+}
+
+func (f monitoredFile) Sync() error { return f.monitor.measure(f.name, f.File.Sync) }

@@ -1,0 +1,210 @@
+package wal_test
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/cockroachdb/pebble/v2/vfs"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// rottable returns a file system on which a node wrote a good deal, in files of
+// every kind, and what its disk holds. It was killed, not closed.
+func rottable(t *testing.T) (*vfs.MemFS, *model, protocols.Disk) {
+	memory := vfs.NewCrashableMem()
+	store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{memory}, SegmentBytes: 64 << 10})
+	m := &model{}
+	for n := range uint64(150) {
+		m.mark++
+		p := protocols.Persist{Mark: m.mark, Writes: []protocols.Write{
+			protocols.Append{Record: Entry{Number: n, Text: text(600, n)}},
+			protocols.SetMeta{Meta: Entry{Number: n, Text: "meta"}},
+		}}
+		switch n {
+		case 30, 100:
+			p.Writes = append(p.Writes, protocols.SaveSnapshot{Snapshot: Entry{Number: n, Text: text(300<<10, n)}})
+		case 60:
+			p.Writes = append(p.Writes, cutHead(20))
+		case 120:
+			p.Writes = append(p.Writes, protocols.CutTail{From: 110})
+		}
+		m.writes = append(m.writes, p.Writes...)
+		store.Persist(p)
+		if err := l.await(p.Mark); err != nil {
+			t.Fatal(err)
+		}
+	}
+	killed := memory.CrashClone(vfs.CrashCloneCfg{UnsyncedDataPercent: 100, RNG: rand.New(rand.NewPCG(0, 0))})
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	store, _, disk := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{killed.CrashClone(vfs.CrashCloneCfg{})}})
+	if m.prefix(disk, len(m.writes)) < 0 {
+		t.Fatal("what is to rot is not what was written")
+	}
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return killed, m, disk
+}
+
+// flip changes one bit of one of the node's files, and says which.
+func flip(t *testing.T, fs *vfs.MemFS, r *rand.Rand) string {
+	names, err := fs.List("/node")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for {
+		name := "/node/" + names[r.IntN(len(names))]
+		file, err := fs.OpenReadWrite(name, vfs.WriteCategoryUnspecified)
+		if err != nil {
+			t.Fatal(err)
+		}
+		content, err := io.ReadAll(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(content) == 0 {
+			continue
+		}
+		at, bit := r.IntN(len(content)), r.IntN(8)
+		if _, err := file.WriteAt([]byte{content[at] ^ 1<<bit}, int64(at)); err != nil {
+			t.Fatal(err)
+		}
+		if err := file.Close(); err != nil {
+			t.Fatal(err)
+		}
+		return fmt.Sprintf("bit %d of byte %d of %d of %s", bit, at, len(content), name)
+	}
+}
+
+// TestRotIsNeverTakenForTruth flips one bit of a killed node's files, anywhere.
+// The store is refused, or tells what is damaged, or holds what was written.
+func TestRotIsNeverTakenForTruth(t *testing.T) {
+	killed, _, disk := rottable(t)
+	options := wal.Options{Codec: recordCodec(t), Identity: "1"}
+	r := rand.New(rand.NewPCG(1, 2))
+	const flips = 300
+	outcomes := map[string]int{}
+	for range flips {
+		fs := killed.CrashClone(vfs.CrashCloneCfg{})
+		what := flip(t, fs, r)
+		options.FS = inMemory{fs}
+		told := ""
+		options.Damaged = func(file, _ string) { told += file + " " }
+		store := wal.New("/node", options)
+		got, err := store.Recover(func(uint64, error) {})
+		switch {
+		case err != nil:
+			outcomes["refused"]++
+			continue
+		case told != "" && !strings.HasSuffix(what, " "+strings.TrimSpace(told)):
+			t.Fatalf("%s: told is %q", what, told)
+		case same(disk, got):
+			outcomes["unharmed"]++
+		case got.Unreadable() == "":
+			t.Fatalf("%s: %s, and was taken for truth", what, difference(disk, got))
+		default:
+			outcomes["damaged"]++
+			checkDamage(t, what, disk, got)
+			if told == "" {
+				t.Fatalf("%s: the file is not told", what)
+			}
+		}
+		if err := store.Close(); err != nil {
+			t.Fatalf("%s: %v", what, err)
+		}
+		// The damage is still known, and does not spread.
+		store = wal.New("/node", options)
+		again, err := store.Recover(func(uint64, error) {})
+		if err != nil || !same(got, again) {
+			t.Fatalf("%s: at the next start: %v, %s", what, err, difference(got, again))
+		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+	t.Log(outcomes)
+	for _, outcome := range []string{"unharmed", "damaged"} {
+		if outcomes[outcome] == 0 {
+			t.Errorf("no flip left the store %s", outcome)
+		}
+	}
+}
+
+// checkDamage checks that what is not damaged is what was written.
+func checkDamage(t *testing.T, what string, want, got protocols.Disk) {
+	if got.MetaDamaged && got.SnapshotDamaged && len(got.Log) == 0 {
+		return // all of it
+	}
+	if got.First != want.First || len(got.Log) != len(want.Log) {
+		t.Fatalf("%s: %s", what, difference(want, got))
+	}
+	for i, record := range got.Log {
+		if record != nil && record != want.Log[i] {
+			t.Fatalf("%s: record %d is another", what, got.First+uint64(i))
+		}
+	}
+	if !got.MetaDamaged && got.Meta != want.Meta || !got.SnapshotDamaged && got.Snapshot != want.Snapshot {
+		t.Fatalf("%s: %s", what, difference(want, got))
+	}
+}
+
+func difference(want, got protocols.Disk) string {
+	return fmt.Sprintf("found a log from %d to before %d, damaged %v, meta %.40v (damaged %v), snapshot %.40v (damaged %v); "+
+		"expected a log from %d to before %d, meta %.40v, snapshot %.40v", got.First, got.Next(), got.Damaged,
+		got.Meta, got.MetaDamaged, got.Snapshot, got.SnapshotDamaged, want.First, want.Next(), want.Meta, want.Snapshot)
+}
+
+// TestDamageInTwoFiles: a record that was forced is never taken for a torn write because the witness
+// is lost, too; and a log is not given up for the frame that begins it.
+func TestDamageInTwoFiles(t *testing.T) {
+	const segment = "log-0000000000000001"
+	rot := func(b []byte, at int) []byte { b[at] ^= 1; return b }
+	whole, gone := func(b []byte) []byte { return b }, func([]byte) []byte { return nil }
+	lastRecord := func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("last"))) }
+	for name, c := range map[string]struct {
+		log, witness func([]byte) []byte
+		damaged      bool
+	}{
+		"no witness":                  {whole, gone, false},
+		"last record, no witness":     {lastRecord, gone, true},
+		"last record, rotten witness": {lastRecord, func(b []byte) []byte { return rot(b, 3) }, true},
+		"first record, no witness":    {func(b []byte) []byte { return rot(b, bytes.Index(b, []byte("first"))) }, gone, true},
+		"cut short, no witness":       {func(b []byte) []byte { return b[:bytes.Index(b, []byte("last"))] }, gone, true},
+		"header of the first frame":   {func(b []byte) []byte { return rot(b, 4) }, whole, false},
+		"identity in the first frame": {func(b []byte) []byte { return rot(b, 50) }, whole, false},
+	} {
+		dir, options := t.TempDir(), wal.Options{Codec: recordCodec(t), Identity: "1"}
+		store, l, _ := recoverStore(t, dir, options)
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{
+			protocols.Append{Record: Entry{Text: "first"}}, protocols.Append{Record: Entry{Text: "last"}},
+		}})
+		if err := errors.Join(l.await(1), store.SetLabel([]byte("label")), store.Close()); err != nil {
+			t.Fatal(err)
+		}
+		for file, damage := range map[string]func([]byte) []byte{segment: c.log, "witness": c.witness} {
+			b, err := os.ReadFile(filepath.Join(dir, file))
+			if err = errors.Join(err, os.WriteFile(filepath.Join(dir, file), damage(b), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		for start := range 2 {
+			store = wal.New(dir, options)
+			_, unlabeled := store.Label()
+			disk, err := store.Recover(func(uint64, error) {})
+			if err = errors.Join(unlabeled, err, store.Close()); err != nil || (disk.Unreadable() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
+				t.Errorf("%s, start %d: %+v, %v", name, start+1, disk, err)
+			}
+		}
+	}
+}

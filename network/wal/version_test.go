@@ -1,0 +1,80 @@
+package wal_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"reflect"
+	"testing"
+
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/sim"
+)
+
+// TestWhatDoesNotDecodeIsRefused: a sound checksum around bytes of another
+// program is no damage.
+func TestWhatDoesNotDecodeIsRefused(t *testing.T) {
+	dir := t.TempDir()
+	store, l, _ := recoverStore(t, dir, wal.Options{Codec: recordCodec(t), Identity: "1"})
+	store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{protocols.Append{Record: []byte("plain")}, record(2)}})
+	if err := l.await(1); err != nil {
+		t.Fatal(err)
+	}
+	if err := store.Close(); err != nil {
+		t.Fatal(err)
+	}
+	_, err := wal.New(dir, wal.Options{Codec: otherCodec(t), Identity: "1"}).Recover(nil)
+	checkError(t, err, "record 2 of the log", "another version", dir)
+	if left := fmt.Sprint(os.ReadDir(dir)); bytes.Contains([]byte(left), []byte("damaged")) {
+		t.Error("it was put aside")
+	}
+}
+
+// TestOtherVersions: what a later version wrote, which added a field, an earlier one reads, and
+// the other way round.
+func TestOtherVersions(t *testing.T) {
+	dir, this := t.TempDir(), recordCodec(t)
+	known := Entry{Number: 1, Text: "known"}
+	type Entry struct { // it has the full name of the other
+		Number uint64
+		Text   string
+		Added  map[string]any
+	}
+	later, err := codec.NewCodec(append(sim.Types(), Entry{})...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	added := Entry{Number: 1, Text: "known", Added: map[string]any{"type": Entry{}}}
+	for _, test := range []struct {
+		name           string
+		writes, reads  *codec.Codec
+		written, found protocols.Record
+	}{
+		{"later", later, this, added, known},
+		{"earlier", this, later, known, Entry{Number: 1, Text: "known", Added: map[string]any{}}},
+	} {
+		folder := filepath.Join(dir, test.name)
+		store, l, _ := recoverStore(t, folder, wal.Options{Codec: test.writes, Identity: "1"})
+		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{
+			protocols.Append{Record: test.written}, protocols.SetMeta{Meta: test.written}, protocols.SaveSnapshot{Snapshot: test.written},
+		}})
+		if err := l.await(1); err != nil {
+			t.Fatal(err)
+		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+		store, _, disk := recoverStore(t, folder, wal.Options{Codec: test.reads, Identity: "1"})
+		for _, found := range []protocols.Record{disk.Log[0], disk.Meta, disk.Snapshot} {
+			if !reflect.DeepEqual(found, test.found) {
+				t.Errorf("%s: found %#v, want %#v", test.name, found, test.found)
+			}
+		}
+		if err := store.Close(); err != nil {
+			t.Fatal(err)
+		}
+	}
+}

@@ -1,0 +1,202 @@
+package wasi
+
+import (
+	"bytes"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"slices"
+
+	"quorumlab/protocols/external"
+)
+
+// This file rewrites a module so that it counts its own work, in a global variable, and traps
+// when that runs out. Every call and every turn of a loop costs one unit, and so do 32 bytes of
+// a bulk copy or fill. Wazero's own way to interrupt a module leaves the machine code at every
+// turn of a loop, and depends on the wall clock.
+//
+// The format is that of the WebAssembly Core Specification 2.0, chapter 5.
+
+const (
+	fuelName = "quorumlab.fuel"
+	// fuelAtStart is for the first step, in which an interpreter may have to load.
+	fuelAtStart = 4 * external.WorkMost
+)
+
+// The sections that are changed.
+const (
+	customSection = 0
+	globalSection = 6
+	exportSection = 7
+	codeSection   = 10
+)
+
+// cursor reads a module. After an error it is at the end.
+type cursor struct {
+	rest []byte
+	err  error
+}
+
+func (c *cursor) fail(err error) {
+	if c.rest = nil; c.err == nil {
+		c.err = err
+	}
+}
+
+func (c *cursor) bytes(n uint64) []byte {
+	if n > uint64(len(c.rest)) {
+		c.fail(errors.New("is damaged: it ends too early"))
+		return []byte{0}
+	}
+	taken := c.rest[:n]
+	c.rest = c.rest[n:]
+	return taken
+}
+
+// number reads a number in LEB128. A signed one is only skipped correctly.
+func (c *cursor) number() (n uint64) {
+	for shift := 0; ; shift += 7 {
+		b := c.bytes(1)[0]
+		if n |= uint64(b&0x7f) << shift; b < 0x80 {
+			return n
+		}
+	}
+}
+
+func (c *cursor) numbers(count uint64) {
+	for ; count > 0 && c.err == nil; count-- {
+		c.number()
+	}
+}
+
+func appendSized(to, content []byte) []byte {
+	return append(binary.AppendUvarint(to, uint64(len(content))), content...)
+}
+
+// extended adds so many entries to a vector, and returns how many it had.
+func extended(vector []byte, count uint64, entries []byte) (longer []byte, had uint64) {
+	c := cursor{rest: vector}
+	had = c.number()
+	return slices.Concat(binary.AppendUvarint(nil, had+count), c.rest, entries), had
+}
+
+// metered returns a module with two more globals: the fuel, which is exported, and a scratch
+// value. A WASI command imports no globals, so their indices follow those of the module's own.
+func metered(module []byte) ([]byte, error) {
+	const header = "\x00asm\x01\x00\x00\x00"
+	rest, is := bytes.CutPrefix(module, []byte(header))
+	if !is {
+		return nil, errors.New("is not a core module of WebAssembly; it may be a component for WASI preview 2")
+	}
+	// A mutable i32 with a constant value. The last byte of fuelAtStart has no sign bit.
+	global := append(binary.AppendUvarint([]byte{0x7f, 0x01, 0x41}, fuelAtStart), 0x0b)
+	globals := slices.Repeat(global, 2)
+	c, out := &cursor{rest: rest}, []byte(header)
+	fuel, declared := uint64(0), false
+	for len(c.rest) > 0 {
+		id := c.bytes(1)[0]
+		content := c.bytes(c.number())
+		switch id {
+		case customSection:
+			continue // debugging information would point to the wrong places
+		case globalSection:
+			content, fuel = extended(content, 2, globals)
+			declared = true
+		case exportSection:
+			if !declared {
+				out = appendSized(append(out, globalSection), append([]byte{2}, globals...))
+			}
+			content, _ = extended(content, 1, binary.AppendUvarint(append(appendSized(nil, []byte(fuelName)), 0x03), fuel))
+		case codeSection:
+			code := &cursor{rest: content}
+			if content = meteredCode(code, fuel); code.err != nil {
+				return nil, code.err
+			}
+		}
+		out = appendSized(append(out, id), content)
+	}
+	return out, c.err
+}
+
+// meteredCode rewrites the bodies of all functions.
+func meteredCode(c *cursor, fuel uint64) []byte {
+	get := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x23}, global) }
+	set := func(global uint64) []byte { return binary.AppendUvarint([]byte{0x24}, global) }
+	// fuel -= 1; if fuel < 0 { unreachable }
+	turn := slices.Concat(get(fuel), []byte{0x41, 1, 0x6b}, set(fuel), get(fuel), []byte{0x41, 0, 0x48, 0x04, 0x40, 0x00, 0x0b})
+	// fuel -= length >> 5, where the length is on top of the stack and stays there
+	bulk := slices.Concat(set(fuel+1), get(fuel+1), get(fuel), get(fuel+1), []byte{0x41, 5, 0x76, 0x6b}, set(fuel))
+	count := c.number()
+	out := binary.AppendUvarint(nil, count)
+	var body []byte
+	for ; count > 0 && c.err == nil; count-- {
+		f := &cursor{rest: c.bytes(c.number())}
+		from := f.rest
+		f.numbers(2 * f.number()) // the locals
+		body = append(append(body[:0], from[:len(from)-len(f.rest)]...), turn...)
+		for jumps := new(threader); len(f.rest) > 0; {
+			from = f.rest
+			opcode, sub := f.instruction()
+			if f.err != nil {
+				break
+			}
+			if opcode == 0xfc && (sub == 10 || sub == 11) { // memory.copy, memory.fill
+				body = append(body, bulk...)
+			}
+			if body = append(body, jumps.thread(from[:len(from)-len(f.rest)])...); opcode == 0x03 { // loop
+				body = append(body, turn...)
+			}
+		}
+		if out = appendSized(out, body); f.err != nil {
+			c.fail(f.err)
+		}
+	}
+	return out
+}
+
+// instruction reads one instruction with its immediate arguments.
+func (c *cursor) instruction() (opcode byte, sub uint64) {
+	switch op := c.bytes(1)[0]; {
+	case op <= 0x01, op == 0x05, op == 0x0b, op == 0x0f, op == 0x1a, op == 0x1b, op >= 0x45 && op <= 0xc4, op == 0xd1:
+		return op, 0
+	case op <= 0x04, op == 0x0c, op == 0x0d, op == 0x10, op >= 0x20 && op <= 0x26, op >= 0x3f && op <= 0x42, op == 0xd0, op == 0xd2:
+		c.number() // a block type, a label, an index or a constant
+		return op, 0
+	case op == 0x11, op >= 0x28 && op <= 0x3e: // call_indirect, loads and stores
+		c.numbers(2)
+	case op == 0x0e: // br_table
+		c.numbers(c.number() + 1)
+	case op == 0x1c: // select with types
+		c.numbers(c.number())
+	case op == 0x43:
+		c.bytes(4)
+	case op == 0x44:
+		c.bytes(8)
+	case op == 0xfc: // saturating conversions, then bulk operations on memories and tables
+		if sub = c.number(); sub == 8 || sub == 10 || sub == 12 || sub == 14 {
+			c.numbers(2)
+		} else if sub > 8 {
+			c.number()
+		}
+		return op, sub
+	case op == 0xfd:
+		c.vector(c.number())
+	default:
+		c.fail(fmt.Errorf("uses the instruction 0x%02x, which WebAssembly 2.0 does not have; threads and exceptions are not supported", op))
+	}
+	return 0, 0
+}
+
+// vector reads the arguments of a SIMD instruction.
+func (c *cursor) vector(sub uint64) {
+	lane := sub >= 84 && sub <= 91
+	if sub <= 11 || lane || sub == 92 || sub == 93 { // loads and stores
+		c.numbers(2)
+	}
+	switch {
+	case sub == 12 || sub == 13: // a constant, a shuffle
+		c.bytes(16)
+	case lane || sub >= 21 && sub <= 34:
+		c.bytes(1)
+	}
+}

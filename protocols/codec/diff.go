@@ -1,0 +1,169 @@
+package codec
+
+import (
+	"bytes"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"unsafe"
+)
+
+// Kind tells what happened to the place that a Change names.
+type Kind byte
+
+// The kinds of change.
+const (
+	Added   Kind = '+'
+	Removed Kind = '-'
+	Changed Kind = '~'
+)
+
+// String returns the sign of the kind.
+func (k Kind) String() string { return string(rune(k)) }
+
+// Change is one difference between two values.
+type Change struct {
+	// Path leads to the place, in Go's notation: Log[3].Zxid, Sessions[7],
+	// Data["x"]. It is empty if the values differ as a whole.
+	Path string
+	Kind Kind
+	// Before and After are JSON views, as Codec.AppendJSON gives them; Before
+	// is "" for Added and After for Removed.
+	Before, After string
+}
+
+// Diff returns what differs between two values of plain data, in the order of
+// fields, indices and keys. It descends as far as both values have the same
+// type, and names changed leaves only; an element that only one of them has is
+// one change. Nil and empty slices and maps are the same. No type needs to be
+// registered. It panics on what is not plain data.
+func Diff(before, after any) []Change {
+	var d differ
+	d.walk(reflect.ValueOf(&before).Elem(), reflect.ValueOf(&after).Elem(), 0)
+	for i := range d.changes {
+		d.changes[i].Path = strings.TrimPrefix(d.changes[i].Path, ".")
+	}
+	return d.changes
+}
+
+type differ struct {
+	changes []Change
+	// encoder has the shapes that show leaves.
+	encoder Encoder
+}
+
+// walk compares two values of one type; one that is not there is the zero Value.
+func (d *differ) walk(before, after reflect.Value, depth int) {
+	switch kind := before.Kind(); {
+	case !after.IsValid():
+		d.note(Removed, before, after)
+	case !before.IsValid():
+		d.note(Added, before, after)
+	case before.Type() == handleType:
+	case kind == reflect.Struct:
+		for i := range before.NumField() {
+			d.within(before.Field(i), after.Field(i), depth, func() string { return "." + before.Type().Field(i).Name })
+		}
+	case kind == reflect.Slice && before.Type().Elem() == bytesType.Elem():
+		if !bytes.Equal(before.Bytes(), after.Bytes()) {
+			d.note(Changed, before, after)
+		}
+	case kind == reflect.Slice, kind == reflect.Array:
+		for i := range max(before.Len(), after.Len()) {
+			d.within(element(before, i), element(after, i), deeper(depth), func() string { return "[" + strconv.Itoa(i) + "]" })
+		}
+	case kind == reflect.Map:
+		keys := append(before.MapKeys(), after.MapKeys()...)
+		slices.SortFunc(keys, compareKeys)
+		for _, key := range slices.CompactFunc(keys, reflect.Value.Equal) {
+			d.within(before.MapIndex(key), after.MapIndex(key), deeper(depth), func() string {
+				return "[" + string(d.shape(key.Type()).appendKeyText(nil, key, false)) + "]"
+			})
+		}
+	case kind == reflect.Interface, kind == reflect.Pointer:
+		d.indirect(before, after, depth)
+	case !before.Equal(after):
+		d.note(Changed, before, after)
+	}
+}
+
+// within compares a part of two values. Its place is put into words only if something
+// differs there: most places are equal.
+func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
+	known := len(d.changes)
+	if d.walk(before, after, depth); len(d.changes) > known {
+		words := place()
+		for i := known; i < len(d.changes); i++ {
+			d.changes[i].Path = words + d.changes[i].Path
+		}
+	}
+}
+
+// element returns one of a list, or the zero Value beyond its end.
+func element(list reflect.Value, i int) reflect.Value {
+	if i < list.Len() {
+		return list.Index(i)
+	}
+	return reflect.Value{}
+}
+
+// indirect compares what interfaces or pointers hold.
+func (d *differ) indirect(before, after reflect.Value, depth int) {
+	switch was, is := before.Interface(), after.Interface(); {
+	case *(*box)(unsafe.Pointer(&was)) == *(*box)(unsafe.Pointer(&is)): // clones share what cannot change
+	case after.IsNil():
+		d.note(Removed, before, reflect.Value{})
+	case before.IsNil():
+		d.note(Added, reflect.Value{}, after)
+	case before.Elem().Type() != after.Elem().Type():
+		d.note(Changed, before, after)
+	default:
+		d.walk(before.Elem(), after.Elem(), deeper(depth))
+	}
+}
+
+// note adds a change; the value that is not there is the zero Value.
+func (d *differ) note(kind Kind, before, after reflect.Value) {
+	change := Change{Kind: kind, Before: d.text(before), After: d.text(after)}
+	if kind == Changed && change.Before == change.After {
+		change.Before, change.After = d.exactText(before), d.exactText(after)
+	}
+	d.changes = append(d.changes, change)
+}
+
+// text returns the JSON view of a value, or "" for none.
+func (d *differ) text(v reflect.Value) string {
+	if !v.IsValid() {
+		return ""
+	}
+	return string(d.shape(v.Type()).appendJSON(nil, v, 1))
+}
+
+// exactText tells values apart that have the same view: an int from an int64,
+// types of like-named packages, scalars whose String method does not tell
+// them apart, strings that are not UTF-8.
+func (d *differ) exactText(v reflect.Value) string {
+	if v.Kind() == reflect.Interface {
+		v = v.Elem()
+		return fullName(v.Type()) + "(" + d.text(v) + ")"
+	}
+	switch {
+	case v.Kind() == reflect.String:
+		return strconv.Quote(v.String())
+	case v.CanInt() || v.CanUint():
+		return fmt.Sprintf("%d", v.Interface()) // whatever its String method says
+	}
+	return d.text(v)
+}
+
+// shape returns the shape of a type, from a codec that takes every type of
+// plain data.
+func (d *differ) shape(t reflect.Type) *shape {
+	codec := d.encoder.open()
+	if t.Kind() == reflect.Pointer {
+		return codec.of(t)
+	}
+	return codec.shape(t, t.String())
+}

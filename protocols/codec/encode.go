@@ -1,0 +1,254 @@
+package codec
+
+import (
+	"bytes"
+	"encoding/binary"
+	"math"
+	"reflect"
+	"slices"
+	"sync"
+	"unicode/utf8"
+	"unsafe"
+)
+
+// The part of CBOR (RFC 8949) that plain data needs: heads of definite
+// length, null and the booleans.
+const (
+	majorUnsigned byte = iota
+	majorNegative      // -1 - n
+	majorBytes
+	majorText
+	majorArray
+	majorMap
+	majorTag
+	majorSimple
+)
+
+const (
+	cborFalse byte = 0xf4
+	cborTrue  byte = 0xf5
+	cborNull  byte = 0xf6
+)
+
+// appendHead appends the head of a data item with its argument n in the
+// shortest form.
+func appendHead(dst []byte, major byte, n uint64) []byte {
+	major <<= 5
+	switch {
+	case n < 24:
+		return append(dst, major|byte(n))
+	case n <= math.MaxUint8:
+		return append(dst, major|24, byte(n))
+	case n <= math.MaxUint16:
+		return binary.BigEndian.AppendUint16(append(dst, major|25), uint16(n))
+	case n <= math.MaxUint32:
+		return binary.BigEndian.AppendUint32(append(dst, major|26), uint32(n))
+	default:
+		return binary.BigEndian.AppendUint64(append(dst, major|27), n)
+	}
+}
+
+// headSize returns the number of bytes that appendHead appends.
+func headSize(n uint64) int {
+	switch {
+	case n < 24:
+		return 1
+	case n <= math.MaxUint8:
+		return 2
+	case n <= math.MaxUint16:
+		return 3
+	case n <= math.MaxUint32:
+		return 5
+	default:
+		return 9
+	}
+}
+
+// rooms are scratch buffers for Canonical: it learns the length only by encoding, and its
+// result, which may be kept for long, has no spare capacity.
+var rooms = sync.Pool{New: func() any { return new([]byte) }}
+
+// Canonical returns the canonical bytes of v, which may be nil. It panics
+// where AppendCanonical returns an error.
+func (c *Codec) Canonical(v any) []byte {
+	room := rooms.Get().(*[]byte)
+	defer rooms.Put(room)
+	out, err := c.AppendCanonical((*room)[:0], v)
+	if err != nil {
+		panic(err)
+	}
+	*room = out
+	return bytes.Clone(out)
+}
+
+// AppendCanonical appends the canonical bytes of v, which may be nil. It
+// returns an error, and dst, if v holds a type that is not registered or is
+// nested too deeply.
+func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
+	out = dst
+	defer caught(&err)
+	return c.appendCBOR(dst, v, nil), nil
+}
+
+// AppendPieces passes the canonical bytes of v, which may be nil, to take in pieces of size
+// bytes; the last may be shorter. So large values, such as a snapshot of millions of keys,
+// are never in memory as a whole; a single string or map still is, however long. take must
+// not keep a piece; its error ends the walk and is returned, as is any error that
+// AppendCanonical would return.
+func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
+	defer caught(&err)
+	out := &pieces{size, take}
+	if rest := out.cut(c.appendCBOR(nil, v, out)); len(rest) > 0 {
+		return take(rest)
+	}
+	return nil
+}
+
+// pieces is where bytes go as they are made.
+type pieces struct {
+	size int
+	take func(piece []byte) error
+}
+
+// cut hands off all complete pieces, and returns what is left.
+func (p *pieces) cut(buffer []byte) []byte {
+	rest := buffer
+	for ; len(rest) >= p.size; rest = rest[p.size:] {
+		if err := p.take(rest[:p.size]); err != nil {
+			panic(&fault{err})
+		}
+	}
+	return append(buffer[:0], rest...)
+}
+
+// appendCBOR is like the appendCBOR of the shape any, but does not move v to the heap: most
+// messages are small.
+func (c *Codec) appendCBOR(dst []byte, v any, out *pieces) []byte {
+	if v == nil {
+		return append(dst, cborNull)
+	}
+	s := c.of(reflect.TypeOf(v))
+	value := (*box)(unsafe.Pointer(&v)).data
+	if s.isWord {
+		word := value // this goes there, for its address is what a walk begins with
+		value = unsafe.Pointer(&word)
+	}
+	return s.appendTagged(dst, value, 1, out)
+}
+
+// isBare reports whether the value is encoded without a tag. A string that is
+// not UTF-8 would pass for a []byte.
+func (s *shape) isBare(p unsafe.Pointer) bool {
+	return s.bare && (s.kind != stringKind || utf8.ValidString(*(*string)(p)))
+}
+
+// appendTagged appends a value of a registered type.
+func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *pieces) []byte {
+	if !s.isBare(p) {
+		dst = appendHead(dst, majorTag, s.tag)
+	}
+	return s.appendCBOR(dst, p, depth, out)
+}
+
+// appendCBOR appends the canonical bytes. Unless out is nil, it hands them off between the
+// elements of lists.
+func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieces) []byte {
+	switch s.kind {
+	case boolKind:
+		if *(*bool)(p) {
+			return append(dst, cborTrue)
+		}
+		return append(dst, cborFalse)
+	case uintKind:
+		return appendHead(dst, majorUnsigned, s.bits(p))
+	case intKind:
+		if n := s.bits(p); n>>(8*s.size-1) != 0 {
+			return appendHead(dst, majorNegative, ^n&(1<<(8*s.size)-1))
+		}
+		return appendHead(dst, majorUnsigned, s.bits(p))
+	case stringKind:
+		text, major := *(*string)(p), majorText
+		if !utf8.ValidString(text) { // CBOR text must be UTF-8
+			major = majorBytes
+		}
+		return append(appendHead(dst, major, uint64(len(text))), text...)
+	case bytesKind:
+		raw := *(*[]byte)(p)
+		return append(appendHead(dst, majorBytes, uint64(len(raw))), raw...)
+	case sliceKind:
+		depth = deeper(depth)
+		fallthrough
+	case arrayKind:
+		first, n := s.elements(p)
+		dst = appendHead(dst, majorArray, uint64(n))
+		for i := range uintptr(n) {
+			if dst = s.elem.appendCBOR(dst, unsafe.Add(first, i*s.elem.size), depth, out); out != nil && len(dst) >= out.size {
+				dst = out.cut(dst)
+			}
+		}
+		return dst
+	case mapKind:
+		return s.appendMap(dst, s.at(p), depth)
+	case structKind:
+		dst = appendHead(dst, majorArray, uint64(len(s.fields)))
+		for i := range s.fields {
+			if f := &s.fields[i]; f.kind == uintKind { // most are, and it saves a call
+				dst = appendHead(dst, majorUnsigned, f.bits(unsafe.Add(p, f.offset)))
+			} else {
+				dst = f.appendCBOR(dst, unsafe.Add(p, f.offset), depth, out)
+			}
+		}
+		return dst
+	case pointerKind:
+		if pointer := *(*unsafe.Pointer)(p); pointer != nil {
+			return s.elem.appendCBOR(dst, pointer, depth, out)
+		}
+	case interfaceKind:
+		if inner, value := s.held(p); inner != nil {
+			return inner.appendTagged(dst, value, deeper(depth), out)
+		}
+	}
+	return append(dst, cborNull)
+}
+
+// bits returns the integer at p, without extending its sign.
+func (s *shape) bits(p unsafe.Pointer) uint64 {
+	switch s.size {
+	case 8:
+		return *(*uint64)(p)
+	case 4:
+		return uint64(*(*uint32)(p))
+	case 2:
+		return uint64(*(*uint16)(p))
+	}
+	return uint64(*(*uint8)(p))
+}
+
+// mapEntry is one entry of a map, encoded at [start:end] of some buffer; its key ends at body.
+type mapEntry struct{ start, body, end int }
+
+// appendMap appends the entries of a map in the order of their encoded keys.
+func (s *shape) appendMap(dst []byte, v reflect.Value, depth int) []byte {
+	dst = appendHead(dst, majorMap, uint64(v.Len()))
+	if v.Len() == 0 {
+		return dst
+	}
+	depth = deeper(depth)
+	m := s.take()
+	entries, all := m.entries[:0], m.bytes[:0]
+	key, elem := m.key.Addr().UnsafePointer(), m.elem.Addr().UnsafePointer()
+	for m.walk.Reset(v); m.next(); {
+		start := len(all)
+		all = s.key.appendCBOR(all, key, depth, nil)
+		body := len(all)
+		all = s.elem.appendCBOR(all, elem, depth, nil)
+		entries = append(entries, mapEntry{start, body, len(all)})
+	}
+	slices.SortFunc(entries, func(a, b mapEntry) int { return bytes.Compare(all[a.start:a.body], all[b.start:b.body]) })
+	for _, e := range entries {
+		dst = append(dst, all[e.start:e.end]...)
+	}
+	m.entries, m.bytes = entries, all
+	s.give(m)
+	return dst
+}

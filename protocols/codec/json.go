@@ -1,0 +1,245 @@
+package codec
+
+import (
+	"cmp"
+	"encoding/base64"
+	"fmt"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+	"unicode/utf8"
+)
+
+// AppendJSON appends a compact JSON view of v for people and traces. The
+// names of fields begin in lower case; fields that are zero or empty are left
+// out; map keys are sorted. A struct at the top or in an interface shows its
+// type first: {"type":"zab.Proposal","zxid":7}. Any other registered type, and
+// a struct with a field Type, shows as {"type":"zab.Role","value":2}. Named
+// integers and strings with a String method show as what it returns, but
+// durations as nanoseconds. Byte slices are in base64.
+//
+// Unlike canonical bytes the view may be equal for values that differ: an int
+// and an int64 look the same. It panics if v holds a type that is not
+// registered.
+func (c *Codec) AppendJSON(dst []byte, v any) []byte {
+	return c.appendLabelled(dst, reflect.ValueOf(v), 1)
+}
+
+// appendLabelled appends a value of a registered type, or null for none.
+func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
+	if !v.IsValid() {
+		return append(dst, "null"...)
+	}
+	s := c.of(v.Type())
+	if s.label == nil {
+		return s.appendJSON(dst, v, depth)
+	}
+	dst = append(dst, s.label...)
+	if s.kind == pointerKind && !v.IsNil() {
+		s, v = s.elem, v.Elem()
+	}
+	if s.inline {
+		return s.appendFields(dst, v, depth, false)
+	}
+	return append(s.appendJSON(append(dst, `,"value":`...), v, depth), '}')
+}
+
+// appendJSON appends the JSON view.
+func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
+	switch s.kind {
+	case boolKind:
+		return strconv.AppendBool(dst, v.Bool())
+	case intKind, uintKind, stringKind:
+		return s.appendScalar(dst, v)
+	case bytesKind, sliceKind:
+		if s.elem.typ == bytesType.Elem() { // bytes of a named type are a list: they may be stringers
+			return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes()), '"')
+		}
+		depth = deeper(depth)
+		fallthrough
+	case arrayKind:
+		dst = append(dst, '[')
+		for i := range v.Len() {
+			dst = s.elem.appendJSON(comma(dst, i), v.Index(i), depth)
+		}
+		return append(dst, ']')
+	case mapKind:
+		dst = append(dst, '{')
+		keys := v.MapKeys()
+		slices.SortFunc(keys, compareKeys)
+		for i, key := range keys {
+			dst = append(s.key.appendKey(comma(dst, i), key), ':')
+			dst = s.elem.appendJSON(dst, v.MapIndex(key), deeper(depth))
+		}
+		return append(dst, '}')
+	case structKind:
+		return s.appendFields(append(dst, '{'), v, depth, true)
+	case pointerKind:
+		if !v.IsNil() {
+			return s.elem.appendJSON(dst, v.Elem(), depth)
+		}
+	case interfaceKind:
+		return s.codec.appendLabelled(dst, v.Elem(), deeper(depth))
+	}
+	return append(dst, "null"...)
+}
+
+// comma appends one before all items but the first.
+func comma(dst []byte, item int) []byte {
+	if item == 0 {
+		return dst
+	}
+	return append(dst, ',')
+}
+
+// appendScalar appends an integer or a string.
+func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
+	switch {
+	case s.stringer:
+		if v.CanAddr() {
+			v = v.Addr() // the value itself would be copied to the heap
+		}
+		return appendQuoted(dst, v.Interface().(fmt.Stringer).String())
+	case s.kind == intKind:
+		return strconv.AppendInt(dst, v.Int(), 10)
+	case s.kind == uintKind:
+		return strconv.AppendUint(dst, v.Uint(), 10)
+	}
+	return appendQuoted(dst, v.String())
+}
+
+// appendFields appends the fields that are not empty, and the closing brace; without a
+// comma before the first one if nothing stands before it.
+func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool) []byte {
+	for i := range s.fields {
+		if f, part := &s.fields[i], v.Field(i); !f.empty(part) {
+			if !first {
+				dst = append(dst, ',')
+			}
+			dst, first = f.appendJSON(append(dst, f.name...), part, depth), false
+		}
+	}
+	return append(dst, '}')
+}
+
+// empty reports whether the view of a struct omits the value.
+func (s *shape) empty(v reflect.Value) bool {
+	switch s.kind {
+	case handleKind:
+	case bytesKind, sliceKind, mapKind:
+		return v.Len() == 0
+	case arrayKind, structKind:
+		for i := range parts(v) {
+			if inner, value := s.part(v, i); !inner.empty(value) {
+				return false
+			}
+		}
+	default:
+		return v.IsZero()
+	}
+	return true
+}
+
+// parts returns the number of fields of a struct, or of elements of an array.
+func parts(v reflect.Value) int {
+	if v.Kind() == reflect.Struct {
+		return v.NumField()
+	}
+	return v.Len()
+}
+
+// part returns one of them.
+func (s *shape) part(v reflect.Value, i int) (*shape, reflect.Value) {
+	if s.kind == structKind {
+		return s.fields[i].shape, v.Field(i)
+	}
+	return s.elem, v.Index(i)
+}
+
+// compareKeys sorts the keys of one map type as people expect: numbers by value, strings by
+// bytes, false before true, structs and arrays by their first differing part.
+func compareKeys(a, b reflect.Value) (order int) {
+	switch {
+	case a.CanInt():
+		return cmp.Compare(a.Int(), b.Int())
+	case a.CanUint():
+		return cmp.Compare(a.Uint(), b.Uint())
+	case a.Kind() == reflect.String:
+		return cmp.Compare(a.String(), b.String())
+	case a.Kind() == reflect.Bool:
+		return cmp.Compare(strconv.FormatBool(a.Bool()), strconv.FormatBool(b.Bool()))
+	}
+	part := reflect.Value.Index
+	if a.Kind() == reflect.Struct {
+		part = reflect.Value.Field
+	}
+	for i := 0; i < parts(a) && order == 0; i++ {
+		order = compareKeys(part(a, i), part(b, i))
+	}
+	return order
+}
+
+// appendKey appends a map key as a JSON string.
+func (s *shape) appendKey(dst []byte, v reflect.Value) []byte {
+	start := len(dst)
+	if dst = s.appendKeyText(dst, v, false); s.kind <= stringKind && dst[start] == '"' {
+		return dst
+	}
+	return appendQuoted(dst[:start], string(dst[start:]))
+}
+
+// appendKeyText appends a map key, or with inner set a part of one. The parts of structs and
+// arrays are separated by commas, those of inner ones in parentheses: 3,(7,8).
+func (s *shape) appendKeyText(dst []byte, v reflect.Value, inner bool) []byte {
+	switch {
+	case s.kind != structKind && s.kind != arrayKind:
+		return s.appendJSON(dst, v, 1)
+	case inner:
+		return append(s.appendKeyText(append(dst, '('), v, false), ')')
+	}
+	for i := range parts(v) {
+		part, value := s.part(v, i)
+		dst = part.appendKeyText(comma(dst, i), value, true)
+	}
+	return dst
+}
+
+// appendQuoted appends a JSON string (RFC 8259). Bytes that are not UTF-8
+// become the replacement character U+FFFD.
+func appendQuoted(dst []byte, text string) []byte {
+	plain := 0 // most texts are, to their end
+	for plain < len(text) && text[plain] > '"' && text[plain] != '\\' && text[plain] < utf8.RuneSelf {
+		plain++
+	}
+	dst = append(append(dst, '"'), text[:plain]...)
+	for _, r := range text[plain:] {
+		switch {
+		case r == '"', r == '\\':
+			dst = append(dst, '\\', byte(r))
+		case r >= ' ':
+			dst = utf8.AppendRune(dst, r)
+		case r == '\n':
+			dst = append(dst, `\n`...)
+		case r == '\t':
+			dst = append(dst, `\t`...)
+		default:
+			dst = fmt.Appendf(dst, `\u%04x`, r)
+		}
+	}
+	return append(dst, '"')
+}
+
+// jsonName turns the name of a Go field into lower camel case: Zxid into
+// zxid, ID into id, HTTPPort into httpPort.
+func jsonName(name string) string {
+	runes := []rune(name)
+	for i, r := range runes {
+		isLast := i+1 == len(runes)
+		if !unicode.IsUpper(r) || i > 0 && !isLast && unicode.IsLower(runes[i+1]) {
+			return strings.ToLower(string(runes[:i])) + string(runes[i:])
+		}
+	}
+	return strings.ToLower(name)
+}

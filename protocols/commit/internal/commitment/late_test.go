@@ -1,0 +1,35 @@
+package commitment_test
+
+import (
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/commitment"
+)
+
+// TestPatienceGrowsWithAnswersThatCameTooLate: once for each ballot that was given up for
+// want of answers, not for one that gave way to a higher ballot, and not without end.
+func TestPatienceGrowsWithAnswersThatCameTooLate(t *testing.T) {
+	patience := commitment.Patience{TimeoutTicks: 5}
+	var late commitment.Late
+	expect := func(what string, ticks int) {
+		t.Helper()
+		if got := patience.After(late).TimeoutTicks; got != ticks {
+			t.Errorf("%s: %d ticks, want %d", what, got, ticks)
+		}
+	}
+	late.Hear(0)
+	late.Hear(7)
+	expect("an answer to a ballot that gave way", 5)
+	late.GiveUp(8)
+	late.Hear(7)
+	expect("an answer to an earlier one", 5)
+	late.Hear(8)
+	late.Hear(8)
+	expect("two answers to the one that was given up", 10)
+	for ballot := range protocols.Ballot(100) {
+		late.GiveUp(9 + ballot)
+		late.Hear(9 + ballot)
+	}
+	expect("for ever", 5<<6)
+}

@@ -1,0 +1,85 @@
+package paxoscommit
+
+import (
+	"fmt"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/commitment"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/mutant"
+)
+
+// The values of the parameter variant.
+const (
+	variantPlain  = "plain"
+	variantFaster = "faster"
+)
+
+// Protocol describes Paxos Commit to the drivers.
+func Protocol() protocols.Protocol {
+	return protocols.Protocol{
+		Name:       "paxoscommit",
+		Summary:    "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
+		Links:      protocols.Datagram,
+		Sharded:    true,
+		Settles:    commitment.Settles,
+		Parameters: parameters(),
+		Types: append(resource.Types(),
+			(*Node)(nil), Enrolled{}, Led{}, Promised{}, Accepted{}, Forgotten{}, Table{}, Prepared,
+			Perform{}, Execute{}, Prepare{}, Performed{}, Executed{}, Voted{}, Offered{},
+			Phase1a{}, Phase1b{}, Phase2a{}, Phase2b{}, Higher{}, Decide{}, Done{}, Forgettable{}, Settled{}),
+		New: newFromConfig,
+		Invariants: protocols.Shared(
+			"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
+			"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
+		),
+		Rare:   []protocols.NoteKind{protocols.Halted},
+		Glance: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+		Milestones: append(commitment.Milestones(), protocols.Milestones(
+			protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
+		World:   protocols.Settings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "paxos-commit", Title: "Paxos Commit",
+			Parameters: "faults: 2",
+			About:      "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
+		}},
+	}
+}
+
+func parameters() []protocols.Parameter {
+	return append([]protocols.Parameter{
+		{
+			Name: "faults", Default: "1", Fixed: true,
+			Help: "F: how many of the 2F+1 acceptors (the first nodes) may fail; with 0 the coordinator is the only acceptor: two-phase commit",
+		},
+		{
+			Name: "variant", Default: variantPlain, Choices: []string{variantPlain, variantFaster}, Varied: []string{variantFaster},
+			Help: "the participants learn the decision from the leader, or one message delay sooner from the acceptors (Faster Paxos Commit)",
+		},
+		{
+			Name: "timeout", Default: "5",
+			Help: "ticks of silence after which nobody waits for a leader any more, at least 2",
+		},
+	}, commitment.Parameters()...)
+}
+
+// highest is the highest number that a node may have: see instance.
+const highest = 1<<12 - 1
+
+func newFromConfig(config protocols.Config) (protocols.Node, error) {
+	r := config.Read(parameters())
+	settings := Settings{
+		Nodes: slices.Clone(config.Nodes), Faults: int(r.Number("faults", 0)), Faster: config.Parameters["variant"] == variantFaster,
+		Patience: commitment.PatienceOf(r),
+	}
+	nodes := len(config.Nodes)
+	if acceptors := 2*settings.Faults + 1; settings.Faults > 0 && acceptors > nodes {
+		r.Fail("faults", fmt.Sprintf("at most %d: so many faults take %d acceptors, and there are %d nodes", (nodes-1)/2, acceptors, nodes))
+	}
+	for _, id := range r.Nodes {
+		r.Require(id <= highest, "node %d: nodes have numbers up to %d", id, highest)
+	}
+	return r.Result(&Node{Site: commitment.NewSite(r), Settings: settings})
+}

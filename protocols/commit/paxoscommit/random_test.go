@@ -1,0 +1,27 @@
+package paxoscommit_test
+
+import (
+	"strconv"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/protocols/commit/paxoscommit"
+	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/spec"
+)
+
+// TestRandomBanks: under random faults all invariants hold and what clients see is
+// linearizable; once the faults are over everything is decided (ac5).
+func TestRandomBanks(t *testing.T) {
+	labtest.Check(t, labtest.Space{
+		Protocol: paxoscommit.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: spec.FaultKinds(),
+		Parameters: map[string][]string{
+			"faults": {"0"}, "variant": {"plain", "faster"}, "timeout": {"2", "3", "4", "5"},
+			"snapshot_every": {"0", "1", "5", "50"},
+		},
+		Shape: func(t *rapid.T, run *spec.Run) {
+			run.Parameters["faults"] = strconv.Itoa(rapid.IntRange(0, (len(run.Cluster.Nodes)-1)/2).Draw(t, "faults"))
+		},
+	})
+}

@@ -1,0 +1,106 @@
+package twopc
+
+import (
+	"slices"
+	"strconv"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit/internal/commitment"
+	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/mutant"
+)
+
+// The values of the parameters.
+const (
+	presumeNothing = "nothing"
+	presumeAbort   = "abort"
+	presumeCommit  = "commit"
+
+	inquiryCoordinator = "coordinator"
+	inquiryCooperative = "cooperative"
+
+	heuristicOff = "off"
+)
+
+// Protocol describes two-phase commit to the drivers.
+func Protocol() protocols.Protocol {
+	return protocols.Protocol{
+		Name:       "twopc",
+		Summary:    "two-phase commit: every node owns a part of the keys; a transaction over several parts is all or nothing",
+		Links:      protocols.Datagram,
+		Parameters: parameters(),
+		Types: append(resource.Types(),
+			(*Node)(nil), Work{}, Worked{}, Prepare{}, Ballotted{}, Decide{}, Ack{}, Inquire{}, Perform{}, Performed{},
+			Collecting{}, Decision{}, End{}, Settled{}, Table{}),
+		New:        newNode,
+		Sharded:    true,
+		Settles:    settles,
+		Invariants: append(protocols.Shared("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
+		Glance:     []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
+		Milestones: slices.Concat(
+			protocols.Milestones(protocols.Begun), protocols.Voted.With(protocols.VoteYes, protocols.VoteReadOnly),
+			protocols.Milestones(protocols.Heuristic, protocols.Damage, protocols.Halted), protocols.Voted.With(protocols.VoteNo),
+			protocols.Decided.With(protocols.Commit, protocols.Abort), protocols.Blocked.With("waits", "refused"),
+		),
+		World:   protocols.Settings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
+		Mutants: mutant.Of[zoo](),
+		Contenders: []protocols.Contender{{
+			ID: "2pc", Title: "Two-phase commit",
+			About: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
+		}},
+	}
+}
+
+// settles is the number of ticks it takes to decide a transaction once all is well: several
+// rounds of waiting, asking and being answered.
+func settles(parameters map[string]string) int {
+	ticks := 0
+	for _, name := range []string{"vote_timeout", "doubt_after", "retry"} {
+		n, _ := strconv.Atoi(parameters[name]) // newNode has checked it
+		ticks += n
+	}
+	return 5 * ticks
+}
+
+func parameters() []protocols.Parameter {
+	return append([]protocols.Parameter{
+		{
+			Name: "presume", Default: presumeAbort, Fixed: true, Choices: []string{presumeNothing, presumeAbort, presumeCommit},
+			Varied: []string{presumeNothing, presumeCommit},
+			Help:   "what a coordinator answers about a transaction that it does not know; the presumed outcome is neither forced to disk nor acknowledged",
+		},
+		{
+			Name: "inquiry", Default: inquiryCoordinator, Choices: []string{inquiryCoordinator, inquiryCooperative},
+			Varied: []string{inquiryCooperative},
+			Help:   "whom a participant in doubt asks: only the coordinator, or the other participants as well",
+		},
+		{
+			Name: "heuristic", Default: heuristicOff, Choices: []string{heuristicOff, string(resource.Commit), string(resource.Abort)},
+			Help: "what a participant decides on its own after being in doubt for heuristic_after; it may be wrong",
+		},
+		{Name: "heuristic_after", Default: "50", Help: "ticks in doubt until a heuristic decision, at least 1"},
+		{Name: "vote_timeout", Default: "5", Help: "ticks that a coordinator waits for votes before it aborts, at least 1"},
+		{Name: "doubt_after", Default: "3", Help: "ticks in doubt until a participant asks, at least 1"},
+		{Name: "retry", Default: "2", Help: "ticks until an unanswered message is sent again, at least 1"},
+	}, commitment.Parameters()...)
+}
+
+func newNode(config protocols.Config) (protocols.Node, error) {
+	r := config.Read(parameters())
+	settings := Settings{
+		Presume: config.Parameters["presume"], Cooperative: config.Parameters["inquiry"] == inquiryCooperative,
+		HeuristicAfter: r.Ticks("heuristic_after", 1), VoteTimeout: r.Ticks("vote_timeout", 1),
+		Retry: r.Ticks("retry", 1), DoubtAfter: r.Ticks("doubt_after", 1),
+	}
+	if value := config.Parameters["heuristic"]; value != heuristicOff {
+		settings.Heuristic = resource.Decision(value)
+	}
+	return r.Result(&Node{
+		Settings: settings, Site: commitment.NewSite(r),
+		Asked: map[protocols.ClientID]Asked{}, Outcomes: kv.Sessions{Limit: kv.SessionLimit}, Doubts: map[resource.ID]Doubt{},
+		Denied: map[resource.ID]bool{}, Heuristics: map[resource.ID]Heuristic{},
+		Parked: map[resource.ID]protocols.Received{}, Finishing: map[resource.ID]resource.Finished{},
+		Inquirers: map[resource.ID][]protocols.NodeID{},
+	})
+}

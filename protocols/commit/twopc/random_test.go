@@ -1,0 +1,22 @@
+package twopc_test
+
+import (
+	"testing"
+
+	"quorumlab/protocols/commit/twopc"
+	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/spec"
+)
+
+// TestRandomBanks: under random faults all invariants hold and what clients see is
+// linearizable; once the faults are over everything is decided (ac5).
+func TestRandomBanks(t *testing.T) {
+	labtest.Check(t, labtest.Space{
+		Protocol: twopc.Protocol(), Bank: true, Nodes: []int{2, 3, 4, 5}, Faults: spec.FaultKinds(),
+		Parameters: map[string][]string{
+			"presume": {"abort", "commit", "nothing"}, "inquiry": {"coordinator", "cooperative"},
+			"vote_timeout": {"1", "2", "4", "8"}, "doubt_after": {"1", "3", "6"}, "retry": {"1", "2", "4"},
+			"snapshot_every": {"0", "1", "5", "50"},
+		},
+	})
+}

@@ -1,0 +1,77 @@
+package stepper
+
+import (
+	"bytes"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/sim/narrate"
+)
+
+// Difference returns how the current world differs from that at another position: changed leaves
+// only, with nodes listed by name. Entirely unchanged parts are skipped quickly.
+func (t *Timeline) Difference(from Position) []codec.Change {
+	before, after, oneStep := t.Before(), t.World(), from == Position{t.at.Line, t.at.Step - 1}
+	if !oneStep {
+		before = from.Line.worldAt(from.Step)
+	}
+	var all []codec.Change
+	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {
+		if was, model := was.(*Processes); model {
+			all = codec.Diff(was.State, is.(*Processes).State)
+			for i := range all {
+				all[i].Path = strings.Trim(all[i].Path, `["]`)
+			}
+			return all
+		}
+	}
+	var one, other codec.Encoder
+	part := func(name string, before, after any) {
+		if !oneStep && bytes.Equal(one.Append(nil, before), other.Append(nil, after)) {
+			return
+		}
+		for _, c := range codec.Diff(before, after) {
+			if c.Path != "" && c.Path[0] != '[' {
+				c.Path = "." + c.Path
+			}
+			c.Path = name + c.Path
+			all = append(all, c)
+		}
+	}
+	// Two runs of a scenario may differ in their number of nodes or clients.
+	for i := range max(len(before.Nodes), len(after.Nodes)) {
+		switch {
+		case i >= len(after.Nodes):
+			all = append(all, codec.Change{Path: before.Setup().Names[i], Kind: codec.Removed})
+		case i >= len(before.Nodes):
+			all = append(all, codec.Change{Path: after.Setup().Names[i], Kind: codec.Added})
+		case !oneStep || t.Touched(after.Nodes[i].ID):
+			part(after.Setup().Names[i], before.Nodes[i], after.Nodes[i])
+		}
+	}
+	part("Network", before.Network, after.Network)
+	for i := range min(len(before.Clients), len(after.Clients)) {
+		part("Client "+after.Clients[i].Name, before.Clients[i], after.Clients[i])
+	}
+	part("Calls", before.Calls, after.Calls)
+	return all
+}
+
+// Touched reports whether the step which led here may have changed a node.
+func (t *Timeline) Touched(node protocols.NodeID) bool {
+	made := t.Made()
+	return node == made.Node || node == made.Stopped || node == made.Choice.Node || made.Fault != nil && node == made.Fault.Node
+}
+
+// Change puts a difference into words, after its sign: "~ n1.Term: 1 → 2".
+func Change(c codec.Change) string {
+	text := c.Kind.String() + " " + c.Path + ": "
+	switch c.Kind {
+	case codec.Added:
+		return text + narrate.Plain(c.After)
+	case codec.Removed:
+		return text + narrate.Plain(c.Before)
+	}
+	return text + narrate.Plain(c.Before) + " → " + narrate.Plain(c.After)
+}

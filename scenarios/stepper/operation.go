@@ -1,0 +1,67 @@
+package stepper
+
+import (
+	"sort"
+	"time"
+
+	"quorumlab/checker/history"
+)
+
+// Operation is a client's request, as a bar from its beginning to its end.
+type Operation struct {
+	Client string
+	Text   string // what it wants
+	// Outcome says how it ended, "" while it has not.
+	Outcome string
+	// Invoke and Return are steps; Return is 0 while it is open.
+	Invoke, Return int
+	// Point is its linearization point: the step after which it may have taken effect; 0 if
+	// none is known.
+	Point int
+	// Its outcome, if it is not ok.
+	Failed, Unknown bool
+	// Offends names the property that it breaks, "" if none.
+	Offends string
+}
+
+// Operations returns the clients' requests on a line up to a step, in the order in which
+// they began; most limits them to the latest. It returns none until the line is judged.
+func (l *Line) Operations(step, most int) []Operation {
+	if l.result == nil {
+		return nil
+	}
+	n := sort.Search(len(l.result.Moments), func(i int) bool { return int(l.result.Moments[i].Invoke) > step })
+	var all []Operation
+	for i := max(0, n-most); i < n; i++ {
+		op, m := &l.result.History[i], l.result.Moments[i]
+		o := Operation{Client: op.Client, Text: op.Asks(), Invoke: int(m.Invoke)}
+		if m.Return != 0 && int(m.Return) <= step {
+			o.Return = int(m.Return)
+			o.Outcome, o.Failed, o.Unknown = op.Answer(), op.Outcome == history.Fail, op.Outcome == history.Info
+			o.Offends = l.offends(op.ID)
+		}
+		if at, known := l.points[op.ID]; known {
+			point := l.StepAt(time.Duration(at) + 1)
+			if l.path != nil {
+				point = l.ends[at/history.PerStep]
+			}
+			if point = max(o.Invoke, point); o.Return > 0 {
+				point = min(point, o.Return)
+			}
+			if point <= step {
+				o.Point = point
+			}
+		}
+		all = append(all, o)
+	}
+	return all
+}
+
+func (l *Line) offends(id int) string {
+	for _, v := range l.result.Verdicts {
+		if v.Operation == id && v.Verdict == "violated" {
+			return v.Property
+		}
+	}
+	return ""
+}

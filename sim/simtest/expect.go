@@ -1,0 +1,229 @@
+package simtest
+
+import (
+	"bytes"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/hint"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// expect checks what must hold now.
+func (p *player) expect(words []string) {
+	no := len(words) > 0 && words[0] == "no"
+	rest := words
+	if no {
+		rest = words[1:]
+	}
+	if len(rest) < 2 {
+		fail("expect what? The documentation of package story lists the forms")
+	}
+	switch {
+	case rest[0] == "note":
+		p.expectNote(no, rest[1:])
+	case rest[0] == "timer":
+		what, id := p.at(rest[1:])
+		if _, err := p.timer(what, id); (err == nil) == no {
+			unmet("that is not the case: %v", err)
+		}
+	case slices.Contains(rest, "sent") || strings.Contains(strings.Join(rest, " "), "in flight"):
+		p.expectMessages(words)
+	case p.clientNamed(rest[0]) != 0:
+		p.expectClient(p.clientNamed(rest[0]), rest[1:])
+	case strings.Contains(rest[0], "."):
+		p.expectField(rest)
+	default:
+		p.expectNodes(rest)
+	}
+}
+
+// expectNote: PHRASE [at NODE] [once | N times].
+func (p *player) expectNote(no bool, words []string) {
+	want := -1
+	if last := len(words) - 1; words[last] == "once" {
+		want, words = 1, words[:last]
+	} else if words[last] == "times" && last > 1 {
+		want, words = number(words[last-1]), words[:last-1]
+	}
+	at := protocols.NodeID(0)
+	if slices.Contains(words, "at") {
+		words, at = p.at(words)
+	}
+	n := p.countNotes(0, strings.Join(words, " "), at)
+	if no && n == 0 || !no && (n == want || n > 0 && want < 0) {
+		return
+	}
+	var made []string
+	for _, noted := range p.notes[max(0, len(p.notes)-8):] {
+		made = append(made, p.name(noted.node)+" "+strings.TrimSpace(string(noted.note.Kind)+" "+noted.note.Text))
+	}
+	unmet("noted %d times; the last notes are: %s", n, strings.Join(made, ", "))
+}
+
+// expectMessages: N|no TYPE sent|in flight [LINKS].
+func (p *player) expectMessages(words []string) {
+	want := 0
+	if words[0] != "no" {
+		want = number(words[0])
+	}
+	kind, where := words[1], strings.Join(words[2:], " ")
+	links, sent := strings.CutPrefix(where, "sent")
+	if !sent {
+		var flying bool
+		if links, flying = strings.CutPrefix(where, "in flight"); !flying {
+			fail(`write "expect N|no TYPE sent|in flight [LINKS]"`)
+		}
+	}
+	pairs := p.links(strings.Fields(links))
+	n, among := 0, p.sent
+	if !sent {
+		among = p.flying(pairs)
+	}
+	for _, m := range among {
+		if m.kind == kind && slices.ContainsFunc(pairs, func(q network.Pair) bool { return q.From == m.from && q.To == m.to }) {
+			n++
+		}
+	}
+	if n != want {
+		unmet("there were %d", n)
+	}
+	p.knownKind(kind)
+}
+
+// number reads how many times something is expected.
+func number(word string) int {
+	n, err := strconv.Atoi(word)
+	if err != nil {
+		fail("%q is not a number", word)
+	}
+	return n
+}
+
+// knownKind fails for a type that the protocol does not have.
+func (p *player) knownKind(kind string) {
+	known := []string{breakKind}
+	for _, v := range p.setup.Protocol.Types {
+		known = append(known, narrate.TypeName(v))
+	}
+	if !slices.Contains(known, kind) {
+		fail("no type %q: %s", kind, hint.For(kind, known))
+	}
+}
+
+// expectClient: got TEXT, or waits.
+func (p *player) expectClient(id protocols.ClientID, words []string) {
+	answer, answered := p.answers[id]
+	state := "was told: " + answer
+	if !answered {
+		state = "has no answer"
+	}
+	switch {
+	case words[0] == "waits" && len(words) == 1:
+		if !p.sim.World.Clients[id-1].Open {
+			unmet("it does not wait, it %s", state)
+		}
+	case words[0] == "got" && len(words) > 1:
+		if want := strings.Join(words[1:], " "); !answered || answer != want {
+			unmet("it %s", state)
+		}
+	default:
+		fail(`write "expect CLIENT got TEXT" or "expect CLIENT waits"`)
+	}
+}
+
+// expectNodes: NODES hold KEY = VALUE, hold no KEY, agree.
+func (p *player) expectNodes(words []string) {
+	at := slices.IndexFunc(words, func(w string) bool { return w == "hold" || w == "holds" || w == "agree" })
+	if at < 1 {
+		fail("%q is nothing to expect: the documentation of package story lists the forms", strings.Join(words, " "))
+	}
+	ids, rest := p.nodes(words[:at]), words[at+1:]
+	if words[at] == "agree" {
+		p.expectAgree(ids)
+		return
+	}
+	for _, id := range ids {
+		switch {
+		case len(rest) == 2 && rest[0] == "no":
+			p.expectValue(id, rest[1], "nothing")
+		case len(rest) == 3 && rest[1] == "=":
+			p.expectValue(id, rest[0], rest[2])
+		default:
+			fail(`write "NODES hold KEY = VALUE" or "NODES hold no KEY"`)
+		}
+	}
+}
+
+// machineOf returns a node's state machine.
+func (p *player) machineOf(id protocols.NodeID) protocols.StateMachine {
+	if !p.cell(id).Up {
+		unmet("%s is down", p.name(id))
+	}
+	replica, is := protocols.As[protocols.Replica](p.cell(id).Node)
+	if !is {
+		fail("the protocol's nodes show no state machine")
+	}
+	return replica.Replicated()
+}
+
+func (p *player) expectValue(id protocols.NodeID, key, want string) {
+	get := kv.Command{Op: kv.Get, Key: key}
+	result, is := p.machineOf(id).Query(get)
+	if !is {
+		fail("the state machine is not a kv.KV")
+	}
+	if holds := p.narrator.Answer(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result}); holds != want {
+		unmet("%s holds %s = %s", p.name(id), key, holds)
+	}
+}
+
+func (p *player) expectAgree(ids []protocols.NodeID) {
+	codec := p.setup.Codec
+	first := codec.Canonical(p.machineOf(ids[0]).Snapshot())
+	for _, id := range ids[1:] {
+		if !bytes.Equal(first, codec.Canonical(p.machineOf(id).Snapshot())) {
+			unmet("%s differs from %s", p.name(id), p.name(ids[0]))
+		}
+	}
+}
+
+// expectField: NODE.PATH is [not] VALUE, or has N.
+func (p *player) expectField(words []string) {
+	if len(words) < 3 {
+		fail(`write "NODE.PATH is [not] VALUE" or "NODE.PATH has N"`)
+	}
+	name, path, _ := strings.Cut(words[0], ".")
+	id := p.node(name)
+	var root any = p.cell(id).Node
+	if below, disk := strings.CutPrefix(path, "disk."); disk {
+		root, path = p.cell(id).Disk.Left(true), below
+	} else if !p.cell(id).Up {
+		unmet("%s is down", name)
+	}
+	v, err := narrate.Follow(root, path)
+	must(err)
+	if words[1] == "has" {
+		if k := v.Kind(); k != reflect.Slice && k != reflect.Map {
+			fail("%s is not a list", words[0])
+		}
+		if number(words[2]) != v.Len() {
+			unmet("it has %d", v.Len())
+		}
+		return
+	}
+	not := words[2] == "not" && len(words) > 3
+	want := strings.Join(words[2:], " ")
+	if not {
+		want = strings.Join(words[3:], " ")
+	}
+	if is := p.narrator.Value(v.Interface()); words[1] != "is" || (is == want) == not {
+		unmet("it is %s", is)
+	}
+}

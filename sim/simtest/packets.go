@@ -1,0 +1,196 @@
+package simtest
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// packet is a message in flight, or the notice of a broken stream.
+type packet struct {
+	from, to protocols.NodeID
+	id       uint64
+	kind     string
+}
+
+// breakKind is the kind of a broken-stream notice.
+const breakKind = "break"
+
+// flying returns what is in flight on some links, in the order sent.
+func (p *player) flying(pairs []network.Pair) (packets []packet) {
+	for _, pair := range pairs {
+		for _, q := range p.sim.World.Network.Link(pair.From, pair.To).Queue {
+			kind := breakKind
+			if !q.Break {
+				kind = narrate.TypeName(q.Message)
+			}
+			packets = append(packets, packet{pair.From, pair.To, q.ID, kind})
+		}
+	}
+	slices.SortFunc(packets, func(a, b packet) int { return cmp.Compare(a.id, b.id) })
+	return packets
+}
+
+// pick reads which packets are meant: [next|last|all] [TYPE] [LINKS].
+func (p *player) pick(words []string) (picked []packet, all bool) {
+	which := "next"
+	if len(words) > 0 && slices.Contains([]string{"next", "last", "all"}, words[0]) {
+		which, words = words[0], words[1:]
+	}
+	kind := ""
+	if len(words) > 0 && !isLinks(words) {
+		kind, words = words[0], words[1:]
+	}
+	var there []string
+	for _, q := range p.flying(p.links(words)) {
+		if there = append(there, q.kind+" "+p.way(q)); kind == "" || q.kind == kind {
+			picked = append(picked, q)
+		}
+	}
+	switch {
+	case len(picked) == 0:
+		fail("no such packet is in flight: there is %s", cmp.Or(strings.Join(there, ", "), "nothing"))
+	case which == "next":
+		picked = picked[:1]
+	case which == "last":
+		picked = picked[len(picked)-1:]
+	}
+	return picked, which == "all"
+}
+
+func (p *player) way(q packet) string { return p.name(q.from) + "→" + p.name(q.to) }
+
+// isLinks reports whether words name links.
+func isLinks(words []string) bool {
+	return strings.ContainsAny(words[0], "→↔") ||
+		len(words) > 1 && slices.Contains([]string{"from", "to", "around"}, words[0])
+}
+
+// links reads LINKS; an empty list means all.
+func (p *player) links(words []string) (pairs []network.Pair) {
+	n := len(p.sim.World.Nodes)
+	if len(words) == 0 {
+		return network.All(n)
+	}
+	if len(words) == 2 && isLinks(words) {
+		id := p.node(words[1])
+		for _, pair := range network.Isolate(n, id) {
+			if words[0] == "around" || (words[0] == "from") == (pair.From == id) {
+				pairs = append(pairs, pair)
+			}
+		}
+		return pairs
+	}
+	for _, word := range words {
+		a, b, oneWay := strings.Cut(word, "→")
+		if !oneWay {
+			var both bool
+			if a, b, both = strings.Cut(word, "↔"); !both {
+				fail("%q is not a link: write n1→n2, n1↔n2, from n1, to n2 or around n1", word)
+			}
+		}
+		one, other := p.node(a), p.node(b)
+		if one == other {
+			fail("a node has no link to itself")
+		}
+		pairs = append(pairs, network.Pair{From: one, To: other})
+		if !oneWay {
+			pairs = append(pairs, network.Pair{From: other, To: one})
+		}
+	}
+	return pairs
+}
+
+// move makes a choice about a packet.
+func (p *player) move(kind sim.Kind, q packet) (done bool) {
+	p.moved = q
+	defer func() { p.moved = packet{} }()
+	return p.choose(sim.Choice{Kind: kind, Node: q.from, Peer: q.to, ID: q.id})
+}
+
+// handle returns the command that makes a choice about the packets that its words name.
+func (p *player) handle(kind sim.Kind) func([]string) {
+	return func(words []string) {
+		picked, all := p.pick(words)
+		moved := false
+		for _, q := range picked {
+			moved = !(all && p.sim.Held(q.from, q.to)) && p.move(kind, q) || moved
+		}
+		if !moved {
+			fail("%s", p.stuck(kind, picked[0]))
+		}
+	}
+}
+
+// stuck says why a packet cannot be moved that way.
+func (p *player) stuck(kind sim.Kind, q packet) string {
+	link := p.sim.World.Network.Link(q.from, q.to)
+	at, flying := link.Index(q.id)
+	switch {
+	case !flying:
+		return "the packet is gone"
+	case kind != sim.Deliver && link.Kind == protocols.Stream:
+		return "a stream neither loses nor doubles a packet: break it"
+	case p.sim.Held(q.from, q.to):
+		return p.way(q) + " is held"
+	case p.cell(q.to).Paused:
+		return p.name(q.to) + " is paused"
+	case at > 0 && link.Kind == protocols.Stream:
+		return fmt.Sprintf("on the stream %s %s comes before it", p.way(q), p.flying([]network.Pair{{From: q.from, To: q.to}})[0].kind)
+	case !p.sim.World.Network.Reachable(q.from, q.to):
+		return p.way(q) + " is cut"
+	}
+	return "that is not possible"
+}
+
+func (p *player) hold(words []string)    { p.sim.Hold(p.links(words)) }
+func (p *player) release(words []string) { p.sim.Release(p.links(words)) }
+
+func (p *player) cut(words []string) {
+	if len(words) == 0 {
+		fail("name the links to cut")
+	}
+	p.cutAll(p.links(words))
+}
+
+func (p *player) cutAll(pairs []network.Pair) {
+	p.cuts++
+	p.injectFault(sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprintf("cut %d", p.cuts), Pairs: pairs})
+}
+
+// split: n1 n2 | n3 n4 n5.
+func (p *player) split(words []string) {
+	var groups [][]protocols.NodeID
+	for names := range strings.SplitSeq(strings.Join(words, " "), "|") {
+		groups = append(groups, p.nodes(strings.Fields(names)))
+	}
+	if len(groups) < 2 {
+		fail("write the groups with | between them")
+	}
+	p.cutAll(network.Split(groups...))
+}
+
+func (p *player) heal(words []string) {
+	f := sim.Fault{Kind: sim.HealLinks}
+	if len(words) > 0 {
+		f.Pairs = p.links(words)
+	}
+	p.injectFault(f)
+}
+
+// breakStream: n1↔n2.
+func (p *player) breakStream(words []string) {
+	if len(words) != 1 {
+		fail(`write "break n1↔n2"`)
+	}
+	pair := p.links(words)[0]
+	if !p.choose(sim.Choice{Kind: sim.Break, Node: pair.From, Peer: pair.To}) {
+		fail("there is no stream between them")
+	}
+}

@@ -1,0 +1,92 @@
+package simtest
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/hint"
+	"quorumlab/protocols/kv"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// newPlayer returns a player with the setup of a story that says nothing about it.
+func newPlayer(protocol protocols.Protocol) *player {
+	p := &player{seed: 1, answers: map[protocols.ClientID]string{}, copies: map[protocols.NodeID]protocols.Disk{}}
+	p.setup = sim.Setup{Protocol: protocol, Tick: 100 * time.Millisecond, Parameters: map[string]string{}, Machine: kv.For(protocol, nil)}
+	for _, parameter := range protocol.Parameters {
+		p.setup.Parameters[parameter.Name] = parameter.Default
+	}
+	p.narrator = narrate.Of(&p.setup)
+	p.set("nodes: 3")
+	p.set("clients: 3")
+	return p
+}
+
+// set takes one line of a setup.
+func (p *player) set(line string) {
+	key, value, found := strings.Cut(line, ":")
+	_, parameter := p.setup.Parameters[key]
+	switch words := strings.Fields(value); {
+	case !found:
+		fail(`write "key: value"`)
+	case key == "nodes":
+		p.setup.Names = names(words, "n")
+	case key == "members":
+		p.setup.Members = slices.Sorted(slices.Values(p.nodes(words)))
+	case key == "seed":
+		p.seed = uint64(number(strings.TrimSpace(value)))
+	case key == "clients":
+		p.setup.Clients = nil
+		for i, name := range names(words, "c") {
+			p.setup.Clients = append(p.setup.Clients, sim.Client{
+				ID: protocols.ClientID(i + 1), Name: name, Place: 1, Contacts: []protocols.NodeID{1}, Timeout: 10 * time.Second,
+			})
+		}
+	case parameter:
+		p.setup.Parameters[key] = strings.TrimSpace(value)
+	default:
+		keys := append(slices.Sorted(maps.Keys(p.setup.Parameters)), "nodes", "members", "clients", "seed")
+		fail("no setting or parameter %q: %s", key, hint.For(key, keys))
+	}
+}
+
+// names reads a number, or names.
+func names(words []string, letter string) []string {
+	if n, err := strconv.Atoi(strings.Join(words, " ")); err == nil {
+		words = nil
+		for i := range n {
+			words = append(words, fmt.Sprint(letter, i+1))
+		}
+	}
+	if len(words) == 0 || len(slices.Compact(slices.Sorted(slices.Values(words)))) != len(words) {
+		fail("write a number from 1, or different names")
+	}
+	return words
+}
+
+// begin makes the world of the setup, in which nothing runs yet.
+func (p *player) begin() {
+	var err error
+	p.setup.Codec, err = codec.NewCodec(slices.Concat(p.setup.Protocol.Types, kv.Types(), sim.Types())...)
+	must(err)
+	world, err := sim.NewWorld(&p.setup)
+	must(err)
+	delay, fsync := network.UniformDelay(time.Millisecond, 5*time.Millisecond), network.UniformDelay(time.Millisecond, 4*time.Millisecond)
+	p.sim = sim.NewSimulator(world, sim.Config{
+		Seed:        p.seed,
+		Conditions:  func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{Delay: delay} },
+		DiskLatency: func(protocols.NodeID) network.Distribution { return fsync },
+		// A client sits beside whom it asks.
+		ClientDelay:   network.ConstantDelay(0),
+		StreamTimeout: 15 * time.Second, DialTimeout: 10 * time.Millisecond, AuditEvery: 1,
+	})
+	p.sim.Watch(p)
+}
