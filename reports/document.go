@@ -147,7 +147,7 @@ func (r *Report) ladder() section {
 	for i := range r.Rows {
 		cells := []string{r.Rows[i].Title}
 		for _, v := range r.Rows[i].Verdicts {
-			cells = append(cells, v.Verdict.Glyph()+" "+v.words())
+			cells = append(cells, v.Verdict.Symbol()+" "+v.words())
 		}
 		t.Rows = append(t.Rows, cells)
 	}

@@ -168,15 +168,15 @@ func (t Timing) words() string {
 // short shows the verdict of all runs, where there is little room.
 func (v *VerdictReport) short() string {
 	if v.Runs == 0 {
-		return verdict.GlyphUnknown + " not judged"
+		return verdict.SymbolUnknown + " not judged"
 	}
 	switch v.Verdict {
 	case verdict.Violated:
-		return verdict.GlyphViolated + " violated" + v.where()
+		return verdict.SymbolViolated + " violated" + v.where()
 	case verdict.Unknown:
-		return fmt.Sprintf("%s not known in %d of %d runs", verdict.GlyphUnknown, v.Unknown, v.Runs)
+		return fmt.Sprintf("%s not known in %d of %d runs", verdict.SymbolUnknown, v.Unknown, v.Runs)
 	}
-	return fmt.Sprintf("%s in all %d runs", verdict.GlyphHolds, v.Runs)
+	return fmt.Sprintf("%s in all %d runs", verdict.SymbolHolds, v.Runs)
 }
 
 // where says in which runs it is violated; "" for a single history.

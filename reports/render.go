@@ -22,7 +22,7 @@ var (
 // HTML writes report.html: one file that loads nothing.
 func (r *Report) HTML(w io.Writer, plots []Plot) error {
 	t := template.Must(template.New("report").Funcs(template.FuncMap{
-		"violated": func(cell string) bool { return strings.HasPrefix(cell, verdict.GlyphViolated) },
+		"violated": func(cell string) bool { return strings.HasPrefix(cell, verdict.SymbolViolated) },
 		"whole":    func(cell string) string { return strings.ReplaceAll(cell, " %", "\u00a0%") },
 		"inline":   inlineSVG,
 	}).Parse(reportTemplate))

@@ -93,7 +93,7 @@ type PhaseReport struct {
 	InDoubt  *InDoubtReport       `json:"in_doubt"`
 	Decided  int                  `json:"transactions_decided"`
 	Mixed    int                  `json:"transactions_mixed"`
-	Verdicts []verdict.Judgement  `json:"verdicts"` // of the models, in their order: linearizable first
+	Verdicts []verdict.Status     `json:"verdicts"` // of the models, in their order: linearizable first
 }
 
 // SideReport is what was answered on one side while the fault lasted.
@@ -170,8 +170,8 @@ type InDoubtReport struct {
 
 // VerdictReport is the verdict on one model over all runs.
 type VerdictReport struct {
-	Model   string            `json:"model"`
-	Verdict verdict.Judgement `json:"verdict"`
+	Model   string         `json:"model"`
+	Verdict verdict.Status `json:"verdict"`
 	// Runs counts the runs judged, Violated and Unknown those with that verdict; Tested is
 	// how many statements, or operations, could have violated it.
 	Runs     int `json:"runs"`

@@ -13,7 +13,7 @@ import (
 
 // sketch makes a row of a partition phase with so many in a hundred of reads and
 // writes answered on each side, and the verdict on each model.
-func sketch(minority, majority [2]int, verdicts ...verdict.Judgement) (*Report, *RowReport) {
+func sketch(minority, majority [2]int, verdicts ...verdict.Status) (*Report, *RowReport) {
 	side := func(name string, answered [2]int) SideReport {
 		s := SideReport{Side: name}
 		for i, kind := range []history.Kind{history.Read, history.Write} {
@@ -45,7 +45,7 @@ func TestLabelIsDerived(t *testing.T) {
 	for _, c := range []struct {
 		name               string
 		minority, majority [2]int
-		verdict            verdict.Judgement
+		verdict            verdict.Status
 		change             func(*RowReport)
 		want               string
 	}{
@@ -75,7 +75,7 @@ func TestWhatCannotBeIsABugOfTheLab(t *testing.T) {
 	for _, c := range []struct {
 		name               string
 		minority, majority [2]int
-		verdict            verdict.Judgement
+		verdict            verdict.Status
 		change             func(*RowReport)
 		want               int
 	}{
@@ -191,7 +191,7 @@ func TestRecordedTransactions(t *testing.T) {
 		t.Fatal(err)
 	}
 	row := c.Summary("quorumlab report", "").Rows[0]
-	want := map[string]verdict.Judgement{
+	want := map[string]verdict.Status{
 		"strict-serializable": verdict.Violated, "serializable": verdict.Violated, "consistent-view": verdict.Violated,
 		"read-committed": verdict.Holds, "read-uncommitted": verdict.Holds, linearizable: verdict.Unknown,
 	}

@@ -85,10 +85,10 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 	h := newJudged(ctx, single, transactions, history.ListAppend(), scenarios.Before(&result.Run), history.Nanoseconds)
 	h.Settle, h.Quiet = scenarios.Settle(&result.Run), result.Quiet()
 	for _, v := range result.Verdicts {
-		if v.Property == linearizable && v.Verdict == verdict.Holds {
-			h.linearizable = &judgement{Result: history.Result{Verdict: verdict.Holds, Statements: int(v.Checked)}}
+		if v.Property == linearizable && v.Status == verdict.Holds {
+			h.linearizable = &judgement{Result: history.Result{Verdict: verdict.Holds, Statements: int(v.Exercised)}}
 		}
-		if v.Invariant && v.Verdict == verdict.Violated && !v.AsExpected {
+		if v.Invariant && v.Status == verdict.Violated && !v.AsExpected {
 			s.failing = append(s.failing, v.Property)
 		}
 	}

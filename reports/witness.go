@@ -101,7 +101,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		}
 		w.Replay = path.Join(row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
 		replays[run+w.Words] = w.Replay
-		cut := site.Cut{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.GlyphViolated + " " + w.Words, Lang: lang}
+		cut := site.Cut{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.SymbolViolated + " " + w.Words, Lang: lang}
 		if err := create(w.Replay, func(out io.Writer) error { return site.Formats()[0].Write(done[run], cut, out) }); err != nil {
 			return err
 		}

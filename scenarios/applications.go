@@ -130,7 +130,7 @@ func (u *usage) figures(end time.Duration) []Line {
 const stuckTicks = 50
 
 // lockAvailable judges whether somebody holds the lock after the last fault.
-func (x *Running) lockAvailable() (verdict.Judgement, string) {
+func (x *Running) lockAvailable() (verdict.Status, string) {
 	w, since := x.sim.World, x.phases.settled()
 	_, over, _ := x.phases.faults()
 	_, heard := x.stage.(simulated) // another stage may play applications that make no notes

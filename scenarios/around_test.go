@@ -105,7 +105,7 @@ func TestConservedWithoutAccounts(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i, want := range []verdict.Judgement{verdict.Violated, verdict.Holds} {
+	for i, want := range []verdict.Status{verdict.Violated, verdict.Holds} {
 		_, r := exploreAround(t, lab, scenario, &scenario.Runs[i])
 		found := func(f explore.Finding) bool { return f.Property.Name == "conservation" && f.Verdict == want }
 		if !slices.ContainsFunc(r.Findings, found) {
@@ -136,12 +136,12 @@ expect: {all: {read-uncommitted: violated, sequential: holds}}
 		t.Fatal(err)
 	}
 	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
-	want := map[string]verdict.Judgement{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
+	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
 	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
 		if v.Property == Linearizable {
 			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")
 		}
-		if judgement, asked := want[v.Property]; asked && judgement == v.Verdict && v.AsExpected == (judgement != verdict.Unknown) {
+		if judgement, asked := want[v.Property]; asked && judgement == v.Status && v.AsExpected == (judgement != verdict.Unknown) {
 			delete(want, v.Property)
 		}
 	}
@@ -248,7 +248,7 @@ check: {from: 5s}
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Verdict == verdict.Reached })
+	at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Verdict == verdict.Reachable })
 	if at < 0 {
 		t.Fatal("no client is answered")
 	}

@@ -39,7 +39,7 @@ func TestExchangedDisks(t *testing.T) {
 		"{at: 1s, client: c1, write: x, value: a}, {at: 5s, client: c1, read: x}, {at: 8s, client: c1, read: x}]}, timeline: ["+
 		"{at: 3s, disk: [n1, n2], exchanged: n3}, {at: 4s, restart: all}, "+
 		"{at: 6s, disk: [n2, n1], exchanged: n3}, {at: 7s, restart: all}]}", Options{})
-	for compares, want := range map[bool]verdict.Judgement{true: verdict.Holds, false: verdict.Violated} {
+	for compares, want := range map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated} {
 		refused := 0
 		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
 			r.Watch(steps(func(w *sim.World, step *sim.Step) {
@@ -53,10 +53,10 @@ func TestExchangedDisks(t *testing.T) {
 				}
 			}))
 		})
-		if got := judgedAs(t, result, Linearizable, ""); got.Verdict != want || compares != (refused == 3) {
+		if got := judgedAs(t, result, Linearizable, ""); got.Status != want || compares != (refused == 3) {
 			t.Errorf("compares %t: %+v, %d nodes do not start", compares, got, refused)
 		}
-		if got := judgedAs(t, result, Termination, ""); got.Verdict != verdict.Holds {
+		if got := judgedAs(t, result, Termination, ""); got.Status != verdict.Holds {
 			t.Errorf("compares %t: %+v", compares, got)
 		}
 	}
@@ -76,7 +76,7 @@ func TestEditedTerms(t *testing.T) {
 			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
 		got := judgedAs(t, result, Linearizable, "")
-		if (got.Verdict == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
+		if (got.Status == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
 			t.Errorf("compares %t: %+v, %q", compares, got, refusal)
 		}
 	}

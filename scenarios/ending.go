@@ -134,14 +134,14 @@ func (l *Lab) playOn(ctx context.Context, run *spec.Run, options Options, lead n
 	for i := range verdicts {
 		v := &verdicts[i]
 		if v.Property != AvailableAs && v.Subject != "" && v.Expected == string(verdict.Violated) && !v.AsExpected {
-			v.Verdict = verdict.Holds // there is always some wait, but not one as long as the scenario shows
+			v.Status = verdict.Holds // there is always some wait, but not one as long as the scenario shows
 		}
-		v.Property, v.Witness = figureName(v.Property, v.Subject), cmp.Or(v.Witness, v.Fact)
+		v.Property, v.Detail = figureName(v.Property, v.Subject), cmp.Or(v.Detail, v.Measured)
 	}
 	if n, idle := x.lost(); n > 0 {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Violated, Witness: fmt.Sprintf("acknowledged writes that are gone at the end: %d", n)})
+		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Violated, Detail: fmt.Sprintf("acknowledged writes that are gone at the end: %d", n)})
 	} else if idle == "" {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Verdict: verdict.Holds, Checked: 1})
+		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Holds, Exercised: 1})
 	}
 	return slices.DeleteFunc(verdicts, func(v verdict.Verdict) bool {
 		return v.Property != NoFailure && !slices.ContainsFunc(wanted, func(p explore.Property) bool { return p.Name == v.Property })

@@ -29,7 +29,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 	for _, test := range []struct {
 		scenario, run, property string
 		set                     map[string]string
-		want                    verdict.Judgement
+		want                    verdict.Status
 		steps                   int
 		reason                  string
 	}{
@@ -74,7 +74,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyNamed(model, test.property)
 		if at < 0 {
-			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(judged[0].Witness, "endings=0") {
+			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(judged[0].Detail, "endings=0") {
 				t.Errorf("%s is not judged: %+v", name, judged)
 			}
 			continue

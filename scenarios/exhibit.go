@@ -38,7 +38,7 @@ type Twin struct {
 
 // Verdict judges whether the mutant is found and its twin is sound; it is unknown if only a
 // bound was in the way.
-func (e *Exhibit) Verdict() verdict.Judgement {
+func (e *Exhibit) Verdict() verdict.Status {
 	switch {
 	case e.Breaks != "" && len(e.Twin.Broken) == 0:
 		return verdict.Holds

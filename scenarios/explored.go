@@ -43,7 +43,7 @@ func watched(run *spec.Run) *nodes.Seen {
 		single, transactions := ops.Apart()
 		judged := Seen{History: single, Initial: seen.Initial, Search: history.Options{Clock: history.Steps}}
 		found := make([]nodes.SeenVerdict, 0, len(seen.Properties))
-		add := func(judgement verdict.Judgement, why string, tested bool, err error) {
+		add := func(judgement verdict.Status, why string, tested bool, err error) {
 			switch {
 			case err != nil:
 				why = "a node answers what no operation can: " + err.Error()
@@ -91,8 +91,8 @@ func (l *Lab) JudgeExplored(run *spec.Run, findings []explore.Finding) []verdict
 		found := func(v verdict.Verdict) bool { return v.Property == property }
 		if expected != spec.Any && !slices.ContainsFunc(verdicts, found) {
 			verdicts = append(verdicts, verdict.Verdict{
-				Run: run.Name, Property: property, Verdict: verdict.Unknown, Expected: string(expected),
-				Witness: cmp.Or(l.unjudged(run, property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
+				Run: run.Name, Property: property, Status: verdict.Unknown, Expected: string(expected),
+				Detail: cmp.Or(l.unjudged(run, property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
 			})
 		}
 	}
@@ -117,14 +117,14 @@ func expectedExplored(run *spec.Run) map[string]spec.Verdict {
 // judgeFinding judges the finding for a property. An expected violation that is not found
 // may lie beyond the bounds, so it is unknown, as is anything never reached.
 func judgeFinding(run *spec.Run, f *explore.Finding) verdict.Verdict {
-	v := verdict.Verdict{Run: run.Name, Property: f.Property.Name, Verdict: f.Verdict, Checked: 1}
+	v := verdict.Verdict{Run: run.Name, Property: f.Property.Name, Status: f.Verdict, Exercised: 1}
 	expected, asked := expectedExplored(run)[f.Property.Name]
 	switch {
-	case f.Verdict == verdict.Reached:
-		v.Verdict = verdict.Holds
-	case f.Verdict == verdict.Missed, f.Verdict == verdict.Holds && expected == spec.Violated,
-		f.Verdict == verdict.Untested && asked && expected != spec.Any:
-		v.Verdict = verdict.Unknown
+	case f.Verdict == verdict.Reachable:
+		v.Status = verdict.Holds
+	case f.Verdict == verdict.Unreachable, f.Verdict == verdict.Holds && expected == spec.Violated,
+		f.Verdict == verdict.Vacuous && asked && expected != spec.Any:
+		v.Status = verdict.Unknown
 	}
 	v.Expect(string(cmp.Or(expected, spec.Holds)))
 	return v

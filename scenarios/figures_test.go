@@ -51,10 +51,10 @@ func TestAvailability(t *testing.T) {
 		}
 	}
 	j = made(t, `expect: {all: {availability: {A: 100%, B: {cas: 0%}}}}`, faults, ops)
-	if v := judgedAs(t, j.result, AvailableAs, "side A"); v.Verdict != verdict.Violated || v.AsExpected {
+	if v := judgedAs(t, j.result, AvailableAs, "side A"); v.Status != verdict.Violated || v.AsExpected {
 		t.Errorf("2 of 5 are 100%%: %+v", v)
 	}
-	if v := judgedAs(t, j.result, AvailableAs, "side B, cas"); v.Verdict != verdict.Unknown || v.AsExpected {
+	if v := judgedAs(t, j.result, AvailableAs, "side B, cas"); v.Status != verdict.Unknown || v.AsExpected {
 		t.Errorf("none was asked: %+v", v)
 	}
 	// Without faults all count, but for what the end came too soon for.
@@ -116,7 +116,7 @@ func TestWaits(t *testing.T) {
 	// A read waits from when it is due, even if its client is still busy with a write.
 	queued := judged(t, head("zab", 3)+`clients: [{name: a, at: n1, timeout: 6s}], timeline: [{at: 2s, partition: {isolate: n1}, for: 1s}],
 		workload: {script: [{at: 2500ms, client: a, write: x, value: 1}, {at: 3s, client: a, read: x}]}, expect: {all: {waits: [{longest: "< 5500ms"}]}}}`, Options{Seed: 1})
-	if v := judgedAs(t, queued, WaitsAs, "every side"); v.Verdict != verdict.Violated || v.AsExpected {
+	if v := judgedAs(t, queued, WaitsAs, "every side"); v.Status != verdict.Violated || v.AsExpected {
 		t.Errorf("%+v", v)
 	}
 }
@@ -184,7 +184,7 @@ func TestHappens(t *testing.T) {
 		j.figures()
 		subjects := map[string]bool{}
 		for _, v := range j.result.Verdicts {
-			if v.AsExpected == wrong || (v.Verdict == verdict.Violated) != wrong {
+			if v.AsExpected == wrong || (v.Status == verdict.Violated) != wrong {
 				t.Errorf("wrong %t: %+v", wrong, v)
 			}
 			subjects[v.Subject] = true

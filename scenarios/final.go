@@ -46,7 +46,7 @@ func (x *Running) replicas() []replica {
 // converged judges whether all running nodes hold the same data at the end or, if each
 // keeps only some keys, whether the keepers of each key agree on it. Nodes still cut off or
 // impaired do not count, as long as a majority is not.
-func (x *Running) converged() (verdict.Judgement, string) {
+func (x *Running) converged() (verdict.Status, string) {
 	if x.sim.World.Setup().Protocol.Sharded {
 		return verdict.Unknown, "no key has more than one copy"
 	}
@@ -104,7 +104,7 @@ func (x *Running) whole() []protocols.NodeID {
 }
 
 // equal judges whether replicas hold the same.
-func (x *Running) equal(running []replica) (verdict.Judgement, string) {
+func (x *Running) equal(running []replica) (verdict.Status, string) {
 	if running[0].keeps != nil {
 		return keysEqual(running)
 	}
@@ -120,7 +120,7 @@ func (x *Running) equal(running []replica) (verdict.Judgement, string) {
 }
 
 // keysEqual compares key by key.
-func keysEqual(running []replica) (verdict.Judgement, string) {
+func keysEqual(running []replica) (verdict.Status, string) {
 	keys := map[string]bool{}
 	for _, r := range running {
 		for key := range r.machine.(*kv.KV).Values {

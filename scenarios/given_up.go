@@ -51,14 +51,14 @@ func (r *Result) GivenUp(sides int) []string {
 	var given []string
 	for _, v := range r.Verdicts {
 		switch {
-		case v.Property == Strictest() && v.Verdict == verdict.Violated:
+		case v.Property == Strictest() && v.Status == verdict.Violated:
 			given = append(given, "isolation (not "+v.Property+")")
-		case forgone[v.Property] != "" && v.Verdict == verdict.Violated:
+		case forgone[v.Property] != "" && v.Status == verdict.Violated:
 			given = append(given, forgone[v.Property]+" ("+v.Property+")")
-		case v.Property == Workload && v.Verdict == verdict.Violated:
+		case v.Property == Workload && v.Status == verdict.Violated:
 			given = append(given, "what the workload requires")
-		case v.Property != Linearizable || v.Verdict == verdict.Holds, v.Verdict != verdict.Violated && v.Vacuous():
-		case v.Verdict == verdict.Violated:
+		case v.Property != Linearizable || v.Status == verdict.Holds, v.Status != verdict.Violated && v.IsVacuous():
+		case v.Status == verdict.Violated:
 			given = append(given, "consistency (not linearizable)")
 		default:
 			given = append(given, "perhaps consistency (not known to be linearizable)")
@@ -90,10 +90,10 @@ func (r *Result) GivenUp(sides int) []string {
 	}
 	var broken []string
 	for _, v := range r.Verdicts {
-		if v.Verdict == verdict.Violated && v.Subject == "" {
+		if v.Status == verdict.Violated && v.Subject == "" {
 			broken = append(broken, v.Property)
 		}
-		if fact, _, _ := strings.Cut(v.Fact, " (within "); v.Verdict == verdict.Violated && v.Property == WaitsAs {
+		if fact, _, _ := strings.Cut(v.Measured, " (within "); v.Status == verdict.Violated && v.Property == WaitsAs {
 			given = append(given, "time: "+fact)
 		}
 	}
@@ -110,6 +110,6 @@ func (r *Result) GivenUp(sides int) []string {
 // and that many were.
 func (r *Result) enough(side string) bool {
 	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool {
-		return v.Property == AvailableAs && v.Subject == sideInWords(side, "") && v.Verdict == verdict.Holds
+		return v.Property == AvailableAs && v.Subject == sideInWords(side, "") && v.Status == verdict.Holds
 	})
 }

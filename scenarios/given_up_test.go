@@ -12,8 +12,8 @@ import (
 )
 
 func TestGivenUp(t *testing.T) {
-	judged := func(j verdict.Judgement) verdict.Verdict {
-		return verdict.Verdict{Property: scenarios.Linearizable, Checked: 1, Verdict: j}
+	judged := func(j verdict.Status) verdict.Verdict {
+		return verdict.Verdict{Property: scenarios.Linearizable, Exercised: 1, Status: j}
 	}
 	figure := func(side string, kind spec.OperationKind, answered, invoked int) scenarios.Availability {
 		return scenarios.Availability{SideShare: measure.SideShare{
@@ -46,22 +46,22 @@ func TestGivenUp(t *testing.T) {
 			"perhaps consistency (not known to be linearizable)", "availability: N1 answered 999 of 1000 (99.9%)",
 		}},
 		{"half of a transaction was seen", scenarios.Result{
-			Verdicts: []verdict.Verdict{judged(verdict.Holds), {Property: "strict-serializable", Verdict: verdict.Violated}},
+			Verdicts: []verdict.Verdict{judged(verdict.Holds), {Property: "strict-serializable", Status: verdict.Violated}},
 		}, []string{"isolation (not strict-serializable)"}},
 		{"locks in doubt", scenarios.Result{InDoubt: &scenarios.InDoubt{Branches: 2, LongestSeconds: 2.6}}, []string{"time: locks stay in doubt for up to 2.6 s"}},
 		{"a violation of something else", scenarios.Result{
-			Verdicts: []verdict.Verdict{{Property: "prefix", Verdict: verdict.Violated}},
+			Verdicts: []verdict.Verdict{{Property: "prefix", Status: verdict.Violated}},
 		}, []string{"guarantees (prefix)"}},
 		{"unanswered users do not hide a stuck lock", scenarios.Result{
-			Verdicts:     []verdict.Verdict{{Property: scenarios.LockAvailable, Verdict: verdict.Violated}},
+			Verdicts:     []verdict.Verdict{{Property: scenarios.LockAvailable, Status: verdict.Violated}},
 			Availability: []scenarios.Availability{figure("users", spec.Read, 0, 3)},
 		}, []string{"the use of the lock, which is never free again (lock-available)", "availability: users got answers to 0 of 3 requests"}},
 		{"as many answers as the scenario demands", scenarios.Result{
-			Verdicts:     []verdict.Verdict{{Property: scenarios.AvailableAs, Subject: "side N1", Verdict: verdict.Holds}},
+			Verdicts:     []verdict.Verdict{{Property: scenarios.AvailableAs, Subject: "side N1", Status: verdict.Holds}},
 			Availability: []scenarios.Availability{figure("N1", spec.Read, 96, 100)},
 		}, []string{"nothing"}},
 		{"a long wait", scenarios.Result{
-			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Verdict: verdict.Violated, Fact: "it took 5m (within 5m ± 1s)"}},
+			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Status: verdict.Violated, Measured: "it took 5m (within 5m ± 1s)"}},
 		}, []string{"time: it took 5m"}},
 	} {
 		c.result.Run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}

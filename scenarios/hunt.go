@@ -147,7 +147,7 @@ func (l *Lab) hunt(ctx context.Context, m protocols.Mutant, tell func(format str
 	if err != nil {
 		return catch, err
 	}
-	catch.Found, catch.By, catch.Witness = true, failure.Property, shrunk.Failure.Witness
+	catch.Found, catch.By, catch.Witness = true, failure.Property, shrunk.Failure.Detail
 	catch.Run, catch.Mode, catch.Seed = failure.Run, failure.Mode, failure.Seed
 	catch.Faults, catch.Operations, catch.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
 	return catch, nil

@@ -121,7 +121,7 @@ func (d *doubts) measured(run string, now time.Duration) *InDoubt {
 func (j *judgement) inDoubt(figure string, bound spec.Bound) verdict.Verdict {
 	longest, locks := j.x.doubts.total(j.x.sim.World.Now)
 	if j.x.doubts.branches == 0 {
-		return verdict.Verdict{Verdict: verdict.Unknown, Witness: "nothing was ever in doubt"}
+		return verdict.Verdict{Status: verdict.Unknown, Detail: "nothing was ever in doubt"}
 	}
 	switch figure {
 	case "longest":

@@ -59,7 +59,7 @@ func TestInterventionCancelsAPartition(t *testing.T) {
 		return is
 	})
 	lab, result, file := answering(t, trace.Intervention{After: 10, Cancel: cut})
-	if v := judgedAs(t, result, Linearizable, ""); v.Verdict != verdict.Holds {
+	if v := judgedAs(t, result, Linearizable, ""); v.Status != verdict.Holds {
 		t.Errorf("found %+v", v)
 	}
 	report, err := lab.Replay(context.Background(), bytes.NewReader(file))

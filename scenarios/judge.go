@@ -122,8 +122,8 @@ func (j *judgement) add(v verdict.Verdict) {
 	expected := spec.Holds
 	if e, asked := j.x.run.Expect.Properties[v.Property]; asked {
 		expected = e
-		if v.Verdict == verdict.Holds && v.Vacuous() && expected != spec.Any {
-			v.Verdict, v.Witness = verdict.Unknown, cmp.Or(v.Witness, "nothing in the run could have violated it")
+		if v.Status == verdict.Holds && v.IsVacuous() && expected != spec.Any {
+			v.Status, v.Detail = verdict.Unknown, cmp.Or(v.Detail, "nothing in the run could have violated it")
 		}
 	}
 	v.Run = j.x.run.Name
@@ -137,19 +137,19 @@ func (j *judgement) unjudged() {
 	for _, property := range slices.Sorted(maps.Keys(j.x.run.Expect.Properties)) {
 		about := func(v verdict.Verdict) bool { return v.Property == property }
 		if j.x.run.Expect.Properties[property] != spec.Any && !slices.ContainsFunc(j.result.Verdicts, about) {
-			j.add(verdict.Verdict{Property: property, Verdict: verdict.Unknown, Witness: "nothing in the run tests it"})
+			j.add(verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: "nothing in the run tests it"})
 		}
 	}
 }
 
 // whole judges what only a run that went on to its end can show.
-func (j *judgement) whole(property string, judge func() (verdict.Judgement, string)) {
-	v := verdict.Verdict{Property: property, Verdict: verdict.Unknown, Witness: "a failure ended the run early"}
+func (j *judgement) whole(property string, judge func() (verdict.Status, string)) {
+	v := verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: "a failure ended the run early"}
 	if j.result.Failure == nil {
-		v.Verdict, v.Witness = judge()
+		v.Status, v.Detail = judge()
 	}
-	if v.Verdict != verdict.Unknown {
-		v.Checked = 1
+	if v.Status != verdict.Unknown {
+		v.Exercised = 1
 	}
 	j.add(v)
 }
@@ -158,9 +158,9 @@ func (j *judgement) failure() {
 	failure, failed := errors.AsType[*sim.Failure](j.result.Failure)
 	switch {
 	case failed:
-		j.add(verdict.Verdict{Property: NoFailure, Verdict: verdict.Violated, Witness: failure.Error(), Step: failure.Step, Checked: j.result.Steps})
+		j.add(verdict.Verdict{Property: NoFailure, Status: verdict.Violated, Detail: failure.Error(), Step: failure.Step, Exercised: j.result.Steps})
 	case j.asked(NoFailure):
-		j.add(verdict.Verdict{Property: NoFailure, Verdict: verdict.Holds, Checked: j.result.Steps})
+		j.add(verdict.Verdict{Property: NoFailure, Status: verdict.Holds, Exercised: j.result.Steps})
 	}
 }
 
@@ -173,7 +173,7 @@ func (j *judgement) history(ctx context.Context, model string) {
 	} else if j.linearizable && model != Eventual && found.Verdict == verdict.Unknown { // what is weaker follows
 		found = history.Result{Verdict: verdict.Holds, Statements: j.seen.observed()}
 	}
-	v := verdict.Verdict{Property: model, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements)}
+	v := verdict.Verdict{Property: model, Status: found.Verdict, Detail: found.Explanation, Exercised: uint64(found.Statements)}
 	if v.Operation = found.Offender; v.Operation != 0 {
 		v.Step = j.over(v.Operation)
 	} else {

@@ -134,7 +134,7 @@ func TestLost(t *testing.T) {
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
 			j := made(t, `expect: {all: {happens: [{lost: 0, phrase: nothing is lost}]}}`, nil, test.history)
-			if v := judgedAs(t, j.result, Happens, "nothing is lost"); v.Verdict != verdict.Unknown {
+			if v := judgedAs(t, j.result, Happens, "nothing is lost"); v.Status != verdict.Unknown {
 				t.Errorf("no node runs, yet %+v", v)
 			}
 			for i, value := range test.holds {
@@ -159,7 +159,7 @@ func (k keeper) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 func (k keeper) Replicated() protocols.StateMachine                      { return k.KV }
 
 func TestConvergence(t *testing.T) {
-	tests := map[string]verdict.Judgement{
+	tests := map[string]verdict.Status{
 		"timeline: [{at: 5s, partition: {isolate: n3}, for: 2s}]": verdict.Holds,
 		"timeline: [{at: 5s, partition: {isolate: n3}}]":          verdict.Holds, // nor does who is still cut off
 		"timeline: [{at: 9s, crash: [n1, n2]}]":                   verdict.Unknown,
@@ -169,7 +169,7 @@ func TestConvergence(t *testing.T) {
 	for timeline, want := range tests {
 		result := judged(t, head("zab", 3)+"workload: {random: {from: 1s, until: 8s, rate: 10/s, mix: {write: 1}}}, "+
 			"expect: {all: {convergence: holds}}, "+timeline+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Convergence, ""); v.Verdict != want {
+		if v := judgedAs(t, result, Convergence, ""); v.Status != want {
 			t.Errorf("%s: %+v, want %s", timeline, v, want)
 		}
 	}
@@ -183,13 +183,13 @@ func TestSequential(t *testing.T) {
 		expect: {all: {sequential: holds}}, initial: {x: old}, clients: [{name: A, at: n1}, {name: B, at: n2}, {name: C, at: n1, retry: [n2]}],
 		workload: {script: [{at: 5s, client: A, write: x, value: new}, {at: 5010ms, client: C, read: x}, {at: 5100ms, client: B, read: x},
 			{at: 5150ms, client: C, read: x}, {at: 6s, client: B, read: x}]}`
-	for rest, want := range map[string]verdict.Judgement{"": verdict.Holds, ", timeline: [{at: 5050ms, crash: n1}]": verdict.Violated} {
+	for rest, want := range map[string]verdict.Status{"": verdict.Holds, ", timeline: [{at: 5050ms, crash: n1}]": verdict.Violated} {
 		result := judged(t, head("primarybackup", 3)+text+rest+"}", Options{Seed: 1})
 		v := judgedAs(t, result, Sequential, "")
-		if v.Verdict != want || (want == verdict.Violated) != strings.Contains(v.Witness, `C at n1: read x → new, then read x → old`) {
+		if v.Status != want || (want == verdict.Violated) != strings.Contains(v.Detail, `C at n1: read x → new, then read x → old`) {
 			t.Errorf("%q: %+v", rest, v)
 		}
-		if v := judgedAs(t, result, Linearizable, ""); v.Verdict != verdict.Violated {
+		if v := judgedAs(t, result, Linearizable, ""); v.Status != verdict.Violated {
 			t.Errorf("%q: no read was stale: %+v", rest, v)
 		}
 	}
@@ -201,7 +201,7 @@ func TestTermination(t *testing.T) {
 	const writes = "workload: {random: {from: 1s, rate: 50/s, mix: {write: 100}}}, "
 	tests := []struct {
 		protocol, rest string
-		want           verdict.Judgement
+		want           verdict.Status
 		witness        string
 	}{
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: leader}, {at: 5s, restart: all}]", verdict.Holds, ""},
@@ -240,7 +240,7 @@ func TestTermination(t *testing.T) {
 	for _, test := range tests {
 		result := judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1})
 		v := judgedAs(t, result, Termination, "")
-		if v.Verdict != test.want || !strings.Contains(v.Witness, test.witness) || v.AsExpected != (test.want == verdict.Holds) {
+		if v.Status != test.want || !strings.Contains(v.Detail, test.witness) || v.AsExpected != (test.want == verdict.Holds) {
 			t.Errorf("%s: %+v, want %s", test.rest, v, test.want)
 		}
 	}
@@ -276,7 +276,7 @@ func TestFailureOfANode(t *testing.T) {
 	result := &report.Runs[0]
 	v := report.Verdicts[0]
 	failure, ok := result.Failure.(*sim.Failure)
-	if !ok || v.Property != NoFailure || v.Verdict != verdict.Violated || v.Step != failure.Step || !strings.Contains(v.Witness, "boom") {
+	if !ok || v.Property != NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(v.Detail, "boom") {
 		t.Fatalf("%+v, failure %v", v, result.Failure)
 	}
 	if report.Held() || result.Steps != failure.Step-1 || result.Virtual >= s.run.Until {
@@ -287,10 +287,10 @@ func TestFailureOfANode(t *testing.T) {
 		switch {
 		case slices.Contains([]string{Termination, Convergence, AvailableAs, WaitsAs, Happens}, v.Property):
 			want = verdict.Unknown
-		case v.Vacuous():
-			want = verdict.Untested
+		case v.IsVacuous():
+			want = verdict.Vacuous
 		}
-		if v.Verdict != want {
+		if v.Status != want {
 			t.Errorf("%+v, want %s", v, want)
 		}
 	}
@@ -314,7 +314,7 @@ func TestFailureOfANode(t *testing.T) {
 // TestNoFailureMayBeAskedFor: an expectation that nothing judges would pass.
 func TestNoFailureMayBeAskedFor(t *testing.T) {
 	result := judged(t, head("zab", 3)+"expect: {all: {no-failure: violated}}}", Options{})
-	if v := judgedAs(t, result, NoFailure, ""); v.Verdict != verdict.Holds || v.AsExpected {
+	if v := judgedAs(t, result, NoFailure, ""); v.Status != verdict.Holds || v.AsExpected {
 		t.Errorf("%+v", v)
 	}
 }
@@ -325,7 +325,7 @@ func TestUntestedExpectation(t *testing.T) {
 	result := judged(t, head("zab", 3)+"workload: {script: [{at: 3s, client: c1, write: x, value: 1}, {at: 6s, client: c1, read: x}]}, "+
 		"expect: {all: {serializable: violated, read-committed: holds, consistent-view: any}}}", Options{Seed: 1})
 	for _, property := range []string{"serializable", "read-committed"} {
-		if v := judgedAs(t, result, property, ""); v.Verdict != verdict.Unknown || v.AsExpected {
+		if v := judgedAs(t, result, property, ""); v.Status != verdict.Unknown || v.AsExpected {
 			t.Errorf("%+v", v)
 		}
 	}
@@ -337,7 +337,7 @@ func TestJudgements(t *testing.T) {
 		"clients: [{at: n1}], "
 	for name, test := range map[string]struct {
 		protocol, rest, property, subject string
-		want                              verdict.Judgement
+		want                              verdict.Status
 		witness                           string
 	}{
 		"links that stay bad": {
@@ -392,7 +392,7 @@ func TestJudgements(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := judgedAs(t, judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1}), test.property, test.subject)
-			if v.Verdict != test.want || !strings.Contains(v.Witness, test.witness) {
+			if v.Status != test.want || !strings.Contains(v.Detail, test.witness) {
 				t.Errorf("%+v, want %s", v, test.want)
 			}
 		})

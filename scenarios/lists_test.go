@@ -32,7 +32,7 @@ expect:
 // judged: by the strictest level wherever there are some, by others if asked.
 func TestTransactionsOnLists(t *testing.T) {
 	lab := newTestLab(t)
-	for replication, want := range map[string]verdict.Judgement{"sync": verdict.Holds, "async": verdict.Violated} {
+	for replication, want := range map[string]verdict.Status{"sync": verdict.Holds, "async": verdict.Violated} {
 		scenario := parsed(t, lab, strings.ReplaceAll(listed, "REPLICATION", replication))[0]
 		report, err := lab.Run(context.Background(), scenario, Options{Seed: 3})
 		if err != nil {
@@ -43,10 +43,10 @@ func TestTransactionsOnLists(t *testing.T) {
 			judged[v.Property] = v
 		}
 		strict := judged["strict-serializable"]
-		if strict.Verdict != want || strict.Vacuous() || judged["read-committed"].Verdict == "" || judged["serializable"].Verdict != "" {
+		if strict.Status != want || strict.IsVacuous() || judged["read-committed"].Status == "" || judged["serializable"].Status != "" {
 			t.Errorf("%s: %+v, %+v", replication, strict, judged["read-committed"])
 		}
-		if !judged[Linearizable].Vacuous() || judged[Happens].Verdict != verdict.Holds {
+		if !judged[Linearizable].IsVacuous() || judged[Happens].Status != verdict.Holds {
 			t.Errorf("%s: %+v, %+v", replication, judged[Linearizable], judged[Happens])
 		}
 		ops, moments := report.Runs[0].History, report.Runs[0].Moments
@@ -54,7 +54,7 @@ func TestTransactionsOnLists(t *testing.T) {
 		for i := range ops {
 			over[moments[i].Return] = true
 		}
-		if strict.Verdict == verdict.Violated && (!over[strict.Step] || strict.Operation == 0) {
+		if strict.Status == verdict.Violated && (!over[strict.Step] || strict.Operation == 0) {
 			t.Errorf("%s is violated at %d, with operation %d", strict.Property, strict.Step, strict.Operation)
 		}
 		last := ops[len(ops)-1]

@@ -332,7 +332,7 @@ timeline:
 until: 15s
 liveness: {within: 8s}
 `, Options{Seed: 1})
-	if v := judgedAs(t, result, Termination, ""); v.Verdict != verdict.Unknown {
+	if v := judgedAs(t, result, Termination, ""); v.Status != verdict.Unknown {
 		t.Errorf("%+v", v)
 	}
 }

@@ -11,13 +11,13 @@ import (
 	"quorumlab/checker/verdict"
 )
 
-func refined(t *testing.T, report *Report) verdict.Judgement {
+func refined(t *testing.T, report *Report) verdict.Status {
 	t.Helper()
 	at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == refine.Property })
 	if at < 0 {
 		return ""
 	}
-	return report.Verdicts[at].Verdict
+	return report.Verdicts[at].Status
 }
 
 // TestRefineOnlyLooks: a run that is followed is the same run, and its trace says
@@ -40,7 +40,7 @@ func TestRefineOnlyLooks(t *testing.T) {
 	if without.Hash != with.Hash || refined(t, without) != "" || refined(t, with) != verdict.Holds {
 		t.Errorf("hashes %s and %s, verdicts %q and %q", without.Hash, with.Hash, refined(t, without), refined(t, with))
 	}
-	for file, want := range map[*bytes.Buffer]verdict.Judgement{&plain: "", &followed: verdict.Holds} {
+	for file, want := range map[*bytes.Buffer]verdict.Status{&plain: "", &followed: verdict.Holds} {
 		again, err := lab.Replay(context.Background(), file)
 		if err != nil {
 			t.Fatal(err)
@@ -72,8 +72,8 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(shrunk.Failure.Witness, "sends NEWLEADER(") {
-		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, shrunk.Failure.Witness)
+	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(shrunk.Failure.Detail, "sends NEWLEADER(") {
+		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, shrunk.Failure.Detail)
 	}
 	var file bytes.Buffer
 	options := Options{Seed: 1, Mutant: "zab-ring-with-hole", Refine: true, Trace: &file}

@@ -70,7 +70,7 @@ func TestRegressions(t *testing.T) {
 				t.Fatal(err)
 			}
 			if !slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool {
-				return v.Property == head["failed"] && v.Verdict == verdict.Violated && !v.AsExpected
+				return v.Property == head["failed"] && v.Status == verdict.Violated && !v.AsExpected
 			}) {
 				t.Errorf("with the mutant %s is not violated: %+v", head["failed"], report.Verdicts)
 			}

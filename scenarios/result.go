@@ -46,12 +46,12 @@ type Report struct {
 // Held reports whether no verdict contradicts what is expected. Verdicts that
 // are unknown do not; see Inconclusive.
 func (r *Report) Held() bool {
-	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict != verdict.Unknown })
+	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown })
 }
 
 // Inconclusive reports whether some verdict is unknown and not as expected.
 func (r *Report) Inconclusive() bool {
-	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Verdict == verdict.Unknown })
+	return slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status == verdict.Unknown })
 }
 
 // Availability is how many of one side's operations were answered ok within the run's
@@ -108,10 +108,10 @@ var stepCited = regexp.MustCompile(`\bstep (\d+)`)
 // Cited returns the numbers of the steps to which the run's violations refer.
 func (r *Result) Cited() (steps []uint64) {
 	for _, v := range r.Verdicts {
-		if v.Verdict != verdict.Violated {
+		if v.Status != verdict.Violated {
 			continue
 		}
-		for _, match := range stepCited.FindAllStringSubmatch(v.Words(), -1) {
+		for _, match := range stepCited.FindAllStringSubmatch(v.Describe(), -1) {
 			if step, _ := strconv.ParseUint(match[1], 10, 64); step > 0 {
 				steps = append(steps, step)
 			}

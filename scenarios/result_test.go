@@ -7,8 +7,8 @@ import (
 )
 
 func TestHeldAndInconclusive(t *testing.T) {
-	is := func(j verdict.Judgement, asExpected bool) verdict.Verdict {
-		return verdict.Verdict{Verdict: j, AsExpected: asExpected}
+	is := func(j verdict.Status, asExpected bool) verdict.Verdict {
+		return verdict.Verdict{Status: j, AsExpected: asExpected}
 	}
 	tests := []struct {
 		verdicts           []verdict.Verdict

@@ -22,7 +22,7 @@ func TestMostDisksLost(t *testing.T) {
 		name, setting, timeline string
 		resumes                 bool
 		read                    string // "": no answer
-		durability              verdict.Judgement
+		durability              verdict.Status
 	}{
 		{"the survivor has everything", three, "{at: 6s, crash: n3}, " + lost + back, true, "kept", verdict.Holds},
 		{"it missed only an election", three, "{at: 4s, crash: all}, {at: 4100ms, restart: [n1, n2]}, " + lost + back, true, "kept", verdict.Holds},
@@ -37,11 +37,11 @@ func TestMostDisksLost(t *testing.T) {
 		},
 		{
 			"a node without a vote is away", "cluster: {nodes: 4, members: [n1, n2, n3], tick: 100ms}",
-			"{at: 5s, crash: n4}, " + lost + back, false, "", verdict.Untested,
+			"{at: 5s, crash: n4}, " + lost + back, false, "", verdict.Vacuous,
 		},
-		{"the survivor is away", three, "{at: 6s, crash: n3}, " + lost, false, "", verdict.Untested},
-		{"no disk survives", three, "{at: 6s, disk: n3, lost: true}, " + lost + back, false, "", verdict.Untested},
-		{"the operator prefers to wait", three + ", parameters: {resume: off}", lost, false, "", verdict.Untested},
+		{"the survivor is away", three, "{at: 6s, crash: n3}, " + lost, false, "", verdict.Vacuous},
+		{"no disk survives", three, "{at: 6s, disk: n3, lost: true}, " + lost + back, false, "", verdict.Vacuous},
+		{"the operator prefers to wait", three + ", parameters: {resume: off}", lost, false, "", verdict.Vacuous},
 	} {
 		for _, protocol := range []string{"zab", "paxos", "raft"} {
 			t.Run(protocol+"/"+c.name, func(t *testing.T) {
@@ -54,10 +54,10 @@ func TestMostDisksLost(t *testing.T) {
 				if tells("may be lost") != c.resumes || result.History[1].Out.Text != c.read {
 					t.Errorf("the read gives %+v after %+v", result.History[1], result.Story)
 				}
-				if got := judgedAs(t, result, "durability", ""); got.Verdict != c.durability {
+				if got := judgedAs(t, result, "durability", ""); got.Status != c.durability {
 					t.Errorf("durability: %+v", got)
 				}
-				if got := judgedAs(t, result, "one-leader-an-epoch", ""); got.Verdict != verdict.Holds {
+				if got := judgedAs(t, result, "one-leader-an-epoch", ""); got.Status != verdict.Holds {
 					t.Errorf("an epoch is used again: %+v", got)
 				}
 			})

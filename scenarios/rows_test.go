@@ -92,11 +92,11 @@ func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *spec.Run, p
 	judged := lab.JudgeExplored(run, r.Findings)
 	for _, property := range properties {
 		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
-		why := judged[at].Witness
-		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Untested {
+		why := judged[at].Detail
+		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Vacuous {
 			why = model.(*nodes.Model).Waits(property)
 		}
-		if judged[at].Verdict != verdict.Violated && why == "" {
+		if judged[at].Status != verdict.Violated && why == "" {
 			missed = append(missed, property)
 		}
 	}

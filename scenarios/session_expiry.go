@@ -91,12 +91,12 @@ func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession
 }
 
 func (c *expiryChecker) verdict() verdict.Verdict {
-	v := verdict.Verdict{Property: SessionExpiry, Verdict: verdict.Holds, Checked: c.expired}
+	v := verdict.Verdict{Property: SessionExpiry, Status: verdict.Holds, Exercised: c.expired}
 	switch {
 	case c.violation != "":
-		v.Verdict, v.Witness, v.Step, v.Checked = verdict.Violated, c.violation, c.step, c.expired+1
+		v.Status, v.Detail, v.Step, v.Exercised = verdict.Violated, c.violation, c.step, c.expired+1
 	case c.expired == 0:
-		v.Verdict, v.Witness = verdict.Unknown, "no session of a crashed client was due to expire while the servers were healthy"
+		v.Status, v.Detail = verdict.Unknown, "no session of a crashed client was due to expire while the servers were healthy"
 	}
 	return v
 }

@@ -14,13 +14,13 @@ import (
 func TestConvergenceOfParts(t *testing.T) {
 	const text = `workload: {random: {from: 1s, until: 5s, rate: 20/s, keys: 9, mix: {write: 1}}}, timeline: [
 		{at: 2s, partition: {isolate: n3}, for: 4s}], expect: {all: {linearizable: any, convergence: holds}}, `
-	for parameters, want := range map[string]verdict.Judgement{
+	for parameters, want := range map[string]verdict.Status{
 		"{w: 1, r: 1, n: 2, sync_every: 0, handoff_every: 999}":  verdict.Violated,
 		"{w: 1, r: 1, n: 2, sync_every: 10, handoff_every: 999}": verdict.Holds,
 		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // by way of hints
 	} {
 		result := judged(t, head("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Convergence, ""); v.Verdict != want || want == verdict.Violated && !strings.Contains(v.Witness, "of key k") {
+		if v := judgedAs(t, result, Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(v.Detail, "of key k") {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
@@ -37,8 +37,8 @@ func TestSessionGuarantees(t *testing.T) {
 		{at: 1s, client: w, write: x, value: new}, {at: 2s, client: r, read: x},
 		{at: 3s, client: r, write: x, value: newer}, {at: 3100ms, client: r, read: x}]}, expect: {all: {`
 	result := judged(t, head("primarybackup", 2)+text+"read-your-writes: any, monotonic-reads: holds}}}", Options{Seed: 1})
-	for property, want := range map[string]verdict.Judgement{"read-your-writes": verdict.Holds, "monotonic-reads": verdict.Holds} {
-		if v := judgedAs(t, result, property, ""); v.Verdict != want || v.Vacuous() {
+	for property, want := range map[string]verdict.Status{"read-your-writes": verdict.Holds, "monotonic-reads": verdict.Holds} {
+		if v := judgedAs(t, result, property, ""); v.Status != want || v.IsVacuous() {
 			t.Errorf("%+v, want %s", v, want)
 		}
 	}
@@ -55,7 +55,7 @@ func TestSessionGuarantees(t *testing.T) {
 		expect: {all: {linearizable: violated, read-your-writes: violated, monotonic-reads: violated}}}`
 	result = judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
 	for _, property := range []string{"read-your-writes", "monotonic-reads"} {
-		if v := judgedAs(t, result, property, ""); v.Verdict != verdict.Violated || !strings.Contains(v.Witness, `c at n2 read "old" of x`) {
+		if v := judgedAs(t, result, property, ""); v.Status != verdict.Violated || !strings.Contains(v.Detail, `c at n2 read "old" of x`) {
 			t.Errorf("%+v", v)
 		}
 	}
@@ -69,21 +69,21 @@ func TestCausalAndEventual(t *testing.T) {
 		links: {delay: 300ms}, workload: {script: [
 		{at: 1s, client: w, write: x, value: new}, {at: 1100ms, client: v, read: x},
 		{at: 8s, client: v, read: x}, {at: 8s, client: w, read: x}]}, expect: {all: {linearizable: violated, causal: any, eventual: any}}, `
-	for parameters, want := range map[string]verdict.Judgement{
+	for parameters, want := range map[string]verdict.Status{
 		"{replication: async, reads: local}": verdict.Holds,
 		"{replication: none, reads: local}":  verdict.Violated,
 	} {
 		result := judged(t, head("primarybackup", 2)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Causal, ""); v.Verdict != verdict.Holds || v.Vacuous() {
+		if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Holds || v.IsVacuous() {
 			t.Errorf("%s: %+v", parameters, v)
 		}
-		if v := judgedAs(t, result, Eventual, ""); v.Verdict != want || v.Vacuous() || want == verdict.Violated && v.Operation != 4 {
+		if v := judgedAs(t, result, Eventual, ""); v.Status != want || v.IsVacuous() || want == verdict.Violated && v.Operation != 4 {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
 	// Replicas that are still cut off from each other need not agree yet.
 	cut := judged(t, head("primarybackup", 2)+text+"parameters: {replication: async, reads: local}, timeline: [{at: 500ms, partition: {isolate: n2}}]}", Options{Seed: 1})
-	if v := judgedAs(t, cut, Eventual, ""); v.Verdict != verdict.Unknown {
+	if v := judgedAs(t, cut, Eventual, ""); v.Status != verdict.Unknown {
 		t.Errorf("a fault lasts, but %+v", v)
 	}
 	// The client goes from a replica that has the answer to one that lacks the question.
@@ -94,7 +94,7 @@ func TestCausalAndEventual(t *testing.T) {
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, causal: violated}}}`
 	result := judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
-	if v := judgedAs(t, result, Causal, ""); v.Verdict != verdict.Violated || !strings.Contains(v.Witness, `c at n2 read "old" of x`) || v.Step == 0 {
+	if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Violated || !strings.Contains(v.Detail, `c at n2 read "old" of x`) || v.Step == 0 {
 		t.Errorf("%+v", v)
 	}
 }
@@ -112,11 +112,11 @@ func TestSessionsOfWriters(t *testing.T) {
 	for writer, violated := range map[string]string{"q": "monotonic-writes", "a": "writes-follow-reads"} {
 		result := judged(t, head("quorumstore", 2)+strings.ReplaceAll(text, "WRITER", writer), Options{Seed: 1})
 		for _, property := range []string{"monotonic-writes", "writes-follow-reads"} {
-			want := verdict.Untested
+			want := verdict.Vacuous
 			if property == violated {
 				want = verdict.Violated
 			}
-			if v := judgedAs(t, result, property, ""); v.Verdict != want || want == verdict.Violated && !strings.Contains(v.Witness, `c at n2 read "old" of x`) {
+			if v := judgedAs(t, result, property, ""); v.Status != want || want == verdict.Violated && !strings.Contains(v.Detail, `c at n2 read "old" of x`) {
 				t.Errorf("%s writes second: %+v, want %s", writer, v, want)
 			}
 		}

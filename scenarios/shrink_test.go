@@ -36,7 +36,7 @@ func TestShrinkIsMinimal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d faults, %d operations, %d tests: %s", shrunk.Faults, shrunk.Operations, shrunk.Tests, shrunk.Failure.Witness)
+	t.Logf("%d faults, %d operations, %d tests: %s", shrunk.Faults, shrunk.Operations, shrunk.Tests, shrunk.Failure.Detail)
 	if !shrunk.Minimal || len(progress) == 0 || shrunk.FaultsBefore != 6 || shrunk.OperationsBefore != 7 {
 		t.Errorf("%+v, %q", shrunk, progress)
 	}
@@ -57,7 +57,7 @@ func TestShrinkIsMinimal(t *testing.T) {
 			t.Errorf("without item %d (%+v) it still fails", i, items[i])
 		}
 	}
-	replaysAlike(t, lab, shrunk.Failure, shrunk.Failure.Witness)
+	replaysAlike(t, lab, shrunk.Failure, shrunk.Failure.Detail)
 }
 
 // replaysAlike runs a failure's document, and replays the trace: both must show
@@ -78,7 +78,7 @@ func replaysAlike(t *testing.T, lab *Lab, failure Failure, witness string) []byt
 		t.Errorf("the replay showed %+v", again)
 	}
 	found, err := lab.FailureOf(context.Background(), bytes.NewReader(file.Bytes()))
-	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || found.Witness != witness {
+	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || found.Detail != witness {
 		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, witness)
 	}
 	return file.Bytes()
@@ -101,7 +101,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 	modes := map[Mode]int{}
 	for _, failure := range report.Failed {
 		modes[failure.Mode]++
-		replaysAlike(t, lab, failure, failure.Witness)
+		replaysAlike(t, lab, failure, failure.Detail)
 	}
 	if modes[Scripted] == 0 || modes[Swarming] == 0 {
 		t.Errorf("failures by mode: %v: this shows little", modes)

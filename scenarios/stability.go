@@ -94,12 +94,12 @@ func (c *stabilityChecker) violate(w *sim.World, step *sim.Step, what string) {
 }
 
 func (c *stabilityChecker) verdict() verdict.Verdict {
-	v := verdict.Verdict{Property: Stability, Verdict: verdict.Holds, Checked: c.steps}
+	v := verdict.Verdict{Property: Stability, Status: verdict.Holds, Exercised: c.steps}
 	switch {
 	case c.violation != "":
-		v.Verdict, v.Witness, v.Step = verdict.Violated, c.violation, c.step
+		v.Status, v.Detail, v.Step = verdict.Violated, c.violation, c.step
 	case c.steps == 0:
-		v.Verdict, v.Witness = verdict.Unknown, "the servers did not agree on a leader before the first fault or the end of the run"
+		v.Status, v.Detail = verdict.Unknown, "the servers did not agree on a leader before the first fault or the end of the run"
 	}
 	return v
 }

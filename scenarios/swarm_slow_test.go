@@ -43,7 +43,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 			if run.Protocol == "quorumstore" { // It has neither a leader nor sessions.
 				property = Termination
 			}
-			if v := judgedAs(t, result, property, ""); v.Verdict != verdict.Holds {
+			if v := judgedAs(t, result, property, ""); v.Status != verdict.Holds {
 				t.Errorf("seed %d: %s", seed, v.Line())
 			}
 		})
@@ -68,7 +68,7 @@ func TestStabilityVerdicts(t *testing.T) {
 	const service = `protocol: zookeeper, applications: {lock: ann}, cluster: {tick: 100ms}`
 	for _, c := range []struct {
 		name, scenario string
-		want           verdict.Judgement
+		want           verdict.Status
 		witness        string
 	}{
 		{"healthy", `protocol: raft`, verdict.Holds, ""},
@@ -97,7 +97,7 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := judgedAs(t, result, Stability, ""); v.Verdict != c.want || !strings.Contains(v.Witness, c.witness) {
+			if v := judgedAs(t, result, Stability, ""); v.Status != c.want || !strings.Contains(v.Detail, c.witness) {
 				t.Errorf("got %s; want %s with %q", v.Line(), c.want, c.witness)
 			}
 		})

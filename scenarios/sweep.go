@@ -203,8 +203,8 @@ func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepR
 			found.Undecided = append(found.Undecided, Failure{
 				Scenario: scenario.Name, Seed: seed, Mode: sweep.Mode, Document: scenario,
 				Verdict: verdict.Verdict{
-					Run: scenario.Runs[0].Name, Property: Happens, Verdict: verdict.Unknown, Expected: string(verdict.Holds),
-					Witness: ErrSwarmless.Error(),
+					Run: scenario.Runs[0].Name, Property: Happens, Status: verdict.Unknown, Expected: string(verdict.Holds),
+					Detail: ErrSwarmless.Error(),
 				},
 			})
 		}
@@ -265,13 +265,13 @@ func (r *SweepReport) take(scenario *spec.Scenario, result *Result, mode Mode, o
 	}
 	for i := range result.Verdicts {
 		v := &result.Verdicts[i]
-		if _, asked := result.Run.Expect.Properties[v.Property]; !v.Vacuous() && (asked || !v.Invariant) {
+		if _, asked := result.Run.Expect.Properties[v.Property]; !v.IsVacuous() && (asked || !v.Invariant) {
 			r.Tested[expectation(scenario.Name, result.Run.Name, v.Property, v.Subject)]++
 		}
 		if v.AsExpected {
 			continue
 		}
-		if v.Verdict == verdict.Unknown {
+		if v.Status == verdict.Unknown {
 			r.Undecided = append(r.Undecided, failureOf(scenario, result, v, mode, options))
 			continue
 		}
@@ -288,7 +288,7 @@ func (r *SweepReport) take(scenario *spec.Scenario, result *Result, mode Mode, o
 	for _, v := range result.Verdicts {
 		if v.Invariant || v.Property == Linearizable {
 			name := result.Run.Protocol + ": " + v.Property
-			r.Tested[name] += map[bool]uint64{false: 1, true: 0}[v.Vacuous()]
+			r.Tested[name] += map[bool]uint64{false: 1, true: 0}[v.IsVacuous()]
 		}
 	}
 }

@@ -15,7 +15,9 @@ func (r *SweepReport) merge(other *SweepReport) {
 	r.Done += other.Done
 	r.Failed = append(r.Failed, other.Failed...)
 	for _, f := range other.Undecided {
-		at := slices.IndexFunc(r.Undecided, func(g Failure) bool { return f.Vacuous() && g.Vacuous() && f.expectation() == g.expectation() })
+		at := slices.IndexFunc(r.Undecided, func(g Failure) bool {
+			return f.IsVacuous() && g.IsVacuous() && f.expectation() == g.expectation()
+		})
 		if at < 0 {
 			r.Undecided = append(r.Undecided, f)
 		} else if f.Seed < r.Undecided[at].Seed {
@@ -82,7 +84,7 @@ func (r *SweepReport) finish(took time.Duration) {
 	if r.Seconds > 0 {
 		r.SeedsPerHour = float64(r.Done) / r.Seconds * time.Hour.Seconds()
 	}
-	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.Vacuous() && r.Tested[f.expectation()] > 0 })
+	r.Undecided = slices.DeleteFunc(r.Undecided, func(f Failure) bool { return f.IsVacuous() && r.Tested[f.expectation()] > 0 })
 	r.Unknown = len(r.Undecided)
 	for _, list := range [][]Failure{r.Failed, r.Undecided} {
 		slices.SortStableFunc(list, func(a, b Failure) int {

@@ -134,7 +134,7 @@ func TestUnknownIsCounted(t *testing.T) {
 		t.Fatalf("one node converges with nobody, yet %+v, %v", report, err)
 	}
 	for i, undecided := range report.Undecided {
-		if undecided.Property != Convergence || undecided.Seed != uint64(i+1) || undecided.Witness == "" {
+		if undecided.Property != Convergence || undecided.Seed != uint64(i+1) || undecided.Detail == "" {
 			t.Errorf("undecided: %+v", undecided)
 		}
 	}

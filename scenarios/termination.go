@@ -18,7 +18,7 @@ import (
 // its parameters. For operations, some client must also still ask those nodes in the second
 // half of that time, when elections are over, and the links must lose no call. While a gray
 // failure lasts, only some writes count (gray.go), and only in that second half.
-func (j *judgement) termination() (verdict.Judgement, string) {
+func (j *judgement) termination() (verdict.Status, string) {
 	x := j.x
 	if x.run.Liveness == 0 {
 		return verdict.Unknown, "the scenario sets no time limit (`liveness`)"

@@ -50,7 +50,7 @@ func TestClientsLoseCalls(t *testing.T) {
 			lost++
 		}
 	}
-	if judgedAs(t, result, Linearizable, "").Verdict != verdict.Holds || lost == 0 || lost == len(result.History) {
+	if judgedAs(t, result, Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
 		t.Errorf("%d of %d operations are lost; %+v", lost, len(result.History), result.Verdicts)
 	}
 }

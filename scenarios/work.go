@@ -72,9 +72,9 @@ func (j *judgement) checkWork() {
 		return
 	}
 	fact := fmt.Sprintf("%d of %d operations were acknowledged in the %.0f s of faults", work.Acknowledged, work.Due, work.Seconds)
-	v := verdict.Verdict{Verdict: verdict.Holds, AsExpected: true, Fact: fact, Checked: 1}
+	v := verdict.Verdict{Status: verdict.Holds, AsExpected: true, Measured: fact, Exercised: 1}
 	if work.Acknowledged < work.Needed {
-		v = verdict.Verdict{Verdict: verdict.Unknown, Witness: fmt.Sprintf(
+		v = verdict.Verdict{Status: verdict.Unknown, Detail: fmt.Sprintf(
 			"only %s, and at least %d are needed for the faults to have something to lose; leave more time between the faults, or use a less busy machine", fact, work.Needed)}
 	}
 	j.figure(EnoughWork, "", v)

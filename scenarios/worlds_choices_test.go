@@ -55,7 +55,7 @@ func TestChosenClocks(t *testing.T) {
 				} else if err := model.Replay(f.Path); err != nil {
 					t.Errorf("%s %v: %v", test.protocol, test.set, err)
 				}
-			case f.Verdict == verdict.Violated || test.steps == 0 && f.Verdict == verdict.Missed:
+			case f.Verdict == verdict.Violated || test.steps == 0 && f.Verdict == verdict.Unreachable:
 				t.Errorf("%s %v: %s %s", test.protocol, test.set, f.Property.Name, f.Verdict)
 			}
 		}

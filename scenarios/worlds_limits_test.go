@@ -154,7 +154,7 @@ func TestDefaultWorlds(t *testing.T) {
 			t.Errorf("%s %v: not all was explored", test.protocol, test.set)
 		}
 		for _, f := range r.Findings {
-			if (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) || f.Verdict == verdict.Missed {
+			if (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) || f.Verdict == verdict.Unreachable {
 				t.Errorf("%s %v: %s %s", test.protocol, test.set, f.Property.Name, f.Verdict)
 			}
 			if f.Property.Name == test.violated && len(f.Path.Steps) != test.steps {

@@ -28,7 +28,7 @@ func TestWorldsLiveness(t *testing.T) {
 		protocol string
 		set      map[string]string
 		property string
-		verdict  verdict.Judgement
+		verdict  verdict.Status
 	}{
 		{"twopc", map[string]string{"contacts": "own", "restarts": "never"}, "ac5", verdict.Violated},
 		{"twopc", map[string]string{"contacts": "own", "restarts": "never", "eventually": "turns"}, "ac5", verdict.Violated},
@@ -137,7 +137,7 @@ func TestWorldsAskReasons(t *testing.T) {
 	for _, test := range []struct {
 		wrap    func(protocols.Node) protocols.Node
 		set     map[string]string
-		verdict verdict.Judgement
+		verdict verdict.Status
 	}{
 		{wrap, map[string]string{"crashes": "0", "idle": "0"}, verdict.Violated},
 		{nil, map[string]string{"contacts": "own"}, verdict.Holds}, // with a crash and time-outs

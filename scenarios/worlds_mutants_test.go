@@ -81,7 +81,7 @@ func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 // TestWorldsAskResources: who has voted YES on a record that is not on its disk has
 // no locks when it restarts.
 func TestWorldsAskResources(t *testing.T) {
-	for mutant, want := range map[string]verdict.Judgement{"2pc-yes-before-prepared": verdict.Violated, "": verdict.Unknown} {
+	for mutant, want := range map[string]verdict.Status{"2pc-yes-before-prepared": verdict.Violated, "": verdict.Unknown} {
 		entries, err := newTestLab(t).Worlds(mutant)
 		if err != nil {
 			t.Fatal(err)

@@ -91,11 +91,11 @@ func TestWorldsAskAtRest(t *testing.T) {
 	lab := newTestLab(t)
 	for _, test := range []struct {
 		scenario, run string
-		want          verdict.Judgement
+		want          verdict.Status
 	}{
 		{"outbox", "once", verdict.Holds},
 		{"outbox", "lost", verdict.Violated},
-		{"audit", "main", verdict.Untested}, // the auditor compares the books for ever
+		{"audit", "main", verdict.Vacuous}, // the auditor compares the books for ever
 	} {
 		scenario, err := lab.Shipped(test.scenario)
 		if err != nil {

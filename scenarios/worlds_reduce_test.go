@@ -125,7 +125,7 @@ func TestWorldsPartialOrder(t *testing.T) {
 func TestPartialOrderTrap(t *testing.T) {
 	set := map[string]string{"nodes": "2", "clients": "2", "reads": "local", "replication": "async"}
 	model := worldOf(t, "primarybackup", "", set)
-	for heedless, want := range map[bool]verdict.Judgement{false: verdict.Violated, true: verdict.Holds} {
+	for heedless, want := range map[bool]verdict.Status{false: verdict.Violated, true: verdict.Holds} {
 		r, _ := visit(t, model, 2, heedless, true)
 		for _, f := range r.Findings {
 			if f.Property.Name == "linearizable" && f.Verdict != want {

@@ -72,7 +72,7 @@ func TestWorlds(t *testing.T) {
 						t.Errorf("%s %v: %s in %d steps, want %d", test.protocol, test.set, test.violated, len(f.Path.Steps), test.steps)
 					}
 				case f.Property.Expectation == explore.Sometimes:
-					want = verdict.Reached
+					want = verdict.Reachable
 				}
 				if f.Verdict != want && !(want == verdict.Holds && sound(f)) {
 					t.Errorf("%s %v: %s %s, want %s", test.protocol, test.set, f.Property.Name, f.Verdict, want)
@@ -90,7 +90,7 @@ func TestWorlds(t *testing.T) {
 // sound tells that a search found nothing wrong with a property, and left nothing out.
 func sound(f explore.Finding) bool {
 	switch f.Verdict {
-	case verdict.Holds, verdict.Untested, verdict.Reached:
+	case verdict.Holds, verdict.Vacuous, verdict.Reachable:
 		return true
 	}
 	return false

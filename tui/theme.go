@@ -8,8 +8,8 @@ import (
 
 // The glyphs of verdicts.
 const (
-	glyphHolds    = verdict.GlyphHolds
-	glyphViolated = verdict.GlyphViolated
+	glyphHolds    = verdict.SymbolHolds
+	glyphViolated = verdict.SymbolViolated
 	glyphOpen     = "·"
 )
 

@@ -65,9 +65,9 @@ func (r *Result) end(ctx context.Context, m Ending, path *Path) error {
 	for _, v := range verdicts {
 		switch f := &r.Findings[PropertyNamed(m, v.Property)]; {
 		case f.Verdict == verdict.Violated:
-		case v.Verdict == verdict.Violated:
+		case v.Status == verdict.Violated:
 			f.Verdict, f.Path = verdict.Violated, path
-		case f.Verdict == verdict.Untested && v.Verdict == verdict.Holds && !v.Vacuous():
+		case f.Verdict == verdict.Vacuous && v.Status == verdict.Holds && !v.IsVacuous():
 			f.Verdict = verdict.Holds
 		}
 	}
@@ -85,8 +85,8 @@ func Ended(model Model, path *Path, property string) string {
 	}
 	verdicts, _ := m.End(context.Background(), path) // a run that cannot be played on violates nothing
 	for _, v := range verdicts {
-		if v.Property == property && v.Verdict == verdict.Violated {
-			return v.Witness
+		if v.Property == property && v.Status == verdict.Violated {
+			return v.Detail
 		}
 	}
 	return ""

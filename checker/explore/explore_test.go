@@ -101,7 +101,7 @@ func TestRun(t *testing.T) {
 
 func checkVerdicts(t *testing.T, r *Result) {
 	t.Helper()
-	for i, want := range []verdict.Judgement{verdict.Violated, verdict.Reached, verdict.Missed, verdict.Holds} {
+	for i, want := range []verdict.Status{verdict.Violated, verdict.Reachable, verdict.Unreachable, verdict.Holds} {
 		if f := r.Findings[i]; f.Verdict != want {
 			t.Errorf("%s: %s, want %s", f.Property.Name, f.Verdict, want)
 		}
@@ -194,7 +194,7 @@ func TestBounds(t *testing.T) {
 		if r.Bound != test.bound || r.Distinct < test.least || r.Distinct > test.most || r.Frontier == 0 {
 			t.Errorf("%+v: bound %q, %d distinct, %d to expand", test.options, r.Bound, r.Distinct, r.Frontier)
 		}
-		for i, want := range []verdict.Judgement{verdict.Unknown, verdict.Unknown, verdict.Unknown, verdict.Unknown} {
+		for i, want := range []verdict.Status{verdict.Unknown, verdict.Unknown, verdict.Unknown, verdict.Unknown} {
 			if test.bound == Stopped && i == 0 {
 				want = verdict.Violated
 			}

@@ -44,7 +44,7 @@ func newGraph(m Model) *graph {
 }
 
 // comesEventually judges a property that must hold again and again.
-func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Judgement, *Path, Bound) {
+func comesEventually(ctx context.Context, m Model, property int, o *Options) (verdict.Status, *Path, Bound) {
 	g := newGraph(m)
 	g.property = property
 	g.owing, _ = g.stepper.expander.(Owing)

@@ -78,7 +78,7 @@ func TestEventually(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		m       places
-		verdict verdict.Judgement
+		verdict verdict.Status
 		steps   int
 		loop    int
 	}{
@@ -123,7 +123,7 @@ func TestAgain(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		m       places
-		verdict verdict.Judgement
+		verdict verdict.Status
 		steps   int
 		loop    int
 	}{

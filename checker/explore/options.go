@@ -65,16 +65,16 @@ const (
 // complete exploration; the verdict is unknown if a bound was reached first.
 type Finding struct {
 	Property Property
-	Verdict  verdict.Judgement
+	Verdict  verdict.Status
 	// Path leads to the first state that hits the property, if one does. No
 	// path that does is shorter.
 	Path *Path
 }
 
 // hit returns the verdict on a property that a state has hit.
-func (p *Property) hit() verdict.Judgement {
+func (p *Property) hit() verdict.Status {
 	if p.Expectation == Sometimes {
-		return verdict.Reached
+		return verdict.Reachable
 	}
 	return verdict.Violated
 }
@@ -127,7 +127,7 @@ func (r *Result) Broken() bool { return len(r.BrokenNames()) > 0 }
 func (r *Result) BrokenNames() []string {
 	names := []string{}
 	for _, f := range r.Findings {
-		if f.Verdict == verdict.Violated || f.Verdict == verdict.Missed {
+		if f.Verdict == verdict.Violated || f.Verdict == verdict.Unreachable {
 			names = append(names, f.Property.Name)
 		}
 	}

@@ -28,10 +28,10 @@ func (s *search) result() *Result {
 		case s.bound == Unbounded && p.Expectation == Never:
 			finding.Verdict = verdict.Holds
 			if testing, tells := s.model.(Testing); tells && testing.Untested(p.Name) {
-				finding.Verdict = verdict.Untested
+				finding.Verdict = verdict.Vacuous
 			}
 		case s.bound == Unbounded:
-			finding.Verdict = verdict.Missed
+			finding.Verdict = verdict.Unreachable
 		}
 		r.Findings = append(r.Findings, finding)
 	}

@@ -24,7 +24,7 @@ func TestWalk(t *testing.T) {
 		if r.Complete() || r.Terminal != 50 || r.Depth != 13 {
 			t.Errorf("%s: complete %t, %d walks to the end, depth %d", scheduler, r.Complete(), r.Terminal, r.Depth)
 		}
-		for i, want := range []verdict.Judgement{verdict.Violated, verdict.Reached, verdict.Unknown, verdict.Unknown} {
+		for i, want := range []verdict.Status{verdict.Violated, verdict.Reachable, verdict.Unknown, verdict.Unknown} {
 			if r.Findings[i].Verdict != want {
 				t.Errorf("%s: %s is %s, want %s", scheduler, r.Findings[i].Property.Name, r.Findings[i].Verdict, want)
 			}

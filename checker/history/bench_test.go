@@ -95,7 +95,7 @@ func spoil(history History) History {
 	return history
 }
 
-func benchmarkCheck(b *testing.B, history History, want verdict.Judgement) {
+func benchmarkCheck(b *testing.B, history History, want verdict.Status) {
 	b.Helper()
 	b.ReportAllocs()
 	for b.Loop() {

@@ -182,7 +182,7 @@ func TestCausalWitnesses(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		history History
-		verdict verdict.Judgement
+		verdict verdict.Status
 		ids     []int
 		words   string
 	}{

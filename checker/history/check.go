@@ -39,7 +39,7 @@ type Options struct {
 
 // Result is the verdict on a history and what it rests on.
 type Result struct {
-	Verdict verdict.Judgement
+	Verdict verdict.Status
 	// Key is a key that is violated (Violated; others may be too, but the search ends
 	// there) or undecided (Unknown). Among keys that are equally easy to find, it is the
 	// first by name.
@@ -121,7 +121,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 
 // judge judges the operations of one key. It is the plain search: it stops
 // at the first order that is found.
-func judge(ops History, b *budget) verdict.Judgement {
+func judge(ops History, b *budget) verdict.Status {
 	if b.spent() {
 		return verdict.Unknown
 	}

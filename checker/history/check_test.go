@@ -77,7 +77,7 @@ func TestTraps(t *testing.T) {
 		name    string
 		model   Model
 		history History
-		want    verdict.Judgement
+		want    verdict.Status
 	}{
 		{"nothing", named("register"), nil, verdict.Holds},
 		{"a register starts absent", named("register"), History{read(1, 1, "", 0, 1)}, verdict.Holds},
@@ -285,7 +285,7 @@ func many(t *testing.T, property func(*rapid.T)) {
 func TestCheckAgainstBruteForce(t *testing.T) {
 	for _, model := range []Model{named("cas"), KV(), named("register")} { // the others: object_test.go
 		t.Run(model.Name, func(t *testing.T) {
-			seen := map[verdict.Judgement]int{}
+			seen := map[verdict.Status]int{}
 			many(t, func(t *rapid.T) {
 				history := drawHistory(t, model)
 				result := mustCheckRapid(t, history, model)

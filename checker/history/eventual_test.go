@@ -14,7 +14,7 @@ const settle = 5
 
 // eventualOracle knows the definition: of any two reads that began late enough
 // neither may contradict the other, and each must be of something written.
-func eventualOracle(history History) verdict.Judgement {
+func eventualOracle(history History) verdict.Status {
 	judged, unsure := 0, false
 	for _, a := range history {
 		late := func(r Operation) bool {
@@ -47,7 +47,7 @@ func eventualOracle(history History) verdict.Judgement {
 
 // eventualOfKey is Violated if two late reads disagree before one that is unsure
 // has been met.
-func eventualOfKey(ops History) verdict.Judgement {
+func eventualOfKey(ops History) verdict.Status {
 	var late History
 	for _, r := range byInvocation(slices.Clone(ops)) {
 		quiet := r.Invoke >= settle
@@ -74,7 +74,7 @@ func eventualOfKey(ops History) verdict.Judgement {
 }
 
 func TestEventualAgainstTheDefinition(t *testing.T) {
-	found := map[verdict.Judgement]int{}
+	found := map[verdict.Status]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		for range 50 {
 			history := tinySessions(t)
@@ -98,7 +98,7 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 			}
 		}
 	})
-	for _, judged := range []verdict.Judgement{verdict.Holds, verdict.Violated, verdict.Unknown} {
+	for _, judged := range []verdict.Status{verdict.Holds, verdict.Violated, verdict.Unknown} {
 		if !testing.Short() && found[judged] < 200 {
 			t.Errorf("%s %d times", judged, found[judged])
 		}
@@ -110,7 +110,7 @@ func TestEventualWitnesses(t *testing.T) {
 	for _, test := range []struct {
 		name    string
 		history History
-		verdict verdict.Judgement
+		verdict verdict.Status
 		words   string
 	}{
 		{"agreed", History{written, row(1, 20, Read, "new"), row(2, 21, Read, "new")}, verdict.Holds, ""},

@@ -154,7 +154,7 @@ func TestTransfersLook(t *testing.T) {
 func TestTransfersThatCannotBe(t *testing.T) {
 	for name, c := range map[string]struct {
 		op   Operation
-		want verdict.Judgement
+		want verdict.Status
 	}{
 		"too much, and refused": {transfer(10, 1, "a", "b", 11, false, 10, 20), verdict.Holds},
 		"too much, and done":    {transfer(10, 1, "a", "b", 11, true, 10, 20), verdict.Violated},

@@ -123,7 +123,7 @@ func drawObject(t *rapid.T, model Model) History {
 // violated by itself, holds the offender and only what the history has.
 func TestObjectsAgainstOracle(t *testing.T) {
 	for _, model := range []Model{named("queue"), named("lock")} {
-		seen := map[verdict.Judgement]int{}
+		seen := map[verdict.Status]int{}
 		many(t, func(t *rapid.T) {
 			history := drawObject(t, model)
 			result := mustCheckRapid(t, history, model)

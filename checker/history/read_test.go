@@ -24,7 +24,7 @@ func TestFiles(t *testing.T) {
 		model  Model
 		report Report
 		count  int
-		want   verdict.Judgement
+		want   verdict.Status
 		why    string
 	}{
 		{
@@ -318,7 +318,7 @@ func TestDigits(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			want := []verdict.Judgement{verdict.Holds, verdict.Violated}[i]
+			want := []verdict.Status{verdict.Holds, verdict.Violated}[i]
 			if found, err := Check(context.Background(), history, named("register"), Options{}); err != nil || found.Verdict != want || history[0].In != Some(strings.Trim(written, `"`)) {
 				t.Errorf("%s is written and %s read: %v %v, %v, want %s", written, answer, found.Verdict, err, history[0].In, want)
 			}

@@ -68,7 +68,7 @@ func closed(part, whole []Operation) bool {
 
 // ordered searches for an order: among those in which the writes of each key have the
 // order that force decided on, and then among all.
-func ordered(ops []Operation, initial map[string]Value, b *budget) verdict.Judgement {
+func ordered(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
 	s := newOrdering(ops, initial, b)
 	impossible, decided := s.force(initial)
 	if impossible {
@@ -83,7 +83,7 @@ func ordered(ops []Operation, initial map[string]Value, b *budget) verdict.Judge
 }
 
 // begin searches from the empty order.
-func (s *ordering) begin() verdict.Judgement {
+func (s *ordering) begin() verdict.Status {
 	for i := range s.ops {
 		if s.waits[i] == 0 {
 			s.ready = append(s.ready, i)
@@ -145,7 +145,7 @@ func newOrdering(all []Operation, initial map[string]Value, b *budget) *ordering
 }
 
 // search extends the order taken so far, and backtracks from dead ends.
-func (s *ordering) search() verdict.Judgement {
+func (s *ordering) search() verdict.Status {
 	observed := s.observeAll()
 	if s.left == 0 {
 		return verdict.Holds

@@ -87,7 +87,7 @@ func sequential(t rapid.TB, history History) Result {
 // witness has none either and cannot be made smaller; and what is linearizable is
 // sequentially consistent.
 func TestSequentialAgainstAllOrders(t *testing.T) {
-	seen := map[verdict.Judgement]int{}
+	seen := map[verdict.Status]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		history := drawSessions(t)
 		result := sequential(t, history)

@@ -38,7 +38,7 @@ func possibleSum(history History, read *Operation, value int) bool {
 }
 
 func TestCounterAgainstAllSums(t *testing.T) {
-	found := map[verdict.Judgement]int{}
+	found := map[verdict.Status]int{}
 	for seed := range effort.Of(200, 2000, 20_000) {
 		random := rand.New(rand.NewPCG(uint64(seed), 2))
 		history := make(History, 2+random.IntN(6))
@@ -87,7 +87,7 @@ func TestBank(t *testing.T) {
 	moved := Operation{ID: 9, Kind: Transfer, Key: "0", To: "1", Amount: 3, Outcome: OK, Swapped: true}
 	for name, test := range map[string]struct {
 		history History
-		want    verdict.Judgement
+		want    verdict.Status
 		words   string
 	}{
 		"constant":     {History{balances(1, "10", "0"), moved, balances(2, "7", "3")}, verdict.Holds, ""},
@@ -118,7 +118,7 @@ func TestBoundsOfTransactions(t *testing.T) {
 		for _, bound := range []struct {
 			ctx   context.Context
 			steps int
-			want  verdict.Judgement
+			want  verdict.Status
 		}{{context.Background(), 0, verdict.Holds}, {context.Background(), 1, verdict.Unknown}, {over, 0, verdict.Unknown}} {
 			result, err := Check(bound.ctx, test.history, test.model, Options{Steps: bound.steps})
 			if err != nil || result.Verdict != bound.want || (result.Explanation == "") != (bound.want == verdict.Holds) {

@@ -107,7 +107,7 @@ const (
 // LevelVerdict is the verdict on one level.
 type LevelVerdict struct {
 	Level   string
-	Verdict verdict.Judgement
+	Verdict verdict.Status
 	// FoundAnomaly is what violates the level. If the verdict is Unknown, it holds only the
 	// explanation why.
 	FoundAnomaly

@@ -24,7 +24,7 @@ import (
 // Most transactions of a real store follow each other in real time, and an order that also
 // respects real time is found quickly. So it is tried first, ignoring the times of
 // transactions known to contradict it (late); each round may add more.
-func (g *serialization) judge(level int, committed []bool, late History, b *budget) (verdict.Judgement, *FoundAnomaly) {
+func (g *serialization) judge(level int, committed []bool, late History, b *budget) (verdict.Status, *FoundAnomaly) {
 	before, open := ww|wr|rw, G2 // what must not lead in a cycle
 	switch level {
 	case strictSerializable:
@@ -65,7 +65,7 @@ func (g *serialization) judge(level int, committed []bool, late History, b *budg
 const lateMax = 5
 
 // solve looks for an order of the versions, part by part.
-func (g *serialization) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Judgement, *FoundAnomaly) {
+func (g *serialization) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Status, *FoundAnomaly) {
 	if found := g.cycle(before); found != nil {
 		return verdict.Violated, found
 	}
@@ -328,7 +328,7 @@ func first(o *order, a, b *version) bool {
 }
 
 // solve reports whether there is an order: Holds, if so.
-func (p *puzzle) solve(b *budget) verdict.Judgement {
+func (p *puzzle) solve(b *budget) verdict.Status {
 	var o *order
 	for progress := true; progress; {
 		if !b.spend(p.cost()) {
@@ -382,7 +382,7 @@ func (p *puzzle) cost() int {
 
 // guess orders the still-open versions by some order that all links allow. If that leads to
 // a contradiction, it tries both orders of a pair involved in it.
-func (p *puzzle) guess(o *order, b *budget) verdict.Judgement {
+func (p *puzzle) guess(o *order, b *budget) verdict.Status {
 	place := make([]int, len(p.links))
 	for at, i := range o.sorts {
 		place[i] = at

@@ -107,12 +107,12 @@ func (r *resolved) closed(s *Set) verdict.Verdict {
 	settle := settle(s.view.Setup())
 	well, now := c.well(s)
 	undecided := func(what string) {
-		f.Checked++
-		if f.Verdict == verdict.Violated {
+		f.Exercised++
+		if f.Status == verdict.Violated {
 			return
 		}
-		f.Verdict, f.Step = verdict.Violated, s.step.Number
-		f.Witness = fmt.Sprintf("%s by %v, though the last fault was over at %v",
+		f.Status, f.Step = verdict.Violated, s.step.Number
+		f.Detail = fmt.Sprintf("%s by %v, though the last fault was over at %v",
 			what, now.Round(time.Millisecond), c.trouble.Round(time.Millisecond))
 	}
 	for _, t := range c.transactions {
@@ -122,7 +122,7 @@ func (r *resolved) closed(s *Set) verdict.Verdict {
 			switch {
 			case b.text != protocols.VoteYes:
 			case b.over:
-				f.Checked++
+				f.Exercised++
 			case settled:
 				undecided(fmt.Sprintf("%s voted YES to transaction %s at step %d and has not decided",
 					s.name(b.node), transactionName(t), b.step))
@@ -226,12 +226,12 @@ func (r *conservation) sum(c *commitment) (sum, flying int64) {
 // to the end. A violation that has passed says so.
 func (r *conservation) closed(s *Set) verdict.Verdict {
 	f := r.finding
-	if sum, _ := r.sum(s.commitment); f.Verdict == verdict.Violated && !r.over && sum == r.total {
-		f.Witness = "temporarily, " + f.Witness
+	if sum, _ := r.sum(s.commitment); f.Status == verdict.Violated && !r.over && sum == r.total {
+		f.Detail = "temporarily, " + f.Detail
 	}
 	for i, name := range s.view.Setup().Names {
-		if f.Verdict == verdict.Holds && s.commitment.halted[protocols.NodeID(i+1)] {
-			f.Checked, f.Witness = 0, name+" has lost what it owned, and nobody else knows how much that was"
+		if f.Status == verdict.Holds && s.commitment.halted[protocols.NodeID(i+1)] {
+			f.Exercised, f.Detail = 0, name+" has lost what it owned, and nobody else knows how much that was"
 		}
 	}
 	return f

@@ -67,10 +67,10 @@ func allBroken() []brokenRun {
 
 func TestSoundRun(t *testing.T) {
 	for name, f := range judge(t, slices.Concat(kept(sound()), soundCommitment(), soundBallots(), soundCoordination())) {
-		if f.Verdict != verdict.Holds || f.Witness != "" || f.Step != 0 {
+		if f.Status != verdict.Holds || f.Detail != "" || f.Step != 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
-		if f.Checked == 0 {
+		if f.Exercised == 0 {
 			t.Errorf("%s was never put to the test", name)
 		}
 	}
@@ -254,13 +254,13 @@ func TestBrokenRuns(t *testing.T) {
 			findings := judge(t, test.acts)
 			for _, name := range names() {
 				f := findings[name]
-				if slices.Contains(test.violates, name) != (f.Verdict == verdict.Violated) {
-					t.Errorf("%s: %s %s", name, f.Verdict, f.Witness)
+				if slices.Contains(test.violates, name) != (f.Status == verdict.Violated) {
+					t.Errorf("%s: %s %s", name, f.Status, f.Detail)
 				}
 			}
 			f := findings[test.violates[0]]
-			if f.Witness != test.witness {
-				t.Errorf("witness\n got: %s\nwant: %s", f.Witness, test.witness)
+			if f.Detail != test.witness {
+				t.Errorf("witness\n got: %s\nwant: %s", f.Detail, test.witness)
 			}
 			if f.Step != test.step {
 				t.Errorf("at step %d, want step %d", f.Step, test.step)
@@ -290,7 +290,7 @@ func TestDurabilityOfRepeatedRequests(t *testing.T) {
 		f := judge(t, []act{
 			casts(1, again...), delivers(1, r), told(1, 1, command{"x"}), delivers(2, x), leads(2, 2),
 		})["durability"]
-		if f.Verdict != verdict.Holds || f.Checked == 0 {
+		if f.Status != verdict.Holds || f.Exercised == 0 {
 			t.Errorf("%+v", f)
 		}
 	}
@@ -305,7 +305,7 @@ func TestRestoredToItsOwnHistory(t *testing.T) {
 		casts(1, theirs...), casts(2, own...), delivers(1, theirs...), delivers(2, own...),
 		boots(2), boots(2), restores(2, 2), restores(2, 1), delivers(2, own[1:]...),
 	}
-	if f := judge(t, acts)["zab-total-order"]; f.Verdict != verdict.Holds {
+	if f := judge(t, acts)["zab-total-order"]; f.Status != verdict.Holds {
 		t.Errorf("it came back elsewhere: %+v", f)
 	}
 }
@@ -318,7 +318,7 @@ func TestRestoredToTheHistoryOfATerm(t *testing.T) {
 		casts(1, theirs...), casts(2, others...), delivers(1, theirs...), delivers(2, others...),
 		does(3, protocols.Note{Kind: protocols.Restored, Term: 2, Slot: 2}), delivers(3, others[2]),
 	}
-	if f := judge(t, acts)["local-primary-order"]; f.Verdict != verdict.Holds {
+	if f := judge(t, acts)["local-primary-order"]; f.Status != verdict.Holds {
 		t.Errorf("it came back elsewhere: %+v", f)
 	}
 }
@@ -328,7 +328,7 @@ func TestDurabilityOfLeaderWithoutPlace(t *testing.T) {
 	f := judge(t, []act{
 		casts(1, r), delivers(1, r), told(1, 1, command{"x"}), restores(2, 9), leads(2, 2),
 	})["durability"]
-	if f.Verdict != verdict.Unknown {
+	if f.Status != verdict.Unknown {
 		t.Errorf("%+v", f)
 	}
 }
@@ -337,15 +337,15 @@ func TestDurabilityOfLeaderWithoutPlace(t *testing.T) {
 // one, whenever it says that it leads: it has been deposed and does not know.
 func TestDurabilityAsksLeadersOfLaterTermsOnly(t *testing.T) {
 	acts := []act{leads(1, 5), casts(1, r), delivers(1, r), told(1, 1, command{"x"}), leads(2, 4)}
-	if f := judge(t, acts)["durability"]; f.Verdict != verdict.Holds {
+	if f := judge(t, acts)["durability"]; f.Status != verdict.Holds {
 		t.Errorf("a leader of an earlier term was asked: %+v", f)
 	}
-	if f := judge(t, append(acts, leads(3, 6)))["durability"]; f.Verdict != verdict.Violated {
+	if f := judge(t, append(acts, leads(3, 6)))["durability"]; f.Status != verdict.Violated {
 		t.Errorf("a leader of a later term was not asked: %+v", f)
 	}
 	// One that is not established yet has it chosen, and answers.
 	acts = []act{casts(1, r), tells(1, protocols.Chosen, 5, 1, "x"), delivers(1, r), told(1, 1, command{"x"}), leads(2, 4)}
-	if f := judge(t, acts)["durability"]; f.Verdict != verdict.Holds {
+	if f := judge(t, acts)["durability"]; f.Status != verdict.Holds {
 		t.Errorf("a leader of a lower term than that of the answer was asked: %+v", f)
 	}
 }
@@ -356,7 +356,7 @@ func TestDurabilityJudgesAtTheEndOfTheStep(t *testing.T) {
 		casts(1, r), delivers(1, r), told(1, 1, command{"x"}),
 		does(2, leading(2), r.note(protocols.Delivered)),
 	})["durability"]
-	if f.Verdict != verdict.Holds || f.Checked == 0 {
+	if f.Status != verdict.Holds || f.Exercised == 0 {
 		t.Errorf("%+v", f)
 	}
 }
@@ -368,7 +368,7 @@ func TestDurabilityBesideTheTrunk(t *testing.T) {
 		casts(1, a), casts(2, tx{2, 1, asked(1, 1)}), delivers(1, a), delivers(2, tx{2, 1, asked(1, 1)}),
 		told(1, 1, command{"x"}), leads(1, 3),
 	})["durability"]
-	if f.Verdict != verdict.Violated || !strings.Contains(f.Witness, "slot 1 of epoch 2 (request 1 of c1)") {
+	if f.Status != verdict.Violated || !strings.Contains(f.Detail, "slot 1 of epoch 2 (request 1 of c1)") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -377,15 +377,15 @@ func TestUnknownPlace(t *testing.T) {
 	findings := judge(t, []act{casts(1, a, b), delivers(1, a), restores(2, 2), delivers(2, c)})
 	for _, name := range []string{"zab-total-order", "zab-agreement", "prefix", "local-primary-order", "global-primary-order", "durability"} {
 		f := findings[name]
-		if f.Verdict != verdict.Unknown ||
-			f.Witness != "at step 3 node n2 took over a state after slot 2 that no node was seen to reach" {
+		if f.Status != verdict.Unknown ||
+			f.Detail != "at step 3 node n2 took over a state after slot 2 that no node was seen to reach" {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
-	if f := findings["zab-integrity"]; f.Verdict != verdict.Violated {
+	if f := findings["zab-integrity"]; f.Status != verdict.Violated {
 		t.Errorf("a node without a place may not deliver just anything: %+v", f)
 	}
-	if f := findings["force-order"]; f.Verdict != verdict.Holds {
+	if f := findings["force-order"]; f.Status != verdict.Holds {
 		t.Errorf("force-order has nothing to do with places: %+v", f)
 	}
 }
@@ -402,7 +402,7 @@ func TestNames(t *testing.T) {
 		t.Error(err)
 	}
 	one, err := invariant.NewSet(protocols.Shared("prefix")...)
-	if err != nil || one.Findings()[0] != (verdict.Verdict{Property: "prefix", Verdict: verdict.Holds}) {
+	if err != nil || one.Findings()[0] != (verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
 		t.Error(one, err)
 	}
 	for _, d := range invariant.All() {

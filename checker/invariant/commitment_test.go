@@ -255,7 +255,7 @@ func TestReportedDamageHolds(t *testing.T) {
 		"still too soon": append(slices.Clone(alike), alone(2, tx1, abort), later(40)),
 	} {
 		want := map[string]uint64{"reported": 2, "right": 2}[name]
-		if f := judge(t, acts)["heuristic-damage"]; f.Verdict != verdict.Holds || f.Checked != want {
+		if f := judge(t, acts)["heuristic-damage"]; f.Status != verdict.Holds || f.Exercised != want {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -281,7 +281,7 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		"a link is cut":     append(slices.Clone(stuck), opens(3), cut, later(5000)),
 		"it takes its time": append(slices.Clone(stuck), opens(3), patient, later(5000)),
 	} {
-		if f := judge(t, acts)["ac5"]; f.Verdict != verdict.Holds || f.Checked != 1 {
+		if f := judge(t, acts)["ac5"]; f.Status != verdict.Holds || f.Exercised != 1 {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -298,7 +298,7 @@ func TestReasonsToAbort(t *testing.T) {
 		"a lost word": append(transfer(), lost, decides(1, tx1, abort)),
 		"no vote yet": {undertakes(1, 9, 1, 2), votes(1, 9, yes, 1, 0), decides(1, 9, abort)},
 	} {
-		if f := judge(t, acts)["ac4"]; f.Verdict != verdict.Holds || f.Checked != 0 {
+		if f := judge(t, acts)["ac4"]; f.Status != verdict.Holds || f.Exercised != 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -307,7 +307,7 @@ func TestReasonsToAbort(t *testing.T) {
 // Where clients do more than move amounts about, sums say nothing.
 func TestConservationOfTransfersOnly(t *testing.T) {
 	acts := append(transfer(), asks(command{"x"}), knows(1, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 }))
-	if f := judge(t, acts)["conservation"]; f.Verdict != verdict.Holds {
+	if f := judge(t, acts)["conservation"]; f.Status != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
 }
@@ -437,7 +437,7 @@ func TestCorruptTransfersAreFound(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				acts, ok := c.spoil(t, drawTransfers(t))
-				if f := judge(t, acts)[c.property]; ok && (f.Verdict != verdict.Violated || f.Witness == "") {
+				if f := judge(t, acts)[c.property]; ok && (f.Status != verdict.Violated || f.Detail == "") {
 					t.Fatalf("not found: %+v", f)
 				}
 			})

@@ -142,7 +142,7 @@ func (r *jobs) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 		job.due = true
 		return
 	}
-	r.finding.Checked++
+	r.finding.Exercised++
 	if job.done++; job.done == 1 {
 		job.step = s.step.Number
 		return

@@ -120,7 +120,7 @@ var coordinationCorruptions = []corruption{
 // A job that is not done while something is wrong may still be.
 func TestJobWaitsForTheRepair(t *testing.T) {
 	f := judge(t, []act{due(1), up(does(1), 20*time.Millisecond)})["job"]
-	if f.Verdict != verdict.Holds {
+	if f.Status != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
 }

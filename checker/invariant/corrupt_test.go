@@ -132,10 +132,10 @@ func TestSoundRunsHold(t *testing.T) {
 	checked := map[string]uint64{}
 	rapid.Check(t, func(t *rapid.T) {
 		for name, f := range judge(t, append(drawSound(t).acts, drawTransfers(t).acts...)) {
-			if f.Verdict != verdict.Holds {
+			if f.Status != verdict.Holds {
 				t.Fatalf("%+v", f)
 			}
-			checked[name] += f.Checked
+			checked[name] += f.Exercised
 		}
 	})
 	for _, name := range names() {
@@ -312,7 +312,7 @@ func TestCorruptRunsAreFound(t *testing.T) {
 					return
 				}
 				spoilt++
-				if f := judge(t, acts)[c.property]; f.Verdict != verdict.Violated || f.Witness == "" {
+				if f := judge(t, acts)[c.property]; f.Status != verdict.Violated || f.Detail == "" {
 					t.Fatalf("not found: %+v", f)
 				}
 			})

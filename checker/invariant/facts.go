@@ -23,7 +23,7 @@ import (
 func (s *Set) Facts(dst []byte, encode func(dst []byte, value any) []byte) []byte {
 	f := &facts{encode: encode, text: dst, all: make([]span, 0, 16)}
 	for _, r := range s.rules {
-		if finding := &r.state().finding; finding.Verdict == verdict.Violated {
+		if finding := &r.state().finding; finding.Status == verdict.Violated {
 			f.add("violated", finding.Property) // nothing more depends on it
 		} else {
 			r.tell(f)

@@ -49,8 +49,8 @@ func TestFactsHaveNoOrder(t *testing.T) {
 				t.Errorf("steps %d and %d: the order matters", i, j)
 			}
 			for k, f := range ahead.Findings() {
-				if f.Verdict != behind.Findings()[k].Verdict {
-					t.Errorf("steps %d and %d: %s is %s, the other way round %s", i, j, f.Property, f.Verdict, behind.Findings()[k].Verdict)
+				if f.Status != behind.Findings()[k].Status {
+					t.Errorf("steps %d and %d: %s is %s, the other way round %s", i, j, f.Property, f.Status, behind.Findings()[k].Status)
 				}
 			}
 		}

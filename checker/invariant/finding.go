@@ -73,15 +73,15 @@ func (*rule) stepped(*Set, protocols.NodeID)                  {}
 // open tells whether the invariant still has to be checked; it counts the
 // check.
 func (r *rule) open() bool {
-	r.finding.Checked++
-	return r.finding.Verdict != verdict.Violated
+	r.finding.Exercised++
+	return r.finding.Status != verdict.Violated
 }
 
 // violate records the first violation.
 func (r *rule) violate(s *Set, witness string) {
-	if r.finding.Verdict == verdict.Violated {
+	if r.finding.Status == verdict.Violated {
 		return
 	}
-	r.finding.Verdict, r.finding.Witness = verdict.Violated, witness
+	r.finding.Status, r.finding.Detail = verdict.Violated, witness
 	r.finding.Step = s.step.Number
 }

@@ -170,7 +170,7 @@ func TestSetAgreesWithOracle(t *testing.T) {
 		}
 		play(t, acts, set)
 		for _, f := range set.Findings() {
-			if f.Step != first[f.Property] || (f.Verdict == verdict.Violated) != (f.Step > 0) {
+			if f.Step != first[f.Property] || (f.Status == verdict.Violated) != (f.Step > 0) {
 				t.Fatalf("%+v, the oracle says step %d", f, first[f.Property])
 			}
 		}

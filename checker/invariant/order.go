@@ -13,7 +13,7 @@ import (
 // integrity: whatever a node delivers, some primary has broadcast before.
 type integrity struct{ rule }
 
-func (r *integrity) grew(*Set, growth) { r.finding.Checked++ }
+func (r *integrity) grew(*Set, growth) { r.finding.Exercised++ }
 
 func (r *integrity) strange(s *Set, node protocols.NodeID, tx int32) {
 	r.violate(s, fmt.Sprintf("%s delivered %s, which no node had broadcast", s.name(node), s.words(tx)))

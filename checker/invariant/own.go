@@ -35,14 +35,14 @@ func ownEntry(i protocols.Invariant) entry {
 func (r *own) heeds(kind protocols.NoteKind) bool { return slices.Contains(r.about, kind) }
 
 func (r *own) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if !r.heeds(note.Kind) || r.finding.Verdict == verdict.Violated {
+	if !r.heeds(note.Kind) || r.finding.Status == verdict.Violated {
 		return
 	}
 	tested, violation := r.watcher.Hear(protocols.Said{
 		Note: *note, Node: node, Name: s.name(node), Step: s.step.Number, Time: s.step.Time,
 	})
 	if tested || violation != "" {
-		r.finding.Checked++
+		r.finding.Exercised++
 	}
 	if violation != "" {
 		r.violate(s, violation)
@@ -59,7 +59,7 @@ type owing struct{ own }
 
 func (r *owing) tell(f *facts) {
 	r.own.tell(f)
-	f.more(r.finding.Checked > 0)
+	f.more(r.finding.Exercised > 0)
 }
 
 func (r *owing) closed(s *Set) verdict.Verdict { return s.ask(r) }
@@ -67,7 +67,7 @@ func (r *owing) closed(s *Set) verdict.Verdict { return s.ask(r) }
 // owes implements debtor.
 func (r *owing) owes() (waits bool, missing string, since time.Duration) {
 	missing, since = r.watcher.(protocols.Debtor).Owes()
-	return r.finding.Checked > 0 || missing != "", missing, since
+	return r.finding.Exercised > 0 || missing != "", missing, since
 }
 
 // debtor is an invariant that waits for something, which is owed once all has been well for
@@ -95,7 +95,7 @@ func (s *Set) Waits(at int) bool {
 // Owed reports whether the invariant at an index has anything to check once nothing more
 // happens, and what would violate it then, "" if nothing would.
 func (s *Set) Owed(at int) (waits bool, missing string) {
-	if d, its := s.rules[at].(debtor); its && d.state().finding.Verdict != verdict.Violated {
+	if d, its := s.rules[at].(debtor); its && d.state().finding.Status != verdict.Violated {
 		waits, missing, _ = d.owes()
 	}
 	return waits, missing
@@ -104,17 +104,17 @@ func (s *Set) Owed(at int) (waits bool, missing string) {
 // ask returns the verdict at the end of the run, where anything missing is demanded if all is well.
 func (s *Set) ask(d debtor) verdict.Verdict {
 	f := d.state().finding
-	if f.Verdict == verdict.Violated {
+	if f.Status == verdict.Violated {
 		return f
 	}
 	_, missing, since := d.owes()
 	well, now := s.commitment.well(s)
 	switch {
 	case !well:
-		f.Checked = 0
+		f.Exercised = 0
 	case missing != "" && now >= since+settleTicks*s.view.Setup().Tick:
-		f.Verdict, f.Step, f.Witness = verdict.Violated, s.step.Number, fmt.Sprintf("%s by %v", missing, now.Round(time.Millisecond))
-		f.Checked++
+		f.Status, f.Step, f.Detail = verdict.Violated, s.step.Number, fmt.Sprintf("%s by %v", missing, now.Round(time.Millisecond))
+		f.Exercised++
 	}
 	return f
 }

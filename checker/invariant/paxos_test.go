@@ -276,7 +276,7 @@ func TestInstancesAreApart(t *testing.T) {
 		promisesIn(4, 2, 1, 2), proposes(2, 4, 2, "y"), accepts(4, 2, "y", 1, 2), chooses(2, 4, 2, "y"),
 	))
 	for _, name := range []string{"p2c", "promise", "agreement"} {
-		if f := findings[name]; f.Verdict != verdict.Holds || f.Checked == 0 {
+		if f := findings[name]; f.Status != verdict.Holds || f.Exercised == 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -304,12 +304,12 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	for i := range steps {
 		set.Observe(w, &steps[i])
 	}
-	if set.Findings()[0].Verdict != verdict.Holds {
+	if set.Findings()[0].Status != verdict.Holds {
 		t.Fatal("who stopped, or whose time was up, holds no lease:", set.Findings())
 	}
 	w.Nodes[1].Clock.Jump(6*time.Second, -5*time.Second)
 	set.Observe(w, &sim.Step{Number: 6, Time: 6 * time.Second, Fault: &sim.Fault{Kind: sim.JumpClock, Node: 2}})
-	if f := set.Findings()[0]; f.Verdict != verdict.Violated || f.Step != 6 {
+	if f := set.Findings()[0]; f.Status != verdict.Violated || f.Step != 6 {
 		t.Error(f)
 	}
 }

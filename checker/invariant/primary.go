@@ -82,7 +82,7 @@ func (r *primaryIntegrity) grew(s *Set, g growth) {
 	h := &s.history
 	t := &h.transactions[g.tx]
 	if t.term >= h.termMax {
-		r.finding.Checked++
+		r.finding.Exercised++
 		return
 	}
 	for i := range h.primaries {
@@ -121,7 +121,7 @@ type reported struct {
 }
 
 func (r *reignRule) leads(s *Set, now reign) {
-	r.finding.Checked++
+	r.finding.Exercised++
 	before, led := r.leaders[now.term]
 	switch {
 	case !led:

@@ -183,13 +183,13 @@ var replayCorruptions = []corruption{
 func TestSnapshotOfABranch(t *testing.T) {
 	others := []tx{{2, 1, asked(2, 1)}, {2, 2, asked(2, 2)}, {2, 3, asked(2, 3)}}
 	restored := does(3, protocols.Note{Kind: protocols.Restored, Term: 2, Slot: 2})
-	for done, verdict := range map[int]verdict.Judgement{1: verdict.Violated, 2: verdict.Holds, 3: verdict.Violated} {
+	for done, verdict := range map[int]verdict.Status{1: verdict.Violated, 2: verdict.Holds, 3: verdict.Violated} {
 		k := come(others[:2])
 		k.Machine.Done = done
 		f := judge(t, []act{
 			casts(1, r), casts(2, others...), delivers(1, r), delivers(2, others...), keeping(restored, k),
 		})["snapshot"]
-		if f.Verdict != verdict || f.Checked == 0 {
+		if f.Status != verdict || f.Exercised == 0 {
 			t.Errorf("%d executed: %+v", done, f)
 		}
 	}
@@ -200,7 +200,7 @@ func TestSnapshotOfABranch(t *testing.T) {
 func TestReplayWithoutCommands(t *testing.T) {
 	hidden := tx{1, 1, struct{ protocols.Originated }{asked(1, 1)}}
 	f := judge(t, []act{casts(1, hidden), delivers(1, hidden), keeping(restores(2, 1), come(nil))})["snapshot"]
-	if f.Verdict != verdict.Holds || f.Checked != 0 {
+	if f.Status != verdict.Holds || f.Exercised != 0 {
 		t.Errorf("%+v", f)
 	}
 }
@@ -215,12 +215,12 @@ func TestReplayOfAChangeOfMembers(t *testing.T) {
 		keeping(delivers(1, change), k), does(1, k.Last[1]), keeping(restores(2, 2), k),
 	})
 	for _, name := range []string{"snapshot", "exactly-once"} {
-		if f := found[name]; f.Verdict != verdict.Holds || f.Checked == 0 {
+		if f := found[name]; f.Status != verdict.Holds || f.Exercised == 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
 	k.Machine.Done++
-	if f := judge(t, []act{casts(1, r, change), delivers(1, r, change), keeping(restores(2, 2), k)})["snapshot"]; f.Verdict != verdict.Violated {
+	if f := judge(t, []act{casts(1, r, change), delivers(1, r, change), keeping(restores(2, 2), k)})["snapshot"]; f.Status != verdict.Violated {
 		t.Errorf("it was applied: %+v", f)
 	}
 }

@@ -62,7 +62,7 @@ func newSet(asked []entry) *Set {
 	for i, e := range asked {
 		s.rules[i] = e.make()
 		f := &s.rules[i].state().finding
-		f.Property, f.Verdict = e.name, verdict.Holds
+		f.Property, f.Status = e.name, verdict.Holds
 	}
 	return s
 }
@@ -75,7 +75,7 @@ func (s *Set) begin(v View) {
 	lacks := v.Lacks()
 	for i, made := range s.rules {
 		if why := s.asked[i].missing(lacks); why != "" {
-			made.state().finding.Verdict, made.state().finding.Witness = verdict.Unknown, why
+			made.state().finding.Status, made.state().finding.Detail = verdict.Unknown, why
 			continue
 		}
 		for _, t := range s.asked[i].about {
@@ -104,11 +104,11 @@ func (s *Set) Findings() []verdict.Verdict {
 	findings := make([]verdict.Verdict, len(s.rules))
 	for i, r := range s.rules {
 		findings[i] = r.state().finding
-		if s.view != nil && findings[i].Verdict != verdict.Unknown {
+		if s.view != nil && findings[i].Status != verdict.Unknown {
 			findings[i] = r.closed(s)
 		}
-		if s.lost != "" && findings[i].Verdict == verdict.Holds && slices.Contains(s.asked[i].about, places) {
-			findings[i].Verdict, findings[i].Witness = verdict.Unknown, s.lost
+		if s.lost != "" && findings[i].Status == verdict.Holds && slices.Contains(s.asked[i].about, places) {
+			findings[i].Status, findings[i].Detail = verdict.Unknown, s.lost
 		}
 	}
 	return findings

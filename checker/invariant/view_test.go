@@ -43,10 +43,10 @@ func TestMissingEvidence(t *testing.T) {
 		}
 		switch {
 		case want[f.Property] != "":
-			if f.Verdict != verdict.Unknown || f.Witness != want[f.Property] {
+			if f.Status != verdict.Unknown || f.Detail != want[f.Property] {
 				t.Errorf("%+v, want it unknown: %s", f, want[f.Property])
 			}
-		case (f.Property == "one-leader-an-epoch" || f.Property == "epoch-established-once") != (f.Verdict == verdict.Violated):
+		case (f.Property == "one-leader-an-epoch" || f.Property == "epoch-established-once") != (f.Status == verdict.Violated):
 			t.Errorf("%+v", f)
 		}
 	}

@@ -122,9 +122,9 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 // FsyncVerdict checks FsyncDurability. replaced holds how often each node's disk was replaced on purpose; if
 // it is nil that is unknown, and any disk may have been.
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
-	v := verdict.Verdict{Property: FsyncDurability, Verdict: verdict.Holds, Checked: r.run.restarts, Invariant: true}
+	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if r.Missing != "" {
-		v.Verdict, v.Witness = verdict.Unknown, r.Missing
+		v.Status, v.Detail = verdict.Unknown, r.Missing
 	}
 	excused := map[protocols.NodeID]int{}
 	for _, loss := range r.run.losses {
@@ -132,7 +132,7 @@ func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict
 			excused[loss.node]++
 			continue
 		}
-		v.Verdict, v.Witness = verdict.Violated, loss.description
+		v.Status, v.Detail = verdict.Violated, loss.description
 		break
 	}
 	v.Expect(string(verdict.Holds))

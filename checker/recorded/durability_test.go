@@ -16,7 +16,7 @@ func TestLostFsyncIsAViolation(t *testing.T) {
 		damage func(disk *protocols.Disk, earlier protocols.Disk)
 		// replaced is how often the disk was replaced on purpose.
 		replaced int
-		want     verdict.Judgement
+		want     verdict.Status
 	}{
 		{"nothing", func(*protocols.Disk, protocols.Disk) {}, 0, verdict.Holds},
 		{"the last record", func(d *protocols.Disk, _ protocols.Disk) { d.Log = d.Log[:len(d.Log)-1] }, 0, verdict.Violated},
@@ -40,7 +40,7 @@ func TestLostFsyncIsAViolation(t *testing.T) {
 			w.strike(sim.Fault{Kind: sim.RestartNode, Node: 3})
 
 			report := judged(t, w.recorded())
-			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Verdict != c.want || report.Missing != "" {
+			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Status != c.want || report.Missing != "" {
 				t.Errorf("%s loses %s: %+v, want %s; %s", protocol, c.name, got, c.want, report.Missing)
 			}
 		}

@@ -90,8 +90,8 @@ func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	report.Findings = append(report.Findings, set.Findings()...)
 	for i := range report.Findings {
 		f := &report.Findings[i]
-		if report.Missing != "" && f.Verdict == verdict.Holds {
-			f.Verdict, f.Witness = verdict.Unknown, report.Missing
+		if report.Missing != "" && f.Status == verdict.Holds {
+			f.Status, f.Detail = verdict.Unknown, report.Missing
 		}
 		f.Expect(string(verdict.Holds))
 		f.Invariant = true

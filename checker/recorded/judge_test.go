@@ -193,13 +193,13 @@ func (w *town) agree(report *Report) (violated []string) {
 	}
 	for _, f := range report.Findings {
 		i := slices.IndexFunc(want, func(other verdict.Verdict) bool { return other.Property == f.Property })
-		if f.Verdict == verdict.Violated {
+		if f.Status == verdict.Violated {
 			violated = append(violated, f.Property)
 		}
 		want[i].Expect(string(verdict.Holds))
 		// An answer counts here when it leaves, and there when it has come.
-		if f.Verdict != want[i].Verdict && f.Property != "durability" {
-			w.t.Errorf("%s is %s (%s), and the simulator's judge says %s (%s)", f.Property, f.Verdict, f.Witness, want[i].Verdict, want[i].Witness)
+		if f.Status != want[i].Status && f.Property != "durability" {
+			w.t.Errorf("%s is %s (%s), and the simulator's judge says %s (%s)", f.Property, f.Status, f.Detail, want[i].Status, want[i].Detail)
 		}
 	}
 	return violated
@@ -230,8 +230,8 @@ func TestRecordsAreJudgedAsTheRunIs(t *testing.T) {
 				if report.Missing != "" {
 					t.Errorf("seed %d: %s", seed, report.Missing)
 				}
-				if v := report.FsyncVerdict(map[protocols.NodeID]int{}); v.Verdict == verdict.Violated {
-					t.Errorf("seed %d: %s", seed, v.Witness)
+				if v := report.FsyncVerdict(map[protocols.NodeID]int{}); v.Status == verdict.Violated {
+					t.Errorf("seed %d: %s", seed, v.Detail)
 				}
 				for _, property := range w.agree(report) {
 					found[property]++
@@ -252,7 +252,7 @@ func TestRecordsAreJudgedAsTheRunIs(t *testing.T) {
 // at one time, however their clocks run.
 func TestDriftingClocksAreKnown(t *testing.T) {
 	const drift = 300_000
-	for mutant, want := range map[string]verdict.Judgement{"": verdict.Holds, "paxos-lease-without-drift": verdict.Violated} {
+	for mutant, want := range map[string]verdict.Status{"": verdict.Holds, "paxos-lease-without-drift": verdict.Violated} {
 		w := newTown(t, "paxos", mutant, 1, map[string]string{"reads": "lease", "lease": "15", "electionTimeout": "15", "drift": "30%"})
 		for node := range protocols.NodeID(townNodes) {
 			w.strike(sim.Fault{Kind: sim.RestartNode, Node: node + 1})
@@ -272,7 +272,7 @@ func TestDriftingClocksAreKnown(t *testing.T) {
 		report := judged(t, w.recorded())
 		w.agree(report)
 		i := slices.IndexFunc(report.Findings, func(f verdict.Verdict) bool { return f.Property == "lease" })
-		if lease := report.Findings[i]; lease.Verdict != want || lease.Checked == 0 {
+		if lease := report.Findings[i]; lease.Status != want || lease.Exercised == 0 {
 			t.Errorf("%q: %+v", mutant, lease)
 		}
 	}
@@ -297,8 +297,8 @@ func TestMissingRecords(t *testing.T) {
 		}
 		report := judged(t, files)
 		for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{})) {
-			if f.Verdict == verdict.Violated {
-				t.Errorf("seed %d: %s: %s", seed, f.Property, f.Witness)
+			if f.Status == verdict.Violated {
+				t.Errorf("seed %d: %s: %s", seed, f.Property, f.Detail)
 			}
 		}
 		if report.Missing != "" {
@@ -340,8 +340,8 @@ func TestOlderCopies(t *testing.T) {
 		t.Errorf("%d lives, %q", len(report.Lives), report.Missing)
 	}
 	for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{3: 1})) {
-		if f.Verdict == verdict.Violated {
-			t.Errorf("%s: %s", f.Property, f.Witness)
+		if f.Status == verdict.Violated {
+			t.Errorf("%s: %s", f.Property, f.Detail)
 		}
 	}
 }

@@ -61,7 +61,7 @@ func TestRunsRefine(t *testing.T) {
 	seeds := uint64(effort.Of(2, 2, 4))
 	report := sweep(t, lab, scenarios.Sweep{Scenarios: shipped(t, lab, zabScenarios...), From: 1, To: seeds, Jobs: 2})
 	for _, f := range report.Failed {
-		t.Errorf("%s, seed %d, %s: %s: %s", f.Scenario, f.Seed, f.Mode, f.Property, f.Witness)
+		t.Errorf("%s, seed %d, %s: %s: %s", f.Scenario, f.Seed, f.Mode, f.Property, f.Detail)
 	}
 	for _, action := range refine.Actions() {
 		if report.Reached["zab: zab-spec's "+action.String()] == 0 {
@@ -123,7 +123,7 @@ func TestMutants(t *testing.T) {
 				if at < 0 {
 					continue
 				}
-				witness := report.Failed[at].Witness
+				witness := report.Failed[at].Detail
 				if !known || strings.Contains(witness, want.did) && strings.Contains(witness, ": that would be "+want.action+",") {
 					return
 				}
@@ -224,16 +224,16 @@ func TestCorrupted(t *testing.T) {
 			switch {
 			case step == 0:
 				t.Fatal("there was nothing to corrupt")
-			case finding.Verdict != verdict.Violated:
+			case finding.Status != verdict.Violated:
 				t.Fatal("not seen")
 			case finding.Step != step && !test.later:
-				t.Errorf("corrupted at step %d, seen at %d: %s", step, finding.Step, finding.Witness)
-			case !strings.Contains(finding.Witness, "that would be "+test.action.String()+","):
-				t.Errorf("want %v: %s", test.action, finding.Witness)
+				t.Errorf("corrupted at step %d, seen at %d: %s", step, finding.Step, finding.Detail)
+			case !strings.Contains(finding.Detail, "that would be "+test.action.String()+","):
+				t.Errorf("want %v: %s", test.action, finding.Detail)
 			}
 		})
 	}
-	if finding, _ := corrupted(t, lab, "zab-sync-modes", func(*sim.Step, protocols.Effect) (protocols.Effect, bool) { return nil, false }); finding.Verdict != verdict.Holds || finding.Checked == 0 {
+	if finding, _ := corrupted(t, lab, "zab-sync-modes", func(*sim.Step, protocols.Effect) (protocols.Effect, bool) { return nil, false }); finding.Status != verdict.Holds || finding.Exercised == 0 {
 		t.Errorf("as it is: %+v", finding)
 	}
 }

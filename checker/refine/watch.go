@@ -36,7 +36,7 @@ type Watch struct {
 
 // NewWatch returns a watch of a run that has yet to begin.
 func NewWatch() *Watch {
-	return &Watch{finding: verdict.Verdict{Property: Property, Verdict: verdict.Holds}}
+	return &Watch{finding: verdict.Verdict{Property: Property, Status: verdict.Holds}}
 }
 
 // Finding returns the verdict, as of now. Checked counts the steps of the
@@ -51,7 +51,7 @@ func (w *Watch) Observe(world *sim.World, s *sim.Step) { w.Judge(world.Setup(), 
 
 // Judge takes up one step of a run.
 func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
-	if s.Node == 0 || w.finding.Verdict == verdict.Violated {
+	if s.Node == 0 || w.finding.Status == verdict.Violated {
 		return
 	}
 	if w.servers == nil {
@@ -67,12 +67,12 @@ func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
 	if deviation == "" {
 		return
 	}
-	w.finding.Verdict, w.finding.Step = verdict.Violated, s.Number
-	w.finding.Witness = fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
+	w.finding.Status, w.finding.Step = verdict.Violated, s.Number
+	w.finding.Detail = fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
 		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation)
 }
 
 func (w *Watch) took(t Taken) {
 	w.taken[t.Action]++
-	w.finding.Checked++
+	w.finding.Exercised++
 }

@@ -3,23 +3,23 @@
 // stepper, reports and traces. It imports nothing.
 package verdict
 
-// Judgement is the result of checking a property.
-type Judgement string
+// Status is the result of checking a property.
+type Status string
 
 // The judgements.
 const (
-	Holds    Judgement = "holds"
-	Violated Judgement = "violated"
-	// Untested: nothing in the run could have violated it.
-	Untested Judgement = "untested"
+	Holds    Status = "holds"
+	Violated Status = "violated"
+	// Vacuous: nothing in the run could have violated it.
+	Vacuous Status = "untested"
 	// Unknown: the run did not show enough to tell, or a bound was met first.
-	Unknown Judgement = "unknown"
+	Unknown Status = "unknown"
 )
 
 // The judgements of what must be reachable in a model (explore.Sometimes).
 const (
-	Reached Judgement = "reached"
-	Missed  Judgement = "missed" // by every reachable state
+	Reachable   Status = "reached"
+	Unreachable Status = "missed" // by every reachable state
 )
 
 // Verdict is the judgement of one property of one run, together with what was expected of
@@ -29,44 +29,44 @@ type Verdict struct {
 	Property string `json:"property"`
 	// Subject tells apart verdicts of one property, such as the side and the
 	// operation of an availability; else "".
-	Subject    string    `json:"subject,omitempty"`
-	Verdict    Judgement `json:"verdict"`
-	Expected   string    `json:"expected"` // holds, violated or any
-	AsExpected bool      `json:"as_expected"`
-	// Fact says in a sentence what was measured or counted, in verdicts on figures,
+	Subject    string `json:"subject,omitempty"`
+	Status     Status `json:"verdict"`
+	Expected   string `json:"expected"` // holds, violated or any
+	AsExpected bool   `json:"as_expected"`
+	// Measured says in a sentence what was measured or counted, in verdicts on figures,
 	// and Wanted what was expected of it: a bound.
-	Fact   string `json:"fact,omitempty"`
-	Wanted string `json:"wanted,omitempty"`
-	// Witness says in a sentence what violates the property, naming nodes, slots
+	Measured string `json:"fact,omitempty"`
+	Bound    string `json:"wanted,omitempty"`
+	// Detail says in a sentence what violates the property, naming nodes, slots
 	// and values, or why it is unknown; "" if it holds.
-	Witness string `json:"witness"`
+	Detail string `json:"witness"`
 	// Step is the number of the step at which it was violated, 0 if none.
 	Step uint64 `json:"step,omitempty"`
 	// Operation is the number of the client operation that violated it, in verdicts on
 	// histories; 0 if none.
 	Operation int `json:"operation,omitempty"`
-	// Checked counts how often the property was put to the test.
-	Checked uint64 `json:"checked"`
+	// Exercised counts how often the property was put to the test.
+	Exercised uint64 `json:"checked"`
 	// Invariant: it is one of the protocol's invariants.
 	Invariant bool `json:"-"`
 }
 
-// Vacuous reports whether nothing in the run could have violated the property.
-func (v Verdict) Vacuous() bool { return v.Checked == 0 }
+// IsVacuous reports whether nothing in the run could have violated the property.
+func (v Verdict) IsVacuous() bool { return v.Exercised == 0 }
 
 // Expect says what was expected of the property: that it holds or is violated, or any. One
 // that holds only because nothing put it to the test is untested, and that is as expected,
 // too.
 func (v *Verdict) Expect(expected string) {
-	if v.Verdict == Holds && v.Vacuous() {
-		v.Verdict = Untested
+	if v.Status == Holds && v.IsVacuous() {
+		v.Status = Vacuous
 	}
 	v.Expected = expected
-	v.AsExpected = expected == "any" || expected == string(v.Verdict) || expected == string(Holds) && v.Verdict == Untested
+	v.AsExpected = expected == "any" || expected == string(v.Status) || expected == string(Holds) && v.Status == Vacuous
 }
 
 // Fails reports whether the property is unexpectedly violated, or a figure is not what was
 // expected.
 func (v Verdict) Fails() bool {
-	return !v.AsExpected && (v.Verdict == Violated || v.Verdict == Holds && v.Wanted != "")
+	return !v.AsExpected && (v.Status == Violated || v.Status == Holds && v.Bound != "")
 }

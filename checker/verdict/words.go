@@ -8,51 +8,51 @@ import (
 // The glyphs that precede verdicts, so that no colour is needed to tell them apart. Like
 // the words, they describe the property, not the scenario.
 const (
-	GlyphHolds    = "✓"
-	GlyphViolated = "✗"
-	GlyphUnknown  = "?"
-	GlyphUntested = "–"
-	// GlyphUnexpected: it holds, where a violation was expected.
-	GlyphUnexpected = "!"
+	SymbolHolds    = "✓"
+	SymbolViolated = "✗"
+	SymbolUnknown  = "?"
+	SymbolVacuous  = "–"
+	// SymbolUnexpected: it holds, where a violation was expected.
+	SymbolUnexpected = "!"
 )
 
-// Glyph returns the symbol shown before a judgement.
-func (j Judgement) Glyph() string {
+// Symbol returns the symbol shown before a judgement.
+func (j Status) Symbol() string {
 	switch j {
-	case Holds, Reached:
-		return GlyphHolds
-	case Violated, Missed:
-		return GlyphViolated
-	case Untested:
-		return GlyphUntested
+	case Holds, Reachable:
+		return SymbolHolds
+	case Violated, Unreachable:
+		return SymbolViolated
+	case Vacuous:
+		return SymbolVacuous
 	}
-	return GlyphUnknown
+	return SymbolUnknown
 }
 
-// Glyph returns the symbol shown before the verdict.
-func (v Verdict) Glyph() string {
-	if v.Verdict == Holds && v.Expected != "" && !v.AsExpected {
-		return GlyphUnexpected
+// Symbol returns the symbol shown before the verdict.
+func (v Verdict) Symbol() string {
+	if v.Status == Holds && v.Expected != "" && !v.AsExpected {
+		return SymbolUnexpected
 	}
-	return v.Verdict.Glyph()
+	return v.Status.Symbol()
 }
 
-// Words says what became of the property, for people.
-func (j Judgement) Words() string {
-	if j == Untested {
+// Describe says what became of the property, for people.
+func (j Status) Describe() string {
+	if j == Vacuous {
 		return "not put to the test"
 	}
 	return string(j)
 }
 
-// Words says what happened, then whether it was expected, and why. Everything that
+// Describe says what happened, then whether it was expected, and why. Everything that
 // shows a verdict to people uses these words.
-func (v Verdict) Words() string {
-	text := cmp.Or(v.Fact, v.Verdict.Words()) + v.expectation()
-	if v.Witness != "" {
-		text += " — " + v.Witness
+func (v Verdict) Describe() string {
+	text := cmp.Or(v.Measured, v.Status.Describe()) + v.expectation()
+	if v.Detail != "" {
+		text += " — " + v.Detail
 	}
-	if v.Verdict == Violated && v.Step > 0 {
+	if v.Status == Violated && v.Step > 0 {
 		text += fmt.Sprintf(" (step %d)", v.Step)
 	}
 	return text
@@ -68,12 +68,12 @@ func (v Verdict) expectation() string {
 		return ", as this run is meant to show"
 	case v.AsExpected && v.Expected != string(Holds):
 		return "; this run does not require it"
-	case v.AsExpected && v.Verdict == Untested:
+	case v.AsExpected && v.Status == Vacuous:
 		return ""
 	case v.AsExpected:
 		return ", as expected"
-	case v.Wanted != "":
-		return ", but expected was " + v.Wanted
+	case v.Bound != "":
+		return ", but expected was " + v.Bound
 	case violated:
 		return ", but this run is meant to show a violation"
 	}
@@ -83,8 +83,8 @@ func (v Verdict) expectation() string {
 // Line returns the verdict as one line: glyph, property, words. A fact speaks for
 // itself.
 func (v Verdict) Line() string {
-	if v.Fact != "" {
-		return v.Glyph() + " " + v.Words()
+	if v.Measured != "" {
+		return v.Symbol() + " " + v.Describe()
 	}
-	return v.Glyph() + " " + v.Property + ": " + v.Words()
+	return v.Symbol() + " " + v.Property + ": " + v.Describe()
 }

@@ -16,8 +16,8 @@ import (
 // be the node that sends it: a node may forward a client's request as it is.
 type Message struct{ Src, Dest, Body string }
 
-// Words shows the body, and who is meant if that is not a node.
-func (m Message) Words() string {
+// Describe shows the body, and who is meant if that is not a node.
+func (m Message) Describe() string {
 	switch {
 	case isService(m.Dest) || clientNumber(m.Dest) >= 0:
 		return "for " + m.Dest + " " + m.Body
@@ -33,8 +33,8 @@ func (m Message) Words() string {
 // the client's earlier polls of these keys ended, as a consumer does.
 type Request string
 
-// Words shows the request.
-func (r Request) Words() string { return string(r) }
+// Describe shows the request.
+func (r Request) Describe() string { return string(r) }
 
 // Answer is the Result of a Request.
 type Answer struct {
@@ -42,8 +42,8 @@ type Answer struct {
 	Asked, Body string
 }
 
-// Words shows the reply.
-func (a Answer) Words() string { return a.Body }
+// Describe shows the reply.
+func (a Answer) Describe() string { return a.Body }
 
 // parse reads a line that a program wrote; ok is false if it is not a message.
 func parse(line string) (m Message, ok bool) {

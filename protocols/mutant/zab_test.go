@@ -105,17 +105,17 @@ func TestAckBeforeDurableIsCaught(t *testing.T) {
 	lost := 0
 	for seed := range uint64(12) {
 		for property, f := range simulate(t, seed, nil) {
-			if f.Verdict != verdict.Holds || f.Checked == 0 {
+			if f.Status != verdict.Holds || f.Exercised == 0 {
 				t.Errorf("without the mutant, seed %d: %s: %+v", seed, property, f)
 			}
 		}
 		findings := simulate(t, seed, mutant.Wrap)
-		if f := findings["force-order"]; f.Verdict != verdict.Violated {
+		if f := findings["force-order"]; f.Status != verdict.Violated {
 			t.Errorf("seed %d: nobody saw the early vow: %+v", seed, f)
 		}
-		if f := findings[mutant.Property]; f.Verdict == verdict.Violated {
+		if f := findings[mutant.Property]; f.Status == verdict.Violated {
 			lost++
-			t.Log(f.Witness)
+			t.Log(f.Detail)
 		}
 	}
 	if lost == 0 {

@@ -202,8 +202,8 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			r.recover()
 			r.wantConverged()
 			for _, f := range r.set.Findings() {
-				if f.Verdict != verdict.Holds {
-					t.Fatalf("%s: %s", f.Property, f.Witness)
+				if f.Status != verdict.Holds {
+					t.Fatalf("%s: %s", f.Property, f.Detail)
 				}
 			}
 			if !test.linearizable {

@@ -11,16 +11,16 @@ import (
 
 // This file puts messages between clients and servers into words, without passwords.
 
-// Words says what a client wants.
-func (h Hello) Words() string {
+// Describe says what a client wants.
+func (h Hello) Describe() string {
 	if h.Session == 0 {
 		return "open a session of " + seconds(h.Timeout)
 	}
 	return fmt.Sprintf("go on with session %#x, after change %#x", h.Session, h.LastZxid)
 }
 
-// Words says what became of a Hello.
-func (w Welcome) Words() string {
+// Describe says what became of a Hello.
+func (w Welcome) Describe() string {
 	if w.Session == 0 {
 		return "the session has expired"
 	}
@@ -31,14 +31,14 @@ func seconds(milliseconds int32) string {
 	return (time.Duration(milliseconds) * time.Millisecond).String()
 }
 
-// Words says that the connection ends.
-func (Bye) Words() string { return "goodbye" }
+// Describe says that the connection ends.
+func (Bye) Describe() string { return "goodbye" }
 
-// Words says that the client is alive.
-func (Backlogged) Words() string { return "the client's requests wait for their turn" }
+// Describe says that the client is alive.
+func (Backlogged) Describe() string { return "the client's requests wait for their turn" }
 
-// Words says what is asked.
-func (c Call) Words() string {
+// Describe says what is asked.
+func (c Call) Describe() string {
 	switch c.Operation.Op {
 	case Ping:
 		return "ping"
@@ -58,8 +58,8 @@ func (c Call) Words() string {
 	return text
 }
 
-// Words says what a follower hands on.
-func (s Submit) Words() string {
+// Describe says what a follower hands on.
+func (s Submit) Describe() string {
 	parts := make([]string, len(s.Entries))
 	for i := range s.Entries {
 		parts[i] = operationInWords(&s.Entries[i].Operation)
@@ -97,8 +97,8 @@ func operationInWords(o *tree.Operation) string {
 	return text
 }
 
-// Words says what came of a call.
-func (a Answer) Words() string { return resultInWords(&a.Result) }
+// Describe says what came of a call.
+func (a Answer) Describe() string { return resultInWords(&a.Result) }
 
 // codes say why an operation failed.
 var codes = map[tree.Code]string{
@@ -132,7 +132,7 @@ func resultInWords(r *tree.Result) string {
 // changeWords say what has happened to a node.
 var changeWords = map[tree.ChangeKind]string{tree.Created: "was created", tree.Deleted: "was deleted", tree.ChildrenChanged: "has other children"}
 
-// Words says what has changed.
-func (e Event) Words() string {
+// Describe says what has changed.
+func (e Event) Describe() string {
 	return e.Change.Path + " " + cmp.Or(changeWords[e.Change.Kind], "has changed")
 }

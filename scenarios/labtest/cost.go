@@ -34,7 +34,7 @@ func Run(t testing.TB, document string, sets ...string) *scenarios.Report {
 	must(t, err)
 	for _, v := range report.Verdicts {
 		if !v.AsExpected {
-			t.Fatalf("%s: %s %s: %s", v.Run, v.Property, v.Verdict, v.Witness)
+			t.Fatalf("%s: %s %s: %s", v.Run, v.Property, v.Status, v.Detail)
 		}
 	}
 	return report

@@ -47,7 +47,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	if len(report.Failed) > 0 {
 		f := report.Failed[0]
 		t.Fatalf("%s/%s, %s: %s is %s: %s\nthis shrinks it and keeps its trace: sweep %s --seeds %d --keep failures",
-			scenario, f.Run, f.Mode, f.Property, f.Verdict.Verdict, f.Witness, scenario, f.Seed)
+			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, f.Detail, scenario, f.Seed)
 	}
 	if why := report.Inconclusive(); why != "" {
 		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, why)

@@ -126,14 +126,14 @@ func (c *checks) one(t *rapid.T) {
 	report, err := c.lab.Run(context.Background(), scenario, options)
 	must(t, err)
 	for _, v := range report.Verdicts {
-		if !wrong(v) || c.space.Bank && v.Verdict == verdict.Unknown {
+		if !wrong(v) || c.space.Bank && v.Status == verdict.Unknown {
 			continue
 		}
 		c.failed = &scenarios.Failure{Scenario: scenario.Name, Verdict: v, Seed: seed, Mutant: c.space.Mutant, Document: scenario}
-		t.Logf("%s", v.Witness)
+		t.Logf("%s", v.Detail)
 		// A run that rapid shrinks must fail with the same message, so the message has
 		// nothing that varies between runs.
-		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Verdict, c.scenarioFile(), c.traceFile())
+		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Status, c.scenarioFile(), c.traceFile())
 	}
 	c.done++
 	if c.space.Bank && report.Inconclusive() {
@@ -150,5 +150,5 @@ func (c *checks) one(t *rapid.T) {
 // wrong reports whether a verdict fails a check. An unknown verdict on progress does not, nor
 // one for want of answers: the drawn faults may have left no quorum.
 func wrong(v verdict.Verdict) bool {
-	return !v.AsExpected && (v.Verdict == verdict.Violated || v.Property != scenarios.Termination && v.Property != scenarios.Happens)
+	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != scenarios.Termination && v.Property != scenarios.Happens)
 }

@@ -121,7 +121,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	}
 	violated := false
 	for _, v := range replayed.Verdicts {
-		violated = violated || v.Property == failed && v.Verdict == verdict.Violated
+		violated = violated || v.Property == failed && v.Status == verdict.Violated
 	}
 	if !violated {
 		t.Errorf("%q is not violated in the replay: %+v", failed, replayed.Verdicts)
@@ -159,12 +159,12 @@ func TestWrong(t *testing.T) {
 		verdict verdict.Verdict
 		wrong   bool
 	}{
-		{verdict.Verdict{Property: "prefix", Verdict: verdict.Holds, AsExpected: true}, false},
-		{verdict.Verdict{Property: "prefix", Verdict: verdict.Violated, AsExpected: true}, false},
-		{verdict.Verdict{Property: "prefix", Verdict: verdict.Violated}, true},
-		{verdict.Verdict{Property: "prefix", Verdict: verdict.Unknown}, true},
-		{verdict.Verdict{Property: scenarios.Termination, Verdict: verdict.Unknown}, false},
-		{verdict.Verdict{Property: scenarios.Termination, Verdict: verdict.Violated}, true},
+		{verdict.Verdict{Property: "prefix", Status: verdict.Holds, AsExpected: true}, false},
+		{verdict.Verdict{Property: "prefix", Status: verdict.Violated, AsExpected: true}, false},
+		{verdict.Verdict{Property: "prefix", Status: verdict.Violated}, true},
+		{verdict.Verdict{Property: "prefix", Status: verdict.Unknown}, true},
+		{verdict.Verdict{Property: scenarios.Termination, Status: verdict.Unknown}, false},
+		{verdict.Verdict{Property: scenarios.Termination, Status: verdict.Violated}, true},
 	} {
 		if got := wrong(test.verdict); got != test.wrong {
 			t.Errorf("%+v: %v", test.verdict, got)

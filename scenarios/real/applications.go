@@ -156,7 +156,7 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	service := s.options.Services[s.play.Run.Protocol]
-	v := &verdict.Verdict{Property: "ephemeral", Verdict: verdict.Holds}
+	v := &verdict.Verdict{Property: "ephemeral", Status: verdict.Holds}
 	for since, epoch, most := time.Now(), s.leader.epoch, service.Silence()+outlives; ctx.Err() == nil; tcp.Rest(ctx, 100*time.Millisecond) {
 		late := time.Since(since) > most
 		left, err := service.Left(ctx, s.cluster.Layout().Doors())
@@ -167,9 +167,9 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 		if err != nil || !late && len(left) > 0 {
 			continue
 		}
-		if v.Checked = 1; len(left) > 0 {
-			v.Verdict = verdict.Violated
-			v.Witness = fmt.Sprintf("%v after all sessions had lost their clients, %s still exists", most, strings.Join(left, ", "))
+		if v.Exercised = 1; len(left) > 0 {
+			v.Status = verdict.Violated
+			v.Detail = fmt.Sprintf("%v after all sessions had lost their clients, %s still exists", most, strings.Join(left, ", "))
 		}
 		break
 	}

@@ -66,7 +66,7 @@ func TestLocksAreJudged(t *testing.T) {
 		}
 		var violated []string
 		for _, f := range set.Findings() {
-			if f.Verdict == verdict.Violated {
+			if f.Status == verdict.Violated {
 				violated = append(violated, f.Property)
 			}
 		}

@@ -100,13 +100,13 @@ const (
 // unknown if the comparison failed.
 func (s *stage) compare(ctx context.Context) verdict.Verdict {
 	if !s.play.Service.Reconfigures {
-		return uncompared(verdict.Untested, "the protocol has no single log at which copies could be compared")
+		return uncompared(verdict.Vacuous, "the protocol has no single log at which copies could be compared")
 	}
 	v := s.compareOnce(ctx)
-	if v.Verdict == verdict.Unknown && !s.endsWithQuorum() {
-		return uncompared(verdict.Untested, "the run ends without a healthy majority")
+	if v.Status == verdict.Unknown && !s.endsWithQuorum() {
+		return uncompared(verdict.Vacuous, "the run ends without a healthy majority")
 	}
-	for try := 1; try < compareTries && v.Verdict == verdict.Unknown && tcp.Rest(ctx, time.Second); try++ {
+	for try := 1; try < compareTries && v.Status == verdict.Unknown && tcp.Rest(ctx, time.Second); try++ {
 		v = s.compareOnce(ctx)
 	}
 	return v
@@ -161,8 +161,8 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 // copiesEqual is the property that compare judges.
 const copiesEqual = "copies-equal"
 
-func uncompared(result verdict.Judgement, why string) verdict.Verdict {
-	return verdict.Verdict{Property: copiesEqual, Verdict: result, Witness: why}
+func uncompared(result verdict.Status, why string) verdict.Verdict {
+	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: why}
 }
 
 // nodeCopy is a node's digest, or the reason why it gave none.
@@ -176,26 +176,26 @@ type nodeCopy struct {
 // equalCopies compares the digests with the first of them. The verdict is unknown if they agree but a
 // member gave none; a node that was removed need not follow the log.
 func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict {
-	v := verdict.Verdict{Property: copiesEqual, Verdict: verdict.Holds}
+	v := verdict.Verdict{Property: copiesEqual, Status: verdict.Holds}
 	var first *nodeCopy
 	for _, c := range copies {
 		switch {
 		case c.err != nil && slices.Contains(members, c.id):
-			v.Verdict, v.Witness = verdict.Unknown, fmt.Sprintf("%s gave no digest: %v", c.name, c.err)
+			v.Status, v.Detail = verdict.Unknown, fmt.Sprintf("%s gave no digest: %v", c.name, c.err)
 		case c.err != nil:
 		case first == nil:
 			first = &c
 		case c.digest.SHA256 == first.digest.SHA256:
-			v.Checked++
+			v.Exercised++
 		default:
-			v.Verdict, v.Checked = verdict.Violated, v.Checked+1
-			v.Witness = fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
+			v.Status, v.Exercised = verdict.Violated, v.Exercised+1
+			v.Detail = fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
 				first.name, first.digest.Revision, c.name, c.digest.Revision)
 			return v
 		}
 	}
-	if v.Verdict == verdict.Holds && v.Vacuous() {
-		return uncompared(verdict.Untested, "only one node has a copy at the end")
+	if v.Status == verdict.Holds && v.IsVacuous() {
+		return uncompared(verdict.Vacuous, "only one node has a copy at the end")
 	}
 	return v
 }

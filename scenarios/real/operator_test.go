@@ -13,9 +13,9 @@ import (
 
 // TestEqualCopies: nodes 1 to 3 are members, node 4 is not. Each letter is a node's digest; - is silence.
 func TestEqualCopies(t *testing.T) {
-	for digests, want := range map[string]verdict.Judgement{
+	for digests, want := range map[string]verdict.Status{
 		"aaaa": verdict.Holds, "aaa-": verdict.Holds, "-aaa": verdict.Unknown, "----": verdict.Unknown,
-		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated, "a": verdict.Untested,
+		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated, "a": verdict.Vacuous,
 	} {
 		copies := make([]nodeCopy, len(digests))
 		for i, digest := range digests {
@@ -23,7 +23,7 @@ func TestEqualCopies(t *testing.T) {
 				copies[i].err = errors.New("no answer")
 			}
 		}
-		if got := equalCopies(copies, []protocols.NodeID{1, 2, 3}); got.Verdict != want || want == verdict.Holds && got.Vacuous() {
+		if got := equalCopies(copies, []protocols.NodeID{1, 2, 3}); got.Status != want || want == verdict.Holds && got.IsVacuous() {
 			t.Errorf("digests %s: %+v, want %s", digests, got, want)
 		}
 	}

@@ -413,8 +413,8 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	}
 	seen, err := s.clients.stop()
 	c.Skipped = int(s.clients.skipped.Load())
-	if compared := s.compare(ctx); compared.Verdict == verdict.Untested {
-		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Witness})
+	if compared := s.compare(ctx); compared.Status == verdict.Vacuous {
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
 	} else {
 		better = append(better, compared)
 	}

@@ -188,20 +188,20 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		if p.Expectation != explore.Never && !never {
 			continue
 		}
-		v := verdict.Verdict{Run: "check", Property: p.Name, Verdict: verdict.Holds, Expected: expected, Invariant: true, AsExpected: true}
+		v := verdict.Verdict{Run: "check", Property: p.Name, Status: verdict.Holds, Expected: expected, Invariant: true, AsExpected: true}
 		if never {
-			v.Verdict, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
-			v.Witness = "nothing else can happen, against the rule: " + p.Sentence
+			v.Status, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
+			v.Detail = "nothing else can happen, against the rule: " + p.Sentence
 			if l.path.Loop > 0 {
-				v.Witness = fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence)
+				v.Detail = fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence)
 			}
 			result.Verdicts = append(result.Verdicts, v)
 			continue
 		}
 		for step, state := range l.path.States {
 			if expander.Hits(state)>>i&1 != 0 {
-				v.Verdict, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.ends[step])
-				v.Witness = "the rule is: " + p.Sentence
+				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.ends[step])
+				v.Detail = "the rule is: " + p.Sentence
 				break
 			}
 		}

@@ -41,9 +41,9 @@ func (p Property) Line() string {
 	case p.State == Open:
 		return "· " + name + ": open until the run is over"
 	case p.First > 0:
-		return fmt.Sprintf("%s %s: holds so far; step %d violates it", verdict.GlyphHolds, name, p.First)
+		return fmt.Sprintf("%s %s: holds so far; step %d violates it", verdict.SymbolHolds, name, p.First)
 	}
-	return verdict.GlyphHolds + " " + name + ": holds"
+	return verdict.SymbolHolds + " " + name + ": holds"
 }
 
 // Properties returns the status of all properties after a step, in the order in which they
@@ -59,8 +59,8 @@ func (l *Line) Properties(step int) []Property {
 			if v.Property == scenarios.Happens { // it was expected only of the run as planned
 				continue
 			}
-			if v.Fact != "" && !v.AsExpected && v.Property != scenarios.AvailableAs { // a time is judged by the bound that the scenario sets
-				v.Verdict = map[bool]verdict.Judgement{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
+			if v.Measured != "" && !v.AsExpected && v.Property != scenarios.AvailableAs { // a time is judged by the bound that the scenario sets
+				v.Status = map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
 			}
 			v.Expected, v.AsExpected = "", true
 		}
@@ -76,7 +76,7 @@ func (l *Line) Properties(step int) []Property {
 // the whole run are violated at its end.
 func (l *Line) first(v *verdict.Verdict) int {
 	switch {
-	case v.Verdict != verdict.Violated:
+	case v.Status != verdict.Violated:
 		return 0
 	case v.Step > 0 && int(v.Step) <= l.Len():
 		return int(v.Step)
@@ -88,9 +88,9 @@ func (l *Line) first(v *verdict.Verdict) int {
 
 func stateOf(v *verdict.Verdict, first, step, last int) State {
 	switch {
-	case v.Verdict == verdict.Violated && step >= first:
+	case v.Status == verdict.Violated && step >= first:
 		return Violated
-	case v.Verdict == verdict.Unknown:
+	case v.Status == verdict.Unknown:
 		return Open
 	case v.Invariant || v.Property == scenarios.Linearizable || v.Property == scenarios.NoFailure || step >= last:
 		return Holds

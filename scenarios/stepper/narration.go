@@ -173,9 +173,9 @@ func (l *Line) Consequence() string {
 	}
 	switch was, is := l.Parent.Violations(), l.Violations(); {
 	case len(is) > 0:
-		return fmt.Sprintf("%s on this branch %s is violated at step %d", verdict.GlyphViolated, is[0].Property, is[0].First)
+		return fmt.Sprintf("%s on this branch %s is violated at step %d", verdict.SymbolViolated, is[0].Property, is[0].First)
 	case len(was) > 0:
-		return fmt.Sprintf("%s nothing is violated any more; before, %s was", verdict.GlyphHolds, was[0].Property)
+		return fmt.Sprintf("%s nothing is violated any more; before, %s was", verdict.SymbolHolds, was[0].Property)
 	}
 	return ""
 }

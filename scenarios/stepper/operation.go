@@ -59,7 +59,7 @@ func (l *Line) Operations(step, most int) []Operation {
 
 func (l *Line) offends(id int) string {
 	for _, v := range l.result.Verdicts {
-		if v.Operation == id && v.Verdict == "violated" {
+		if v.Operation == id && v.Status == "violated" {
 			return v.Property
 		}
 	}

@@ -24,7 +24,7 @@ func (n *Narrator) Value(v any) string {
 }
 
 // worded is a value that describes itself in words.
-type worded interface{ Words() string }
+type worded interface{ Describe() string }
 
 // value shows a value; named reports whether a struct shows its type.
 func (n *Narrator) value(v reflect.Value, named bool) string {
@@ -47,7 +47,7 @@ func (n *Narrator) value(v reflect.Value, named bool) string {
 	case protocols.TransferLeadership:
 		return "hand over to " + n.Node(known.To)
 	case worded:
-		return known.Words()
+		return known.Describe()
 	case fmt.Stringer:
 		if v.Kind() != reflect.Pointer || !v.IsNil() {
 			return known.String()

@@ -102,13 +102,13 @@ func (c *checking) report(r *explore.Result) *checkReport {
 		if f.Property.AtEnd {
 			report.Ended = append(report.Ended, v.Property)
 		}
-		if f.Verdict == verdict.Holds && judged[i].Verdict == verdict.Unknown {
+		if f.Verdict == verdict.Holds && judged[i].Status == verdict.Unknown {
 			v.Verdict = string(verdict.Unknown) // for a violation is expected, which may lie beyond the bounds
 		}
 		report.Verdicts = append(report.Verdicts, v)
 	}
 	for _, v := range judged[len(r.Findings):] {
-		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Never], Verdict: string(verdict.Untested), Reason: v.Witness})
+		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Never], Verdict: string(verdict.Vacuous), Reason: v.Detail})
 	}
 	report.Coverage, report.Branches, report.NeverTaken = r.Coverage(c.model)
 	return report
@@ -128,7 +128,7 @@ func (c *checking) verdict(f explore.Finding) checkVerdict {
 		Expected: expectations[f.Property.Expectation], Verdict: string(f.Verdict),
 	}
 	w, ok := c.model.(*nodes.Model)
-	if ok && f.Verdict == verdict.Untested {
+	if ok && f.Verdict == verdict.Vacuous {
 		v.Reason = w.Waits(f.Property.Name)
 	}
 	if f.Path == nil {
@@ -179,8 +179,8 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 		l.printVerdicts(l.ofApplications(c.run, minor))
 	}
 	for _, v := range report.Verdicts[len(r.Findings):] {
-		judged := verdict.Judgement(v.Verdict)
-		paragraph(l.out, "  "+l.paint.glyph(judged.Glyph(), judged.Glyph()+" "+v.Property+": "+judged.Words())+" — ", "      ", v.Reason)
+		judged := verdict.Status(v.Verdict)
+		paragraph(l.out, "  "+l.paint.glyph(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+judged.Describe())+" — ", "      ", v.Reason)
 	}
 	if c.flags.coverage {
 		report.printCoverage(l)
@@ -281,7 +281,7 @@ func sameRun(shown []explore.Finding, f *explore.Finding) string {
 // property, unless it was already shown for another.
 func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkVerdict) {
 	f := &r.Findings[number]
-	told, glyph := verdict.Judgement(v.Verdict).Words(), verdict.Judgement(v.Verdict).Glyph()
+	told, glyph := verdict.Status(v.Verdict).Describe(), verdict.Status(v.Verdict).Symbol()
 	if f.Path != nil {
 		told += " in " + plural(v.Length, "step")
 	}
@@ -299,7 +299,7 @@ func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkV
 		told += "; the scenario does not require it"
 	}
 	paragraph(l.out, "  "+l.paint.glyph(glyph, glyph+" "+v.Property+": "+told)+" — ", "      ", v.Sentence)
-	if f.Verdict == verdict.Untested && v.Reason != "" {
+	if f.Verdict == verdict.Vacuous && v.Reason != "" {
 		paragraph(l.out, "      ", "      ", v.Reason)
 	}
 	if f.Verdict != verdict.Violated {

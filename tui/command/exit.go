@@ -78,7 +78,7 @@ func usage(hint, format string, args ...any) error {
 }
 
 // worst returns the exit code for the worst of the verdicts.
-func worst(verdicts []verdict.Judgement) int {
+func worst(verdicts []verdict.Status) int {
 	switch {
 	case slices.Contains(verdicts, verdict.Violated):
 		return exitViolated

@@ -72,8 +72,8 @@ func TestCodeOf(t *testing.T) {
 }
 
 func TestReportCode(t *testing.T) {
-	judged := func(j verdict.Judgement, asExpected bool) verdict.Verdict {
-		return verdict.Verdict{Verdict: j, AsExpected: asExpected}
+	judged := func(j verdict.Status, asExpected bool) verdict.Verdict {
+		return verdict.Verdict{Status: j, AsExpected: asExpected}
 	}
 	for _, test := range []struct {
 		name     string

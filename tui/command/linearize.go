@@ -43,18 +43,18 @@ type judgedFile struct {
 	Keys       int    `json:"keys"`
 	// Open, Faults, Shifted and Unused report the parts of the file that needed special
 	// handling: see linear.Report.
-	Open        int               `json:"open"`
-	Faults      int               `json:"faults"`
-	Shifted     int               `json:"shifted"`
-	Unused      []history.Unused  `json:"unused"`
-	Verdict     verdict.Judgement `json:"verdict"`
-	Key         string            `json:"key"`
-	Offender    int               `json:"offender,omitempty"`
-	Witness     []int             `json:"witness"` // ids of operations
-	Undecided   []string          `json:"undecided"`
-	Explanation string            `json:"explanation"`
-	Levels      []judgedLevel     `json:"levels,omitempty"` // of transactions
-	Seconds     float64           `json:"seconds"`
+	Open        int              `json:"open"`
+	Faults      int              `json:"faults"`
+	Shifted     int              `json:"shifted"`
+	Unused      []history.Unused `json:"unused"`
+	Verdict     verdict.Status   `json:"verdict"`
+	Key         string           `json:"key"`
+	Offender    int              `json:"offender,omitempty"`
+	Witness     []int            `json:"witness"` // ids of operations
+	Undecided   []string         `json:"undecided"`
+	Explanation string           `json:"explanation"`
+	Levels      []judgedLevel    `json:"levels,omitempty"` // of transactions
+	Seconds     float64          `json:"seconds"`
 	// Error says why the file could not be judged; Verdict is then "".
 	Error string `json:"error,omitempty"`
 
@@ -63,8 +63,8 @@ type judgedFile struct {
 
 // judgedLevel is the verdict on one isolation level.
 type judgedLevel struct {
-	Level   string            `json:"level"`
-	Verdict verdict.Judgement `json:"verdict"`
+	Level   string         `json:"level"`
+	Verdict verdict.Status `json:"verdict"`
 	// Anomaly is the worst anomaly found that the level forbids; Witness holds the ids of
 	// the transactions that prove it.
 	Anomaly     string `json:"anomaly,omitempty"`
@@ -175,7 +175,7 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 		}
 	}
 	l.show(object{"schema": 1, "model": model.Name, "files": files}, func() {}) // each was printed in its turn
-	return cmp.Or(ctx.Err(), bad, finished(worst(mapped(files, func(j judgedFile) verdict.Judgement { return j.Verdict }))))
+	return cmp.Or(ctx.Err(), bad, finished(worst(mapped(files, func(j judgedFile) verdict.Status { return j.Verdict }))))
 }
 
 // judgeFile reads a history and judges it.
@@ -246,7 +246,7 @@ func (l *lab) printJudged(j *judgedFile) {
 	fmt.Fprintf(l.out, "%s: %s\n", l.paint.judged(j.Verdict, string(j.Verdict)), j.File)
 	what := plural(j.Operations, "transaction")
 	if len(j.Levels) == 0 {
-		not := map[verdict.Judgement]string{verdict.Violated: "not ", verdict.Unknown: "not known to be "}
+		not := map[verdict.Status]string{verdict.Violated: "not ", verdict.Unknown: "not known to be "}
 		what = not[j.Verdict] + j.promise + ", " + plural(j.Operations, "operation")
 	}
 	fmt.Fprintf(l.out, "    %s on %s, format %s, judged in %.3f s\n", what, plural(j.Keys, "key"), j.Format, j.Seconds)

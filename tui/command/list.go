@@ -151,7 +151,7 @@ func (l *lab) rowText(r scenarios.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+commandLine("run", r.Scenario, "--run", r.Run))
 	paragraph(&w, "      ", "      ", r.Lesson)
-	for _, expected := range []verdict.Judgement{verdict.Violated, verdict.Holds} {
+	for _, expected := range []verdict.Status{verdict.Violated, verdict.Holds} {
 		names := slices.DeleteFunc(slices.Sorted(maps.Keys(r.Expected)), func(of string) bool { return r.Expected[of] != string(expected) })
 		slices.SortStableFunc(names, func(a, b string) int { return slices.Index(r.Story, a) - slices.Index(r.Story, b) })
 		if len(names) > 0 {

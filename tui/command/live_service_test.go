@@ -36,10 +36,10 @@ func TestServiceReplays(t *testing.T) {
 	}
 	tested := map[string]bool{}
 	for _, v := range replayed.Verdicts {
-		if v.Verdict != verdict.Holds && v.Verdict != verdict.Untested {
-			t.Errorf("%s: %s %s", v.Property, v.Verdict, v.Witness)
+		if v.Status != verdict.Holds && v.Status != verdict.Vacuous {
+			t.Errorf("%s: %s %s", v.Property, v.Status, v.Detail)
 		}
-		tested[v.Property] = v.Checked > 0
+		tested[v.Property] = v.Exercised > 0
 	}
 	for _, property := range []string{"single-system-image", "watch-first", "zab-total-order"} {
 		if !tested[property] {

@@ -102,7 +102,7 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	}
 	twins := map[string]*scenarios.Twin{}
 	report := zooReport{Schema: 1, Mutants: []*scenarios.Exhibit{}}
-	var judged []verdict.Judgement
+	var judged []verdict.Status
 	for i := range wanted {
 		l.line.show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
 		entry, err := l.Exhibit(ctx, &wanted[i], flags.Options, twins)
@@ -149,7 +149,7 @@ func (l *lab) printFound(found, of, code int) {
 	if code != exitHeld {
 		text = fmt.Sprintf("%d of %d are found with a sound twin", found, of)
 	}
-	judged := map[int]verdict.Judgement{exitHeld: verdict.Holds, exitViolated: verdict.Violated, exitInconclusive: verdict.Unknown}
+	judged := map[int]verdict.Status{exitHeld: verdict.Holds, exitViolated: verdict.Violated, exitInconclusive: verdict.Unknown}
 	fmt.Fprintln(l.out, l.paint.judged(judged[code], text))
 }
 

@@ -236,7 +236,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	}
 	found, err := scenarios.Seen{History: ops, Search: history.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
 	judged := verdict.Verdict{
-		Property: scenarios.Linearizable, Verdict: found.Verdict, Witness: found.Explanation, Checked: uint64(found.Statements),
+		Property: scenarios.Linearizable, Status: found.Verdict, Detail: found.Explanation, Exercised: uint64(found.Statements),
 	}
 	judged.Expect(string(verdict.Holds))
 	return []verdict.Verdict{judged}, err

@@ -75,7 +75,7 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 		return err
 	}
 	f := &shrunk.Failure
-	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Witness, shrunk, report.Steps, out}, func() {
+	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out}, func() {
 		fmt.Fprintln(l.out, shrunkInWords(shrunk))
 		l.printRuns(report, math.MaxInt)
 		fmt.Fprintln(l.out, commandLine("replay", out))
@@ -140,7 +140,7 @@ func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *s
 		return nil, err
 	}
 	for _, v := range report.Verdicts {
-		if v.Property == f.Property && v.Verdict != verdict.Unknown && !v.AsExpected {
+		if v.Property == f.Property && v.Status != verdict.Unknown && !v.AsExpected {
 			return report, nil
 		}
 	}

@@ -153,16 +153,16 @@ func (l *lab) printRun(result *scenarios.Result, operations int) {
 }
 
 // judged shows a judgement as a glyph with a text, in colour.
-func (p paint) judged(judgement verdict.Judgement, text string) string {
-	return p.glyph(judgement.Glyph(), judgement.Glyph()+" "+text)
+func (p paint) judged(judgement verdict.Status, text string) string {
+	return p.glyph(judgement.Symbol(), judgement.Symbol()+" "+text)
 }
 
 // glyph colours a text in the style of a verdict's glyph.
 func (p paint) glyph(glyph, text string) string {
 	switch glyph {
-	case verdict.GlyphHolds:
+	case verdict.SymbolHolds:
 		return p.holds(text)
-	case verdict.GlyphViolated, verdict.GlyphUnexpected:
+	case verdict.SymbolViolated, verdict.SymbolUnexpected:
 		return p.violated(text)
 	}
 	return p.unknown(text)
@@ -175,17 +175,17 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 	if err != nil || len(run.Applications) == 0 {
 		return verdicts
 	}
-	count := map[verdict.Judgement]int{}
+	count := map[verdict.Status]int{}
 	rest := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict.Verdict) bool {
 		_, named := run.Expect.Properties[v.Property]
-		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Verdict == verdict.Untested && v.AsExpected
+		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
 		if plain {
-			count[v.Verdict]++
+			count[v.Status]++
 		}
 		return plain
 	})
 	if len(count) > 0 {
-		line := fmt.Sprintf("the service itself (%s): properties that hold: %d; not put to the test: %d", service.Name, count[verdict.Holds], count[verdict.Untested])
+		line := fmt.Sprintf("the service itself (%s): properties that hold: %d; not put to the test: %d", service.Name, count[verdict.Holds], count[verdict.Vacuous])
 		paragraph(l.out, "  ", "      ", l.say(line))
 	}
 	return rest
@@ -196,22 +196,22 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	var plain, untested, unknown []string
 	for _, v := range verdicts {
-		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Witness == "" && v.Fact == ""; {
-		case same && v.Verdict == verdict.Untested:
+		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Detail == "" && v.Measured == ""; {
+		case same && v.Status == verdict.Vacuous:
 			untested = append(untested, v.Property)
-		case v.Verdict == verdict.Unknown && v.Witness == "" && v.Fact == "":
+		case v.Status == verdict.Unknown && v.Detail == "" && v.Measured == "":
 			unknown = append(unknown, v.Property)
-		case same && v.Glyph() == verdict.GlyphHolds && v.Property != scenarios.Linearizable:
+		case same && v.Symbol() == verdict.SymbolHolds && v.Property != scenarios.Linearizable:
 			plain = append(plain, v.Property)
 		default:
 			l.printVerdict(v)
 		}
 	}
 	if len(plain) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphHolds, l.say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
+		paragraph(l.out, "  "+l.paint.glyph(verdict.SymbolHolds, l.say("✓ hold, as expected:"))+" ", "      ", strings.Join(plain, ", "))
 	}
 	if len(untested) > 0 {
-		paragraph(l.out, "  "+l.paint.glyph(verdict.GlyphUntested, l.say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
+		paragraph(l.out, "  "+l.paint.glyph(verdict.SymbolVacuous, l.say("– not put to the test:"))+" ", "      ", strings.Join(untested, ", "))
 	}
 	if len(unknown) > 0 {
 		paragraph(l.out, "  "+l.paint.judged(verdict.Unknown, "unknown:")+" ", "      ", strings.Join(unknown, ", "))
@@ -219,15 +219,15 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 }
 
 func (l *lab) printVerdict(v verdict.Verdict) {
-	lead := v.Glyph()
-	if v.Fact == "" {
+	lead := v.Symbol()
+	if v.Measured == "" {
 		lead += " " + v.Property + ":"
 	}
-	words := v.Words()
+	words := v.Describe()
 	if l.lang != scenarios.English { // the name and the judgement are translated together
 		lead, words, _ = strings.Cut(l.say(v.Line()), " ")
 	}
-	paragraph(l.out, "  "+l.paint.glyph(v.Glyph(), lead)+" ", "      ", words)
+	paragraph(l.out, "  "+l.paint.glyph(v.Symbol(), lead)+" ", "      ", words)
 }
 
 // printAvailability prints what was answered, one line per side.
@@ -278,10 +278,10 @@ func (l *lab) printOutcome(verdicts []verdict.Verdict) {
 	unexpected, undecided, untested := 0, 0, 0
 	for _, v := range verdicts {
 		switch {
-		case v.AsExpected && v.Verdict == verdict.Untested:
+		case v.AsExpected && v.Status == verdict.Vacuous:
 			untested++
 		case v.AsExpected:
-		case v.Verdict == verdict.Unknown:
+		case v.Status == verdict.Unknown:
 			undecided++
 		default:
 			unexpected++

@@ -45,7 +45,7 @@ func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.
 	l.printSweepVerdict(report)
 }
 
-func (l *lab) printFailures(judged verdict.Judgement, list []scenarios.Failure, kept map[int]*scenarios.Shrunk) {
+func (l *lab) printFailures(judged verdict.Status, list []scenarios.Failure, kept map[int]*scenarios.Shrunk) {
 	unlisted := 0
 	for i, f := range list {
 		if i >= listedMax && f.Trace == "" {

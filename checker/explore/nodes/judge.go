@@ -201,10 +201,10 @@ func (m *Model) trail(id uint32) (all []*Observation) {
 func (m *Model) monitorOf(set *invariant.Set, o *monitor) uint32 {
 	tested := uint64(0)
 	for i, f := range set.Findings() {
-		if f.Verdict == verdict.Violated {
+		if f.Status == verdict.Violated {
 			o.hits |= hitsJudged << i
 		}
-		if !f.Vacuous() {
+		if !f.IsVacuous() {
 			tested |= hitsJudged << i
 		}
 	}
@@ -312,7 +312,7 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
 		}
 		_, missing := set.Owed(0)
-		why, hits = cmp.Or(set.Findings()[0].Witness, missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
+		why, hits = cmp.Or(set.Findings()[0].Detail, missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
 	}
 	if m.prologue == nil || why == "" {
 		return why

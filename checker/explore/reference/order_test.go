@@ -84,7 +84,7 @@ func TestOrders(t *testing.T) {
 
 // sum tells what does not depend on how a model is explored.
 func sum(r *explore.Result) string {
-	var verdicts []verdict.Judgement
+	var verdicts []verdict.Status
 	for _, f := range r.Findings {
 		verdicts = append(verdicts, f.Verdict)
 	}

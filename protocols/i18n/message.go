@@ -1,0 +1,198 @@
+// Package i18n defines messages for people as data: an ID and named arguments. Checkers and
+// the narrator create messages, and package sim/render turns them into English or Chinese just
+// before they are shown. Code therefore never has to parse a sentence.
+//
+// A protocol outside this module needs no catalogue: it passes its English text to [Plain].
+package i18n
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"time"
+)
+
+// Message is a sentence or phrase that has not been put into a language yet. It is plain data
+// in the sense of package codec. The zero Message is rendered as "".
+type Message struct {
+	// ID is the key of the message in the catalogues, such as "invariant.agreement.violated".
+	// The part before the first dot names the catalogue file. ID is "" in a plain message.
+	ID string
+	// Args holds the values for the placeholders of the catalogue entry, or the items of a list.
+	Args []Arg
+	// Text is the English text that is shown if ID is empty or is not in the catalogues.
+	Text string
+}
+
+// Arg is one named argument of a Message.
+type Arg struct {
+	// Name is the name of the placeholder: "Node" fills {{.Node}}. Items of a list have no name.
+	Name string
+	// Kind says whether Number or Message holds the value, and how it is formatted.
+	Kind ArgKind
+	// Number is the value if Kind is not MessageArg. A duration is in nanoseconds.
+	Number int64
+	// Message is the value if Kind is MessageArg. A string is stored as a plain message.
+	Message Message
+}
+
+// ArgKind is the type of an argument's value.
+type ArgKind uint8
+
+// The kinds of argument.
+const (
+	// MessageArg is a string or a nested message.
+	MessageArg ArgKind = iota
+	// NumberArg is an integer. If it is named "Count", it selects the plural form.
+	NumberArg
+	// DurationArg is a time or a duration, which the renderer rounds.
+	DurationArg
+	// StepArg is the number of a step in a run.
+	StepArg
+)
+
+// Step marks an argument as the number of a step in a run, so that [Message.Steps] finds it.
+type Step uint64
+
+// The IDs of lists. The catalogues say how two items of each are joined.
+const (
+	listID      = "list.comma"
+	andID       = "list.and"
+	orID        = "list.or"
+	clausesID   = "list.clauses"
+	sentencesID = "list.sentences"
+)
+
+// New returns the message with the given ID. The arguments alternate between names and values,
+// as in package log/slog. Messages, durations, Steps and integers keep their kind; any other
+// value is formatted as by fmt.Sprint. New panics if a name is not a string or has no value.
+func New(id string, namesAndValues ...any) Message {
+	m := Message{ID: id}
+	for pair := range slices.Chunk(namesAndValues, 2) {
+		name, ok := pair[0].(string)
+		if !ok || len(pair) != 2 {
+			panic("i18n: the arguments of " + id + " must alternate between names and values")
+		}
+		m.Args = append(m.Args, newArg(name, pair[1]))
+	}
+	return m
+}
+
+func newArg(name string, value any) Arg {
+	switch v := value.(type) {
+	case Message:
+		return Arg{Name: name, Message: v}
+	case time.Duration:
+		return Arg{Name: name, Kind: DurationArg, Number: int64(v)}
+	case Step:
+		return Arg{Name: name, Kind: StepArg, Number: int64(v)}
+	case fmt.Stringer:
+		return Arg{Name: name, Message: Plain(v.String())}
+	}
+	switch v := reflect.ValueOf(value); {
+	case v.CanInt():
+		return Arg{Name: name, Kind: NumberArg, Number: v.Int()}
+	case v.CanUint() && int64(v.Uint()) >= 0:
+		return Arg{Name: name, Kind: NumberArg, Number: int64(v.Uint())}
+	}
+	return Arg{Name: name, Message: Plain(fmt.Sprint(value))}
+}
+
+// Plain returns a message that is shown as the given text in every language.
+func Plain(text string) Message { return Message{Text: text} }
+
+// Lookup returns the message with the given ID if the catalogues have it, and the English text
+// otherwise. It is for text that protocols define, including those outside this module.
+func Lookup(id, english string) Message { return Message{ID: id, Text: english} }
+
+// List joins items with commas: "a, b, c". Like the other functions that join items, it
+// leaves out empty ones.
+func List[T string | Message](items ...T) Message { return join(listID, items) }
+
+// And joins items as "a, b and c".
+func And[T string | Message](items ...T) Message { return join(andID, items) }
+
+// Or joins items as "a, b or c".
+func Or[T string | Message](items ...T) Message { return join(orID, items) }
+
+// Clauses joins items with semicolons: "a; b; c".
+func Clauses[T string | Message](items ...T) Message { return join(clausesID, items) }
+
+// Sentences joins complete sentences into a paragraph.
+func Sentences[T string | Message](items ...T) Message { return join(sentencesID, items) }
+
+func join[T string | Message](id string, items []T) Message {
+	list := Message{ID: id}
+	for _, item := range items {
+		if arg := newArg("", item); !arg.Message.IsZero() {
+			list.Args = append(list.Args, arg)
+		}
+	}
+	switch len(list.Args) {
+	case 0:
+		return Message{}
+	case 1:
+		return list.Args[0].Message
+	}
+	return list
+}
+
+// IsZero reports whether m is the empty message.
+func (m Message) IsZero() bool { return m.ID == "" && m.Text == "" }
+
+// IsList reports whether m was made by joining items, which are then its Args.
+func (m Message) IsList() bool { return len(m.Args) > 0 && m.Args[0].Name == "" }
+
+// Equal reports whether two messages have the same ID, text and arguments.
+func (m Message) Equal(other Message) bool {
+	return m.ID == other.ID && m.Text == other.Text && slices.EqualFunc(m.Args, other.Args, func(a, b Arg) bool {
+		return a.Name == b.Name && a.Kind == b.Kind && a.Number == b.Number && a.Message.Equal(b.Message)
+	})
+}
+
+// Has reports whether m, or a message nested in it, has the given ID.
+func (m Message) Has(id string) bool {
+	return m.ID == id || slices.ContainsFunc(m.Args, func(arg Arg) bool { return arg.Message.Has(id) })
+}
+
+// Steps returns the numbers of the steps that m and the messages nested in it refer to.
+func (m Message) Steps() []uint64 {
+	var steps []uint64
+	for _, arg := range m.Args {
+		if arg.Kind == StepArg {
+			steps = append(steps, uint64(arg.Number))
+		}
+		steps = append(steps, arg.Message.Steps()...)
+	}
+	return steps
+}
+
+// String returns the ID and the arguments, as in "verdict.at-step(Step=7)", or the text of a
+// message that has one. It is meant for tests and logs. Package sim/render makes text for people.
+func (m Message) String() string {
+	if m.ID == "" || m.Text != "" {
+		return m.Text
+	}
+	args := make([]string, len(m.Args))
+	for i, arg := range m.Args {
+		args[i] = fmt.Sprint(arg.value())
+		if arg.Name != "" {
+			args[i] = arg.Name + "=" + args[i]
+		}
+	}
+	return m.ID + "(" + strings.Join(args, ", ") + ")"
+}
+
+// value returns the argument as the type that New accepts for its kind.
+func (a Arg) value() any {
+	switch a.Kind {
+	case NumberArg:
+		return a.Number
+	case DurationArg:
+		return time.Duration(a.Number)
+	case StepArg:
+		return Step(a.Number)
+	}
+	return a.Message
+}

@@ -1,0 +1,127 @@
+// Package render turns messages (package protocols/i18n) into English or Chinese. It is the only
+// place where that happens, and only code that shows text to people calls it.
+//
+// The catalogues are the YAML files in the folders en and zh, in the format of
+// github.com/nicksnyder/go-i18n. A file holds the messages whose IDs begin with its name:
+//
+//	# en/verdict.yaml
+//	verdict.at-step: "{{.Text}} (step {{.Step}})"
+//	verdict.checks:
+//	  one: "1 check"
+//	  other: "{{.Count}} checks"
+//
+// A test fails if the code uses an ID that a catalogue lacks, if a catalogue has an ID that no
+// code uses, or if the placeholders differ from the arguments.
+package render
+
+import (
+	"embed"
+	"fmt"
+	"io/fs"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/goccy/go-yaml"
+	goi18n "github.com/nicksnyder/go-i18n/v2/i18n"
+	"golang.org/x/text/language"
+
+	"quorumlab/protocols/i18n"
+)
+
+//go:embed en/*.yaml zh/*.yaml
+var files embed.FS
+
+// Languages returns the codes of the languages that have catalogues. The first is the default.
+func Languages() []string { return []string{"en", "zh"} }
+
+// localizers has an entry for each catalogue file, by path. A file is parsed at its first use,
+// because most commands need only a few of them.
+var localizers = sync.OnceValue(func() map[string]func() *goi18n.Localizer {
+	byPath := map[string]func() *goi18n.Localizer{}
+	for _, lang := range Languages() {
+		paths, _ := fs.Glob(files, lang+"/*.yaml") // The pattern is well-formed.
+		for _, path := range paths {
+			byPath[path] = sync.OnceValue(func() *goi18n.Localizer { return load(lang, path) })
+		}
+	}
+	return byPath
+})
+
+// load parses one catalogue file. It panics on an error, because the files are embedded and a
+// test parses all of them.
+func load(lang, path string) *goi18n.Localizer {
+	data, err := files.ReadFile(path)
+	if err != nil {
+		panic(err)
+	}
+	bundle := goi18n.NewBundle(language.MustParse(lang))
+	bundle.RegisterUnmarshalFunc("yaml", yaml.Unmarshal)
+	if _, err := bundle.ParseMessageFileBytes(data, lang+".yaml"); err != nil {
+		panic(fmt.Errorf("catalogue %s: %w", path, err))
+	}
+	return goi18n.NewLocalizer(bundle, lang)
+}
+
+// English returns the English text of a message.
+func English(m i18n.Message) string { return In("en", m) }
+
+// In returns the text of a message in the language with the given code. If the language or the
+// translation is missing, it returns English; if the ID is unknown, it returns m.String().
+func In(lang string, m i18n.Message) string {
+	switch {
+	case m.ID == "":
+		return m.Text
+	case m.IsList():
+		return list(lang, m)
+	}
+	values := make(map[string]any, len(m.Args))
+	for _, arg := range m.Args {
+		switch arg.Kind {
+		case i18n.MessageArg:
+			values[arg.Name] = In(lang, arg.Message)
+		case i18n.DurationArg:
+			values[arg.Name] = Duration(time.Duration(arg.Number))
+		default:
+			values[arg.Name] = arg.Number
+		}
+	}
+	if text, ok := fill(lang, m.ID, values); ok {
+		return text
+	}
+	return m.String()
+}
+
+// fill puts values into the placeholders of a catalogue entry. It reports false if neither the
+// given language nor English has the entry.
+func fill(lang, id string, values map[string]any) (string, bool) {
+	config := &goi18n.LocalizeConfig{MessageID: id, TemplateData: values}
+	if count, ok := values["Count"].(int64); ok {
+		config.PluralCount = count
+	}
+	file, _, _ := strings.Cut(id, ".")
+	for _, code := range []string{lang, "en"} {
+		localizer := localizers()[code+"/"+file+".yaml"]
+		if localizer == nil {
+			continue
+		}
+		// For an entry without plural forms, Localize returns its text together with an error.
+		if text, err := localizer().Localize(config); err == nil || text != "" {
+			return text, true
+		}
+	}
+	return "", false
+}
+
+// list joins the items of a list. In "a, b and c" only the last two are joined by the conjunction.
+func list(lang string, m i18n.Message) string {
+	text := In(lang, m.Args[0].Message)
+	for i := 1; i < len(m.Args); i++ {
+		id := m.ID
+		if (id == "list.and" || id == "list.or") && i < len(m.Args)-1 {
+			id = "list.comma"
+		}
+		text, _ = fill(lang, id, map[string]any{"First": text, "Second": In(lang, m.Args[i].Message)})
+	}
+	return text
+}

@@ -1,0 +1,48 @@
+package render_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
+)
+
+func ExampleIn() {
+	nodes := i18n.And("n1", "n2", "n3")
+	fmt.Println(render.In("en", nodes))
+	fmt.Println(render.In("zh", nodes))
+	// Output:
+	// n1, n2 and n3
+	// n1、n2 和 n3
+}
+
+func TestFallbacks(t *testing.T) {
+	for _, c := range []struct {
+		lang    string
+		message i18n.Message
+		want    string
+	}{
+		{"zh", i18n.Plain("as written"), "as written"},
+		{"zh", i18n.Lookup("nowhere.defined", "the author's English"), "the author's English"},
+		{"fr", i18n.Or("a", "b"), "a or b"},
+		{"en", i18n.Message{ID: "nowhere.defined"}, "nowhere.defined()"},
+		{"en", i18n.Message{}, ""},
+	} {
+		if got := render.In(c.lang, c.message); got != c.want {
+			t.Errorf("%v in %s is %q, want %q", c.message, c.lang, got, c.want)
+		}
+	}
+}
+
+func TestDuration(t *testing.T) {
+	for d, want := range map[time.Duration]string{
+		0: "0 s", 40: "40 ns", 300_400: "300 µs", 999_600: "1 ms", 12_540_000: "12.5 ms", 999_990_000: "1.0 s",
+		7_000_285_531: "7.0 s", 5_282_000_000: "5.282 s", -1500 * time.Millisecond: "-1.5 s",
+	} {
+		if got := render.Duration(d); got != want {
+			t.Errorf("%d ns is shown as %q, want %q", d, got, want)
+		}
+	}
+}

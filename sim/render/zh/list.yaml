@@ -1,0 +1,5 @@
+list.comma: "{{.First}}、{{.Second}}"
+list.and: "{{.First}} 和 {{.Second}}"
+list.or: "{{.First}} 或 {{.Second}}"
+list.clauses: "{{.First}}；{{.Second}}"
+list.sentences: "{{.First}}{{.Second}}"
