@@ -29,8 +29,8 @@ type Disk struct {
 	MetaDamaged, SnapshotDamaged bool
 }
 
-// Unreadable says what on the disk can no longer be read, "" if nothing.
-func (d Disk) Unreadable() string {
+// DescribeDamage says what on the disk can no longer be read, "" if nothing.
+func (d Disk) DescribeDamage() string {
 	switch {
 	case d.MetaDamaged:
 		return "the metadata is damaged"
@@ -42,13 +42,13 @@ func (d Disk) Unreadable() string {
 	return ""
 }
 
-// Blank reports whether nothing was ever written, or all of it is gone.
-func (d Disk) Blank() bool {
-	return d.Meta == nil && d.Snapshot == nil && d.First <= 1 && len(d.Log) == 0 && d.Unreadable() == ""
+// IsEmpty reports whether nothing was ever written, or all of it is gone.
+func (d Disk) IsEmpty() bool {
+	return d.Meta == nil && d.Snapshot == nil && d.First <= 1 && len(d.Log) == 0 && d.DescribeDamage() == ""
 }
 
-// Next returns the index that the next record appended will have.
-func (d Disk) Next() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
+// NextIndex returns the index that the next record appended will have.
+func (d Disk) NextIndex() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
 
 // Apply makes one write. Indices outside the log are an error of the node, not of the
 // disk, and panic. It works in place: slices of Log taken earlier may change.
@@ -59,15 +59,15 @@ func (d *Disk) Apply(write Write) {
 		d.Log = append(d.Log, w.Record)
 	case SetMeta:
 		d.Meta, d.MetaDamaged = w.Meta, false
-	case CutTail:
-		if w.From < d.First || w.From > d.Next() {
+	case Truncate:
+		if w.From < d.First || w.From > d.NextIndex() {
 			panic("protocols: CutTail outside the log")
 		}
 		d.Log = slices.Delete(d.Log, int(w.From-d.First), len(d.Log))
 		d.Damaged = slices.DeleteFunc(d.Damaged, func(i uint64) bool { return i >= w.From })
 	case SaveSnapshot:
 		before := max(w.Before, d.First)
-		if before > d.Next() {
+		if before > d.NextIndex() {
 			panic("protocols: SaveSnapshot cuts outside the log")
 		}
 		d.Snapshot, d.SnapshotDamaged = w.Snapshot, false
@@ -79,7 +79,7 @@ func (d *Disk) Apply(write Write) {
 	}
 }
 
-// Write is one change of a Disk: one of Append, SetMeta, CutTail and SaveSnapshot.
+// Write is one change of a Disk: one of Append, SetMeta, Truncate and SaveSnapshot.
 type Write interface{ isWrite() }
 
 // Append adds one record at the log's end.
@@ -88,8 +88,8 @@ type Append struct{ Record Record }
 // SetMeta replaces the metadata.
 type SetMeta struct{ Meta Record }
 
-// CutTail removes the records from index From on.
-type CutTail struct{ From uint64 }
+// Truncate removes the records from index From on.
+type Truncate struct{ From uint64 }
 
 // SaveSnapshot replaces the snapshot, and removes what is left of the records before index
 // Before.
@@ -105,7 +105,7 @@ type SaveSnapshot struct {
 
 func (Append) isWrite()       {}
 func (SetMeta) isWrite()      {}
-func (CutTail) isWrite()      {}
+func (Truncate) isWrite()     {}
 func (SaveSnapshot) isWrite() {}
 
 // GroupCommit lets a node have one Persist in progress at a time: whatever it writes
@@ -116,9 +116,9 @@ type GroupCommit struct {
 	Writing bool
 	// Waiting are the writes for the next Persist.
 	Waiting []Write
-	// Queued, Handed and Durable are the numbers of the last write that was queued, given
+	// Queued, Submitted and Durable are the numbers of the last write that was queued, given
 	// to the disk, and finished.
-	Queued, Handed, Durable uint64
+	Queued, Submitted, Durable uint64
 }
 
 // Queue adds a write to the next Persist, and returns its number.
@@ -135,7 +135,7 @@ func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 func (g *GroupCommit) Flush(out *Effects) {
 	g.Mark++
 	out.Persist(g.Mark, g.Waiting...)
-	g.Writing, g.Handed, g.Waiting = true, g.Queued, nil
+	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
 // Done takes the mark of Persisted, and reports whether it is that of the Persist in progress.
@@ -143,6 +143,6 @@ func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {
 		return false
 	}
-	g.Writing, g.Durable = false, g.Handed
+	g.Writing, g.Durable = false, g.Submitted
 	return true
 }

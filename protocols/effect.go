@@ -20,8 +20,8 @@ type Send struct {
 	Message Message
 }
 
-// Misdirected says what is wrong with the address if from sends this in a cluster of the given size, "" if nothing.
-func (s Send) Misdirected(from NodeID, nodes int) string {
+// CheckAddress says what is wrong with the address if from sends this in a cluster of the given size, "" if nothing.
+func (s Send) CheckAddress(from NodeID, nodes int) string {
 	switch {
 	case s.To == from:
 		return "it sends a message to itself; handle that with a call instead"
@@ -70,9 +70,9 @@ const (
 	Declined  = "declined"   // a condition of the transaction does not hold: an answer like others
 
 	Unsupported = "unsupported" // the protocol cannot execute such a command
-	// SessionGone: the client's session has ended, and with it the knowledge of which of
+	// SessionExpired: the client's session has ended, and with it the knowledge of which of
 	// its requests were executed. An earlier attempt of this one may have been.
-	SessionGone = "session-gone"
+	SessionExpired = "session-gone"
 	// Indefinite begins the one Refusal that promises nothing: a foreign program has told the
 	// client that it does not know the fate of the request.
 	Indefinite = "indefinite error"

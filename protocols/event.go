@@ -17,11 +17,11 @@ type Received struct {
 	Message Message
 }
 
-// Unexpected is a Message that stands for any that only a newer version of a protocol sends.
-type Unexpected struct{}
+// UnknownMessage is a Message that stands for any that only a newer version of a protocol sends.
+type UnknownMessage struct{}
 
-// Advises implements Advisory: nodes ignore the message.
-func (Unexpected) Advises() {}
+// IsAdvisory implements Advisory: nodes ignore the message.
+func (UnknownMessage) IsAdvisory() {}
 
 // TimerFired reports that a timer set with SetTimer has fired. It is then no longer set.
 type TimerFired struct{ Timer Timer }
@@ -74,5 +74,5 @@ type Sized interface{ Size() int }
 // Origin implements Originated.
 func (e Requested) Origin() (ClientID, uint64) { return e.Client, e.Request }
 
-// Carries implements Carrier.
-func (e Requested) Carries() Command { return e.Command }
+// ClientCommand implements Carrier.
+func (e Requested) ClientCommand() Command { return e.Command }

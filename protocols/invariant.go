@@ -10,18 +10,18 @@ import (
 // are in its folder.
 type Invariant struct {
 	Name string
-	// Sentence states the property, Source says where it comes from.
-	Sentence, Source string
+	// Statement states the property, Source says where it comes from.
+	Statement, Source string
 	// Notes are the kinds of note that it needs.
 	Notes []NoteKind
-	// Watch returns a Watcher that has heard nothing.
-	Watch func() Watcher
+	// NewWatcher returns a Watcher that has heard nothing.
+	NewWatcher func() Watcher
 	// Timed: it is about how long something takes, and unknown where no true time is shown.
 	Timed bool
 }
 
-// Shared returns the invariants with these names, which the checker knows.
-func Shared(names ...string) []Invariant {
+// StandardInvariants returns the invariants with these names, which the checker knows.
+func StandardInvariants(names ...string) []Invariant {
 	list := make([]Invariant, len(names))
 	for i, name := range names {
 		list[i].Name = name
@@ -34,32 +34,32 @@ func Named(invariants []Invariant, name string) int {
 	return slices.IndexFunc(invariants, func(i Invariant) bool { return i.Name == name })
 }
 
-// Promises reports whether the protocol has an invariant with this name.
-func (p Protocol) Promises(name string) bool { return Named(p.Invariants, name) >= 0 }
+// HasInvariant reports whether the protocol has an invariant with this name.
+func (p Protocol) HasInvariant(name string) bool { return Named(p.Lab_Invariants, name) >= 0 }
 
 // Watcher checks the notes of one run against an Invariant. Like a node it is
 // deterministic, and a pointer to exported plain data: its state is part of an explored
 // state, so it keeps no more than later verdicts need, and no order that is irrelevant to
 // them.
 type Watcher interface {
-	// Hear takes a note. tested reports that the invariant could have been violated, and
+	// Observe takes a note. tested reports that the invariant could have been violated, and
 	// violation says in words how it was, "" if it was not. After a violation it is not
 	// called again.
-	Hear(said Said) (tested bool, violation string)
+	Observe(said NoteEvent) (tested bool, violation string)
 }
 
-// Debtor is a Watcher that waits for a note which is due once all has been well for long
+// LivenessWatcher is a Watcher that waits for a note which is due once all has been well for long
 // enough. Where that cannot be known it is not asked, and is untested: its Hear only
 // reports whether there is anything to ask.
-type Debtor interface {
+type LivenessWatcher interface {
 	Watcher
-	// Owes says in words what has not been noted, "" if nothing is missing, and since
+	// Pending says in words what has not been noted, "" if nothing is missing, and since
 	// when it is due.
-	Owes() (missing string, since time.Duration)
+	Pending() (missing string, since time.Duration)
 }
 
-// Said is a note with its node and time. In exploration Step and Time are 0.
-type Said struct {
+// NoteEvent is a note with its node and time. In exploration Step and Time are 0.
+type NoteEvent struct {
 	Note
 	Node NodeID
 	Name string // what people call the node

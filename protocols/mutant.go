@@ -12,21 +12,21 @@ type Mutant struct {
 	Name string
 	// Property is what breaks: an invariant, or a consistency model.
 	Property string
-	// Error says in a line what is wrong, Source which system or paper had that bug.
-	Error, Source string
+	// Bug says in a line what is wrong, Source which system or paper had that bug.
+	Bug, Source string
 	// Scenario shows it within Seeds seeds from 1 (`sweep --mutants`). Seed is one that
 	// does, as the scenario is now; 0 if none is recorded.
 	Scenario string
 	Seeds    int
 	Seed     uint64
-	// Torture is the scenario that shows it on real processes; "" for the usual one.
-	Torture string
-	// World is how exploration shows it.
-	World World
-	Rule  Rule
-	// Trusting puts the bug into the simulated driver: it boots a node with whatever an edited
+	// TortureScenario is the scenario that shows it on real processes; "" for the usual one.
+	TortureScenario string
+	// Check is how exploration shows it.
+	Check MutantCheck
+	Rule  MutantRule
+	// SkipConfigCheck puts the bug into the simulated driver: it boots a node with whatever an edited
 	// configuration says, and takes the peers there for the members.
-	Trusting bool
+	SkipConfigCheck bool
 
 	// Wrap makes a mutant of a node that has yet to be given Recovered; mutant.Of sets it.
 	Wrap func(Node) Node
@@ -34,11 +34,11 @@ type Mutant struct {
 	Protocol string
 }
 
-// Rule makes one step of m.Inner, and errs in doing so. It is deterministic, like a node.
-type Rule func(m *Mutated, now time.Duration, event Event, out *Effects)
+// MutantRule makes one step of m.Inner, and errs in doing so. It is deterministic, like a node.
+type MutantRule func(m *MutantNode, now time.Duration, event Event, out *Effects)
 
-// Mutated is the state of a mutant: the correct node, and what its rule remembers.
-type Mutated struct {
+// MutantNode is the state of a mutant: the correct node, and what its rule remembers.
+type MutantNode struct {
 	Inner  Node
 	Mutant string // its name
 	// Forged is the last mark that the node was told of too early, Honest the last that it
@@ -51,29 +51,29 @@ type Mutated struct {
 	Value   any
 }
 
-// World says how exploration shows a mutant (`check --mutant`): in its protocol's default
+// MutantCheck says how exploration shows a mutant (`check --mutant`): in its protocol's default
 // world or, if the bug needs a history (a node that lags behind, a log with an entry that
 // the leader lacks), around a scenario.
-type World struct {
-	// Set overrides the protocol's defaults. Fewer faults make the counterexample shorter.
-	Set map[string]string
+type MutantCheck struct {
+	// Bounds overrides the protocol's defaults. Fewer faults make the counterexample shorter.
+	Bounds map[string]string
 	// Scenario is a document of the scenario language without `name` and `protocol`, or "".
 	Scenario string
-	// Breaks is the property that a shortest run violates, and Steps is its length, from
+	// Violates is the property that a shortest run violates, and Steps is its length, from
 	// where exploration begins.
-	Breaks string
-	Steps  int
+	Violates string
+	Steps    int
 	// Protocol is the world's protocol, for a mutant that belongs to none.
 	Protocol string
-	// None says why no world shows the mutant, if that is so.
-	None string
+	// SkipReason says why no world shows the mutant, if that is so.
+	SkipReason string
 }
 
-// Checked names the protocol in whose world the mutant is shown.
-func (m *Mutant) Checked() string { return cmp.Or(m.Protocol, m.World.Protocol) }
+// CheckedProtocol names the protocol in whose world the mutant is shown.
+func (m *Mutant) CheckedProtocol() string { return cmp.Or(m.Protocol, m.Check.Protocol) }
 
-// Settings reads values as --set takes them, with spaces between: "crashes=1 idle=2".
-func Settings(text string) map[string]string {
+// ParseSettings reads values as --set takes them, with spaces between: "crashes=1 idle=2".
+func ParseSettings(text string) map[string]string {
 	values := map[string]string{}
 	for word := range strings.FieldsSeq(text) {
 		name, value, _ := strings.Cut(word, "=")

@@ -2,33 +2,23 @@ package protocols
 
 import (
 	"fmt"
-	"math"
 	"time"
 )
 
 // NodeID names a participant. The first is 1; 0 names nobody.
 type NodeID uint16
 
-// NodesMost is the highest node number in a real cluster. Higher ids belong to clients
+// MaxNodeID is the highest node number in a real cluster. Higher ids belong to clients
 // that are peers of a server, which assigns them from the highest down.
-const NodesMost NodeID = 1000
-
-// PeerName is what people call a node that has no name of its own, or a client: "node 2",
-// "client 1".
-func PeerName(id NodeID) string {
-	if id > NodesMost {
-		return fmt.Sprintf("client %d", math.MaxUint16-int(id)+1)
-	}
-	return fmt.Sprintf("node %d", id)
-}
+const MaxNodeID NodeID = 1000
 
 // ClientID names a client session. The first is 1; 0 names nobody. Later
 // sessions have higher numbers.
 type ClientID uint32
 
-// ClientsMost is the highest client number in a scenario. Higher ones belong to nodes
+// MaxClientID is the highest client number in a scenario. Higher ones belong to nodes
 // that are clients of other nodes.
-const ClientsMost ClientID = 1<<12 - 1
+const MaxClientID ClientID = 1<<12 - 1
 
 // Node is one participant of a protocol: a deterministic state machine.
 //
@@ -45,12 +35,12 @@ type Node interface {
 	Step(now time.Duration, event Event, out *Effects)
 }
 
-// Breach is what the lab panics with when a protocol breaks the contract in a way that leaves
+// ContractError is what the lab panics with when a protocol breaks the contract in a way that leaves
 // nothing to judge. It says what the protocol's author has to change.
-type Breach string
+type ContractError string
 
 // Error implements error.
-func (b Breach) Error() string { return string(b) }
+func (b ContractError) Error() string { return string(b) }
 
 // As returns a node as a T, another interface that it implements: the node itself or, if
 // it wraps another one (it has a method Unwrap), that one.
@@ -71,43 +61,43 @@ func As[T Node](node Node) (t T, ok bool) {
 // Replica is a Node that keeps a copy of a state machine. Callers must not modify it.
 type Replica interface {
 	Node
-	Replicated() StateMachine
+	StateMachine() StateMachine
 }
 
 // Replicator is a Replica that other nodes can wrap: they have it replicate their
 // requests as client 0, which is nobody.
 type Replicator interface {
 	Replica
-	// LedBy returns the node that currently orders commands, as far as this one knows,
+	// CurrentLeader returns the node that currently orders commands, as far as this one knows,
 	// and 0 if it knows of none or could not forward a command.
-	LedBy() NodeID
+	CurrentLeader() NodeID
 }
 
-// Partial is a Replica that keeps only a part of the keys; for others it may have a value
+// ShardReplica is a Replica that keeps only a part of the keys; for others it may have a value
 // or none.
-type Partial interface {
+type ShardReplica interface {
 	Replica
-	Keeps(key string) bool
+	OwnsKey(key string) bool
 }
 
-// Answerer is a Replica that remembers its answers to clients.
-type Answerer interface {
+// ResultCache is a Replica that remembers its answers to clients.
+type ResultCache interface {
 	Replica
-	// Answered returns the result of an executed request, if it is known; over reports that
+	// CachedResult returns the result of an executed request, if it is known; over reports that
 	// the request will never be executed, or its result never be known again.
-	Answered(client ClientID, request uint64) (result Result, answered, over bool)
+	CachedResult(client ClientID, request uint64) (result Result, answered, over bool)
 }
 
-// Unsettled is an Answerer whose log may extend beyond what it has executed. It does not
+// UncommittedLog is an Answerer whose log may extend beyond what it has executed. It does not
 // know whether that part is committed, and only people may decide that it is: when the
 // nodes that know better are gone for good.
-type Unsettled interface {
-	Answerer
-	// Rest returns that end of the log, in order: Carriers, the protocol's own entries,
+type UncommittedLog interface {
+	ResultCache
+	// UncommittedEntries returns that end of the log, in order: Carriers, the protocol's own entries,
 	// and nil for entries that the node lacks. Among several nodes, the one with the
 	// highest epoch has most of what was committed, and among those with the same epoch
 	// the one with the longest log.
-	Rest() (log []Record, epoch uint64)
+	UncommittedEntries() (log []Record, epoch uint64)
 }
 
 // Repairable is a Node that recovers from others what its disk lost. Any other node
@@ -157,46 +147,21 @@ type Timer struct {
 // Advisory is a Message that only helps progress, such as a vote in an election that
 // selects the next candidate: no proof of safety depends on it. An explorer may limit the
 // orders in which such messages arrive.
-type Advisory interface{ Advises() }
+type Advisory interface{ IsAdvisory() }
 
-// Vow is a Message that is true only if something is on its sender's stable storage: a
+// DurableClaim is a Message that is true only if something is on its sender's stable storage: a
 // YES, a promise, an acceptance, an acknowledgement. Checkers verify this for every
 // message sent (invariant "force-order").
-type Vow interface {
-	// Kept returns "" if the durable image supports the message, else what is missing, in
+type DurableClaim interface {
+	// CheckDurable returns "" if the durable image supports the message, else what is missing, in
 	// words.
-	Kept(durable Disk) string
+	CheckDurable(durable Disk) string
 }
 
-// Unless is what Vow.Kept returns: "" if the vow is kept, else what is missing.
+// Unless is what DurableClaim.CheckDurable returns: "" if the vow is kept, else what is missing.
 func Unless(kept bool, missing string, about ...any) string {
 	if kept {
 		return ""
 	}
 	return fmt.Sprintf(missing, about...)
 }
-
-// Participant is a Node that holds a part of the data and takes part in atomic commitment
-// with it: its current transactions, and what they would change, can be inspected.
-// Callers must not change anything.
-type Participant interface {
-	Node
-	// Resource is nil if the node cannot read its disk.
-	Resource() Resource
-}
-
-// Resource is what a participant owns, as seen from outside. Transactions are
-// named by their numbers, as in the Slot of a Note.
-type Resource interface {
-	// Locked returns how many locks a transaction holds.
-	Locked(transaction uint64) int
-	// Balance returns the sum of all committed whole numbers.
-	Balance() int64
-	// Pending returns by how much the Balance will change if a current transaction is
-	// committed, 0 if it is not in progress.
-	Pending(transaction uint64) int64
-}
-
-// Conserving is a Command that reports whether it preserves the sum of all balances: it
-// changes nothing, or only moves an amount.
-type Conserving interface{ Conserves() bool }

@@ -20,90 +20,90 @@ type Protocol struct {
 	// Types holds a zero value of every type that the protocol puts where
 	// the contract says Node, Message, Record or Note.Value.
 	Types []any
-	// Machine makes the state machine, with initial values for some keys, if the protocol
+	// NewMachine makes the state machine, with initial values for some keys, if the protocol
 	// replicates only its own; nil: the caller chooses.
-	Machine func(initial map[string]string) StateMachine
+	NewMachine func(initial map[string]string) StateMachine
 	// New makes a node that has not yet been given Recovered. The error is a
 	// *ParameterError if a parameter is wrong, and does not name the protocol.
 	New func(Config) (Node, error)
-	// Learners says that the nodes respect Config.Members, Reconfigures that clients can
+	// SupportsLearners says that the nodes respect Config.Members, SupportsReconfigure that clients can
 	// change the members with Reconfigure.
-	Learners, Reconfigures bool
+	SupportsLearners, SupportsReconfigure bool
 	// Sharded says that each key is on one node only, so that no node can be spared.
 	Sharded bool
-	// Glance names the fields of a node that people want to see first, each by a word and
+	// Lab_SummaryFields names the fields of a node that people want to see first, each by a word and
 	// the path of a field or method, such as "epoch=CurrentEpoch" or "last zxid=History.Last()".
-	Glance []string
-	// Users is how many of the nodes, the last ones, are applications that use the others.
-	Users int
-	// Suffices reports, for given parameters, whether clients are served again when only
+	Lab_SummaryFields []string
+	// Lab_Applications is how many of the nodes, the last ones, are applications that use the others.
+	Lab_Applications int
+	// Lab_CanProgress reports, for given parameters, whether clients are served again when only
 	// the members in whole, which are a majority, are up and connected; nil: always. See
 	// Progresses.
-	Suffices func(parameters map[string]string, members, whole []NodeID) bool
-	// Restores reports, for given parameters, whether the members in up, which are
+	Lab_CanProgress func(parameters map[string]string, members, whole []NodeID) bool
+	// Lab_CanRepair reports, for given parameters, whether the members in up, which are
 	// connected, recover for each other what their disks lost, if only those in whole
 	// have lost nothing; nil: if those are enough for progress. See Repairs.
-	Restores func(parameters map[string]string, members, up, whole []NodeID) bool
-	// Settles returns, for given parameters, the number of ticks within which the nodes
+	Lab_CanRepair func(parameters map[string]string, members, up, whole []NodeID) bool
+	// Lab_SettleTicks returns, for given parameters, the number of ticks within which the nodes
 	// finish everything that was open, once all faults are repaired; nil leaves that to
 	// the judge.
-	Settles func(parameters map[string]string) int
-	// Invariants are the properties that every run of the protocol must have.
-	Invariants []Invariant
-	// Milestones are what at least one run of a sweep must reach; otherwise the sweep has
+	Lab_SettleTicks func(parameters map[string]string) int
+	// Lab_Invariants are the properties that every run of the protocol must have.
+	Lab_Invariants []Invariant
+	// Lab_Milestones are what at least one run of a sweep must reach; otherwise the sweep has
 	// left a phase or a recovery path of the protocol untested.
-	Milestones []Milestone
-	// Rare are the kinds of note that nodes make besides those in Milestones.
-	Rare []NoteKind
+	Lab_Milestones []Milestone
+	// Lab_OtherNotes are the kinds of note that nodes make besides those in Milestones.
+	Lab_OtherNotes []NoteKind
 
-	// World holds the defaults of `check NAME`, by the names that --set takes: a world that
+	// Lab_CheckBounds holds the defaults of `check NAME`, by the names that --set takes: a world that
 	// shows most of the protocol within about a minute.
-	World map[string]string
-	// Mutants are its known bugs; see package mutant.
-	Mutants []Mutant
-	// Contenders are the configurations that `report` compares with other protocols; nil:
+	Lab_CheckBounds map[string]string
+	// Lab_Mutants are its known bugs; see package mutant.
+	Lab_Mutants []Mutant
+	// Lab_Variants are the configurations that `report` compares with other protocols; nil:
 	// the one with the default parameters.
-	Contenders []Contender
-	// Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
-	Scenarios fs.FS
+	Lab_Variants []Variant
+	// Lab_Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
+	Lab_Scenarios fs.FS
 	// Timeouts names the parameters that say how long nodes wait for each other, if any do.
 	Timeouts Timeouts
-	// Served holds the defaults of parameters that differ on a real cluster.
-	Served map[string]string
+	// ServerDefaults holds the defaults of parameters that differ on a real cluster.
+	ServerDefaults map[string]string
 	// LabOnly says why the protocol cannot run on a real cluster, "" if it can.
 	LabOnly string
 }
 
-// Contender is a configuration of a protocol that takes part in the report.
-type Contender struct {
+// Variant is a configuration of a protocol that takes part in the report.
+type Variant struct {
 	ID, Title string
 	// Parameters are written as in a scenario: "n: 3, r: 2".
 	Parameters string
-	// About says in a sentence or two how it works in this configuration.
-	About string
-	// Data says which of five nodes hold a key; "": one if the protocol is Sharded, else all.
-	Data string
+	// Description says in a sentence or two how it works in this configuration.
+	Description string
+	// Placement says which of five nodes hold a key; "": one if the protocol is Sharded, else all.
+	Placement string
 }
 
 // Notes returns the kinds of note that nodes make.
 func (p Protocol) Notes() []NoteKind {
 	var kinds []NoteKind
-	for _, m := range p.Milestones {
+	for _, m := range p.Lab_Milestones {
 		if !slices.Contains(kinds, m.Kind) {
 			kinds = append(kinds, m.Kind)
 		}
 	}
-	return append(kinds, p.Rare...)
+	return append(kinds, p.Lab_OtherNotes...)
 }
 
-// Leads reports whether the protocol has a leader, and notes it.
-func (p Protocol) Leads() bool { return slices.Contains(p.Notes(), Leading) }
+// HasLeader reports whether the protocol has a leader, and notes it.
+func (p Protocol) HasLeader() bool { return slices.Contains(p.Notes(), Leading) }
 
-// Progresses reports whether the protocol guarantees progress, with given parameters,
+// GuaranteesProgress reports whether the protocol guarantees progress, with given parameters,
 // when only some of its members are healthy: up, undamaged and connected. It never does
 // with less than a majority, even if some requests are served; with fewer than it needs
 // it waits by design, which is not a failure.
-func (p Protocol) Progresses(parameters map[string]string, members, nodes []NodeID) bool {
+func (p Protocol) GuaranteesProgress(parameters map[string]string, members, nodes []NodeID) bool {
 	whole := among(members, nodes)
 	switch {
 	case p.Sharded:
@@ -111,7 +111,7 @@ func (p Protocol) Progresses(parameters map[string]string, members, nodes []Node
 	case len(whole) <= len(members)/2:
 		return false
 	}
-	return p.Suffices == nil || p.Suffices(parameters, members, whole)
+	return p.Lab_CanProgress == nil || p.Lab_CanProgress(parameters, members, whole)
 }
 
 // among returns the members that are among some nodes.
@@ -119,14 +119,14 @@ func among(members, nodes []NodeID) []NodeID {
 	return slices.DeleteFunc(slices.Clone(members), func(id NodeID) bool { return !slices.Contains(nodes, id) })
 }
 
-// Repairs reports whether the protocol guarantees, with given parameters, that some
+// GuaranteesRepair reports whether the protocol guarantees, with given parameters, that some
 // members which are up and connected recover completely (Repairable), if only some of
 // them are whole now.
-func (p Protocol) Repairs(parameters map[string]string, members, nodes, whole []NodeID) bool {
-	if p.Restores == nil {
-		return p.Progresses(parameters, members, whole)
+func (p Protocol) GuaranteesRepair(parameters map[string]string, members, nodes, whole []NodeID) bool {
+	if p.Lab_CanRepair == nil {
+		return p.GuaranteesProgress(parameters, members, whole)
 	}
-	return p.Restores(parameters, members, among(members, nodes), among(members, whole))
+	return p.Lab_CanRepair(parameters, members, among(members, nodes), among(members, whole))
 }
 
 // Milestone matches the notes of a kind with a text; "" matches any.
@@ -144,8 +144,8 @@ func Milestones(kinds ...NoteKind) []Milestone {
 	return list
 }
 
-// With returns the milestones of a kind of note with the given texts.
-func (k NoteKind) With(texts ...string) []Milestone {
+// Milestones returns the milestones of a kind of note with the given texts.
+func (k NoteKind) Milestones(texts ...string) []Milestone {
 	list := make([]Milestone, len(texts))
 	for i, text := range texts {
 		list[i] = Milestone{Kind: k, Text: text}
@@ -180,22 +180,22 @@ type Parameter struct {
 	Help    string `json:"help"` // one line
 	// Choices lists the allowed values; nil if they are not a fixed set.
 	Choices []string `json:"choices,omitempty"`
-	// Varied holds other values that a swarm may draw: the protocol's guarantees are the
+	// SwarmValues holds other values that a swarm may draw: the protocol's guarantees are the
 	// same with them.
-	Varied []string `json:"varied,omitempty"`
+	SwarmValues []string `json:"varied,omitempty"`
 	// Fixed says that safety depends on all nodes having the same value, for as long as
 	// their cluster exists. Any other parameter may differ between nodes and between starts.
 	Fixed bool `json:"fixed,omitempty"`
-	// Timed lists the values with which one node relies on how long another waits, as with
+	// TimingDependency lists the values with which one node relies on how long another waits, as with
 	// leases. For each it names the parameter that sets this time: that parameter and the
 	// length of a tick are then fixed as well.
-	Timed map[string]string `json:"timed,omitempty"`
+	TimingDependency map[string]string `json:"timed,omitempty"`
 }
 
-// Terms returns the settings on which all nodes of a cluster must agree, such as "q1=3
+// FixedSettings returns the settings on which all nodes of a cluster must agree, such as "q1=3
 // q2=1", and "" if there are none. Parameters that are not given have their defaults.
 // Drivers reject a node whose terms differ from those its cluster began with.
-func (p Protocol) Terms(tick time.Duration, parameters map[string]string) string {
+func (p Protocol) FixedSettings(tick time.Duration, parameters map[string]string) string {
 	values := map[string]string{}
 	for _, parameter := range p.Parameters {
 		values[parameter.Name] = cmp.Or(parameters[parameter.Name], parameter.Default)
@@ -206,7 +206,7 @@ func (p Protocol) Terms(tick time.Duration, parameters map[string]string) string
 		if parameter.Fixed {
 			terms = append(terms, parameter.Name+"="+value)
 		}
-		if wait, timed := parameter.Timed[value]; timed {
+		if wait, timed := parameter.TimingDependency[value]; timed {
 			terms = append(terms, parameter.Name+"="+value, wait+"="+values[wait], "tick="+tick.String())
 		}
 	}
@@ -265,16 +265,16 @@ func (e *ParameterError) Error() string {
 	return fmt.Sprintf("parameter %s is %q, must be %s", e.Name, e.Value, e.Must)
 }
 
-// Reader reads parameters. Err describes the first invalid one.
-type Reader struct {
+// ParameterReader reads parameters. Err describes the first invalid one.
+type ParameterReader struct {
 	Config
 	Err error
 }
 
-// Read begins to read parameters. It checks that the node is one of the nodes, and that
+// ReadParameters begins to read parameters. It checks that the node is one of the nodes, and that
 // parameters with choices have one of them.
-func (c Config) Read(parameters []Parameter) *Reader {
-	r := &Reader{Config: c}
+func (c Config) ReadParameters(parameters []Parameter) *ParameterReader {
+	r := &ParameterReader{Config: c}
 	r.Require(slices.Contains(c.Nodes, c.Self), "node %d is not among the nodes %v", c.Self, c.Nodes)
 	r.Require(ValidMembers(c.Nodes, c.Nodes), "the nodes %v are not in increasing order from 1", c.Nodes)
 	r.Require(c.Tick > 0, "tick is %v, must be more than 0", c.Tick)
@@ -287,7 +287,7 @@ func (c Config) Read(parameters []Parameter) *Reader {
 }
 
 // Result returns what Protocol.New does: the node, unless something was invalid.
-func (r *Reader) Result(node Node) (Node, error) {
+func (r *ParameterReader) Result(node Node) (Node, error) {
 	if r.Err != nil {
 		return nil, r.Err
 	}
@@ -295,21 +295,21 @@ func (r *Reader) Result(node Node) (Node, error) {
 }
 
 // Require records an error in the configuration, unless ok.
-func (r *Reader) Require(ok bool, format string, about ...any) {
+func (r *ParameterReader) Require(ok bool, format string, about ...any) {
 	if !ok && r.Err == nil {
 		r.Err = fmt.Errorf(format, about...)
 	}
 }
 
 // Fail records a ParameterError: what a parameter must be but is not.
-func (r *Reader) Fail(name, must string, with ...string) {
+func (r *ParameterReader) Fail(name, must string, with ...string) {
 	if r.Err == nil {
 		r.Err = &ParameterError{Name: name, Value: r.Parameters[name], Must: must, With: with}
 	}
 }
 
 // Number reads a whole number, from lowest to 1<<31 - 1.
-func (r *Reader) Number(name string, lowest uint64) uint64 {
+func (r *ParameterReader) Number(name string, lowest uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 31)
 	if err != nil || number < lowest {
 		r.Fail(name, fmt.Sprintf("a whole number from %d", lowest))
@@ -318,7 +318,7 @@ func (r *Reader) Number(name string, lowest uint64) uint64 {
 }
 
 // Between reads a number that has an upper bound of its own.
-func (r *Reader) Between(name string, least, most uint64) uint64 {
+func (r *ParameterReader) Between(name string, least, most uint64) uint64 {
 	number, err := strconv.ParseUint(r.Parameters[name], 10, 64)
 	if err != nil || number < least || number > most {
 		r.Fail(name, fmt.Sprintf("a number from %d to %d", least, most))
@@ -327,12 +327,12 @@ func (r *Reader) Between(name string, least, most uint64) uint64 {
 }
 
 // Ticks reads a time that is given as a number of ticks.
-func (r *Reader) Ticks(name string, lowest uint64) time.Duration {
+func (r *ParameterReader) Ticks(name string, lowest uint64) time.Duration {
 	return time.Duration(r.Number(name, lowest)) * r.Tick
 }
 
 // Percent reads a share below 100%, such as 1%, 0.02% or 200ppm, in percent.
-func (r *Reader) Percent(name string) float64 {
+func (r *ParameterReader) Percent(name string) float64 {
 	text, unit := strings.CutSuffix(r.Parameters[name], "%")
 	per := 1.0
 	if number, ppm := strings.CutSuffix(r.Parameters[name], "ppm"); ppm {

@@ -37,19 +37,19 @@ func contenders(lab *scenarios.Lab) []Contender {
 	var all []Contender
 	for _, p := range lab.Catalog {
 		struck, target, data := "n1, which coordinates the requests of the clients next to it", "n1", "every node holds all keys"
-		if p.Leads() {
+		if p.HasLeader() {
 			struck, target = "the leader", "leader"
 		}
 		if p.Sharded {
 			data = "one node holds a key, without a copy; each node holds about a fifth"
 		}
-		if p.Contenders == nil && p.Machine == nil && p.LabOnly == "" { // it stores keys, as the contest needs
-			p.Contenders = []protocols.Contender{{ID: p.Name, Title: p.Name, About: p.Summary}}
+		if p.Lab_Variants == nil && p.NewMachine == nil && p.LabOnly == "" { // it stores keys, as the contest needs
+			p.Lab_Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
 		}
-		for _, c := range p.Contenders {
+		for _, c := range p.Lab_Variants {
 			all = append(all, Contender{
-				ID: c.ID, Title: c.Title, Protocol: p.Name, Parameters: c.Parameters, About: c.About,
-				Struck: struck, Target: target, Data: cmp.Or(c.Data, data),
+				ID: c.ID, Title: c.Title, Protocol: p.Name, Parameters: c.Parameters, About: c.Description,
+				Struck: struck, Target: target, Data: cmp.Or(c.Placement, data),
 			})
 		}
 	}

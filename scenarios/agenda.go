@@ -364,7 +364,7 @@ func (a *agenda) spared(node protocols.NodeID) bool {
 	for i := range a.sim.World.Nodes {
 		cell := &a.sim.World.Nodes[i]
 		halted := cell.Up && a.phases.down(cell.ID)
-		if cell.ID != node && !halted && cell.Disk.Durable.Unreadable() == "" && !a.phases.lacks(cell.ID, a.sim.World.Now) {
+		if cell.ID != node && !halted && cell.Disk.Durable.DescribeDamage() == "" && !a.phases.lacks(cell.ID, a.sim.World.Now) {
 			others = append(others, cell.ID)
 		}
 	}

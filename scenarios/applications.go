@@ -71,14 +71,14 @@ func (u *usage) Observe(w *sim.World, step *sim.Step) {
 func (u *usage) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	_, again := step.Event.(protocols.Recovered) // a bank repeats the last line of its journal
 	switch posting, _ := note.Value.(recipes.Posting); {
-	case note.Kind == protocols.Acquired || note.Kind == protocols.Released:
-		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == protocols.Acquired)
-	case note.Kind == protocols.Learned && w.Setup().Protocol.Promises("versions-all"):
+	case note.Kind == noteWatcher.LockAcquired || note.Kind == noteWatcher.LockReleased:
+		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == noteWatcher.LockAcquired)
+	case note.Kind == noteWatcher.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
 		if known := u.known[step.Node]; known > 0 && note.Slot > known {
 			u.missed += note.Slot - known - 1
 		}
 		u.known[step.Node] = note.Slot
-	case note.Kind == protocols.Decided && posting.State == recipes.Booked && !again:
+	case note.Kind == noteWatcher.Decided && posting.State == recipes.Booked && !again:
 		u.booked[posting.Transfer] = cmp.Or(u.booked[posting.Transfer], step.Time)
 		u.apart = max(u.apart, step.Time-u.booked[posting.Transfer])
 	}
@@ -135,7 +135,7 @@ func (x *Running) lockAvailable() (verdict.Status, string) {
 	_, over, _ := x.phases.faults()
 	_, heard := x.stage.(simulated) // another stage may play applications that make no notes
 	switch x.usage.lock.hold(w.Now, 0, recipes.Do{}, false); {
-	case !w.Setup().Protocol.Promises("lock"), x.usage.lock.held == 0 && !heard:
+	case !w.Setup().Protocol.HasInvariant("lock"), x.usage.lock.held == 0 && !heard:
 		return verdict.Unknown, "no application was seen to want a lock"
 	case x.usage.lock.held > since:
 		return verdict.Holds, ""

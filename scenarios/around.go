@@ -46,7 +46,7 @@ func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap
 	protocol := setup.Protocol
 	protocol.Links = run.Links.Kind
 	if len(run.Applications) > 0 {
-		protocol.World = nil // those bounds suit the service alone, and are far too wide with applications
+		protocol.Lab_CheckBounds = nil // those bounds suit the service alone, and are far too wide with applications
 	}
 	course := newCourse(run, protocol)
 	from := course.start()
@@ -65,7 +65,7 @@ func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap
 	}
 	return &explore.Entry{
 		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title),
-		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(endings(run))}, protocol.World, sees, course.faults(from), run.Check),
+		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(endings(run))}, protocol.Lab_CheckBounds, sees, course.faults(from), run.Check),
 		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")
@@ -79,7 +79,7 @@ func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap
 				set[p.Name] = values[p.Name]
 			}
 			config := nodes.Config{
-				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap, Trusting: known.Trusting,
+				Protocol: protocol, Parameters: set, Tick: run.Cluster.Tick, Codec: codec, Wrap: wrap, Trusting: known.SkipConfigCheck,
 				Names: setup.Names, Members: run.Cluster.Members, Machine: setup.Machine, Seen: watched(run),
 			}
 			asked, numbers := course.clients(from, values.Number("clients"), values.Number("operations"))
@@ -119,7 +119,7 @@ func IsBound(name string) bool {
 
 // bounds are the parameters that `check` of a scenario sets, of all protocols together.
 func bounds() []explore.Parameter {
-	return append(aroundParameters("0s"), boundParameters(protocols.Protocol{Name: "zab", Reconfigures: true})...)
+	return append(aroundParameters("0s"), boundParameters(protocols.Protocol{Name: "zab", SupportsReconfigure: true})...)
 }
 
 // endingsMax bounds the parameter endings.
@@ -145,7 +145,7 @@ type course struct {
 }
 
 func newCourse(run *spec.Run, protocol protocols.Protocol) *course {
-	c := &course{run: run, electing: protocol.Promises("one-leader-an-epoch"), entries: slices.Clone(run.Timeline)}
+	c := &course{run: run, electing: protocol.HasInvariant("one-leader-an-epoch"), entries: slices.Clone(run.Timeline)}
 	for _, entry := range run.Timeline {
 		if p, ok := entry.Action.(spec.Partition); ok && p.For > 0 {
 			c.entries = append(c.entries, spec.Entry{At: entry.At + p.For, Action: spec.Heal{All: true}})

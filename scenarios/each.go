@@ -9,10 +9,10 @@ import (
 	"quorumlab/protocols"
 )
 
-// Breached returns the protocols.Breach that a panic is about, nil if it is about something else.
+// Breached returns the protocols.ContractError that a panic is about, nil if it is about something else.
 func Breached(recovered any) error {
 	err, _ := recovered.(error)
-	if breach, is := errors.AsType[protocols.Breach](err); is {
+	if breach, is := errors.AsType[protocols.ContractError](err); is {
 		return breach
 	}
 	return nil

@@ -30,8 +30,8 @@ func (l *Lab) ended(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
 	described := append(invariant.All(protocol), Properties()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
-		at := protocols.Named(protocol.Invariants, name)
-		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.AtEnd(protocol.Invariants[at])) {
+		at := protocols.Named(protocol.Lab_Invariants, name)
+		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.AtEnd(protocol.Lab_Invariants[at])) {
 			d := described[slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })]
 			properties = append(properties, explore.Property{Name: name, Sentence: d.Sentence})
 		}

@@ -55,7 +55,7 @@ const twinStatesMax = 5_000_000
 // without it, unless that result is cached in twins, which it updates. The error is the
 // context's, or an internal one: a run that the simulator cannot reproduce.
 func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.Options, twins map[string]*Twin) (*Exhibit, error) {
-	e := &Exhibit{Mutant: m.Name, Protocol: m.Checked(), Parameters: m.World.Set}
+	e := &Exhibit{Mutant: m.Name, Protocol: m.CheckedProtocol(), Parameters: m.Check.Bounds}
 	options.Stop = true
 	model, result, err := l.exploreMutant(ctx, m, m.Wrap, options)
 	if err != nil {
@@ -63,7 +63,7 @@ func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.
 	}
 	e.Distinct, e.Generated, e.Seconds = result.Distinct, result.Generated, result.Elapsed.Seconds()
 	for _, f := range result.Findings {
-		if f.Verdict == verdict.Violated && (e.Breaks == "" || f.Property.Name == m.World.Breaks) {
+		if f.Verdict == verdict.Violated && (e.Breaks == "" || f.Property.Name == m.Check.Violates) {
 			e.Breaks, e.Length = f.Property.Name, len(f.Path.Steps)
 		}
 	}
@@ -73,7 +73,7 @@ func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.
 	if err := Remake(model, result); err != nil {
 		return nil, err
 	}
-	same := fmt.Sprint(m.Checked(), m.World.Set, m.World.Scenario)
+	same := fmt.Sprint(m.CheckedProtocol(), m.Check.Bounds, m.Check.Scenario)
 	if e.Twin = twins[same]; e.Twin != nil {
 		return e, nil
 	}
@@ -95,7 +95,7 @@ func (l *Lab) Exhibit(ctx context.Context, m *protocols.Mutant, options explore.
 func (l *Lab) exploreMutant(
 	ctx context.Context, m *protocols.Mutant, wrap func(protocols.Node) protocols.Node, options explore.Options,
 ) (explore.Model, *explore.Result, error) {
-	protocol, err := l.Catalog.Lookup(m.Checked())
+	protocol, err := l.Catalog.Lookup(m.CheckedProtocol())
 	if err != nil {
 		return nil, nil, err
 	}

@@ -172,8 +172,8 @@ func (l *Lab) unjudged(run *spec.Run, property string) string {
 		return "it needs time or the end of a run, and no run is played on with endings=0, eventually or changes"
 	}
 	protocol, _ := l.vocabulary.Protocol(run)
-	if at := protocols.Named(protocol.Invariants, property); at >= 0 {
-		why, _ := invariant.Missing(protocol.Invariants[at], nodes.Lacks())
+	if at := protocols.Named(protocol.Lab_Invariants, property); at >= 0 {
+		why, _ := invariant.Missing(protocol.Lab_Invariants[at], nodes.Lacks())
 		return why
 	}
 	return ""

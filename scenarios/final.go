@@ -31,12 +31,12 @@ func (x *Running) replicas() []replica {
 	w := x.sim.World
 	for i := range w.Nodes {
 		node, ok := protocols.As[protocols.Replica](w.Nodes[i].Node)
-		if !ok || node.Replicated() == nil || x.phases.down(w.Nodes[i].ID) {
+		if !ok || node.StateMachine() == nil || x.phases.down(w.Nodes[i].ID) {
 			continue
 		}
-		r := replica{id: w.Nodes[i].ID, name: w.Setup().Name(w.Nodes[i].ID), machine: node.Replicated()}
-		if partial, ok := protocols.As[protocols.Partial](node); ok {
-			r.keeps = partial.Keeps
+		r := replica{id: w.Nodes[i].ID, name: w.Setup().Name(w.Nodes[i].ID), machine: node.StateMachine()}
+		if partial, ok := protocols.As[protocols.ShardReplica](node); ok {
+			r.keeps = partial.OwnsKey
 		}
 		running = append(running, r)
 	}

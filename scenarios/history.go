@@ -56,7 +56,7 @@ func (r *recorder) Observe(w *sim.World, step *sim.Step) {
 		return
 	}
 	if !came(op, c.Result) {
-		panic(protocols.Breach(fmt.Sprintf("%s answers %+v with %#v; reply with what the state machine returns for the command", op.Node, c.Command, c.Result)))
+		panic(protocols.ContractError(fmt.Sprintf("%s answers %+v with %#v; reply with what the state machine returns for the command", op.Node, c.Command, c.Result)))
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -60,20 +61,20 @@ func newDoubts() *doubts {
 func (d *doubts) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	b := branch{step.Node, note.Slot}
 	switch note.Kind {
-	case protocols.Voted:
-		if _, known := d.begun[b]; !known && note.Text == protocols.VoteYes {
+	case noteWatcher.Voted:
+		if _, known := d.begun[b]; !known && note.Text == noteWatcher.VoteYes {
 			d.begun[b] = doubt{step.Time, locked(w, b)}
 			d.branches++
 		}
-	case protocols.Decided:
+	case noteWatcher.Decided:
 		// A coordinator that takes part too is in doubt until it has
 		// carried out what it decided.
 		if begun, known := d.begun[b]; known && locked(w, b) == 0 {
 			d.end(begun, step.Time)
 			delete(d.begun, b)
 		}
-	case protocols.Blocked:
-		if by, ok := note.Value.(protocols.Originated); ok {
+	case noteWatcher.Blocked:
+		if by, ok := note.Value.(protocols.ClientRequest); ok {
 			client, request := by.Origin()
 			d.delayed[bystander{client, request}] = true
 		}
@@ -82,7 +83,7 @@ func (d *doubts) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 
 // locked returns how many locks a branch holds.
 func locked(w *sim.World, b branch) int {
-	if p, ok := protocols.As[protocols.Participant](w.Nodes[b.node-1].Node); ok {
+	if p, ok := protocols.As[commit.Participant](w.Nodes[b.node-1].Node); ok {
 		if resource := p.Resource(); resource != nil {
 			return resource.Locked(b.transaction)
 		}

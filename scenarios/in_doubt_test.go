@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/sim"
 )
 
@@ -12,7 +13,7 @@ import (
 type safe struct{ held int }
 
 func (s *safe) Step(time.Duration, protocols.Event, *protocols.Effects) {}
-func (s *safe) Resource() protocols.Resource                            { return s }
+func (s *safe) Resource() commit.Resource                               { return s }
 func (s *safe) Locked(uint64) int                                       { return s.held }
 func (s *safe) Balance() int64                                          { return 0 }
 func (s *safe) Pending(uint64) int64                                    { return 0 }
@@ -29,9 +30,9 @@ func TestInDoubt(t *testing.T) {
 		w.Nodes[node-1].Node.(*safe).held = held
 		d.Heard(w, &sim.Step{Node: node, Time: at * time.Second}, &note)
 	}
-	voted := protocols.Note{Kind: protocols.Voted, Text: protocols.VoteYes, Slot: 7}
-	decided := protocols.Note{Kind: protocols.Decided, Text: protocols.Commit, Slot: 7}
-	met := protocols.Note{Kind: protocols.Blocked, Slot: 7, Value: protocols.Asker{Client: 1, Request: 2}}
+	voted := protocols.Note{Kind: noteWatcher.Voted, Text: noteWatcher.VoteYes, Slot: 7}
+	decided := protocols.Note{Kind: noteWatcher.Decided, Text: noteWatcher.Commit, Slot: 7}
+	met := protocols.Note{Kind: noteWatcher.Blocked, Slot: 7, Value: noteWatcher.BlockedRequest{Client: 1, Request: 2}}
 	if d.measured("main", 0) != nil {
 		t.Error("nothing was in doubt")
 	}
@@ -39,7 +40,7 @@ func TestInDoubt(t *testing.T) {
 	shows(1, 2, 1, voted)
 	shows(2, 1, 2, voted)   // it repeats itself
 	shows(3, 1, 2, decided) // as coordinator
-	shows(4, 3, 2, protocols.Note{Kind: protocols.Voted, Text: protocols.VoteNo, Slot: 7})
+	shows(4, 3, 2, protocols.Note{Kind: noteWatcher.Voted, Text: noteWatcher.VoteNo, Slot: 7})
 	shows(4, 2, 1, met)
 	shows(4, 2, 1, met)
 	shows(5, 1, 0, decided)

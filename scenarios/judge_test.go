@@ -156,7 +156,7 @@ func TestLost(t *testing.T) {
 type keeper struct{ *kv.KV }
 
 func (k keeper) Step(time.Duration, protocols.Event, *protocols.Effects) {}
-func (k keeper) Replicated() protocols.StateMachine                      { return k.KV }
+func (k keeper) StateMachine() protocols.StateMachine                    { return k.KV }
 
 func TestConvergence(t *testing.T) {
 	tests := map[string]verdict.Status{

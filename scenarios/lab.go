@@ -187,7 +187,7 @@ func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (
 	}
 	if wrap != nil {
 		m, _ := l.mutant(options.Mutant)
-		setup.Trusting = m.Trusting
+		setup.Trusting = m.SkipConfigCheck
 	}
 	x := &Running{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
@@ -196,7 +196,7 @@ func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (
 	if x.programs, err = l.host(run, setup, options); err != nil {
 		return nil, err
 	}
-	invariants := setup.Protocol.Invariants
+	invariants := setup.Protocol.Lab_Invariants
 	if options.Stage != nil {
 		invariants = nil // another stage has them judged: see Conclusion
 	}
@@ -243,7 +243,7 @@ func (x *Running) addObservers(setup *sim.Setup, options Options) {
 	x.tally = newTally(run, &x.phases, setup)
 	x.doubts, x.usage = newDoubts(), newUsage()
 	x.members.begin(run)
-	heard := &notes{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
+	heard := &noteWatcher{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
 	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
 		x.sim.Watch(o)
 	}

@@ -87,7 +87,7 @@ func (s *swarm) jobs() (all []job) {
 	if s.allows(spec.FaultCrash) {
 		all = append(all, s.restartAll)
 	}
-	if s.allows(spec.FaultCrash) && s.protocol.Reconfigures {
+	if s.allows(spec.FaultCrash) && s.protocol.SupportsReconfigure {
 		all = append(all, func(at, _ time.Duration) bool {
 			s.add(at, spec.Handover{To: spec.Target{Role: spec.Follower}})
 			return true
@@ -185,7 +185,7 @@ func (s *swarm) edit(node spec.Target, at, lasts time.Duration) {
 	if !s.take(node.Node, at, lasts) {
 		return
 	}
-	tick, tunes := s.run.Cluster.Tick, s.protocol.Users == 0
+	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab_Applications == 0
 	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
 	if s.allows(spec.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = known(s.shuffled()[:1+s.below(s.nodes)])
@@ -196,18 +196,18 @@ func (s *swarm) edit(node spec.Target, at, lasts time.Duration) {
 	edited := map[string]string{}
 	maps.Copy(edited, s.run.Parameters)
 	for _, p := range s.protocol.Parameters {
-		if _, set := edited[p.Name]; tunes && !set && len(p.Varied) > 0 && s.below(3) == 0 {
+		if _, set := edited[p.Name]; tunes && !set && len(p.SwarmValues) > 0 && s.below(3) == 0 {
 			if edit.Parameters == nil {
 				edit.Parameters = map[string]string{}
 			}
-			edit.Parameters[p.Name] = p.Varied[s.below(len(p.Varied))]
+			edit.Parameters[p.Name] = p.SwarmValues[s.below(len(p.SwarmValues))]
 		}
 	}
 	maps.Copy(edited, edit.Parameters)
 	s.add(at, edit)
 	s.add(at, spec.Crash{Node: node, Keep: spec.KeepAll})
 	s.add(at+lasts/2, spec.Restart{Node: node})
-	if edit.Peers != nil || s.protocol.Terms(cmp.Or(edit.Tick, tick), edited) != s.protocol.Terms(tick, s.run.Parameters) {
+	if edit.Peers != nil || s.protocol.FixedSettings(cmp.Or(edit.Tick, tick), edited) != s.protocol.FixedSettings(tick, s.run.Parameters) {
 		s.add(at+lasts, spec.Edit{Node: node})
 		s.add(at+lasts, spec.Restart{Node: node})
 	}

@@ -37,7 +37,7 @@ func (m *members) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered, protocols.Restored:
 		m.delivered[step.Node-1] = note.Slot
-	case protocols.Configured:
+	case protocols.MembershipChanged:
 		if now, ok := note.Value.(protocols.Reconfigure); ok && len(now.Members) > 0 {
 			m.last[step.Node-1] = configuration{note.Slot, now.Members, m.last[step.Node-1].who}
 		}
@@ -104,7 +104,7 @@ func (a *agenda) open() [][]protocols.NodeID {
 // member sets.
 func progresses(setup *sim.Setup, nodes []protocols.NodeID, sets [][]protocols.NodeID) bool {
 	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
-		return !setup.Protocol.Progresses(setup.Parameters, who, nodes)
+		return !setup.Protocol.GuaranteesProgress(setup.Parameters, who, nodes)
 	})
 }
 
@@ -112,7 +112,7 @@ func progresses(setup *sim.Setup, nodes []protocols.NodeID, sets [][]protocols.N
 // others' disks lost, under each given member set.
 func repairs(setup *sim.Setup, nodes, whole []protocols.NodeID, sets [][]protocols.NodeID) bool {
 	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
-		return !setup.Protocol.Repairs(setup.Parameters, who, nodes, whole)
+		return !setup.Protocol.GuaranteesRepair(setup.Parameters, who, nodes, whole)
 	})
 }
 

@@ -35,7 +35,7 @@ type decree struct {
 	Members []protocols.NodeID
 }
 
-func (c *council) Replicated() protocols.StateMachine { return &c.Store }
+func (c *council) StateMachine() protocols.StateMachine { return &c.Store }
 
 func (c *council) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {
@@ -68,7 +68,7 @@ func (c *council) Step(_ time.Duration, event protocols.Event, out *protocols.Ef
 
 func (c *council) adopt(d decree, out *protocols.Effects) {
 	c.Slot, c.Members = d.Slot, d.Members
-	out.Note(protocols.Note{Kind: protocols.Configured, Slot: d.Slot, Value: protocols.Reconfigure{Members: d.Members}})
+	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: d.Slot, Value: protocols.Reconfigure{Members: d.Members}})
 }
 
 // councils returns a lab that knows this protocol too.
@@ -79,10 +79,10 @@ func councils(t testing.TB) *Lab {
 		t.Fatal(err)
 	}
 	protocol := protocols.Protocol{
-		Name: "council", Links: protocols.Datagram, Learners: true, Reconfigures: true,
-		Rare:       []protocols.NoteKind{protocols.Leading, protocols.Configured},
-		Parameters: []protocols.Parameter{{Name: "stubborn", Default: "no"}},
-		Types:      append(kv.Types(), (*council)(nil), decree{}),
+		Name: "council", Links: protocols.Datagram, SupportsLearners: true, SupportsReconfigure: true,
+		Lab_OtherNotes: []protocols.NoteKind{protocols.Leading, protocols.MembershipChanged},
+		Parameters:     []protocols.Parameter{{Name: "stubborn", Default: "no"}},
+		Types:          append(kv.Types(), (*council)(nil), decree{}),
 		New: func(c protocols.Config) (protocols.Node, error) {
 			return &council{
 				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *kv.NewKV(),
@@ -180,7 +180,7 @@ func TestMembersInForce(t *testing.T) {
 		t.Errorf("at the start %v", got)
 	}
 	note := func(node protocols.NodeID, slot uint64, who ...protocols.NodeID) {
-		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Configured, Slot: slot, Value: protocols.Reconfigure{Members: who}})
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.MembershipChanged, Slot: slot, Value: protocols.Reconfigure{Members: who}})
 	}
 	note(3, 7, 3, 4, 5)
 	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {

@@ -10,15 +10,15 @@ type listener interface {
 	Heard(w *sim.World, step *sim.Step, note *protocols.Note)
 }
 
-// notes is an observer that scans each step for notes once, on behalf of all listeners: few
+// noteWatcher is an observer that scans each step for notes once, on behalf of all listeners: few
 // steps have any.
-type notes struct {
+type noteWatcher struct {
 	listeners []listener
 	said      protocols.Note
 }
 
 // Observe implements sim.Observer.
-func (n *notes) Observe(w *sim.World, step *sim.Step) {
+func (n *noteWatcher) Observe(w *sim.World, step *sim.Step) {
 	for i := range step.Effects {
 		note, ok := step.Effects[i].(protocols.Note)
 		if !ok {

@@ -75,7 +75,7 @@ func TestResumingExplored(t *testing.T) {
 	} {
 		distinct := map[string]uint64{}
 		for _, resume := range []string{"on", "off"} {
-			model := limitedWorld(t, protocol, protocols.Settings(world+" nodes=2 start=leader crashes=1 losses=1 resume="+resume))
+			model := limitedWorld(t, protocol, protocols.ParseSettings(world+" nodes=2 start=leader crashes=1 losses=1 resume="+resume))
 			r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, Stop: true})
 			if err != nil {
 				t.Fatal(err)

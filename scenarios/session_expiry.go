@@ -80,7 +80,7 @@ func (c *expiryChecker) check(w *sim.World, step *sim.Step, orphan orphanSession
 	}
 	for _, cell := range w.Nodes[:servers] {
 		server, _ := protocols.As[*zookeeper.Server](cell.Node)
-		if _, open := server.Replicated().(*tree.Tree).Sessions[orphan.id]; open {
+		if _, open := server.StateMachine().(*tree.Tree).Sessions[orphan.id]; open {
 			c.violation = fmt.Sprintf("%s crashed at %v, but %s still had its session of %v at %v",
 				w.Setup().Name(orphan.client), rounded(orphan.crashedAt), w.Setup().Name(cell.ID), orphan.timeout, rounded(step.Time))
 			c.step = step.Number

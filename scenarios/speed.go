@@ -105,7 +105,7 @@ func runSteps(s *sim.Simulator, steps uint64) error {
 // answered. An operation takes several steps, so the load suffices for the given number.
 func (l *Lab) loaded(name string, steps uint64, traced io.Writer) (*sim.Simulator, error) {
 	sets := []string{"protocol=" + name}
-	if p, _ := l.Catalog.Lookup(name); p.Machine != nil { // clients ask applications, which use the service
+	if p, _ := l.Catalog.Lookup(name); p.NewMachine != nil { // clients ask applications, which use the service
 		sets = append(sets, "applications.web=3")
 	}
 	scenario, err := l.Parse("bench", strings.NewReader(speedScenario), sets...)

@@ -13,7 +13,7 @@ import (
 )
 
 // watchTiming adds the checkers of Stability and SessionExpiry, if the run expects them.
-func (x *Running) watchTiming(heard *notes) {
+func (x *Running) watchTiming(heard *noteWatcher) {
 	if _, expected := x.run.Expect.Properties[Stability]; expected {
 		x.stability = &stabilityChecker{phases: &x.phases, until: firstFault(x.run)}
 		heard.listeners = append(heard.listeners, x.stability)
@@ -78,7 +78,7 @@ func (c *stabilityChecker) Observe(w *sim.World, step *sim.Step) {
 // Heard implements listener.
 func (c *stabilityChecker) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch {
-	case note.Kind == protocols.HandingOver:
+	case note.Kind == protocols.TransferringLeadership:
 		c.until = min(c.until, step.Time)
 	case c.leader == 0 || !c.active(step):
 	case note.Kind == zookeeper.Suspended:
@@ -107,7 +107,7 @@ func (c *stabilityChecker) verdict() verdict.Verdict {
 // leaderOf returns the leader that a server follows, which may be itself, or 0 if it has none.
 func leaderOf(w *sim.World, server protocols.NodeID) protocols.NodeID {
 	if replicator, ok := protocols.As[protocols.Replicator](w.Nodes[server-1].Node); ok {
-		return replicator.LedBy()
+		return replicator.CurrentLeader()
 	}
 	return 0
 }

@@ -90,7 +90,7 @@ func (s *swarm) size() {
 	if s.run.Swarm.Nodes <= few || len(s.run.Applications) > 0 {
 		return
 	}
-	if s.protocol.Learners && cluster.Members == nil && s.below(2) == 0 {
+	if s.protocol.SupportsLearners && cluster.Members == nil && s.below(2) == 0 {
 		cluster.Members = s.shuffled()
 		slices.Sort(cluster.Members)
 	}
@@ -111,7 +111,7 @@ func (s *swarm) size() {
 // server maps any node to one of the servers: the disks and clocks of nodes that use the
 // servers do not matter.
 func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
-	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Users) + 1
+	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab_Applications) + 1
 }
 
 // parameters draws the protocol parameters that the scenario leaves open and that do not
@@ -119,8 +119,8 @@ func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
 func (s *swarm) parameters() {
 	drawn := map[string]string{}
 	for _, p := range s.protocol.Parameters {
-		if len(p.Varied) > 0 && s.below(2) == 0 {
-			drawn[p.Name] = p.Varied[s.below(len(p.Varied))]
+		if len(p.SwarmValues) > 0 && s.below(2) == 0 {
+			drawn[p.Name] = p.SwarmValues[s.below(len(p.SwarmValues))]
 		}
 	}
 	maps.Copy(drawn, s.run.Parameters)
@@ -151,13 +151,13 @@ func (s *swarm) surroundings() {
 
 // spares reports whether the protocol makes progress without a node.
 func (s *swarm) spares(node protocols.NodeID) bool {
-	return s.asks(node, protocols.Protocol.Progresses)
+	return s.asks(node, protocols.Protocol.GuaranteesProgress)
 }
 
 // repairs reports whether the other nodes restore what a node's disk loses.
 func (s *swarm) repairs(node protocols.NodeID) bool {
 	return s.asks(node, func(p protocols.Protocol, parameters map[string]string, members, others []protocols.NodeID) bool {
-		return p.Repairs(parameters, members, append(slices.Clone(others), node), others)
+		return p.GuaranteesRepair(parameters, members, append(slices.Clone(others), node), others)
 	})
 }
 

@@ -116,7 +116,7 @@ func (s *swarm) part(at time.Duration, long bool) {
 		s.kinds = append(s.kinds, spec.FaultEdit)
 	}
 	// A leader that is shut down cleanly hands over first. In a long swarm that is one of the jobs.
-	if s.protocol.Reconfigures && s.allows(spec.FaultCrash) && s.handsOver && !long {
+	if s.protocol.SupportsReconfigure && s.allows(spec.FaultCrash) && s.handsOver && !long {
 		s.kinds = append(s.kinds, spec.FaultHandover)
 	}
 	pace := time.Duration(1 << s.below(4)) // rare errors need many faults in a row

@@ -62,7 +62,7 @@ func strikes(protocol protocols.Protocol) []string {
 		"disk slow", "disk full", "disk fsync fails", "disk rot", "disk lost", "disk older", "disks exchanged", "bandwidth", "corrupt",
 		"edit", "edited peers", "newer version",
 	}
-	if protocol.Reconfigures {
+	if protocol.SupportsReconfigure {
 		kinds = append(kinds, "membership", "muted leader", "ring") // of three nodes each reaches the others: no ring
 	}
 	return kinds

@@ -134,7 +134,7 @@ func (s *swarm) expectStability() {
 	maps.Copy(properties, s.run.Expect.Properties)
 	s.run.Expect.Properties = properties
 	maps.DeleteFunc(properties, func(name string, _ spec.Verdict) bool { return atEnd(name) || name == SessionExpiry })
-	if s.protocol.Leads() {
+	if s.protocol.HasLeader() {
 		properties[Stability] = spec.Holds
 	}
 }
@@ -143,12 +143,12 @@ func (s *swarm) expectStability() {
 // a node. For half of the seeds with applications all of those crash instead, and their sessions must expire.
 func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
-	if s.protocol.Users > 0 && s.below(2) == 0 {
+	if s.protocol.Lab_Applications > 0 && s.below(2) == 0 {
 		for _, node := range run.Cluster.Nodes[len(run.Servers()):] {
 			s.add(at, spec.Crash{Node: spec.Target{Node: node.ID}, Power: s.below(2) == 0})
 		}
 		run.Expect.Properties[SessionExpiry], run.Liveness = spec.Holds, 0
-	} else if s.protocol.Leads() && s.spares(run.Cluster.Voters()[0]) {
+	} else if s.protocol.HasLeader() && s.spares(run.Cluster.Voters()[0]) {
 		s.add(at, spec.Crash{Node: spec.Target{Role: spec.Leader}, Power: s.below(2) == 0})
 	}
 	run.Timeline = s.entries

@@ -194,7 +194,7 @@ func milestonesOf(t *testing.T, name string) []protocols.Milestone {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return protocol.Milestones
+	return protocol.Lab_Milestones
 }
 
 // TestSwarmsCountToo: what a scenario expects is counted in its swarms, where it

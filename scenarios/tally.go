@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -39,7 +40,7 @@ type noted struct {
 }
 
 func newTally(run *spec.Run, p *phases, setup *sim.Setup) *tally {
-	milestones := setup.Protocol.Milestones
+	milestones := setup.Protocol.Lab_Milestones
 	t := &tally{
 		phases: p, kinds: map[protocols.NoteKind]bool{}, narrator: narrate.Of(setup),
 		milestones: milestones, open: map[protocols.NoteKind][]int{},
@@ -145,28 +146,28 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	told := protocols.Note{Kind: note.Kind, Text: note.Text}
 	switch note.Kind {
 	case protocols.Synchronized:
-		if w.Setup().Protocol.Users == 0 { // else the story is about the applications, not about the service that they use
+		if w.Setup().Protocol.Lab_Applications == 0 { // else the story is about the applications, not about the service that they use
 			t.tellOnce(step, "%s %s", name, t.narrator.Note(&told))
 		}
-	case protocols.Acquired, protocols.Released:
+	case noteWatcher.LockAcquired, noteWatcher.LockReleased:
 		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + t.narrator.Note(&told), turn: true})
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough
 	case protocols.Halted:
 		t.tell(step, Shows, "%s %s", name, t.narrator.Note(&told))
-	case protocols.Heuristic, protocols.Damage:
+	case noteWatcher.Heuristic, noteWatcher.HeuristicDamage:
 		from := ""
 		if e, ok := step.Event.(protocols.Received); ok { // a coordinator hears of damage from each participant
 			from = " (message from " + t.narrator.Node(e.From) + ")"
 		}
 		t.tell(step, Shows, "%s %s%s", name, t.narrator.Note(note), from)
 	case protocols.Resumed:
-		t.tell(step, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, protocols.SlotText(note.Slot))
+		t.tell(step, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, display.SlotText(note.Slot))
 	case recipes.Refused:
 		t.tell(step, Shows, "%s refuses token %d", name, note.Term)
 	case recipes.Found:
-		t.tell(step, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, protocols.SlotText(note.Slot))
+		t.tell(step, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, display.SlotText(note.Slot))
 	case recipes.Alerted:
 		t.tell(step, Shows, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
 	case recipes.Operated:

@@ -67,9 +67,9 @@ func (j *judgement) termination() (verdict.Status, string) {
 }
 
 // core returns the members needed for progress from an instant on; nil if there is no progress or
-// no single member is needed. A set that suffices (protocols.Protocol.Progresses) has nodes that
+// no single member is needed. A set that suffices (protocols.Protocol.GuaranteesProgress) has nodes that
 // are up, not impaired, reach each other both ways, and lack nothing that their disks lost, or
-// recover it from each other (protocols.Protocol.Repairs). If several sets qualify, as when two
+// recover it from each other (protocols.Protocol.GuaranteesRepair). If several sets qualify, as when two
 // nodes are cut from each other and both reach a third, any of them may proceed and exclude the
 // nodes outside it. (It looks for a set around each node; with partitions that split the nodes into
 // groups it finds all.)

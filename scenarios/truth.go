@@ -142,8 +142,8 @@ func (t *omniscientObserver) Observe(w *sim.World, step *sim.Step) {
 			}
 		case protocols.Note:
 			look = true
-			if e.Kind == protocols.Decided || e.Kind == protocols.Heuristic {
-				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == protocols.Commit})
+			if e.Kind == noteWatcher.Decided || e.Kind == noteWatcher.Heuristic {
+				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == noteWatcher.Commit})
 			}
 		}
 	}
@@ -173,18 +173,18 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 	if !ok || !cell.Up {
 		return
 	}
-	kv, ok := node.Replicated().(*kv.KV)
+	kv, ok := node.StateMachine().(*kv.KV)
 	if !ok {
 		return
 	}
-	partial, _ := protocols.As[protocols.Partial](node)
+	partial, _ := protocols.As[protocols.ShardReplica](node)
 	before, name := t.held[step.Node-1], w.Setup().Name(step.Node)
 	if before != nil && maps.Equal(before, kv.Values) {
 		return
 	}
 	changed := map[string]history.Value{}
 	for key, value := range kv.Values {
-		if old, had := before[key]; (!had || old != value) && (partial == nil || partial.Keeps(key)) {
+		if old, had := before[key]; (!had || old != value) && (partial == nil || partial.OwnsKey(key)) {
 			changed[key] = history.Some(value)
 		}
 	}

@@ -62,7 +62,7 @@ func TestALostDiskIsEmpty(t *testing.T) {
 		"{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}, {at: 5s, crash: n2}, {at: 6s, disk: n2, lost: true}]}", Options{})
 	empty := 0
 	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
-		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 && boot.Disk.Next() == 1 && boot.Disk.Meta == nil {
+		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 && boot.Disk.NextIndex() == 1 && boot.Disk.Meta == nil {
 			empty++
 		}
 	}))
@@ -127,10 +127,10 @@ func TestAnOlderDisk(t *testing.T) {
 		t.Fatal("nobody lost its disk")
 	}
 	before, after := held[4*time.Second][node-1], held[6*time.Second][node-1]
-	if booted.Serial != 1 || booted.Next() != before.Next() || booted.Next() >= after.Next() || booted.Next() == 1 {
-		t.Errorf("n%d has disk %d and goes on at record %d; at 4s that was %d, at 6s %d", node, booted.Serial, booted.Next(), before.Next(), after.Next())
+	if booted.Serial != 1 || booted.NextIndex() != before.NextIndex() || booted.NextIndex() >= after.NextIndex() || booted.NextIndex() == 1 {
+		t.Errorf("n%d has disk %d and goes on at record %d; at 4s that was %d, at 6s %d", node, booted.Serial, booted.NextIndex(), before.NextIndex(), after.NextIndex())
 	}
-	if disk := &s.sim.World.Nodes[0].Disk.Durable; !disk.Blank() || disk.Serial == 0 {
+	if disk := &s.sim.World.Nodes[0].Disk.Durable; !disk.IsEmpty() || disk.Serial == 0 {
 		t.Errorf("a copy from before the run is no empty disk: %+v", disk)
 	}
 }

@@ -72,7 +72,7 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 		explore.Count("drops", 0, 0, nodes.BudgetMax, "how many datagrams are lost"),
 		explore.Count("duplicates", 0, 0, nodes.BudgetMax, "how many datagrams are duplicated"),
 	}
-	if protocol.Reconfigures {
+	if protocol.SupportsReconfigure {
 		bounds = append(bounds, explore.Count("changes", 0, 0, nodes.BudgetMax, "how often an operator asks for one member more or fewer"))
 	}
 	if refine.Specified(protocol.Name) {
@@ -95,7 +95,7 @@ func checkWorld(protocol protocols.Protocol) error {
 	for _, p := range slices.Concat(worldParameters(protocol), ownParameters(protocol)) {
 		names = append(names, p.Name)
 	}
-	for _, name := range sortedKeys(protocol.World) {
+	for _, name := range sortedKeys(protocol.Lab_CheckBounds) {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("the World of %s sets %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
 		}
@@ -132,14 +132,14 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		return nil, err
 	}
 	var own, sees map[string]string
-	if m.Checked() == protocol.Name {
-		own, sees = m.World.Set, map[string]string{"edits": "0"} // they double a world, and few errors need them
-		if wrap != nil {                                         // what comes of an error tells more than that it is one
+	if m.CheckedProtocol() == protocol.Name {
+		own, sees = m.Check.Bounds, map[string]string{"edits": "0"} // they double a world, and few errors need them
+		if wrap != nil {                                            // what comes of an error tells more than that it is one
 			sees["refine"] = "off"
 		}
 	}
-	if m.World.Scenario != "" && m.Checked() == protocol.Name {
-		document := fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.World.Scenario)
+	if m.Check.Scenario != "" && m.CheckedProtocol() == protocol.Name {
+		document := fmt.Sprintf("name: %s\nprotocol: %s\n%s", m.Name, protocol.Name, m.Check.Scenario)
 		scenario, err := l.Parse(m.Name, strings.NewReader(document))
 		if err != nil {
 			return nil, err
@@ -150,23 +150,23 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 		}
 		return entry, err
 	}
-	if protocol.Machine != nil { // the coordination service does nothing unless it is used
+	if protocol.NewMachine != nil { // the coordination service does nothing unless it is used
 		name := protocol.Name
 		protocol = recipes.Around(protocol, map[string]int{"lock": 2})
 		protocol.Name = name
 	}
 	return &explore.Entry{
 		Name: protocol.Name, Summary: protocol.Summary,
-		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.World, sees, own),
+		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.Lab_CheckBounds, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
-			return newWorld(nodes.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.Trusting}, values)
+			return newWorld(nodes.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.SkipConfigCheck}, values)
 		},
 	}, nil
 }
 
 // membership lists the parameter of a protocol whose members may be fewer than its nodes.
 func membership(protocol protocols.Protocol) []explore.Parameter {
-	if !protocol.Learners {
+	if !protocol.SupportsLearners {
 		return nil
 	}
 	return []explore.Parameter{explore.Count("members", 0, 0, worldNodesMax, "how many nodes vote at the start, the first ones; 0: all")}
@@ -209,8 +209,8 @@ func newWorld(config nodes.Config, values explore.Values) (explore.Model, error)
 	config.Limits.Before = map[string][]nodes.Act{
 		"rest": {{Kind: nodes.Settle}}, "leader": {{Kind: nodes.Settle}, {Kind: nodes.Elect}},
 	}[values["start"]]
-	if protocol.Learners {
-		nodes, voting := values.Number("nodes")-protocol.Users, values.Number("members")
+	if protocol.SupportsLearners {
+		nodes, voting := values.Number("nodes")-protocol.Lab_Applications, values.Number("members")
 		if voting > nodes {
 			return nil, &protocols.ParameterError{Name: "members", Value: values["members"], Must: fmt.Sprintf("no more than the nodes that can vote, of which there are %d", nodes)}
 		}
@@ -224,7 +224,7 @@ func newWorld(config nodes.Config, values explore.Values) (explore.Model, error)
 	for i := range values.Number("clients") {
 		config.Clients = append(config.Clients, worldClient(i, len(config.Names), values))
 	}
-	if protocol.Promises("ac1") {
+	if protocol.HasInvariant("ac1") {
 		config.Seen = nil // the judges of histories know no such transactions
 		for i := range config.Clients {
 			transact(&config.Clients[i], keys)
@@ -240,7 +240,7 @@ func boundWorld(config *nodes.Config, values explore.Values) (explore.Model, err
 		Ticks: values.Number("ticks"), Cuts: values.Number("cuts"), Idle: values.Number("idle"), Breaks: values.Number("breaks"),
 		Drops: values.Number("drops"), Duplicates: values.Number("duplicates"), Edits: values.Number("edits"),
 	}
-	if config.Protocol.Reconfigures {
+	if config.Protocol.SupportsReconfigure {
 		config.Budgets.Changes = values.Number("changes")
 	}
 	var ok bool

@@ -112,8 +112,8 @@ type Turncoat struct{ Inner protocols.Node }
 func (n *Turncoat) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Inner.Step(now, event, out)
 	for i, effect := range *out {
-		if note, ok := effect.(protocols.Note); ok && note.Kind == protocols.Decided && note.Text == protocols.Commit {
-			note.Text = protocols.Abort
+		if note, ok := effect.(protocols.Note); ok && note.Kind == noteWatcher.Decided && note.Text == noteWatcher.Commit {
+			note.Text = noteWatcher.Abort
 			(*out)[i] = note
 		}
 	}

@@ -19,8 +19,8 @@ import (
 // phase mutants, too.
 func TestWorldsShowMutants(t *testing.T) {
 	for i, m := range catalog.All().Mutants() {
-		if m.World.Breaks == "" {
-			if m.World.None == "" {
+		if m.Check.Violates == "" {
+			if m.Check.SkipReason == "" {
 				t.Errorf("%s: nothing tells which world shows it", m.Name)
 			}
 			continue
@@ -33,20 +33,20 @@ func TestWorldsShowMutants(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == m.World.Breaks })
+		at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Property.Name == m.Check.Violates })
 		if at < 0 || r.Findings[at].Verdict != verdict.Violated {
-			t.Errorf("%s: %s is not broken in %d states", m.Name, m.World.Breaks, r.Distinct)
+			t.Errorf("%s: %s is not broken in %d states", m.Name, m.Check.Violates, r.Distinct)
 			continue
 		}
 		path := r.Findings[at].Path
-		if len(path.Steps) != m.World.Steps {
-			t.Errorf("%s: %d steps, recorded are %d", m.Name, len(path.Steps), m.World.Steps)
+		if len(path.Steps) != m.Check.Steps {
+			t.Errorf("%s: %d steps, recorded are %d", m.Name, len(path.Steps), m.Check.Steps)
 		}
 		if err := model.Replay(path); err != nil {
 			t.Errorf("%s: %v", m.Name, err)
 		}
 		twin := mutantWorld(t, m, "")
-		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, DepthMax: m.World.Steps + 1})
+		r, err = explore.Run(context.Background(), twin, explore.Options{Workers: 1, DepthMax: m.Check.Steps + 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -60,7 +60,7 @@ func TestWorldsShowMutants(t *testing.T) {
 
 func mutantWorld(t *testing.T, m protocols.Mutant, name string) *nodes.Model {
 	t.Helper()
-	protocol, err := catalog.All().Lookup(m.Checked())
+	protocol, err := catalog.All().Lookup(m.CheckedProtocol())
 	if err != nil {
 		t.Fatal(err)
 	}

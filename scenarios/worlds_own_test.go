@@ -16,22 +16,23 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/display"
 	"quorumlab/sim"
 )
 
 // Safety is a watcher such as Raft's for its elections, its log and its state machines: in
 // one place there is one thing.
 type Safety struct {
-	Known map[uint64]protocols.Said
+	Known map[uint64]protocols.NoteEvent
 	Never string // what nobody may say, "" for nothing
 }
 
-// Hear implements protocols.Watcher.
-func (w *Safety) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	before, known := w.Known[said.Slot]
 	switch {
 	case said.Text == w.Never:
-		return true, fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, protocols.SlotText(said.Slot), said.Step)
+		return true, fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.SlotText(said.Slot), said.Step)
 	case !known:
 		w.Known[said.Slot] = said
 	case before.Text != said.Text:
@@ -47,10 +48,10 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, never := range []string{"", protocols.Commit} {
-		p.Invariants = append(p.Invariants, protocols.Invariant{
-			Name: "never " + never, Sentence: "In one place there is one thing.", Notes: []protocols.NoteKind{protocols.Decided},
-			Watch: func() protocols.Watcher { return &Safety{map[uint64]protocols.Said{}, never} },
+	for _, never := range []string{"", noteWatcher.Commit} {
+		p.Lab_Invariants = append(p.Lab_Invariants, protocols.Invariant{
+			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{noteWatcher.Decided},
+			NewWatcher: func() protocols.Watcher { return &Safety{map[uint64]protocols.NoteEvent{}, never} },
 		})
 	}
 	codec, err := codec.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), []any{&Safety{}})...)

@@ -104,10 +104,10 @@ func TestWorldsAreTheSimulators(t *testing.T) {
 			"nodes": "3", "clients": "2", "operations": "2", "timers": "15", "crashes": "3", "losses": "2", "edits": "2", "expirations": "2", "cuts": "3",
 			"ticks": "15", "skew": "30%",
 		}
-		if protocol.Reconfigures {
+		if protocol.SupportsReconfigure {
 			set["members"], set["changes"] = "2", "3"
 		}
-		if protocol.Machine != nil { // two of the nodes are applications
+		if protocol.NewMachine != nil { // two of the nodes are applications
 			set["nodes"] = "5"
 		}
 		budgets := []string{"drops", "duplicates"}

@@ -163,12 +163,12 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 		}
 		message, err := s.Codec.FromNewer(e.Message)
 		if err != nil {
-			panic(protocols.Breach("an older version cannot read a message with one more field: " + err.Error()))
+			panic(protocols.ContractError("an older version cannot read a message with one more field: " + err.Error()))
 		}
 		newer = append(newer, protocols.Send{To: e.To, Message: message})
 		switch event.(type) {
 		case protocols.Recovered, protocols.TimerFired:
-			newer = append(newer, protocols.Send{To: e.To, Message: protocols.Unexpected{}})
+			newer = append(newer, protocols.Send{To: e.To, Message: protocols.UnknownMessage{}})
 		}
 	}
 	return newer
@@ -176,7 +176,7 @@ func (s *Setup) FromNewer(event protocols.Event, effects protocols.Effects) (new
 
 // send puts a message on its link.
 func (w *World) send(from protocols.NodeID, e protocols.Send, step *Step) {
-	if why := e.Misdirected(from, len(w.Nodes)); why != "" {
+	if why := e.CheckAddress(from, len(w.Nodes)); why != "" {
 		panic(why)
 	}
 	sent := w.Network.Send(from, e.To, e.Message, w.Now)

@@ -83,7 +83,7 @@ func TestPanicOfANodeNamesTheStep(t *testing.T) {
 
 func TestPanicOverADiskNamesTheNode(t *testing.T) {
 	s := newScene(t, 2, protocols.Stream)
-	s.do(0, 2, protocols.Persist{Writes: []protocols.Write{protocols.CutTail{From: 7}}})
+	s.do(0, 2, protocols.Persist{Writes: []protocols.Write{protocols.Truncate{From: 7}}})
 	s.boot()
 	_, err := s.RunUntil(time.Second, nil)
 	if f := failure(t, err); f.Node != "n2" || f.What != "protocols: CutTail outside the log" {

@@ -16,7 +16,7 @@ func Types() []any {
 		protocols.Requested{},
 		protocols.Persisted{},
 		protocols.Disconnected{},
-		protocols.Unexpected{},
+		protocols.UnknownMessage{},
 		protocols.Reconfigure{},
 		[]protocols.NodeID(nil), // members, in a note
 		protocols.Send{},
@@ -27,7 +27,7 @@ func Types() []any {
 		protocols.Note{},
 		protocols.Append{},
 		protocols.SetMeta{},
-		protocols.CutTail{},
+		protocols.Truncate{},
 		protocols.SaveSnapshot{},
 	}
 }

@@ -21,7 +21,7 @@ var disks = struct {
 		protocols.Append{Record: "a"},
 		protocols.Append{Record: "b"},
 		protocols.SetMeta{Meta: "m"},
-		protocols.CutTail{From: 2},
+		protocols.Truncate{From: 2},
 		protocols.Append{Record: "c"},
 		protocols.SaveSnapshot{Snapshot: "s"},
 		protocols.SaveSnapshot{Snapshot: "t", Before: 2},
@@ -143,7 +143,7 @@ func TestCutRemovesWhatIsDamagedThere(t *testing.T) {
 		return d
 	}
 	tail, head := build(), build()
-	tail.Pending = []protocols.Persist{{Writes: []protocols.Write{protocols.CutTail{From: 4}}}}
+	tail.Pending = []protocols.Persist{{Writes: []protocols.Write{protocols.Truncate{From: 4}}}}
 	head.Pending = []protocols.Persist{{Writes: []protocols.Write{protocols.SaveSnapshot{Before: 5}}}}
 	tail.Crash(1, true)
 	head.Crash(1, true)

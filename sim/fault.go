@@ -94,7 +94,7 @@ const (
 	// it has its own disk back, or another one.
 	ExchangeDisks FaultKind = "disks-exchanged"
 	// EditConfig gives Node the configuration that Edit describes, from its next boot on. It does not
-	// boot with one that is invalid or has other terms (protocols.Protocol.Terms).
+	// boot with one that is invalid or has other terms (protocols.Protocol.FixedSettings).
 	EditConfig FaultKind = "edit"
 )
 

@@ -163,13 +163,13 @@ func TestRottenMetaAndSnapshot(t *testing.T) {
 		d.Complete()
 	}
 	store(protocols.SetMeta{Meta: "m"}, protocols.SaveSnapshot{Snapshot: "s"})
-	if image := d.Image(); image.Unreadable() != "" || image.Meta != "m" || image.Snapshot != "s" {
+	if image := d.Image(); image.DescribeDamage() != "" || image.Meta != "m" || image.Snapshot != "s" {
 		t.Errorf("%+v", image)
 	}
 	if !d.RotMeta() || d.RotMeta() {
 		t.Error("the metadata does not rot, or twice")
 	}
-	if image := d.Image(); !image.MetaDamaged || image.Meta != nil || image.Unreadable() != "the metadata is damaged" {
+	if image := d.Image(); !image.MetaDamaged || image.Meta != nil || image.DescribeDamage() != "the metadata is damaged" {
 		t.Errorf("%+v", image)
 	}
 	store(protocols.SetMeta{Meta: "n"})
@@ -179,7 +179,7 @@ func TestRottenMetaAndSnapshot(t *testing.T) {
 	if !d.RotSnapshot() || d.RotSnapshot() {
 		t.Error("the snapshot does not rot, or twice")
 	}
-	if image := d.Image(); !image.SnapshotDamaged || image.Snapshot != nil || image.Unreadable() != "the snapshot is damaged" {
+	if image := d.Image(); !image.SnapshotDamaged || image.Snapshot != nil || image.DescribeDamage() != "the snapshot is damaged" {
 		t.Errorf("%+v", image)
 	}
 	store(protocols.SaveSnapshot{Snapshot: "t"})

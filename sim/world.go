@@ -27,7 +27,7 @@ type Setup struct {
 	Machine func() protocols.StateMachine
 	// Wrap, if not nil, wraps every node that is made (a mutant).
 	Wrap func(protocols.Node) protocols.Node
-	// Trusting gives nodes whatever their edited configurations say (protocols.Mutant.Trusting).
+	// Trusting gives nodes whatever their edited configurations say (protocols.Mutant.SkipConfigCheck).
 	Trusting bool
 	// Links overrides the protocol's kind of link, if not "".
 	Links protocols.LinkKind
@@ -39,7 +39,7 @@ type Setup struct {
 
 // Servers returns how many of the nodes, the first ones, use none of the others. Only these can be
 // members.
-func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Users }
+func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab_Applications }
 
 // State is the whole simulated system as exported plain data.
 type State struct {
@@ -127,7 +127,7 @@ func (s *Setup) NewNode(id protocols.NodeID, edit Edit) (protocols.Node, error) 
 		maps.Copy(config.Parameters, s.Parameters)
 		maps.Copy(config.Parameters, edit.Parameters)
 	}
-	own, began := s.Protocol.Terms(config.Tick, config.Parameters), s.Protocol.Terms(s.Tick, s.Parameters)
+	own, began := s.Protocol.FixedSettings(config.Tick, config.Parameters), s.Protocol.FixedSettings(s.Tick, s.Parameters)
 	switch {
 	case s.Trusting && edit.Peers != nil:
 		config.Members = slices.Clone(edit.Peers)

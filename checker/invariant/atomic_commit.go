@@ -7,6 +7,9 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -44,7 +47,7 @@ func (r *oneFate) decided(s *Set, t *undertaking, d fate, first bool) {
 type unanimous struct{ rule }
 
 func (r *unanimous) decided(s *Set, t *undertaking, d fate, first bool) {
-	if !first || d.text != protocols.Commit || !r.open() {
+	if !first || d.text != notes.Commit || !r.open() {
 		return
 	}
 	if !t.begun {
@@ -53,7 +56,7 @@ func (r *unanimous) decided(s *Set, t *undertaking, d fate, first bool) {
 	}
 	for _, node := range t.participants {
 		b := t.vote(node)
-		if b != nil && b.text != protocols.VoteNo {
+		if b != nil && b.text != notes.VoteNo {
 			continue
 		}
 		had := "had not voted"
@@ -75,11 +78,11 @@ func (r *nontrivial) decided(s *Set, t *undertaking, d fate, first bool) {
 		return
 	}
 	for _, node := range t.participants {
-		if b := t.vote(node); b == nil || b.text == protocols.VoteNo {
+		if b := t.vote(node); b == nil || b.text == notes.VoteNo {
 			return
 		}
 	}
-	if r.open() && d.text == protocols.Abort {
+	if r.open() && d.text == notes.Abort {
 		r.violate(s, fmt.Sprintf("%s decided to abort transaction %s although all participants (%s) had voted YES, and nothing was wrong",
 			s.name(d.node), transactionName(t), strings.Join(s.names(t.participants), ", ")))
 	}
@@ -92,8 +95,8 @@ const settleTicks = 50
 // settle is the time a protocol is allowed, given its parameters.
 func settle(setup *sim.Setup) time.Duration {
 	ticks := settleTicks
-	if setup.Protocol.Settles != nil {
-		ticks = max(ticks, setup.Protocol.Settles(setup.Parameters))
+	if setup.Protocol.Lab_SettleTicks != nil {
+		ticks = max(ticks, setup.Protocol.Lab_SettleTicks(setup.Parameters))
 	}
 	return time.Duration(ticks) * setup.Tick
 }
@@ -120,7 +123,7 @@ func (r *resolved) closed(s *Set) verdict.Verdict {
 		for i := range t.votes {
 			b := &t.votes[i]
 			switch {
-			case b.text != protocols.VoteYes:
+			case b.text != notes.VoteYes:
 			case b.over:
 				f.Exercised++
 			case settled:
@@ -176,8 +179,8 @@ type conservation struct {
 }
 
 func (r *conservation) begins(command protocols.Command) {
-	c, ok := command.(protocols.Conserving)
-	r.over = r.over || !ok || !c.Conserves()
+	c, ok := command.(commit.BalancePreserving)
+	r.over = r.over || !ok || !c.PreservesBalance()
 }
 
 func (r *conservation) lived(s *Set, node protocols.NodeID) {
@@ -240,7 +243,7 @@ func (r *conservation) closed(s *Set) verdict.Verdict {
 // transactionName formats a transaction number: its coordinator and its sequence number
 // there.
 func transactionName(t *undertaking) string {
-	return protocols.SlotText(t.number)
+	return display.SlotText(t.number)
 }
 
 // names returns the names of nodes.

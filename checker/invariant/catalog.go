@@ -296,9 +296,9 @@ func All(some ...protocols.Protocol) []Description {
 		all = append(all, Description{e.name, e.sentence, e.source})
 	}
 	for _, p := range some {
-		for _, i := range p.Invariants {
-			own := Description{i.Name, i.Sentence, i.Source}
-			if i.Watch != nil && !slices.Contains(all, own) {
+		for _, i := range p.Lab_Invariants {
+			own := Description{i.Name, i.Statement, i.Source}
+			if i.NewWatcher != nil && !slices.Contains(all, own) {
 				all = append(all, own)
 			}
 		}
@@ -307,7 +307,7 @@ func All(some ...protocols.Protocol) []Description {
 }
 
 func lookup(i protocols.Invariant) (entry, error) {
-	if i.Watch != nil {
+	if i.NewWatcher != nil {
 		return ownEntry(i), nil
 	}
 	var names []string

@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 func asked(client protocols.ClientID, number uint64) protocols.Requested {
@@ -34,7 +35,7 @@ type record struct {
 
 func (r record) Origin() (protocols.ClientID, uint64) { return r.Client, r.Request }
 
-func (r record) Carries() protocols.Command { return r.Command }
+func (r record) ClientCommand() protocols.Command { return r.Command }
 
 // sound is a run in which every invariant is put to the test and holds: two
 // epochs, a crash, a state taken over, and a transaction that is never
@@ -344,7 +345,7 @@ func TestDurabilityAsksLeadersOfLaterTermsOnly(t *testing.T) {
 		t.Errorf("a leader of a later term was not asked: %+v", f)
 	}
 	// One that is not established yet has it chosen, and answers.
-	acts = []act{casts(1, r), tells(1, protocols.Chosen, 5, 1, "x"), delivers(1, r), told(1, 1, command{"x"}), leads(2, 4)}
+	acts = []act{casts(1, r), tells(1, notes.Chosen, 5, 1, "x"), delivers(1, r), told(1, 1, command{"x"}), leads(2, 4)}
 	if f := judge(t, acts)["durability"]; f.Status != verdict.Holds {
 		t.Errorf("a leader of a lower term than that of the answer was asked: %+v", f)
 	}
@@ -391,17 +392,17 @@ func TestUnknownPlace(t *testing.T) {
 }
 
 func TestNames(t *testing.T) {
-	if _, err := invariant.NewSet(protocols.Shared("prefix", "local-primary-ordre")...); err == nil ||
+	if _, err := invariant.NewSet(protocols.StandardInvariants("prefix", "local-primary-ordre")...); err == nil ||
 		err.Error() != `no invariant "local-primary-ordre"; did you mean "local-primary-order"?` {
 		t.Error(err)
 	}
-	if _, err := invariant.NewSet(protocols.Shared("?")...); err == nil || !strings.Contains(err.Error(), "there are: zab-integrity, zab-total-order, ") {
+	if _, err := invariant.NewSet(protocols.StandardInvariants("?")...); err == nil || !strings.Contains(err.Error(), "there are: zab-integrity, zab-total-order, ") {
 		t.Error(err)
 	}
-	if _, err := invariant.NewSet(protocols.Shared("integrity")...); err == nil || !strings.HasSuffix(err.Error(), `did you mean "zab-integrity"?`) {
+	if _, err := invariant.NewSet(protocols.StandardInvariants("integrity")...); err == nil || !strings.HasSuffix(err.Error(), `did you mean "zab-integrity"?`) {
 		t.Error(err)
 	}
-	one, err := invariant.NewSet(protocols.Shared("prefix")...)
+	one, err := invariant.NewSet(protocols.StandardInvariants("prefix")...)
 	if err != nil || one.Findings()[0] != (verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
 		t.Error(one, err)
 	}

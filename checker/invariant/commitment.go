@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -152,15 +154,15 @@ func (c *commitment) troubled(step *sim.Step) (time.Duration, bool) {
 func (c *commitment) note(s *Set, note *protocols.Note) {
 	c.concerned = c.concerned || note.Kind != protocols.Halted
 	switch note.Kind {
-	case protocols.Begun:
+	case notes.TxnStarted:
 		t := c.transaction(note.Slot)
-		if u, ok := note.Value.(protocols.Undertaking); ok && !t.begun {
+		if u, ok := note.Value.(notes.TxnInfo); ok && !t.begun {
 			t.begun, t.participants, t.at = true, u.Participants, s.step.Time
 			t.votes, t.fates = slices.Grow(t.votes, len(t.participants)), slices.Grow(t.fates, len(t.participants))
 		}
-	case protocols.Voted:
+	case notes.Voted:
 		c.voted(s, c.transaction(note.Slot), note.Text)
-	case protocols.Decided:
+	case notes.Decided:
 		c.decided(s, c.transaction(note.Slot), note.Text)
 	case protocols.Halted:
 		c.halted[s.step.Node] = true
@@ -206,7 +208,7 @@ func (s *Set) Promises() (promises []Promise) {
 	}
 	for _, t := range s.commitment.transactions {
 		for _, b := range t.votes {
-			if b.text == protocols.VoteYes {
+			if b.text == notes.VoteYes {
 				promises = append(promises, b.promise(t))
 			}
 		}
@@ -230,16 +232,16 @@ func (s *Set) Committed() (numbers []uint64) {
 }
 
 func (t *undertaking) committed() bool {
-	return slices.ContainsFunc(t.fates, func(d fate) bool { return d.text == protocols.Commit })
+	return slices.ContainsFunc(t.fates, func(d fate) bool { return d.text == notes.Commit })
 }
 
 // doubtful tells whether a participant has voted YES and not decided.
-func (b *ballot) doubtful() bool { return b.text == protocols.VoteYes && !b.over }
+func (b *ballot) doubtful() bool { return b.text == notes.VoteYes && !b.over }
 
 func (c *commitment) voted(s *Set, t *undertaking, text string) {
 	node := s.step.Node
 	if b := t.vote(node); b != nil {
-		if b.text != protocols.VoteNo || text == protocols.VoteNo {
+		if b.text != notes.VoteNo || text == notes.VoteNo {
 			return // it repeats itself
 		}
 		// Its NO was forgotten in a crash, or never arrived: it binds nobody.
@@ -274,8 +276,8 @@ func (c *commitment) decided(s *Set, t *undertaking, text string) {
 }
 
 // participant returns a running node's resources, or nil if it is not a participant.
-func participant(v View, node protocols.NodeID) protocols.Resource {
-	if p, ok := protocols.As[protocols.Participant](v.Node(node)); ok {
+func participant(v View, node protocols.NodeID) commit.Resource {
+	if p, ok := protocols.As[commit.Participant](v.Node(node)); ok {
 		return p.Resource()
 	}
 	return nil

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -21,10 +22,10 @@ type vault struct {
 	pending map[uint64]int64
 }
 
-func (v *vault) Resource() protocols.Resource { return v }
-func (v *vault) Locked(t uint64) int          { return v.locks[t] }
-func (v *vault) Balance() int64               { return v.balance }
-func (v *vault) Pending(t uint64) int64       { return v.pending[t] }
+func (v *vault) Resource() commitText.Resource { return v }
+func (v *vault) Locked(t uint64) int           { return v.locks[t] }
+func (v *vault) Balance() int64                { return v.balance }
+func (v *vault) Pending(t uint64) int64        { return v.pending[t] }
 
 // at lets an act change a node's vault, which runs then.
 func at(node protocols.NodeID, a act, change func(v *vault)) act {
@@ -49,23 +50,23 @@ func opens(node protocols.NodeID) act { return at(node, boots(node), func(*vault
 // alone lets a participant decide by itself, damage lets a node say that it was wrong.
 func alone(node protocols.NodeID, number uint64, text string) act {
 	a := decides(node, number, text)
-	a.effects = slices.Insert(a.effects, 0, protocols.Effect(protocols.Note{Kind: protocols.Heuristic, Slot: number, Text: text}))
+	a.effects = slices.Insert(a.effects, 0, protocols.Effect(protocols.Note{Kind: notes.Heuristic, Slot: number, Text: text}))
 	return a
 }
 
 func damage(node protocols.NodeID, number uint64, text string) act {
-	return does(node, protocols.Note{Kind: protocols.Damage, Slot: number, Text: text})
+	return does(node, protocols.Note{Kind: notes.HeuristicDamage, Slot: number, Text: text})
 }
 
 func undertakes(node protocols.NodeID, number uint64, participants ...protocols.NodeID) act {
 	return does(node, protocols.Note{
-		Kind: protocols.Begun, Slot: number, Value: protocols.Undertaking{Client: 1, Request: 1, Participants: participants},
+		Kind: notes.TxnStarted, Slot: number, Value: notes.TxnInfo{Client: 1, Request: 1, Participants: participants},
 	})
 }
 
 // votes lets a participant vote, with that many locks, for an amount.
 func votes(node protocols.NodeID, number uint64, vote string, locks int, amount int64) act {
-	a := does(node, protocols.Note{Kind: protocols.Voted, Slot: number, Text: vote})
+	a := does(node, protocols.Note{Kind: notes.Voted, Slot: number, Text: vote})
 	a.event = protocols.Persisted{}
 	return at(node, a, func(v *vault) {
 		if locks > 0 {
@@ -78,7 +79,7 @@ func votes(node protocols.NodeID, number uint64, vote string, locks int, amount 
 func decides(node protocols.NodeID, number uint64, decision string) act {
 	a := knows(node, number, decision)
 	return at(node, a, func(v *vault) {
-		if decision == protocols.Commit {
+		if decision == notes.Commit {
 			v.balance += v.pending[number]
 		}
 		delete(v.locks, number)
@@ -88,7 +89,7 @@ func decides(node protocols.NodeID, number uint64, decision string) act {
 
 // knows lets a coordinator decide.
 func knows(node protocols.NodeID, number uint64, decision string) act {
-	a := does(node, protocols.Note{Kind: protocols.Decided, Slot: number, Text: decision})
+	a := does(node, protocols.Note{Kind: notes.Decided, Slot: number, Text: decision})
 	a.event = protocols.Received{}
 	return a
 }
@@ -115,12 +116,12 @@ func asks(c protocols.Command) act {
 // moving is a command that conserves the sum.
 type moving struct{}
 
-func (moving) Conserves() bool { return true }
+func (moving) PreservesBalance() bool { return true }
 
 const (
-	yes, no, reads = protocols.VoteYes, protocols.VoteNo, protocols.VoteReadOnly
-	commit, abort  = protocols.Commit, protocols.Abort
-	tx1            = 1<<48 | 1
+	yes, no, reads    = notes.VoteYes, notes.VoteNo, notes.VoteReadOnly
+	commitText, abort = notes.Commit, notes.Abort
+	tx1               = 1<<48 | 1
 )
 
 // transfer is a transaction that n1 coordinates and takes part in, with n2.
@@ -135,13 +136,13 @@ func transfer() []act {
 // to the test and holds.
 func soundCommitment() []act {
 	return append(
-		transfer(), knows(1, tx1, commit), decides(1, tx1, commit), falls(2), at(2, boots(2), func(*vault) {}), decides(2, tx1, commit),
+		transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText), falls(2), at(2, boots(2), func(*vault) {}), decides(2, tx1, commitText),
 		undertakes(2, 7, 1, 3), votes(1, 7, reads, 0, 0), votes(3, 7, no, 0, 0), decides(2, 7, abort),
 		undertakes(3, 8, 2, 3), votes(3, 8, yes, 1, 3), timesOut(3, 8), votes(2, 8, yes, 1, -3), knows(3, 8, abort), decides(3, 8, abort),
 		decides(2, 8, abort),
 		// A NO that was never heard may become a YES.
-		undertakes(3, 6, 1, 3), votes(1, 6, yes, 1, 0), votes(3, 6, no, 0, 0), votes(3, 6, yes, 1, 0), knows(3, 6, commit), decides(3, 6, commit),
-		alone(1, 6, commit), later(5000),
+		undertakes(3, 6, 1, 3), votes(1, 6, yes, 1, 0), votes(3, 6, no, 0, 0), votes(3, 6, yes, 1, 0), knows(3, 6, commitText), decides(3, 6, commitText),
+		alone(1, 6, commitText), later(5000),
 	)
 }
 
@@ -150,35 +151,35 @@ func brokenCommitments() []brokenRun {
 	return []brokenRun{
 		{
 			"two fates",
-			append(transfer(), knows(1, tx1, commit), falls(1), decides(2, tx1, abort)),
+			append(transfer(), knows(1, tx1, commitText), falls(1), decides(2, tx1, abort)),
 			[]string{"ac1", "conservation"},
 			10,
 			"n2 decided to abort transaction 1.1, which n1 had decided to commit at step 8",
 		},
 		{
 			"a node that changes its mind",
-			append(transfer(), falls(2), at(2, boots(2), func(*vault) {}), decides(2, tx1, abort), decides(2, tx1, commit)),
+			append(transfer(), falls(2), at(2, boots(2), func(*vault) {}), decides(2, tx1, abort), decides(2, tx1, commitText)),
 			[]string{"ac2", "ac1", "conservation"},
 			11,
 			"n2 decided to commit transaction 1.1, which it had decided to abort at step 10",
 		},
 		{
 			"committed before all have voted",
-			[]act{undertakes(1, tx1, 1, 2), votes(1, tx1, yes, 1, 0), knows(1, tx1, commit), votes(2, tx1, yes, 1, 0)},
+			[]act{undertakes(1, tx1, 1, 2), votes(1, tx1, yes, 1, 0), knows(1, tx1, commitText), votes(2, tx1, yes, 1, 0)},
 			[]string{"ac3"},
 			3,
 			"n1 decided to commit transaction 1.1, for which n2 had not voted",
 		},
 		{
 			"committed against a NO",
-			[]act{undertakes(1, 9, 1, 2), votes(1, 9, yes, 1, 0), votes(2, 9, no, 0, 0), knows(1, 9, commit)},
+			[]act{undertakes(1, 9, 1, 2), votes(1, 9, yes, 1, 0), votes(2, 9, no, 0, 0), knows(1, 9, commitText)},
 			[]string{"ac3"},
 			4,
 			"n1 decided to commit transaction 9, for which n2 had voted NO at step 3",
 		},
 		{
 			"committed out of nowhere",
-			[]act{knows(1, tx1, commit)},
+			[]act{knows(1, tx1, commitText)},
 			[]string{"ac3"},
 			1,
 			"n1 decided to commit transaction 1.1, which nobody had begun",
@@ -192,7 +193,7 @@ func brokenCommitments() []brokenRun {
 		},
 		{
 			"in doubt for ever",
-			append(transfer(), knows(1, tx1, commit), decides(1, tx1, commit), falls(3), opens(3), later(5000)),
+			append(transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText), falls(3), opens(3), later(5000)),
 			[]string{"ac5"},
 			12,
 			"n2 voted YES to transaction 1.1 at step 7 and has not decided by 5s, though the last fault was over at 11ms",
@@ -209,14 +210,14 @@ func brokenCommitments() []brokenRun {
 		},
 		{
 			"damage that nobody speaks of",
-			append(transfer(), knows(1, tx1, commit), decides(1, tx1, commit), alone(2, tx1, abort), later(5000)),
+			append(transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText), alone(2, tx1, abort), later(5000)),
 			[]string{"heuristic-damage", "ac1", "conservation"},
 			11,
 			"n2 decided to abort transaction 1.1 by itself at step 10, which was decided to commit, and has not said so by 5s",
 		},
 		{
 			"damage where there is none",
-			append(transfer(), knows(1, tx1, commit), decides(1, tx1, commit), alone(2, tx1, commit), damage(2, tx1, abort)),
+			append(transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText), alone(2, tx1, commitText), damage(2, tx1, abort)),
 			[]string{"heuristic-damage"},
 			11,
 			"n2 says that transaction 1.1 was decided to abort, which others had decided to commit",
@@ -230,14 +231,14 @@ func brokenCommitments() []brokenRun {
 		},
 		{
 			"money made",
-			append(transfer(), knows(1, tx1, commit), decides(2, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 })),
+			append(transfer(), knows(1, tx1, commitText), decides(2, tx1, commitText), at(1, decides(1, tx1, commitText), func(v *vault) { v.balance += 5 })),
 			[]string{"conservation"},
 			10,
 			"the balances add up to 305, but they added up to 300 at the start",
 		},
 		{
 			"money made, where one node holds no accounts",
-			append(slices.Delete(transfer(), 2, 3), knows(1, tx1, commit), decides(2, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 })),
+			append(slices.Delete(transfer(), 2, 3), knows(1, tx1, commitText), decides(2, tx1, commitText), at(1, decides(1, tx1, commitText), func(v *vault) { v.balance += 5 })),
 			[]string{"conservation"},
 			9,
 			"the balances add up to 205, but they added up to 200 at the start",
@@ -248,10 +249,10 @@ func brokenCommitments() []brokenRun {
 // Who decides by itself and wrongly, and says so, is as it should be; and so is who
 // decides rightly, and who cannot know yet.
 func TestReportedDamageHolds(t *testing.T) {
-	alike := append(transfer(), knows(1, tx1, commit), decides(1, tx1, commit))
+	alike := append(transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText))
 	for name, acts := range map[string][]act{
-		"reported":       append(slices.Clone(alike), alone(2, tx1, abort), damage(2, tx1, commit), damage(1, tx1, commit), later(5000)),
-		"right":          append(slices.Clone(alike), alone(2, tx1, commit), later(5000)),
+		"reported":       append(slices.Clone(alike), alone(2, tx1, abort), damage(2, tx1, commitText), damage(1, tx1, commitText), later(5000)),
+		"right":          append(slices.Clone(alike), alone(2, tx1, commitText), later(5000)),
 		"still too soon": append(slices.Clone(alike), alone(2, tx1, abort), later(40)),
 	} {
 		want := map[string]uint64{"reported": 2, "right": 2}[name]
@@ -264,7 +265,7 @@ func TestReportedDamageHolds(t *testing.T) {
 // Nothing is demanded that cannot be: while a node is down, soon after a fault,
 // of a node that has halted.
 func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
-	stuck := append(transfer(), knows(1, tx1, commit), decides(1, tx1, commit), falls(3))
+	stuck := append(transfer(), knows(1, tx1, commitText), decides(1, tx1, commitText), falls(3))
 	halts := does(3, protocols.Note{Kind: protocols.Halted, Text: "damaged"})
 	cut := act{prepare: func(w *sim.World) {
 		if err := w.Network.Cut("p", network.Isolate(3, 2)); err != nil {
@@ -272,7 +273,7 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		}
 	}}
 	patient := act{prepare: func(w *sim.World) {
-		w.Setup().Protocol.Settles = func(map[string]string) int { return 100_000 }
+		w.Setup().Protocol.Lab_SettleTicks = func(map[string]string) int { return 100_000 }
 	}}
 	for name, acts := range map[string][]act{
 		"a node is down":    append(slices.Clone(stuck), later(5000)),
@@ -306,7 +307,7 @@ func TestReasonsToAbort(t *testing.T) {
 
 // Where clients do more than move amounts about, sums say nothing.
 func TestConservationOfTransfersOnly(t *testing.T) {
-	acts := append(transfer(), asks(command{"x"}), knows(1, tx1, commit), at(1, decides(1, tx1, commit), func(v *vault) { v.balance += 5 }))
+	acts := append(transfer(), asks(command{"x"}), knows(1, tx1, commitText), at(1, decides(1, tx1, commitText), func(v *vault) { v.balance += 5 }))
 	if f := judge(t, acts)["conservation"]; f.Status != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
@@ -358,7 +359,7 @@ func (g *transfers) decide() {
 	number := uint64(coordinator)<<48 | g.number
 	other := coordinator%3 + 1
 	g.acts = append(g.acts, undertakes(coordinator, number, coordinator, other), votes(coordinator, number, yes, 1, -1))
-	vote, text := yes, commit
+	vote, text := yes, commitText
 	if rapid.IntRange(0, 3).Draw(g.t, "votes no") == 0 {
 		vote, text = no, abort
 		g.acts = append(g.acts, votes(other, number, vote, 0, 0))
@@ -389,10 +390,10 @@ type transferCorruption struct {
 }
 
 func other(text string) string {
-	if text == commit {
+	if text == commitText {
 		return abort
 	}
-	return commit
+	return commitText
 }
 
 func transferCorruptions() []transferCorruption {
@@ -411,16 +412,16 @@ func transferCorruptions() []transferCorruption {
 		{"another node decides otherwise", "ac1", ofDone(func(d pendingFate) act { return decides(d.node%3+1, d.number, other(d.text)) })},
 		{"a node decides otherwise later", "ac2", ofDone(func(d pendingFate) act { return decides(d.node, d.number, other(d.text)) })},
 		{"commit with a vote that is missing", "ac3", func(_ *rapid.T, g *transfers) ([]act, bool) {
-			return append(g.acts, undertakes(1, 1<<48|9999, 1, 2), votes(1, 1<<48|9999, yes, 1, 0), knows(1, 1<<48|9999, commit)), true
+			return append(g.acts, undertakes(1, 1<<48|9999, 1, 2), votes(1, 1<<48|9999, yes, 1, 0), knows(1, 1<<48|9999, commitText)), true
 		}},
 		{"abort for no reason", "ac4", func(_ *rapid.T, g *transfers) ([]act, bool) {
 			return fresh(g, decides(1, 1<<48|9999, abort)), true
 		}},
 		{"a participant is never told", "ac5", func(_ *rapid.T, g *transfers) ([]act, bool) {
-			return fresh(g, decides(1, 1<<48|9999, commit)), true
+			return fresh(g, decides(1, 1<<48|9999, commitText)), true
 		}},
 		{"damage is done in silence", "heuristic-damage", func(_ *rapid.T, g *transfers) ([]act, bool) {
-			return fresh(g, knows(1, 1<<48|9999, commit), alone(2, 1<<48|9999, abort)), true
+			return fresh(g, knows(1, 1<<48|9999, commitText), alone(2, 1<<48|9999, abort)), true
 		}},
 		{"there is no damage", "heuristic-damage", ofDone(func(d pendingFate) act { return damage(d.node, d.number, d.text) })},
 		{"locks are lost", "in-doubt-locks", func(_ *rapid.T, g *transfers) ([]act, bool) {

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // lockHolder is a lock's owner: a session or the node itself.
@@ -28,9 +29,9 @@ func (r *exclusion) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 	held, taken := r.holders[note.Text]
 	same := taken && held.node == own.node && held.session == own.session
 	switch {
-	case note.Kind == protocols.Released && same:
+	case note.Kind == notes.LockReleased && same:
 		delete(r.holders, note.Text)
-	case note.Kind != protocols.Acquired || !r.open():
+	case note.Kind != notes.LockAcquired || !r.open():
 	case taken && !same:
 		r.violate(s, fmt.Sprintf("there are two holders: %s acquired %s, which %s has held since step %d",
 			s.holderName(own), called("lock", note.Text), s.holderName(held), held.step))
@@ -83,7 +84,7 @@ type fencing struct {
 }
 
 func (r *fencing) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind == protocols.Acquired && note.Term != 0 && r.open() {
+	if note.Kind == notes.LockAcquired && note.Term != 0 && r.open() {
 		own, token := lockHolder{node, note.Slot, s.step.Number}, grant{note.Text, note.Term}
 		held, known := r.granted[token]
 		if !known {
@@ -93,7 +94,7 @@ func (r *fencing) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 				s.holderName(own), called("lock", note.Text), note.Term, s.holderName(held), held.step))
 		}
 	}
-	if note.Kind != protocols.Admitted || !r.open() {
+	if note.Kind != notes.TokenAccepted || !r.open() {
 		return
 	}
 	if before := r.highest[note.Text]; note.Term < before.token {
@@ -127,7 +128,7 @@ type jobs struct {
 }
 
 func (r *jobs) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != protocols.Due && note.Kind != protocols.Performed {
+	if note.Kind != notes.JobDue && note.Kind != notes.JobDone {
 		return
 	}
 	o := occasion{note.Text, note.Slot}
@@ -138,7 +139,7 @@ func (r *jobs) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 		r.all = append(r.all, owed{occasion: o, at: s.step.Time})
 	}
 	job := &r.all[at]
-	if note.Kind == protocols.Due {
+	if note.Kind == notes.JobDue {
 		job.due = true
 		return
 	}

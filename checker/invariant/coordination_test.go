@@ -8,27 +8,28 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
 func acquires(node protocols.NodeID, session, token uint64) act {
-	return does(node, protocols.Note{Kind: protocols.Acquired, Slot: session, Term: token, Text: "l"})
+	return does(node, protocols.Note{Kind: notes.LockAcquired, Slot: session, Term: token, Text: "l"})
 }
 
 func releases(node protocols.NodeID, session uint64) act {
-	return does(node, protocols.Note{Kind: protocols.Released, Slot: session, Text: "l"})
+	return does(node, protocols.Note{Kind: notes.LockReleased, Slot: session, Text: "l"})
 }
 
 func admits(node protocols.NodeID, token uint64) act {
-	return does(node, protocols.Note{Kind: protocols.Admitted, Term: token, Text: "r"})
+	return does(node, protocols.Note{Kind: notes.TokenAccepted, Term: token, Text: "r"})
 }
 
 func due(instant uint64) act {
-	return does(1, protocols.Note{Kind: protocols.Due, Slot: instant, Text: "backup"})
+	return does(1, protocols.Note{Kind: notes.JobDue, Slot: instant, Text: "backup"})
 }
 
 func performs(node protocols.NodeID, instant uint64) act {
-	return does(node, protocols.Note{Kind: protocols.Performed, Slot: instant, Text: "backup"})
+	return does(node, protocols.Note{Kind: notes.JobDone, Slot: instant, Text: "backup"})
 }
 
 // up lets all nodes run when an act is done.

@@ -9,10 +9,10 @@
 //   - the notes that nodes emit;
 //   - Recovered events: the node's volatile state is gone, and it delivers from the start
 //     again;
-//   - messages that implement protocols.Vow, and the disks of their senders;
+//   - messages that implement protocols.DurableClaim, and the disks of their senders;
 //   - the answers that clients received;
 //   - the state of nodes that are protocols.Replicas, at a few steps: it is compared with
-//     a replay of what was delivered (protocols.Carrier).
+//     a replay of what was delivered (protocols.CommandCarrier).
 //
 // [All] lists the invariants with their sentences and sources; [NewSet] makes a set of
 // some. An invariant belongs in its protocol's folder (protocols.Invariant) if no other
@@ -27,7 +27,7 @@
 // (Term), its number (Slot) and its Value. Equal numbers with different values are two
 // transactions. Delivered and Broadcast notes of one transaction must agree in all three;
 // in particular the Term of a Delivered note is that of the broadcast, not the node's
-// current epoch. A Value that is protocols.Originated represents a client's request.
+// current epoch. A Value that is protocols.ClientRequest represents a client's request.
 //
 // # All lives count
 //

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 )
 
 // durability: every request acknowledged to a client has been delivered by every leader
@@ -110,7 +112,7 @@ func (r *durability) changes(s *Set, command protocols.Command) bool {
 // decides records what was chosen: a Paxos leader may reply before it has processed all it
 // inherits and become established.
 func (r *durability) decides(_ *Set, _ protocols.NodeID, note *protocols.Note) {
-	if note.Kind == protocols.Chosen {
+	if note.Kind == notes.Chosen {
 		r.termMax = max(r.termMax, note.Term)
 	}
 }
@@ -146,7 +148,7 @@ func (r *durability) stepped(s *Set, _ protocols.NodeID) {
 
 // booted records that a node that had delivered something starts with an empty disk.
 func (r *durability) booted(s *Set, node protocols.NodeID, disk *protocols.Disk) {
-	if had := s.history.node(node).before; had.depth > 0 && disk.Blank() {
+	if had := s.history.node(node).before; had.depth > 0 && disk.IsEmpty() {
 		r.forgotten[node] = had
 	}
 }
@@ -166,5 +168,5 @@ func (r *durability) delivered(s *Set, leader reign, anew bool, i int) {
 		}
 	}
 	r.violate(s, fmt.Sprintf("%s was established as leader of epoch %s without %s, of which %s was told at step %d that it is done",
-		s.name(leader.node), protocols.TermText(leader.term), s.words(first), s.client(a.client), a.step))
+		s.name(leader.node), display.TermText(leader.term), s.words(first), s.client(a.client), a.step))
 }

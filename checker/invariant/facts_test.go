@@ -6,8 +6,8 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/invariant"
-	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/notes"
 )
 
 // factsOf returns what a set knows.
@@ -32,13 +32,13 @@ func judgeOf(t rapid.TB, acts []act) *invariant.Set {
 func TestFactsHaveNoOrder(t *testing.T) {
 	before := run([]act{boots(1), boots(2), boots(3)}, proposes(1, 0, 1, "x"), []act{casts(1, a), undertakes(1, tx1, 1, 2)})
 	one := []act{
-		leads(1, 1), leads(1, 2), delivers(1, a), restores(1, 0), tells(1, protocols.Promised, 2, 0, nil),
-		tells(1, protocols.Accepted, 0, 1, "x"), tells(1, protocols.Accepted, 1, 2, "y"), tells(1, protocols.Chosen, 0, 1, "x"),
+		leads(1, 1), leads(1, 2), delivers(1, a), restores(1, 0), tells(1, notes.Promised, 2, 0, nil),
+		tells(1, notes.Accepted, 0, 1, "x"), tells(1, notes.Accepted, 1, 2, "y"), tells(1, notes.Chosen, 0, 1, "x"),
 		votes(1, tx1, yes, 0, 0), decides(1, tx1, abort), acquires(1, 7, 1), admits(1, 3), performs(1, 1),
 	}
 	other := []act{
-		leads(2, 1), leads(2, 3), delivers(2, a), restores(2, 0), tells(2, protocols.Promised, 1, 0, nil),
-		tells(2, protocols.Accepted, 0, 1, "x"), tells(2, protocols.Accepted, 1, 2, "z"), tells(2, protocols.Chosen, 0, 1, "x"),
+		leads(2, 1), leads(2, 3), delivers(2, a), restores(2, 0), tells(2, notes.Promised, 1, 0, nil),
+		tells(2, notes.Accepted, 0, 1, "x"), tells(2, notes.Accepted, 1, 2, "z"), tells(2, notes.Chosen, 0, 1, "x"),
 		votes(2, tx1, no, 0, 0), decides(2, tx1, abort), admits(2, 3), performs(2, 2),
 	}
 	for i, first := range one {

@@ -14,11 +14,11 @@ type forceOrder struct{ rule }
 // sent checks one message. The step's own writes are not yet on the disk: an observer sees
 // the disk as it was when the node sent the message.
 func (r *forceOrder) sent(s *Set, send protocols.Send) {
-	vow, ok := send.Message.(protocols.Vow)
+	vow, ok := send.Message.(protocols.DurableClaim)
 	if !ok || !r.open() {
 		return
 	}
-	if missing := vow.Kept(s.view.Durable(s.step.Node)); missing != "" {
+	if missing := vow.CheckDurable(s.view.Durable(s.step.Node)); missing != "" {
 		r.violate(s, fmt.Sprintf("%s sent %s %T%+v, but %s",
 			s.name(s.step.Node), s.name(send.To), send.Message, send.Message, missing))
 	}

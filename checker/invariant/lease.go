@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 )
 
 // disjointLeases: the intervals of true time in which nodes may serve under a lease are
@@ -25,9 +27,9 @@ type holder struct {
 
 func (r *disjointLeases) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case protocols.Lapsed:
+	case notes.LeaseExpired:
 		r.drop(node)
-	case protocols.Leased:
+	case notes.LeaseAcquired:
 		until, ok := note.Value.(int64)
 		if !ok || !r.open() {
 			return
@@ -68,7 +70,7 @@ func (r *disjointLeases) compare(s *Set) {
 		}
 		if before != nil {
 			r.violate(s, fmt.Sprintf("%s (ballot %s, since step %d) and %s (ballot %s, since step %d) both hold the lease",
-				s.name(before.node), protocols.TermText(before.term), before.step, s.name(h.node), protocols.TermText(h.term), h.step))
+				s.name(before.node), display.TermText(before.term), before.step, s.name(h.node), display.TermText(h.term), h.step))
 			return
 		}
 		before = h

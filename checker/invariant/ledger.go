@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // ledger is what the acceptors of a run have reported: promises, votes and membership.
@@ -99,30 +100,30 @@ func (l *ledger) slot(number uint64) *decree {
 func (l *ledger) take(s *Set, node protocols.NodeID, note *protocols.Note) {
 	said := ballotValue{note.Term, note.Value}
 	switch note.Kind {
-	case protocols.Proposed:
+	case notes.Proposed:
 		if d := l.slot(note.Slot); !slices.ContainsFunc(d.proposals, func(p ballotValue) bool { return p.ballot == note.Term }) {
 			d.proposals = append(d.proposals, said)
 		}
-	case protocols.Accepted:
+	case notes.Accepted:
 		d, who := l.slot(note.Slot), acceptor{node, l.losses[node]}
 		if !slices.ContainsFunc(d.votes, func(v ballotVote) bool { return v.acceptor == who && v.ballot == note.Term }) {
 			d.votes = append(d.votes, ballotVote{said, who})
 		}
 		any := scope{who, 0}
 		l.highest[any] = max(l.highest[any], note.Term)
-	case protocols.Promised:
+	case notes.Promised:
 		l.apart = l.apart || note.Slot != 0
 		within := scope{acceptor{node, l.losses[node]}, note.Slot}
 		l.promises[promise{within.acceptor, note.Term, within.slot}] = true
 		l.highest[within] = max(l.highest[within], note.Term)
-	case protocols.Chosen:
+	case notes.Chosen:
 		l.chosenMax = max(l.chosenMax, note.Slot)
 		if d := l.slot(note.Slot); d.chosen == nil {
 			d.chosen = &choice{said, node, s.step.Number}
 		}
-	case protocols.Configured:
+	case protocols.MembershipChanged:
 		l.configure(s, node, note)
-	case protocols.Lost:
+	case protocols.VotesLost:
 		// What the lost acceptor promised and accepted still counts for the
 		// ballots that relied on it, and for nothing else.
 		if note.Value == nil { // else others have lost theirs

@@ -153,7 +153,7 @@ func TestSetAgreesWithOracle(t *testing.T) {
 	seen := map[string]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		o := newOracle()
-		set, err := invariant.NewSet(protocols.Shared(properties...)...)
+		set, err := invariant.NewSet(protocols.StandardInvariants(properties...)...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -19,12 +19,12 @@ type own struct {
 // ownEntry returns the invariant as if it were in the catalogue.
 func ownEntry(i protocols.Invariant) entry {
 	e := entry{
-		name: i.Name, sentence: i.Sentence, source: i.Source, about: about{owned},
-		make: func() invariant { return &own{about: i.Notes, watcher: i.Watch()} },
+		name: i.Name, sentence: i.Statement, source: i.Source, about: about{owned},
+		make: func() invariant { return &own{about: i.Notes, watcher: i.NewWatcher()} },
 	}
-	if _, waits := i.Watch().(protocols.Debtor); waits { // the commitment knows when all is well
+	if _, waits := i.NewWatcher().(protocols.LivenessWatcher); waits { // the commitment knows when all is well
 		e.about, e.needs = about{owned, transactions}, needs{Faults}
-		e.make = func() invariant { return &owing{own{about: i.Notes, watcher: i.Watch()}} }
+		e.make = func() invariant { return &owing{own{about: i.Notes, watcher: i.NewWatcher()}} }
 	}
 	if i.Timed {
 		e.needs = append(e.needs, Time)
@@ -38,7 +38,7 @@ func (r *own) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if !r.heeds(note.Kind) || r.finding.Status == verdict.Violated {
 		return
 	}
-	tested, violation := r.watcher.Hear(protocols.Said{
+	tested, violation := r.watcher.Observe(protocols.NoteEvent{
 		Note: *note, Node: node, Name: s.name(node), Step: s.step.Number, Time: s.step.Time,
 	})
 	if tested || violation != "" {
@@ -54,7 +54,7 @@ func (r *own) tell(f *facts) {
 	f.value(r.watcher)
 }
 
-// owing is a protocol-specific invariant whose watcher is a protocols.Debtor.
+// owing is a protocol-specific invariant whose watcher is a protocols.LivenessWatcher.
 type owing struct{ own }
 
 func (r *owing) tell(f *facts) {
@@ -66,7 +66,7 @@ func (r *owing) closed(s *Set) verdict.Verdict { return s.ask(r) }
 
 // owes implements debtor.
 func (r *owing) owes() (waits bool, missing string, since time.Duration) {
-	missing, since = r.watcher.(protocols.Debtor).Owes()
+	missing, since = r.watcher.(protocols.LivenessWatcher).Pending()
 	return r.finding.Exercised > 0 || missing != "", missing, since
 }
 

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 )
 
 // This file holds the invariants for decisions made by ballots: Paxos in all its forms
@@ -40,9 +42,9 @@ type singleChoice struct{ rule }
 
 func (r *singleChoice) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case protocols.Chosen:
+	case notes.Chosen:
 		r.chosen(s, choice{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
-	case protocols.Accepted:
+	case notes.Accepted:
 		members := s.members(note.Slot)
 		voters := s.voters(note.Slot, note.Term, note.Value)
 		if !slices.Contains(members, node) || slices.Contains(voters, node) {
@@ -61,8 +63,8 @@ func (r *singleChoice) chosen(s *Set, now choice, slot uint64) {
 	}
 	if before := d.chosen; r.open() && !equal(before.value, now.value) {
 		r.violate(s, fmt.Sprintf("in slot %s %s was chosen in ballot %s (%s, step %d), and now %s is in ballot %s (%s)",
-			protocols.SlotText(slot), s.decreed(before.value), protocols.TermText(before.ballot), s.name(before.node), before.step,
-			s.decreed(now.value), protocols.TermText(now.ballot), s.name(now.node)))
+			display.SlotText(slot), s.decreed(before.value), display.TermText(before.ballot), s.name(before.node), before.step,
+			s.decreed(now.value), display.TermText(now.ballot), s.name(now.node)))
 	}
 }
 
@@ -71,19 +73,19 @@ func (r *singleChoice) chosen(s *Set, now choice, slot uint64) {
 type validity struct{ rule }
 
 func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != protocols.Chosen || !r.open() {
+	if note.Kind != notes.Chosen || !r.open() {
 		return
 	}
 	q := requestOf(note.Value)
-	application := q.client > protocols.ClientsMost && s.view.Setup().Protocol.Users > 0 // what those ask nobody counts
+	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab_Applications > 0 // what those ask nobody counts
 	if q.client != 0 && !application && s.view.Asked(q.client) < q.number {
 		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which was never asked",
-			s.name(node), protocols.SlotText(note.Slot), s.decreed(note.Value)))
+			s.name(node), display.SlotText(note.Slot), s.decreed(note.Value)))
 		return
 	}
 	if !slices.ContainsFunc(s.ledger.slot(note.Slot).proposals, func(p ballotValue) bool { return equal(p.value, note.Value) }) {
 		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which nobody proposed there",
-			s.name(node), protocols.SlotText(note.Slot), s.decreed(note.Value)))
+			s.name(node), display.SlotText(note.Slot), s.decreed(note.Value)))
 	}
 }
 
@@ -91,20 +93,20 @@ func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) 
 type oneValue struct{ rule }
 
 func (r *oneValue) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != protocols.Proposed && note.Kind != protocols.Accepted || !r.open() {
+	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !r.open() {
 		return
 	}
 	d := s.ledger.slot(note.Slot)
 	for _, p := range d.proposals {
 		if p.ballot == note.Term && !equal(p.value, note.Value) {
 			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s was proposed",
-				protocols.SlotText(note.Slot), s.name(node), s.decreed(note.Value), protocols.TermText(note.Term), s.decreed(p.value)))
+				display.SlotText(note.Slot), s.name(node), s.decreed(note.Value), display.TermText(note.Term), s.decreed(p.value)))
 		}
 	}
 	for _, v := range d.votes {
 		if v.ballot == note.Term && !equal(v.value, note.Value) {
 			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s accepted %s",
-				protocols.SlotText(note.Slot), s.name(node), s.decreed(note.Value), protocols.TermText(note.Term), s.name(v.node), s.decreed(v.value)))
+				display.SlotText(note.Slot), s.name(node), s.decreed(note.Value), display.TermText(note.Term), s.name(v.node), s.decreed(v.value)))
 		}
 	}
 }
@@ -116,7 +118,7 @@ func (r *oneValue) decides(s *Set, node protocols.NodeID, note *protocols.Note) 
 type p2c struct{ rule }
 
 func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != protocols.Proposed || note.Term == 0 || !r.open() {
+	if note.Kind != notes.Proposed || note.Term == 0 || !r.open() {
 		return
 	}
 	d := s.ledger.slot(note.Slot)
@@ -139,12 +141,12 @@ func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	}
 	if len(lasts) < wanted {
 		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, which %d of %s have promised, not %d",
-			s.name(node), s.decreed(note.Value), protocols.SlotText(note.Slot), protocols.TermText(note.Term), len(lasts), s.listed(members), wanted))
+			s.name(node), s.decreed(note.Value), display.SlotText(note.Slot), display.TermText(note.Term), len(lasts), s.listed(members), wanted))
 		return
 	}
 	if !allowed(lasts, wanted, note.Value) {
 		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, but every quorum of those who promised it had accepted something else last",
-			s.name(node), s.decreed(note.Value), protocols.SlotText(note.Slot), protocols.TermText(note.Term)))
+			s.name(node), s.decreed(note.Value), display.SlotText(note.Slot), display.TermText(note.Term)))
 	}
 }
 
@@ -174,15 +176,15 @@ func allowed(lasts []ballotValue, wanted int, value any) bool {
 type keptPromise struct{ rule }
 
 func (r *keptPromise) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != protocols.Promised && note.Kind != protocols.Accepted || !r.open() {
+	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !r.open() {
 		return
 	}
-	if _, boots := s.step.Event.(protocols.Recovered); boots && note.Kind == protocols.Accepted {
+	if _, boots := s.step.Event.(protocols.Recovered); boots && note.Kind == notes.Accepted {
 		return // what it accepted before, told once more
 	}
 	if highest := s.ledger.bound(node, note.Slot); note.Term < highest {
 		r.violate(s, fmt.Sprintf("%s has %s in ballot %s, after it promised ballot %s",
-			s.name(node), note.Kind, protocols.TermText(note.Term), protocols.TermText(highest)))
+			s.name(node), note.Kind, display.TermText(note.Term), display.TermText(highest)))
 	}
 }
 
@@ -192,9 +194,9 @@ type slotConfiguration struct{ rule }
 
 func (r *slotConfiguration) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
-	case protocols.Chosen:
+	case notes.Chosen:
 		r.chosen(s, node, note)
-	case protocols.Configured:
+	case protocols.MembershipChanged:
 		r.configured(s, node, note)
 	}
 }
@@ -207,7 +209,7 @@ func (r *slotConfiguration) chosen(s *Set, node protocols.NodeID, note *protocol
 	voters := s.voters(note.Slot, note.Term, note.Value)
 	if wanted := s.quorum("q2", len(members)); len(voters) < wanted {
 		r.violate(s, fmt.Sprintf("%s says that slot %d is chosen in ballot %s, in which of its configuration (%s) only %s voted, not %d",
-			s.name(node), note.Slot, protocols.TermText(note.Term), s.listed(members), s.listed(voters), wanted))
+			s.name(node), note.Slot, display.TermText(note.Term), s.listed(members), s.listed(voters), wanted))
 	}
 }
 

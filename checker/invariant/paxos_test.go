@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -20,7 +21,7 @@ func tells(node protocols.NodeID, kind protocols.NoteKind, ballot, slot uint64, 
 func promises(ballot uint64, nodes ...protocols.NodeID) []act {
 	var acts []act
 	for _, node := range nodes {
-		acts = append(acts, tells(node, protocols.Promised, ballot, 0, nil))
+		acts = append(acts, tells(node, notes.Promised, ballot, 0, nil))
 	}
 	return acts
 }
@@ -28,32 +29,34 @@ func promises(ballot uint64, nodes ...protocols.NodeID) []act {
 func accepts(ballot, slot uint64, value any, nodes ...protocols.NodeID) []act {
 	var acts []act
 	for _, node := range nodes {
-		acts = append(acts, tells(node, protocols.Accepted, ballot, slot, value))
+		acts = append(acts, tells(node, notes.Accepted, ballot, slot, value))
 	}
 	return acts
 }
 
 func proposes(node protocols.NodeID, ballot, slot uint64, value any) []act {
-	return []act{tells(node, protocols.Proposed, ballot, slot, value)}
+	return []act{tells(node, notes.Proposed, ballot, slot, value)}
 }
 
 func chooses(node protocols.NodeID, ballot, slot uint64, value any) []act {
-	return []act{tells(node, protocols.Chosen, ballot, slot, value)}
+	return []act{tells(node, notes.Chosen, ballot, slot, value)}
 }
 
 func configures(node protocols.NodeID, decided, from uint64, members ...protocols.NodeID) []act {
-	return []act{tells(node, protocols.Configured, decided, from, protocols.Reconfigure{Members: members})}
+	return []act{tells(node, protocols.MembershipChanged, decided, from, protocols.Reconfigure{Members: members})}
 }
 
 // leases lets a node hold the lease until its clock reads so many milliseconds.
 // Step i of a run is at i milliseconds.
 func leases(node protocols.NodeID, ballot uint64, until time.Duration) []act {
-	return []act{tells(node, protocols.Leased, ballot, 0, int64(until*time.Millisecond))}
+	return []act{tells(node, notes.LeaseAcquired, ballot, 0, int64(until*time.Millisecond))}
 }
 
-func lapses(node protocols.NodeID) []act { return []act{tells(node, protocols.Lapsed, 0, 0, nil)} }
+func lapses(node protocols.NodeID) []act {
+	return []act{tells(node, notes.LeaseExpired, 0, 0, nil)}
+}
 
-func loses(node protocols.NodeID) []act { return []act{tells(node, protocols.Lost, 0, 0, nil)} }
+func loses(node protocols.NodeID) []act { return []act{tells(node, protocols.VotesLost, 0, 0, nil)} }
 
 func run(parts ...[]act) []act { return slices.Concat(parts...) }
 
@@ -222,7 +225,7 @@ func sets(name, value string) []act {
 func promisesIn(ballot, slot uint64, nodes ...protocols.NodeID) []act {
 	var acts []act
 	for _, node := range nodes {
-		acts = append(acts, tells(node, protocols.Promised, ballot, slot, nil))
+		acts = append(acts, tells(node, notes.Promised, ballot, slot, nil))
 	}
 	return acts
 }
@@ -284,7 +287,7 @@ func TestInstancesAreApart(t *testing.T) {
 
 // A clock that a fault puts back is seen at once, and who stops holds nothing.
 func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
-	set, err := invariant.NewSet(protocols.Shared("lease")...)
+	set, err := invariant.NewSet(protocols.StandardInvariants("lease")...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -292,7 +295,7 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	note := func(number uint64, node protocols.NodeID, until time.Duration) sim.Step {
 		return sim.Step{
 			Number: number, Time: time.Duration(number) * time.Second, Node: node, Event: protocols.TimerFired{},
-			Effects: protocols.Effects{protocols.Note{Kind: protocols.Leased, Term: number, Value: int64(until)}},
+			Effects: protocols.Effects{protocols.Note{Kind: notes.LeaseAcquired, Term: number, Value: int64(until)}},
 		}
 	}
 	steps := []sim.Step{
@@ -413,7 +416,7 @@ func (s *synod) accept(n protocols.NodeID, ballot, slot uint64) {
 // chosen returns a slot with the value chosen in it.
 func (s *synod) chosen() (slot uint64, value any, ok bool) {
 	for _, a := range s.acts {
-		if n := a.effects[0].(protocols.Note); n.Kind == protocols.Chosen {
+		if n := a.effects[0].(protocols.Note); n.Kind == notes.Chosen {
 			return n.Slot, n.Value, true
 		}
 	}

@@ -74,7 +74,7 @@ func fresh(s *Set) *replica {
 // execute applies a delivered value to a replica, and reports whether a request was
 // executed now. A value that is not a request changes nothing.
 func (r *replica) execute(value any) (result protocols.Result, now bool) {
-	carrier, ok := value.(protocols.Carrier)
+	carrier, ok := value.(protocols.CommandCarrier)
 	if !ok {
 		return nil, false
 	}
@@ -85,7 +85,7 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	if known && number <= r.last[at].number {
 		return nil, false
 	}
-	command := carrier.Carries()
+	command := carrier.ClientCommand()
 	if _, members := command.(protocols.Reconfigure); !members { // the protocol's own, without a result
 		result = r.machine.Apply(command)
 	}
@@ -105,8 +105,8 @@ func (r *replica) execute(value any) (result protocols.Result, now bool) {
 func (p *replay) grew(s *Set, g growth) {
 	t := &s.history.transactions[g.tx]
 	value := t.value
-	_, carries := value.(protocols.Carrier)
-	_, stands := value.(protocols.Originated)
+	_, carries := value.(protocols.CommandCarrier)
+	_, stands := value.(protocols.ClientRequest)
 	p.blind = p.blind || stands && !carries
 	if !p.able(s) {
 		return
@@ -189,7 +189,7 @@ func (p *replay) follow(s *Set, node protocols.NodeID, at place) *replica {
 // an answer that it still knows; "" if it does not, or if that cannot be determined.
 func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
 	replicating, ok := protocols.As[protocols.Replica](s.view.Node(node))
-	if !ok || replicating.Replicated() == nil {
+	if !ok || replicating.StateMachine() == nil {
 		return ""
 	}
 	var want *replica
@@ -198,7 +198,7 @@ func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
 	} else {
 		want = p.follow(s, node, at)
 	}
-	got := replicating.Replicated()
+	got := replicating.StateMachine()
 	if p.place != at { // mostly one node after the other comes there
 		p.wanted, p.place = p.encoder.Append(p.wanted[:0], want.machine), at
 	}
@@ -209,14 +209,14 @@ func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
 		change := codec.Diff(want.machine, got)[0]
 		return fmt.Sprintf("its %s is %s, not %s", cmp.Or(change.Path, "state"), orNothing(change.After), orNothing(change.Before))
 	}
-	answering, ok := protocols.As[protocols.Answerer](replicating)
+	answering, ok := protocols.As[protocols.ResultCache](replicating)
 	if !ok {
 		return ""
 	}
 	forgotten, kept := lastAnswer{}, lastAnswer{at: want.executed}
 	for _, last := range want.last {
 		client := last.client
-		result, answered, over := answering.Answered(client, last.number)
+		result, answered, over := answering.CachedResult(client, last.number)
 		switch {
 		case over: // the session has ended
 			if last.at > max(forgotten.at, want.ordered) {

@@ -18,9 +18,9 @@ type keeper struct {
 	Last    map[protocols.ClientID]protocols.Reply
 }
 
-func (k *keeper) Replicated() protocols.StateMachine { return &k.Machine }
+func (k *keeper) StateMachine() protocols.StateMachine { return &k.Machine }
 
-func (k *keeper) Answered(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
+func (k *keeper) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
 	last := k.Last[client]
 	return last.Result, last.Request == request, last.Request > request
 }
@@ -29,7 +29,7 @@ func (k *keeper) Answered(client protocols.ClientID, request uint64) (protocols.
 func come(sequence []tx) *keeper {
 	k := &keeper{Last: map[protocols.ClientID]protocols.Reply{}}
 	for _, x := range sequence {
-		asked, ok := x.value.(protocols.Originated)
+		asked, ok := x.value.(protocols.ClientRequest)
 		if !ok {
 			continue
 		}
@@ -80,7 +80,7 @@ func kept(acts []act) []act {
 				if len(at[a.node]) > len(whole) {
 					whole = slices.Clone(at[a.node])
 				}
-				if asked, is := note.Value.(protocols.Originated); is {
+				if asked, is := note.Value.(protocols.ClientRequest); is {
 					client, _ := asked.Origin()
 					a.effects = append(a.effects, come(at[a.node]).Last[client])
 				}
@@ -198,7 +198,7 @@ func TestSnapshotOfABranch(t *testing.T) {
 // A value that stands for a request, but does not tell its command, leaves
 // nothing to be compared with.
 func TestReplayWithoutCommands(t *testing.T) {
-	hidden := tx{1, 1, struct{ protocols.Originated }{asked(1, 1)}}
+	hidden := tx{1, 1, struct{ protocols.ClientRequest }{asked(1, 1)}}
 	f := judge(t, []act{casts(1, hidden), delivers(1, hidden), keeping(restores(2, 1), come(nil))})["snapshot"]
 	if f.Status != verdict.Holds || f.Exercised != 0 {
 		t.Errorf("%+v", f)

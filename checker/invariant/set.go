@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -181,12 +182,12 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 		return deliveries, true
 	case protocols.Leading:
 		return leaders, true
-	case protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, protocols.Lost,
-		protocols.Configured, protocols.Leased, protocols.Lapsed:
+	case notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, protocols.VotesLost,
+		protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired:
 		return ballots, true
-	case protocols.Begun, protocols.Voted, protocols.Decided, protocols.Halted:
+	case notes.TxnStarted, notes.Voted, notes.Decided, protocols.Halted:
 		return transactions, true
-	case protocols.Acquired, protocols.Released, protocols.Admitted, protocols.Due, protocols.Performed:
+	case notes.LockAcquired, notes.LockReleased, notes.TokenAccepted, notes.JobDue, notes.JobDone:
 		return coordination, true
 	}
 	return 0, false

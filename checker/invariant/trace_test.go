@@ -49,7 +49,7 @@ func (*idle) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 // vow is true if its sender's log has that many records on disk.
 type vow struct{ Logged int }
 
-func (v vow) Kept(durable protocols.Disk) string {
+func (v vow) CheckDurable(durable protocols.Disk) string {
 	if len(durable.Log) < v.Logged {
 		return fmt.Sprintf("record %d is not on disk", v.Logged)
 	}
@@ -149,11 +149,11 @@ func shared() []protocols.Invariant {
 	for _, d := range invariant.All() {
 		names = append(names, d.Name)
 	}
-	return protocols.Shared(names...)
+	return protocols.StandardInvariants(names...)
 }
 
 func all() []protocols.Invariant {
-	return append(shared(), slices.DeleteFunc(twopc.Protocol().Invariants, func(i protocols.Invariant) bool { return i.Watch == nil })...)
+	return append(shared(), slices.DeleteFunc(twopc.Protocol().Lab_Invariants, func(i protocols.Invariant) bool { return i.NewWatcher == nil })...)
 }
 
 func names() []string {

@@ -34,7 +34,7 @@ type request struct {
 
 // requestOf returns the request that a value stands for, client 0 if none.
 func requestOf(value any) request {
-	if v, ok := value.(protocols.Originated); ok {
+	if v, ok := value.(protocols.ClientRequest); ok {
 		client, number := v.Origin()
 		return request{client, number}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 )
 
 // name returns what people call a node.
@@ -11,7 +12,7 @@ func (s *Set) name(node protocols.NodeID) string {
 	if name := s.view.Setup().Name(node); name != "" {
 		return name
 	}
-	return protocols.PeerName(node)
+	return display.PeerName(node)
 }
 
 // client returns what people call a client.
@@ -25,9 +26,9 @@ func (s *Set) client(id protocols.ClientID) string {
 // number names a slot, with its epoch unless it carries that in its upper half.
 func (s *Set) number(term, slot uint64) string {
 	if term == 0 || slot>>32 != 0 {
-		return "slot " + protocols.SlotText(slot)
+		return "slot " + display.SlotText(slot)
 	}
-	return fmt.Sprintf("slot %d of epoch %s", slot, protocols.TermText(term))
+	return fmt.Sprintf("slot %d of epoch %s", slot, display.TermText(term))
 }
 
 // words names a transaction: its slot, its request or else its value.

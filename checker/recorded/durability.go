@@ -41,7 +41,7 @@ type logTail struct {
 }
 
 func tailOf(disk *protocols.Disk) logTail {
-	tail := logTail{next: disk.Next()}
+	tail := logTail{next: disk.NextIndex()}
 	if len(disk.Log) > 0 {
 		tail.last = disk.Log[len(disk.Log)-1]
 	}
@@ -59,7 +59,7 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 		switch w := write.(type) {
 		case protocols.Append:
 			h.tails = append(h.tails, logTail{next: h.tails[len(h.tails)-1].next + 1, last: w.Record})
-		case protocols.CutTail:
+		case protocols.Truncate:
 			h.tails = append(h.tails, logTail{next: w.From})
 		case protocols.SetMeta:
 			h.metas = append(h.metas, w.Meta)
@@ -79,7 +79,7 @@ func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 // lostWrites says which acknowledged writes a restarted node's disk lacks, or "" if it lacks none. A disk
 // that holds anything unknown proves nothing, because records of later writes may be missing.
 func (n *node) lostWrites(found *protocols.Disk) string {
-	if damage := found.Unreadable(); damage != "" {
+	if damage := found.DescribeDamage(); damage != "" {
 		return damage
 	}
 	var allowed diskHistory
@@ -92,7 +92,7 @@ func (n *node) lostWrites(found *protocols.Disk) string {
 	case !tailKnown || !metaKnown:
 		return ""
 	case !tailAllowed:
-		return fmt.Sprintf("its log ends at record %d, although the fsync of record %d was acknowledged", found.Next()-1, n.disk.Durable.Next()-1)
+		return fmt.Sprintf("its log ends at record %d, although the fsync of record %d was acknowledged", found.NextIndex()-1, n.disk.Durable.NextIndex()-1)
 	case !metaAllowed:
 		return "its metadata are older than those whose fsync was acknowledged"
 	}
@@ -114,7 +114,7 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 	r.losses = append(r.losses, diskLoss{
 		node:        n.id,
 		description: fmt.Sprintf("%s restarted at %v, and %s", r.setup.Name(n.id), n.at.Sub(r.began).Round(time.Millisecond), lost),
-		replaced:    found.Serial != n.disk.Durable.Serial || found.Blank() || found.Unreadable() != "" || n.older > 0,
+		replaced:    found.Serial != n.disk.Durable.Serial || found.IsEmpty() || found.DescribeDamage() != "" || n.older > 0,
 	})
 	n.why = "" // No record is missing, so the run goes on with the disk as it was found.
 }

@@ -62,7 +62,7 @@ func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	}
 	var invariants []protocols.Invariant
 	if report.Absent == nil {
-		invariants = run.setup.Protocol.Invariants
+		invariants = run.setup.Protocol.Lab_Invariants
 	}
 	set, err := invariant.NewSet(invariants...)
 	if err != nil {

@@ -84,7 +84,7 @@ func newTown(t *testing.T, protocol, mutant string, seed uint64, parameters map[
 		},
 		StreamTimeout: 200 * time.Millisecond, DialTimeout: time.Millisecond,
 	})
-	if w.set, err = invariant.NewSet(s.Protocol.Invariants...); err != nil {
+	if w.set, err = invariant.NewSet(s.Protocol.Lab_Invariants...); err != nil {
 		t.Fatal(err)
 	}
 	w.refined = refine.NewWatch()

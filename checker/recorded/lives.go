@@ -38,7 +38,7 @@ func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, err
 	if s.Parameters, err = catalog.Parameters(s.Protocol, l.Parameters); err != nil {
 		return nil, err
 	}
-	if own := s.Protocol.Machine; own != nil {
+	if own := s.Protocol.NewMachine; own != nil {
 		s.Machine = func() protocols.StateMachine { return own(nil) }
 	}
 	if s.Machine == nil {

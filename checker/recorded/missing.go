@@ -19,7 +19,7 @@ func (r *Run) ready(n *node) bool {
 	if _, receives := n.next.Event.(protocols.Received); !receives {
 		return n.why == ""
 	}
-	return n.needs.from > protocols.NodesMost || r.sent[n.needs] > 0 || r.nodes[n.needs.from-1] == nil
+	return n.needs.from > protocols.MaxNodeID || r.sent[n.needs] > 0 || r.nodes[n.needs.from-1] == nil
 }
 
 // Missing says, after the last step, which missing records kept the run from continuing; ""
@@ -51,7 +51,7 @@ func (n *node) recovers(found *protocols.Disk) {
 	if !had {
 		last, had = n.former[found.Serial]
 	}
-	if found.Blank() || !had {
+	if found.IsEmpty() || !had {
 		n.older = 0
 		return
 	}
@@ -100,7 +100,7 @@ type outline struct {
 }
 
 func outlineOf(d protocols.Disk) outline {
-	o := outline{serial: d.Serial, first: max(d.First, 1), next: d.Next(), snapshot: d.Snapshot != nil, meta: d.Meta}
+	o := outline{serial: d.Serial, first: max(d.First, 1), next: d.NextIndex(), snapshot: d.Snapshot != nil, meta: d.Meta}
 	if len(d.Log) > 0 {
 		o.last = d.Log[len(d.Log)-1]
 	}
@@ -110,7 +110,7 @@ func outlineOf(d protocols.Disk) outline {
 // alike reports whether a disk that was found can match an outline.
 func alike(left outline, found *protocols.Disk) bool {
 	left.serial = found.Serial
-	return found.Unreadable() != "" || // it rotted; what was written cannot be told any more
+	return found.DescribeDamage() != "" || // it rotted; what was written cannot be told any more
 		reflect.DeepEqual(left, outlineOf(*found))
 }
 

@@ -132,8 +132,8 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 // grow adds the nodes that a node was told about when it first started. Nodes join a
 // growing cluster one by one, and the last to join is told about all of them.
 func (r *Run) grow(l *trace.Live) error {
-	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.NodesMost {
-		return fmt.Errorf("the nodes of the cluster are %v, not of 1 to %d", l.Nodes, protocols.NodesMost)
+	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.MaxNodeID {
+		return fmt.Errorf("the nodes of the cluster are %v, not of 1 to %d", l.Nodes, protocols.MaxNodeID)
 	}
 	for id := len(r.nodes) + 1; id <= int(slices.Max(l.Nodes)); id++ {
 		r.nodes = append(r.nodes, nil)
@@ -327,13 +327,13 @@ func (r *Run) make(n *node) (*sim.Step, error) {
 // carryOut applies what the node did.
 func (r *Run) carryOut(n *node) {
 	r.told = r.told[:0]
-	if e, ok := r.step.Event.(protocols.Received); ok && e.From > protocols.NodesMost {
+	if e, ok := r.step.Event.(protocols.Received); ok && e.From > protocols.MaxNodeID {
 		r.tell(n, e.From, e.Message)
 	}
 	for _, effect := range r.step.Effects {
 		switch e := effect.(type) {
 		case protocols.Send:
-			if e.To > protocols.NodesMost {
+			if e.To > protocols.MaxNodeID {
 				r.tell(n, e.To, e.Message)
 			} else {
 				r.sent[r.message(n.id, e.To, e.Message)]++

@@ -82,7 +82,7 @@ func (x *step) write(write protocols.Write) {
 		x.writeMeta(w.Meta)
 	case protocols.Append:
 		x.writeTxn(w.Record)
-	case protocols.CutTail:
+	case protocols.Truncate:
 		x.writeCut(w.From)
 	case protocols.SaveSnapshot:
 		x.writeSnapshot(w.Snapshot)

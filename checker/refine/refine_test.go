@@ -286,7 +286,7 @@ func diskCorruptions(crash, modes string) []corruption {
 		}
 	}
 	appends := func(w protocols.Write) bool { _, ok := w.(protocols.Append); return ok }
-	cuts := func(w protocols.Write) bool { _, ok := w.(protocols.CutTail); return ok }
+	cuts := func(w protocols.Write) bool { _, ok := w.(protocols.Truncate); return ok }
 	meta := func(change func(*zab.Meta) bool) func([]protocols.Write) []protocols.Write {
 		return func(w []protocols.Write) []protocols.Write {
 			for i := range w {

@@ -150,7 +150,7 @@ func (x *step) noted(note *protocols.Note) {
 		x.deliver(note)
 	case protocols.Restored:
 		x.restored(zab.Zxid(note.Slot))
-	case protocols.Configured:
+	case protocols.MembershipChanged:
 		x.configured(note)
 	case protocols.Halted:
 		x.leave()

@@ -107,7 +107,7 @@ func Start(config Config) (*Driver, error) {
 		return nil, errors.Join(err, config.Disk.Close())
 	}
 	content.Serial = d.past.now().serial(config.Self)
-	if damage := content.Unreadable(); damage != "" {
+	if damage := content.DescribeDamage(); damage != "" {
 		d.log.Warn("the disk is damaged: the node needs the others for what it lacks", "damage", damage, "records", len(content.Damaged),
 			"hint", "if no node serves, quorumlab cluster backup --help tells how to go on with what can be read")
 	}

@@ -30,7 +30,7 @@ func TestLogFolderChanges(t *testing.T) {
 			}
 		}
 		store, listener, disk := recoverStore(t, dir, options)
-		if len(disk.Log) != records || disk.Unreadable() != "" {
+		if len(disk.Log) != records || disk.DescribeDamage() != "" {
 			t.Fatalf("with the log in %q, the disk has %+v, want %d records", logDir, disk, records)
 		}
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(1)}})

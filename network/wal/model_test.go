@@ -127,12 +127,12 @@ func (m *model) persist(t *rapid.T) protocols.Persist {
 }
 
 func (m *model) draw(t *rapid.T) protocols.Write {
-	first, next := max(m.disk.Durable.First, 1), m.disk.Durable.Next()
+	first, next := max(m.disk.Durable.First, 1), m.disk.Durable.NextIndex()
 	m.number++
 	entry := Entry{Number: m.number, Text: text(rapid.SampledFrom([]int{0, 3, 100, 3000}).Draw(t, "bytes"), m.number)}
 	switch rapid.IntRange(0, 9).Draw(t, "kind") {
 	case 0:
-		return protocols.CutTail{From: rapid.Uint64Range(first, next).Draw(t, "from")}
+		return protocols.Truncate{From: rapid.Uint64Range(first, next).Draw(t, "from")}
 	case 1, 2:
 		entry.Text = text(rapid.SampledFrom([]int{0, 10, 100, 1000, 1000, 1000, 1000, 1000, 3000, 3000, 3000, 3000, 300 << 10, 1200 << 10}).Draw(t, "snapshot bytes"), m.number)
 		return protocols.SaveSnapshot{

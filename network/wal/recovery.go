@@ -58,7 +58,7 @@ func (s *Store) load() (protocols.Disk, error) {
 	// A damaged segment stays until its log is cut. Once it is closed and the node has everything
 	// again, it is not worth a warning at every start.
 	for _, first := range found.damaged {
-		if disk.Unreadable() != "" || len(s.segments) == 0 || first >= s.segments[len(s.segments)-1].first {
+		if disk.DescribeDamage() != "" || len(s.segments) == 0 || first >= s.segments[len(s.segments)-1].first {
 			s.damaged(fmt.Sprintf(segmentName, first), "is damaged")
 		}
 	}

@@ -35,7 +35,7 @@ func rottable(t *testing.T) (*vfs.MemFS, *model, protocols.Disk) {
 		case 60:
 			p.Writes = append(p.Writes, cutHead(20))
 		case 120:
-			p.Writes = append(p.Writes, protocols.CutTail{From: 110})
+			p.Writes = append(p.Writes, protocols.Truncate{From: 110})
 		}
 		m.writes = append(m.writes, p.Writes...)
 		store.Persist(p)
@@ -111,7 +111,7 @@ func TestRotIsNeverTakenForTruth(t *testing.T) {
 			t.Fatalf("%s: told is %q", what, told)
 		case same(disk, got):
 			outcomes["unharmed"]++
-		case got.Unreadable() == "":
+		case got.DescribeDamage() == "":
 			t.Fatalf("%s: %s, and was taken for truth", what, difference(disk, got))
 		default:
 			outcomes["damaged"]++
@@ -161,8 +161,8 @@ func checkDamage(t *testing.T, what string, want, got protocols.Disk) {
 
 func difference(want, got protocols.Disk) string {
 	return fmt.Sprintf("found a log from %d to before %d, damaged %v, meta %.40v (damaged %v), snapshot %.40v (damaged %v); "+
-		"expected a log from %d to before %d, meta %.40v, snapshot %.40v", got.First, got.Next(), got.Damaged,
-		got.Meta, got.MetaDamaged, got.Snapshot, got.SnapshotDamaged, want.First, want.Next(), want.Meta, want.Snapshot)
+		"expected a log from %d to before %d, meta %.40v, snapshot %.40v", got.First, got.NextIndex(), got.Damaged,
+		got.Meta, got.MetaDamaged, got.Snapshot, got.SnapshotDamaged, want.First, want.NextIndex(), want.Meta, want.Snapshot)
 }
 
 // TestDamageInTwoFiles: a record that was forced is never taken for a torn write because the witness
@@ -202,7 +202,7 @@ func TestDamageInTwoFiles(t *testing.T) {
 			store = wal.New(dir, options)
 			_, unlabeled := store.Label()
 			disk, err := store.Recover(func(uint64, error) {})
-			if err = errors.Join(unlabeled, err, store.Close()); err != nil || (disk.Unreadable() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
+			if err = errors.Join(unlabeled, err, store.Close()); err != nil || (disk.DescribeDamage() != "") != c.damaged || !c.damaged && len(disk.Log) != 2 {
 				t.Errorf("%s, start %d: %+v, %v", name, start+1, disk, err)
 			}
 		}

@@ -325,7 +325,7 @@ func (b *bounds) take(write protocols.Write) {
 	switch w := write.(type) {
 	case protocols.Append:
 		b.next++
-	case protocols.CutTail:
+	case protocols.Truncate:
 		if w.From < b.first || w.From > b.next {
 			panic(fmt.Sprintf("durable: CutTail from %d of a log from %d to before %d", w.From, b.first, b.next))
 		}

@@ -91,21 +91,21 @@ var conformance = []struct {
 	{"a meta that is replaced", [][]protocols.Write{{protocols.SetMeta{Meta: Entry{Number: 1}}}, {protocols.SetMeta{Meta: Entry{Number: 2}}}}},
 	{"a meta that is nothing", [][]protocols.Write{{protocols.SetMeta{Meta: Entry{Number: 1}}}, {protocols.SetMeta{}}}},
 	{"a tail that is cut and grows anew", [][]protocols.Write{
-		{record(1), record(2), record(3)}, {protocols.CutTail{From: 2}, record(4)}, {protocols.CutTail{From: 1}}, {record(5)},
+		{record(1), record(2), record(3)}, {protocols.Truncate{From: 2}, record(4)}, {protocols.Truncate{From: 1}}, {record(5)},
 	}},
 	{"a head that is cut", [][]protocols.Write{
 		{record(1), record(2), record(3)}, {cutHead(3)}, {record(4)}, {cutHead(3)},
 	}},
 	{"all that is cut from either end", [][]protocols.Write{
-		{record(1), record(2)}, {cutHead(3)}, {record(3)}, {protocols.CutTail{From: 3}}, {record(4)},
+		{record(1), record(2)}, {cutHead(3)}, {record(3)}, {protocols.Truncate{From: 3}}, {record(4)},
 	}},
 	{"cuts and records in one", [][]protocols.Write{{
 		record(1), record(2),
-		protocols.CutTail{From: 2},
+		protocols.Truncate{From: 2},
 		record(3),
 		cutHead(2),
 		record(4),
-		protocols.CutTail{From: 3},
+		protocols.Truncate{From: 3},
 		record(5), record(6),
 		cutHead(4),
 	}}},
@@ -146,7 +146,7 @@ func TestConformance(t *testing.T) {
 
 func TestIndicesOutsideTheLogPanic(t *testing.T) {
 	for _, write := range []protocols.Write{
-		protocols.CutTail{From: 0}, protocols.CutTail{From: 3}, cutHead(3), nil,
+		protocols.Truncate{From: 0}, protocols.Truncate{From: 3}, cutHead(3), nil,
 	} {
 		store, l, _ := recoverStore(t, "/node", wal.Options{Codec: recordCodec(t), Identity: "1", FS: inMemory{vfs.NewMem()}})
 		store.Persist(protocols.Persist{Mark: 1, Writes: []protocols.Write{record(1)}})

@@ -125,7 +125,7 @@ func (s *Store) add(write protocols.Write) (err error) {
 			return err
 		}
 		return s.put(record, s.payload)
-	case protocols.CutTail:
+	case protocols.Truncate:
 		s.rewritten(w.From)
 	case protocols.SetMeta:
 		s.metaLost = false

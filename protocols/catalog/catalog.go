@@ -99,7 +99,7 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {
-		for _, m := range c[i].Mutants {
+		for _, m := range c[i].Lab_Mutants {
 			m.Protocol = c[i].Name
 			all = append(all, m)
 		}
@@ -126,9 +126,9 @@ func (c Catalog) Types() []any {
 	types := append(kv.Types(), recipes.Types()...)
 	for _, protocol := range c {
 		types = append(types, protocol.Types...)
-		for _, i := range protocol.Invariants {
-			if i.Watch != nil {
-				types = append(types, i.Watch())
+		for _, i := range protocol.Lab_Invariants {
+			if i.NewWatcher != nil {
+				types = append(types, i.NewWatcher())
 			}
 		}
 	}

@@ -80,7 +80,7 @@ func (c *Codec) of(t reflect.Type) *shape {
 	if c.open {
 		return c.register(t)
 	}
-	panic(&fault{protocols.Breach(fmt.Sprintf("the type %s is unknown; add a value of it to the Types of its Protocol", fullName(t)))})
+	panic(&fault{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add a value of it to the Types of its Protocol", fullName(t)))})
 }
 
 // caught, when deferred, turns a walk's panic into an error.
@@ -98,7 +98,7 @@ func caught(err *error) {
 // made for.
 type fault struct{ error }
 
-// Unwrap returns the error, which may be a protocols.Breach.
+// Unwrap returns the error, which may be a protocols.ContractError.
 func (f *fault) Unwrap() error { return f.error }
 
 // fail ends a walk.

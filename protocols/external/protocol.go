@@ -91,17 +91,17 @@ type Cluster struct {
 func Description() protocols.Protocol {
 	return protocols.Protocol{
 		Name: Name, Summary: "a program that speaks Maelstrom's protocol", Links: protocols.Datagram,
-		Types:  []any{&Node{}, &Services{}, Message{}, Request(""), Answer{}, &conduct{}},
-		Glance: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
+		Types:             []any{&Node{}, &Services{}, Message{}, Request(""), Answer{}, &conduct{}},
+		Lab_SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
 		// Nothing is known of how many nodes a program needs.
-		Suffices: func(_ map[string]string, members, whole []protocols.NodeID) bool { return len(whole) == len(members) },
-		Rare:     []protocols.NoteKind{protocols.Role, protocols.Halted, Logged},
-		Invariants: []protocols.Invariant{{
-			Name:     WellBehaved,
-			Sentence: "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
-			Source:   "Kingsbury: Maelstrom, doc/protocol.md",
-			Notes:    []protocols.NoteKind{protocols.Role, protocols.Halted},
-			Watch:    func() protocols.Watcher { return &conduct{} },
+		Lab_CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return len(whole) == len(members) },
+		Lab_OtherNotes:  []protocols.NoteKind{protocols.Role, protocols.Halted, Logged},
+		Lab_Invariants: []protocols.Invariant{{
+			Name:       WellBehaved,
+			Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
+			Source:     "Kingsbury: Maelstrom, doc/protocol.md",
+			Notes:      []protocols.NoteKind{protocols.Role, protocols.Halted},
+			NewWatcher: func() protocols.Watcher { return &conduct{} },
 		}},
 	}
 }
@@ -134,8 +134,8 @@ const WellBehaved = "well-behaved"
 // conduct watches WellBehaved.
 type conduct struct{}
 
-// Hear implements protocols.Watcher.
-func (*conduct) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (*conduct) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	if said.Kind == protocols.Halted {
 		return true, fmt.Sprintf("at %v, on %s, %s", said.Time, said.Name, said.Text)
 	}

@@ -27,7 +27,7 @@
 // above all forgotten ones, begins a session with any request above those it had
 // executed. That need not be number 1, because its first may have been lost; this is why
 // a request's number cannot tell a new client from one whose session is gone. Two kinds
-// of request are refused for good (Gone, protocols.SessionGone): a retry of the last
+// of request are refused for good (Gone, protocols.SessionExpired): a retry of the last
 // request of an ended session, whose result is lost, and every request of a forgotten
 // client. Such a client has to come back under a new number, above all given before.
 //

@@ -86,8 +86,8 @@ func NewKV() *KV { return &KV{Values: map[string]string{}} }
 // with values for some keys: the protocol's own, or a KV.
 func For(protocol protocols.Protocol, initial map[string]string) func() protocols.StateMachine {
 	return func() protocols.StateMachine {
-		if protocol.Machine != nil {
-			return protocol.Machine(initial)
+		if protocol.NewMachine != nil {
+			return protocol.NewMachine(initial)
 		}
 		kv := NewKV()
 		maps.Copy(kv.Values, initial)
@@ -377,12 +377,12 @@ func add(m values, c Command) Result {
 	return result
 }
 
-// Conserves implements protocols.Conserving: a Get changes nothing.
-func (c Command) Conserves() bool { return c.Op == Get }
+// PreservesBalance implements protocols.BalancePreserving: a Get changes nothing.
+func (c Command) PreservesBalance() bool { return c.Op == Get }
 
-// Conserves implements protocols.Conserving: what the transaction adds to one
+// PreservesBalance implements protocols.BalancePreserving: what the transaction adds to one
 // key it takes from another.
-func (t Transaction) Conserves() bool {
+func (t Transaction) PreservesBalance() bool {
 	sum := int64(0)
 	for _, c := range t.Commands {
 		switch c.Op {

@@ -11,7 +11,7 @@ import (
 // Sessions is a state machine with the last answer of each of its clients. A
 // client has one request under way at a time, so one answer suffices (Ongaro,
 // "Consensus: Bridging Theory and Practice", section 6.3). A node that embeds it
-// is a protocols.Answerer.
+// is a protocols.ResultCache.
 type Sessions struct {
 	// Limit is the number of sessions that are open at once, at least 1, and the same on
 	// all replicas. In addition, the numbers of at most EndedPerSession times as many ended
@@ -56,7 +56,7 @@ func New(machine protocols.StateMachine) *Sessions {
 }
 
 // Read wraps the state machine of a configuration, as New does, and requires valid members.
-func Read(r *protocols.Reader) Sessions {
+func Read(r *protocols.ParameterReader) Sessions {
 	r.Require(protocols.ValidMembers(r.Voters(), r.Nodes), "the members %v are not some of the nodes %v in increasing order", r.Voters(), r.Nodes)
 	if r.Require(r.Machine != nil, "a state machine is needed"); r.Err != nil {
 		return Sessions{}
@@ -149,7 +149,7 @@ func (s *Sessions) Answered(
 }
 
 // Gone reports whether a request is over because the client's session is. A node that
-// receives such a request refuses it (protocols.SessionGone), and so does nothing because
+// receives such a request refuses it (protocols.SessionExpired), and so does nothing because
 // of it. It may say so only then: if it or another node has already passed the request on,
 // an earlier copy may have been executed.
 func (s *Sessions) Gone(client protocols.ClientID, request uint64) bool {

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 )
 
 // TestTransactionsAreAllOrNothing: a transaction leaves what its commands, one
@@ -91,7 +91,7 @@ func TestTransfer(t *testing.T) {
 
 func TestConserves(t *testing.T) {
 	for _, test := range []struct {
-		command protocols.Conserving
+		command commit.BalancePreserving
 		want    bool
 	}{
 		{Transfer("a", "b", 5), true},
@@ -103,7 +103,7 @@ func TestConserves(t *testing.T) {
 		{Transaction{Commands: []Command{{Op: Add, Key: "a", Value: "x"}}}, false},
 		{Transaction{Commands: []Command{{Op: Put, Key: "a", Value: "1"}}}, false},
 	} {
-		if test.command.Conserves() != test.want {
+		if test.command.PreservesBalance() != test.want {
 			t.Errorf("%+v: want %v", test.command, test.want)
 		}
 	}

@@ -15,35 +15,35 @@ func (generic) Mutants() []protocols.Mutant { return genericMutants }
 
 var genericMutants = []protocols.Mutant{{
 	Name: "canary-1-percent", Property: "linearizable",
-	Error:    "in one run out of a hundred, a node gives each client the previous client's answer",
+	Bug:      "in one run out of a hundred, a node gives each client the previous client's answer",
 	Source:   "made up, to prove that a sweep finds a rare failure",
 	Scenario: "zab-partition", Seeds: 1000, Seed: 122,
 	// A clock that has lagged twice by this much reads one of the instants at which the mutant errs.
-	World: protocols.World{Protocol: "zab", Breaks: "linearizable", Steps: 12, Set: protocols.Settings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
+	Check: protocols.MutantCheck{Protocol: "zab", Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("start=leader asks=turns ticks=2 skew=91% crashes=0 breaks=0")},
 	Rule:  crossAnswers,
 }, {
 	Name: "members-from-file", Property: "prefix",
-	Error:    "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
+	Bug:      "a node takes the peers in its edited configuration file for the members, and forms quorums among them",
 	Source:   "Apache ZooKeeper before 3.5, whose members were changed by editing each server's file",
 	Scenario: "edited-configurations", Seeds: 100, Seed: 4,
-	World:    protocols.World{Protocol: "zab", Breaks: "durability", Steps: 7, Set: protocols.Settings("edits=1 losses=0 breaks=0")},
-	Trusting: true,
-	Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+	Check:           protocols.MutantCheck{Protocol: "zab", Violates: "durability", Steps: 7, Bounds: protocols.ParseSettings("edits=1 losses=0 breaks=0")},
+	SkipConfigCheck: true,
+	Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		m.Inner.Step(now, event, out)
 	},
 }, {
 	Name: "unexpected-message-deafens", Property: "termination",
-	Error:    "after a message that only a newer version sends, a node reads nothing more from that peer",
+	Bug:      "after a message that only a newer version sends, a node reads nothing more from that peer",
 	Source:   "Zhang et al., Understanding and Detecting Software Upgrade Failures in Distributed Systems (SOSP 2021)",
 	Scenario: "edited-configurations", Seeds: 100, Seed: 3,
-	World: protocols.World{Protocol: "twopc", Breaks: "ac5", Steps: 20, Set: protocols.Settings("nodes=2 edits=1 losses=0 eventually=on")},
+	Check: protocols.MutantCheck{Protocol: "twopc", Violates: "ac5", Steps: 20, Bounds: protocols.ParseSettings("nodes=2 edits=1 losses=0 eventually=on")},
 	Rule:  deafen,
 }}
 
 // deafen drops all messages from a peer that has sent an unexpected one.
-func deafen(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func deafen(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Received); ok {
-		if _, unexpected := e.Message.(protocols.Unexpected); unexpected {
+		if _, unexpected := e.Message.(protocols.UnknownMessage); unexpected {
 			m.Numbers[0] |= 1 << e.From
 		}
 		if m.Numbers[0]&(1<<e.From) != 0 {
@@ -56,7 +56,7 @@ func deafen(m *protocols.Mutated, now time.Duration, event protocols.Event, out 
 // crossAnswers has a node, in one run of a hundred, give each client the result that was
 // meant for the one before. The instant of client 1's first request decides: in a
 // simulation that depends on the seed.
-func crossAnswers(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func crossAnswers(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const runs = 100
 	crossed := &m.Numbers[0]
 	if e, ok := event.(protocols.Requested); ok && e.Client == 1 && e.Request == 1 && spread(uint64(now))%runs == 0 {

@@ -284,7 +284,7 @@ func TestZoo(t *testing.T) {
 	}
 	var applications protocols.Protocol
 	for _, r := range recipes.All() {
-		applications.Invariants = append(applications.Invariants, r.Invariants...)
+		applications.Lab_Invariants = append(applications.Lab_Invariants, r.Invariants...)
 	}
 	for _, d := range invariant.All(append(catalog.All(), applications)...) {
 		if invariants[d.Name] {
@@ -294,7 +294,7 @@ func TestZoo(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	for _, m := range catalog.All().Mutants() {
-		if m.Error == "" || m.Source == "" || m.Scenario == "" || m.Seeds <= 0 || m.Wrap == nil || seen[m.Name] {
+		if m.Bug == "" || m.Source == "" || m.Scenario == "" || m.Seeds <= 0 || m.Wrap == nil || seen[m.Name] {
 			t.Errorf("%+v", m)
 		}
 		if !invariants[m.Property] {

@@ -26,7 +26,7 @@ func Of[Z Zoo]() []protocols.Mutant {
 }
 
 // Node is a node that errs by the rule of one mutant of Z.
-type Node[Z Zoo] protocols.Mutated
+type Node[Z Zoo] protocols.MutantNode
 
 // Step implements protocols.Node.
 func (m *Node[Z]) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -34,7 +34,7 @@ func (m *Node[Z]) Step(now time.Duration, event protocols.Event, out *protocols.
 	all := zoo.Mutants()
 	for i := range all {
 		if all[i].Name == m.Mutant {
-			all[i].Rule((*protocols.Mutated)(m), now, event, out)
+			all[i].Rule((*protocols.MutantNode)(m), now, event, out)
 			return
 		}
 	}

@@ -9,7 +9,7 @@ import (
 
 // Step is a step that a mutant is asked to make.
 type Step struct {
-	*protocols.Mutated
+	*protocols.MutantNode
 	Now   time.Duration
 	Event protocols.Event
 	Out   *protocols.Effects
@@ -24,8 +24,8 @@ func (s Step) Take() protocols.Effects {
 
 // Around leaves each step of a node of type N to rule, which usually calls Take. Other nodes,
 // such as the applications of a scenario, do not err.
-func Around[N protocols.Node](rule func(n N, s Step)) protocols.Rule {
-	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func Around[N protocols.Node](rule func(n N, s Step)) protocols.MutantRule {
+	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		if n, ok := m.Inner.(N); ok {
 			rule(n, Step{m, now, event, out})
 		} else {
@@ -36,7 +36,7 @@ func Around[N protocols.Node](rule func(n N, s Step)) protocols.Rule {
 
 // Before changes a node of type N, or its input, before each step: the node gets the event
 // that change returns, or none if that is nil.
-func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.Rule {
+func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.Event) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		if s.Event = change(n, s.Event); s.Event != nil {
 			s.Take()
@@ -45,7 +45,7 @@ func Before[N protocols.Node](change func(n N, event protocols.Event) protocols.
 }
 
 // Alters changes a node of type N before each step: its settings.
-func Alters[N protocols.Node](change func(n N)) protocols.Rule {
+func Alters[N protocols.Node](change func(n N)) protocols.MutantRule {
 	return Before(func(n N, event protocols.Event) protocols.Event {
 		change(n)
 		return event
@@ -53,7 +53,7 @@ func Alters[N protocols.Node](change func(n N)) protocols.Rule {
 }
 
 // After changes a node of type N after each step, or the effects of that step.
-func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.Rule {
+func After[N protocols.Node](change func(n N, event protocols.Event, effects *protocols.Effects)) protocols.MutantRule {
 	return Around(func(n N, s Step) {
 		first := len(*s.Out)
 		effects := s.Take()
@@ -72,7 +72,7 @@ var TakesDiskForNew = Before(func(_ protocols.Node, event protocols.Event) proto
 })
 
 // Hears forges the messages of type M that a node gets.
-func Hears[M any](change func(message *M)) protocols.Rule {
+func Hears[M any](change func(message *M)) protocols.MutantRule {
 	return Before(func(_ protocols.Node, event protocols.Event) protocols.Event { return ForgeReceived(event, change) })
 }
 
@@ -93,7 +93,7 @@ func Gets[M any](event protocols.Event) (message M, ok bool) {
 }
 
 // Says forges the messages of type M that a node sends.
-func Says[M any](change func(message *M)) protocols.Rule {
+func Says[M any](change func(message *M)) protocols.MutantRule {
 	return After(func(_ protocols.Node, _ protocols.Event, effects *protocols.Effects) { ForgeSent(*effects, change) })
 }
 
@@ -149,7 +149,7 @@ func Omits[W protocols.Write](writes []protocols.Write) []protocols.Write {
 // LoseForces makes a node of type N continue after its disk fails to force the log: the
 // records of one force in seven are replaced by lost, and the node has them only in memory.
 // Unless counts is nil, only forces that write something it matches are counted.
-func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.Rule {
+func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.Write) bool) protocols.MutantRule {
 	const every = 7
 	return Around(func(_ N, s Step) {
 		Rewrite(s.Take(), func(writes []protocols.Write) []protocols.Write {
@@ -169,8 +169,8 @@ func LoseForces[N protocols.Node](lost protocols.Record, counts func(protocols.W
 
 // Hasty tells a node at once that the writes which early selects are durable, unless it
 // still waits for an earlier one.
-func Hasty(early func(m *protocols.Mutated, writes []protocols.Write) bool) protocols.Rule {
-	return func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func Hasty(early func(m *protocols.MutantNode, writes []protocols.Write) bool) protocols.MutantRule {
+	return func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 		switch e := event.(type) {
 		case protocols.Recovered:
 			m.Following, m.Forged, m.Honest, m.Done = false, 0, 0, 0

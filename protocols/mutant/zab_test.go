@@ -33,7 +33,7 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 		ClientDelay:   network.UniformDelay(50*time.Microsecond, 250*time.Microsecond),
 		StreamTimeout: 3 * time.Second, DialTimeout: 100 * time.Millisecond,
 	})
-	set, err := invariant.NewSet(protocol.Invariants...)
+	set, err := invariant.NewSet(protocol.Lab_Invariants...)
 	if err != nil {
 		t.Fatal(err)
 	}

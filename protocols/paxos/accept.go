@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // The second phase must let a value be chosen only if a quorum of the slot's
@@ -84,8 +86,8 @@ const batchBytes = 256 << 10
 
 // sizeOf returns the size of a value, to within a few bytes.
 func sizeOf(value protocols.Record) int {
-	if carrier, ok := value.(protocols.Carrier); ok {
-		return kv.SizeOf(carrier.Carries())
+	if carrier, ok := value.(protocols.CommandCarrier); ok {
+		return kv.SizeOf(carrier.ClientCommand())
 	}
 	return 0
 }
@@ -109,7 +111,7 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	for i, value := range values {
 		slot := first + uint64(i)
 		out.Note(protocols.Note{
-			Kind: protocols.Proposed, Term: uint64(g.Ballot), Slot: slot, Value: value, Text: g.why(value),
+			Kind: notes.Proposed, Term: uint64(g.Ballot), Slot: slot, Value: value, Text: g.why(value),
 		})
 		out.Note(protocols.Note{Kind: protocols.Broadcast, Slot: slot, Value: value})
 		n.record(slot, g.Ballot, value)
@@ -193,13 +195,13 @@ func (n *Node) vow(to int, message protocols.Message, values []protocols.Record,
 func (n *Node) noteVow(message protocols.Message, values []protocols.Record, out *protocols.Effects) {
 	switch m := message.(type) {
 	case PromisePart:
-		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
+		out.Note(protocols.Note{Kind: notes.Promised, Term: uint64(m.Ballot)})
 	case Promise:
-		out.Note(protocols.Note{Kind: protocols.Promised, Term: uint64(m.Ballot)})
+		out.Note(protocols.Note{Kind: notes.Promised, Term: uint64(m.Ballot)})
 	case Accepted:
 		for i, value := range values {
 			out.Note(protocols.Note{
-				Kind: protocols.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
+				Kind: notes.Accepted, Term: uint64(m.Ballot), Slot: m.First + uint64(i), Value: value,
 			})
 		}
 	}
@@ -263,7 +265,7 @@ func (m Accepted) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 		if bits.OnesCount64(open.Votes&c.Voters) >= n.needed(c) {
 			open.Chosen = true
 			out.Note(protocols.Note{
-				Kind: protocols.Chosen, Term: uint64(g.Ballot), Slot: slot, Value: n.Log.at(slot).Value,
+				Kind: notes.Chosen, Term: uint64(g.Ballot), Slot: slot, Value: n.Log.at(slot).Value,
 			})
 		}
 	}
@@ -277,7 +279,7 @@ func (m Accepted) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 func (n *Node) advance(now time.Duration, out *protocols.Effects) {
 	g := &n.Leading
 	first := n.Chosen + 1
-	g.Progress = protocols.Watchdog{}
+	g.Progress = grayfailure.Watchdog{}
 	n.Candidacy.OnLeaderWorks()
 	for len(g.Open) > 0 && g.Open[0].Chosen {
 		g.Open = g.Open[1:]

@@ -55,7 +55,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 	switch {
 	case over:
 		if !n.waits(e) && n.Sessions.Gone(e.Client, e.Request) {
-			out.Refuse(e.Client, e.Request, protocols.SessionGone)
+			out.Refuse(e.Client, e.Request, protocols.SessionExpired)
 		}
 		return
 	case answered && !change:

@@ -170,7 +170,7 @@ func (n *Node) voters(members []protocols.NodeID, out *protocols.Effects) (voter
 func (n *Node) ready(c *Configuration) bool { return c.Decided == 0 || n.Chosen+1 >= c.From }
 
 func (n *Node) noteConfiguration(c *Configuration, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: protocols.Configured, Term: c.Decided, Slot: c.From, Value: protocols.Reconfigure{Members: c.ids()}})
+	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Term: c.Decided, Slot: c.From, Value: protocols.Reconfigure{Members: c.ids()}})
 }
 
 // readmit lets a node vote with another disk, starting Alpha slots later.

@@ -92,8 +92,8 @@ func (w *ward) step(p int, event protocols.Event) {
 	for _, effect := range w.out {
 		switch x := effect.(type) {
 		case protocols.Send:
-			if vow, ok := x.Message.(protocols.Vow); ok {
-				if missing := vow.Kept(w.disks[p].Durable); missing != "" {
+			if vow, ok := x.Message.(protocols.DurableClaim); ok {
+				if missing := vow.CheckDurable(w.disks[p].Durable); missing != "" {
 					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
 				}
 			}
@@ -368,7 +368,7 @@ func (w *ward) whole() {
 		for range 3 { // a write that waits goes with the next
 			w.sync(p)
 		}
-		if damage := w.disks[p].Image().Unreadable(); damage != "" && n.unsure() == (Bound{}) {
+		if damage := w.disks[p].Image().DescribeDamage(); damage != "" && n.unsure() == (Bound{}) {
 			w.t.Errorf("seed %d: node %d goes on, and on its disk %s", w.seed, n.Self, damage)
 		}
 	}

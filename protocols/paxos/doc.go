@@ -62,7 +62,7 @@
 //
 // promise → PROMISE; own promise of a ballot → PREPARE in it; vote → ACCEPTED; snapshot →
 // cut of the log. Each arrow is a wait for [protocols.Persisted]; the messages are
-// [protocols.Vow]s. Only one write is in progress at a time, and whatever accumulates
+// [protocols.DurableClaim]s. Only one write is in progress at a time, and whatever accumulates
 // meanwhile shares the next.
 //
 // # What it assumes

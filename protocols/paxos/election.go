@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // An election must end; it decides nothing: safety rests on ballots alone. Three things
@@ -59,7 +60,7 @@ func (n *Node) depose(why string, out *protocols.Effects) {
 	if g.Stage >= Recovering {
 		out.Note(protocols.Note{Kind: protocols.Role, Text: "following"})
 		if g.Leased != 0 { // it is given up before its time
-			out.Note(protocols.Note{Kind: protocols.Lapsed, Term: uint64(g.Ballot)})
+			out.Note(protocols.Note{Kind: notes.LeaseExpired, Term: uint64(g.Ballot)})
 		}
 	}
 	if n.Leader == n.Self {

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -26,7 +27,7 @@ func (o *Options) electionTimeout() time.Duration { return time.Duration(o.Elect
 // commitTimeout is how long a leader waits for the next slot to be chosen. A vote may have to wait
 // for the fsync before its own, and for a retransmission.
 func (o *Options) commitTimeout() time.Duration {
-	return protocols.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
+	return grayfailure.StallTimeout(o.electionTimeout()) + 2*o.electionTimeout()
 }
 
 // backoff is how long a node gives way at first: by then the others' election timers have fired.
@@ -40,7 +41,7 @@ func (n *Node) setElectionTimer(longest time.Duration, out *protocols.Effects) {
 
 // checkHealth runs at the end of every step.
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
-	if n.DiskHealth.Check(now, n.Stable.Writing, protocols.StallTimeout(n.Options.electionTimeout()), out) {
+	if n.DiskHealth.Check(now, n.Stable.Writing, grayfailure.StallTimeout(n.Options.electionTimeout()), out) {
 		n.depose("an fsync has not returned in time", out)
 		n.Leader = 0
 	}
@@ -50,8 +51,8 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	}
 	timeout := n.Options.commitTimeout() + time.Duration(g.OpenBytes/slowBytes)*n.Options.Tick/2
 	if g.Progress.Check(now, g.Stage == Preparing || len(g.Open) > 0, timeout) && g.Stage != Preparing {
-		n.Candidacy.GiveWay(protocols.CannotCommit, n.Options.backoff(), out)
-		n.depose(protocols.CannotCommit, out)
+		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.backoff(), out)
+		n.depose(grayfailure.CannotCommit, out)
 	}
 }
 
@@ -61,7 +62,7 @@ func (n *Node) loseQuorum(why string, out *protocols.Effects) {
 	g := &n.Leading
 	switch {
 	case g.Padding != "":
-		n.Candidacy.GiveWay(protocols.LosesLargeMessages, n.Options.backoff(), out)
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.backoff(), out)
 	case g.Stage == Preparing && (!n.Options.Backoff || n.Candidacy.Backoff(n.Options.backoff()) > 0):
 		// With backoff=off a failed attempt costs nothing. And every node that is cut off fails
 		// like this, so the back-off does not grow.
@@ -83,7 +84,7 @@ func (n *Node) ignoresPromise(from int, chosen uint64) bool {
 }
 
 // ForwardedWrites implements protocols.StarvationReporter.
-func (n *Node) ForwardedWrites() *protocols.Starvation { return &n.Starvation }
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
 // watchForwardedWrites runs at every half tick.
 func (n *Node) watchForwardedWrites() {
@@ -109,7 +110,7 @@ func (n *Node) starvedBytes() int {
 func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 	switch g := &n.Leading; {
 	case g.Padding == "" && m.StarvedBytes > 0:
-		g.Padding, g.Echoed = protocols.NewPadding(m.StarvedBytes), bit(n.Position)
+		g.Padding, g.Echoed = grayfailure.NewPadding(m.StarvedBytes), bit(n.Position)
 	case g.Padding != "" && m.Padding == g.Padding:
 		g.Echoed |= bit(from)
 		if c := n.at(n.Chosen + 1); bits.OnesCount64(c.Voters&g.Echoed) >= n.needed(c) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -34,11 +35,11 @@ type Command struct {
 	Nonce protocols.Nonce
 }
 
-// Origin implements protocols.Originated.
+// Origin implements protocols.ClientRequest.
 func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Request }
 
-// Carries implements protocols.Carrier.
-func (c Command) Carries() protocols.Command { return c.Command }
+// ClientCommand implements protocols.CommandCarrier.
+func (c Command) ClientCommand() protocols.Command { return c.Command }
 
 // Noop is a value that does nothing: it fills a slot that would stay a hole.
 type Noop struct{}
@@ -119,7 +120,7 @@ type Heartbeat struct {
 	Chosen  uint64
 	Lineage protocols.Nonce // see Commit
 	// Padding is empty unless the leader tests large messages (gray.go).
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 }
 
 // HeartbeatReply reports that the sender got a heartbeat while it had promised nothing
@@ -133,7 +134,7 @@ type HeartbeatReply struct {
 	// are lost, or 0 if it has no such loss to report.
 	StarvedBytes int
 	// Padding is that of the message which this one answers.
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 }
 
 // Canvass (pre-vote) asks whether a Prepare would be welcome.
@@ -224,24 +225,24 @@ func (b Bound) and(other Bound) Bound {
 	return Bound{Slot: max(b.Slot, other.Slot), Ballot: max(b.Ballot, other.Ballot)}
 }
 
-// Kept implements protocols.Vow: a ballot is used when it is on its maker's disk.
-func (m Prepare) Kept(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
+// CheckDurable implements protocols.DurableClaim: a ballot is used when it is on its maker's disk.
+func (m Prepare) CheckDurable(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
 
-// Kept implements protocols.Vow.
-func (m Promise) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Promise) CheckDurable(durable protocols.Disk) string {
 	return cmp.Or(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
 }
 
-// Kept implements protocols.Vow.
-func (m PromisePart) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m PromisePart) CheckDurable(durable protocols.Disk) string {
 	return cmp.Or(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
 }
 
-// Kept implements protocols.Vow.
-func (m Continue) Kept(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
+// CheckDurable implements protocols.DurableClaim.
+func (m Continue) CheckDurable(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
 
-// Kept implements protocols.Vow.
-func (m Accepted) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Accepted) CheckDurable(durable protocols.Disk) string {
 	for slot := m.First; slot <= m.Last; slot++ {
 		if missing := voteKept(durable, slot, m.Ballot); missing != "" {
 			return missing
@@ -288,6 +289,6 @@ type Ballot = protocols.Ballot
 // These implement protocols.Advisory. Canvassing before an attempt and notifying a node that tries
 // in vain only stabilize elections (election.go): acceptors rely on ballots alone.
 
-func (Canvass) Advises()      {}
-func (CanvassReply) Advises() {}
-func (Reject) Advises()       {}
+func (Canvass) IsAdvisory()      {}
+func (CanvassReply) IsAdvisory() {}
+func (Reject) IsAdvisory()       {}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/mutant"
 )
 
@@ -16,28 +17,28 @@ var mutants = []protocols.Mutant{
 	// These err in what was promised, accepted and learned.
 	{
 		Name: "paxos-promise-not-persisted", Property: "promise",
-		Error:    "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
+		Bug:      "an acceptor promises a ballot that is not on its disk, and forgets it in a crash",
 		Source:   "Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1 (disks that forget)",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 2, Set: protocols.Settings("crashes=0")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Around(forgetPromises),
 	},
 	{
 		Name: "paxos-accept-keeps-promise", Property: "promise",
-		Error:    "an acceptor accepts in a ballot it did not promise, and later promises a lower one",
+		Bug:      "an acceptor accepts in a ballot it did not promise, and later promises a lower one",
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; missing in many descriptions of the accept step",
 		Scenario: "paxos-late-ballots", Seeds: 1000, Seed: 7,
-		Torture: "paxos-lost-prepares",
-		World:   protocols.World{Breaks: "promise", Steps: 12, Set: protocols.Settings("losses=0")},
-		Rule:    mutant.Around(keepPromise),
+		TortureScenario: "paxos-lost-prepares",
+		Check:           protocols.MutantCheck{Violates: "promise", Steps: 12, Bounds: protocols.ParseSettings("losses=0")},
+		Rule:            mutant.Around(keepPromise),
 	},
 	{
 		Name: "paxos-failed-fsync-believed", Property: "force-order",
-		Error:    "a failed fsync is retried, succeeds, and is trusted, although the pages are lost",
+		Bug:      "a failed fsync is retried, succeeds, and is trusted, although the pages are lost",
 		Source:   "PostgreSQL before 11.2 (fsyncgate, 2018); Rebello et al.: Can Applications Recover from fsync Failures? (USENIX ATC 2020)",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
 		// The next force at each node is one that fails.
-		World: protocols.World{Breaks: "force-order", Steps: 2, Scenario: `
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Scenario: `
 workload:
   script:
     - {at: 2s, client: c1, write: x, value: a}
@@ -51,12 +52,12 @@ check: {from: 6s, crashes: 0}
 	},
 	{
 		Name: "paxos-empty-disk-votes", Property: "agreement",
-		Error:    "a node whose disk was lost votes with the empty one as if it were its first",
+		Bug:      "a node whose disk was lost votes with the empty one as if it were its first",
 		Source:   "ZOOKEEPER-261; Chandra, Griesemer, Redstone: Paxos Made Live (PODC 2007), section 5.1",
 		Scenario: "paxos-lost-disk", Seeds: 1000, Seed: 1,
-		Torture: "paxos-lost-disk",
+		TortureScenario: "paxos-lost-disk",
 		// n1 and n3 have chosen a value of which n2 never heard, and n1 is down.
-		World: protocols.World{Breaks: "durability", Steps: 4, Scenario: `
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 4, Scenario: `
 parameters: {proposers: all}
 links: {kind: stream}
 workload: {script: [{at: 3s, client: c1, write: x, value: a}, {at: 9s, client: c2, write: x, value: b}]}
@@ -71,38 +72,38 @@ check: {from: 6s, clients: 2, operations: 1, losses: 1}
 	},
 	{
 		Name: "paxos-promise-omits-executed", Property: "agreement",
-		Error:    "a promise omits slots that the acceptor has executed",
+		Bug:      "a promise omits slots that the acceptor has executed",
 		Source:   "ailidani/paxi: HandleP1a answers with the slots that are not executed",
 		Scenario: "isolated-voter", Seeds: 1000, Seed: 1,
-		Torture: "paxos-returning-leader",
-		World:   protocols.World{Breaks: "durability", Steps: 11, Set: protocols.Settings("crashes=0")},
-		Rule:    mutant.Says(func(p *Promise) { p.Chosen = 0 }),
+		TortureScenario: "paxos-returning-leader",
+		Check:           protocols.MutantCheck{Violates: "durability", Steps: 11, Bounds: protocols.ParseSettings("crashes=0")},
+		Rule:            mutant.Says(func(p *Promise) { p.Chosen = 0 }),
 	},
 	{
 		Name: "paxos-executes-past-hole", Property: "prefix",
-		Error:    "a learner that lacks a slot continues with the next",
+		Bug:      "a learner that lacks a slot continues with the next",
 		Source:   "van Renesse, Altinbuken: Paxos Made Moderately Complex (2015), section 2.1: what slot_out is there to forbid",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "prefix", Steps: 14, Set: protocols.Settings("contacts=all losses=0")},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 14, Bounds: protocols.ParseSettings("contacts=all losses=0")},
 		Rule:  mutant.Before(fillHoles),
 	},
 
 	// These err in what is proposed.
 	{
 		Name: "paxos-own-value-proposed", Property: "agreement",
-		Error:    "a candidate proposes its own value, ignoring what the promises report",
+		Bug:      "a candidate proposes its own value, ignoring what the promises report",
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2: what P2c is there to forbid",
 		Scenario: "paxos-rough-links", Seeds: 1000, Seed: 3,
-		World: protocols.World{Breaks: "p2c", Steps: 8, Set: protocols.Settings("crashes=0")},
+		Check: protocols.MutantCheck{Violates: "p2c", Steps: 8, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Hears(func(p *Promise) { p.Accepted = nil }),
 	},
 	{
 		Name: "paxos-any-accepted-value", Property: "p2c",
-		Error:    "a candidate proposes any accepted value, not that of the highest ballot",
+		Bug:      "a candidate proposes any accepted value, not that of the highest ballot",
 		Source:   "Lamport: Paxos Made Simple (2001), section 2.2; a classic of student solutions",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 50,
-		Torture: "paxos-returning-leader",
-		World: protocols.World{Breaks: "p2c", Steps: 9, Scenario: `
+		TortureScenario: "paxos-returning-leader",
+		Check: protocols.MutantCheck{Violates: "p2c", Steps: 9, Scenario: `
 parameters: {proposers: all}
 links: {kind: stream}
 workload:
@@ -115,58 +116,58 @@ check: {from: 6s, clients: 2, operations: 2}
 	},
 	{
 		Name: "paxos-quorum-too-small", Property: "agreement",
-		Error:    "a quorum is any set of nodes with twice its size at least n-1",
+		Bug:      "a quorum is any set of nodes with twice its size at least n-1",
 		Source:   "a classic of student solutions: 2*acks >= n-1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "p2c", Steps: 1, Set: protocols.Settings("crashes=0")},
+		Check: protocols.MutantCheck{Violates: "p2c", Steps: 1, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Alters(countBadly),
 	},
 	{
 		Name: "paxos-ballots-not-unique", Property: "one-value-a-ballot",
-		Error:    "a ballot is a number without the node that made it",
+		Bug:      "a ballot is a number without the node that made it",
 		Source:   "Lamport: The Part-Time Parliament (TOCS 1998), condition B1",
 		Scenario: "paxos-duelling-proposers", Seeds: 1000, Seed: 3,
-		World: protocols.World{Breaks: "one-value-a-ballot", Steps: 6, Set: protocols.Settings("crashes=0")},
+		Check: protocols.MutantCheck{Violates: "one-value-a-ballot", Steps: 6, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.Around(shareBallots),
 	},
 	{
 		Name: "paxos-reconfigure-unprepared", Property: "p2c",
-		Error:    "a leader proposes to new members that have not promised its ballot",
+		Bug:      "a leader proposes to new members that have not promised its ballot",
 		Source:   "Ongaro: bug in single-server membership changes (raft-dev, 2015): a change before an entry of the leader's own term is committed",
 		Scenario: "paxos-reconfigure", Seeds: 1000, Seed: 1,
-		Torture: "paxos-reconfigure",
-		World:   protocols.World{Breaks: "p2c", Steps: 2, Set: protocols.Settings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
-		Rule:    mutant.After(assumePromises),
+		TortureScenario: "paxos-reconfigure",
+		Check:           protocols.MutantCheck{Violates: "p2c", Steps: 2, Bounds: protocols.ParseSettings("members=1 changes=1 alpha=1 clients=1 crashes=0")},
+		Rule:            mutant.After(assumePromises),
 	},
 
 	// These err in what a leader may do by itself: with reads, leases and sessions.
 	{
 		Name: "paxos-lease-without-drift", Property: "lease",
-		Error:    "a leader relies on its lease for as long as it was granted, ignoring clock drift",
+		Bug:      "a leader relies on its lease for as long as it was granted, ignoring clock drift",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 5: clock drift",
 		Scenario: "paxos-leader-lease-skew", Seeds: 1000, Seed: 2,
-		Torture: "paxos-drifting-clocks",
+		TortureScenario: "paxos-drifting-clocks",
 		// The clocks are no worse than the lease allows for.
-		World: protocols.World{Breaks: "linearizable", Steps: 10, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule:  mutant.Alters(func(n *Node) { n.Options.LeaseHeld = n.Options.Lease }),
 	},
 	{
 		Name: "paxos-lease-forgotten", Property: "lease",
-		Error:    "a restarted node has forgotten that it granted a lease, and helps to elect another leader",
+		Bug:      "a restarted node has forgotten that it granted a lease, and helps to elect another leader",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: after a crash the longest lease is waited for",
 		Scenario: "paxos-restarts", Seeds: 1000, Seed: 1,
-		Torture: "paxos-restarts",
-		World:   protocols.World{Breaks: "linearizable", Steps: 12, Set: protocols.Settings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
-		Rule:    mutant.After(forgetGrants),
+		TortureScenario: "paxos-restarts",
+		Check:           protocols.MutantCheck{Violates: "linearizable", Steps: 12, Bounds: protocols.ParseSettings("reads=lease start=leader asks=parts contacts=back crashes=2 losses=0 timers=1")},
+		Rule:            mutant.After(forgetGrants),
 	},
 	{
 		Name: "paxos-lease-overridden", Property: "lease",
-		Error:    "a candidate counts its own promise, although the lease it granted the leader has not expired",
+		Bug:      "a candidate counts its own promise, although the lease it granted the leader has not expired",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989), section 2: who grants a lease is bound by it",
 		Scenario: "paxos-granted-lease", Seeds: 1000, Seed: 1,
-		Torture: "paxos-granted-lease",
+		TortureScenario: "paxos-granted-lease",
 		// n3 has granted n1 a lease once more; what n2 granted is over.
-		World: protocols.World{Breaks: "linearizable", Steps: 9, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Scenario: `
 parameters: {proposers: all, reads: lease}
 links: {kind: stream}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
@@ -182,29 +183,29 @@ check: {from: 5s, clients: 2, timers: 1}
 	},
 	{
 		Name: "paxos-read-index-reused", Property: "linearizable",
-		Error:    "a read index is also used for reads that arrived after it was requested",
+		Bug:      "a read index is also used for reads that arrived after it was requested",
 		Source:   "etcd #20418: a read index reused across retries",
 		Scenario: "paxos-reads", Seeds: 1000, Seed: 1,
-		Torture: "paxos-slow-replica",
-		World:   protocols.World{Breaks: "linearizable", Steps: 11, Set: protocols.Settings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
-		Rule:    mutant.Before(reuseIndex),
+		TortureScenario: "paxos-slow-replica",
+		Check:           protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=parts operations=2 expirations=1 crashes=0")},
+		Rule:            mutant.Before(reuseIndex),
 	},
 	{
 		Name: "paxos-leader-ends-sessions", Property: "linearizable",
-		Error:    "a leader, deposed or not, ends sessions on its own instead of through the log",
+		Bug:      "a leader, deposed or not, ends sessions on its own instead of through the log",
 		Source:   "etcd #12528, #15247: a deposed leader still revokes leases",
 		Scenario: "paxos-reads", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 14, Set: protocols.Settings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 14, Bounds: protocols.ParseSettings("proposers=leader start=leader asks=swaps contacts=back clients=1 operations=1 expirations=2 timers=1 crashes=0")},
 		Rule:  mutant.After(endSession),
 	},
 	{
 		Name: "paxos-leader-never-gives-way", Property: "termination",
-		Error:    "a leader stays as long as its heartbeats are answered, although its large messages are lost",
+		Bug:      "a leader stays as long as its heartbeats are answered, although its large messages are lost",
 		Source:   "an earlier version of this package",
 		Scenario: "paxos-gray-failures", Seeds: 20, Seed: 1,
-		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.Alters(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Leading.Progress = protocols.Candidacy{}, protocols.Starvation{}, protocols.Watchdog{}
+			n.Candidacy, n.Starvation, n.Leading.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
 }
@@ -281,7 +282,7 @@ func shareBallots(n *Node, s mutant.Step) {
 	mutant.ForgeSent(effects, func(x *Commit) { x.Ballot = nameless(x.Ballot) })
 	mutant.ForgeSent(effects, func(x *Heartbeat) { x.Ballot = nameless(x.Ballot) })
 	for i := range effects {
-		if note, ok := effects[i].(protocols.Note); ok && note.Kind != protocols.Configured {
+		if note, ok := effects[i].(protocols.Note); ok && note.Kind != protocols.MembershipChanged {
 			note.Term = uint64(nameless(Ballot(note.Term)))
 			effects[i] = note
 		}

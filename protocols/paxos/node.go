@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 // Deposed is the kind of note of a leader or candidate that gives up; Text says
@@ -46,8 +47,8 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 			n.onTick(now, out)
 		case timerElection:
 			n.onElection(now, out)
-		case protocols.ForgetFailuresTimer:
-			n.Candidacy = protocols.Candidacy{}
+		case grayfailure.ForgetFailuresTimer:
+			n.Candidacy = grayfailure.Candidacy{}
 		}
 	case protocols.Recovered:
 		n.onRecovered(now, e.Disk, out)

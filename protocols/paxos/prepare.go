@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 // The first phase must find whatever may have been chosen in lower ballots, in any slot,
@@ -214,7 +215,7 @@ func (n *Node) tellLost(out *protocols.Effects) {
 	c := n.at(n.Chosen + 1)
 	if _, lost := n.answered(c); !n.Bereft && len(c.Members)-len(lost) < max(n.q1(c), n.q2(c)) {
 		n.Bereft = true
-		out.Note(protocols.MostLost(lost))
+		out.Note(protocols.QuorumLostNote(lost))
 	}
 }
 
@@ -230,7 +231,7 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 			return
 		}
 		g.Stage, g.Age, g.OpenBytes = Recovering, 0, 0
-		g.Next, g.Progress = n.Chosen+1, protocols.Watchdog{}
+		g.Next, g.Progress = n.Chosen+1, grayfailure.Watchdog{}
 		g.Inherited = slices.DeleteFunc(g.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		n.Leader = n.Self
 		n.tellResumed(out)

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 )
 
 // Protocol describes Paxos to the drivers.
@@ -26,24 +28,24 @@ func Protocol() protocols.Protocol {
 			Canvass{}, CanvassReply{}, Prepare{}, Promise{}, PromisePart{}, Continue{}, Reject{},
 			Accept{}, Accepted{}, Commit{}, Submit{}, Heartbeat{}, HeartbeatReply{}, ReadIndex{}, ReadIndexReply{},
 			Ask{}, Learn{}, Fetch{}, Part{}, Succeed{}),
-		Served:   protocols.Settings("resume=off"),
-		New:      newNode,
-		Learners: true, Reconfigures: true, Suffices: suffices,
-		Invariants: protocols.Shared(
+		ServerDefaults:   protocols.ParseSettings("resume=off"),
+		New:              newNode,
+		SupportsLearners: true, SupportsReconfigure: true, Lab_CanProgress: suffices,
+		Lab_Invariants: protocols.StandardInvariants(
 			"agreement", "validity", "one-value-a-ballot", "p2c", "promise", "configuration", "lease",
 			"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
-		Rare:       []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
-		Glance:     []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
-		Milestones: milestones(),
+		Lab_OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+		Lab_SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
+		Lab_Milestones:    milestones(),
 		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
-		World:    protocols.Settings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
-		Contenders: []protocols.Contender{{
+		Lab_CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Timeouts:        protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Lab_Variants: []protocols.Variant{{
 			ID: "paxos", Title: "Multi-Paxos",
-			About: "Reads are confirmed by a round of heartbeats (read index).",
+			Description: "Reads are confirmed by a round of heartbeats (read index).",
 		}},
 	}
 }
@@ -53,11 +55,11 @@ func Protocol() protocols.Protocol {
 // leader hears what a higher ballot has chosen before it hears of the ballot itself.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(protocols.Promised), protocols.Role.With("leading", "following"), protocols.Proposed.With(anew, noOp),
-		protocols.Milestones(protocols.Leading, protocols.Accepted, protocols.Chosen, protocols.Delivered),
-		protocols.Synchronized.With(fromLog, fromSnapshot),
-		protocols.Milestones(protocols.Restored, protocols.Lost, protocols.Configured, protocols.Leased, protocols.Lapsed),
-		Deposed.With("heard another leader", "was rejected", "promised a higher ballot", "no quorum answered in time",
+		protocols.Milestones(notes.Promised), protocols.Role.Milestones("leading", "following"), notes.Proposed.Milestones(anew, noOp),
+		protocols.Milestones(protocols.Leading, notes.Accepted, notes.Chosen, protocols.Delivered),
+		protocols.Synchronized.Milestones(fromLog, fromSnapshot),
+		protocols.Milestones(protocols.Restored, protocols.VotesLost, protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired),
+		Deposed.Milestones("heard another leader", "was rejected", "promised a higher ballot", "no quorum answered in time",
 			"no contact to a quorum", "is no longer a member"),
 	)
 }
@@ -66,28 +68,28 @@ func parameters() []protocols.Parameter {
 	onOff := []string{"on", "off"}
 	return []protocols.Parameter{
 		{
-			Name: "reads", Default: "index", Timed: map[string]string{"lease": "lease"}, Choices: []string{"index", "lease", "log", "local"},
+			Name: "reads", Default: "index", TimingDependency: map[string]string{"lease": "lease"}, Choices: []string{"index", "lease", "log", "local"},
 			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; log: through the log, like a write; local: may be stale",
 		},
 		{Name: "lease", Default: "2", Help: "ticks for which a lease is granted"},
 		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease, such as 1% or 200ppm"},
 		{Name: "electionTimeout", Default: "5", Help: "ticks of silence after which a leader is presumed dead"},
-		{Name: "prevote", Default: "on", Varied: []string{"off"}, Choices: onOff, Help: "before trying to lead, ask whether a quorum has lost its leader, too"},
-		{Name: "backoff", Default: "on", Varied: []string{"off"}, Choices: onOff, Help: "wait longer after each failed attempt to lead"},
+		{Name: "prevote", Default: "on", SwarmValues: []string{"off"}, Choices: onOff, Help: "before trying to lead, ask whether a quorum has lost its leader, too"},
+		{Name: "backoff", Default: "on", SwarmValues: []string{"off"}, Choices: onOff, Help: "wait longer after each failed attempt to lead"},
 		{
 			Name: "proposers", Default: "leader", Choices: []string{"leader", "all"},
 			Help: "all: a node that receives a command tries to lead, as in the Synod protocol; leader: it forwards the command to the leader",
 		},
 		{Name: "slots", Default: "0", Fixed: true, Help: "the last slot; 1 is single-decree Paxos, 0 means no limit"},
-		{Name: "alpha", Default: "64", Fixed: true, Varied: []string{"1", "5"}, Help: "slots between a change of members and its effect; also how many may be in progress"},
-		{Name: "batch", Default: "64", Varied: []string{"1"}, Help: "maximum number of commands in a message"},
-		{Name: "pipeline", Default: "8", Varied: []string{"1"}, Help: "maximum number of batches in progress"},
+		{Name: "alpha", Default: "64", Fixed: true, SwarmValues: []string{"1", "5"}, Help: "slots between a change of members and its effect; also how many may be in progress"},
+		{Name: "batch", Default: "64", SwarmValues: []string{"1"}, Help: "maximum number of commands in a message"},
+		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "maximum number of batches in progress"},
 		{Name: "q1", Default: "majority", Fixed: true, Help: "promises that make a quorum: majority or a number"},
 		{Name: "q2", Default: "majority", Fixed: true, Help: "votes that choose a value: majority or a number; q1 + q2 > members"},
-		{Name: "snapshot", Default: "1000", Varied: []string{"3"}, Help: "slots between two snapshots"},
-		{Name: "retain", Default: "200", Varied: []string{"0"}, Help: "slots that the log keeps before a snapshot, for nodes that lag behind"},
-		{Name: "part", Default: "65536", Varied: []string{"100"}, Help: "size in bytes of the parts in which a snapshot is sent"},
-		{Name: "session", Default: "0", Varied: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
+		{Name: "snapshot", Default: "1000", SwarmValues: []string{"3"}, Help: "slots between two snapshots"},
+		{Name: "retain", Default: "200", SwarmValues: []string{"0"}, Help: "slots that the log keeps before a snapshot, for nodes that lag behind"},
+		{Name: "part", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the parts in which a snapshot is sent"},
+		{Name: "session", Default: "0", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		protocols.ResumeParameter(),
 	}
 }
@@ -95,7 +97,7 @@ func parameters() []protocols.Parameter {
 // suffices reports whether the intact members form a quorum of each kind, and the slots
 // never run out.
 func suffices(parameters map[string]string, members, whole []protocols.NodeID) bool {
-	r := &protocols.Reader{Config: protocols.Config{Parameters: parameters}}
+	r := &protocols.ParameterReader{Config: protocols.Config{Parameters: parameters}}
 	n := len(members)
 	return parameters["slots"] == "0" && len(whole) >= max(quorumOf(quorum(r, "q1"), n), quorumOf(quorum(r, "q2"), n))
 }
@@ -118,7 +120,7 @@ func latencies(parameters map[string]string) map[string]int {
 const nodesMost = 64
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
 	r.Require(len(r.Nodes) <= nodesMost, "%d nodes are more than %d", len(r.Nodes), nodesMost)
 	n := &Node{
@@ -140,7 +142,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 }
 
 // quorum reads the size of a quorum, 0 for a majority.
-func quorum(r *protocols.Reader, name string) int {
+func quorum(r *protocols.ParameterReader, name string) int {
 	if r.Parameters[name] == "majority" {
 		return 0
 	}
@@ -151,7 +153,7 @@ func quorum(r *protocols.Reader, name string) int {
 	return int(value)
 }
 
-func optionsOf(r *protocols.Reader) Options {
+func optionsOf(r *protocols.ParameterReader) Options {
 	value := r.Parameters
 	const many = 1 << 30
 	o := Options{

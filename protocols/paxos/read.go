@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // A read must see every write that was answered before the read was asked. The
@@ -354,6 +355,6 @@ func (n *Node) renew(out *protocols.Effects) {
 	}
 	if until := n.held(); until > g.Leased {
 		g.Leased = until
-		out.Note(protocols.Note{Kind: protocols.Leased, Term: uint64(g.Ballot), Value: int64(until)})
+		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: uint64(g.Ballot), Value: int64(until)})
 	}
 }

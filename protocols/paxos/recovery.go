@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // Recovery must load every promise and vote that the disk kept, and must know what the node
@@ -46,14 +47,14 @@ import (
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {
 	n.Silence = n.Options.Election
 	n.Stable.First = max(disk.First, 1)
-	n.Stable.Next = disk.Next()
+	n.Stable.Next = disk.NextIndex()
 	n.Log.First = 1
 	meta, known := disk.Meta.(Meta)
 	n.Promised, n.Limit, n.Unsure = meta.Promised, meta.Limit, meta.Unsure
 	n.Life = Life{Disk: disk.Serial, Boots: meta.Boots + 1}
 	lost := disk.Serial != meta.Disk
 	if lost {
-		out.Note(protocols.Note{Kind: protocols.Lost, Text: "the disk was replaced: no vote until the others accept it"})
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk was replaced: no vote until the others accept it"})
 	}
 	if snapshot, ok := disk.Snapshot.(Snapshot); ok {
 		n.Snapshot = snapshot
@@ -64,7 +65,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 		out.Note(protocols.Note{Kind: protocols.Restored})
 		n.noteConfiguration(&n.Configurations[0], out)
 	}
-	n.Torn = disk.Unreadable() != ""
+	n.Torn = disk.DescribeDamage() != ""
 	sure := n.load(disk)
 	if !n.Torn {
 		n.Stable.Settled = meta.Settled
@@ -72,7 +73,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	}
 	n.Seen = n.Promised
 	n.writeMeta()
-	if last := len(n.Log.Entries) - 1; last >= 0 && len(disk.Damaged) > 0 && disk.Damaged[len(disk.Damaged)-1]+1 == disk.Next() {
+	if last := len(n.Log.Entries) - 1; last >= 0 && len(disk.Damaged) > 0 && disk.Damaged[len(disk.Damaged)-1]+1 == disk.NextIndex() {
 		// Write it again, so that the next start knows that the damage predates what follows.
 		e := n.Log.Entries[last]
 		n.record(n.Log.First+uint64(last), e.Ballot, e.Value)
@@ -141,7 +142,7 @@ func (n *Node) noteVotes(out *protocols.Effects) {
 	for i, e := range n.Log.Entries {
 		if e.Ballot != 0 {
 			out.Note(protocols.Note{
-				Kind: protocols.Accepted, Term: uint64(e.Ballot), Slot: n.Log.First + uint64(i), Value: e.Value,
+				Kind: notes.Accepted, Term: uint64(e.Ballot), Slot: n.Log.First + uint64(i), Value: e.Value,
 			})
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -64,11 +66,11 @@ type Node struct {
 	Lease   Grant
 
 	// DiskHealth detects a stalled disk (gray.go).
-	DiskHealth protocols.DiskHealth
+	DiskHealth grayfailure.DiskHealth
 	// Candidacy says whether the node gives way to other candidates.
-	Candidacy protocols.Candidacy
+	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
-	Starvation protocols.Starvation
+	Starvation grayfailure.Starvation
 	// Unhelpful is the set of nodes whose promises made the last attempts wait in vain for chosen slots.
 	Unhelpful uint64
 
@@ -80,11 +82,11 @@ type Node struct {
 	ReadAsked  uint64 // the last one that the leader was asked about
 }
 
-// LedBy implements protocols.Replicator.
-func (n *Node) LedBy() protocols.NodeID { return n.Leader }
+// CurrentLeader implements protocols.Replicator.
+func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
-// Rest implements protocols.Unsettled. The epoch is that of the last vote.
-func (n *Node) Rest() (log []protocols.Record, epoch uint64) {
+// UncommittedEntries implements protocols.UncommittedLog. The epoch is that of the last vote.
+func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	epoch = uint64(n.Promised) // if the log was cut behind a snapshot
 	if last := n.Log.at(n.Log.next() - 1); last != nil {
 		epoch = uint64(last.Ballot)
@@ -162,7 +164,7 @@ const (
 
 // String names the stage.
 func (s Stage) String() string {
-	return protocols.Word(uint8(s), "none", "canvassing", "preparing", "recovering", "established")
+	return display.Word(uint8(s), "none", "canvassing", "preparing", "recovering", "established")
 }
 
 // Leading is what a candidate or leader knows of its attempt.
@@ -193,9 +195,9 @@ type Leading struct {
 	// Ahead is the node that first reported Known, as a set, if that was more than this node had.
 	Ahead uint64
 	// Progress measures how long the node has waited for promises, or for the next slot to be chosen.
-	Progress protocols.Watchdog
+	Progress grayfailure.Watchdog
 	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 	// Echoed is the set of nodes that have echoed it.
 	Echoed uint64
 	// Inherited are the votes that promises reported, the highest for each slot, in slot

@@ -197,8 +197,8 @@ func (c *cluster) do(id protocols.NodeID, effect protocols.Effect) {
 }
 
 func (c *cluster) send(id protocols.NodeID, send protocols.Send) {
-	if vow, ok := send.Message.(protocols.Vow); ok {
-		if why := vow.Kept(c.disks[id].stable); why != "" {
+	if vow, ok := send.Message.(protocols.DurableClaim); ok {
+		if why := vow.CheckDurable(c.disks[id].stable); why != "" {
 			c.t.Fatalf("force order: node %d sent %#v, but %s", id, send.Message, why)
 		}
 	}
@@ -361,14 +361,14 @@ func written(d protocols.Disk, write protocols.Write) protocols.Disk {
 		d.Log = append(slices.Clip(d.Log), write.Record)
 	case protocols.SetMeta:
 		d.Meta = write.Meta
-	case protocols.CutTail:
+	case protocols.Truncate:
 		d.Log = slices.Clip(d.Log[:write.From-d.First])
 	case protocols.SaveSnapshot:
 		before := max(d.First, write.Before)
 		d.Snapshot, d.Log, d.First = write.Snapshot, d.Log[before-d.First:], before
 	}
 	d.Damaged = slices.DeleteFunc(slices.Clone(d.Damaged), func(index uint64) bool {
-		return index < d.First || index >= d.Next()
+		return index < d.First || index >= d.NextIndex()
 	})
 	return d
 }

@@ -91,7 +91,7 @@ func (n *Node) truncate(after uint64, out *protocols.Effects) {
 	n.Log = slices.Clip(n.Log[:n.at(after+1)])
 	n.DiskNext = cut
 	n.forgetDurable(after)
-	n.persist(out, protocols.CutTail{From: cut})
+	n.persist(out, protocols.Truncate{From: cut})
 	n.Commit = min(n.Commit, after)
 	if n.Applied > after {
 		n.rebuild(after, out)

@@ -100,26 +100,32 @@ type Bereft struct {
 	Ask  bool
 }
 
-// Kept reports whether the sender's disk supports the acknowledgement.
-func (m Ack) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether the sender's disk supports the acknowledgement.
+func (m Ack) CheckDurable(durable protocols.Disk) string {
 	return cmp.Or(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term))
 }
 
-// Kept reports whether the sender's claim to the term is on its disk.
-func (m Sync) Kept(durable protocols.Disk) string { return keptTerm(durable, m.Term) }
+// CheckDurable reports whether the sender's claim to the term is on its disk.
+func (m Sync) CheckDurable(durable protocols.Disk) string { return keptTerm(durable, m.Term) }
 
-// Kept is as for Sync.
-func (m Part) Kept(durable protocols.Disk) string { return m.Sync.Kept(durable) }
+// CheckDurable is as for Sync.
+func (m Part) CheckDurable(durable protocols.Disk) string { return m.Sync.CheckDurable(durable) }
 
-// Kept reports whether the claim to the term, and what is said to be committed,
+// CheckDurable reports whether the claim to the term, and what is said to be committed,
 // are on the sender's disk.
-func (m Append) Kept(durable protocols.Disk) string { return keptCommit(durable, m.Term, m.Commit) }
+func (m Append) CheckDurable(durable protocols.Disk) string {
+	return keptCommit(durable, m.Term, m.Commit)
+}
 
-// Kept is as for Append.
-func (m Heartbeat) Kept(durable protocols.Disk) string { return keptCommit(durable, m.Term, m.Commit) }
+// CheckDurable is as for Append.
+func (m Heartbeat) CheckDurable(durable protocols.Disk) string {
+	return keptCommit(durable, m.Term, m.Commit)
+}
 
-// Kept is as for Append.
-func (m ReadIndex) Kept(durable protocols.Disk) string { return keptCommit(durable, m.Term, m.Index) }
+// CheckDurable is as for Append.
+func (m ReadIndex) CheckDurable(durable protocols.Disk) string {
+	return keptCommit(durable, m.Term, m.Index)
+}
 
 func keptTerm(disk protocols.Disk, term uint64) string {
 	kept := metaOf(disk).Term

@@ -14,26 +14,26 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "primarybackup-end-believed", Property: "linearizable",
-		Error:    "a restarted node assumes that the end of its log is committed, although perhaps no other node has it",
+		Bug:      "a restarted node assumes that the end of its log is committed, although perhaps no other node has it",
 		Source:   "MySQL and MariaDB with semi-synchronous replication, MDEV-21117",
 		Scenario: "primarybackup-restarts", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 10, Set: protocols.Settings("crashes=2")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Bounds: protocols.ParseSettings("crashes=2")},
 		Rule:  mutant.After(believeEnd),
 	},
 	{
 		Name: "primarybackup-empty-disk-leads", Property: "linearizable",
-		Error:    "a primary whose lost disk was replaced by an empty one leads again, with no data",
+		Bug:      "a primary whose lost disk was replaced by an empty one leads again, with no data",
 		Source:   "Redis documentation, replication: Safety of replication when master has persistence turned off",
 		Scenario: "primarybackup-lost-disk", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "epoch-established-once", Steps: 2},
+		Check: protocols.MutantCheck{Violates: "epoch-established-once", Steps: 2},
 		Rule:  mutant.TakesDiskForNew,
 	},
 	{
 		Name: "primarybackup-old-answer-counts", Property: "linearizable",
-		Error:    "a primary counts an acknowledgement of an earlier term, which the backup has since given up",
+		Bug:      "a primary counts an acknowledgement of an earlier term, which the backup has since given up",
 		Source:   "Liskov and Cowling: Viewstamped Replication Revisited, 2012, section 4.1, where only messages of the present view are processed",
 		Scenario: "primarybackup-late-answers", Seeds: 10, Seed: 1,
-		World: protocols.World{None: "two take-overs and a link that is slower than both are too many steps together"},
+		Check: protocols.MutantCheck{SkipReason: "two take-overs and a link that is slower than both are too many steps together"},
 		Rule: mutant.Before(func(n *Node, event protocols.Event) protocols.Event {
 			return mutant.ForgeReceived(event, func(ack *Ack) { ack.Term = max(ack.Term, n.Term) })
 		}),

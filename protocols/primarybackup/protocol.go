@@ -39,28 +39,28 @@ func Protocol() protocols.Protocol {
 		Types: append(kv.Types(),
 			(*Node)(nil), Snapshot{}, Entry{}, Meta{},
 			Follow{}, Sync{}, Part{}, Append{}, Heartbeat{}, Ack{}, Newer{}, Forward{}, ReadAsk{}, ReadIndex{}, Bereft{}),
-		New:        newFromConfig,
-		Suffices:   suffices,
-		Restores:   restores,
-		Glance:     []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
-		Milestones: milestones(),
+		New:               newFromConfig,
+		Lab_CanProgress:   suffices,
+		Lab_CanRepair:     restores,
+		Lab_SummaryFields: []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
+		Lab_Milestones:    milestones(),
 		// These hold in all modes. Prefix, total order and durability do not: some modes
 		// exist to show what a takeover loses.
-		Invariants: protocols.Shared(
+		Lab_Invariants: protocols.StandardInvariants(
 			"zab-integrity", "local-primary-order", "global-primary-order",
 			"force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
 		),
-		World:   protocols.Settings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
-		Contenders: []protocols.Contender{{
+		Lab_CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Lab_Variants: []protocols.Variant{{
 			ID: "async-primary-backup", Title: "Primary-backup, asynchronous",
-			Parameters: "replication: async, reads: local, takeover: timeout, takeover_after: 5",
-			About:      "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
+			Parameters:  "replication: async, reads: local, takeover: timeout, takeover_after: 5",
+			Description: "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
 		}, {
 			ID: "sync-primary-backup", Title: "Primary-backup, synchronous",
-			Parameters: "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
-			About:      "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
+			Parameters:  "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
+			Description: "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
 		}},
 	}
 }
@@ -69,10 +69,10 @@ func Protocol() protocols.Protocol {
 // damage do to a log.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Halted, protocols.Lost, Discarded),
-		protocols.Restored.With("recovered", "rolled back", "snapshot received"),
-		protocols.Role.With(string(RoleBackup), string(RoleClaiming), string(RoleSettling), string(RolePrimary), string(RoleHalted)),
-		protocols.Synchronized.With("DIFF", "TRUNC", "SNAP"),
+		protocols.Milestones(protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Halted, protocols.VotesLost, Discarded),
+		protocols.Restored.Milestones("recovered", "rolled back", "snapshot received"),
+		protocols.Role.Milestones(string(RoleBackup), string(RoleClaiming), string(RoleSettling), string(RolePrimary), string(RoleHalted)),
+		protocols.Synchronized.Milestones("DIFF", "TRUNC", "SNAP"),
 	)
 }
 
@@ -112,7 +112,7 @@ func parameters() []protocols.Parameter {
 			Help: "a node whose disk was lost must first recover its log, or assumes that the cluster is new",
 		},
 		{
-			Name: "snapshot_every", Default: "1000", Varied: []string{"0", "3"},
+			Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "3"},
 			Help: "entries after which a snapshot replaces the log, 0 for never",
 		},
 	}
@@ -140,7 +140,7 @@ func restores(parameters map[string]string, members, up, whole []protocols.NodeI
 }
 
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	value := config.Parameters
 	settings := Settings{
 		Self: config.Self, Nodes: slices.Clone(config.Nodes), Tick: config.Tick,

@@ -19,7 +19,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	meta := metaOf(disk)
 	n.Disk = disk.Serial
 	n.Term, n.Lost, n.TermsLost, n.DurableTerm = meta.Term, meta.Lost, meta.TermsLost, meta.Term
-	n.Snapshot, n.DiskNext = snapshotOf(disk), disk.Next()
+	n.Snapshot, n.DiskNext = snapshotOf(disk), disk.NextIndex()
 	if disk.Snapshot == nil {
 		n.Snapshot.Machine = n.Sessions.Snapshot() // as it was given
 	}
@@ -31,7 +31,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	n.Term = max(n.Term, n.last().Term)
 	if forgot || disk.SnapshotDamaged {
 		n.persist(out, protocols.SetMeta{Meta: n.meta()}, protocols.SaveSnapshot{Snapshot: n.Snapshot})
-		n.note(out, protocols.Lost, 0, "the disk has lost acknowledged data: the node must recover it first")
+		n.note(out, protocols.VotesLost, 0, "the disk has lost acknowledged data: the node must recover it first")
 	}
 	n.Durable = n.last().Index
 	n.Commit, n.Applied = n.committed(), n.Snapshot.End.Index
@@ -40,7 +40,7 @@ func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
 	n.Sessions.Restore(n.Snapshot.Machine)
 	n.restored("recovered", out)
 	n.apply(out)
-	if n.Settings.owner(n.Term) == n.Settings.Self && disk.Serial == 0 && disk.Blank() {
+	if n.Settings.owner(n.Term) == n.Settings.Self && disk.Serial == 0 && disk.IsEmpty() {
 		n.claim(n.Term, out)
 		return
 	}
@@ -59,7 +59,7 @@ func (n *Node) recoverLog(disk protocols.Disk, out *protocols.Effects) {
 				writes = append(writes, protocols.SetMeta{Meta: n.meta()})
 			}
 			n.DiskNext = disk.First + uint64(i)
-			n.persist(out, append(writes, protocols.CutTail{From: n.DiskNext})...)
+			n.persist(out, append(writes, protocols.Truncate{From: n.DiskNext})...)
 			return
 		}
 		n.Log = append(n.Log, entry)
@@ -162,7 +162,7 @@ func (m Bereft) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 			return
 		}
 	}
-	n.note(out, protocols.Lost, n.last().Index, "all nodes have lost something, and what only lost disks had is gone")
+	n.note(out, protocols.VotesLost, n.last().Index, "all nodes have lost something, and what only lost disks had is gone")
 	n.Lost = 0
 	n.claim(n.nextOwn(n.Term), out)
 }

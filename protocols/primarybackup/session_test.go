@@ -22,7 +22,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 		c.request(node, 5, 1, put("once"))
 		c.drain()
 		replies := c.reply(5, 1)
-		if reply := replies[len(replies)-1]; reply.Refusal != protocols.SessionGone {
+		if reply := replies[len(replies)-1]; reply.Refusal != protocols.SessionExpired {
 			t.Fatalf("node %d answers %+v", node, reply)
 		}
 	}

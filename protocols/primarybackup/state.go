@@ -114,11 +114,11 @@ type Entry struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.Originated.
+// Origin implements protocols.ClientRequest.
 func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
 
-// Carries implements protocols.Carrier.
-func (e Entry) Carries() protocols.Command { return e.Command }
+// ClientCommand implements protocols.CommandCarrier.
+func (e Entry) ClientCommand() protocols.Command { return e.Command }
 
 // Snapshot stands for the log up to End. If that is 0, it is the machine's initial state.
 type Snapshot struct {
@@ -235,8 +235,8 @@ func (n *Node) take(role Role, out *protocols.Effects) {
 	n.note(out, protocols.Role, 0, string(role))
 }
 
-// LedBy implements protocols.Replicator.
-func (n *Node) LedBy() protocols.NodeID {
+// CurrentLeader implements protocols.Replicator.
+func (n *Node) CurrentLeader() protocols.NodeID {
 	if n.Role == RolePrimary || n.Following {
 		return n.Settings.owner(n.Term)
 	}

@@ -192,7 +192,7 @@ func (contents Contents) arrive(n *Node, now time.Duration, from protocols.NodeI
 	lacked := false
 	for _, entry := range contents.Entries {
 		theirs[entry.Key] = entry.Versions
-		if n.Keeps(entry.Key) && !coversAll(n.Cells[entry.Key].Versions, entry.Versions) {
+		if n.OwnsKey(entry.Key) && !coversAll(n.Cells[entry.Key].Versions, entry.Versions) {
 			lacked = true
 			n.keep(Writing{Key: entry.Key, Versions: entry.Versions}, out)
 		}
@@ -271,7 +271,7 @@ func (n *Node) mend(out *protocols.Effects) {
 		}
 	}
 	if lost {
-		out.Note(protocols.Note{Kind: protocols.Lost, Text: "what only lost disks had is gone"})
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "what only lost disks had is gone"})
 	}
 	n.Damaged, n.Disowned, n.Synced = false, false, nil
 	out.Note(protocols.Note{Kind: protocols.Synchronized, Text: diskIsBack})

@@ -81,8 +81,8 @@ type Entry struct {
 	Versions []Version
 }
 
-// Kept reports whether the sender's disk supports the acknowledgement.
-func (m Stored) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether the sender's disk supports the acknowledgement.
+func (m Stored) CheckDurable(durable protocols.Disk) string {
 	held := heldOnDisk(durable, m.At, m.Key, m.For)
 	for i := range m.Versions {
 		// The initial values of keys were never written.
@@ -96,7 +96,7 @@ func (m Stored) Kept(durable protocols.Disk) string {
 // heldOnDisk returns the versions that a record of the log, or the snapshot in
 // its place, has of a key.
 func heldOnDisk(disk protocols.Disk, at uint64, key string, owner protocols.NodeID) []Version {
-	if at >= disk.First && at < disk.Next() {
+	if at >= disk.First && at < disk.NextIndex() {
 		record, is := disk.Log[at-disk.First].(Kept)
 		if !is || record.Key != key || record.For != owner {
 			return nil

@@ -14,26 +14,26 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "quorumstore-no-write-back", Property: "linearizable",
-		Error:    "a read is answered before W replicas have the value returned",
+		Bug:      "a read is answered before W replicas have the value returned",
 		Source:   "Dynamo-style stores with R+W > N, taken for linearizable; Attiya, Bar-Noy, Dolev (1995) say why they are not",
 		Scenario: "quorum-rw", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 9},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9},
 		Rule:  mutant.Alters(func(n *Node) { n.Settings.WriteBack = false }),
 	},
 	{
 		Name: "quorumstore-wall-clock", Property: "linearizable",
-		Error:    "versions are stamped by the coordinator's clock instead of a counter",
+		Bug:      "versions are stamped by the coordinator's clock instead of a counter",
 		Source:   "Cassandra's timestamps; Kingsbury: The trouble with timestamps, 2013",
 		Scenario: "lww-clock-skew", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 11, Set: protocols.Settings("asks=turns expirations=1")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("asks=turns expirations=1")},
 		Rule:  mutant.Alters(stampByClock),
 	},
 	{
 		Name: "quorumstore-hint-counts", Property: "linearizable",
-		Error:    "a hint on a stand-in counts for W although the quorum is strict",
+		Bug:      "a hint on a stand-in counts for W although the quorum is strict",
 		Source:   "Cassandra's consistency level ANY, where QUORUM is meant; DeCandia et al.: Dynamo, 2007, section 4.6",
 		Scenario: "quorum-sloppy", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 6, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 6, Scenario: `
 parameters: {n: 2, r: 1, w: 2, read_repair: "off"}
 workload: {script: [{at: 9s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 1s, crash: n1}]
@@ -43,18 +43,18 @@ check: {from: 2s, clients: 2, timers: 1}
 	},
 	{
 		Name: "quorumstore-numbers-reused", Property: "linearizable",
-		Error:    "a restarted node reuses the numbers of its operations, and mistakes late answers to old ones for answers to new ones",
+		Bug:      "a restarted node reuses the numbers of its operations, and mistakes late answers to old ones for answers to new ones",
 		Source:   "request ids that are unique in a process only; Birrell and Nelson: Implementing Remote Procedure Calls, 1984",
 		Scenario: "quorum-restarts", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 11, Set: protocols.Settings("crashes=1")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("crashes=1")},
 		Rule:  mutant.After(reuseNumbers),
 	},
 	{
 		Name: "quorumstore-replaced-disk-answers", Property: "linearizable",
-		Error:    "a replica whose lost disk was replaced by an empty one tells readers that there is no value",
+		Bug:      "a replica whose lost disk was replaced by an empty one tells readers that there is no value",
 		Source:   "Cassandra nodes replaced with auto_bootstrap off; Gifford: Weighted voting for replicated data, 1979",
 		Scenario: "quorum-lost-disk", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 11, Set: protocols.Settings("crashes=1 losses=1")},
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 11, Bounds: protocols.ParseSettings("crashes=1 losses=1")},
 		Rule:  mutant.TakesDiskForNew,
 	},
 }

@@ -32,30 +32,30 @@ func Protocol() protocols.Protocol {
 		Types: append(kv.Types(),
 			(*Node)(nil), Kept{}, Handed{}, Meta{}, Snapshot{},
 			Fetch{}, Fetched{}, Store{}, Stored{}, Digest{}, Agreed{}, Contents{}),
-		New: newFromConfig, Suffices: suffices, Restores: restores,
+		New: newFromConfig, Lab_CanProgress: suffices, Lab_CanRepair: restores,
 		// What clients may rely on depends on the parameters; scenarios say. No
 		// sequence is delivered, so there is none that a snapshot could replace.
-		Invariants: protocols.Shared("force-order"),
+		Lab_Invariants: protocols.StandardInvariants("force-order"),
 		// Halting because neither metadata nor snapshot can be read is not among them: no
 		// sweep has reached it yet.
-		Rare:   []protocols.NoteKind{protocols.Halted},
-		Glance: []string{"coordinates=Operations", "hints=Hints"},
-		Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.Lost),
-			protocols.Synchronized.With(antiEntropy, diskIsBack)...),
+		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
+		Lab_SummaryFields: []string{"coordinates=Operations", "hints=Hints"},
+		Lab_Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.VotesLost),
+			protocols.Synchronized.Milestones(antiEntropy, diskIsBack)...),
 		// A write, and two reads in sequence while it is under way; without
 		// --set writeback=off the second sees what the first saw.
-		World:   protocols.Settings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
-		Mutants: mutant.Of[zoo](),
-		Contenders: []protocols.Contender{{
+		Lab_CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Lab_Variants: []protocols.Variant{{
 			ID: "sloppy-quorum", Title: "Quorum store, sloppy",
-			Parameters: "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
-			Data:       "three of the five nodes hold a key",
-			About:      "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
+			Parameters:  "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
+			Placement:   "three of the five nodes hold a key",
+			Description: "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
 		}, {
 			ID: "strict-quorum", Title: "Quorum store, strict",
-			Parameters: "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
-			Data:       "three of the five nodes hold a key",
-			About:      "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
+			Parameters:  "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
+			Placement:   "three of the five nodes hold a key",
+			Description: "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
 		}},
 	}
 }
@@ -79,24 +79,24 @@ func parameters() []protocols.Parameter {
 			Help: "before a read answers, it stores its result on w owners (ABD)",
 		},
 		{
-			Name: "read_repair", Default: on, Varied: []string{off}, Choices: switches,
+			Name: "read_repair", Default: on, SwarmValues: []string{off}, Choices: switches,
 			Help: "after a read has answered, it sends its result to owners that lack it",
 		},
 		{
 			Name: "sloppy", Default: off, Fixed: true, Choices: switches,
 			Help: "stand-ins count towards r and w when owners do not answer; off: they keep hints, which do not count",
 		},
-		{Name: "handoff_after", Default: "1", Varied: []string{"5"}, Help: "ticks after which stand-ins are asked instead of owners, at least 1"},
+		{Name: "handoff_after", Default: "1", SwarmValues: []string{"5"}, Help: "ticks after which stand-ins are asked instead of owners, at least 1"},
 		{Name: "handoff_every", Default: "10", Help: "ticks between two attempts to hand hints over, at least 1"},
 		{Name: "timeout", Default: "10", Help: "ticks after which an operation times out, more than handoff_after"},
-		{Name: "sync_every", Default: "20", Varied: []string{"5"}, Help: "ticks between two comparisons of Merkle trees, 0 for never"},
-		{Name: "snapshot_every", Default: "1000", Varied: []string{"0", "3"}, Help: "records after which a snapshot replaces the log, 0 for never"},
+		{Name: "sync_every", Default: "20", SwarmValues: []string{"5"}, Help: "ticks between two comparisons of Merkle trees, 0 for never"},
+		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "3"}, Help: "records after which a snapshot replaces the log, 0 for never"},
 		{Name: "tombstone_age", Default: "36000", Help: "ticks after which a deleted key's tombstone is dropped by the next snapshot"},
 	}
 }
 
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	settings := settingsOf(r, slices.Clone(r.Voters()))
 	kv, ok := r.Machine.(*kv.KV)
 	if r.Require(ok, "versions of keys are kept: the state machine must be a kv.KV, not a %T", r.Machine); r.Err != nil {
@@ -105,7 +105,7 @@ func newFromConfig(config protocols.Config) (protocols.Node, error) {
 	return &Node{Settings: settings, Initial: maps.Clone(kv.Values)}, nil
 }
 
-func settingsOf(r *protocols.Reader, members []protocols.NodeID) Settings {
+func settingsOf(r *protocols.ParameterReader, members []protocols.NodeID) Settings {
 	value := r.Parameters
 	s := Settings{
 		Self: r.Self, Members: members, Ring: newRing(members), Tick: r.Tick,

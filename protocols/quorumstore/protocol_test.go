@@ -49,8 +49,8 @@ func TestWrongParametersAreNamed(t *testing.T) {
 		}
 	}
 	for name, spoil := range map[string]func(*protocols.Config){
-		"not among the nodes":            func(c *protocols.Config) { c.Self = 9 },
-		"tick is 0s, must be more":       func(c *protocols.Config) { c.Tick = 0 },
+		"not among the nodes":       func(c *protocols.Config) { c.Self = 9 },
+		"tick is 0s, must be more":  func(c *protocols.Config) { c.Tick = 0 },
 		"must be a kv.KV, not a <n": func(c *protocols.Config) { c.Machine = nil },
 	} {
 		config := configOf(1, 3, nil)
@@ -70,7 +70,7 @@ func TestMembersKeepKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	node := made.(*Node)
-	if node.Keeps("x") || !slices.Equal(slices.Sorted(slices.Values(node.Settings.owners("x"))), config.Members) {
+	if node.OwnsKey("x") || !slices.Equal(slices.Sorted(slices.Values(node.Settings.owners("x"))), config.Members) {
 		t.Errorf("the owners of x are %v", node.Settings.owners("x"))
 	}
 }

@@ -58,7 +58,7 @@ func newRun(t *rapid.T, given map[string]string) *run {
 	if r.world, err = sim.NewWorld(setup); err != nil {
 		t.Fatal(err)
 	}
-	if r.set, err = invariant.NewSet(protocol.Invariants...); err != nil {
+	if r.set, err = invariant.NewSet(protocol.Lab_Invariants...); err != nil {
 		t.Fatal(err)
 	}
 	for id := range protocols.NodeID(nodes) {
@@ -166,7 +166,7 @@ func (r *run) wantConverged() {
 		if len(node.Hints) > 0 {
 			r.t.Fatalf("node %d still has the hints %+v", i+1, node.Hints)
 		}
-		if !node.Keeps("x") {
+		if !node.OwnsKey("x") {
 			continue
 		}
 		held := node.Cells["x"].Versions

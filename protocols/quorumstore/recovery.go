@@ -14,7 +14,7 @@ import (
 // counts as lost.
 
 func (n *Node) onRecovered(_ time.Duration, disk protocols.Disk, out *protocols.Effects) {
-	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.Next(), max(1, disk.First)
+	n.Disk, n.DiskNext, n.DiskFirst = disk.Serial, disk.NextIndex(), max(1, disk.First)
 	n.Cells, n.Clients = map[string]Cell{}, map[protocols.ClientID]protocols.Reply{}
 	meta, _ := disk.Meta.(Meta)
 	n.Damaged = meta.Damaged || len(disk.Damaged) > 0 || disk.SnapshotDamaged || meta.Disk != disk.Serial
@@ -40,7 +40,7 @@ func (n *Node) recoverSnapshot(disk protocols.Disk) {
 	snapshot, saved := disk.Snapshot.(Snapshot)
 	if !saved && !disk.SnapshotDamaged && (disk.Serial == 0 || disk.MetaDamaged) {
 		for _, key := range sortedKeys(n.Initial) {
-			if n.Keeps(key) {
+			if n.OwnsKey(key) {
 				n.Cells[key] = Cell{Versions: []Version{{Value: n.Initial[key]}}}
 			}
 		}

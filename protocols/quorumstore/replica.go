@@ -36,7 +36,7 @@ func (m Store) arrive(n *Node, _ time.Duration, from protocols.NodeID, out *prot
 // onStore stores versions and then acknowledges them. It keeps versions held for others
 // apart from its own.
 func (n *Node) onStore(from protocols.NodeID, store Store, out *protocols.Effects) {
-	if store.For == 0 && !n.Keeps(store.Key) || store.For == n.Settings.Self {
+	if store.For == 0 && !n.OwnsKey(store.Key) || store.For == n.Settings.Self {
 		return // from a node with another ring
 	}
 	held, at := n.keptFor(store.For, store.Key)

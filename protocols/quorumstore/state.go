@@ -193,13 +193,13 @@ func (n *Node) operation(number uint64) *Operation {
 	return &n.Operations[at]
 }
 
-// Keeps implements protocols.Partial.
-func (n *Node) Keeps(key string) bool { return n.Settings.owns(n.Settings.Self, key) }
+// OwnsKey implements protocols.ShardReplica.
+func (n *Node) OwnsKey(key string) bool { return n.Settings.owns(n.Settings.Self, key) }
 
-// Replicated implements protocols.Replica: it shows what a reader of this node alone would
+// StateMachine implements protocols.Replica: it shows what a reader of this node alone would
 // see, with siblings side by side, and, for keys it holds nothing of itself, what it keeps
 // for others.
-func (n *Node) Replicated() protocols.StateMachine {
+func (n *Node) StateMachine() protocols.StateMachine {
 	kv := kv.NewKV()
 	for i := range n.Hints {
 		if value, values := result(n.Hints[i].Versions); values > 0 {

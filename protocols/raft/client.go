@@ -74,7 +74,7 @@ func (n *Node) settle(w *Write, out *protocols.Effects) bool {
 	if answered {
 		out.Reply(client, request, result)
 	} else if !w.Sent && n.Sessions.Gone(client, request) {
-		out.Refuse(client, request, protocols.SessionGone)
+		out.Refuse(client, request, protocols.SessionExpired)
 	}
 	return answered || over
 }

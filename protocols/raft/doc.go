@@ -28,7 +28,7 @@
 //
 //   - node.go has Step, through which every event arrives. Start reading there.
 //   - state.go and messages.go have the plain data. Messages that depend on the disk are
-//     [protocols.Vow]s, which the checker compares with the sender's disk as they are sent.
+//     [protocols.DurableClaim]s, which the checker compares with the sender's disk as they are sent.
 //   - protocol.go has the description that the catalogue lists.
 //   - invariants.go checks election safety, log matching, leader completeness and state
 //     machine safety, from the notes that nodes emit.

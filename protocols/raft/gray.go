@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 // A sick minority must not stop a healthy majority. Check-quorum only notices a leader whose
@@ -20,7 +21,7 @@ import (
 // commitTimeout is how long a leader waits for any progress of replication. An entry may have to
 // wait for the fsync before its own, and for a retransmission.
 func (o *Options) commitTimeout() time.Duration {
-	return protocols.StallTimeout(o.timeout()) + 2*o.timeout()
+	return grayfailure.StallTimeout(o.timeout()) + 2*o.timeout()
 }
 
 // backoff is how long a node gives way at first: by then the others' election timers have fired.
@@ -28,15 +29,15 @@ func (o *Options) backoff() time.Duration { return 2 * o.timeout() }
 
 // checkHealth runs at the end of every step.
 func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
-	if n.DiskHealth.Check(now, n.Storage.Durable < n.Storage.Issued, protocols.StallTimeout(n.Options.timeout()), out) {
+	if n.DiskHealth.Check(now, n.Storage.Durable < n.Storage.Issued, grayfailure.StallTimeout(n.Options.timeout()), out) {
 		if n.Role == Leader {
 			out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: "an fsync has not returned in time"})
 		}
 		n.become(Follower, out)
 	}
 	if n.Role == Leader && n.Leadership.Progress.Check(now, n.Commit < n.Log.last().Index, n.Options.commitTimeout()) {
-		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: protocols.CannotCommit})
-		n.Candidacy.GiveWay(protocols.CannotCommit, n.Options.backoff(), out)
+		out.Note(protocols.Note{Kind: SteppedDown, Term: n.Meta.Term, Text: grayfailure.CannotCommit})
+		n.Candidacy.GiveWay(grayfailure.CannotCommit, n.Options.backoff(), out)
 		n.become(Follower, out)
 	}
 }
@@ -44,12 +45,12 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 // recordProgress gives the leader more time, because a server that lags behind is catching up.
 func (n *Node) recordProgress(p *Peer) {
 	if n.configuration().has(p.Server) {
-		n.Leadership.Progress = protocols.Watchdog{}
+		n.Leadership.Progress = grayfailure.Watchdog{}
 	}
 }
 
 // ForwardedWrites implements protocols.StarvationReporter.
-func (n *Node) ForwardedWrites() *protocols.Starvation { return &n.Starvation }
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
 // watchForwardedWrites runs at every tick at which clients wait.
 func (n *Node) watchForwardedWrites() {
@@ -75,7 +76,7 @@ func (n *Node) starvedBytes() int {
 func (n *Node) probeLargeMessages(p *Peer, m *AppendReply) {
 	switch l := &n.Leadership; {
 	case l.Padding == "" && m.StarvedBytes > 0:
-		l.Padding = protocols.NewPadding(m.StarvedBytes)
+		l.Padding = grayfailure.NewPadding(m.StarvedBytes)
 		for i := range n.Peers {
 			n.Peers[i].Echoed = n.Peers[i].Server == n.Self
 		}
@@ -91,7 +92,7 @@ func (n *Node) probeLargeMessages(p *Peer, m *AppendReply) {
 func (n *Node) recordLostQuorum(out *protocols.Effects) {
 	switch l := &n.Leadership; {
 	case l.Padding != "":
-		n.Candidacy.GiveWay(protocols.LosesLargeMessages, n.Options.backoff(), out)
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.backoff(), out)
 	case l.Progress.Waited > 0:
 		n.Candidacy.Fail(n.Options.backoff(), out)
 	}

@@ -35,20 +35,20 @@ func invariants() []protocols.Invariant {
 	const source = "Ongaro: Consensus: Bridging Theory and Practice, 2014, figure 3.2"
 	return []protocols.Invariant{
 		{
-			Name: "election-safety", Source: source, Sentence: "At most one leader is elected in a term.",
-			Notes: []protocols.NoteKind{Elected}, Watch: func() protocols.Watcher { return &ElectionSafety{map[uint64]string{}} },
+			Name: "election-safety", Source: source, Statement: "At most one leader is elected in a term.",
+			Notes: []protocols.NoteKind{Elected}, NewWatcher: func() protocols.Watcher { return &ElectionSafety{map[uint64]string{}} },
 		},
 		{
-			Name: "log-matching", Source: source, Sentence: "If two logs have an entry with the same index and term, they are identical up to it.",
-			Notes: []protocols.NoteKind{Appended}, Watch: func() protocols.Watcher { return &LogMatching{map[Position]Entry{}} },
+			Name: "log-matching", Source: source, Statement: "If two logs have an entry with the same index and term, they are identical up to it.",
+			Notes: []protocols.NoteKind{Appended}, NewWatcher: func() protocols.Watcher { return &LogMatching{map[Position]Entry{}} },
 		},
 		{
-			Name: "leader-completeness", Source: source, Sentence: "An entry committed in a term is in the log of the leader of every later term.",
-			Notes: []protocols.NoteKind{Elected, Committed}, Watch: func() protocols.Watcher { return &LeaderCompleteness{map[uint64]Position{}, map[uint64]Position{}} },
+			Name: "leader-completeness", Source: source, Statement: "An entry committed in a term is in the log of the leader of every later term.",
+			Notes: []protocols.NoteKind{Elected, Committed}, NewWatcher: func() protocols.Watcher { return &LeaderCompleteness{map[uint64]Position{}, map[uint64]Position{}} },
 		},
 		{
-			Name: "state-machine-safety", Source: source, Sentence: "No two nodes apply different entries at the same index.",
-			Notes: []protocols.NoteKind{protocols.Delivered}, Watch: func() protocols.Watcher { return &StateMachineSafety{map[uint64]uint64{}} },
+			Name: "state-machine-safety", Source: source, Statement: "No two nodes apply different entries at the same index.",
+			Notes: []protocols.NoteKind{protocols.Delivered}, NewWatcher: func() protocols.Watcher { return &StateMachineSafety{map[uint64]uint64{}} },
 		},
 	}
 }
@@ -64,8 +64,8 @@ func remember[K comparable, V any](m map[K]V, key K, value V) (first V, earlier 
 // ElectionSafety remembers the leader of each term.
 type ElectionSafety struct{ Leaders map[uint64]string }
 
-// Hear implements protocols.Watcher.
-func (w *ElectionSafety) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (w *ElectionSafety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	first, earlier := remember(w.Leaders, said.Term, said.Name)
 	return true, protocols.Unless(!earlier, "%s is elected in term %d, in which %s was elected before", said.Name, said.Term, first)
 }
@@ -74,8 +74,8 @@ func (w *ElectionSafety) Hear(said protocols.Said) (tested bool, violation strin
 // and the same predecessor, then by induction it always ends the same log.
 type LogMatching struct{ Entries map[Position]Entry }
 
-// Hear implements protocols.Watcher.
-func (w *LogMatching) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (w *LogMatching) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	e := said.Value.(Entry)
 	first, earlier := remember(w.Entries, e.At, e)
 	if earlier && !reflect.DeepEqual(first, e) {
@@ -89,9 +89,9 @@ func (w *LogMatching) Hear(said protocols.Said) (tested bool, violation string) 
 // and how far that leader has committed.
 type LeaderCompleteness struct{ Elected, Committed map[uint64]Position }
 
-// Hear implements protocols.Watcher. A deposed leader may still commit after a later one has
+// Observe implements protocols.Watcher. A deposed leader may still commit after a later one has
 // been elected, so both kinds of note can reveal a violation.
-func (w *LeaderCompleteness) Hear(said protocols.Said) (tested bool, violation string) {
+func (w *LeaderCompleteness) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	leaders, commits := []uint64{said.Term}, []uint64{said.Term}
 	if said.Kind == Elected {
 		w.Elected[said.Term] = said.Value.(Position)
@@ -128,8 +128,8 @@ func (w *LeaderCompleteness) lacks(term uint64, entry Position) bool {
 // that identifies the entry.
 type StateMachineSafety struct{ Terms map[uint64]uint64 }
 
-// Hear implements protocols.Watcher.
-func (w *StateMachineSafety) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (w *StateMachineSafety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	first, earlier := remember(w.Terms, said.Slot, said.Term)
 	if first != said.Term {
 		violation = fmt.Sprintf("%s applies entry %v, but entry %v was applied before", said.Name, Position{said.Term, said.Slot}, Position{first, said.Slot})

@@ -37,9 +37,9 @@ func TestInvariantsCanFail(t *testing.T) {
 		{"state-machine-safety", []protocols.Note{applied(Position{1, 1}), applied(Position{1, 1}), applied(Position{2, 1})}},
 	} {
 		all := invariants()
-		watcher := all[protocols.Named(all, test.invariant)].Watch()
+		watcher := all[protocols.Named(all, test.invariant)].NewWatcher()
 		for i, note := range test.notes {
-			if _, violation := watcher.Hear(protocols.Said{Note: note, Name: "n1"}); (violation != "") != (i == len(test.notes)-1) {
+			if _, violation := watcher.Observe(protocols.NoteEvent{Note: note, Name: "n1"}); (violation != "") != (i == len(test.notes)-1) {
 				t.Errorf("%s, note %d of %d: violation %q", test.invariant, i+1, len(test.notes), violation)
 			}
 		}

@@ -53,11 +53,11 @@ type Command struct {
 	Via protocols.NodeID
 }
 
-// Origin implements protocols.Originated.
+// Origin implements protocols.ClientRequest.
 func (c Command) Origin() (protocols.ClientID, uint64) { return c.Client, c.Request }
 
-// Carries implements protocols.Carrier.
-func (c Command) Carries() protocols.Command { return c.Command }
+// ClientCommand implements protocols.CommandCarrier.
+func (c Command) ClientCommand() protocols.Command { return c.Command }
 
 // Size implements protocols.Sized.
 func (c Command) Size() int { return kv.SizeOf(c.Command) }
@@ -104,7 +104,7 @@ func (n *Node) appendEntries(entries []Entry, out *protocols.Effects) {
 	n.discardDamage(out)
 	writes := make([]protocols.Write, 0, len(entries))
 	if first := entries[0].At.Index; first <= n.Log.last().Index {
-		writes = append(writes, protocols.CutTail{From: n.Storage.record(first)})
+		writes = append(writes, protocols.Truncate{From: n.Storage.record(first)})
 		// Clipped, because messages in flight may share the entries that are cut.
 		n.Log.Entries = slices.Clip(n.Log.Entries[:first-n.Log.Base.Index-1])
 		n.Configurations = slices.DeleteFunc(n.Configurations, func(c Configuration) bool { return c.Index >= first })

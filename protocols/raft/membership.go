@@ -30,7 +30,7 @@ type Configuration struct {
 	Asked Command
 }
 
-// Origin implements protocols.Originated. A request is not done while it is joint.
+// Origin implements protocols.ClientRequest. A request is not done while it is joint.
 func (c Configuration) Origin() (protocols.ClientID, uint64) {
 	if c.joint() {
 		return 0, 0
@@ -38,8 +38,8 @@ func (c Configuration) Origin() (protocols.ClientID, uint64) {
 	return c.Asked.Origin()
 }
 
-// Carries implements protocols.Carrier.
-func (c Configuration) Carries() protocols.Command { return members(c.Voters) }
+// ClientCommand implements protocols.CommandCarrier.
+func (c Configuration) ClientCommand() protocols.Command { return members(c.Voters) }
 
 func members(voters []Server) (r protocols.Reconfigure) {
 	for _, s := range voters {
@@ -180,7 +180,7 @@ func (n *Node) applyConfiguration(at Position, c Configuration, out *protocols.E
 
 func (n *Node) noteMembers(index uint64, voters []Server, out *protocols.Effects) {
 	now := members(voters)
-	out.Note(protocols.Note{Kind: protocols.Configured, Slot: index, Value: now})
+	out.Note(protocols.Note{Kind: protocols.MembershipChanged, Slot: index, Value: now})
 	if !protocols.ValidMembers(now.Members, n.Nodes) {
 		n.halt(fmt.Sprintf("the members are %v, but this node does not know all their addresses: add them to the peers", now.Members), out)
 	}

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -52,7 +53,7 @@ type AppendEntries struct {
 	Round uint64
 	Lease time.Duration
 	// Padding is empty unless the leader tests large messages (gray.go).
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 }
 
 // AppendReply answers AppendEntries, and the last chunk of a snapshot.
@@ -68,7 +69,7 @@ type AppendReply struct {
 	// are lost, or 0 if it has no such loss to report.
 	StarvedBytes int
 	// Padding is that of the message which this one answers.
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 }
 
 // InstallSnapshot carries one chunk of the state as of Last.
@@ -125,22 +126,22 @@ func (m InstallSnapshot) term() uint64 { return m.Term }
 func (m SnapshotReply) term() uint64   { return m.Term }
 func (m StaleTerm) term() uint64       { return m.Term }
 
-// Advises implements protocols.Advisory: safety does not depend on pre-votes.
-func (PreVote) Advises() {}
+// IsAdvisory implements protocols.Advisory: safety does not depend on pre-votes.
+func (PreVote) IsAdvisory() {}
 
-// Advises implements protocols.Advisory.
-func (PreVoteReply) Advises() {}
+// IsAdvisory implements protocols.Advisory.
+func (PreVoteReply) IsAdvisory() {}
 
-// Kept implements protocols.Vow: the vote is on disk, or a later term is.
-func (m Vote) Kept(disk protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim: the vote is on disk, or a later term is.
+func (m Vote) CheckDurable(disk protocols.Disk) string {
 	meta, _ := disk.Meta.(Meta)
 	return protocols.Unless(meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For,
 		"its disk does not have that vote")
 }
 
-// Kept implements protocols.Vow: the term and the acknowledged entry are on disk, or a later
+// CheckDurable implements protocols.DurableClaim: the term and the acknowledged entry are on disk, or a later
 // term is.
-func (m AppendReply) Kept(disk protocols.Disk) string {
+func (m AppendReply) CheckDurable(disk protocols.Disk) string {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	if meta.Term != m.Term || m.Rejected != 0 || m.Match.Index <= snapshot.Last.Index {

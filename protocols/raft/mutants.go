@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/mutant"
 )
 
@@ -19,11 +20,11 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "raft-commits-old-terms", Property: "leader-completeness",
-		Error:    "a leader commits an entry of an earlier term as soon as a majority has it",
+		Bug:      "a leader commits an entry of an earlier term as soon as a majority has it",
 		Source:   "Ongaro, Ousterhout: In Search of an Understandable Consensus Algorithm (USENIX ATC 2014), figure 8",
 		Scenario: "raft-figure-8", Seeds: 10, Seed: 1,
 		// n1 and n3 each have an entry at index 2 that nobody else has, and n1 stands for term 3.
-		World: protocols.World{Breaks: "leader-completeness", Steps: 12, Scenario: `
+		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 12, Scenario: `
 parameters: {prevote: off, batch: 1, pipeline: 1}
 workload: {script: [{at: 2100ms, client: c1, write: x, value: a}]}
 timeline:
@@ -52,47 +53,47 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 	},
 	{
 		Name: "raft-changes-members-early", Property: "leader-completeness",
-		Error:    "a leader adds or removes a server before it has committed an entry of its own term",
+		Bug:      "a leader adds or removes a server before it has committed an entry of its own term",
 		Source:   "Ongaro: Bug in single-server membership changes (raft-dev mailing list, 2015)",
 		Scenario: "raft-competing-changes", Seeds: 10, Seed: 1,
-		World: protocols.World{None: "two changes of members, the crashes between them and three elections are too many steps together"},
+		Check: protocols.MutantCheck{SkipReason: "two changes of members, the crashes between them and three elections are too many steps together"},
 		Rule:  mutant.After(changeEarly),
 	},
 	{
 		Name: "raft-vote-not-persisted", Property: "force-order",
-		Error:    "a vote is kept in memory only, so a server that restarts may vote twice in a term",
+		Bug:      "a vote is kept in memory only, so a server that restarts may vote twice in a term",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 2, Set: protocols.Settings("start=rest operations=1 crashes=0")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
 		Rule: mutant.After(func(_ *Node, _ protocols.Event, out *protocols.Effects) {
 			mutant.RewriteMeta(*out, func(m *Meta) { m.VotedFor = Server{} })
 		}),
 	},
 	{
 		Name: "raft-ack-before-durable", Property: "force-order",
-		Error:    "a follower acknowledges entries before they are on its disk",
+		Bug:      "a follower acknowledges entries before they are on its disk",
 		Source:   "Ongaro: Consensus (2014), section 3.8",
 		Scenario: "raft-leader-crash", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 4, Set: protocols.Settings("start=rest operations=1 crashes=0")},
-		Rule: mutant.Hasty(func(m *protocols.Mutated, writes []protocols.Write) bool {
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("start=rest operations=1 crashes=0")},
+		Rule: mutant.Hasty(func(m *protocols.MutantNode, writes []protocols.Write) bool {
 			n, ok := m.Inner.(*Node)
 			return ok && n.Role == Follower && slices.ContainsFunc(writes, mutant.IsAppend)
 		}),
 	},
 	{
 		Name: "raft-votes-for-any-log", Property: "leader-completeness",
-		Error:    "a server votes without comparing the candidate's log with its own",
+		Bug:      "a server votes without comparing the candidate's log with its own",
 		Source:   "Ongaro: Consensus (2014), section 3.6.1",
 		Scenario: "raft-leader-crash", Seeds: 100, Seed: 2,
-		World: protocols.World{Breaks: "leader-completeness", Steps: 6, Set: protocols.Settings("operations=1 crashes=0")},
+		Check: protocols.MutantCheck{Violates: "leader-completeness", Steps: 6, Bounds: protocols.ParseSettings("operations=1 crashes=0")},
 		Rule:  mutant.Hears(func(m *RequestVote) { m.Last.Term = math.MaxUint64 }),
 	},
 	{
 		Name: "raft-lease-without-drift", Property: "lease",
-		Error:    "a leader relies on its lease for a whole election timeout, ignoring clock drift",
+		Bug:      "a leader relies on its lease for a whole election timeout, ignoring clock drift",
 		Source:   "Ongaro: Consensus (2014), section 6.4.1",
 		Scenario: "raft-leases", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 9, Set: protocols.Settings(
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 9, Bounds: protocols.ParseSettings(
 			"reads=lease electionTimeout=2 asks=parts clients=2 operations=1 contacts=back crashes=0 ticks=2 skew=1%")},
 		Rule: mutant.Alters(func(n *Node) {
 			if n.Options.Lease > 0 {
@@ -102,28 +103,28 @@ check: {from: 2500ms, timers: 2, idle: 0, crashes: 0, losses: 0}
 	},
 	{
 		Name: "raft-empty-disk-votes", Property: "leader-completeness",
-		Error:    "a node that has lost its disk votes as if it were starting for the first time",
+		Bug:      "a node that has lost its disk votes as if it were starting for the first time",
 		Source:   "Ongaro: Consensus (2014), section 3.8; ZOOKEEPER-261",
 		Scenario: "raft-lost-disk", Seeds: 10, Seed: 1,
-		World: protocols.World{Breaks: "election-safety", Steps: 6, Set: protocols.Settings("operations=1")},
+		Check: protocols.MutantCheck{Violates: "election-safety", Steps: 6, Bounds: protocols.ParseSettings("operations=1")},
 		Rule:  mutant.TakesDiskForNew,
 	},
 	{
 		Name: "raft-truncates-damage", Property: "leader-completeness",
-		Error:    "a server cuts its log at a damaged entry, and votes as if it had never had the rest",
+		Bug:      "a server cuts its log at a damaged entry, and votes as if it had never had the rest",
 		Source:   "Alagappan et al.: Protocol-Aware Recovery for Consensus-Based Storage (FAST 2018), section 2.3",
 		Scenario: "raft-lost-disk", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "exploration does not damage records"},
+		Check: protocols.MutantCheck{SkipReason: "exploration does not damage records"},
 		Rule:  mutant.Alters(func(n *Node) { n.Meta.Had = Position{} }),
 	},
 	{
 		Name: "raft-leader-never-gives-way", Property: "termination",
-		Error:    "a leader stays as long as its heartbeats are answered, although its large messages are lost",
+		Bug:      "a leader stays as long as its heartbeats are answered, although its large messages are lost",
 		Source:   "an earlier version of this package",
 		Scenario: "raft-gray-failures", Seeds: 20, Seed: 1,
-		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.Alters(func(n *Node) {
-			n.Candidacy, n.Starvation, n.Leadership.Progress = protocols.Candidacy{}, protocols.Starvation{}, protocols.Watchdog{}
+			n.Candidacy, n.Starvation, n.Leadership.Progress = grayfailure.Candidacy{}, grayfailure.Starvation{}, grayfailure.Watchdog{}
 		}),
 	},
 }

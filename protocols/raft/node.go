@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 // The timers.
@@ -11,7 +12,7 @@ var (
 	electionTimer  = protocols.Timer{Name: "election"}  // of everybody but the leader
 	heartbeatTimer = protocols.Timer{Name: "heartbeat"} // of the leader, every tick
 	retryTimer     = protocols.Timer{Name: "retry"}     // every tick while clients wait
-	forgetTimer    = protocols.Timer{Name: protocols.ForgetFailuresTimer}
+	forgetTimer    = protocols.Timer{Name: grayfailure.ForgetFailuresTimer}
 )
 
 // Step implements protocols.Node. Handlers record what an event means; whatever has become
@@ -40,7 +41,7 @@ func (n *Node) Step(now time.Duration, event protocols.Event, out *protocols.Eff
 		case retryTimer:
 			n.onRetryTimeout(now, out)
 		case forgetTimer:
-			n.Candidacy = protocols.Candidacy{}
+			n.Candidacy = grayfailure.Candidacy{}
 		}
 	case protocols.Disconnected: // whatever was lost is sent again
 	}

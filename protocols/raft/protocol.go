@@ -5,44 +5,46 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 )
 
 // Protocol describes Raft to the lab.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:       "raft",
-		Summary:    "Raft: an elected leader replicates its log; snapshots, membership changes, linearizable reads",
-		Links:      protocols.Datagram,
-		Parameters: parameters(),
-		New:        newNode,
-		Learners:   true, Reconfigures: true,
+		Name:             "raft",
+		Summary:          "Raft: an elected leader replicates its log; snapshots, membership changes, linearizable reads",
+		Links:            protocols.Datagram,
+		Parameters:       parameters(),
+		New:              newNode,
+		SupportsLearners: true, SupportsReconfigure: true,
 		Types: append(kv.Types(),
 			(*Node)(nil), Meta{}, Entry{}, Snapshot{}, Noop{}, Command{}, Configuration{}, Position{},
 			protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			PreVote{}, PreVoteReply{}, RequestVote{}, Vote{}, TimeoutNow{}, StaleTerm{},
 			AppendEntries{}, AppendReply{}, InstallSnapshot{}, SnapshotReply{},
 			Forward{}, ReadIndex{}, ReadIndexReply{}, Fetch{}, Fetched{}),
-		Glance: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
-		Invariants: append(invariants(), protocols.Shared(
+		Lab_SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
+		Lab_Invariants: append(invariants(), protocols.StandardInvariants(
 			"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
-		Milestones: slices.Concat(
-			protocols.Role.With(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
+		Lab_Milestones: slices.Concat(
+			protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
 			protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
-			protocols.Milestones(protocols.Restored, protocols.Configured, protocols.Lost, protocols.Leased, protocols.Lapsed),
-			protocols.Synchronized.With(bySnapshot, byFetching), SteppedDown.With(noQuorum, handedOver),
+			protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
+			protocols.Synchronized.Milestones(bySnapshot, byFetching), SteppedDown.Milestones(noQuorum, handedOver),
 		),
-		Rare: []protocols.NoteKind{protocols.Halted, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
+		Lab_OtherNotes: []protocols.NoteKind{protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 		// A write and a read in a cluster with a leader, an election at any moment, and a crash
 		// that may cost the disk.
-		World:    protocols.Settings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Lab_CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Timeouts:        protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
-		Served: protocols.Settings("electionTimeout=10 resume=off"),
-		Contenders: []protocols.Contender{{
-			ID: "raft", Title: "Raft", About: "Reads are confirmed by a round of heartbeats (read index).",
+		ServerDefaults: protocols.ParseSettings("electionTimeout=10 resume=off"),
+		Lab_Variants: []protocols.Variant{{
+			ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
 		}},
 	}
 }
@@ -50,24 +52,24 @@ func Protocol() protocols.Protocol {
 func parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		{
-			Name: "reads", Default: "index", Timed: map[string]string{"lease": "electionTimeout"}, Choices: []string{"index", "lease", "local"},
+			Name: "reads", Default: "index", TimingDependency: map[string]string{"lease": "electionTimeout"}, Choices: []string{"index", "lease", "local"},
 			Help: "index: confirmed by a round of heartbeats; lease: under the leader's lease; local: may be stale",
 		},
 		{Name: "drift", Default: "1%", Help: "how much the rate of any clock may be off without breaking a lease"},
 		{Name: "electionTimeout", Default: "5", Help: "ticks of silence before an election, at least; at most twice as many"},
 		{
-			Name: "prevote", Default: "on", Choices: []string{"on", "off"}, Varied: []string{"off"},
+			Name: "prevote", Default: "on", Choices: []string{"on", "off"}, SwarmValues: []string{"off"},
 			Help: "before starting an election, ask whether a quorum would vote",
 		},
 		{
-			Name: "membership", Default: "joint", Choices: []string{"joint", "single"}, Varied: []string{"single"},
+			Name: "membership", Default: "joint", Choices: []string{"joint", "single"}, SwarmValues: []string{"single"},
 			Help: "joint: every change of members goes through a joint configuration; single: adding or removing one server takes a single entry",
 		},
-		{Name: "batch", Default: "64", Varied: []string{"1"}, Help: "maximum number of entries in a message"},
-		{Name: "pipeline", Default: "8", Varied: []string{"1"}, Help: "maximum number of unacknowledged batches per follower"},
-		{Name: "snapshot", Default: "10000", Varied: []string{"3"}, Help: "entries between two snapshots"},
-		{Name: "retain", Default: "500", Varied: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
-		{Name: "chunk", Default: "65536", Varied: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
+		{Name: "batch", Default: "64", SwarmValues: []string{"1"}, Help: "maximum number of entries in a message"},
+		{Name: "pipeline", Default: "8", SwarmValues: []string{"1"}, Help: "maximum number of unacknowledged batches per follower"},
+		{Name: "snapshot", Default: "10000", SwarmValues: []string{"3"}, Help: "entries between two snapshots"},
+		{Name: "retain", Default: "500", SwarmValues: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
+		{Name: "chunk", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
 		protocols.ResumeParameter(),
 	}
 }
@@ -88,7 +90,7 @@ type Options struct {
 
 func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
 
-func optionsOf(r *protocols.Reader) Options {
+func optionsOf(r *protocols.ParameterReader) Options {
 	value := r.Parameters
 	o := Options{
 		Tick: r.Tick, Election: r.Between("electionTimeout", 2, 65535),
@@ -103,7 +105,7 @@ func optionsOf(r *protocols.Reader) Options {
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	n := &Node{
 		Self: Server{Node: r.Self}, Nodes: slices.Clone(r.Nodes), Options: optionsOf(r),
 		Sessions: kv.Read(r), Configurations: make([]Configuration, 1),

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // A read must see every write that was acknowledged before it began (section 6.4). Any node
@@ -82,7 +83,7 @@ func (n *Node) confirmReads(out *protocols.Effects) {
 	l, own := &n.Leadership, n.peer(n.Self.Node)
 	if lease := agreed(n, func(p *Peer) time.Duration { return p.Lease }); lease > l.Lease {
 		l.Lease = lease
-		out.Note(protocols.Note{Kind: protocols.Leased, Term: n.Meta.Term, Value: int64(lease)})
+		out.Note(protocols.Note{Kind: notes.LeaseAcquired, Term: n.Meta.Term, Value: int64(lease)})
 	}
 	for len(l.Reads) > 0 {
 		switch read := l.Reads[0]; {

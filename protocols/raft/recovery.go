@@ -39,7 +39,7 @@ func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocol
 	n.Meta.Boots++
 	n.saveMeta(out)
 	if n.Meta.Disk != disk.Serial {
-		out.Note(protocols.Note{Kind: protocols.Lost, Text: "the disk was replaced: no vote until the others accept it"})
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk was replaced: no vote until the others accept it"})
 	}
 	if at := n.Meta.Configured; n.Log.matches(at) {
 		n.commit(at.Index, out) // so that operators see the current members at once
@@ -91,7 +91,7 @@ func (n *Node) damaged() bool { return n.Log.last().before(n.Meta.Had) }
 // damaged part stays, because its readable entries may be the only copies.
 func (n *Node) discardDamage(out *protocols.Effects) {
 	if n.Storage.Torn {
-		n.persist(out, protocols.CutTail{From: n.Storage.record(n.Log.last().Index + 1)})
+		n.persist(out, protocols.Truncate{From: n.Storage.record(n.Log.last().Index + 1)})
 		n.saveSnapshot(n.snapshot(), n.Storage.record(n.Commit+1), false, out)
 	}
 	n.Storage.Torn, n.Storage.Salvaged = false, nil
@@ -161,5 +161,5 @@ func (n *Node) reportLostDisks(out *protocols.Effects) {
 		}
 	}
 	n.Stranded = true
-	out.Note(protocols.MostLost(whose))
+	out.Note(protocols.QuorumLostNote(whose))
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -147,7 +148,7 @@ func (n *Node) commitAsLeader(index uint64, out *protocols.Effects) {
 	established := n.Commit < n.Leadership.First && index >= n.Leadership.First
 	out.Note(protocols.Note{Kind: Committed, Term: n.Meta.Term, Value: n.Log.at(index)})
 	n.commit(index, out)
-	n.Leadership.Progress = protocols.Watchdog{}
+	n.Leadership.Progress = grayfailure.Watchdog{}
 	if established {
 		n.Candidacy.OnLeaderWorks()
 		out.Note(protocols.Note{Kind: protocols.Leading, Term: n.Meta.Term})

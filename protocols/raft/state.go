@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -43,11 +45,11 @@ type Node struct {
 	Halted    bool
 
 	// DiskHealth detects a stalled disk (gray.go).
-	DiskHealth protocols.DiskHealth
+	DiskHealth grayfailure.DiskHealth
 	// Candidacy says whether the node gives way to other candidates.
-	Candidacy protocols.Candidacy
+	Candidacy grayfailure.Candidacy
 	// Starvation detects forwarded writes that never reach the leader.
-	Starvation protocols.Starvation
+	Starvation grayfailure.Starvation
 }
 
 // Server is what votes: a node with a particular disk (protocols.Disk.Serial). With another
@@ -88,7 +90,7 @@ const (
 
 // String returns the role's name.
 func (r Role) String() string {
-	return protocols.Word(uint8(r), "follower", "pre-candidate", "candidate", "leader")
+	return display.Word(uint8(r), "follower", "pre-candidate", "candidate", "leader")
 }
 
 // Peer is what a candidate or leader knows about a server.
@@ -124,9 +126,9 @@ type Leadership struct {
 	// Proposed holds each client's request that is in the log but not applied yet.
 	Proposed map[protocols.ClientID]uint64
 	// Progress measures how long entries have been uncommitted while no voter got any nearer to them.
-	Progress protocols.Watchdog
+	Progress grayfailure.Watchdog
 	// Padding goes into every heartbeat until a quorum has echoed it. It is usually empty.
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 	// Reads wait for a round of heartbeats.
 	Reads []Unconfirmed
 	// Lease is until when, by its own clock, no other leader can be elected.
@@ -147,11 +149,11 @@ func (n *Node) peer(id protocols.NodeID) *Peer {
 	return nil
 }
 
-// LedBy implements protocols.Replicator.
-func (n *Node) LedBy() protocols.NodeID { return n.Leader }
+// CurrentLeader implements protocols.Replicator.
+func (n *Node) CurrentLeader() protocols.NodeID { return n.Leader }
 
-// Rest implements protocols.Unsettled.
-func (n *Node) Rest() (log []protocols.Record, term uint64) {
+// UncommittedEntries implements protocols.UncommittedLog.
+func (n *Node) UncommittedEntries() (log []protocols.Record, term uint64) {
 	for _, e := range n.Log.after(n.Commit) {
 		log = append(log, e.Value)
 	}

@@ -28,7 +28,7 @@ type Recipe struct {
 
 // Place is an application's environment. Any problem with it ends up in Err.
 type Place struct {
-	protocols.Reader
+	protocols.ParameterReader
 	// Servers are the nodes of the service, Applications all others by the recipe's name.
 	Servers      []protocols.NodeID
 	Applications map[string][]protocols.NodeID
@@ -59,7 +59,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 		p.Timeouts.Latencies = nil // Applications have timeouts of their own there, which are not parameters.
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), slices.Clone(service.Types)
-	p.Invariants, p.Rare, p.Glance = slices.Clone(service.Invariants), slices.Clone(service.Rare), slices.Clone(service.Glance)
+	p.Lab_Invariants, p.Lab_OtherNotes, p.Lab_SummaryFields = slices.Clone(service.Lab_Invariants), slices.Clone(service.Lab_OtherNotes), slices.Clone(service.Lab_SummaryFields)
 	for _, r := range All() {
 		if counts[r.Name] == 0 {
 			continue
@@ -70,11 +70,11 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 				p.Parameters = append(p.Parameters, parameter)
 			}
 		}
-		p.Invariants = append(p.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.Promises(i.Name) })...)
-		p.Rare, p.Glance = append(p.Rare, r.Notes...), append(p.Glance, r.Glance...)
+		p.Lab_Invariants = append(p.Lab_Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
+		p.Lab_OtherNotes, p.Lab_SummaryFields = append(p.Lab_OtherNotes, r.Notes...), append(p.Lab_SummaryFields, r.Glance...)
 	}
 	if service.New != nil {
-		p.Users, p.Learners = count, true // the applications, at least
+		p.Lab_Applications, p.SupportsLearners = count, true // the applications, at least
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) { return create(service, counts, count, config) }
 	return p
@@ -110,7 +110,7 @@ func create(service protocols.Protocol, counts map[string]int, count int, config
 	case len(place.Servers) == 0 && !mine.Alone:
 		return nil, fmt.Errorf("%s uses a service, and there is none", mine.Name)
 	}
-	place.Reader = *config.Read(mine.Parameters)
+	place.ParameterReader = *config.ReadParameters(mine.Parameters)
 	node := mine.New(&place)
 	return node, place.Err
 }
@@ -122,7 +122,7 @@ func serve(service protocols.Protocol, config protocols.Config, servers []protoc
 	switch {
 	case len(config.Members) == len(servers):
 		config.Members = nil
-	case config.Members != nil && !service.Learners:
+	case config.Members != nil && !service.SupportsLearners:
 		return nil, fmt.Errorf("members are %v, but with %s every node votes", config.Members, service.Name)
 	}
 	node, err := service.New(config)

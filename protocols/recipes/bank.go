@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/display"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // Bank keeps some of the accounts on its disk, and no other database takes part in its
@@ -34,7 +37,7 @@ type Bank struct {
 type TransferID uint64
 
 // String returns, for example, 1.2 for the second request of the first client.
-func (id TransferID) String() string { return protocols.SlotText(uint64(id)) }
+func (id TransferID) String() string { return display.SlotText(uint64(id)) }
 
 // Posting is the part of a transfer that concerns one account.
 type Posting struct {
@@ -70,7 +73,7 @@ const (
 
 // String returns the word for a state.
 func (s PostingState) String() string {
-	return protocols.Word(uint8(s), "unknown", "held", "booked", "delivered", "void")
+	return display.Word(uint8(s), "unknown", "held", "booked", "delivered", "void")
 }
 
 // Order asks a bank to bring a posting to its State. Presumed is the state the requester
@@ -118,7 +121,7 @@ func (b *Bank) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 
 // boot reads the journal. Its last line may have been written without the bank's knowledge, so it is noted again.
 func (b *Bank) boot(disk *protocols.Disk, out *protocols.Effects) {
-	if disk.Serial != 0 || disk.Unreadable() != "" {
+	if disk.Serial != 0 || disk.DescribeDamage() != "" {
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the bank has lost its journal"})
 		b.Writing = true // for good
 		return
@@ -227,14 +230,14 @@ func (b *Bank) carryOut(out *protocols.Effects) {
 
 // note reports what became of a posting.
 func note(p Posting, out *protocols.Effects) {
-	n := protocols.Note{Kind: protocols.Decided, Slot: uint64(p.Transfer), Text: protocols.Commit, Value: p}
+	n := protocols.Note{Kind: notes.Decided, Slot: uint64(p.Transfer), Text: notes.Commit, Value: p}
 	switch p.State {
 	case Held:
-		n.Kind, n.Text = protocols.Voted, protocols.VoteYes
+		n.Kind, n.Text = notes.Voted, notes.VoteYes
 	case Delivered:
 		return
 	case Void:
-		n.Text = protocols.Abort
+		n.Text = notes.Abort
 	}
 	out.Note(n)
 }
@@ -268,7 +271,7 @@ func (b *Bank) relay(out *protocols.Effects) {
 }
 
 // Resource implements protocols.Participant.
-func (b *Bank) Resource() protocols.Resource { return b }
+func (b *Bank) Resource() commit.Resource { return b }
 
 // Locked implements protocols.Resource.
 func (b *Bank) Locked(transfer uint64) int { return len(b.held(transfer)) }
@@ -315,8 +318,8 @@ func bank() Recipe {
 		Parameters: []protocols.Parameter{{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"}},
 		Glance:     []string{"balances=Balances"},
 		Types:      []any{(*Bank)(nil), Posting{}, Order{}, Obeyed{}, Audit{}, Statement{}, (*BookedOnce)(nil), (*Settled)(nil)},
-		Invariants: append(protocols.Shared("ac1", "conservation"), settled()...),
-		Notes:      []protocols.NoteKind{protocols.Voted, protocols.Decided},
+		Invariants: append(protocols.StandardInvariants("ac1", "conservation"), settled()...),
+		Notes:      []protocols.NoteKind{notes.Voted, notes.Decided},
 		New: func(p *Place) protocols.Node {
 			banks, balances := p.accounts()
 			maps.DeleteFunc(balances, func(account string, _ int64) bool { return banks[account] != p.Self })

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -163,11 +164,11 @@ func (f *Follower) Step(now time.Duration, event protocols.Event, out *protocols
 	if told {
 		f.Version, f.Changes = version, max(f.Changes, 1)-1
 	}
-	if f.Notes != "" && (told || boots && f.Notes == protocols.Learned) {
+	if f.Notes != "" && (told || boots && f.Notes == notes.ConfigLearned) {
 		out.Note(protocols.Note{Kind: f.Notes, Slot: f.Version, Term: f.Within})
 	}
 	fired, _ := event.(protocols.TimerFired)
-	looks, publishes := fired.Timer == timerLook, f.Notes == protocols.Published
+	looks, publishes := fired.Timer == timerLook, f.Notes == notes.ConfigPublished
 	if !looks && !boots || publishes && f.Changes == 0 {
 		return
 	}
@@ -248,16 +249,16 @@ func configuration() (dump, publisher, subscriber Recipe) {
 	}
 	publisher = Recipe{
 		Name: "publisher", Summary: "changes the configuration a few times", Parameters: []protocols.Parameter{every, changes, versions}, Types: types,
-		Notes: []protocols.NoteKind{protocols.Published},
+		Notes: []protocols.NoteKind{notes.ConfigPublished},
 		New: func(p *Place) protocols.Node {
-			return &Follower{Setting: p.setting(), Every: p.Ticks("publish", 1), Changes: p.Number("changes", 1), Notes: protocols.Published}
+			return &Follower{Setting: p.setting(), Every: p.Ticks("publish", 1), Changes: p.Number("changes", 1), Notes: notes.ConfigPublished}
 		},
 	}
 	subscriber = Recipe{
 		Name: "subscriber", Summary: "uses the configuration, and follows its changes", Parameters: []protocols.Parameter{poll, versions}, Types: types,
-		Glance: []string{"version=Version"}, Notes: []protocols.NoteKind{protocols.Learned}, Invariants: followed(),
+		Glance: []string{"version=Version"}, Notes: []protocols.NoteKind{notes.ConfigLearned}, Invariants: followed(),
 		New: func(p *Place) protocols.Node {
-			f := &Follower{Setting: p.setting(), Every: p.Ticks("poll", 1), Notes: protocols.Learned}
+			f := &Follower{Setting: p.setting(), Every: p.Ticks("poll", 1), Notes: notes.ConfigLearned}
 			if key, polls := f.Setting.(*Key); polls && len(p.Applications["dump"]) > 0 {
 				key.Caller.Servers = p.Applications["dump"]
 				if hold := p.Ticks("long_poll", 0); hold != 0 {
@@ -279,9 +280,9 @@ const (
 
 // followed returns the properties one may want of subscribers. Few have them all.
 func followed() []protocols.Invariant {
-	notes := []protocols.NoteKind{protocols.Published, protocols.Learned}
+	notes := []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}
 	wanted := func(name, sentence, source string) protocols.Invariant {
-		return protocols.Invariant{Name: name, Sentence: sentence, Source: source, Notes: notes, Watch: func() protocols.Watcher { return &Versions{Wanted: name} }, Timed: name == versionsFresh}
+		return protocols.Invariant{Name: name, Statement: sentence, Source: source, Notes: notes, NewWatcher: func() protocols.Watcher { return &Versions{Wanted: name} }, Timed: name == versionsFresh}
 	}
 	return []protocols.Invariant{
 		wanted(versionsMonotone, "A subscriber never goes back to an older version of the configuration.", "Terry et al., Session Guarantees (1994), monotonic reads"),
@@ -294,8 +295,8 @@ func followed() []protocols.Invariant {
 // latest returns the property all subscribers have.
 func latest() protocols.Invariant {
 	return protocols.Invariant{
-		Name: "versions-latest", Sentence: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
-		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{protocols.Published, protocols.Learned}, Watch: func() protocols.Watcher { return &Latest{} },
+		Name: "versions-latest", Statement: "Once all faults are repaired, each subscriber learns the latest version of the configuration.",
+		Source: "the need for a configuration centre", Notes: []protocols.NoteKind{notes.ConfigPublished, notes.ConfigLearned}, NewWatcher: func() protocols.Watcher { return &Latest{} },
 	}
 }
 
@@ -307,9 +308,9 @@ type Versions struct {
 	At    map[uint64]time.Duration
 }
 
-// Hear implements protocols.Watcher.
-func (v *Versions) Hear(said protocols.Said) (tested bool, violation string) {
-	if said.Kind == protocols.Published {
+// Observe implements protocols.Watcher.
+func (v *Versions) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+	if said.Kind == notes.ConfigPublished {
 		if v.Wanted == versionsFresh {
 			put(&v.At, said.Slot, said.Time)
 		}
@@ -343,9 +344,9 @@ type Latest struct {
 	Known   map[string]uint64
 }
 
-// Hear implements protocols.Watcher.
-func (l *Latest) Hear(said protocols.Said) (tested bool, violation string) {
-	if said.Kind == protocols.Published {
+// Observe implements protocols.Watcher.
+func (l *Latest) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+	if said.Kind == notes.ConfigPublished {
 		if said.Slot > l.Version {
 			l.Version, l.Since = said.Slot, said.Time
 		}
@@ -355,8 +356,8 @@ func (l *Latest) Hear(said protocols.Said) (tested bool, violation string) {
 	return false, ""
 }
 
-// Owes implements protocols.Debtor.
-func (l *Latest) Owes() (missing string, since time.Duration) {
+// Pending implements protocols.LivenessWatcher.
+func (l *Latest) Pending() (missing string, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.Known)) {
 		if l.Known[name] < l.Version {
 			return fmt.Sprintf("%s had not learned of version %d of the configuration", name, l.Version), l.Since

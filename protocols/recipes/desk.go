@@ -142,7 +142,7 @@ func (c *Caller) boot(disk *protocols.Disk, out *protocols.Effects) {
 // client is the application's ID at the service. Later lives have higher numbers, above
 // those of all users' clients.
 func (c *Caller) client() protocols.ClientID {
-	return protocols.ClientID(c.Life)*(protocols.ClientsMost+1) + protocols.ClientID(c.Self)
+	return protocols.ClientID(c.Life)*(protocols.MaxClientID+1) + protocols.ClientID(c.Self)
 }
 
 // Ask asks the service for something. The caller must be ready.

@@ -19,7 +19,7 @@
 // # What is to be judged
 //
 // Applications note what they do with the common kinds for coordination
-// (protocols.Acquired, …), whatever they are built on, so that one judge can check them
+// (protocols.LockAcquired, …), whatever they are built on, so that one judge can check them
 // all.
 //
 // # Invariants

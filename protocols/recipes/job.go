@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // A job is to run once at each instant of a schedule. A crontab runs it on one machine, which nobody
@@ -357,7 +358,7 @@ var timerDue = protocols.Timer{Name: "due"}
 // Step implements protocols.Node.
 func (o *Outside) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, boots := event.(protocols.Recovered); boots && (o.Once || o.Fails != 0) {
-		if o.Halted = !e.Disk.Blank(); o.Halted {
+		if o.Halted = !e.Disk.IsEmpty(); o.Halted {
 			out.Note(protocols.Note{Kind: protocols.Halted, Text: "it stands for the world outside, and cannot survive a crash"})
 		}
 		out.Persist(1, protocols.SetMeta{Meta: Lives{1}})
@@ -371,7 +372,7 @@ func (o *Outside) Step(now time.Duration, event protocols.Event, out *protocols.
 		if due := next - time.Duration(o.Every); due > o.Instant {
 			o.Instant = due
 			for shard := range o.Shards {
-				out.Note(protocols.Note{Kind: protocols.Due, Text: shardName(shard), Slot: uint64(due.Milliseconds())})
+				out.Note(protocols.Note{Kind: notes.JobDue, Text: shardName(shard), Slot: uint64(due.Milliseconds())})
 			}
 		}
 		next = o.Every.Next(max(now, o.Instant)) - now
@@ -386,7 +387,7 @@ func (o *Outside) Step(now time.Duration, event protocols.Event, out *protocols.
 		if !tried && o.Fails != 0 && uint64(do.Instant/time.Duration(o.Every))%o.Fails == 0 {
 			failure = "it failed"
 		} else if !o.Once || !done {
-			out.Note(protocols.Note{Kind: protocols.Performed, Text: shardName(do.Shard), Slot: uint64(do.Instant.Milliseconds())})
+			out.Note(protocols.Note{Kind: notes.JobDone, Text: shardName(do.Shard), Slot: uint64(do.Instant.Milliseconds())})
 		}
 		put(&o.Did, do, failure == "")
 		out.Send(e.From, Done{do, failure})
@@ -411,7 +412,7 @@ func job() Recipe {
 	return Recipe{
 		Name: "job", Summary: "runs a job whenever it is due, alone or in turn with others", Parameters: parameters,
 		Glance: []string{"runs the job of=Doing"},
-		Types:  []any{(*Worker)(nil), Every(0), Do{}, Done{}}, Invariants: protocols.Shared("job"), Notes: []protocols.NoteKind{Alerted, Operated},
+		Types:  []any{(*Worker)(nil), Every(0), Do{}, Done{}}, Invariants: protocols.StandardInvariants("job"), Notes: []protocols.NoteKind{Alerted, Operated},
 		New: func(p *Place) protocols.Node {
 			w := &Worker{
 				Caller: p.caller(), Name: fmt.Sprint(uint64(p.Self)), Outside: p.one("outside"), Shards: make([]Shard, p.Between("shards", 1, 100)),
@@ -438,7 +439,7 @@ func outside() Recipe {
 	return Recipe{
 		Name: "outside", Summary: "is where jobs take effect", Parameters: parameters,
 		Glance: []string{"last due=Instant"},
-		Types:  []any{(*Outside)(nil)}, Notes: []protocols.NoteKind{protocols.Due, protocols.Performed},
+		Types:  []any{(*Outside)(nil)}, Notes: []protocols.NoteKind{notes.JobDue, notes.JobDone},
 		New: func(p *Place) protocols.Node {
 			return &Outside{Every: Every(p.Ticks("every", 1)), Shards: int(p.Between("shards", 1, 100)), Once: p.Parameters["once"] == "on", Fails: p.Number("fails", 0)}
 		},

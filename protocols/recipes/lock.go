@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -71,12 +72,12 @@ func (h *Holder) Step(now time.Duration, event protocols.Event, out *protocols.E
 		return
 	}
 	if h.Holds {
-		out.Note(protocols.Note{Kind: protocols.Released, Text: lockName})
+		out.Note(protocols.Note{Kind: notes.LockReleased, Text: lockName})
 		out.CancelTimer(timerWork)
 		out.SetTimer(timerTurn, h.Rest, h.Rest)
 	}
 	if h.Holds, h.Token = holds, token; holds {
-		out.Note(protocols.Note{Kind: protocols.Acquired, Text: lockName, Term: token})
+		out.Note(protocols.Note{Kind: notes.LockAcquired, Text: lockName, Term: token})
 		if h.Hold != 0 {
 			out.SetTimer(timerTurn, h.Hold, h.Hold)
 		}
@@ -364,7 +365,7 @@ func lock() Recipe {
 		Name: "lock", Summary: "takes a lock or becomes the leader, and writes to the resources while it is the holder", Parameters: parameters,
 		Glance:     []string{"has the lock=Holds", "its token=Token"},
 		Types:      []any{(*Holder)(nil), (*Lease)(nil), (*ZnodeLock)(nil), (*Mutex)(nil), Write{}},
-		Invariants: protocols.Shared("lock", "fencing"), Notes: []protocols.NoteKind{protocols.Acquired, protocols.Released},
+		Invariants: protocols.StandardInvariants("lock", "fencing"), Notes: []protocols.NoteKind{notes.LockAcquired, notes.LockReleased},
 		New: func(p *Place) protocols.Node {
 			return &Holder{Lock: p.lock(), Resources: p.Applications["resource"], Hold: p.Ticks("hold", 0), Rest: p.Ticks("rest", 1), Tick: p.Tick}
 		},

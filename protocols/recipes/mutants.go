@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -21,10 +22,10 @@ func Mutants() []protocols.Mutant { return mutant.Of[zoo]() }
 var mutants = []protocols.Mutant{
 	{
 		Name: "resource-without-fence", Property: "fencing",
-		Error:    "a resource accepts every fencing token, even that of a holder whose lock has expired",
+		Bug:      "a resource accepts every fencing token, even that of a holder whose lock has expired",
 		Source:   "Kleppmann, How to do distributed locking (2016)",
 		Scenario: "fencing", Seeds: 100, Seed: 1,
-		World: protocols.World{Protocol: "primarybackup", Breaks: "fencing", Steps: 15, Scenario: `
+		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "fencing", Steps: 15, Scenario: `
 applications: {lock: [ann, bob], resource: account}
 cluster: {nodes: 1}
 check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
@@ -33,10 +34,10 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 	},
 	{
 		Name: "delete-without-owner-check", Property: "lock",
-		Error:    "a holder releases a lease without checking that it still owns it, and so releases the next holder's",
+		Bug:      "a holder releases a lease without checking that it still owns it, and so releases the next holder's",
 		Source:   "Redis, Distributed Locks: DEL is not safe, the owner has to be compared first",
 		Scenario: "locks", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "leases expire in real time, which exploration does not have"},
+		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
 		Rule: mutant.Alters(func(h *Holder) {
 			if lease, ok := h.Lock.(*Lease); ok {
 				lease.Careless = true
@@ -45,10 +46,10 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 	},
 	{
 		Name: "lease-without-drift", Property: "lock",
-		Error:    "the holder of a lease goes on until it expires by its own clock, which may be slower than the others'",
+		Bug:      "the holder of a lease goes on until it expires by its own clock, which may be slower than the others'",
 		Source:   "Gray, Cheriton: Leases (SOSP 1989): a clock that is slow at the holder",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "leases expire in real time, which exploration does not have"},
+		Check: protocols.MutantCheck{SkipReason: "leases expire in real time, which exploration does not have"},
 		Rule: mutant.After(func(_ *Holder, _ protocols.Event, effects *protocols.Effects) {
 			for i, effect := range *effects {
 				if set, ok := effect.(protocols.SetTimer); ok && set.Timer == timerLapse {
@@ -60,11 +61,11 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 	},
 	{
 		Name: "job-shard-kept", Property: "job",
-		Error:    "a worker that has finished its shard does not release it, so that it looks abandoned",
+		Bug:      "a worker that has finished its shard does not release it, so that it looks abandoned",
 		Source:   "Beyer et al., Site Reliability Engineering (2016), chapter 24: the end of a launch has to be recorded, too",
 		Scenario: "scheduled-jobs", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "a late worker may run a job twice without the error, too, and exploration has no real time to tell the difference"},
-		Rule: func(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+		Check: protocols.MutantCheck{SkipReason: "a late worker may run a job twice without the error, too, and exploration has no real time to tell the difference"},
+		Rule: func(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 			w, works := m.Inner.(*Worker)
 			received, _ := event.(protocols.Received)
 			if done, ok := received.Message.(Done); works && ok && done.Do == (Do{Shard: w.Shard, Instant: w.Doing}) {
@@ -78,10 +79,10 @@ check: {from: 1s, timers: 5, crashes: 0, fires: "look,turn,work"}
 	},
 	{
 		Name: "tcc-empty-cancel-forgotten", Property: "booked-once",
-		Error:    "a bank answers a cancel that arrives before its try without recording it: the later try then reserves the amount for good",
+		Bug:      "a bank answers a cancel that arrives before its try without recording it: the later try then reserves the amount for good",
 		Source:   "Apache Seata, TCC mode: empty rollback and suspension, for which there is the table tcc_fence_log",
 		Scenario: "tcc", Seeds: 100, Seed: 1,
-		World: protocols.World{Protocol: "paxos", Breaks: "booked-once", Steps: 4, Scenario: `
+		Check: protocols.MutantCheck{Protocol: "paxos", Violates: "booked-once", Steps: 4, Scenario: `
 applications: {teller: shop, bank: [stock, shipping]}
 cluster: {nodes: 1}
 clients: [{name: c1, at: shop}]
@@ -93,10 +94,10 @@ check: {from: 1s, timers: 1, crashes: 0}
 	},
 	{
 		Name: "outbox-after-write", Property: "settled",
-		Error:    "a bank writes the message to the outbox after the change, and may crash in between",
+		Bug:      "a bank writes the message to the outbox after the change, and may crash in between",
 		Source:   "Richardson, Microservices Patterns (2018), chapter 3: both belong into one transaction",
 		Scenario: "outbox", Seeds: 100, Seed: 4,
-		World: protocols.World{Protocol: "primarybackup", Breaks: "settled", Steps: 5, Scenario: `
+		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "settled", Steps: 5, Scenario: `
 parameters: {transfers: outbox}
 applications: {teller: shop, bank: [database, loyalty]}
 cluster: {nodes: 1}
@@ -118,18 +119,18 @@ check: {from: 1s, operations: 2, crashes: 1}
 	},
 	{
 		Name: "registry-unwatched", Property: "versions-latest",
-		Error:    "a balancer reads the list of instances once, and does not watch it",
+		Bug:      "a balancer reads the list of instances once, and does not watch it",
 		Source:   "Java's networkaddress.cache.ttl, by which a name that was looked up once may be kept for ever",
 		Scenario: "service-registry", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "what a balancer knows shows at last, and sessions go on for ever"},
+		Check: protocols.MutantCheck{SkipReason: "what a balancer knows shows at last, and sessions go on for ever"},
 		Rule:  mutant.Says(func(call *zookeeper.Call) { call.Watch = false }),
 	},
 	{
 		Name: "revision-skipped", Property: "versions-all",
-		Error:    "a subscriber whose request for a revision times out continues with the next one",
+		Bug:      "a subscriber whose request for a revision times out continues with the next one",
 		Source:   "etcd, Watch API: a watch that is set anew has to begin with the revision after the last that was seen",
 		Scenario: "configuration", Seeds: 100, Seed: 1,
-		World: protocols.World{Protocol: "primarybackup", Breaks: "versions-all", Steps: 17, Scenario: `
+		Check: protocols.MutantCheck{Protocol: "primarybackup", Violates: "versions-all", Steps: 17, Scenario: `
 parameters: {versions: each}
 applications: {publisher: admin, subscriber: s1}
 cluster: {nodes: 1}
@@ -138,7 +139,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 		Rule: mutant.Before(func(f *Follower, event protocols.Event) protocols.Event {
 			key, reads := f.Setting.(*Key)
 			fired, _ := event.(protocols.TimerFired)
-			if reads && key.Each && f.Notes == protocols.Learned && key.Caller.Open && fired.Timer == timerAgain {
+			if reads && key.Each && f.Notes == notes.ConfigLearned && key.Caller.Open && fired.Timer == timerAgain {
 				key.Version++
 				key.Caller.Open = false
 				key.Ask(false, 0, new(protocols.Effects))
@@ -149,7 +150,7 @@ check: {from: 1s, timers: 1, idle: 7, crashes: 0}
 }
 
 // forgetCancel makes a bank obey a cancel of an unknown posting without recording it.
-func forgetCancel(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func forgetCancel(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	b, ok := m.Inner.(*Bank)
 	received, _ := event.(protocols.Received)
 	order, _ := received.Message.(Order)
@@ -157,6 +158,6 @@ func forgetCancel(m *protocols.Mutated, now time.Duration, event protocols.Event
 		m.Inner.Step(now, event, out)
 		return
 	}
-	out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(order.Transfer), Text: protocols.Abort, Value: order.Posting})
+	out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(order.Transfer), Text: notes.Abort, Value: order.Posting})
 	out.Send(received.From, Obeyed{Transfer: order.Transfer, Account: order.Account, State: order.State})
 }

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // sent returns the only message among effects.
@@ -46,7 +47,7 @@ func TestCallerAsksAnew(t *testing.T) {
 		out = nil
 		c.Ask(kv.Command{Op: kv.Get, Key: "x"}, &out)
 		first, ask := sent[Ask](t, out)
-		if ask.Client <= last || ask.Client <= protocols.ClientsMost {
+		if ask.Client <= last || ask.Client <= protocols.MaxClientID {
 			t.Errorf("life %d asks as client %d, the one before was %d", life, ask.Client, last)
 		}
 		if _, ready := c.Step(0, protocols.Received{From: 1, Message: Answer{Client: last, Request: ask.Request}}, &out); ready {
@@ -89,7 +90,7 @@ func TestResourceForgetsNoToken(t *testing.T) {
 	if got := noted(write(4)); len(got) != 1 || got[0] != Refused {
 		t.Errorf("after a crash an older token: %v", got)
 	}
-	if got := noted(write(5)); len(got) != 1 || got[0] != protocols.Admitted {
+	if got := noted(write(5)); len(got) != 1 || got[0] != notes.TokenAccepted {
 		t.Errorf("after a crash the same token: %v", got)
 	}
 }

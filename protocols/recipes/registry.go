@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 )
@@ -44,11 +45,11 @@ func (l *Listed) Step(now time.Duration, event protocols.Event, out *protocols.E
 			switch l.Xid, l.Done, l.Rooted = 0, l.Rooted, true; {
 			case l.Done && !finds:
 				if t.Result.Code == tree.OK { // else the node was there already, and nothing has changed
-					out.Note(protocols.Note{Kind: protocols.Published, Slot: uint64(t.Zxid)})
+					out.Note(protocols.Note{Kind: notes.ConfigPublished, Slot: uint64(t.Zxid)})
 				}
 			case l.Done:
 				instances := listed(t.Result.Children)
-				out.Note(protocols.Note{Kind: protocols.Learned, Slot: uint64(t.Zxid)})
+				out.Note(protocols.Note{Kind: notes.ConfigLearned, Slot: uint64(t.Zxid)})
 				out.Note(protocols.Note{Kind: Discovered, Slot: uint64(len(instances)), Text: fmt.Sprint(len(instances))})
 				if len(instances) > 0 || !l.Keeps {
 					relay.Behind = instances

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // Write is what the holder of a lock does to a resource.
@@ -57,7 +58,7 @@ func (r *Resource) Step(_ time.Duration, event protocols.Event, out *protocols.E
 }
 
 func (r *Resource) admit(token uint64, out *protocols.Effects) {
-	out.Note(protocols.Note{Kind: protocols.Admitted, Text: resourceName, Term: token})
+	out.Note(protocols.Note{Kind: notes.TokenAccepted, Text: resourceName, Term: token})
 }
 
 // resource describes the recipe.
@@ -66,7 +67,7 @@ func resource() Recipe {
 		Name: "resource", Alone: true, Summary: "is what a lock protects, outside the service",
 		Parameters: []protocols.Parameter{{Name: "fence", Default: "on", Choices: []string{"on", "off"}, Help: "whether resources refuse tokens below the highest they have accepted"}},
 		Glance:     []string{"highest token=Highest"},
-		Types:      []any{(*Resource)(nil), Fence{}}, Notes: []protocols.NoteKind{protocols.Admitted, Refused},
+		Types:      []any{(*Resource)(nil), Fence{}}, Notes: []protocols.NoteKind{notes.TokenAccepted, Refused},
 		New: func(p *Place) protocols.Node { return &Resource{Fenced: p.Parameters["fence"] == "on"} },
 	}
 }

@@ -7,23 +7,24 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 )
 
 // settled returns what remains of atomicity without a global transaction.
 func settled() []protocols.Invariant {
 	const source = "Helland: Life beyond Distributed Transactions, CIDR 2007; Garcia-Molina, Salem: Sagas, SIGMOD 1987"
 	return []protocols.Invariant{{
-		Name:     "booked-once",
-		Sentence: "A transfer changes an account by its amount or not at all, and never after it was cancelled, however often and however late it is requested.",
-		Source:   source,
-		Notes:    []protocols.NoteKind{protocols.Decided, protocols.Voted},
-		Watch:    func() protocols.Watcher { return &BookedOnce{} },
+		Name:       "booked-once",
+		Statement:  "A transfer changes an account by its amount or not at all, and never after it was cancelled, however often and however late it is requested.",
+		Source:     source,
+		Notes:      []protocols.NoteKind{notes.Decided, notes.Voted},
+		NewWatcher: func() protocols.Watcher { return &BookedOnce{} },
 	}, {
-		Name:     "settled",
-		Sentence: "Once all faults have been repaired for long enough, a transfer has changed both accounts or neither, and no amount is still reserved.",
-		Source:   source,
-		Notes:    []protocols.NoteKind{protocols.Decided, protocols.Voted},
-		Watch:    func() protocols.Watcher { return &Settled{} },
+		Name:       "settled",
+		Statement:  "Once all faults have been repaired for long enough, a transfer has changed both accounts or neither, and no amount is still reserved.",
+		Source:     source,
+		Notes:      []protocols.NoteKind{notes.Decided, notes.Voted},
+		NewWatcher: func() protocols.Watcher { return &Settled{} },
 	}}
 }
 
@@ -33,8 +34,8 @@ type BookedOnce struct {
 	Void map[string]bool
 }
 
-// Hear implements protocols.Watcher.
-func (b *BookedOnce) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (b *BookedOnce) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	p, ok := said.Value.(Posting)
 	if !ok {
 		return false, "" // a teller has decided; what counts is what the banks do
@@ -63,8 +64,8 @@ type Half struct {
 	Since time.Duration
 }
 
-// Hear implements protocols.Watcher.
-func (s *Settled) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (s *Settled) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	p, ok := said.Value.(Posting)
 	if ok {
 		put(&s.Halves, p.Transfer.String()+" "+p.Account, Half{p, said.Time})
@@ -72,8 +73,8 @@ func (s *Settled) Hear(said protocols.Said) (tested bool, violation string) {
 	return ok, ""
 }
 
-// Owes implements protocols.Debtor.
-func (s *Settled) Owes() (missing string, since time.Duration) {
+// Pending implements protocols.LivenessWatcher.
+func (s *Settled) Pending() (missing string, since time.Duration) {
 	for _, key := range slices.Sorted(maps.Keys(s.Halves)) {
 		h := s.Halves[key]
 		name := h.Transfer.String()

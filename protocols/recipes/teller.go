@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // Teller moves money between accounts at different banks, for clients who ask it to, without a transaction
@@ -92,7 +93,7 @@ func (t *Teller) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 func (t *Teller) begin(e *protocols.Requested, out *protocols.Effects) {
 	ask, ok := e.Command.(kv.Transaction)
 	unknown := func(c kv.Command) bool { return c.Op != kv.Add || t.Banks[c.Key] == 0 }
-	if !ok || len(ask.Commands) != 2 || !ask.Conserves() || slices.ContainsFunc(ask.Commands, unknown) {
+	if !ok || len(ask.Commands) != 2 || !ask.PreservesBalance() || slices.ContainsFunc(ask.Commands, unknown) {
 		out.Refuse(e.Client, e.Request, protocols.Unsupported)
 		return
 	}
@@ -143,12 +144,12 @@ func (t *Teller) proceed(number TransferID, out *protocols.Effects) {
 	case Unknown:
 		banks := []protocols.NodeID{x.Legs[0].Bank, x.Legs[1].Bank}
 		slices.Sort(banks)
-		out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(number), Value: protocols.Undertaking{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
+		out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(number), Value: notes.TxnInfo{Client: x.Client, Request: x.Request, Participants: slices.Compact(banks)}})
 	case Void:
-		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(number), Text: protocols.Abort})
+		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(number), Text: notes.Abort})
 		out.Refuse(x.Client, x.Request, protocols.Aborted)
 	default:
-		out.Note(protocols.Note{Kind: protocols.Decided, Slot: uint64(number), Text: protocols.Commit})
+		out.Note(protocols.Note{Kind: notes.Decided, Slot: uint64(number), Text: notes.Commit})
 		out.Reply(x.Client, x.Request, kv.TransactionResult{Results: []kv.Result{{Swapped: true}, {Swapped: true}}})
 	}
 	if x.Fate == Void && !t.Way.Keeps || x.Fate == Booked && !t.Way.Holds {
@@ -251,7 +252,7 @@ func teller() Recipe {
 	}}
 	return Recipe{
 		Name: "teller", Alone: true, Summary: "moves amounts between accounts of different banks for its clients", Parameters: parameters,
-		Types: []any{(*Teller)(nil), Begun{}, protocols.Undertaking{}}, Notes: []protocols.NoteKind{protocols.Begun},
+		Types: []any{(*Teller)(nil), Begun{}, notes.TxnInfo{}}, Notes: []protocols.NoteKind{notes.TxnStarted},
 		New: func(p *Place) protocols.Node {
 			banks, _ := p.accounts()
 			how := p.Parameters["transfers"]

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // Relay is a node of a stateless tier: it forwards clients' requests to the tier behind it, and the
@@ -89,7 +90,7 @@ func balancer() Recipe {
 	}, registryParameter}
 	return Recipe{
 		Name: "balancer", Alone: true, Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
-		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, protocols.Learned}, Invariants: []protocols.Invariant{latest()},
+		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, notes.ConfigLearned}, Invariants: []protocols.Invariant{latest()},
 		New: func(p *Place) protocols.Node {
 			relay := p.relay(p.Applications["web"])
 			if relay.Rehash = p.Parameters["list"] == "removed"; len(relay.Behind) == 0 {

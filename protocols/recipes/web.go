@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
 )
 
@@ -24,8 +25,8 @@ type Copy struct{ Command protocols.Command }
 // Copied notes that a web server has applied a change that another one sent it.
 const Copied protocols.NoteKind = "copied"
 
-// Replicated implements protocols.Replica.
-func (w *Web) Replicated() protocols.StateMachine { return w.Sessions }
+// StateMachine implements protocols.Replica.
+func (w *Web) StateMachine() protocols.StateMachine { return w.Sessions }
 
 // Step implements protocols.Node.
 func (w *Web) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
@@ -60,7 +61,7 @@ func web() Recipe {
 	}
 	return Recipe{
 		Name: "web", Alone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
-		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, protocols.Published},
+		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
 		New: func(p *Place) protocols.Node {
 			memory := p.Machine
 			if p.Znodes {

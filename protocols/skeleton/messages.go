@@ -13,7 +13,7 @@ type Entry struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.Originated: it tells the lab whose request this is.
+// Origin implements protocols.ClientRequest: it tells the lab whose request this is.
 func (e Entry) Origin() (protocols.ClientID, uint64) { return e.Client, e.Request }
 
 // Append gives a follower the entries after an index, and says how many are committed.
@@ -26,9 +26,9 @@ type Append struct {
 // Ack tells the leader how many entries a follower has on its disk.
 type Ack struct{ Durable uint64 }
 
-// Kept implements protocols.Vow: the invariant force-order fails if an Ack is sent too early.
-func (a Ack) Kept(disk protocols.Disk) string {
-	return protocols.Unless(a.Durable < disk.Next(), "entry %d is not on the disk", a.Durable)
+// CheckDurable implements protocols.DurableClaim: the invariant force-order fails if an Ack is sent too early.
+func (a Ack) CheckDurable(disk protocols.Disk) string {
+	return protocols.Unless(a.Durable < disk.NextIndex(), "entry %d is not on the disk", a.Durable)
 }
 
 // Answer takes a result back to the node that the client asked.

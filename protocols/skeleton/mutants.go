@@ -13,10 +13,10 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 
 var mutants = []protocols.Mutant{{
 	Name: "skeleton-local-reads", Property: "linearizable",
-	Error:    "every node answers reads from its own copy, which may be stale",
+	Bug:      "every node answers reads from its own copy, which may be stale",
 	Source:   "etcd before 2.0 and Consul; Kingsbury: Jepsen: etcd and Consul, 2014",
 	Scenario: "skeleton", Seeds: 100,
-	World: protocols.World{Breaks: "linearizable", Set: protocols.Settings("clients=2 operations=1 crashes=0")},
+	Check: protocols.MutantCheck{Violates: "linearizable", Bounds: protocols.ParseSettings("clients=2 operations=1 crashes=0")},
 	Rule: mutant.Around(func(n *Node, s mutant.Step) {
 		r, _ := s.Event.(protocols.Requested)
 		if result, reads := n.Sessions.Query(r.Command); reads {

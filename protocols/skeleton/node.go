@@ -59,14 +59,14 @@ func (n *Node) Step(_ time.Duration, event protocols.Event, out *protocols.Effec
 	}
 }
 
-// Replicated implements protocols.Replica: the stepper shows the keys, and judges compare them.
-func (n *Node) Replicated() protocols.StateMachine { return n.Sessions.Machine }
+// StateMachine implements protocols.Replica: the stepper shows the keys, and judges compare them.
+func (n *Node) StateMachine() protocols.StateMachine { return n.Sessions.Machine }
 
 func (n *Node) leader() protocols.NodeID { return n.Nodes[0] }
 
 // onRecovered handles the first boot and every restart alike.
 func (n *Node) onRecovered(disk protocols.Disk, out *protocols.Effects) {
-	if disk.Serial != 0 || disk.Unreadable() != "" { // it no longer has what it acknowledged
+	if disk.Serial != 0 || disk.DescribeDamage() != "" { // it no longer has what it acknowledged
 		n.Halted = true
 		out.Note(protocols.Note{Kind: protocols.Halted, Text: "the disk was replaced or is damaged"})
 		return

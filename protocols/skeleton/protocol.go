@@ -22,6 +22,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 )
 
 //go:embed *.yaml
@@ -39,36 +40,36 @@ func Protocol() protocols.Protocol {
 		New:        newNode,
 		Parameters: parameters,
 		// The stepper shows these fields of every node.
-		Glance:     []string{"log=Log", "on disk=Durable", "committed=Committed"},
-		Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
-		Rare:       []protocols.NoteKind{protocols.Halted},
+		Lab_SummaryFields: []string{"log=Log", "on disk=Durable", "committed=Committed"},
+		Lab_Milestones:    protocols.Milestones(protocols.Leading, protocols.Delivered),
+		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
 		// Linearizability is always judged. `list invariants` has those that can be shared.
-		Invariants: append(protocols.Shared("force-order"), protocols.Invariant{
-			Name:     "same-order",
-			Sentence: "All nodes apply the same request at the same index of the log.",
-			Source:   "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
-			Notes:    []protocols.NoteKind{protocols.Delivered},
-			Watch:    func() protocols.Watcher { return &SameOrder{First: map[uint64]protocols.Asker{}} },
+		Lab_Invariants: append(protocols.StandardInvariants("force-order"), protocols.Invariant{
+			Name:       "same-order",
+			Statement:  "All nodes apply the same request at the same index of the log.",
+			Source:     "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
+			Notes:      []protocols.NoteKind{protocols.Delivered},
+			NewWatcher: func() protocols.Watcher { return &SameOrder{First: map[uint64]notes.BlockedRequest{}} },
 		}),
 		// Progress is due whenever a majority is well, unless this says that more is needed.
-		Suffices: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
+		Lab_CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
 		// What `check skeleton` explores; `list models --json` has all the settings.
-		World:     protocols.Settings("links=stream operations=2 crashes=1"),
-		Mutants:   mutant.Of[zoo](),
-		Scenarios: scenarios,
-		Contenders: []protocols.Contender{{
-			ID: "skeleton", Title: "skeleton", About: "A fixed leader orders reads and writes, and waits for a majority.",
+		Lab_CheckBounds: protocols.ParseSettings("links=stream operations=2 crashes=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Lab_Scenarios:   scenarios,
+		Lab_Variants: []protocols.Variant{{
+			ID: "skeleton", Title: "skeleton", Description: "A fixed leader orders reads and writes, and waits for a majority.",
 		}},
 	}
 }
 
 // Scenarios and --set choose values for these.
 var parameters = []protocols.Parameter{
-	{Name: "batch", Default: "64", Varied: []string{"2"}, Help: "the most entries in one message"},
+	{Name: "batch", Default: "64", SwarmValues: []string{"2"}, Help: "the most entries in one message"},
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	read := config.Read(parameters)
+	read := config.ReadParameters(parameters)
 	return read.Result(&Node{
 		Self: config.Self, Nodes: config.Nodes, Tick: config.Tick, Batch: read.Number("batch", 1),
 		Acked: map[protocols.NodeID]uint64{}, Sessions: kv.Read(read),
@@ -77,12 +78,12 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 
 // SameOrder watches the notes of all nodes. Like a node it is exported plain data.
 type SameOrder struct {
-	First map[uint64]protocols.Asker // whose request was applied first, by index
+	First map[uint64]notes.BlockedRequest // whose request was applied first, by index
 }
 
-// Hear implements protocols.Watcher.
-func (w *SameOrder) Hear(said protocols.Said) (tested bool, violation string) {
-	var now protocols.Asker
+// Observe implements protocols.Watcher.
+func (w *SameOrder) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+	var now notes.BlockedRequest
 	now.Client, now.Request = said.Value.(Entry).Origin()
 	first, known := w.First[said.Slot]
 	switch {

@@ -2,6 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -104,7 +105,7 @@ func (n *Node) commit(out *protocols.Effects) {
 		zxid = n.committable() // what comes after is the new members' to decide
 	}
 	if zxid > g.Committed {
-		g.Committed, g.Progress = zxid, protocols.Watchdog{}
+		g.Committed, g.Progress = zxid, grayfailure.Watchdog{}
 		n.tellCommitted(false, out)
 		n.deliver(zxid, out)
 	}

@@ -34,7 +34,7 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 	result, answered, over := n.Sessions.Answered(e.Client, e.Request)
 	switch {
 	case over && n.Sessions.Gone(e.Client, e.Request):
-		out.Refuse(e.Client, e.Request, protocols.SessionGone)
+		out.Refuse(e.Client, e.Request, protocols.SessionExpired)
 	case over: // nobody waits for it any more
 	case answered:
 		out.Reply(e.Client, e.Request, result)

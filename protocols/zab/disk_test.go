@@ -24,7 +24,7 @@ func TestMostDisksMissing(t *testing.T) {
 	if w.until(20*time.Second, func() bool { return w.leader() != 0 }) {
 		t.Fatal("a node leads without what only the missing disks had")
 	}
-	missing := protocols.MostLost(nil)
+	missing := protocols.QuorumLostNote(nil)
 	if told := w.judge.notes[string(missing.Kind)+" "+missing.Text]; told != 3 {
 		t.Errorf("three nodes said %d times that they wait", told)
 	}

@@ -44,7 +44,7 @@
 // At the leader: acceptedEpoch → LEADERINFO; a quorum of ACKEPOCH and history →
 // currentEpoch → established. At a follower: acceptedEpoch → ACKEPOCH; history →
 // currentEpoch → ACK of NEWLEADER; transaction → ACK. Each arrow is a wait for
-// [protocols.Persisted]; the messages that depend on one are [protocols.Vow]s. A snapshot
+// [protocols.Persisted]; the messages that depend on one are [protocols.DurableClaim]s. A snapshot
 // goes to disk before the beginning of the log is dropped. Each step starts at most one
 // disk write, and only when none is in progress, so that many transactions share one
 // write (group commit).

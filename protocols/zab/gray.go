@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -25,7 +26,7 @@ func (o *Options) syncTimeout() time.Duration { return time.Duration(o.SyncLimit
 // commitTimeout is how long an established leader waits for its next commit. A follower that it
 // needs may first have to join, or to finish an earlier fsync.
 func (o *Options) commitTimeout() time.Duration {
-	return max(time.Duration(o.InitLimit)*o.Tick, protocols.StallTimeout(o.syncTimeout())+o.syncTimeout())
+	return max(time.Duration(o.InitLimit)*o.Tick, grayfailure.StallTimeout(o.syncTimeout())+o.syncTimeout())
 }
 
 // awaitsSnapshot reports whether a voter has fetched parts of a snapshot in this attempt, and is
@@ -49,13 +50,13 @@ func (n *Node) checkHealth(now time.Duration, out *protocols.Effects) {
 	if g := &n.Leading; n.Role == LeadingFollowers {
 		waiting := n.Phase != Broadcast || g.Committed < n.History.Last()
 		if g.Progress.Check(now, waiting, n.Options.commitTimeout()) && n.Phase == Broadcast && !n.awaitsSnapshot() {
-			n.giveWay(protocols.CannotCommit, out)
+			n.giveWay(grayfailure.CannotCommit, out)
 		}
 	}
 	// A learner that is being synchronized may have a large snapshot to write. Its leader
 	// decides how long that may take.
 	synchronizing := n.learns() && n.Phase == Synchronization
-	if n.DiskHealth.Check(now, n.Stable.Writing && !synchronizing, protocols.StallTimeout(n.Options.syncTimeout()), out) {
+	if n.DiskHealth.Check(now, n.Stable.Writing && !synchronizing, grayfailure.StallTimeout(n.Options.syncTimeout()), out) {
 		n.closeParked(out)
 		n.look("an fsync has not returned within syncLimit", out)
 	}
@@ -80,7 +81,7 @@ func (n *Node) stands() bool { return n.eligible() && !n.BackingOff }
 func (n *Node) loseQuorum(why string, out *protocols.Effects) {
 	switch g := &n.Leading; {
 	case g.Probe.Round != 0:
-		n.Candidacy.GiveWay(protocols.LosesLargeMessages, n.Options.syncTimeout(), out)
+		n.Candidacy.GiveWay(grayfailure.LosesLargeMessages, n.Options.syncTimeout(), out)
 	case g.Progress.Waited > 0:
 		n.Candidacy.Fail(n.Options.syncTimeout(), out)
 	}
@@ -106,7 +107,7 @@ func (n *Node) onBackoffTimeout(out *protocols.Effects) {
 func (n *Node) reviewTerm(tick uint64, out *protocols.Effects) bool {
 	g := &n.Leading
 	if g.Probe.Round != 0 && tick > g.Probe.Deadline && !n.awaitsSnapshot() {
-		n.giveWay(protocols.LosesLargeMessages, out)
+		n.giveWay(grayfailure.LosesLargeMessages, out)
 		return false
 	}
 	// A leader that cannot commit has given way before this.
@@ -117,7 +118,7 @@ func (n *Node) reviewTerm(tick uint64, out *protocols.Effects) bool {
 }
 
 // ForwardedWrites implements protocols.StarvationReporter.
-func (n *Node) ForwardedWrites() *protocols.Starvation { return &n.Starvation }
+func (n *Node) ForwardedWrites() *grayfailure.Starvation { return &n.Starvation }
 
 // watchForwardedWrites runs at every tick of a learner.
 func (n *Node) watchForwardedWrites() {
@@ -139,7 +140,7 @@ func (n *Node) starvedBytes() int {
 // Probe is a leader's test of whether a quorum can exchange large messages with it.
 type Probe struct {
 	// Padding goes into every ping of the established leader. It is empty if there is no test.
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 	// Round is the first round of pings that was padded, or 0 if none was yet.
 	Round uint64
 	// Deadline is the tick by which a quorum must have answered that round or a later one.
@@ -149,19 +150,19 @@ type Probe struct {
 // suspectLoss begins a Probe with so many bytes, unless one is running or bytes is 0.
 func (n *Node) suspectLoss(bytes int) {
 	if probe := &n.Leading.Probe; probe.Padding == "" {
-		probe.Padding = protocols.NewPadding(bytes)
+		probe.Padding = grayfailure.NewPadding(bytes)
 	}
 }
 
 // suspectLossIfSynchronizing is called when a learner's connection ends.
 func (n *Node) suspectLossIfSynchronizing(l *Learner) {
 	if (l.Stage == Fetching || l.Stage == Syncing) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.Joined+n.Options.SyncLimit/2 {
-		n.suspectLoss(protocols.PaddingMax)
+		n.suspectLoss(grayfailure.PaddingMax)
 	}
 }
 
 // padding returns the padding for the round of pings that has just begun.
-func (n *Node) padding() protocols.Padding {
+func (n *Node) padding() grayfailure.Padding {
 	g := &n.Leading
 	switch {
 	case g.Probe.Padding == "" || n.Phase != Broadcast:

@@ -24,11 +24,11 @@ type Transaction struct {
 	Command protocols.Command
 }
 
-// Origin implements protocols.Originated.
+// Origin implements protocols.ClientRequest.
 func (t Transaction) Origin() (protocols.ClientID, uint64) { return t.Client, t.Request }
 
-// Carries implements protocols.Carrier.
-func (t Transaction) Carries() protocols.Command { return t.Command }
+// ClientCommand implements protocols.CommandCarrier.
+func (t Transaction) ClientCommand() protocols.Command { return t.Command }
 
 // Meta is the metadata on disk.
 type Meta struct {
@@ -148,7 +148,7 @@ func (n *Node) cut(count int) {
 
 // cutDisk cuts the log on disk from an index on.
 func (n *Node) cutDisk(from uint64) {
-	n.Stable.LogWrite = n.Stable.Queue(protocols.CutTail{From: from})
+	n.Stable.LogWrite = n.Stable.Queue(protocols.Truncate{From: from})
 	n.Stable.IndexHanded = min(n.Stable.IndexHanded, from-1)
 	n.Stable.IndexDurable = min(n.Stable.IndexDurable, from-1)
 }

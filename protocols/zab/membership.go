@@ -147,7 +147,7 @@ func (n *Node) tellLost(out *protocols.Effects) {
 				whose = append(whose, id)
 			}
 		}
-		out.Note(protocols.MostLost(whose))
+		out.Note(protocols.QuorumLostNote(whose))
 	}
 	n.Bereft = lost
 }
@@ -203,7 +203,7 @@ func (n *Node) activate(c Configuration, out *protocols.Effects) {
 	}
 	n.Active = n.electorate(c)
 	out.Note(protocols.Note{
-		Kind: protocols.Configured, Term: uint64(c.Version.Epoch()), Slot: uint64(c.Version),
+		Kind: protocols.MembershipChanged, Term: uint64(c.Version.Epoch()), Slot: uint64(c.Version),
 		Value: protocols.Reconfigure{Members: slices.Clone(c.Members), Disks: slices.Clone(c.Disks)},
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"strconv"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -189,7 +190,7 @@ type Ping struct {
 	Epoch Epoch
 	Round uint64
 	// Padding is empty unless the leader tests large messages (gray.go).
-	Padding protocols.Padding
+	Padding grayfailure.Padding
 }
 
 // Pong (the answer to PING) confirms that the sender got the ping of Round while following
@@ -267,26 +268,26 @@ func (m AckEpoch) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
 func (m SnapNext) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
 func (m AckNewLeader) of() (Epoch, uint64)      { return m.Epoch, m.Attempt }
 
-// Kept implements protocols.Vow: the leader is the first to accept its epoch.
-func (m LeaderInfo) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim: the leader is the first to accept its epoch.
+func (m LeaderInfo) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
 }
 
-// Kept implements protocols.Vow.
-func (m AckEpoch) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m AckEpoch) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
 }
 
-// Kept implements protocols.Vow.
-func (m AckNewLeader) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m AckNewLeader) CheckDurable(durable protocols.Disk) string {
 	if !holds(durable, m.Zxid) {
 		return "the history is not on disk"
 	}
 	return protocols.Unless(metaOf(durable).CurrentEpoch >= m.Epoch, "currentEpoch is not on disk")
 }
 
-// Kept implements protocols.Vow.
-func (m Ack) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Ack) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(holds(durable, m.Zxid), "the transaction is not on disk")
 }
 
@@ -342,6 +343,6 @@ func (z Zxid) follows(last Zxid) bool {
 	return z > last && z.Counter() == 1
 }
 
-// Advises implements protocols.Advisory: an election only picks a node, which has yet to
+// IsAdvisory implements protocols.Advisory: an election only picks a node, which has yet to
 // find a quorum (election.go).
-func (Notification) Advises() {}
+func (Notification) IsAdvisory() {}

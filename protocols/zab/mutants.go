@@ -18,18 +18,18 @@ var mutants = slices.Concat(diskMutants, learnerMutants, leaderMutants, grayMuta
 var diskMutants = []protocols.Mutant{
 	{
 		Name: "zab-ack-before-durable", Property: "durability",
-		Error:    "a follower acknowledges transactions before they are on its disk",
+		Bug:      "a follower acknowledges transactions before they are on its disk",
 		Source:   "Apache ZooKeeper with forceSync=no, or a write cache that lies about fsync",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 29,
-		World: protocols.World{Breaks: "force-order", Steps: 3},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3},
 		Rule:  mutant.Hasty(appendsOfFollowers),
 	},
 	{
 		Name: "zab-epoch-before-history", Property: "durability",
-		Error:    "a follower writes the leader's epoch as its current one before the leader's history",
+		Bug:      "a follower writes the leader's epoch as its current one before the leader's history",
 		Source:   "ZOOKEEPER-4643, ZOOKEEPER-4785",
 		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 541,
-		World: protocols.World{Breaks: "durability", Steps: 22, Scenario: `
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 22, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}, {at: 7s, crash: n3}, {at: 8s, restart: n1}, {at: 9s, fire: [n1, n2], timer: finalize}]
@@ -39,26 +39,26 @@ check: {from: 9s, crashes: 2, fires: finalize, timers: 2}
 	},
 	{
 		Name: "zab-trunc-in-memory", Property: "prefix",
-		Error:    "a TRUNC is applied in memory but not on disk",
+		Bug:      "a TRUNC is applied in memory but not on disk",
 		Source:   "ZOOKEEPER-5094",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 7,
-		World: protocols.World{Breaks: "prefix", Steps: 28, Scenario: orphan + "1}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 28, Scenario: orphan + "1}"},
 		Rule:  mutant.After(truncateMemory),
 	},
 	{
 		Name: "zab-old-log-writer", Property: "prefix",
-		Error:    "the log writer keeps running in the next role, and writes after TRUNC",
+		Bug:      "the log writer keeps running in the next role, and writes after TRUNC",
 		Source:   "ZOOKEEPER-4712",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 84,
-		World: protocols.World{Breaks: "prefix", Steps: 28, Scenario: orphan + "1}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 28, Scenario: orphan + "1}"},
 		Rule:  mutant.Around(writeAfterTruncating),
 	},
 	{
 		Name: "zab-snap-in-memory", Property: "force-order",
-		Error:    "a follower adopts a snapshot that it was sent, but does not write it to disk",
+		Bug:      "a follower adopts a snapshot that it was sent, but does not write it to disk",
 		Source:   "ZOOKEEPER-3642",
 		Scenario: "zab-observer", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 11, Scenario: `
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 11, Scenario: `
 parameters: {snapCount: 1, commitLogCount: 0}
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}]}
@@ -69,10 +69,10 @@ check: {from: 8s}
 	},
 	{
 		Name: "zab-failed-force-believed", Property: "force-order",
-		Error:    "a node goes on after a failed fsync, with transactions in memory that its log has lost",
+		Bug:      "a node goes on after a failed fsync, with transactions in memory that its log has lost",
 		Source:   "ZOOKEEPER-4882",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 3, Scenario: `
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Scenario: `
 clients: [{retry: all}]
 workload:
   script: [{at: 5s, write: x, value: a},
@@ -88,36 +88,36 @@ check: {from: 10500ms}
 	},
 	{
 		Name: "zab-accepted-epoch-forgotten", Property: "force-order",
-		Error:    "the accepted epoch, which is the vote for a leader, is never written to disk",
+		Bug:      "the accepted epoch, which is the vote for a leader, is never written to disk",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: f.p and f.a are kept on stable storage",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
 		// This concerns the first election: votes arrive in any order, to get a run with the fewest
 		// of them, and twice a node stops waiting for the vote of one that is down.
-		World: protocols.World{Breaks: "force-order", Steps: 6, Set: protocols.Settings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 6, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(forgetAcceptedEpoch),
 	},
 	{
 		Name: "zab-empty-disk-votes", Property: "durability",
-		Error:    "a node whose disk was replaced by an empty one votes as if its cluster had just begun",
+		Bug:      "a node whose disk was replaced by an empty one votes as if its cluster had just begun",
 		Source:   "ZOOKEEPER-261",
 		Scenario: "zab-lost-disk", Seeds: 1000, Seed: 1,
-		Torture: "zab-lost-disk",
-		World:   protocols.World{Breaks: "durability", Steps: 15, Scenario: missedWrite},
-		Rule:    mutant.TakesDiskForNew,
+		TortureScenario: "zab-lost-disk",
+		Check:           protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWrite},
+		Rule:            mutant.TakesDiskForNew,
 	},
 	{
 		Name: "zab-older-copy-votes", Property: "linearizable",
-		Error:    "a node does not notice that its disk is an older copy, and votes with it",
+		Bug:      "a node does not notice that its disk is an older copy, and votes with it",
 		Source:   "snapshots of virtual machines; Matetic et al.: ROTE, rollback protection (USENIX Security 2017)",
 		Scenario: "zab-observer", Seeds: 1000, Seed: 42,
-		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: missedWrite},
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: missedWrite},
 		Rule:  mutant.Before(takeCopyForWhole),
 	},
 }
 
 // takeCopyForWhole makes a node vote with any non-empty disk.
 func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
-	if recovered, boots := event.(protocols.Recovered); boots && !recovered.Disk.Blank() {
+	if recovered, boots := event.(protocols.Recovered); boots && !recovered.Disk.IsEmpty() {
 		recovered.Disk.Serial = 0
 		return recovered
 	}
@@ -127,14 +127,14 @@ func takeCopyForWhole(_ *Node, event protocols.Event) protocols.Event {
 // appendsOfFollowers makes a follower treat a log append as durable as soon as the write is
 // requested. It lies only about the log: it still waits for a write of metadata or of a
 // snapshot, and for anything requested while one is under way.
-func appendsOfFollowers(m *protocols.Mutated, writes []protocols.Write) bool {
+func appendsOfFollowers(m *protocols.MutantNode, writes []protocols.Write) bool {
 	other := func(w protocols.Write) bool { return !mutant.IsAppend(w) }
 	return m.Following && len(writes) > 0 && !slices.ContainsFunc(writes, other)
 }
 
 // truncateMemory keeps a follower's TRUNC off its disk.
 func truncateMemory(_ *Node, _ protocols.Event, effects *protocols.Effects) {
-	mutant.Rewrite(*effects, mutant.Omits[protocols.CutTail])
+	mutant.Rewrite(*effects, mutant.Omits[protocols.Truncate])
 }
 
 // writeAfterTruncating leaves the log writer running when the next role cuts the log: it
@@ -210,10 +210,10 @@ check: {from: 9s, losses: 1, idle: 2, fires: finalize}
 var learnerMutants = []protocols.Mutant{
 	{
 		Name: "zab-newleader-before-durable", Property: "force-order",
-		Error:    "a follower acknowledges NEWLEADER before the history is on its disk",
+		Bug:      "a follower acknowledges NEWLEADER before the history is on its disk",
 		Source:   "ZOOKEEPER-3911, ZOOKEEPER-4646",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 12, Scenario: `
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 12, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}]}
 timeline: [{at: 5s, crash: n1}]
@@ -223,20 +223,20 @@ check: {from: 7s, disks: any}
 	},
 	{
 		Name: "zab-ackepoch-before-durable", Property: "force-order",
-		Error:    "a follower promises an epoch, and so votes for its leader, before that is on its disk",
+		Bug:      "a follower promises an epoch, and so votes for its leader, before that is on its disk",
 		Source:   "Medeiros (2012), section 3: acceptedEpoch is written before ACKEPOCH",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 8, Set: protocols.Settings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 8, Bounds: protocols.ParseSettings("start=boot hints=any operations=1 crashes=0 breaks=0 fires=finalize timers=2")},
 		Rule:  mutant.After(ackEpochEarly),
 	},
 	{
 		Name: "zab-proposal-before-newleader", Property: "termination",
-		Error:    "a follower acknowledges the proposals of its history before NEWLEADER",
+		Bug:      "a follower acknowledges the proposals of its history before NEWLEADER",
 		Source:   "ZOOKEEPER-4685",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
 		// Only progress suffers: the leader refuses the early acknowledgement, and the
 		// follower starts over, each time under a new number. The step itself is wrong.
-		World: protocols.World{Breaks: "refines-zab-spec", Steps: 11, Scenario: `
+		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 11, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 9s, write: x, value: b}]}
 timeline: [{at: 5s, crash: n1}]
@@ -246,10 +246,10 @@ check: {from: 7s, refine: "on"}
 	},
 	{
 		Name: "zab-uptodate-before-applied", Property: "linearizable",
-		Error:    "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
+		Bug:      "a follower serves as soon as UPTODATE arrives, before it has applied what is committed",
 		Source:   "ZOOKEEPER-3023",
 		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 3,
-		World: protocols.World{Breaks: "linearizable", Steps: 18, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 18, Scenario: `
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}]
 check: {from: 7s}
@@ -258,10 +258,10 @@ check: {from: 7s}
 	},
 	{
 		Name: "zab-commit-unmatched", Property: "linearizable",
-		Error:    "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
+		Bug:      "a follower treats what is committed between NEWLEADER and UPTODATE as applied without applying it",
 		Source:   "ZOOKEEPER-4394",
 		Scenario: "zab-sync-modes", Seeds: 2000, Seed: 4,
-		World: protocols.World{Breaks: "linearizable", Steps: 22, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 22, Scenario: `
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 9s, client: c2, read: x}]}
 timeline: [{at: 5s, crash: n2}, {at: 6s, deliver: n1 -> n3}]
 check: {from: 6s}
@@ -270,10 +270,10 @@ check: {from: 6s}
 	},
 	{
 		Name: "zab-memory-kept", Property: "prefix",
-		Error:    "a node keeps its state across an election, and does not apply the end of its log",
+		Bug:      "a node keeps its state across an election, and does not apply the end of its log",
 		Source:   "ZOOKEEPER-2845",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "prefix", Steps: 16, Scenario: `
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 16, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
 timeline: [{at: 5s, deliver: [n1 -> n3, n3 -> n2]}]
@@ -283,10 +283,10 @@ check: {from: 5s, breaks: 1}
 	},
 	{
 		Name: "zab-snapshot-without-members", Property: "linearizable",
-		Error:    "a node that receives a snapshot keeps the members it knew before",
+		Bug:      "a node that receives a snapshot keeps the members it knew before",
 		Source:   "Shraer, Reed, Malkhi and Junqueira, Dynamic Reconfiguration of Primary/Backup Clusters (2012), section 3.3",
 		Scenario: "zab-replaced-members", Seeds: 100, Seed: 1,
-		World: protocols.World{None: "a change of members, a snapshot and an election are too many steps together"},
+		Check: protocols.MutantCheck{SkipReason: "a change of members, a snapshot and an election are too many steps together"},
 		Rule:  mutant.Hears(func(s *Snap) { s.Configuration = Configuration{} }),
 	},
 }

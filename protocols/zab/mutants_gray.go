@@ -2,6 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/mutant"
 )
 
@@ -9,25 +10,25 @@ import (
 var grayMutants = []protocols.Mutant{
 	{
 		Name: "zab-stalled-node-stands", Property: "termination",
-		Error:    "a node whose disk hangs keeps standing for election, wins, and cannot write its epoch",
+		Bug:      "a node whose disk hangs keeps standing for election, wins, and cannot write its epoch",
 		Source:   "an earlier version of this package",
 		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
-		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.Alters(func(n *Node) {
-			n.DiskHealth = protocols.DiskHealth{}
+			n.DiskHealth = grayfailure.DiskHealth{}
 			if n.Stable.Writing { // Otherwise it would give way after its failures.
-				n.Candidacy = protocols.Candidacy{}
+				n.Candidacy = grayfailure.Candidacy{}
 			}
 		}),
 	},
 	{
 		Name: "zab-leader-never-gives-way", Property: "termination",
-		Error:    "a leader whose large messages are lost stays, or wins every election with its longer log",
+		Bug:      "a leader whose large messages are lost stays, or wins every election with its longer log",
 		Source:   "Apache ZooKeeper 3.9 behind an MTU black hole",
 		Scenario: "zab-gray-failures", Seeds: 20, Seed: 1,
-		World: protocols.World{None: "exploration has neither hung disks nor links that lose large messages"},
+		Check: protocols.MutantCheck{SkipReason: "exploration has neither hung disks nor links that lose large messages"},
 		Rule: mutant.Alters(func(n *Node) {
-			n.Candidacy, n.Leading.Probe, n.Leading.Progress = protocols.Candidacy{}, Probe{}, protocols.Watchdog{}
+			n.Candidacy, n.Leading.Probe, n.Leading.Progress = grayfailure.Candidacy{}, Probe{}, grayfailure.Watchdog{}
 		}),
 	},
 }

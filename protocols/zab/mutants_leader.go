@@ -12,18 +12,18 @@ import (
 var leaderMutants = []protocols.Mutant{
 	{
 		Name: "zab-diff-for-orphan", Property: "prefix",
-		Error:    "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
+		Bug:      "a leader sends DIFF to a follower whose log ends with a transaction that the leader does not have",
 		Source:   "ZOOKEEPER-1154, ZOOKEEPER-2832",
 		Scenario: "zab-sync-modes", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "prefix", Steps: 13, Scenario: orphan + "0}"},
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 13, Scenario: orphan + "0}"},
 		Rule:  mutant.After(keepOrphan),
 	},
 	{
 		Name: "zab-ring-with-hole", Property: "prefix",
-		Error:    "a leader leaves out one of the committed transactions that a follower lacks",
+		Bug:      "a leader leaves out one of the committed transactions that a follower lacks",
 		Source:   "ZOOKEEPER-4925",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
-		World: protocols.World{Breaks: "prefix", Steps: 25, Scenario: `
+		Check: protocols.MutantCheck{Violates: "prefix", Steps: 25, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}]
 workload: {script: [{at: 6s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 13s, write: x, value: c}]}
 timeline: [{at: 5s, crash: n1}, {at: 8s, crash: n3}, {at: 9s, restart: n3}]
@@ -33,10 +33,10 @@ check: {from: 12s}
 	},
 	{
 		Name: "zab-commit-too-far", Property: "prefix",
-		Error:    "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
+		Bug:      "a leader announces everything it has proposed as committed, with COMMIT and UPTODATE",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: COMMIT-LD; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 2000, Seed: 53,
-		World: protocols.World{Breaks: "durability", Steps: 15, Scenario: `
+		Check: protocols.MutantCheck{Violates: "durability", Steps: 15, Scenario: `
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload: {script: [{at: 6s, client: c1, write: x, value: a}, {at: 6s, client: c2, write: x, value: b}]}
 timeline:
@@ -52,11 +52,11 @@ check: {from: 6s, crashes: 2, fires: finalize, timers: 2}
 	},
 	{
 		Name: "zab-early-proposal", Property: "zab-total-order",
-		Error:    "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
+		Bug:      "a leader sends proposals to learners that have not acknowledged its epoch, and they log them",
 		Source:   "Junqueira, Reed and Serafini (DSN 2011), section V: who is in Q; two readings of the paper",
 		Scenario: "zab-leader-crash", Seeds: 1000, Seed: 8,
 		// Within these bounds clients see nothing wrong: the step itself is wrong.
-		World: protocols.World{Breaks: "refines-zab-spec", Steps: 9, Scenario: `
+		Check: protocols.MutantCheck{Violates: "refines-zab-spec", Steps: 9, Scenario: `
 clients: [{retry: all}]
 workload: {script: [{at: 5s, write: x, value: a}, {at: 7s, write: x, value: b}, {at: 9s, write: x, value: c}]}
 timeline: [{at: 6s, crash: n1}]
@@ -66,12 +66,12 @@ check: {from: 8s, refine: "on"}
 	},
 	{
 		Name: "zab-counter-runs-over", Property: "zab-total-order",
-		Error:    "a leader whose counter is used up continues into the next epoch's numbers",
+		Bug:      "a leader whose counter is used up continues into the next epoch's numbers",
 		Source:   "ZOOKEEPER-1277",
 		Scenario: "zab-rollover", Seeds: 1000, Seed: 11,
-		Torture: "zab-rollover",
+		TortureScenario: "zab-rollover",
 		// The second write belongs to the next epoch, and is broadcast before the first is delivered.
-		World: protocols.World{Breaks: "primary-integrity", Steps: 4, Scenario: `
+		Check: protocols.MutantCheck{Violates: "primary-integrity", Steps: 4, Scenario: `
 parameters: {counterMax: 1}
 clients: [{at: n3}, {at: n3}]
 workload: {script: [{at: 5s, client: c1, write: x, value: a}, {at: 5s, client: c2, write: x, value: b}]}
@@ -81,10 +81,10 @@ check: {from: 4s}
 	},
 	{
 		Name: "zab-snap-behind-newleader", Property: "linearizable",
-		Error:    "a leader records the position of a snapshot before it takes it, and omits what comes in between",
+		Bug:      "a leader records the position of a snapshot before it takes it, and omits what comes in between",
 		Source:   "ZOOKEEPER-3104",
 		Scenario: "zab-observer", Seeds: 1000, Seed: 5,
-		World: protocols.World{Breaks: "snapshot", Steps: 14, Scenario: `
+		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 14, Scenario: `
 parameters: {snapCount: 2, commitLogCount: 0}
 clients: [{retry: all}, {retry: all}]
 workload:
@@ -97,13 +97,13 @@ check: {from: 9s}
 	},
 	{
 		Name: "zab-read-by-old-round", Property: "linearizable",
-		Error:    "a leader answers a read once a quorum has answered pings that were sent before the read arrived",
+		Bug:      "a leader answers a read once a quorum has answered pings that were sent before the read arrived",
 		Source:   "Ongaro, Consensus (2014), section 6.4: a new round of heartbeats for a read index",
 		Scenario: "zab-restarts", Seeds: 1000, Seed: 1,
-		Torture: "zab-late-answers",
+		TortureScenario: "zab-late-answers",
 		// n3 has asked whether it is still followed, and n1's answer is in flight when it
 		// is cut off. The other two have given up on it and follow n2.
-		World: protocols.World{Breaks: "linearizable", Steps: 8, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 8, Scenario: `
 parameters: {syncLimit: 1}
 clients: [{at: n3, retry: [n2, n1]}, {at: n1, retry: [n3, n2]}]
 workload:

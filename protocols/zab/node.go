@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 // The kinds of note that Zab adds, for people.
@@ -143,7 +144,7 @@ func (n *Node) onTimer(timer protocols.Timer, out *protocols.Effects) {
 		n.onFinalizeTimeout(out)
 	case timer.Name == timerBackoff:
 		n.onBackoffTimeout(out)
-	case timer.Name == protocols.ForgetFailuresTimer:
-		n.Candidacy = protocols.Candidacy{}
+	case timer.Name == grayfailure.ForgetFailuresTimer:
+		n.Candidacy = grayfailure.Candidacy{}
 	}
 }

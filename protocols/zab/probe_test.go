@@ -39,8 +39,8 @@ func (p *probe) step(event protocols.Event) {
 		case protocols.Persist:
 			p.persist = e
 		case protocols.Send:
-			if vow, ok := e.Message.(protocols.Vow); ok {
-				if missing := vow.Kept(p.disk); missing != "" {
+			if vow, ok := e.Message.(protocols.DurableClaim); ok {
+				if missing := vow.CheckDurable(p.disk); missing != "" {
 					p.t.Fatalf("%#v: %s", e.Message, missing)
 				}
 			}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 )
@@ -14,24 +15,24 @@ import (
 // Protocol describes Zab to the drivers.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:     "zab",
-		Summary:  "ZooKeeper's atomic broadcast: elect, discover, synchronize, broadcast",
-		Links:    protocols.Stream,
-		Learners: true, Reconfigures: true,
+		Name:             "zab",
+		Summary:          "ZooKeeper's atomic broadcast: elect, discover, synchronize, broadcast",
+		Links:            protocols.Stream,
+		SupportsLearners: true, SupportsReconfigure: true,
 		Parameters: parameters(),
 		Types: append(kv.Types(),
 			(*Node)(nil), Transaction{}, Meta{}, Snapshot{}, protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			// In Stable.Waiting:
-			protocols.Append{}, protocols.SetMeta{}, protocols.CutTail{}, protocols.SaveSnapshot{},
+			protocols.Append{}, protocols.SetMeta{}, protocols.Truncate{}, protocols.SaveSnapshot{},
 			Notification{}, FollowerInfo{}, ObserverInfo{}, LeaderInfo{}, AckEpoch{}, Close{},
 			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, RollCall{}, UpToDate{},
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
-		New:        newNode,
-		Rare:       []protocols.NoteKind{protocols.Configured, protocols.HandingOver, Mended, protocols.Resumed, protocols.DiskStalled, protocols.DiskRecovered, protocols.GivingWay},
-		Glance:     []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
-		Milestones: milestones(),
-		Invariants: protocols.Shared(
+		New:               newNode,
+		Lab_OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+		Lab_SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
+		Lab_Milestones:    milestones(),
+		Lab_Invariants: protocols.StandardInvariants(
 			"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",
 			"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 			"snapshot", "exactly-once",
@@ -39,17 +40,17 @@ func Protocol() protocols.Protocol {
 		// Two transactions, a crash with its restart, and a message lost by a break. Two timers
 		// end an election without the node that is down, so its log may end with what the
 		// others never had (TRUNC).
-		World:    protocols.Settings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-		Mutants:  mutant.Of[zoo](),
-		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
-		Contenders: []protocols.Contender{{
+		Lab_CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Timeouts:        protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
+		Lab_Variants: []protocols.Variant{{
 			ID: "zab", Title: "Zab",
-			About: "Reads are confirmed by a quorum (sync).",
+			Description: "Reads are confirmed by a quorum (sync).",
 		}},
 		// A leader drops a follower that does not have its proposals on disk within syncLimit.
 		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
 		// leader that is killed is missed at once, whatever the limit.
-		Served: protocols.Settings("syncLimit=20 initLimit=40 resume=off"),
+		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40 resume=off"),
 	}
 }
 
@@ -59,10 +60,10 @@ func Protocol() protocols.Protocol {
 // one it accepted. This package's tests cover both.
 func milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.Lost),
-		protocols.Role.With(Looking.String(), FollowingLeader.String(), LeadingFollowers.String()),
-		protocols.Synchronized.With(howDiff, howTrunc, howTruncDiff, howSnap),
-		Left.With("no quorum within initLimit", "no contact to a quorum within syncLimit", "the leader was not heard in time",
+		protocols.Milestones(Elected, protocols.Leading, protocols.Broadcast, protocols.Delivered, protocols.Restored, protocols.Halted, protocols.VotesLost),
+		protocols.Role.Milestones(Looking.String(), FollowingLeader.String(), LeadingFollowers.String()),
+		protocols.Synchronized.Milestones(howDiff, howTrunc, howTruncDiff, howSnap),
+		Left.Milestones("no quorum within initLimit", "no contact to a quorum within syncLimit", "the leader was not heard in time",
 			"the link to the leader broke", "the leader closed the connection", "too few followers are connected"),
 	)
 }
@@ -79,11 +80,11 @@ func parameters() []protocols.Parameter {
 			Name: "finalizeWait", Default: "tick",
 			Help: "how long a node with a quorum of votes waits for a better one: \"tick\" or a duration such as 20ms",
 		},
-		{Name: "counterMax", Default: "4294967295", Varied: []string{"5"}, Help: "transactions in an epoch before its leader hands over to the next epoch"},
-		{Name: "snapCount", Default: "10000", Varied: []string{"3"}, Help: "maximum number of transactions between two snapshots of a node; 0: no snapshots"},
-		{Name: "commitLogCount", Default: "500", Varied: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
-		{Name: "sessionTimeout", Default: "600", Varied: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
-		{Name: "snapChunk", Default: "65536", Varied: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
+		{Name: "counterMax", Default: "4294967295", SwarmValues: []string{"5"}, Help: "transactions in an epoch before its leader hands over to the next epoch"},
+		{Name: "snapCount", Default: "10000", SwarmValues: []string{"3"}, Help: "maximum number of transactions between two snapshots of a node; 0: no snapshots"},
+		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
+		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
+		{Name: "snapChunk", Default: "65536", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
 		protocols.ResumeParameter(),
 	}
 }
@@ -99,7 +100,7 @@ func latencies(parameters map[string]string) map[string]int {
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	r.Require(r.Tick >= 2, "tick is %v, which cannot be halved", r.Tick)
 	n := &Node{
 		Self: r.Self, Nodes: slices.Clone(r.Nodes), Position: slices.Index(r.Nodes, r.Self), Options: optionsOf(r), Sessions: kv.Read(r),
@@ -109,7 +110,7 @@ func newNode(config protocols.Config) (protocols.Node, error) {
 	return r.Result(n)
 }
 
-func optionsOf(r *protocols.Reader) Options {
+func optionsOf(r *protocols.ParameterReader) Options {
 	const most = 1 << 30
 	options := Options{
 		Tick:           r.Tick,
@@ -135,7 +136,7 @@ func optionsOf(r *protocols.Reader) Options {
 	return options
 }
 
-func ticksOf(r *protocols.Reader, name string) uint64 {
+func ticksOf(r *protocols.ParameterReader, name string) uint64 {
 	ticks, err := strconv.ParseUint(r.Parameters[name], 10, 16)
 	if err != nil || ticks == 0 {
 		r.Fail(name, "a number of ticks from 1 to 65535")

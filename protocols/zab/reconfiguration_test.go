@@ -189,7 +189,7 @@ func TestJointQuorums(t *testing.T) {
 	}
 	p.receive(2, Ack{Epoch: 1, Zxid: zxidOf(1, 2)}) // and one of the new
 	p.expectSent(CommitAndActivate{Epoch: 1, Zxid: zxidOf(1, 2)})
-	if got := sent[Commit](p); got != nil || !p.noted(protocols.Configured) {
+	if got := sent[Commit](p); got != nil || !p.noted(protocols.MembershipChanged) {
 		t.Fatalf("what comes after is committed by those who left: %v", got)
 	}
 	p.receive(2, Ack{Epoch: 1, Zxid: zxidOf(1, 3)})

@@ -25,7 +25,7 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 	n.Serial = Disk(disk.Serial)
 	if disk.MetaDamaged {
 		// Nobody can tell it which epochs it accepted or how often it booted.
-		return disk.Unreadable()
+		return disk.DescribeDamage()
 	}
 	meta, ok := disk.Meta.(Meta)
 	if !ok && disk.Meta != nil {
@@ -53,7 +53,7 @@ func (n *Node) load(disk protocols.Disk, out *protocols.Effects) string {
 	n.Life++
 	n.presume()
 	if n.member(n.Position) && !n.eligible() && n.Torn.Records == nil {
-		out.Note(protocols.Note{Kind: protocols.Lost, Text: "the disk is not the one that had a vote: no vote until the others accept it"})
+		out.Note(protocols.Note{Kind: protocols.VotesLost, Text: "the disk is not the one that had a vote: no vote until the others accept it"})
 	}
 	n.writeMeta()
 	if n.Saved.Base != base || cutHead != 0 {

@@ -251,7 +251,7 @@ func (n *Node) handOverIfDue(out *protocols.Effects) {
 		return
 	}
 	epoch := g.Epoch
-	out.Note(protocols.Note{Kind: protocols.HandingOver, Term: uint64(epoch), Slot: uint64(successor), Text: why})
+	out.Note(protocols.Note{Kind: protocols.TransferringLeadership, Term: uint64(epoch), Slot: uint64(successor), Text: why})
 	for p := range g.Learners {
 		switch l := &g.Learners[p]; l.Stage {
 		case Serving:

@@ -27,7 +27,7 @@ func TestRetryAfterItsSessionIsGone(t *testing.T) {
 		}
 	}
 	p.step(protocols.Requested{Client: 5, Request: 1, Command: add{}})
-	p.expectReply(protocols.Reply{Client: 5, Request: 1, Refusal: protocols.SessionGone})
+	p.expectReply(protocols.Reply{Client: 5, Request: 1, Refusal: protocols.SessionExpired})
 	if p.node.Sessions.Machine.(*tally).Count != 1 || len(p.node.Writes) != 0 {
 		t.Fatalf("executed %d times, waiting %v", p.node.Sessions.Machine.(*tally).Count, p.node.Writes)
 	}
@@ -64,7 +64,7 @@ func TestSessionsExpire(t *testing.T) {
 	if silent := w.now - began; silent < 18*testTick || silent > 26*testTick {
 		t.Fatalf("a session of 20 ticks ends %v after the new leader began", silent)
 	}
-	if reply := w.request(2, 1, 1, add{}); reply == nil || reply.Refusal != protocols.SessionGone {
+	if reply := w.request(2, 1, 1, add{}); reply == nil || reply.Refusal != protocols.SessionExpired {
 		t.Fatalf("a request from before is answered with %v", reply)
 	}
 	w.mustCount(t, 2, 2, 2)
@@ -82,7 +82,7 @@ func TestReadsKeepSessions(t *testing.T) {
 		}
 		w.mustCount(t, 1, 1, 1)
 		w.run(10 * testTick)
-		if reply := w.request(1, 1, 1, add{}); reply == nil || reply.Refusal != protocols.SessionGone {
+		if reply := w.request(1, 1, 1, add{}); reply == nil || reply.Refusal != protocols.SessionExpired {
 			t.Fatalf("%s: after the last read the session goes on: %v", reads, reply)
 		}
 	}

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -84,26 +86,26 @@ type Node struct {
 	Touched []protocols.ClientID
 
 	// DiskHealth detects a stalled disk (gray.go).
-	DiskHealth protocols.DiskHealth
+	DiskHealth grayfailure.DiskHealth
 	// Candidacy says whether the node gives way to other candidates.
-	Candidacy protocols.Candidacy
+	Candidacy grayfailure.Candidacy
 	// BackingOff is true while the node, giving way, votes for others only.
 	BackingOff bool
 	// Starvation detects forwarded writes that never reach the leader.
-	Starvation protocols.Starvation
+	Starvation grayfailure.Starvation
 }
 
-// Rest implements protocols.Unsettled. After a restart, and until it has a leader, that is all
+// UncommittedEntries implements protocols.UncommittedLog. After a restart, and until it has a leader, that is all
 // that follows the snapshot.
-func (n *Node) Rest() (log []protocols.Record, epoch uint64) {
+func (n *Node) UncommittedEntries() (log []protocols.Record, epoch uint64) {
 	for _, entry := range n.History.Entries[n.History.Applied+1-n.History.First:] {
 		log = append(log, entry.Transaction)
 	}
 	return append(log, n.Torn.Records...), uint64(n.CurrentEpoch)
 }
 
-// LedBy implements protocols.Replicator.
-func (n *Node) LedBy() protocols.NodeID {
+// CurrentLeader implements protocols.Replicator.
+func (n *Node) CurrentLeader() protocols.NodeID {
 	switch {
 	case !n.serving():
 		return 0
@@ -167,7 +169,7 @@ const (
 
 // String returns ZooKeeper's word, in lower case.
 func (r Role) String() string {
-	return protocols.Word(uint8(r), "none", "looking", "following", "leading", "observing")
+	return display.Word(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
 // Phase is how far a learner or leader has got in its epoch; it is 0 for a looking node.
@@ -182,7 +184,7 @@ const (
 
 // String names the phase.
 func (p Phase) String() string {
-	return protocols.Word(uint8(p), "none", "discovery", "synchronization", "broadcast")
+	return display.Word(uint8(p), "none", "discovery", "synchronization", "broadcast")
 }
 
 // Following is what a learner, that is a follower or an observer, knows of its
@@ -262,7 +264,7 @@ type Leading struct {
 	Counter   uint32
 	Committed Zxid
 	// Progress measures how long the leader has waited to establish its epoch or to commit.
-	Progress protocols.Watchdog
+	Progress grayfailure.Watchdog
 	// Probe is the running test of large messages, if any.
 	Probe Probe
 	// Successor is the operator's choice of leader, or 0.

@@ -2,6 +2,7 @@ package zab
 
 import (
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/kv"
 )
 
@@ -291,7 +292,7 @@ func (n *Node) establish(out *protocols.Effects) {
 	}
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = g.Epoch
-	g.Committed, g.Progress = n.History.Last(), protocols.Watchdog{}
+	g.Committed, g.Progress = n.History.Last(), grayfailure.Watchdog{}
 	if g.Resuming {
 		out.Note(protocols.Note{Kind: protocols.Resumed, Term: uint64(g.Epoch), Slot: uint64(g.Committed)})
 	}

@@ -302,9 +302,9 @@ func (w *world) checkStable(h *host) {
 		return
 	}
 	s, log := &h.node.Stable, &h.node.History
-	if s.IndexDurable >= log.next() || s.IndexDurable >= h.disk.Next() {
+	if s.IndexDurable >= log.next() || s.IndexDurable >= h.disk.NextIndex() {
 		panic(fmt.Sprintf("node %d believes %d records on disk: the last there is before %d, its log has %d",
-			h.node.Self, s.IndexDurable, h.disk.Next(), log.next()-1))
+			h.node.Self, s.IndexDurable, h.disk.NextIndex(), log.next()-1))
 	}
 	if at := s.IndexDurable; len(h.disk.Damaged) == 0 && at >= max(log.First, h.disk.First, 1) &&
 		!reflect.DeepEqual(h.disk.Log[at-h.disk.First], log.Entries[at-log.First].Transaction) {
@@ -325,8 +325,8 @@ func (w *world) effect(id protocols.NodeID, effect protocols.Effect) {
 	h := w.nodes[id]
 	switch e := effect.(type) {
 	case protocols.Send:
-		if vow, ok := e.Message.(protocols.Vow); ok {
-			if missing := vow.Kept(h.disk); missing != "" {
+		if vow, ok := e.Message.(protocols.DurableClaim); ok {
+			if missing := vow.CheckDurable(h.disk); missing != "" {
 				panic(fmt.Sprintf("force order: node %d sends %#v: %s", id, e.Message, missing))
 			}
 		}
@@ -401,7 +401,7 @@ func applyWrite(disk *protocols.Disk, write protocols.Write) {
 		disk.Log = append(disk.Log[:len(disk.Log):len(disk.Log)], x.Record)
 	case protocols.SetMeta:
 		disk.Meta = x.Meta
-	case protocols.CutTail:
+	case protocols.Truncate:
 		disk.Log = disk.Log[:x.From-disk.First]
 		disk.Damaged = slices.DeleteFunc(disk.Damaged, func(i uint64) bool { return i >= x.From })
 	case protocols.SaveSnapshot:

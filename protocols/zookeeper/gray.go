@@ -1,7 +1,7 @@
 package zookeeper
 
 import (
-	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -10,14 +10,14 @@ import (
 
 // watchSubmittedBatch runs at every tick of a follower.
 func (s *Server) watchSubmittedBatch() {
-	if reporter, ok := s.Replicator.(protocols.StarvationReporter); ok {
+	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok {
 		reporter.ForwardedWrites().OnTick(s.LedBy, sizeOfEntries(s.Queue[:s.Handed]))
 	}
 }
 
 // recordApplied takes the entries of this server that have come back through the log.
 func (s *Server) recordApplied(entries []tree.Entry) {
-	if reporter, ok := s.Replicator.(protocols.StarvationReporter); ok && len(entries) > 0 {
+	if reporter, ok := s.Replicator.(grayfailure.StarvationReporter); ok && len(entries) > 0 {
 		reporter.ForwardedWrites().OnApplied(sizeOfEntries(entries))
 	}
 }

@@ -41,41 +41,41 @@ const guarantees = "Apache ZooKeeper: Programmer's Guide, Consistency Guarantees
 // invariants are what clients may rely on.
 func invariants() []protocols.Invariant {
 	return []protocols.Invariant{{
-		Name:     "single-system-image",
-		Sentence: "No answer shows a client an older state than an earlier answer did, whichever server it asks.",
-		Source:   guarantees,
-		Notes:    []protocols.NoteKind{Saw, Notified},
-		Watch:    func() protocols.Watcher { return &Seen{} },
+		Name:       "single-system-image",
+		Statement:  "No answer shows a client an older state than an earlier answer did, whichever server it asks.",
+		Source:     guarantees,
+		Notes:      []protocols.NoteKind{Saw, Notified},
+		NewWatcher: func() protocols.Watcher { return &Seen{} },
 	}, {
-		Name:     "watch-first",
-		Sentence: "A client is notified of a change that it watches before any answer shows it, and of changes in order.",
-		Source:   guarantees,
-		Notes:    []protocols.NoteKind{Saw, Notified, Missed},
-		Watch:    func() protocols.Watcher { return &Seen{Events: true} },
+		Name:       "watch-first",
+		Statement:  "A client is notified of a change that it watches before any answer shows it, and of changes in order.",
+		Source:     guarantees,
+		Notes:      []protocols.NoteKind{Saw, Notified, Missed},
+		NewWatcher: func() protocols.Watcher { return &Seen{Events: true} },
 	}, {
-		Name:     "watch-once",
-		Sentence: "A client that watches for the next change is notified of exactly one.",
-		Source:   guarantees,
-		Notes:    []protocols.NoteKind{Saw, Notified, Following},
-		Watch:    func() protocols.Watcher { return &Watched{} },
+		Name:       "watch-once",
+		Statement:  "A client that watches for the next change is notified of exactly one.",
+		Source:     guarantees,
+		Notes:      []protocols.NoteKind{Saw, Notified, Following},
+		NewWatcher: func() protocols.Watcher { return &Watched{} },
 	}, {
-		Name:     "watch-all",
-		Sentence: "A client that watches all changes is notified of each, before it reads what has changed.",
-		Source:   "Apache ZooKeeper: Programmer's Guide, Persistent, Recursive Watches",
-		Notes:    []protocols.NoteKind{Notified, Following, Read},
-		Watch:    func() protocols.Watcher { return &Followed{} },
+		Name:       "watch-all",
+		Statement:  "A client that watches all changes is notified of each, before it reads what has changed.",
+		Source:     "Apache ZooKeeper: Programmer's Guide, Persistent, Recursive Watches",
+		Notes:      []protocols.NoteKind{Notified, Following, Read},
+		NewWatcher: func() protocols.Watcher { return &Followed{} },
 	}, {
-		Name:     "sequence",
-		Sentence: "Of two sequential nodes with the same parent, the one created later has the higher number.",
-		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes",
-		Notes:    []protocols.NoteKind{Numbered},
-		Watch:    func() protocols.Watcher { return &Sequence{} },
+		Name:       "sequence",
+		Statement:  "Of two sequential nodes with the same parent, the one created later has the higher number.",
+		Source:     "Apache ZooKeeper: Programmer's Guide, Sequence Nodes",
+		Notes:      []protocols.NoteKind{Numbered},
+		NewWatcher: func() protocols.Watcher { return &Sequence{} },
 	}, {
-		Name:     "ephemeral",
-		Sentence: "A client whose session has ended never finds an ephemeral node of that session.",
-		Source:   "Apache ZooKeeper: Programmer's Guide, Ephemeral Nodes",
-		Notes:    []protocols.NoteKind{Ended, Found},
-		Watch:    func() protocols.Watcher { return &Gone{} },
+		Name:       "ephemeral",
+		Statement:  "A client whose session has ended never finds an ephemeral node of that session.",
+		Source:     "Apache ZooKeeper: Programmer's Guide, Ephemeral Nodes",
+		Notes:      []protocols.NoteKind{Ended, Found},
+		NewWatcher: func() protocols.Watcher { return &Gone{} },
 	}}
 }
 
@@ -86,8 +86,8 @@ type Seen struct {
 	Shown, Told map[uint64]uint64
 }
 
-// Hear implements protocols.Watcher.
-func (s *Seen) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (s *Seen) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	shown, told := s.Shown[said.Term], s.Told[said.Term]
 	switch {
 	case said.Slot == 0:
@@ -114,8 +114,8 @@ type Watched struct {
 	Waits map[uint64]map[string]bool
 }
 
-// Hear implements protocols.Watcher.
-func (w *Watched) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (w *Watched) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	waits := w.Waits[said.Term]
 	switch {
 	case said.Kind == Notified && waits[""]:
@@ -141,8 +141,8 @@ type Followed struct {
 	Versions map[uint64]map[string]uint64
 }
 
-// Hear implements protocols.Watcher.
-func (f *Followed) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (f *Followed) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	versions := f.Versions[said.Term]
 	version, known := versions[said.Text]
 	switch {
@@ -176,8 +176,8 @@ type Sequence struct {
 // Given is a number, and the operation that gave it.
 type Given struct{ Zxid, Number uint64 }
 
-// Hear implements protocols.Watcher.
-func (s *Sequence) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (s *Sequence) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	given := s.Given[said.Text]
 	at, _ := slices.BinarySearchFunc(given, said.Slot, func(g Given, zxid uint64) int { return cmp.Compare(g.Zxid, zxid) })
 	if at > 0 && given[at-1].Number >= said.Term || at < len(given) && given[at].Number <= said.Term {
@@ -193,8 +193,8 @@ type Gone struct {
 	Over map[uint64]protocols.NodeID
 }
 
-// Hear implements protocols.Watcher.
-func (g *Gone) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (g *Gone) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	if said.Kind == Ended {
 		put(&g.Over, said.Term, said.Node)
 		return false, ""

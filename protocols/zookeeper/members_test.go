@@ -142,7 +142,7 @@ type led struct {
 	by protocols.NodeID
 }
 
-func (l *led) LedBy() protocols.NodeID { return l.by }
+func (l *led) CurrentLeader() protocols.NodeID { return l.by }
 
 // TestConfigurationIsThereFirst: who connects as soon as there is a leader finds the configuration.
 func TestConfigurationIsThereFirst(t *testing.T) {

@@ -22,10 +22,10 @@ var mutants = slices.Concat(writeMutants, sessionMutants, watchMutants)
 var writeMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-versions-ignored", Property: "linearizable",
-		Error:    "a server ignores the versions that the parts of a multi expect",
+		Bug:      "a server ignores the versions that the parts of a multi expect",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 2.2: conditional updates",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 17, Scenario: oneServer + `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 17, Scenario: oneServer + `
 workload:
   script:
     - {at: 3s, client: a, write: x, value: a}
@@ -42,10 +42,10 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-multi-in-parts", Property: "linearizable",
-		Error:    "a server executes the parts of a multi one by one, and reports the result of the last",
+		Bug:      "a server executes the parts of a multi one by one, and reports the result of the last",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-965, for which there is a multi",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 29,
-		World: protocols.World{Breaks: "linearizable", Steps: 30, Scenario: oneServer + `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 30, Scenario: oneServer + `
 initial: {x: 5, y: 5}
 workload:
   script:
@@ -58,10 +58,10 @@ check: {from: 6s, clients: 2, operations: 2, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-sync-at-once", Property: "linearizable",
-		Error:    "a server answers a sync without asking the leader",
+		Bug:      "a server answers a sync without asking the leader",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1675, ZOOKEEPER-2136",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "linearizable", Steps: 15, Scenario: threeServers + `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 15, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: a, read: x}, {at: 9s, client: b, write: x, value: a}]}
 check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 `},
@@ -73,10 +73,10 @@ check: {from: 6s, clients: 2, operations: 1, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-own-clock", Property: "convergence",
-		Error:    "a replica stamps nodes with its own clock instead of the replicated time",
+		Bug:      "a replica stamps nodes with its own clock instead of the replicated time",
 		Source:   "Schneider, Implementing Fault-Tolerant Services Using the State Machine Approach (1990), section 2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "snapshot", Steps: 3, Scenario: `
+		Check: protocols.MutantCheck{Violates: "snapshot", Steps: 3, Scenario: `
 parameters: {snapCount: 1}
 applications: {web: u1}
 cluster: {nodes: [s1]}
@@ -88,10 +88,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 	},
 	{
 		Name: "zookeeper-children-counted", Property: "sequence",
-		Error:    "a sequential node is numbered by how many children its parent has, so that a deleted node's number is reused",
+		Bug:      "a sequential node is numbered by how many children its parent has, so that a deleted node's number is reused",
 		Source:   "Apache ZooKeeper: Programmer's Guide, Sequence Nodes: the counter is the parent's own",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "sequence", Steps: 9, Set: protocols.Settings("crashes=0 timers=3")},
+		Check: protocols.MutantCheck{Violates: "sequence", Steps: 9, Bounds: protocols.ParseSettings("crashes=0 timers=3")},
 		Rule:  mutant.Before(countChildren),
 	},
 }
@@ -100,10 +100,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, ticks: 1, crashes: 1}
 var sessionMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-behind-client", Property: "single-system-image",
-		Error:    "a server resumes a session although the client may have seen newer changes than the server knows",
+		Bug:      "a server resumes a session although the client may have seen newer changes than the server knows",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4",
 		Scenario: "zookeeper-failover", Seeds: 1000, Seed: 1,
-		World: protocols.World{Breaks: "single-system-image", Steps: 13, Scenario: threeServers + `
+		Check: protocols.MutantCheck{Violates: "single-system-image", Steps: 13, Scenario: threeServers + `
 workload: {script: [{at: 9s, client: b, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 `},
@@ -111,10 +111,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-others-unheard", Property: "lock",
-		Error:    "the leader ends the sessions of clients that only other servers hear from",
+		Bug:      "the leader ends the sessions of clients that only other servers hear from",
 		Source:   "Hunt, Konar, Junqueira, Reed, ZooKeeper (USENIX ATC 2010), section 4.4: the leader finds out if no server hears a client",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		World: protocols.World{None: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Before(func(_ *Server, event protocols.Event) protocols.Event {
 			if _, alive := mutant.Gets[Alive](event); alive {
 				return nil
@@ -124,10 +124,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-serves-cut-off", Property: "lock",
-		Error:    "a server that has lost its leader keeps its clients, which meanwhile trust their sessions",
+		Bug:      "a server that has lost its leader keeps its clients, which meanwhile trust their sessions",
 		Source:   "Apache ZooKeeper 3.9: a follower serves until syncLimit is over, whatever the sessions' time is",
 		Scenario: "zookeeper-lock", Seeds: 1000, Seed: 6,
-		World: protocols.World{None: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Confirmed = step.Now
 			step.Take()
@@ -135,10 +135,10 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-latest-probe-only", Property: "stability",
-		Error:    "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
+		Bug:      "a server counts only the answer to its latest probe of the leader, which never comes if a round trip takes longer than a tick",
 		Source:   "this project, with servers 35 ms apart",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 2,
-		World: protocols.World{None: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule: mutant.Around(func(s *Server, step mutant.Step) {
 			s.Probes = s.Probes[max(0, len(s.Probes)-1):]
 			step.Take()
@@ -146,18 +146,18 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 1}
 	},
 	{
 		Name: "zookeeper-expiry-postponed", Property: "session-expiry",
-		Error:    "the leader expires one batch of sessions, and gives the others a whole new timeout",
+		Bug:      "the leader expires one batch of sessions, and gives the others a whole new timeout",
 		Source:   "this project, with thousands of sessions that ended together",
 		Scenario: "zookeeper-mass-expiry", Seeds: 100, Seed: 1,
-		World: protocols.World{None: noTrueTime},
+		Check: protocols.MutantCheck{SkipReason: noTrueTime},
 		Rule:  mutant.Around(postponeExpiries),
 	},
 	{
 		Name: "zookeeper-ephemeral-stays", Property: "ephemeral",
-		Error:    "an ephemeral node outlives its session",
+		Bug:      "an ephemeral node outlives its session",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1208, ZOOKEEPER-2355",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "ephemeral", Steps: 13, Scenario: `
+		Check: protocols.MutantCheck{Violates: "ephemeral", Steps: 13, Scenario: `
 parameters: {minSessionTimeout: 1, maxSessionTimeout: 1}
 applications: {lock: u1}
 cluster: {nodes: [s1]}
@@ -175,10 +175,10 @@ check: {from: 6s, timers: 3, crashes: 0, ticks: 2}
 var watchMutants = []protocols.Mutant{
 	{
 		Name: "zookeeper-event-late", Property: "watch-first",
-		Error:    "a server notifies a client of a change after answers that already show it",
+		Bug:      "a server notifies a client of a change after answers that already show it",
 		Source:   "Apache ZooKeeper: Programmer's Guide, what it guarantees about watches",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "watch-first", Steps: 8, Scenario: oneServer + `
+		Check: protocols.MutantCheck{Violates: "watch-first", Steps: 8, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}]}
 check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 `},
@@ -186,18 +186,18 @@ check: {from: 6s, clients: 1, operations: 1, timers: 0, crashes: 0}
 	},
 	{
 		Name: "zookeeper-event-twice", Property: "watch-once",
-		Error:    "a server reports a deletion twice: as a change of the node, and as one of its children",
+		Bug:      "a server reports a deletion twice: as a change of the node, and as one of its children",
 		Source:   "Apache ZooKeeper's DataTree, which keeps two sets of watches and has to leave out of the second who was told by the first",
 		Scenario: "zookeeper-lock", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "watch-once", Steps: 4, Set: protocols.Settings("crashes=0")},
+		Check: protocols.MutantCheck{Violates: "watch-once", Steps: 4, Bounds: protocols.ParseSettings("crashes=0")},
 		Rule:  mutant.After(tellTwice),
 	},
 	{
 		Name: "zookeeper-persistent-forgotten", Property: "watch-all",
-		Error:    "a server to which a client reconnects does not restore its persistent watches",
+		Bug:      "a server to which a client reconnects does not restore its persistent watches",
 		Source:   "Apache ZooKeeper: ZOOKEEPER-1416, for which there is a SetWatches2",
 		Scenario: "zookeeper-failover", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "watch-all", Steps: 12, Scenario: oneServer + `
+		Check: protocols.MutantCheck{Violates: "watch-all", Steps: 12, Scenario: oneServer + `
 workload: {script: [{at: 9s, client: a, write: x, value: a}, {at: 9s, client: a, read: x}]}
 check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 `},
@@ -207,7 +207,7 @@ check: {from: 6s, clients: 1, operations: 2, timers: 0, crashes: 0}
 
 // splitMulti has a server execute the parts of a multi as operations of their own. Only the
 // last is answered.
-func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func splitMulti(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	const unanswered = -77
 	first := len(*out)
 	received, _ := event.(protocols.Received)
@@ -234,7 +234,7 @@ func splitMulti(m *protocols.Mutated, now time.Duration, event protocols.Event, 
 
 // stampByOwnClock sets a replica's time.
 func stampByOwnClock(s *Server, step mutant.Step) {
-	own := s.Replicator.Replicated().(*Replica)
+	own := s.Replicator.StateMachine().(*Replica)
 	own.Time = max(own.Time, step.Now.Milliseconds())
 	step.Take()
 }
@@ -261,7 +261,7 @@ func countChildren(s *Server, event protocols.Event) protocols.Event {
 }
 
 // takeUpAtOnce makes a server resume any session it knows, without asking for it.
-func takeUpAtOnce(m *protocols.Mutated, now time.Duration, event protocols.Event, out *protocols.Effects) {
+func takeUpAtOnce(m *protocols.MutantNode, now time.Duration, event protocols.Event, out *protocols.Effects) {
 	received, _ := event.(protocols.Received)
 	hello, _ := received.Message.(Hello)
 	s, ok := m.Inner.(*Server)

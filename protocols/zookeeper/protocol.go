@@ -17,10 +17,10 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Name = name
 	// One server, and two applications that take a lock with ephemeral nodes and watches. Any
 	// of the three crashes.
-	p.World = protocols.Settings("clients=0 timers=3 crashes=1")
-	p.Mutants, p.Contenders, p.Scenarios = nil, nil, nil
+	p.Lab_CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
+	p.Lab_Mutants, p.Lab_Variants, p.Lab_Scenarios = nil, nil, nil
 	if name == "zookeeper" { // their scenarios and worlds are those of the service on Zab
-		p.Mutants = mutant.Of[zoo]()
+		p.Lab_Mutants = mutant.Of[zoo]()
 	}
 	p.Links = protocols.Stream // clients need it
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
@@ -28,22 +28,22 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	for i := range p.Parameters {
 		switch p.Parameters[i].Name {
 		case "counterMax": // with each epoch all clients connect anew, which has to fit into it
-			p.Parameters[i].Varied = []string{"300"}
+			p.Parameters[i].SwarmValues = []string{"300"}
 		case "part": // a tree is larger than a few keys, and must arrive before the next snapshot replaces it
-			p.Parameters[i].Varied = []string{"2000"}
+			p.Parameters[i].SwarmValues = []string{"2000"}
 		}
 	}
 	p.Types = append(slices.Clone(replicator.Types), tree.Types()...)
 	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Backlogged{}, Alive{}, Submit{}, WallClock(0), ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
-	p.Machine = func(initial map[string]string) protocols.StateMachine {
+	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range sorted(initial) {
 			t.Put(path(key), initial[key])
 		}
 		return t
 	}
-	p.Invariants = append(slices.Clone(replicator.Invariants), invariants()...)
-	p.Rare = append(slices.Clone(replicator.Rare), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
+	p.Lab_Invariants = append(slices.Clone(replicator.Lab_Invariants), invariants()...)
+	p.Lab_OtherNotes = append(slices.Clone(replicator.Lab_OtherNotes), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := optionsOf(config)
@@ -102,7 +102,7 @@ func parameters() []protocols.Parameter {
 }
 
 func optionsOf(config protocols.Config) (Options, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	least, most := r.Ticks("minSessionTimeout", 1), r.Ticks("maxSessionTimeout", 1)
 	interval := r.Ticks("containerInterval", 1)
 	batchMax := r.Number("operationsPerEntry", 1)

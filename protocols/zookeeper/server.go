@@ -98,7 +98,7 @@ func (s *Server) replicate(now time.Duration, event protocols.Event, out *protoc
 	first := len(*out)
 	s.Replicator.Step(now, event, out)
 	kept := slices.DeleteFunc((*out)[first:], func(e protocols.Effect) bool {
-		if note, ok := e.(protocols.Note); ok && note.Kind == protocols.Configured {
+		if note, ok := e.(protocols.Note); ok && note.Kind == protocols.MembershipChanged {
 			s.Members = note.Value.(protocols.Reconfigure).Members
 		}
 		reply, ok := e.(protocols.Reply)
@@ -132,7 +132,7 @@ func (s *Server) follow(now time.Duration, out *protocols.Effects) {
 		s.hangUpAll(func(Connection) bool { return true }, ReasonStateReplaced, out)
 	}
 	s.passAll(now, out)
-	if led := s.Replicator.LedBy(); led != s.LedBy {
+	if led := s.Replicator.CurrentLeader(); led != s.LedBy {
 		s.LedBy = led
 		s.Handed = 0 // what was under way may be lost; it takes effect once however often it is asked
 		s.Deadlines, s.Due = nil, nil

@@ -18,8 +18,8 @@ type log struct {
 	Refuses string
 }
 
-func (l *log) Replicated() protocols.StateMachine { return l.Replica }
-func (l *log) LedBy() protocols.NodeID            { return l.Led }
+func (l *log) StateMachine() protocols.StateMachine { return l.Replica }
+func (l *log) CurrentLeader() protocols.NodeID      { return l.Led }
 
 func (l *log) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	if e, ok := event.(protocols.Requested); ok {
@@ -31,7 +31,7 @@ func (l *log) Step(_ time.Duration, event protocols.Event, out *protocols.Effect
 			out.Refuse(e.Client, e.Request, l.Refuses)
 			return
 		} else if ok {
-			out.Note(protocols.Note{Kind: protocols.Configured, Value: change})
+			out.Note(protocols.Note{Kind: protocols.MembershipChanged, Value: change})
 			out.Reply(e.Client, e.Request, nil)
 			return
 		}

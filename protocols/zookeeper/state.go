@@ -108,13 +108,13 @@ type Waiting struct {
 }
 
 // replica returns what the Replicator replicates.
-func (s *Server) replica() *Replica { return s.Replicator.Replicated().(*Replica) }
+func (s *Server) replica() *Replica { return s.Replicator.StateMachine().(*Replica) }
 
 // tree returns the tree as this server has it.
 func (s *Server) tree() *tree.Tree { return &s.replica().Tree }
 
-// Replicated implements protocols.Replica.
-func (s *Server) Replicated() protocols.StateMachine { return s.tree() }
+// StateMachine implements protocols.Replica.
+func (s *Server) StateMachine() protocols.StateMachine { return s.tree() }
 
 // Unwrap returns the replicating node, for callers that need it.
 func (s *Server) Unwrap() protocols.Node { return s.Replicator }

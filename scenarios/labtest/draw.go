@@ -32,9 +32,9 @@ func (c *checks) draw(t *rapid.T, seed uint64) (*spec.Scenario, error) {
 	run.Expect.Properties = maps.Clone(c.space.Expect)
 	// The limit on progress depends on the tick, which only a swarm that asks for edits changes.
 	run.Swarm.Faults = slices.DeleteFunc(slices.Clone(c.space.Faults), func(kind spec.FaultKind) bool {
-		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !c.space.Protocol.Reconfigures
+		return kind == spec.FaultEdit || (kind == spec.FaultMembership || kind == spec.FaultHandover) && !c.space.Protocol.SupportsReconfigure
 	})
-	if c.space.Protocol.Learners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
+	if c.space.Protocol.SupportsLearners && slices.Contains(run.Swarm.Faults, spec.FaultMembership) {
 		node := rapid.Map(rapid.SampledFrom(run.Cluster.Nodes), func(n spec.Node) protocols.NodeID { return n.ID })
 		run.Cluster.Members = rapid.SliceOfNDistinct(node, 1, len(run.Cluster.Nodes), rapid.ID).Draw(t, "members")
 	}

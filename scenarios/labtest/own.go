@@ -60,7 +60,7 @@ func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.R
 	t.Helper()
 	worlds, err := labOf(t, protocol).Worlds("")
 	must(t, err)
-	model, _, err := worlds[len(worlds)-1].Make(protocols.Settings(strings.Join(sets, " ")))
+	model, _, err := worlds[len(worlds)-1].Make(protocols.ParseSettings(strings.Join(sets, " ")))
 	must(t, err)
 	result, err := explore.Run(context.Background(), model, explore.Options{Workers: runtime.GOMAXPROCS(0), Stop: true})
 	must(t, err)
@@ -75,10 +75,10 @@ func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.R
 // the same seeds pass without it, as in `sweep --mutants`.
 func Hunt(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
-	if len(protocol.Mutants) == 0 {
+	if len(protocol.Lab_Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Mutants})
+	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Lab_Mutants})
 	must(t, err)
 	for i := range report.Mutants {
 		if c := &report.Mutants[i]; !c.Good() || c.By != c.Property {

@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -44,8 +45,8 @@ type Noted struct {
 func (s *stage) judgeApplications() (err error) {
 	setup := s.play.Ledger.World.Setup()
 	var invariants []protocols.Invariant
-	for _, i := range protocols.Shared("lock", "fencing") {
-		if setup.Protocol.Promises(i.Name) {
+	for _, i := range protocols.StandardInvariants("lock", "fencing") {
+		if setup.Protocol.HasInvariant(i.Name) {
 			invariants = append(invariants, i)
 		}
 	}
@@ -61,7 +62,7 @@ func (s *stage) startApplication(node protocols.NodeID, arguments []string) erro
 	command := exec.CommandContext(s.clients.ctx, s.options.Program, arguments...)
 	var said strings.Builder
 	command.Stderr = &said
-	notes, err := command.StdoutPipe()
+	output, err := command.StdoutPipe()
 	if err == nil {
 		_, err = command.StdinPipe() // it ends with this process
 	}
@@ -73,7 +74,7 @@ func (s *stage) startApplication(node protocols.NodeID, arguments []string) erro
 	}
 	s.applications.running[node] = command
 	s.clients.all.Go(func() {
-		s.hear(node, notes)
+		s.hear(node, output)
 		if err := command.Wait(); err != nil && said.Len() > 0 {
 			s.clients.fail(fmt.Errorf("%s has ended (%w). Its output: %s", s.play.Ledger.World.Setup().Name(node), err, said.String()))
 		}
@@ -82,25 +83,25 @@ func (s *stage) startApplication(node protocols.NodeID, arguments []string) erro
 }
 
 // hear records an application's notes. What it holds ends with its process.
-func (s *stage) hear(node protocols.NodeID, notes io.Reader) {
+func (s *stage) hear(node protocols.NodeID, output io.Reader) {
 	held := map[string]bool{}
 	take := func(n Noted) {
 		note := protocols.Note{Kind: n.Kind, Text: n.Text, Term: n.Term, Slot: n.Slot}
 		s.clients.take(sim.Step{Time: n.At.Sub(s.began), Node: node, Effects: protocols.Effects{note}, Done: true})
 	}
-	decoder := json.NewDecoder(notes)
+	decoder := json.NewDecoder(output)
 	for {
 		var n Noted
 		if decoder.Decode(&n) != nil {
 			break
 		}
 		take(n)
-		if held[n.Text] = n.Kind == protocols.Acquired; !held[n.Text] {
+		if held[n.Text] = n.Kind == output.LockAcquired; !held[n.Text] {
 			delete(held, n.Text)
 		}
 	}
 	for lock := range held {
-		take(Noted{At: time.Now(), Kind: protocols.Released, Text: lock})
+		take(Noted{At: time.Now(), Kind: output.LockReleased, Text: lock})
 	}
 }
 
@@ -183,7 +184,7 @@ func ordered(steps []sim.Step) []sim.Step {
 	var places []int
 	var admitted []sim.Step
 	for i, step := range steps {
-		if kind, _ := noted(step); kind == protocols.Admitted {
+		if kind, _ := noted(step); kind == notes.TokenAccepted {
 			places, admitted = append(places, i), append(admitted, step)
 		}
 	}

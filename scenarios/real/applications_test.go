@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -30,14 +31,14 @@ func TestLocksAreJudged(t *testing.T) {
 		violated []string
 	}{
 		"by turns": {[]sim.Step{
-			note(1, ann, protocols.Acquired, 5, 0), note(4, ann, protocols.Released, 0, 0), note(5, bob, protocols.Acquired, 7, 0),
-			note(7, ann, protocols.Admitted, 5, 1), note(6, bob, protocols.Admitted, 7, 2), // ann heard of it late
+			note(1, ann, notes.LockAcquired, 5, 0), note(4, ann, notes.LockReleased, 0, 0), note(5, bob, notes.LockAcquired, 7, 0),
+			note(7, ann, notes.TokenAccepted, 5, 1), note(6, bob, notes.TokenAccepted, 7, 2), // ann heard of it late
 		}, nil},
-		"two holders": {[]sim.Step{note(1, ann, protocols.Acquired, 5, 0), note(2, bob, protocols.Acquired, 7, 0)}, []string{"lock"}},
+		"two holders": {[]sim.Step{note(1, ann, notes.LockAcquired, 5, 0), note(2, bob, notes.LockAcquired, 7, 0)}, []string{"lock"}},
 		"one token": {[]sim.Step{
-			note(1, ann, protocols.Acquired, 5, 0), note(2, ann, protocols.Released, 0, 0), note(3, bob, protocols.Acquired, 5, 0),
+			note(1, ann, notes.LockAcquired, 5, 0), note(2, ann, notes.LockReleased, 0, 0), note(3, bob, notes.LockAcquired, 5, 0),
 		}, []string{"fencing"}},
-		"an older token": {[]sim.Step{note(1, ann, protocols.Admitted, 7, 1), note(2, bob, protocols.Admitted, 5, 2)}, []string{"fencing"}},
+		"an older token": {[]sim.Step{note(1, ann, notes.TokenAccepted, 7, 1), note(2, bob, notes.TokenAccepted, 5, 2)}, []string{"fencing"}},
 	} {
 		protocol, err := catalog.All().Lookup("zookeeper")
 		if err != nil {
@@ -56,7 +57,7 @@ func TestLocksAreJudged(t *testing.T) {
 		for i := range world.Nodes {
 			world.Nodes[i].Node = idle{} // who is down has no lock
 		}
-		set, err := invariant.NewSet(protocols.Shared("lock", "fencing")...)
+		set, err := invariant.NewSet(protocols.StandardInvariants("lock", "fencing")...)
 		if err != nil {
 			t.Fatal(err)
 		}

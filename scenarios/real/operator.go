@@ -99,7 +99,7 @@ const (
 // the log. The verdict is untested, with the reason, if the scenario leaves nothing to compare, and
 // unknown if the comparison failed.
 func (s *stage) compare(ctx context.Context) verdict.Verdict {
-	if !s.play.Service.Reconfigures {
+	if !s.play.Service.SupportsReconfigure {
 		return uncompared(verdict.Vacuous, "the protocol has no single log at which copies could be compared")
 	}
 	v := s.compareOnce(ctx)
@@ -118,7 +118,7 @@ func (s *stage) endsWithQuorum() bool {
 	members = slices.DeleteFunc(slices.Clone(members), s.uses)
 	return slices.ContainsFunc(members, func(id protocols.NodeID) bool {
 		group := slices.DeleteFunc(slices.Clone(members), func(peer protocols.NodeID) bool { return !s.canCooperate(id, peer) })
-		return s.play.Service.Progresses(s.parameters(), members, group)
+		return s.play.Service.GuaranteesProgress(s.parameters(), members, group)
 	})
 }
 

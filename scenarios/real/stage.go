@@ -444,7 +444,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 
 // relate reports what a node did. Its faults are already known.
 func (s *stage) relate(run *recorded.Run, step *sim.Step) {
-	if step.Node == 0 || step.Node > protocols.NodesMost { // a client told what it saw
+	if step.Node == 0 || step.Node > protocols.MaxNodeID { // a client told what it saw
 		return
 	}
 	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.Began())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}

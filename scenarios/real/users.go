@@ -11,7 +11,7 @@ import (
 	"quorumlab/sim"
 )
 
-// In a simulation, nodes can use the others (protocols.Protocol.Users), as applications use
+// In a simulation, nodes can use the others (protocols.Protocol.Lab_Applications), as applications use
 // a coordination service. Here a client at such a node runs in this process, with its own
 // session; what the node does on its own runs in a separate process (see applications).
 
@@ -28,7 +28,7 @@ type Service interface {
 	Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (Client, error)
 	// Application returns the arguments that make the program do what an application following a recipe does on its
 	// own, nil if it does nothing. The program exits when its standard input ends, and prints the application's
-	// notes (Noted). For a resource's admissions (protocols.Admitted), Slot gives the order.
+	// notes (Noted). For a resource's admissions (protocols.TokenAccepted), Slot gives the order.
 	Application(recipe string, setup *sim.Setup, servers []string) []string
 	// Silence is how long a session lasts without a sign of life. Left returns the
 	// ephemeral nodes that applications created and that still exist.

@@ -201,7 +201,7 @@ func (d *decoder) members(t *tree) []protocols.NodeID {
 	switch {
 	case !d.meaning:
 		return nil
-	case d.protocol.Name != "" && !d.protocol.Learners:
+	case d.protocol.Name != "" && !d.protocol.SupportsLearners:
 		d.fail(t.place, "members among the nodes", "no `members`, for with "+d.protocol.Name+" every node votes", "")
 		return nil
 	case t.kind == kindNumber && (count < 1 || count > nodes):

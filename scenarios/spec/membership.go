@@ -49,12 +49,12 @@ func (c *Core) has(key string) bool { return key != "keep" || c.Crash }
 
 // changeable refuses a membership change or a handover if the protocol does not support them.
 func (d *decoder) changeable(where place, what string) {
-	if d.protocol.Name == "" || d.protocol.Reconfigures {
+	if d.protocol.Name == "" || d.protocol.SupportsReconfigure {
 		return
 	}
 	var able []string
 	for _, p := range d.vocabulary.Protocols {
-		if p.Reconfigures {
+		if p.SupportsReconfigure {
 			able = append(able, p.Name)
 		}
 	}

@@ -18,15 +18,15 @@ func words() Vocabulary {
 	return Vocabulary{
 		Protocols: []protocols.Protocol{
 			{
-				Name: "zab", Links: protocols.Stream, Invariants: protocols.Shared("prefix", "durability"),
-				Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
-				Parameters: []protocols.Parameter{{Name: "reads", Default: "sync", Choices: []string{"sync", "local"}}, {Name: "syncLimit"}},
+				Name: "zab", Links: protocols.Stream, Lab_Invariants: protocols.StandardInvariants("prefix", "durability"),
+				Lab_Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
+				Parameters:     []protocols.Parameter{{Name: "reads", Default: "sync", Choices: []string{"sync", "local"}}, {Name: "syncLimit"}},
 			},
-			{Name: "gossip", Links: protocols.Datagram, Learners: true, Reconfigures: true, Milestones: protocols.Milestones(protocols.Leading)},
+			{Name: "gossip", Links: protocols.Datagram, SupportsLearners: true, SupportsReconfigure: true, Lab_Milestones: protocols.Milestones(protocols.Leading)},
 		},
 		Properties: []string{"linearizable"}, Applications: []string{"lock", "resource"},
 		Around: func(service protocols.Protocol, _ map[string]int) protocols.Protocol {
-			service.Learners = true
+			service.SupportsLearners = true
 			service.Parameters = append(slices.Clone(service.Parameters), protocols.Parameter{Name: "ttl"})
 			return service
 		},

@@ -40,7 +40,7 @@ func (d *decoder) target(t *tree) Target { return d.targetNamed(t.place, d.text(
 
 func (d *decoder) targetNamed(where place, name string) Target {
 	if slices.Contains(texts(Leader, Follower, AnyNode), name) {
-		if name == string(Leader) && d.protocol.Name != "" && !d.protocol.Leads() {
+		if name == string(Leader) && d.protocol.Name != "" && !d.protocol.HasLeader() {
 			d.refuse(where, quote(name), "a node or `any`, for with "+d.protocol.Name+" no node leads", "")
 		}
 		return Target{Role: Role(name)}

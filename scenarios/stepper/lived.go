@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/recorded"
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -95,8 +96,8 @@ func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 func (v *Lived) step(run *recorded.Run, step *sim.Step) lived {
 	kept := lived{Step: *step}
 	kept.Effects = nil
-	if step.Node > protocols.NodesMost {
-		kept.Node, kept.Words = 0, protocols.PeerName(step.Node)+" hears from the service"
+	if step.Node > protocols.MaxNodeID {
+		kept.Node, kept.Words = 0, display.PeerName(step.Node)+" hears from the service"
 	}
 	if _, boots := step.Event.(protocols.Recovered); boots {
 		kept.fresh = run.Fresh(step.Node)

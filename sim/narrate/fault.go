@@ -51,7 +51,7 @@ func (n *Narrator) Fault(f *sim.Fault) string {
 		switch {
 		case f.By > 0:
 			return fmt.Sprintf("%s: the disk is replaced by a copy that is %v old", name, f.By)
-		case !f.Disk.Blank():
+		case !f.Disk.IsEmpty():
 			return name + ": the disk is replaced by an older copy"
 		}
 		return name + ": the disk is lost and replaced by an empty one"

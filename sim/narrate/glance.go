@@ -37,7 +37,7 @@ func Follow(root any, path string) (reflect.Value, error) {
 	return v, nil
 }
 
-// Glance summarizes a field of a node (see protocols.Protocol.Glance): a map by its keys, with
+// Glance summarizes a field of a node (see protocols.Protocol.Lab_SummaryFields): a map by its keys, with
 // their values if those are numbers, and a list by the IDs of its elements, by the State of its
 // only element, or else by its length. It is "" if the node has no such field.
 func (n *Narrator) Glance(node protocols.Node, path string) string {
@@ -82,14 +82,14 @@ func (n *Narrator) Glance(node protocols.Node, path string) string {
 func (n *Narrator) Holds(node protocols.Node, key string) (value string, ok bool) {
 	var holds protocols.StateMachine
 	if replica, is := protocols.As[protocols.Replica](node); is {
-		holds = replica.Replicated()
+		holds = replica.StateMachine()
 	} else if committed, err := Follow(node, "Store.Committed"); err == nil && committed.CanAddr() { // a participant owns it, and is no replica
 		holds, _ = committed.Addr().Interface().(protocols.StateMachine)
 	}
 	if holds == nil {
 		return "", false
 	}
-	if part, is := protocols.As[protocols.Partial](node); is && !part.Keeps(key) {
+	if part, is := protocols.As[protocols.ShardReplica](node); is && !part.OwnsKey(key) {
 		return "", true
 	}
 	get := kv.Command{Op: kv.Get, Key: key}

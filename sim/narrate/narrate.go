@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -33,7 +36,7 @@ func Of(setup *sim.Setup) *Narrator {
 			if id == 0 {
 				return "nobody"
 			}
-			return cmp.Or(setup.Name(id), protocols.PeerName(id))
+			return cmp.Or(setup.Name(id), display.PeerName(id))
 		},
 		Who: func(id protocols.ClientID) string {
 			if id >= 1 && int(id) <= len(setup.Clients) {
@@ -59,11 +62,11 @@ func (n *Narrator) Brief(s *sim.Step) string {
 	case protocols.Received:
 		return n.Gist(e.Message)
 	case protocols.TimerFired:
-		return "timer: " + protocols.TimerText(e.Timer)
+		return "timer: " + display.TimerText(e.Timer)
 	case protocols.Persisted:
 		return fmt.Sprintf("write %d is on disk", e.Mark)
 	case protocols.Recovered:
-		if !e.Disk.Blank() {
+		if !e.Disk.IsEmpty() {
 			return n.Node(s.Node) + " restarts from its disk"
 		}
 	case protocols.Disconnected:
@@ -77,7 +80,7 @@ func (n *Narrator) Event(s *sim.Step) string {
 	at := n.Node(s.Node)
 	switch e := s.Event.(type) {
 	case protocols.Recovered:
-		if e.Disk.Blank() {
+		if e.Disk.IsEmpty() {
 			return at + " starts with an empty disk"
 		}
 		return at + " starts from its disk: " + n.disk(&e.Disk)
@@ -86,7 +89,7 @@ func (n *Narrator) Event(s *sim.Step) string {
 	case protocols.Requested:
 		return at + " receives from " + n.Who(e.Client) + ": " + n.Value(e.Command)
 	case protocols.TimerFired:
-		return at + "'s timer fires: " + protocols.TimerText(e.Timer)
+		return at + "'s timer fires: " + display.TimerText(e.Timer)
 	case protocols.Persisted:
 		return fmt.Sprintf("%s has on its disk: write %d", at, e.Mark)
 	case protocols.Disconnected:
@@ -118,7 +121,7 @@ func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) string 
 	if known && meaning == "" {
 		return ""
 	}
-	return n.Node(node) + " " + cmp.Or(meaning, "times out ("+protocols.TimerText(timer)+")")
+	return n.Node(node) + " " + cmp.Or(meaning, "times out ("+display.TimerText(timer)+")")
 }
 
 // Client describes what a client did or learned.
@@ -142,7 +145,7 @@ func (n *Narrator) disk(d *protocols.Disk) string {
 	if d.Snapshot != nil {
 		kept = append(kept, "snapshot "+n.Value(d.Snapshot))
 	}
-	if damage := d.Unreadable(); damage != "" {
+	if damage := d.DescribeDamage(); damage != "" {
 		kept = append(kept, damage)
 	}
 	return strings.Join(kept, ", ")
@@ -241,7 +244,7 @@ func (n *Narrator) write(w protocols.Write) string {
 		return n.Value(w.Record)
 	case protocols.SetMeta:
 		return n.Value(w.Meta)
-	case protocols.CutTail:
+	case protocols.Truncate:
 		return fmt.Sprintf("log cut from %d on", w.From)
 	case protocols.SaveSnapshot:
 		text := "snapshot " + n.Value(w.Snapshot)
@@ -257,17 +260,17 @@ func (n *Narrator) write(w protocols.Write) string {
 var verbs = map[protocols.NoteKind]string{
 	protocols.Role: "is now", protocols.Leading: "leads", protocols.Broadcast: "broadcasts", protocols.Delivered: "delivers",
 	protocols.Restored: "restores its state:", protocols.Synchronized: "synchronizes by", protocols.Diverged: "discards its own history",
-	protocols.Halted: "halts:", protocols.Begun: "asks for votes", protocols.Voted: "votes", protocols.Decided: "decides",
-	protocols.Blocked: "has a request blocked by a lock, which", protocols.Heuristic: "decides alone:",
-	protocols.Damage: "learns of heuristic damage: a participant went against the decision to", protocols.Proposed: "proposes",
-	protocols.Accepted: "accepts", protocols.Chosen: "learns the chosen value", protocols.Promised: "promises",
-	protocols.Resumed: "resumes without most disks; acknowledged writes beyond its history may be lost",
-	protocols.Lost:    "reports that", protocols.Leased: "holds the lease", protocols.Lapsed: "gives up the lease",
-	protocols.Acquired: "acquires", protocols.Released: "releases", protocols.Admitted: "admits a request to",
-	protocols.DiskStalled: "stays out because its fsync has stalled", protocols.DiskRecovered: "rejoins because its disk has recovered",
-	protocols.GivingWay: "gives way:",
-	protocols.Published: "publishes", protocols.Learned: "uses",
-	protocols.Due: "waits for", protocols.Performed: "performs", protocols.Configured: "has new members",
+	protocols.Halted: "halts:", notes.TxnStarted: "asks for votes", notes.Voted: "votes", notes.Decided: "decides",
+	notes.Blocked: "has a request blocked by a lock, which", notes.Heuristic: "decides alone:",
+	notes.HeuristicDamage: "learns of heuristic damage: a participant went against the decision to", notes.Proposed: "proposes",
+	notes.Accepted: "accepts", notes.Chosen: "learns the chosen value", notes.Promised: "promises",
+	protocols.Resumed:   "resumes without most disks; acknowledged writes beyond its history may be lost",
+	protocols.VotesLost: "reports that", notes.LeaseAcquired: "holds the lease", notes.LeaseExpired: "gives up the lease",
+	notes.LockAcquired: "acquires", notes.LockReleased: "releases", notes.TokenAccepted: "admits a request to",
+	grayfailure.DiskStalled: "stays out because its fsync has stalled", grayfailure.DiskRecovered: "rejoins because its disk has recovered",
+	grayfailure.GivingWay: "gives way:",
+	notes.ConfigPublished: "publishes", notes.ConfigLearned: "uses",
+	notes.JobDue: "waits for", notes.JobDone: "performs", protocols.MembershipChanged: "has new members",
 }
 
 // Note describes a milestone, without the node: "leads, term 3". A value with a method Deed says that itself.
@@ -282,20 +285,20 @@ func (n *Narrator) Note(note *protocols.Note) string {
 		text += " " + note.Text
 	}
 	switch {
-	case note.Kind == protocols.Due || note.Kind == protocols.Performed:
+	case note.Kind == notes.JobDue || note.Kind == notes.JobDone:
 		return fmt.Sprintf("%s, due at %v", text, time.Duration(note.Slot)*time.Millisecond)
-	case note.Kind == protocols.Published || note.Kind == protocols.Learned:
+	case note.Kind == notes.ConfigPublished || note.Kind == notes.ConfigLearned:
 		return fmt.Sprint(text, " version ", note.Slot)
 	case note.Term == 0:
-	case note.Kind == protocols.Acquired || note.Kind == protocols.Admitted:
+	case note.Kind == notes.LockAcquired || note.Kind == notes.TokenAccepted:
 		text += fmt.Sprint(" with token ", note.Term)
 	default:
-		text += ", term " + protocols.TermText(note.Term)
+		text += ", term " + display.TermText(note.Term)
 	}
-	if slices.Contains([]protocols.NoteKind{protocols.Begun, protocols.Voted, protocols.Decided, protocols.Heuristic, protocols.Damage}, note.Kind) {
-		text += ", transaction " + protocols.SlotText(note.Slot)
+	if slices.Contains([]protocols.NoteKind{notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage}, note.Kind) {
+		text += ", transaction " + display.SlotText(note.Slot)
 	} else if note.Slot != 0 {
-		text += ", slot " + protocols.SlotText(note.Slot)
+		text += ", slot " + display.SlotText(note.Slot)
 	}
 	switch value := note.Value.(type) {
 	case nil:

@@ -170,7 +170,7 @@ func (p *player) machineOf(id protocols.NodeID) protocols.StateMachine {
 	if !is {
 		fail("the protocol's nodes show no state machine")
 	}
-	return replica.Replicated()
+	return replica.StateMachine()
 }
 
 func (p *player) expectValue(id protocols.NodeID, key, want string) {

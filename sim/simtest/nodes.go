@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 	"quorumlab/sim"
 )
 
@@ -100,7 +101,7 @@ func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
 	var found, set []string
 	var armed sim.Armed
 	for _, t := range p.cell(id).Timers {
-		withKey := protocols.TimerText(t.Timer)
+		withKey := display.TimerText(t.Timer)
 		set = append(set, withKey)
 		if wanted := strings.Join(what, " "); wanted == withKey || wanted == t.Timer.Name {
 			armed, found = t, append(found, withKey)
@@ -130,8 +131,8 @@ func (p *player) rot(words []string) {
 		f.Kind = sim.RotSnapshot
 	case words[0] == "record" && last == 3:
 		n, err := strconv.ParseUint(words[1], 10, 64)
-		if err != nil || n < disk.First || n >= disk.Next() {
-			fail("%s has the records %d to %d", p.name(f.Node), disk.First, disk.Next()-1)
+		if err != nil || n < disk.First || n >= disk.NextIndex() {
+			fail("%s has the records %d to %d", p.name(f.Node), disk.First, disk.NextIndex()-1)
 		}
 		f.Kind, f.Count = sim.RotRecord, n-disk.First
 	default:

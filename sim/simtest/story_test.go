@@ -31,7 +31,7 @@ type copyOf struct {
 
 type beat struct{ Number uint64 }
 
-func (s *scribe) Replicated() protocols.StateMachine { return &s.Store }
+func (s *scribe) StateMachine() protocols.StateMachine { return &s.Store }
 
 func (s *scribe) Step(_ time.Duration, event protocols.Event, out *protocols.Effects) {
 	switch e := event.(type) {

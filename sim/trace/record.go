@@ -134,7 +134,7 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 		if w.Redundant {
 			b = append(b, `,"redundant":true`...)
 		}
-	case protocols.CutTail:
+	case protocols.Truncate:
 		b = appendUint(b, `"cutTail":`, w.From)
 	}
 	return b

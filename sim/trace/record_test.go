@@ -64,7 +64,7 @@ func everything(text string, event int) *sim.Step {
 				protocols.Append{Record: text},
 				protocols.SetMeta{Meta: text},
 				protocols.SaveSnapshot{Snapshot: text, Before: 2, Redundant: true},
-				protocols.CutTail{From: 3},
+				protocols.Truncate{From: 3},
 			}},
 			protocols.Persist{Mark: 8},
 			protocols.Reply{Client: 1, Request: 2, Result: text},

@@ -220,7 +220,7 @@ func (b *bench) explored(title string, times int) {
 	entry, err := b.checkedEntry(name, "")
 	b.err = cmp.Or(b.err, err)
 	model := func() (explore.Model, error) {
-		model, _, err := entry.Make(protocols.Settings(set))
+		model, _, err := entry.Make(protocols.ParseSettings(set))
 		return model, err
 	}
 	figures := []figure{

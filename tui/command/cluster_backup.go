@@ -15,6 +15,7 @@ import (
 	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 )
 
 // newClusterBackup makes `cluster backup`.
@@ -116,9 +117,9 @@ func (l *lab) tellCopies(ctx context.Context, admins []string) {
 		case errs[i] != nil:
 			l.hint("n%d  does not answer", i+1)
 		case incomplete(own) != "":
-			l.hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, protocols.TermText(own.Epoch), own.Revision)
+			l.hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.TermText(own.Epoch), own.Revision)
 		default:
-			l.hint("n%d  epoch %s  revision %d", i+1, protocols.TermText(own.Epoch), own.Revision)
+			l.hint("n%d  epoch %s  revision %d", i+1, display.TermText(own.Epoch), own.Revision)
 		}
 	}
 	l.hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")

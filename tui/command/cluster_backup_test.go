@@ -176,7 +176,7 @@ func falsify(t *testing.T, data string) {
 		command, _ := record.(zab.Transaction).Command.(kv.Command)
 		return command.Key == "k"
 	})
-	writes := []protocols.Write{protocols.CutTail{From: disk.First + uint64(at)}}
+	writes := []protocols.Write{protocols.Truncate{From: disk.First + uint64(at)}}
 	for i, record := range disk.Log[at:] {
 		transaction := record.(zab.Transaction)
 		if i == 0 {

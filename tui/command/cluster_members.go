@@ -272,7 +272,7 @@ func (l *lab) led(ctx context.Context, c located) (clusterStatus, error) {
 	if _, leader := s.voters(); err != nil || leader != nil {
 		return s, err
 	}
-	if p, err := l.Catalog.Lookup(c.Protocol); err == nil && !p.Reconfigures {
+	if p, err := l.Catalog.Lookup(c.Protocol); err == nil && !p.SupportsReconfigure {
 		return s, usage("", "the protocol %s has no changes of members, and no handover of leadership", p.Name)
 	}
 	return s, failure(errors.New("there is no leader"))

@@ -15,7 +15,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp/cluster"
-	"quorumlab/protocols"
+	"quorumlab/protocols/display"
 )
 
 // clusterStatus is what `cluster status` reports.
@@ -91,7 +91,7 @@ func (l *lab) tellStatus(ctx context.Context, dir string) error {
 		return err
 	}
 	p, err := l.Catalog.Lookup(s.Protocol)
-	l.show(s, func() { s.print(l.out, err == nil && p.Reconfigures) })
+	l.show(s, func() { s.print(l.out, err == nil && p.SupportsReconfigure) })
 	return nil
 }
 
@@ -127,7 +127,7 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 			if node.Door.Leading {
 				role = cmp.Or(role, "leading") + ", established"
 			}
-			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, protocols.TermText(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
+			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.TermText(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
 			if node.Door.Recovering {
 				fmt.Fprint(w, "  recovering")
 			}

@@ -93,10 +93,10 @@ func (l *lab) entries(kind string) ([]listed, error) {
 	case "protocols":
 		return mapped(l.Catalog, func(p protocols.Protocol) listed {
 			return listed{p.Name, p.Summary, object{
-				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.Learners, "reconfigures": p.Reconfigures,
+				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.SupportsLearners, "reconfigures": p.SupportsReconfigure,
 				"parameters": append([]protocols.Parameter{}, p.Parameters...),
-				"invariants": mapped(p.Invariants, func(i protocols.Invariant) string { return i.Name }),
-				"milestones": mapped(p.Milestones, protocols.Milestone.String),
+				"invariants": mapped(p.Lab_Invariants, func(i protocols.Invariant) string { return i.Name }),
+				"milestones": mapped(p.Lab_Milestones, protocols.Milestone.String),
 			}}
 		}), nil
 	case "applications":
@@ -113,8 +113,8 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		}), mapped(checked, listChecked)...), err
 	case "mutants":
 		return mapped(l.Catalog.Mutants(), func(m protocols.Mutant) listed {
-			text := fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s", m.Error, m.Property, m.Scenario, plural(m.Seeds, "seed"), m.Source)
-			form := object{"name": m.Name, "error": m.Error, "source": m.Source, "property": m.Property, "scenario": m.Scenario, "seeds": m.Seeds}
+			text := fmt.Sprintf("%s\n    breaks %s in %s, within %s\n    from %s", m.Bug, m.Property, m.Scenario, plural(m.Seeds, "seed"), m.Source)
+			form := object{"name": m.Name, "error": m.Bug, "source": m.Source, "property": m.Property, "scenario": m.Scenario, "seeds": m.Seeds}
 			if m.Protocol != "" { // else it fits any
 				form["protocol"] = m.Protocol
 			}
@@ -189,7 +189,7 @@ func (l *lab) sections(kind string, entries []listed) (all []string) {
 func (l *lab) promising() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
-		applications.Invariants = append(applications.Invariants, r.Invariants...)
+		applications.Lab_Invariants = append(applications.Lab_Invariants, r.Invariants...)
 	}
 	return append(slices.Clone(l.Catalog), applications)
 }
@@ -198,8 +198,8 @@ func (l *lab) promising() []protocols.Protocol {
 func (l *lab) stages(name string) (all []listedStage) {
 	property := protocols.Invariant{Name: name}
 	for _, p := range l.promising() {
-		if at := protocols.Named(p.Invariants, name); at >= 0 {
-			property = p.Invariants[at]
+		if at := protocols.Named(p.Lab_Invariants, name); at >= 0 {
+			property = p.Lab_Invariants[at]
 		}
 	}
 	if _, err := invariant.Missing(property, invariant.Lacks{}); err != nil { // it is no protocol's
@@ -215,7 +215,7 @@ func (l *lab) stages(name string) (all []listedStage) {
 		{"torture", recorded.Lacks(), l.tortures},
 	} {
 		why, _ := invariant.Missing(property, stage.lacks)
-		promise := func(p protocols.Protocol) bool { return p.Promises(name) }
+		promise := func(p protocols.Protocol) bool { return p.HasInvariant(name) }
 		switch {
 		case stage.verb == "check" && invariant.AtEnd(property):
 			why = "" // it is judged on endings
@@ -233,7 +233,7 @@ func (l *lab) stages(name string) (all []listedStage) {
 // concern what applications note, and torture replaces those with clients that note nothing.
 func (l *lab) tortures(protocol string) bool {
 	p, err := l.Catalog.Lookup(protocol)
-	return err == nil && p.Machine == nil && p.LabOnly == ""
+	return err == nil && p.NewMachine == nil && p.LabOnly == ""
 }
 
 // stagesText is a row of the table of all invariants and stages.

@@ -90,12 +90,12 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 		if _, err := l.checkedEntry(name, ""); err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool { return m.Checked() == name }) {
+		if !slices.ContainsFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool { return m.CheckedProtocol() == name }) {
 			return usage("see `quorumlab list mutants`", "%s has no mutants", name)
 		}
 	}
 	wanted := slices.DeleteFunc(l.Catalog.Mutants(), func(m protocols.Mutant) bool {
-		return m.World.None != "" || len(names) > 0 && !slices.Contains(names, m.Checked())
+		return m.Check.SkipReason != "" || len(names) > 0 && !slices.Contains(names, m.CheckedProtocol())
 	})
 	if err := flags.limitMemory(); err != nil {
 		return err

@@ -29,6 +29,8 @@ import (
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/zab"
 )
@@ -268,7 +270,7 @@ func (s *server) open(ctx context.Context) error {
 	doors := admin.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
 	doors.Disk = s.disk
 	doors.FailureTimeout, _ = protocol.Timeouts.Durations(parameters, c.Tick)
-	doors.Fixed, doors.Alarm = !protocol.Reconfigures, s.alarm
+	doors.Fixed, doors.Alarm = !protocol.SupportsReconfigure, s.alarm
 	doors.ReportedFile, doors.AwaitsRestore, doors.OnRestored = filepath.Join(c.Data, "reported"), s.awaitsRestore.Load, s.onRestored
 	doors.Bare = s.machine == "kv"
 	if cluster.Znodes(c.Protocol) {
@@ -301,7 +303,7 @@ func (l *lab) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 		return protocol, nil, c.Wrong("$.protocol", "", "the protocol %q cannot be served: %s", c.Protocol, protocol.LabOnly)
 	}
 	given := map[string]string{}
-	maps.Copy(given, protocol.Served)
+	maps.Copy(given, protocol.ServerDefaults)
 	if cluster.Znodes(c.Protocol) {
 		given["servers"] = c.Servers()
 	}
@@ -403,14 +405,14 @@ func (s *server) tellRole(step tcp.Step) {
 		case protocols.Role:
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
-			s.log.Info("the node leads", "epoch", protocols.TermText(note.Term))
+			s.log.Info("the node leads", "epoch", display.TermText(note.Term))
 		case zab.Left:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
-		case protocols.DiskStalled:
+		case grayfailure.DiskStalled:
 			s.log.Error("the node neither leads nor votes until its stalled fsync returns")
-		case protocols.DiskRecovered:
+		case grayfailure.DiskRecovered:
 			s.log.Info("the node rejoins the cluster, because its fsync has returned")
-		case protocols.GivingWay:
+		case grayfailure.GivingWay:
 			s.log.Warn("the node gives way to other candidates", "reason", note.Text,
 				"hint", "check whether large packets get through between the servers (ping -M do -s 1472), and the disks")
 		case protocols.Diverged:
@@ -419,7 +421,7 @@ func (s *server) tellRole(step tcp.Step) {
 			}
 		case protocols.Resumed:
 			s.raiseAlarm(note)
-		case protocols.Lost:
+		case protocols.VotesLost:
 			if note.Value == nil {
 				s.log.Warn("the node joins with an empty or replaced disk", "reason", note.Text)
 				continue
@@ -437,7 +439,7 @@ func (s *server) alarmFile() string { return filepath.Join(s.config.Data, "alarm
 // raiseAlarm reports that the cluster has resumed without most of its disks.
 func (s *server) raiseAlarm(note protocols.Note) {
 	text := fmt.Sprintf("most voting disks were lost, and the cluster resumed in epoch %s from the best surviving history, which ends at %s: "+
-		"writes acknowledged after that may be lost. If the lost disks turn up, do not start nodes with them", protocols.TermText(note.Term), protocols.SlotText(note.Slot))
+		"writes acknowledged after that may be lost. If the lost disks turn up, do not start nodes with them", display.TermText(note.Term), display.SlotText(note.Slot))
 	s.log.Warn(text)
 	before, _ := os.ReadFile(s.alarmFile())
 	if err := replace(s.alarmFile(), func(w io.Writer) error {

@@ -76,7 +76,7 @@ func (s *server) live(ctx context.Context) error {
 // formatOf names the protocol and its terms. Both the folder and the peers refuse a node whose terms
 // have been edited.
 func formatOf(c *cluster.Config, protocol protocols.Protocol, parameters map[string]string) string {
-	return strings.TrimSpace(protocol.Name + " " + protocol.Terms(c.Tick, parameters))
+	return strings.TrimSpace(protocol.Name + " " + protocol.FixedSettings(c.Tick, parameters))
 }
 
 // diskIdentity says whose data a folder holds.
@@ -98,7 +98,7 @@ func (s *server) machineOf(protocol protocols.Protocol, parameters map[string]st
 	life := s.lifeOf(parameters)
 	life.Machine = "kv"
 	node, err := s.newNode(life)
-	if _, logs := protocols.As[protocols.Unsettled](node); cluster.Znodes(protocol.Name) || logs && protocol.Machine == nil {
+	if _, logs := protocols.As[protocols.UncommittedLog](node); cluster.Znodes(protocol.Name) || logs && protocol.NewMachine == nil {
 		return "journal", err
 	}
 	return "kv", err

@@ -178,7 +178,7 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 	count := map[verdict.Status]int{}
 	rest := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict.Verdict) bool {
 		_, named := run.Expect.Properties[v.Property]
-		plain := service.Promises(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
+		plain := service.HasInvariant(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
 		if plain {
 			count[v.Status]++
 		}

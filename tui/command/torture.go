@@ -87,7 +87,7 @@ func newTorture(l *lab) *cobra.Command {
 func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) error {
 	if argument == "" && flags.mutant != "" {
 		m, _ := l.Catalog.Mutant(flags.mutant) // what is wrong with the name is told below
-		argument = cmp.Or(m.Torture, mutantScenario)
+		argument = cmp.Or(m.TortureScenario, mutantScenario)
 	}
 	scenario, err := l.scenario(cmp.Or(argument, tortureScenario), &flags.played)
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
@@ -105,12 +106,12 @@ func (u *lockUser) live(ctx context.Context, flags *recipeFlags) error {
 	lock := &recipes.ZnodeLock{Session: session, Path: lockPath, Kind: "lock"}
 	app, stop := zkport.NewApplication(&recipes.Holder{Lock: lock, Hold: u.hold, Rest: u.rest}, servers), func() {}
 	app.Noted = func(n protocols.Note) {
-		if n.Kind != protocols.Acquired && n.Kind != protocols.Released {
+		if n.Kind != notes.LockAcquired && n.Kind != notes.LockReleased {
 			return
 		}
 		stop()
 		u.note(n.Kind, lockPath, n.Term, 0)
-		if n.Kind == protocols.Acquired {
+		if n.Kind == notes.LockAcquired {
 			var working context.Context
 			working, stop = context.WithCancel(ctx)
 			go u.work(working, n.Term)
@@ -150,7 +151,7 @@ func (u *lockUser) admit(token uint64) error {
 			if fenced.Code == tree.OK {
 				version = uint64(fenced.Stat.Version) + 1
 			}
-			u.note(protocols.Admitted, "/"+fencedKey, token, version)
+			u.note(notes.TokenAccepted, "/"+fencedKey, token, version)
 			return nil
 		}
 	}

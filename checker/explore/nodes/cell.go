@@ -303,7 +303,7 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 	})
 	for _, effect := range effects {
 		if e, sends := effect.(protocols.Send); sends && failure == "" {
-			failure = e.Misdirected(c.ID, len(m.config.Names))
+			failure = e.CheckAddress(c.ID, len(m.config.Names))
 		}
 	}
 	if failure != "" {
@@ -315,8 +315,8 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 	for _, effect := range sent {
 		switch e := effect.(type) {
 		case protocols.Send:
-			if vow, ok := e.Message.(protocols.Vow); ok && o.broken == "" {
-				if missing := vow.Kept(c.Disk.Durable); missing != "" {
+			if vow, ok := e.Message.(protocols.DurableClaim); ok && o.broken == "" {
+				if missing := vow.CheckDurable(c.Disk.Durable); missing != "" {
 					o.broken = fmt.Sprintf("node %s vows what its disk does not bear out: %s", m.name(c.ID), missing)
 					o.hits |= hitsForce
 				}
@@ -336,7 +336,7 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 		case protocols.Note:
 			notes = append(notes, e)
 			o.leads = o.leads || e.Kind == protocols.Leading
-			o.commits = o.commits || e.Kind == protocols.Decided && e.Text == protocols.Commit
+			o.commits = o.commits || e.Kind == notes.Decided && e.Text == notes.Commit
 		}
 	}
 	m.shadow(c, event, effects, o)

@@ -21,7 +21,7 @@ type Config struct {
 	Machine func() protocols.StateMachine
 	// Wrap, if not nil, wraps every node (a mutant).
 	Wrap func(protocols.Node) protocols.Node
-	// Trusting is that of the mutant (protocols.Mutant.Trusting).
+	// Trusting is that of the mutant (protocols.Mutant.SkipConfigCheck).
 	Trusting bool
 	// Shadow, if not nil, creates the shadow of a booting node.
 	Shadow func(protocols.NodeID) Shadow

@@ -39,7 +39,7 @@
 // Liveness is checked if Config.AtLast says so, on infinite runs, in which timers have no
 // budget (liveness.go): that participants in doubt decide, or that clients are served. On
 // runs that come to an end, where nothing more happens by itself, invariants that wait
-// for something (protocols.Debtor) are always checked. What needs time, or the end of a run
+// for something (protocols.LivenessWatcher) are always checked. What needs time, or the end of a run
 // in which timers never stop, is judged on endings (ending.go).
 //
 // Not explored: other partitions (clients are never cut off), clocks that are set,

@@ -286,7 +286,7 @@ func (x *expander) expandNode(id protocols.NodeID) {
 		losses, edits := x.maintenance()
 		if !x.starting && losses < x.budgets.Losses {
 			x.restart(id, emptied)
-			if c.Copy != 0 && !x.disks.At(c.Copy-1).Blank() {
+			if c.Copy != 0 && !x.disks.At(c.Copy-1).IsEmpty() {
 				x.restart(id, copied)
 			}
 		}

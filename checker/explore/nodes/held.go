@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 )
 
 // Held stands for a node in an observation: it holds only what the judge may query, so that
@@ -33,10 +34,10 @@ type Lock struct {
 
 // shown returns what the judge may ask of a node after a step that noted something.
 func (m *Model) shown(node protocols.Node, notes []protocols.Note) (h Held) {
-	if participant, ok := protocols.As[protocols.Participant](node); ok && m.voting {
+	if participant, ok := protocols.As[commit.Participant](node); ok && m.voting {
 		owned := participant.Resource()
 		for _, note := range notes {
-			if owned != nil && (note.Kind == protocols.Voted || note.Kind == protocols.Decided) {
+			if owned != nil && (note.Kind == notes.Voted || note.Kind == notes.Decided) {
 				h.Locks = append(h.Locks, Lock{note.Slot, owned.Locked(note.Slot)})
 			}
 		}
@@ -47,12 +48,12 @@ func (m *Model) shown(node protocols.Node, notes []protocols.Note) (h Held) {
 	}) {
 		return h
 	}
-	h.Machine = replica.Replicated()
-	if knows, ok := protocols.As[protocols.Answerer](node); ok {
+	h.Machine = replica.StateMachine()
+	if knows, ok := protocols.As[protocols.ResultCache](node); ok {
 		for client := range m.clientCount() {
 			for request := range m.config.Clients[client].Commands {
 				a := Answer{Client: protocols.ClientID(client + 1), Request: uint64(request + 1)}
-				a.Result, a.Answered, a.Over = knows.Answered(a.Client, a.Request)
+				a.Result, a.Answered, a.Over = knows.CachedResult(a.Client, a.Request)
 				h.Answers = append(h.Answers, a)
 			}
 		}
@@ -65,11 +66,11 @@ func (*Held) Step(time.Duration, protocols.Event, *protocols.Effects) {
 	panic("world: what is observed of a node does no step")
 }
 
-// Replicated implements protocols.Replica.
-func (h *Held) Replicated() protocols.StateMachine { return h.Machine }
+// StateMachine implements protocols.Replica.
+func (h *Held) StateMachine() protocols.StateMachine { return h.Machine }
 
-// Answered implements protocols.Answerer.
-func (h *Held) Answered(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
+// CachedResult implements protocols.ResultCache.
+func (h *Held) CachedResult(client protocols.ClientID, request uint64) (protocols.Result, bool, bool) {
 	for _, a := range h.Answers {
 		if a.Client == client && a.Request == request {
 			return a.Result, a.Answered, a.Over
@@ -79,7 +80,7 @@ func (h *Held) Answered(client protocols.ClientID, request uint64) (protocols.Re
 }
 
 // Resource implements protocols.Participant.
-func (h *Held) Resource() protocols.Resource {
+func (h *Held) Resource() commit.Resource {
 	if h.Locks == nil {
 		return nil
 	}

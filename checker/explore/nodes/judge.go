@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -64,7 +65,7 @@ func Lacks() invariant.Lacks {
 // prepareJudge determines which of the protocol's invariants the set judges, and which are
 // judged otherwise: on each step as it is made, or on each state.
 func (m *Model) prepareJudge() error {
-	for _, i := range m.config.Protocol.Invariants {
+	for _, i := range m.config.Protocol.Lab_Invariants {
 		why, err := invariant.Missing(i, Lacks())
 		if err != nil {
 			return err
@@ -125,7 +126,7 @@ func (m *Model) observed(c *content, event protocols.Event, notes []protocols.No
 	o := &Observation{Node: c.ID}
 	if e, boots := event.(protocols.Recovered); boots {
 		var disk protocols.Disk
-		if !e.Disk.Blank() {
+		if !e.Disk.IsEmpty() {
 			disk.First = 2 // whatever is on it
 		}
 		o.Event = protocols.Recovered{Disk: disk}
@@ -266,7 +267,7 @@ func (m *Model) fail(id uint32, hits uint64, broken string) uint32 {
 
 // stopped records that a node went down, with the locks it held.
 func (s *situation) stopped(node protocols.NodeID) {
-	if !s.blind && s.m.first.Heeds(protocols.Acquired) {
+	if !s.blind && s.m.first.Heeds(notes.LockAcquired) {
 		*s.monitor() = s.m.observe(*s.monitor(), s.m.observationWord(&Observation{Stopped: node}))
 	}
 }
@@ -299,8 +300,8 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 	}
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits
-	if at := protocols.Named(m.config.Protocol.Invariants, property); at >= 0 {
-		set, err := invariant.NewSet(m.config.Protocol.Invariants[at])
+	if at := protocols.Named(m.config.Protocol.Lab_Invariants, property); at >= 0 {
+		set, err := invariant.NewSet(m.config.Protocol.Lab_Invariants[at])
 		if err == nil {
 			err = m.play(path, set.Observe)
 		}

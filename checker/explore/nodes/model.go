@@ -109,10 +109,10 @@ func New(config Config) (*Model, error) {
 		_, ok := value.(protocols.Advisory)
 		return ok
 	})
-	m.durable = config.Protocol.Promises("durability")
-	m.voting = config.Protocol.Promises("ac3")
-	m.replaying = config.Protocol.Promises("snapshot") || config.Protocol.Promises("exactly-once")
-	m.locking = config.Protocol.Promises("in-doubt-locks")
+	m.durable = config.Protocol.HasInvariant("durability")
+	m.voting = config.Protocol.HasInvariant("ac3")
+	m.replaying = config.Protocol.HasInvariant("snapshot") || config.Protocol.HasInvariant("exactly-once")
+	m.locking = config.Protocol.HasInvariant("in-doubt-locks")
 	if err := m.addOperator(); err != nil {
 		return nil, err
 	}
@@ -162,7 +162,7 @@ func New(config Config) (*Model, error) {
 		m.born = m.cellOf(m.here()[0]).Ticks
 		m.disturbed = slices.ContainsFunc(m.prologue.Steps, func(l explore.Label) bool { return !kinds[l.Kind()].ordinary })
 	}
-	if config.Protocol.Promises("conservation") {
+	if config.Protocol.HasInvariant("conservation") {
 		initial := explore.NewStepper(m).Initial()[0]
 		total, known := m.sum(initial)
 		m.total, m.conserving = total, known && m.conserves(initial)
@@ -215,7 +215,7 @@ func (m *Model) asked() (all []question) {
 		if at >= 0 {
 			bit = hitsJudged << at
 		}
-		ask(bit, d.Name, d.Sentence, explore.Never, bit != 0 && m.config.Protocol.Promises(d.Name) &&
+		ask(bit, d.Name, d.Sentence, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
 			(m.clientCount() > 0 || !slices.Contains(ofRequests, d.Name)) &&
 			(bit != hitsConserved || m.conserving) && (d.Name != reasoned || !m.disturbed))
 	}

@@ -25,8 +25,8 @@ import (
 func (m *Model) edit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
-		if len(p.Varied) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Users == 0 {
-			edit.Parameters[p.Name] = p.Varied[len(p.Varied)-1]
+		if len(p.SwarmValues) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Lab_Applications == 0 {
+			edit.Parameters[p.Name] = p.SwarmValues[len(p.SwarmValues)-1]
 		}
 	}
 	if m.config.Trusting {
@@ -48,7 +48,7 @@ func (m *Model) addOperator() error {
 	switch {
 	case changes == 0:
 		return nil
-	case !m.config.Protocol.Reconfigures:
+	case !m.config.Protocol.SupportsReconfigure:
 		return fmt.Errorf("the members of %s do not change", m.config.Protocol.Name)
 	case m.config.AtLast:
 		return errors.New("what comes at last is not asked while members change: eventually goes with changes=0")
@@ -91,7 +91,7 @@ func (m *Model) firstMembers() (all uint8) {
 }
 
 // servers is how many of the nodes, the first ones, can be members.
-func (m *Model) servers() int { return m.nodes - m.config.Protocol.Users }
+func (m *Model) servers() int { return m.nodes - m.config.Protocol.Lab_Applications }
 
 // membersOf returns the nodes in a bit set.
 func membersOf(set uint8) (ids []protocols.NodeID) {

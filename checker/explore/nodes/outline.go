@@ -8,6 +8,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -31,7 +32,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 		}
 		for _, effect := range step.Effects {
 			note, ok := effect.(protocols.Note)
-			if ok && note.Kind != protocols.Begun && (set.Heeds(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
+			if ok && note.Kind != notes.TxnStarted && (set.Heeds(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
 				*said = append(*said, m.name(step.Node)+" "+m.narrator.Note(&note)+cause)
 			}
 		}
@@ -55,7 +56,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 }
 
 // eventful are the kinds of note that every outline has.
-var eventful = []protocols.NoteKind{protocols.Leading, protocols.Decided, protocols.Acquired, protocols.Released}
+var eventful = []protocols.NoteKind{protocols.Leading, notes.Decided, notes.LockAcquired, notes.LockReleased}
 
 // outlined describes a step, or returns "" if an outline omits it.
 func (m *Model) outlined(step explore.Label) string {

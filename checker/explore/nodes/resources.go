@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 )
 
 // Participants' balances and locks are checked on the nodes themselves, in every state: a
@@ -18,7 +19,7 @@ func (m *Model) conserves(words []uint32) bool {
 	for client := range m.clientCount() {
 		c := m.clients.At(s.client(client))
 		for _, command := range m.config.Clients[client].Commands[c.next:] {
-			if asked, ok := command.(protocols.Conserving); !ok || !asked.Conserves() {
+			if asked, ok := command.(commit.BalancePreserving); !ok || !asked.PreservesBalance() {
 				return false
 			}
 		}
@@ -27,8 +28,8 @@ func (m *Model) conserves(words []uint32) bool {
 }
 
 // owned returns what a node owns, nil if it is down or owns nothing.
-func (m *Model) owned(cell uint32) protocols.Resource {
-	if participant, ok := protocols.As[protocols.Participant](m.cellOf(cell).Node); ok {
+func (m *Model) owned(cell uint32) commit.Resource {
+	if participant, ok := protocols.As[commit.Participant](m.cellOf(cell).Node); ok {
 		return participant.Resource()
 	}
 	return nil
@@ -36,7 +37,7 @@ func (m *Model) owned(cell uint32) protocols.Resource {
 
 // held returns what a node's resource reports about a transaction, or about itself if that
 // is 0, cached or by asking.
-func (m *Model) held(cell uint32, question uint32, transaction uint64, ask func(protocols.Resource) int64) int64 {
+func (m *Model) held(cell uint32, question uint32, transaction uint64, ask func(commit.Resource) int64) int64 {
 	return int64(int32(m.holding.Of(cell, m.transactions.Number(transaction)<<2|question, func() uint32 {
 		value := ask(m.owned(cell))
 		if value != int64(int32(value)) {
@@ -56,7 +57,7 @@ const (
 // locks returns how many locks of a transaction a node holds; one that owns nothing is
 // free to promise anything.
 func (m *Model) locks(cell uint32, transaction uint64) int {
-	return int(m.held(cell, locksOf, transaction, func(r protocols.Resource) int64 {
+	return int(m.held(cell, locksOf, transaction, func(r commit.Resource) int64 {
 		if r == nil {
 			return math.MaxInt32
 		}
@@ -70,15 +71,15 @@ func (m *Model) sum(words []uint32) (sum int64, known bool) {
 	committed := m.monitors.At(words[len(words)-2]).committed
 	for _, cell := range words[:m.nodes] {
 		c := m.cellOf(cell)
-		if _, owns := protocols.As[protocols.Participant](c.Node); c.Up && !owns {
+		if _, owns := protocols.As[commit.Participant](c.Node); c.Up && !owns {
 			continue
 		}
 		if m.owned(cell) == nil {
 			return 0, false
 		}
-		sum += m.held(cell, balanceOf, 0, protocols.Resource.Balance)
+		sum += m.held(cell, balanceOf, 0, commit.Resource.Balance)
 		for _, t := range committed {
-			sum += m.held(cell, pendingOf, t, func(r protocols.Resource) int64 { return r.Pending(t) })
+			sum += m.held(cell, pendingOf, t, func(r commit.Resource) int64 { return r.Pending(t) })
 		}
 	}
 	return sum, true

@@ -26,7 +26,7 @@ type Backup struct {
 	Cluster  string           `json:"cluster"`
 	Protocol string           `json:"protocol"`
 	Node     protocols.NodeID `json:"node"`
-	// Epoch and Revision say how recent the copy is, see protocols.Unsettled. For znodes,
+	// Epoch and Revision say how recent the copy is, see protocols.UncommittedLog. For znodes,
 	// Revision is the last zxid.
 	Epoch    uint64 `json:"epoch"`
 	Revision uint64 `json:"revision"`
@@ -134,16 +134,16 @@ func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.Stat
 	first := Backup{Schema: 1, Cluster: d.config.Cluster, Protocol: d.config.Protocol, Node: d.config.ID, Time: time.Now().UTC(), Local: local}
 	first.Damaged = local && recovering(n)
 	snapshot := held(n).Snapshot()
-	var rest []protocols.Carrier
-	if unsettled, ok := protocols.As[protocols.Unsettled](n); ok {
+	var rest []protocols.CommandCarrier
+	if unsettled, ok := protocols.As[protocols.UncommittedLog](n); ok {
 		var log []protocols.Record
-		log, first.Epoch = unsettled.Rest()
+		log, first.Epoch = unsettled.UncommittedEntries()
 		for _, record := range log {
 			if record == nil && local {
 				first.Missing++
 			}
-			if carrier, ok := record.(protocols.Carrier); ok && local {
-				if _, answered, over := unsettled.Answered(carrier.Origin()); !answered && !over {
+			if carrier, ok := record.(protocols.CommandCarrier); ok && local {
+				if _, answered, over := unsettled.CachedResult(carrier.Origin()); !answered && !over {
 					rest = append(rest, carrier)
 				}
 			}
@@ -154,7 +154,7 @@ func (d *Door) keep(n protocols.Node, local bool) func() (Backup, protocols.Stat
 		sessions := kv.New(copied)
 		for _, carrier := range rest {
 			client, request := carrier.Origin()
-			sessions.Apply(client, request, carrier.Carries())
+			sessions.Apply(client, request, carrier.ClientCommand())
 		}
 	}
 	return func() (Backup, protocols.StateMachine) {

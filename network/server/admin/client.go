@@ -119,7 +119,7 @@ func (c *Client) execute(ctx context.Context, reads bool, q question) (err error
 		}
 	}
 	err = c.pose(ctx, q)
-	if fault, ok := errors.AsType[*Fault](err); ok && fault.Kind == protocols.SessionGone {
+	if fault, ok := errors.AsType[*Fault](err); ok && fault.Kind == protocols.SessionExpired {
 		c.session = ""
 	}
 	return err

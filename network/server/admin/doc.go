@@ -35,7 +35,7 @@
 // be sent again, to any node, until it is answered: it takes effect once, and every
 // answer is the first one. Without a name each attempt is a request of its own.
 //
-// Sessions, backups and digests need a protocol that shows its log (protocols.Unsettled).
+// Sessions, backups and digests need a protocol that shows its log (protocols.UncommittedLog).
 // The others, such as two-phase commit and quorum stores, answer 501 to them.
 //
 // # Errors

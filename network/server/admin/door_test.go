@@ -45,8 +45,8 @@ func newHouse(t *testing.T, protocol string, parameters map[string]string) *hous
 	}
 	config := admin.Config{ID: 1, Cluster: "test", Protocol: protocol}
 	kept := protocols.StateMachine(kv.NewJournal())
-	if p.Machine != nil { // it serves another one, to clients at another door
-		kept, config.Figures = p.Machine(nil), func(func(string, float64)) {}
+	if p.NewMachine != nil { // it serves another one, to clients at another door
+		kept, config.Figures = p.NewMachine(nil), func(func(string, float64)) {}
 	}
 	node, err := p.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Machine: kept, Tick: 10 * time.Millisecond, Parameters: filled})
 	if err != nil {

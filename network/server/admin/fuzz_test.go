@@ -26,7 +26,7 @@ func (n *prompt) Step(_ time.Duration, event protocols.Event, out *protocols.Eff
 	}
 }
 
-func (n *prompt) Replicated() protocols.StateMachine { return n.Journal }
+func (n *prompt) StateMachine() protocols.StateMachine { return n.Journal }
 
 // FuzzDoor: whatever comes, the answer is JSON; an error says whether anything was
 // done, and if nothing was, nothing was.

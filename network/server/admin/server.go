@@ -17,6 +17,7 @@ import (
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -114,11 +115,11 @@ func (d *Door) Observe(step tcp.Step) {
 			d.metrics.handed = append(d.metrics.handed, handed{e.Mark, time.Now()})
 		case protocols.Note:
 			switch e.Kind { // only these cost anything
-			case protocols.Role, protocols.Leading, protocols.Synchronized, protocols.Promised, protocols.Lapsed:
+			case protocols.Role, protocols.Leading, protocols.Synchronized, notes.Promised, notes.LeaseExpired:
 				d.take(e)
 			case protocols.Restored:
 				fromSnapshot = true
-			case protocols.Configured:
+			case protocols.MembershipChanged:
 				d.reportMembers(e)
 				d.take(e)
 			}
@@ -136,7 +137,7 @@ func (d *Door) ObserveFsync(took time.Duration) { d.metrics.synced.Update(took.S
 
 // Began records who voted when the cluster began. It must be called before the node's first step.
 func (d *Door) Began(members []protocols.NodeID) {
-	d.take(protocols.Note{Kind: protocols.Configured, Value: protocols.Reconfigure{Members: members}})
+	d.take(protocols.Note{Kind: protocols.MembershipChanged, Value: protocols.Reconfigure{Members: members}})
 }
 
 // Open lets the door lead to a node.
@@ -148,7 +149,7 @@ func (d *Door) trees() bool { return d.config.Figures != nil }
 // held returns the state machine that a node replicates, nil if it does not show one.
 func held(node protocols.Node) protocols.StateMachine {
 	if replica, ok := protocols.As[protocols.Replica](node); ok {
-		return replica.Replicated()
+		return replica.StateMachine()
 	}
 	return nil
 }
@@ -285,7 +286,7 @@ func (d *Door) write(w http.ResponseWriter, status int, body any) {
 // statuses are the HTTP codes for the kinds of fault.
 var statuses = map[string]int{
 	"bad-request": 400, "unauthorized": 401, "forbidden": 403, "not-found": 404, protocols.Conflict: 409, protocols.Aborted: 409,
-	protocols.SessionGone: 410, "compacted": 410, "too-large": 413, "busy": 429, protocols.Unsupported: 501,
+	protocols.SessionExpired: 410, "compacted": 410, "too-large": 413, "busy": 429, protocols.Unsupported: 501,
 	protocols.NoQuorum: 503, protocols.NotLeader: 503, "stopped": 503, "timeout": 504,
 }
 
@@ -375,7 +376,7 @@ func faultOfAnswer(a tcp.Answer) error {
 		return stopped()
 	case a.Err != nil:
 		return &Fault{Kind: "timeout", Done: "unknown", Message: a.Err.Error(), Hint: "ask again, of another node, with the same " + nameHeader}
-	case a.Refusal == protocols.SessionGone:
+	case a.Refusal == protocols.SessionExpired:
 		return &Fault{Kind: a.Refusal, Done: "unknown", Message: "the client's session ended; an earlier asking may have been executed", Hint: "open a new session: POST /v1/session"}
 	case a.Refusal != "":
 		return &Fault{Kind: a.Refusal, Done: "no", Message: refusals[a.Refusal]}

@@ -31,7 +31,7 @@ func (d *Door) take(note protocols.Note) {
 	v := &d.view
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if note.Term > v.epoch && note.Kind != protocols.Configured { // whose Term is no epoch
+	if note.Term > v.epoch && note.Kind != protocols.MembershipChanged { // whose Term is no epoch
 		v.epoch = note.Term
 		v.elections++
 		v.end()
@@ -44,7 +44,7 @@ func (d *Door) take(note protocols.Note) {
 	case protocols.Leading:
 		v.leading = true
 		d.metrics.led.count()
-	case protocols.Configured:
+	case protocols.MembershipChanged:
 		v.members = note.Value.(protocols.Reconfigure).Members
 	}
 }

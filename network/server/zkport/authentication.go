@@ -34,7 +34,7 @@ func (p *Port) OwnsRoot(login string) bool {
 	p.look(func(s server) {
 		if replica, ok := protocols.As[protocols.Replica](s); ok {
 			root := tree.Operation{Op: tree.GetACL, Path: "/", Identities: []tree.Identity{{Scheme: "super"}}}
-			acl = replica.Replicated().(*tree.Tree).Read(0, root).ACL
+			acl = replica.StateMachine().(*tree.Tree).Read(0, root).ACL
 		}
 	})
 	return slices.ContainsFunc(acl, func(entry tree.ACL) bool {

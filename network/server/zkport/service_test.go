@@ -37,7 +37,7 @@ func newService(t *testing.T, config zkport.Config) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	node, err := protocol.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Tick: 10 * time.Millisecond, Parameters: parameters, Machine: protocol.Machine(nil)})
+	node, err := protocol.New(protocols.Config{Self: 1, Nodes: []protocols.NodeID{1}, Tick: 10 * time.Millisecond, Parameters: parameters, Machine: protocol.NewMachine(nil)})
 	if err != nil {
 		t.Fatal(err)
 	}

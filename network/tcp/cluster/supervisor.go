@@ -56,7 +56,7 @@ type Options struct {
 // configFile is the name of a node's configuration in its folder.
 const configFile = "node.yaml"
 
-// NodesMost is how many nodes a Supervisor runs at most.
+// MaxNodeID is how many nodes a Supervisor runs at most.
 const NodesMost = 9
 
 // Supervisor runs the nodes of a cluster as processes.

@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // An acceptor handles all instances of a transaction together: a promise or an acceptance
@@ -152,9 +153,9 @@ func (n *Node) onAcceptanceForced(a *Acceptance, out *protocols.Effects) {
 // note reports the promise of a ballot, or the acceptance of values in it.
 func (a *Acceptance) note(ballot Ballot, values []Value, out *protocols.Effects) {
 	for i, manager := range a.Managers {
-		note := protocols.Note{Kind: protocols.Promised, Term: uint64(ballot), Slot: instance(a.Transaction, manager)}
+		note := protocols.Note{Kind: notes.Promised, Term: uint64(ballot), Slot: instance(a.Transaction, manager)}
 		if values != nil {
-			note.Kind, note.Value = protocols.Accepted, values[i]
+			note.Kind, note.Value = notes.Accepted, values[i]
 		}
 		out.Note(note)
 	}

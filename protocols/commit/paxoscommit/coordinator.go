@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // The coordinator must get all resource managers to propose, and learns from the acceptors
@@ -27,7 +28,7 @@ func (n *Node) watermark() uint64 {
 // Begin implements commitment.Protocol.
 func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Effects) {
 	undertaking := errand.Undertaking()
-	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(id), Value: undertaking})
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
 	l := n.Leads.Add(Lead{
 		Lead: commitment.Lead{Transaction: id, Errand: errand}, Managers: resource.Voters(errand.Parts),
 	})

@@ -4,6 +4,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // A resource manager must propose at most once in its own instance: either that it is
@@ -90,7 +91,7 @@ func (n *Node) Refuse(task commitment.Task, id resource.ID, why commitment.Answe
 // onPrepared proposes, in the manager's own instance, that it is prepared.
 func (n *Node) onPrepared(p *Process, acceptors []protocols.NodeID, out *protocols.Effects) {
 	commitment.NoteVote(p.Transaction, resource.Yes, out)
-	out.Note(protocols.Note{Kind: protocols.Proposed, Slot: instance(p.Transaction, n.Self), Value: Prepared})
+	out.Note(protocols.Note{Kind: notes.Proposed, Slot: instance(p.Transaction, n.Self), Value: Prepared})
 	n.offer(p, acceptors, out)
 }
 

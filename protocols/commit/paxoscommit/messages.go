@@ -117,27 +117,27 @@ type Forgettable struct {
 // Settled answers Forgettable.
 type Settled struct{ Transaction resource.ID }
 
-// Kept reports whether what was performed is on the sender's disk.
-func (m Performed) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether what was performed is on the sender's disk.
+func (m Performed) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(m.Vote != resource.Yes || resource.IsResolved(durable, m.Transaction, resource.Commit),
 		"that transaction %v is committed is not on disk", m.Transaction)
 }
 
-// Kept reports whether a NO that counts for good is on the sender's disk.
-func (m Voted) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether a NO that counts for good is on the sender's disk.
+func (m Voted) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(!m.Forced || resource.IsResolved(durable, m.Transaction, resource.Abort),
 		"its NO to transaction %v is not on disk", m.Transaction)
 }
 
-// Kept reports whether the manager is prepared on its disk.
-func (m Offered) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether the manager is prepared on its disk.
+func (m Offered) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(resource.IsPrepared(durable, m.Transaction),
 		"that it is prepared for transaction %v is not on disk", m.Transaction)
 }
 
-// Kept reports whether a resource manager that leads will know, in its next life,
+// CheckDurable reports whether a resource manager that leads will know, in its next life,
 // that it has led the ballot: it must lead none twice.
-func (m Phase1a) Kept(durable protocols.Disk) string {
+func (m Phase1a) CheckDurable(durable protocols.Disk) string {
 	id := m.Transaction
 	doubtful := resource.IsPrepared(durable, id) &&
 		!resource.IsResolved(durable, id, resource.Commit) && !resource.IsResolved(durable, id, resource.Abort)
@@ -146,8 +146,8 @@ func (m Phase1a) Kept(durable protocols.Disk) string {
 		"that it leads ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
 }
 
-// Kept reports whether the promise, and what was accepted, is on the acceptor's disk.
-func (m Phase1b) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether the promise, and what was accepted, is on the acceptor's disk.
+func (m Phase1b) CheckDurable(durable protocols.Disk) string {
 	a, _ := kept(durable, m.Transaction)
 	switch {
 	case a.Promised < m.Ballot:
@@ -158,16 +158,16 @@ func (m Phase1b) Kept(durable protocols.Disk) string {
 	return ""
 }
 
-// Kept reports whether the values are on the acceptor's disk as accepted.
-func (m Phase2b) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether the values are on the acceptor's disk as accepted.
+func (m Phase2b) CheckDurable(durable protocols.Disk) string {
 	a, _ := kept(durable, m.Transaction)
 	return protocols.Unless(a.Values != nil && a.Ballot >= m.Ballot,
 		"what it accepted in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
 }
 
-// Kept reports whether the decision is on the sender's disk. A manager that never
+// CheckDurable reports whether the decision is on the sender's disk. A manager that never
 // voted YES has nothing to abort.
-func (m Done) Kept(durable protocols.Disk) string {
+func (m Done) CheckDurable(durable protocols.Disk) string {
 	nothing := m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction)
 	return protocols.Unless(nothing || resource.IsResolved(durable, m.Transaction, m.Decision),
 		"the %s of transaction %v is not on disk", m.Decision, m.Transaction)

@@ -14,10 +14,10 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "paxoscommit-aborts-unasked", Property: "ac1",
-		Error:    "the leader of a higher ballot proposes abort, whatever the acceptors have accepted",
+		Bug:      "the leader of a higher ballot proposes abort, whatever the acceptors have accepted",
 		Source:   "the presumed abort of two-phase commit, taken over into Paxos Commit against Gray and Lamport (2006), section 4.2",
 		Scenario: "paxoscommit-coordinator-cut", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "p2c", Steps: 7, Set: protocols.Settings("ranges=hash idle=1 timers=1 contacts=own")},
+		Check: protocols.MutantCheck{Violates: "p2c", Steps: 7, Bounds: protocols.ParseSettings("ranges=hash idle=1 timers=1 contacts=own")},
 		Rule:  mutant.Around(abortUnasked),
 	},
 }

@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 )
 
 // The values of the parameter variant.
@@ -19,31 +20,31 @@ const (
 // Protocol describes Paxos Commit to the drivers.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:       "paxoscommit",
-		Summary:    "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
-		Links:      protocols.Datagram,
-		Sharded:    true,
-		Settles:    commitment.Settles,
-		Parameters: parameters(),
+		Name:            "paxoscommit",
+		Summary:         "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
+		Links:           protocols.Datagram,
+		Sharded:         true,
+		Lab_SettleTicks: commitment.Settles,
+		Parameters:      parameters(),
 		Types: append(resource.Types(),
 			(*Node)(nil), Enrolled{}, Led{}, Promised{}, Accepted{}, Forgotten{}, Table{}, Prepared,
 			Perform{}, Execute{}, Prepare{}, Performed{}, Executed{}, Voted{}, Offered{},
 			Phase1a{}, Phase1b{}, Phase2a{}, Phase2b{}, Higher{}, Decide{}, Done{}, Forgettable{}, Settled{}),
 		New: newFromConfig,
-		Invariants: protocols.Shared(
+		Lab_Invariants: protocols.StandardInvariants(
 			"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
 			"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
 		),
-		Rare:   []protocols.NoteKind{protocols.Halted},
-		Glance: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
-		Milestones: append(commitment.Milestones(), protocols.Milestones(
-			protocols.Proposed, protocols.Accepted, protocols.Chosen, protocols.Promised, Recovering)...),
-		World:   protocols.Settings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
-		Contenders: []protocols.Contender{{
+		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
+		Lab_SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+		Lab_Milestones: append(commitment.Milestones(), protocols.Milestones(
+			notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
+		Lab_CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Lab_Variants: []protocols.Variant{{
 			ID: "paxos-commit", Title: "Paxos Commit",
-			Parameters: "faults: 2",
-			About:      "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
+			Parameters:  "faults: 2",
+			Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
 		}},
 	}
 }
@@ -55,7 +56,7 @@ func parameters() []protocols.Parameter {
 			Help: "F: how many of the 2F+1 acceptors (the first nodes) may fail; with 0 the coordinator is the only acceptor: two-phase commit",
 		},
 		{
-			Name: "variant", Default: variantPlain, Choices: []string{variantPlain, variantFaster}, Varied: []string{variantFaster},
+			Name: "variant", Default: variantPlain, Choices: []string{variantPlain, variantFaster}, SwarmValues: []string{variantFaster},
 			Help: "the participants learn the decision from the leader, or one message delay sooner from the acceptors (Faster Paxos Commit)",
 		},
 		{
@@ -69,7 +70,7 @@ func parameters() []protocols.Parameter {
 const highest = 1<<12 - 1
 
 func newFromConfig(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Nodes: slices.Clone(config.Nodes), Faults: int(r.Number("faults", 0)), Faster: config.Parameters["variant"] == variantFaster,
 		Patience: commitment.PatienceOf(r),

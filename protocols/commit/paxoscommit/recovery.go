@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // A transaction whose coordinator is silent is recovered by Paxos: the leader of a higher
@@ -131,7 +132,7 @@ func (m Phase1b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	}
 	for i, manager := range l.Managers {
 		out.Note(protocols.Note{
-			Kind: protocols.Proposed, Term: uint64(l.Ballot), Slot: instance(l.Transaction, manager), Value: l.Values[i],
+			Kind: notes.Proposed, Term: uint64(l.Ballot), Slot: instance(l.Transaction, manager), Value: l.Values[i],
 		})
 	}
 	n.enter(l, Accepting, n.Settings.acceptors(l.Transaction), out)
@@ -167,7 +168,7 @@ func (m Phase2b) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 func (n *Node) chosen(id resource.ID, managers []protocols.NodeID, m Phase2b, out *protocols.Effects) resource.Decision {
 	for i, manager := range managers {
 		out.Note(protocols.Note{
-			Kind: protocols.Chosen, Term: uint64(m.Ballot), Slot: instance(id, manager), Value: m.Values[i],
+			Kind: notes.Chosen, Term: uint64(m.Ballot), Slot: instance(id, manager), Value: m.Values[i],
 		})
 	}
 	if slices.Contains(m.Values, Aborted) {

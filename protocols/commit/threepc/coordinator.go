@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // The coordinator must get all processes to vote, then tell them that all have voted YES,
@@ -29,7 +30,7 @@ func (n *Node) Begin(id resource.ID, errand commitment.Errand, out *protocols.Ef
 		l.Cohort = commitment.Union(voters, n.Self)
 	}
 	undertaking := errand.Undertaking()
-	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(id), Value: undertaking})
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(id), Value: undertaking})
 	at := n.Leads.Add(l)
 	n.Store.Advance(n.Self, n.watermark())
 	switch {

@@ -104,43 +104,47 @@ type Report struct {
 	Over bool
 }
 
-// Kept reports whether a YES is on the sender's disk.
-func (m Vote) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether a YES is on the sender's disk.
+func (m Vote) CheckDurable(durable protocols.Disk) string {
 	if m.Vote != resource.Yes {
 		return ""
 	}
 	return keptYes(durable, m.Transaction)
 }
 
-// Kept reports whether what was performed is on the sender's disk.
-func (m Performed) Kept(durable protocols.Disk) string {
+// CheckDurable reports whether what was performed is on the sender's disk.
+func (m Performed) CheckDurable(durable protocols.Disk) string {
 	if m.Vote != resource.Yes {
 		return ""
 	}
 	return keptState(durable, m.Transaction, Committed)
 }
 
-// Kept reports whether the state is on the sender's disk.
-func (m Ack) Kept(disk protocols.Disk) string { return keptState(disk, m.Transaction, m.State) }
+// CheckDurable reports whether the state is on the sender's disk.
+func (m Ack) CheckDurable(disk protocols.Disk) string { return keptState(disk, m.Transaction, m.State) }
 
-// Kept reports whether the decision is on the coordinator's disk.
-func (m DoCommit) Kept(disk protocols.Disk) string { return keptState(disk, m.Transaction, Committed) }
+// CheckDurable reports whether the decision is on the coordinator's disk.
+func (m DoCommit) CheckDurable(disk protocols.Disk) string {
+	return keptState(disk, m.Transaction, Committed)
+}
 
-// Kept is as for DoCommit.
-func (m DoAbort) Kept(disk protocols.Disk) string { return keptState(disk, m.Transaction, Aborted) }
+// CheckDurable is as for DoCommit.
+func (m DoAbort) CheckDurable(disk protocols.Disk) string {
+	return keptState(disk, m.Transaction, Aborted)
+}
 
-// Kept reports whether the sender's disk supports it: a process that never voted YES has
+// CheckDurable reports whether the sender's disk supports it: a process that never voted YES has
 // nothing to abort.
-func (m Done) Kept(durable protocols.Disk) string {
+func (m Done) CheckDurable(durable protocols.Disk) string {
 	if m.Decision == resource.Undecided || m.Decision == resource.Abort && keptYes(durable, m.Transaction) != "" {
 		return ""
 	}
 	return keptState(durable, m.Transaction, commitment.StateOf(m.Decision))
 }
 
-// Kept reports whether the state that is reported is on the sender's disk, and so
+// CheckDurable reports whether the state that is reported is on the sender's disk, and so
 // is the ballot that it is bound to, where that must outlive a crash.
-func (m Report) Kept(durable protocols.Disk) string {
+func (m Report) CheckDurable(durable protocols.Disk) string {
 	if m.Over {
 		return ""
 	}

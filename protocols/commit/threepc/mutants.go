@@ -14,11 +14,11 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "threepc-obeys-deposed", Property: "ac1",
-		Error:    "a node obeys a PreCommit from a coordinator that it knows to be deposed",
+		Bug:      "a node obeys a PreCommit from a coordinator that it knows to be deposed",
 		Source:   "Keidar and Dolev (1998), section 6: without Last_Elected a connected quorum may split",
 		Scenario: "3pc-deposed-coordinator", Seeds: 100, Seed: 1,
-		World: protocols.World{
-			Breaks: "ac1", Steps: 14, Set: protocols.Settings("termination=e3pc timers=3 cuts=0 idle=0 contacts=own"),
+		Check: protocols.MutantCheck{
+			Violates: "ac1", Steps: 14, Bounds: protocols.ParseSettings("termination=e3pc timers=3 cuts=0 idle=0 contacts=own"),
 		},
 		Rule: mutant.Around(obeyDeposed),
 	},

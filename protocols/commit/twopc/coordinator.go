@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // The coordinator must not announce a decision to anybody before it is stored as the
@@ -64,7 +65,7 @@ func (n *Node) ask(t *Transaction, out *protocols.Effects) {
 	if t.Errand.Mixed() {
 		t.Stage = StageWorking
 	}
-	out.Note(protocols.Note{Kind: protocols.Begun, Slot: uint64(t.ID), Value: t.Errand.Undertaking()})
+	out.Note(protocols.Note{Kind: notes.TxnStarted, Slot: uint64(t.ID), Value: t.Errand.Undertaking()})
 	n.setTimer(timerVote, t.ID, n.Settings.VoteTimeout, out)
 	n.askAgain(t, out)
 }
@@ -241,7 +242,7 @@ func (n *Node) mustKnow(b *Ballot) bool {
 // tell announces a decision to the client and the participants.
 func (n *Node) tell(t *Transaction, out *protocols.Effects) {
 	t.Stage = StageTelling
-	commitment.Note(protocols.Decided, t.ID, string(t.Decision), out)
+	commitment.Note(notes.Decided, t.ID, string(t.Decision), out)
 	if t.Decision == resource.Commit {
 		if result := t.Errand.Result(); result != nil {
 			n.Outcomes.Remember(t.Errand.Client, t.Errand.Request, result)
@@ -281,7 +282,7 @@ func (n *Node) answer(t *Transaction, decision resource.Decision, out *protocols
 
 func (m Ack) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) {
 	if m.Told != resource.Undecided && m.Told != m.Decision {
-		commitment.Note(protocols.Damage, m.Transaction, string(m.Told), out)
+		commitment.Note(notes.HeuristicDamage, m.Transaction, string(m.Told), out)
 	}
 	t, b := n.ballot(m.Transaction, from)
 	if b == nil || t.Stage != StageTelling || b.Acked {

@@ -8,17 +8,19 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 )
 
 // damageReported is the invariant of heuristic decisions: a node that decides wrongly on
 // its own eventually says so, and no other node reports damage.
 func damageReported() protocols.Invariant {
 	return protocols.Invariant{
-		Name:     "heuristic-damage",
-		Sentence: "A participant whose own decision contradicts the transaction's reports it once all faults are repaired; nobody reports damage where there is none.",
-		Source:   "X/Open: Distributed Transaction Processing: The XA Specification, 1991 (heuristic completion); Mohan, Lindsay, Obermarck: Transaction Management in the R* Distributed Database Management System, TODS 1986",
-		Notes:    []protocols.NoteKind{protocols.Begun, protocols.Decided, protocols.Heuristic, protocols.Damage},
-		Watch:    func() protocols.Watcher { return &Damages{map[uint64]Fate{}} },
+		Name:       "heuristic-damage",
+		Statement:  "A participant whose own decision contradicts the transaction's reports it once all faults are repaired; nobody reports damage where there is none.",
+		Source:     "X/Open: Distributed Transaction Processing: The XA Specification, 1991 (heuristic completion); Mohan, Lindsay, Obermarck: Transaction Management in the R* Distributed Database Management System, TODS 1986",
+		Notes:      []protocols.NoteKind{notes.TxnStarted, notes.Decided, notes.Heuristic, notes.HeuristicDamage},
+		NewWatcher: func() protocols.Watcher { return &Damages{map[uint64]Fate{}} },
 	}
 }
 
@@ -65,8 +67,8 @@ func (f *Fate) truth() string {
 	return ""
 }
 
-// Hear implements protocols.Watcher.
-func (d *Damages) Hear(said protocols.Said) (tested bool, violation string) {
+// Observe implements protocols.Watcher.
+func (d *Damages) Observe(said protocols.NoteEvent) (tested bool, violation string) {
 	f, known := d.Transactions[said.Slot]
 	if !known {
 		f.Begun = said.Time
@@ -74,11 +76,11 @@ func (d *Damages) Hear(said protocols.Said) (tested bool, violation string) {
 	defer func() { d.Transactions[said.Slot] = f }()
 	s := Saying{said.Name, said.Text, said.Step}
 	switch said.Kind {
-	case protocols.Decided:
+	case notes.Decided:
 		f.Decided.add(s)
-	case protocols.Heuristic:
+	case notes.Heuristic:
 		f.Alone.add(s)
-	case protocols.Damage:
+	case notes.HeuristicDamage:
 		violation = f.wrongly(said.Slot, s)
 		f.Damaged.add(s)
 		return true, violation
@@ -92,24 +94,24 @@ func (f *Fate) wrongly(number uint64, s Saying) string {
 	otherwise := func(o Saying) bool { return o.Text != s.Text }
 	if truth := f.truth(); truth != "" && truth != s.Text {
 		return fmt.Sprintf("%s says that transaction %s was decided to %s, which others had decided to %s",
-			s.Name, protocols.SlotText(number), s.Text, truth)
+			s.Name, display.SlotText(number), s.Text, truth)
 	}
 	if !slices.ContainsFunc(f.Alone, otherwise) {
 		return fmt.Sprintf("%s speaks of damage to transaction %s, decided to %s, but no participant had decided otherwise by itself",
-			s.Name, protocols.SlotText(number), s.Text)
+			s.Name, display.SlotText(number), s.Text)
 	}
 	return ""
 }
 
-// Owes implements protocols.Debtor.
-func (d *Damages) Owes() (missing string, since time.Duration) {
+// Pending implements protocols.LivenessWatcher.
+func (d *Damages) Pending() (missing string, since time.Duration) {
 	for _, number := range slices.Sorted(maps.Keys(d.Transactions)) {
 		f := d.Transactions[number]
 		truth := f.truth()
 		for _, s := range f.Alone {
 			if truth != "" && truth != s.Text && !slices.ContainsFunc(f.Damaged, func(o Saying) bool { return o.Name == s.Name }) {
 				return fmt.Sprintf("%s decided to %s transaction %s by itself at step %d, which was decided to %s, and has not said so",
-					s.Name, s.Text, protocols.SlotText(number), s.Step, truth), f.Begun
+					s.Name, s.Text, display.SlotText(number), s.Step, truth), f.Begun
 			}
 		}
 	}

@@ -56,8 +56,8 @@ func (m Ballotted) Answer() commitment.Answer {
 	return commitment.Answer{Results: m.Results, Refusal: m.Refusal, Earlier: m.Earlier, Superseded: m.Superseded}
 }
 
-// Kept implements protocols.Vow: a YES is true only if the branch is prepared.
-func (m Ballotted) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim: a YES is true only if the branch is prepared.
+func (m Ballotted) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(m.Vote != resource.Yes || resource.IsPrepared(durable, m.Transaction),
 		"transaction %v is not prepared on its disk", m.Transaction)
 }
@@ -70,8 +70,8 @@ type Decide struct {
 	Logged      bool
 }
 
-// Kept implements protocols.Vow.
-func (m Decide) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Decide) CheckDurable(durable protocols.Disk) string {
 	aborted := m.Decision == resource.Abort && resource.IsResolved(durable, m.Transaction, resource.Abort)
 	return protocols.Unless(!m.Logged || aborted || decidedOn(durable, m.Transaction, m.Decision),
 		"the decision to %s transaction %v is not on its disk", m.Decision, m.Transaction)
@@ -86,8 +86,8 @@ type Ack struct {
 	Told        resource.Decision
 }
 
-// Kept implements protocols.Vow.
-func (m Ack) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Ack) CheckDurable(durable protocols.Disk) string {
 	return protocols.Unless(resource.IsResolved(durable, m.Transaction, m.Decision),
 		"that transaction %v was resolved to %s is not on its disk", m.Transaction, m.Decision)
 }
@@ -112,8 +112,8 @@ type Performed struct {
 	Logged      bool
 }
 
-// Kept implements protocols.Vow.
-func (m Performed) Kept(durable protocols.Disk) string {
+// CheckDurable implements protocols.DurableClaim.
+func (m Performed) CheckDurable(durable protocols.Disk) string {
 	decision := resource.Commit
 	if m.Refusal != "" {
 		decision = resource.Abort

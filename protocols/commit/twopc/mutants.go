@@ -18,52 +18,52 @@ func (zoo) Mutants() []protocols.Mutant { return mutants }
 var mutants = []protocols.Mutant{
 	{
 		Name: "2pc-answer-before-logged", Property: "ac1",
-		Error:    "a coordinator answers, and tells the participants, before its decision to commit is on its disk",
+		Bug:      "a coordinator answers, and tells the participants, before its decision to commit is on its disk",
 		Source:   "Gray: Notes on Data Base Operating Systems, 1978, on the commit record; any group commit that answers first",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 12,
-		World: protocols.World{Breaks: "force-order", Steps: 3, Set: protocols.Settings("ranges=hash crashes=0")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 3, Bounds: protocols.ParseSettings("ranges=hash crashes=0")},
 		Rule:  hastyWith(func(r Decision) bool { return r.Decision == resource.Commit }),
 	},
 	{
 		Name: "2pc-yes-before-prepared", Property: "in-doubt-locks",
-		Error:    "a participant votes YES before the prepared record is on its disk",
+		Bug:      "a participant votes YES before the prepared record is on its disk",
 		Source:   "MySQL before 5.7, where a prepared XA transaction did not survive (bug 12161)",
 		Scenario: "2pc-coordinator-crash", Seeds: 500, Seed: 4,
-		World: protocols.World{Breaks: "force-order", Steps: 2},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 2},
 		Rule:  hastyWith(func(resource.Prepared) bool { return true }),
 	},
 	{
 		Name: "2pc-empty-disk-presumes", Property: "ac1",
-		Error:    "a coordinator whose lost disk was replaced by an empty one presumes that what it had committed was aborted",
+		Bug:      "a coordinator whose lost disk was replaced by an empty one presumes that what it had committed was aborted",
 		Source:   "presumed abort (Mohan, Lindsay and Obermarck, 1986) with a log that is gone",
 		Scenario: "2pc-lost-disk", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "in-doubt-locks", Steps: 4},
+		Check: protocols.MutantCheck{Violates: "in-doubt-locks", Steps: 4},
 		Rule:  mutant.TakesDiskForNew,
 	},
 	{
 		Name: "2pc-abort-before-logged", Property: "force-order",
-		Error:    "a participant that has not voted tells one in doubt to abort before the abort is on its own disk, and votes YES after a crash",
+		Bug:      "a participant that has not voted tells one in doubt to abort before the abort is on its own disk, and votes YES after a crash",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: cooperative termination, where who has not voted aborts by itself",
 		Scenario: "2pc-in-doubt-inquiry", Seeds: 500, Seed: 1,
-		World: protocols.World{Breaks: "force-order", Steps: 4, Set: protocols.Settings("inquiry=cooperative timers=1")},
+		Check: protocols.MutantCheck{Violates: "force-order", Steps: 4, Bounds: protocols.ParseSettings("inquiry=cooperative timers=1")},
 		Rule:  hastyWith(func(r resource.Resolved) bool { return r.Decision == resource.Abort }),
 	},
 	{
 		Name: "2pc-prepared-aborts", Property: "ac1",
-		Error:    "a participant that has voted YES aborts when it times out waiting for the decision",
+		Bug:      "a participant that has voted YES aborts when it times out waiting for the decision",
 		Source:   "Bernstein, Hadzilacos, Goodman, 1987, section 7.4: the classic error in handling the time-out",
 		Scenario: "2pc-coordinator-crash", Seeds: 100, Seed: 1,
-		World: protocols.World{
-			Breaks: "ac1", Steps: 4, Set: protocols.Settings("ranges=hash crashes=0 timers=1 idle=0 contacts=own"),
+		Check: protocols.MutantCheck{
+			Violates: "ac1", Steps: 4, Bounds: protocols.ParseSettings("ranges=hash crashes=0 timers=1 idle=0 contacts=own"),
 		},
 		Rule: mutant.Before(abortInDoubt),
 	},
 	{
 		Name: "2pc-shipped-and-forgotten", Property: "linearizable",
-		Error:    "a coordinator that takes part sends its decision before it has applied it, and forgets its own branch when it recovers",
+		Bug:      "a coordinator that takes part sends its decision before it has applied it, and forgets its own branch when it recovers",
 		Source:   "MySQL bug 98288: XA COMMIT is in the binary log, and so on the replicas, before the engine has it",
 		Scenario: "2pc-coordinator-crash", Seeds: 100, Seed: 1,
-		World: protocols.World{Breaks: "conservation", Steps: 7, Scenario: `
+		Check: protocols.MutantCheck{Violates: "conservation", Steps: 7, Scenario: `
 parameters: {ranges: "k2,k3"}
 workload:
   script:
@@ -77,10 +77,10 @@ check: {from: 2s, clients: 2, operations: 2, crashes: 1}
 	},
 	{
 		Name: "2pc-votes-before-locks", Property: "linearizable",
-		Error:    "a coordinator asks for votes before all have executed, so that a read-only participant releases its locks too early",
+		Bug:      "a coordinator asks for votes before all have executed, so that a read-only participant releases its locks too early",
 		Source:   "Mohan, Lindsay and Obermarck, 1986, section 3.3: read-only votes are for when all locks are taken; Eswaran et al., 1976, on two-phase locking",
 		Scenario: "2pc-readers", Seeds: 500, Seed: 3,
-		World: protocols.World{Breaks: "linearizable", Steps: 10, Scenario: `
+		Check: protocols.MutantCheck{Violates: "linearizable", Steps: 10, Scenario: `
 parameters: {ranges: "k2,k3"}
 clients: [{at: n3, count: 2}]
 workload:
@@ -96,8 +96,8 @@ check: {from: 3s, clients: 2, idle: 0}
 }
 
 // hastyWith treats records of type R as durable at once, if like matches them.
-func hastyWith[R any](like func(R) bool) protocols.Rule {
-	return mutant.Hasty(func(_ *protocols.Mutated, writes []protocols.Write) bool {
+func hastyWith[R any](like func(R) bool) protocols.MutantRule {
+	return mutant.Hasty(func(_ *protocols.MutantNode, writes []protocols.Write) bool {
 		return slices.ContainsFunc(writes, func(w protocols.Write) bool {
 			write, _ := w.(protocols.Append)
 			record, ok := write.Record.(R)

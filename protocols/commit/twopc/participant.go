@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // A participant must force everything it needs to commit before it votes YES. From then on
@@ -109,7 +110,7 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 	case outcome.Vote == resource.No:
 		n.sayNo(from, id, outcome, out)
 	case outcome.Vote == resource.ReadOnly:
-		commitment.Note(protocols.Voted, id, protocols.VoteReadOnly, out)
+		commitment.Note(notes.Voted, id, notes.VoteReadOnly, out)
 		n.Send(from, Ballotted{Transaction: id, Vote: resource.ReadOnly, Results: outcome.Results}, out)
 		out.CancelTimer(commitment.TimerOf(timerWork, id))
 		n.wake(n.Store.Release(id))
@@ -123,7 +124,7 @@ func (m Prepare) arrive(n *Node, from protocols.NodeID, out *protocols.Effects) 
 // does no harm.
 func (n *Node) sayNo(to protocols.NodeID, id resource.ID, why resource.Outcome, out *protocols.Effects) {
 	n.Denied[id] = true
-	commitment.Note(protocols.Voted, id, protocols.VoteNo, out)
+	commitment.Note(notes.Voted, id, notes.VoteNo, out)
 	n.Send(to, Ballotted{
 		Transaction: id, Vote: resource.No, Refusal: why.Refusal,
 		Earlier: why.Earlier, Superseded: why.Superseded, Results: why.Results,
@@ -143,7 +144,7 @@ func (n *Node) onPrepared(id resource.ID, out *protocols.Effects) {
 
 func (n *Node) sayYes(id resource.ID, out *protocols.Effects) {
 	if !n.Doubts[id].Told {
-		commitment.Note(protocols.Voted, id, protocols.VoteYes, out)
+		commitment.Note(notes.Voted, id, notes.VoteYes, out)
 		n.Doubts[id] = Doubt{Told: true}
 	}
 	n.Send(id.Coordinator(), Ballotted{
@@ -189,7 +190,7 @@ func (m Decide) arrive(n *Node, _ protocols.NodeID, out *protocols.Effects) {
 // resolve carries a decision out.
 func (n *Node) resolve(id resource.ID, decision resource.Decision, out *protocols.Effects) {
 	if _, executed := n.Store.Branches[id]; executed {
-		commitment.Note(protocols.Decided, id, string(decision), out)
+		commitment.Note(notes.Decided, id, string(decision), out)
 	}
 	delete(n.Parked, id)
 	delete(n.Doubts, id)

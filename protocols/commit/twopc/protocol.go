@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
+	"quorumlab/protocols/notes"
 )
 
 // The values of the parameters.
@@ -33,21 +34,21 @@ func Protocol() protocols.Protocol {
 		Types: append(resource.Types(),
 			(*Node)(nil), Work{}, Worked{}, Prepare{}, Ballotted{}, Decide{}, Ack{}, Inquire{}, Perform{}, Performed{},
 			Collecting{}, Decision{}, End{}, Settled{}, Table{}),
-		New:        newNode,
-		Sharded:    true,
-		Settles:    settles,
-		Invariants: append(protocols.Shared("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
-		Glance:     []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
-		Milestones: slices.Concat(
-			protocols.Milestones(protocols.Begun), protocols.Voted.With(protocols.VoteYes, protocols.VoteReadOnly),
-			protocols.Milestones(protocols.Heuristic, protocols.Damage, protocols.Halted), protocols.Voted.With(protocols.VoteNo),
-			protocols.Decided.With(protocols.Commit, protocols.Abort), protocols.Blocked.With("waits", "refused"),
+		New:               newNode,
+		Sharded:           true,
+		Lab_SettleTicks:   settles,
+		Lab_Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
+		Lab_SummaryFields: []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
+		Lab_Milestones: slices.Concat(
+			protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
+			protocols.Milestones(notes.Heuristic, notes.HeuristicDamage, protocols.Halted), notes.Voted.Milestones(notes.VoteNo),
+			notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
 		),
-		World:   protocols.Settings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
-		Mutants: mutant.Of[zoo](),
-		Contenders: []protocols.Contender{{
+		Lab_CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
+		Lab_Mutants:     mutant.Of[zoo](),
+		Lab_Variants: []protocols.Variant{{
 			ID: "2pc", Title: "Two-phase commit",
-			About: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
+			Description: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
 		}},
 	}
 }
@@ -67,13 +68,13 @@ func parameters() []protocols.Parameter {
 	return append([]protocols.Parameter{
 		{
 			Name: "presume", Default: presumeAbort, Fixed: true, Choices: []string{presumeNothing, presumeAbort, presumeCommit},
-			Varied: []string{presumeNothing, presumeCommit},
-			Help:   "what a coordinator answers about a transaction that it does not know; the presumed outcome is neither forced to disk nor acknowledged",
+			SwarmValues: []string{presumeNothing, presumeCommit},
+			Help:        "what a coordinator answers about a transaction that it does not know; the presumed outcome is neither forced to disk nor acknowledged",
 		},
 		{
 			Name: "inquiry", Default: inquiryCoordinator, Choices: []string{inquiryCoordinator, inquiryCooperative},
-			Varied: []string{inquiryCooperative},
-			Help:   "whom a participant in doubt asks: only the coordinator, or the other participants as well",
+			SwarmValues: []string{inquiryCooperative},
+			Help:        "whom a participant in doubt asks: only the coordinator, or the other participants as well",
 		},
 		{
 			Name: "heuristic", Default: heuristicOff, Choices: []string{heuristicOff, string(resource.Commit), string(resource.Abort)},
@@ -87,7 +88,7 @@ func parameters() []protocols.Parameter {
 }
 
 func newNode(config protocols.Config) (protocols.Node, error) {
-	r := config.Read(parameters())
+	r := config.ReadParameters(parameters())
 	settings := Settings{
 		Presume: config.Parameters["presume"], Cooperative: config.Parameters["inquiry"] == inquiryCooperative,
 		HeuristicAfter: r.Ticks("heuristic_after", 1), VoteTimeout: r.Ticks("vote_timeout", 1),

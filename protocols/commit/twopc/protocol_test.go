@@ -28,15 +28,15 @@ func TestBadConfigurations(t *testing.T) {
 		return func(c *protocols.Config) { c.Parameters[name] = value }
 	}
 	for want, change := range map[string]func(*protocols.Config){
-		"node 4 is not among": func(c *protocols.Config) { c.Self = 4 },
-		"tick is 0s":          func(c *protocols.Config) { c.Tick = 0 },
-		"a part of a *kv.KV, given is a <nil>":                      func(c *protocols.Config) { c.Machine = nil },
+		"node 4 is not among":                  func(c *protocols.Config) { c.Self = 4 },
+		"tick is 0s":                           func(c *protocols.Config) { c.Tick = 0 },
+		"a part of a *kv.KV, given is a <nil>": func(c *protocols.Config) { c.Machine = nil },
 		"ranges is \"h\", must be \"hash\", or 2 first keys for 3 nodes": set("ranges", "h"),
-		"presume is \"perhaps\"":                                         set("presume", "perhaps"),
-		"inquiry is \"\"":                                                set("inquiry", ""),
-		"heuristic is \"toss\"":                                          set("heuristic", "toss"),
-		"retry is \"0\", must be a whole number from 1":                  set("retry", "0"),
-		"snapshot_every is \"many\"":                                     set("snapshot_every", "many"),
+		"presume is \"perhaps\"":                        set("presume", "perhaps"),
+		"inquiry is \"\"":                               set("inquiry", ""),
+		"heuristic is \"toss\"":                         set("heuristic", "toss"),
+		"retry is \"0\", must be a whole number from 1": set("retry", "0"),
+		"snapshot_every is \"many\"":                    set("snapshot_every", "many"),
 	} {
 		if _, err := twopc.Protocol().New(config(change)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -56,7 +56,7 @@ func TestVows(t *testing.T) {
 	finished := resource.Finished{Branch: resource.Branch{Transaction: id}}
 	for _, c := range []struct {
 		name  string
-		vow   protocols.Vow
+		vow   protocols.DurableClaim
 		needs protocols.Record
 	}{
 		{"a YES", twopc.Ballotted{Transaction: id, Vote: resource.Yes}, prepared},
@@ -64,11 +64,11 @@ func TestVows(t *testing.T) {
 		{"an acknowledgement", twopc.Ack{Transaction: id, Decision: resource.Commit}, resolved},
 		{"an answer in one phase", twopc.Performed{Transaction: id, Logged: true}, finished},
 	} {
-		if c.vow.Kept(protocols.Disk{}) == "" {
+		if c.vow.CheckDurable(protocols.Disk{}) == "" {
 			t.Errorf("%s is taken for true without a record", c.name)
 		}
 		for _, record := range []protocols.Record{prepared, resolved, decision, finished} {
-			kept := c.vow.Kept(protocols.Disk{First: 1, Log: []protocols.Record{record}}) == ""
+			kept := c.vow.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}) == ""
 			suffices := sameKind(record, c.needs) ||
 				c.name == "a YES" && !sameKind(record, decision) || // what is resolved was prepared
 				c.name == "an acknowledgement" && sameKind(record, finished) ||
@@ -78,13 +78,13 @@ func TestVows(t *testing.T) {
 			}
 		}
 	}
-	for _, vow := range []protocols.Vow{
+	for _, vow := range []protocols.DurableClaim{
 		twopc.Ballotted{Transaction: id, Vote: resource.No},
 		twopc.Ballotted{Transaction: id, Vote: resource.ReadOnly},
 		twopc.Decide{Transaction: id, Decision: resource.Abort},
 		twopc.Performed{Transaction: id},
 	} {
-		if missing := vow.Kept(protocols.Disk{}); missing != "" {
+		if missing := vow.CheckDurable(protocols.Disk{}); missing != "" {
 			t.Errorf("%+v needs no record: %s", vow, missing)
 		}
 	}

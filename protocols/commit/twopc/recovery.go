@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // Recovery must restore every promise: each in-doubt branch with its locks, and each
@@ -212,7 +213,7 @@ func (n *Node) onPatienceEnds(id resource.ID, out *protocols.Effects) {
 // onAlone: that is on disk.
 func (n *Node) onAlone(id resource.ID, out *protocols.Effects) {
 	decision := n.Settings.Heuristic
-	commitment.Note(protocols.Heuristic, id, string(decision), out)
+	commitment.Note(notes.Heuristic, id, string(decision), out)
 	n.Heuristics[id] = Heuristic{Transaction: id, Did: decision}
 	n.resolve(id, decision, out)
 	n.setTimer(timerDoubt, id, n.Settings.DoubtAfter, out)
@@ -237,7 +238,7 @@ func (n *Node) onSettled(id resource.ID, out *protocols.Effects) {
 	h := n.Heuristics[id]
 	out.CancelTimer(commitment.TimerOf(timerDoubt, id))
 	if h.damaged() {
-		commitment.Note(protocols.Damage, id, string(h.Decided), out)
+		commitment.Note(notes.HeuristicDamage, id, string(h.Decided), out)
 	}
 	n.acknowledge(&h, out)
 }
@@ -269,7 +270,7 @@ func (n *Node) recallHeuristics(found resource.Recovered, table Table, out *prot
 	}
 	for _, id := range slices.Sorted(maps.Keys(n.Heuristics)) {
 		if h := n.Heuristics[id]; h.Decided == resource.Undecided {
-			commitment.Note(protocols.Heuristic, id, string(h.Did), out)
+			commitment.Note(notes.Heuristic, id, string(h.Did), out)
 			commitment.NoteDecision(id, h.Did, out)
 			n.setTimer(timerDoubt, id, n.Settings.Retry, out)
 		} else {

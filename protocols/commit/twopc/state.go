@@ -183,6 +183,6 @@ func (n *Node) Forced(id resource.ID, what string, out *protocols.Effects) {
 	}
 }
 
-// Replicated implements protocols.Replica: it is the part of the machine that
+// StateMachine implements protocols.Replica: it is the part of the machine that
 // the node owns.
-func (n *Node) Replicated() protocols.StateMachine { return &n.Store.Committed }
+func (n *Node) StateMachine() protocols.StateMachine { return &n.Store.Committed }

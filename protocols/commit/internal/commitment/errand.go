@@ -8,6 +8,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/resource"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // Errand is what a client has asked for, and what its coordinator has heard from the
@@ -38,8 +39,8 @@ type Answer struct {
 }
 
 // Undertaking is the Value of the note Begun.
-func (e *Errand) Undertaking() protocols.Undertaking {
-	return protocols.Undertaking{Client: e.Client, Request: e.Request, Participants: resource.Nodes(e.Parts)}
+func (e *Errand) Undertaking() notes.TxnInfo {
+	return notes.TxnInfo{Client: e.Client, Request: e.Request, Participants: resource.Nodes(e.Parts)}
 }
 
 // Mixed reports whether there are several participants, some of them read-only.

@@ -78,7 +78,7 @@ type Patience struct {
 }
 
 // PatienceOf reads the parameter timeout, which holds TimeoutTicks.
-func PatienceOf(r *protocols.Reader) Patience {
+func PatienceOf(r *protocols.ParameterReader) Patience {
 	return Patience{Tick: r.Tick, TimeoutTicks: int(r.Number("timeout", 2))}
 }
 

@@ -5,7 +5,9 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/notes"
 )
 
 // Site is a node without its protocol: what it owns, its log, the numbers of the
@@ -53,21 +55,21 @@ type Protocol interface {
 func Parameters() []protocols.Parameter {
 	return []protocols.Parameter{
 		resource.RangesParameter(),
-		{Name: "snapshot_every", Default: "1000", Varied: []string{"0", "1", "5"}, Help: "records after which a snapshot replaces the log, 0 for never"},
+		{Name: "snapshot_every", Default: "1000", SwarmValues: []string{"0", "1", "5"}, Help: "records after which a snapshot replaces the log, 0 for never"},
 	}
 }
 
 // Milestones are the milestones of votes and decisions.
 func Milestones() []protocols.Milestone {
 	return slices.Concat(
-		protocols.Milestones(protocols.Begun),
-		protocols.Voted.With(protocols.VoteYes, protocols.VoteReadOnly, protocols.VoteNo),
-		protocols.Decided.With(protocols.Commit, protocols.Abort), protocols.Blocked.With("waits", "refused"),
+		protocols.Milestones(notes.TxnStarted),
+		notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly, notes.VoteNo),
+		notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
 	)
 }
 
 // NewSite makes the site of a node that has yet to be given Recovered. Errors go to the reader.
-func NewSite(r *protocols.Reader) Site {
+func NewSite(r *protocols.ParameterReader) Site {
 	r.Require(slices.Equal(r.Voters(), r.Nodes), "the members are %v, must be all nodes: each owns keys", r.Members)
 	s := Site{Self: r.Self, SnapshotEvery: r.Number("snapshot_every", 0), Ownership: resource.ReadOwnership(r)}
 	if r.Err == nil {
@@ -77,7 +79,7 @@ func NewSite(r *protocols.Reader) Site {
 }
 
 // Resource implements protocols.Participant. It shows nothing from a damaged disk.
-func (s *Site) Resource() protocols.Resource {
+func (s *Site) Resource() commit.Resource {
 	if s.Halted {
 		return nil
 	}
@@ -208,12 +210,12 @@ func Note(kind protocols.NoteKind, id resource.ID, text string, out *protocols.E
 
 // NoteVote tells how the node votes.
 func NoteVote(id resource.ID, vote resource.Vote, out *protocols.Effects) {
-	Note(protocols.Voted, id, string(vote), out)
+	Note(notes.Voted, id, string(vote), out)
 }
 
 // NoteDecision tells what is decided.
 func NoteDecision(id resource.ID, decision resource.Decision, out *protocols.Effects) {
-	Note(protocols.Decided, id, string(decision), out)
+	Note(notes.Decided, id, string(decision), out)
 }
 
 // NoteBlocked notes that a request is blocked by the lock of an in-doubt transaction.
@@ -226,7 +228,7 @@ func NoteBlocked(r *resource.Request, outcome resource.Outcome, out *protocols.E
 		text = "refused"
 	}
 	out.Note(protocols.Note{
-		Kind: protocols.Blocked, Slot: uint64(outcome.Blocker), Text: text,
-		Value: protocols.Asker{Client: r.Client, Request: r.Number},
+		Kind: notes.Blocked, Slot: uint64(outcome.Blocker), Text: text,
+		Value: notes.BlockedRequest{Client: r.Client, Request: r.Number},
 	})
 }

@@ -35,7 +35,7 @@ type Awaited struct {
 
 // Begin makes a Journal of a disk.
 func (j *Journal) Begin(disk protocols.Disk) {
-	*j = Journal{Next: disk.Next(), Since: max(disk.First, 1)}
+	*j = Journal{Next: disk.NextIndex(), Since: max(disk.First, 1)}
 }
 
 // Keep adds a record that need not be forced.

@@ -30,7 +30,7 @@ func RangesParameter() protocols.Parameter {
 }
 
 // ReadOwnership reads the parameter.
-func ReadOwnership(r *protocols.Reader) Ownership {
+func ReadOwnership(r *protocols.ParameterReader) Ownership {
 	o, ranges := Ownership{Nodes: slices.Clone(r.Nodes)}, r.Parameters["ranges"]
 	if ranges == RangesHash {
 		return o

@@ -26,7 +26,7 @@ type Recovered struct {
 // branches hold their locks again. It reports a damaged or replaced disk: nobody else has
 // what was lost, so the node must not continue.
 func (s *Store) Recover(disk protocols.Disk) (Recovered, error) {
-	if damage := disk.Unreadable(); damage != "" {
+	if damage := disk.DescribeDamage(); damage != "" {
 		return Recovered{}, errors.New(damage)
 	}
 	if disk.Serial != 0 {

@@ -155,7 +155,7 @@ func (p *participant) sync() {
 // crash keeps some of what was being written, and checks what comes back.
 func (p *participant) crash() {
 	p.disk.Crash(rapid.IntRange(0, p.disk.Unforced()).Draw(p.t, "kept"), rapid.Bool().Draw(p.t, "saved"))
-	p.stable = p.disk.Durable.Next() - 1
+	p.stable = p.disk.Durable.NextIndex() - 1
 	values := map[string]string{"a": "50", "b": "50"}
 	open := map[resource.ID]resource.Branch{}
 	p.said = slices.DeleteFunc(p.said, func(s saying) bool { return s.index > p.stable })

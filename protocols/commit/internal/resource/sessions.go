@@ -12,7 +12,7 @@ import (
 // Like a kv.Sessions, a participant remembers its answers to a limited number of
 // clients. It ends the sessions whose last request began longest ago, an eighth of them at
 // a time. For an ended session the request number is kept: a retry of that request is
-// refused (protocols.SessionGone), and never executed a second time.
+// refused (protocols.SessionExpired), and never executed a second time.
 
 // repeated returns what the client's session knows of a request. A read-only request is
 // executed again.
@@ -39,7 +39,7 @@ func (s *Store) ended(r *Request) (Outcome, bool) {
 	case known && r.Number < s.Ended[at].Request:
 		return Outcome{Vote: No, Superseded: true}, true
 	case known && r.Number == s.Ended[at].Request, !known && r.Client <= s.Forgotten:
-		return Outcome{Vote: No, Refusal: protocols.SessionGone}, true
+		return Outcome{Vote: No, Refusal: protocols.SessionExpired}, true
 	}
 	return Outcome{}, false
 }

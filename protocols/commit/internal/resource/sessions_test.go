@@ -48,9 +48,9 @@ func TestSessionsAreBounded(t *testing.T) {
 	}{
 		{clients, 2, resource.Outcome{Vote: resource.No, Earlier: true}},
 		{clients, 1, resource.Outcome{Vote: resource.No, Superseded: true}},
-		{clients - 2000, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionGone}},
+		{clients - 2000, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionExpired}},
 		{clients - 2000, 1, resource.Outcome{Vote: resource.No, Superseded: true}},
-		{1, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionGone}},
+		{1, 2, resource.Outcome{Vote: resource.No, Refusal: protocols.SessionExpired}},
 		{clients - 2000, 3, resource.Outcome{Vote: resource.Yes}},
 		{clients - 2000, 3, resource.Outcome{Vote: resource.No, Earlier: true}},
 	} {
@@ -73,7 +73,7 @@ func TestRefusedForAGoneSession(t *testing.T) {
 	r := request(1, 5, alone, add("a", "1"))
 	for range 2 {
 		outcome := s.Execute(r)
-		if outcome.Vote != resource.No || outcome.Refusal != protocols.SessionGone {
+		if outcome.Vote != resource.No || outcome.Refusal != protocols.SessionExpired {
 			t.Fatalf("%+v", outcome)
 		}
 		s.Finish(resource.RefuseAlone(&r, outcome.Refusal))

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 )
 
 // ID names a transaction: who coordinates it in the upper 16 bits, a count in
@@ -39,9 +40,9 @@ type Vote string
 // The votes. A participant that votes ReadOnly is done with the transaction:
 // either decision is right for it.
 const (
-	Yes      Vote = protocols.VoteYes
-	No       Vote = protocols.VoteNo
-	ReadOnly Vote = protocols.VoteReadOnly
+	Yes      Vote = notes.VoteYes
+	No       Vote = notes.VoteNo
+	ReadOnly Vote = notes.VoteReadOnly
 )
 
 // Decision is a transaction's fate.
@@ -50,8 +51,8 @@ type Decision string
 // The decisions.
 const (
 	Undecided Decision = ""
-	Commit    Decision = protocols.Commit
-	Abort     Decision = protocols.Abort
+	Commit    Decision = notes.Commit
+	Abort     Decision = notes.Abort
 )
 
 // Request is one participant's part of a transaction, as requested.
@@ -173,6 +174,6 @@ type Snapshot struct {
 func Types() []any {
 	return append(
 		kv.Types(), Prepared{}, Resolved{}, Finished{}, Reservation{}, Snapshot{},
-		protocols.Undertaking{}, protocols.Asker{},
+		notes.TxnInfo{}, notes.BlockedRequest{},
 	)
 }

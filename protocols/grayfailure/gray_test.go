@@ -1,4 +1,4 @@
-package protocols_test
+package grayfailure_test
 
 import (
 	"slices"
@@ -6,10 +6,11 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/grayfailure"
 )
 
 func TestWatchdogIsNotFooledByTheClock(t *testing.T) {
-	var w protocols.Watchdog
+	var w grayfailure.Watchdog
 	for i, check := range []struct {
 		now     time.Duration
 		expired bool
@@ -21,7 +22,7 @@ func TestWatchdogIsNotFooledByTheClock(t *testing.T) {
 }
 
 func TestBackoffGrowsToABound(t *testing.T) {
-	var c protocols.Candidacy
+	var c grayfailure.Candidacy
 	var out protocols.Effects
 	c.Fail(1, &out)
 	c.OnLeaderWorks()
@@ -38,7 +39,7 @@ func TestBackoffGrowsToABound(t *testing.T) {
 }
 
 func TestStarvationOutlastsSmallWrites(t *testing.T) {
-	var s protocols.Starvation
+	var s grayfailure.Starvation
 	for range 3 {
 		s.OnTick(1, 2000)
 		s.OnTick(1, 100)
@@ -47,7 +48,7 @@ func TestStarvationOutlastsSmallWrites(t *testing.T) {
 	if got := []int{s.Report(1, 2), s.Report(1, 3), s.Report(2, 2)}; !slices.Equal(got, []int{2000, 0, 0}) {
 		t.Errorf("the reports are %v", got)
 	}
-	if s.OnApplied(2000); s != (protocols.Starvation{}) {
+	if s.OnApplied(2000); s != (grayfailure.Starvation{}) {
 		t.Errorf("a large write came back, but the state is %+v", s)
 	}
 }

@@ -1,8 +1,10 @@
-package protocols
+package grayfailure
 
 import (
 	"strings"
 	"time"
+
+	"quorumlab/protocols"
 )
 
 // This file has what leader-based protocols share to survive gray failures, in which a node
@@ -13,11 +15,11 @@ import (
 // The kinds of note about gray failures.
 const (
 	// DiskStalled: no fsync has returned for StallTimeout. The node takes no part until one does.
-	DiskStalled NoteKind = "disk-stalled"
+	DiskStalled protocols.NoteKind = "disk-stalled"
 	// DiskRecovered: the stalled fsync has returned, and the node rejoins.
-	DiskRecovered NoteKind = "disk-recovered"
+	DiskRecovered protocols.NoteKind = "disk-recovered"
 	// GivingWay: for a while the node lets others stand for election first; Text says why.
-	GivingWay NoteKind = "giving-way"
+	GivingWay protocols.NoteKind = "giving-way"
 )
 
 // The Texts of GivingWay.
@@ -68,19 +70,19 @@ type DiskHealth struct {
 }
 
 // Check must be called at the end of every step. It reports whether the disk has just stalled.
-func (d *DiskHealth) Check(now time.Duration, writing bool, timeout time.Duration, out *Effects) bool {
+func (d *DiskHealth) Check(now time.Duration, writing bool, timeout time.Duration, out *protocols.Effects) bool {
 	if d.Stalled || !d.Fsync.Check(now, writing, timeout) {
 		return false
 	}
 	d.Stalled = true
-	out.Note(Note{Kind: DiskStalled})
+	out.Note(protocols.Note{Kind: DiskStalled})
 	return true
 }
 
 // OnPersisted records that an fsync has returned. It reports whether that ends a stall.
-func (d *DiskHealth) OnPersisted(out *Effects) (recovered bool) {
+func (d *DiskHealth) OnPersisted(out *protocols.Effects) (recovered bool) {
 	if recovered = d.Stalled; recovered {
-		out.Note(Note{Kind: DiskRecovered})
+		out.Note(protocols.Note{Kind: DiskRecovered})
 	}
 	*d = DiskHealth{}
 	return recovered
@@ -110,7 +112,7 @@ type Candidacy struct {
 }
 
 // Fail records a failure as a leader. From the second in a row on, the node gives way.
-func (c *Candidacy) Fail(basic time.Duration, out *Effects) {
+func (c *Candidacy) Fail(basic time.Duration, out *protocols.Effects) {
 	if c.Failures < failuresTolerated {
 		c.Failures++
 		return
@@ -119,10 +121,10 @@ func (c *Candidacy) Fail(basic time.Duration, out *Effects) {
 }
 
 // GiveWay records a failure that is certainly the leader's own.
-func (c *Candidacy) GiveWay(why string, basic time.Duration, out *Effects) {
+func (c *Candidacy) GiveWay(why string, basic time.Duration, out *protocols.Effects) {
 	c.Failures = min(max(c.Failures, failuresTolerated), failuresTolerated+doublingsMax) + 1
-	out.Note(Note{Kind: GivingWay, Text: why})
-	out.SetTimer(Timer{Name: ForgetFailuresTimer}, backoffsRemembered*basic, backoffsRemembered*basic)
+	out.Note(protocols.Note{Kind: GivingWay, Text: why})
+	out.SetTimer(protocols.Timer{Name: ForgetFailuresTimer}, backoffsRemembered*basic, backoffsRemembered*basic)
 }
 
 // OnLeaderWorks ends a row of failures. A node that gives way returns to the basic back-off.
@@ -152,7 +154,7 @@ const largeWriteMin = 512
 // follower reports it, and the leader finds out with a Padding whose fault it is.
 type Starvation struct {
 	// Leader is the node to which the writes were forwarded.
-	Leader NodeID
+	Leader protocols.NodeID
 	// Bytes is the size of the smallest write that was counted, or 0 if none was.
 	Bytes int
 	// Ticks counts the ticks at which a large write was waiting, since one of at least Bytes came back.
@@ -160,7 +162,7 @@ type Starvation struct {
 }
 
 // OnTick takes the size of the largest forwarded write that is waiting now.
-func (s *Starvation) OnTick(leader NodeID, bytes int) {
+func (s *Starvation) OnTick(leader protocols.NodeID, bytes int) {
 	if bytes < largeWriteMin {
 		return
 	}
@@ -180,7 +182,7 @@ func (s *Starvation) OnApplied(bytes int) {
 
 // Report returns Bytes if large writes have waited for a leader for more than so
 // many ticks. Otherwise it returns 0.
-func (s *Starvation) Report(leader NodeID, ticks uint64) int {
+func (s *Starvation) Report(leader protocols.NodeID, ticks uint64) int {
 	if s.Leader != leader || s.Ticks <= ticks {
 		return 0
 	}
@@ -197,7 +199,7 @@ func (s *Starvation) OnHeartbeat(padding Padding) {
 // StarvationReporter is a Replicator that reports lost writes to its leader. A node that wraps it,
 // and forwards writes in messages of its own, must keep that Starvation up to date.
 type StarvationReporter interface {
-	Replicator
+	protocols.Replicator
 	ForwardedWrites() *Starvation
 }
 
