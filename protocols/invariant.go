@@ -3,6 +3,8 @@ package protocols
 import (
 	"slices"
 	"time"
+
+	"quorumlab/protocols/i18n"
 )
 
 // Invariant is a property that every run of a protocol must have. Those that several
@@ -35,7 +37,7 @@ func Named(invariants []Invariant, name string) int {
 }
 
 // HasInvariant reports whether the protocol has an invariant with this name.
-func (p Protocol) HasInvariant(name string) bool { return Named(p.Lab_Invariants, name) >= 0 }
+func (p Protocol) HasInvariant(name string) bool { return Named(p.Lab.Invariants, name) >= 0 }
 
 // Watcher checks the notes of one run against an Invariant. Like a node it is
 // deterministic, and a pointer to exported plain data: its state is part of an explored
@@ -45,7 +47,7 @@ type Watcher interface {
 	// Observe takes a note. tested reports that the invariant could have been violated, and
 	// violation says in words how it was, "" if it was not. After a violation it is not
 	// called again.
-	Observe(said NoteEvent) (tested bool, violation string)
+	Observe(said NoteEvent) (exercised bool, violation i18n.Message)
 }
 
 // LivenessWatcher is a Watcher that waits for a note which is due once all has been well for long
@@ -55,7 +57,7 @@ type LivenessWatcher interface {
 	Watcher
 	// Pending says in words what has not been noted, "" if nothing is missing, and since
 	// when it is due.
-	Pending() (missing string, since time.Duration)
+	Pending() (missing i18n.Message, since time.Duration)
 }
 
 // NoteEvent is a note with its node and time. In exploration Step and Time are 0.

@@ -3,6 +3,8 @@ package protocols
 import (
 	"fmt"
 	"time"
+
+	"quorumlab/protocols/i18n"
 )
 
 // NodeID names a participant. The first is 1; 0 names nobody.
@@ -155,13 +157,13 @@ type Advisory interface{ IsAdvisory() }
 type DurableClaim interface {
 	// CheckDurable returns "" if the durable image supports the message, else what is missing, in
 	// words.
-	CheckDurable(durable Disk) string
+	CheckDurable(durable Disk) i18n.Message
 }
 
 // Unless is what DurableClaim.CheckDurable returns: "" if the vow is kept, else what is missing.
-func Unless(kept bool, missing string, about ...any) string {
+func Unless(kept bool, missing string, about ...any) i18n.Message {
 	if kept {
-		return ""
+		return i18n.Message{}
 	}
-	return fmt.Sprintf(missing, about...)
+	return i18n.Plain(fmt.Sprintf(missing, about...))
 }

@@ -12,66 +12,78 @@ import (
 
 // Protocol describes one protocol to the drivers, which know none by name.
 type Protocol struct {
-	Name    string
-	Summary string // one line
-	Links   LinkKind
-	// Parameters lists what Config.Parameters may hold.
-	Parameters []Parameter
-	// Types holds a zero value of every type that the protocol puts where
-	// the contract says Node, Message, Record or Note.Value.
+	// Name identifies the protocol in scenarios and on the command line, such as "raft".
+	Name string
+	// Summary describes the protocol in one line.
+	Summary string
+	// Links is the kind of link that the protocol requires between its nodes.
+	Links LinkKind
+	// Types holds a zero value of every type that the protocol uses as a Node, Message, Record
+	// or Note.Value.
 	Types []any
-	// NewMachine makes the state machine, with initial values for some keys, if the protocol
-	// replicates only its own; nil: the caller chooses.
-	NewMachine func(initial map[string]string) StateMachine
-	// New makes a node that has not yet been given Recovered. The error is a
-	// *ParameterError if a parameter is wrong, and does not name the protocol.
+	// New creates a node, whose first event will be Recovered. If a parameter is invalid, the
+	// error is a *ParameterError. The error does not name the protocol.
 	New func(Config) (Node, error)
-	// SupportsLearners says that the nodes respect Config.Members, SupportsReconfigure that clients can
-	// change the members with Reconfigure.
-	SupportsLearners, SupportsReconfigure bool
-	// Sharded says that each key is on one node only, so that no node can be spared.
-	Sharded bool
-	// Lab_SummaryFields names the fields of a node that people want to see first, each by a word and
-	// the path of a field or method, such as "epoch=CurrentEpoch" or "last zxid=History.Last()".
-	Lab_SummaryFields []string
-	// Lab_Applications is how many of the nodes, the last ones, are applications that use the others.
-	Lab_Applications int
-	// Lab_CanProgress reports, for given parameters, whether clients are served again when only
-	// the members in whole, which are a majority, are up and connected; nil: always. See
-	// Progresses.
-	Lab_CanProgress func(parameters map[string]string, members, whole []NodeID) bool
-	// Lab_CanRepair reports, for given parameters, whether the members in up, which are
-	// connected, recover for each other what their disks lost, if only those in whole
-	// have lost nothing; nil: if those are enough for progress. See Repairs.
-	Lab_CanRepair func(parameters map[string]string, members, up, whole []NodeID) bool
-	// Lab_SettleTicks returns, for given parameters, the number of ticks within which the nodes
-	// finish everything that was open, once all faults are repaired; nil leaves that to
-	// the judge.
-	Lab_SettleTicks func(parameters map[string]string) int
-	// Lab_Invariants are the properties that every run of the protocol must have.
-	Lab_Invariants []Invariant
-	// Lab_Milestones are what at least one run of a sweep must reach; otherwise the sweep has
-	// left a phase or a recovery path of the protocol untested.
-	Lab_Milestones []Milestone
-	// Lab_OtherNotes are the kinds of note that nodes make besides those in Milestones.
-	Lab_OtherNotes []NoteKind
 
-	// Lab_CheckBounds holds the defaults of `check NAME`, by the names that --set takes: a world that
-	// shows most of the protocol within about a minute.
-	Lab_CheckBounds map[string]string
-	// Lab_Mutants are its known bugs; see package mutant.
-	Lab_Mutants []Mutant
-	// Lab_Variants are the configurations that `report` compares with other protocols; nil:
-	// the one with the default parameters.
-	Lab_Variants []Variant
-	// Lab_Scenarios, if not nil, holds files NAME.yaml, which join the library of scenarios.
-	Lab_Scenarios fs.FS
-	// Timeouts names the parameters that say how long nodes wait for each other, if any do.
+	// The remaining fields are optional.
+
+	// Parameters lists the parameters that Config.Parameters may hold.
+	Parameters []Parameter
+	// NewMachine creates the state machine, with initial values for some keys, if the protocol
+	// can replicate only its own kind. If it is nil, the caller chooses the state machine.
+	NewMachine func(initial map[string]string) StateMachine
+	// SupportsLearners is true if the nodes obey Config.Members, so that some may have no vote.
+	SupportsLearners bool
+	// SupportsReconfigure is true if clients can change the voters with Reconfigure.
+	SupportsReconfigure bool
+	// Sharded is true if each key is stored on one node only, so that every node is needed.
+	Sharded bool
+	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
-	// ServerDefaults holds the defaults of parameters that differ on a real cluster.
+	// ServerDefaults holds, by name, the parameter defaults that differ on a real cluster.
 	ServerDefaults map[string]string
-	// LabOnly says why the protocol cannot run on a real cluster, "" if it can.
+	// LabOnly explains why the protocol cannot run on a real cluster. It is "" if it can.
 	LabOnly string
+	// Lab holds what only the simulator, the checkers and the reports read.
+	Lab Lab
+}
+
+// Lab describes how a protocol is tested and shown. A real server reads none of it, and every
+// field is optional.
+type Lab struct {
+	// Invariants are the properties that every run of the protocol must have.
+	Invariants []Invariant
+	// Milestones are the notes that at least one run of a sweep must emit. If one is missing,
+	// the sweep has left a phase or a recovery path of the protocol untested.
+	Milestones []Milestone
+	// OtherNotes are the kinds of note that nodes emit besides those in Milestones.
+	OtherNotes []NoteKind
+	// Mutants are known bugs that the lab must be able to find. See package mutant.
+	Mutants []Mutant
+	// Scenarios holds files called NAME.yaml, which are added to the library of scenarios.
+	Scenarios fs.FS
+	// CheckBounds holds the default bounds of `check NAME`, by the names that --set takes.
+	// They should cover most of the protocol within about a minute.
+	CheckBounds map[string]string
+	// Variants are the configurations that `report` compares with other protocols. If it is
+	// nil, the report uses the default parameters.
+	Variants []Variant
+	// SummaryFields selects the fields of a node that the stepper shows first. Each entry is a
+	// label and the path of a field or method: "epoch=CurrentEpoch", "last zxid=History.Last()".
+	SummaryFields []string
+	// Applications is the number of nodes, counted from the last, that are applications and
+	// use the other nodes as a service.
+	Applications int
+	// CanProgress reports whether clients are served when only the members in healthy, which
+	// are a majority, are up and connected. If it is nil, every majority suffices.
+	CanProgress func(parameters map[string]string, members, healthy []NodeID) bool
+	// CanRepair reports whether the connected members in up can recover the data that their
+	// disks lost, if only those in intact have lost nothing. If it is nil, they can whenever
+	// the intact members suffice for progress.
+	CanRepair func(parameters map[string]string, members, up, intact []NodeID) bool
+	// SettleTicks returns the number of ticks within which the nodes finish all pending work
+	// after the last fault has ended. If it is nil, the checker uses its default.
+	SettleTicks func(parameters map[string]string) int
 }
 
 // Variant is a configuration of a protocol that takes part in the report.
@@ -88,12 +100,12 @@ type Variant struct {
 // Notes returns the kinds of note that nodes make.
 func (p Protocol) Notes() []NoteKind {
 	var kinds []NoteKind
-	for _, m := range p.Lab_Milestones {
+	for _, m := range p.Lab.Milestones {
 		if !slices.Contains(kinds, m.Kind) {
 			kinds = append(kinds, m.Kind)
 		}
 	}
-	return append(kinds, p.Lab_OtherNotes...)
+	return append(kinds, p.Lab.OtherNotes...)
 }
 
 // HasLeader reports whether the protocol has a leader, and notes it.
@@ -111,7 +123,7 @@ func (p Protocol) GuaranteesProgress(parameters map[string]string, members, node
 	case len(whole) <= len(members)/2:
 		return false
 	}
-	return p.Lab_CanProgress == nil || p.Lab_CanProgress(parameters, members, whole)
+	return p.Lab.CanProgress == nil || p.Lab.CanProgress(parameters, members, whole)
 }
 
 // among returns the members that are among some nodes.
@@ -123,10 +135,10 @@ func among(members, nodes []NodeID) []NodeID {
 // members which are up and connected recover completely (Repairable), if only some of
 // them are whole now.
 func (p Protocol) GuaranteesRepair(parameters map[string]string, members, nodes, whole []NodeID) bool {
-	if p.Lab_CanRepair == nil {
+	if p.Lab.CanRepair == nil {
 		return p.GuaranteesProgress(parameters, members, whole)
 	}
-	return p.Lab_CanRepair(parameters, members, among(members, nodes), among(members, whole))
+	return p.Lab.CanRepair(parameters, members, among(members, nodes), among(members, whole))
 }
 
 // Milestone matches the notes of a kind with a text; "" matches any.

@@ -43,10 +43,10 @@ func contenders(lab *scenarios.Lab) []Contender {
 		if p.Sharded {
 			data = "one node holds a key, without a copy; each node holds about a fifth"
 		}
-		if p.Lab_Variants == nil && p.NewMachine == nil && p.LabOnly == "" { // it stores keys, as the contest needs
-			p.Lab_Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
+		if p.Lab.Variants == nil && p.NewMachine == nil && p.LabOnly == "" { // it stores keys, as the contest needs
+			p.Lab.Variants = []protocols.Variant{{ID: p.Name, Title: p.Name, Description: p.Summary}}
 		}
-		for _, c := range p.Lab_Variants {
+		for _, c := range p.Lab.Variants {
 			all = append(all, Contender{
 				ID: c.ID, Title: c.Title, Protocol: p.Name, Parameters: c.Parameters, About: c.Description,
 				Struck: struck, Target: target, Data: cmp.Or(c.Placement, data),

@@ -122,7 +122,7 @@ func TestContestHasTheShapeOfTheory(t *testing.T) {
 	r := wholeContest(t).report
 	contenders := 0
 	for _, protocol := range catalog.All() {
-		contenders += len(protocol.Lab_Variants)
+		contenders += len(protocol.Lab.Variants)
 	}
 	if len(r.Rows) != contenders || len(r.Bugs) != 0 {
 		t.Fatalf("%d rows for %d contenders, bugs %v", len(r.Rows), contenders, r.Bugs)

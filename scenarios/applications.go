@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/sim"
 )
@@ -71,14 +72,14 @@ func (u *usage) Observe(w *sim.World, step *sim.Step) {
 func (u *usage) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	_, again := step.Event.(protocols.Recovered) // a bank repeats the last line of its journal
 	switch posting, _ := note.Value.(recipes.Posting); {
-	case note.Kind == noteWatcher.LockAcquired || note.Kind == noteWatcher.LockReleased:
-		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == noteWatcher.LockAcquired)
-	case note.Kind == noteWatcher.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
+	case note.Kind == notes.LockAcquired || note.Kind == notes.LockReleased:
+		u.lock.hold(step.Time, step.Node, recipes.Do{}, note.Kind == notes.LockAcquired)
+	case note.Kind == notes.ConfigLearned && w.Setup().Protocol.HasInvariant("versions-all"):
 		if known := u.known[step.Node]; known > 0 && note.Slot > known {
 			u.missed += note.Slot - known - 1
 		}
 		u.known[step.Node] = note.Slot
-	case note.Kind == noteWatcher.Decided && posting.State == recipes.Booked && !again:
+	case note.Kind == notes.Decided && posting.State == recipes.Booked && !again:
 		u.booked[posting.Transfer] = cmp.Or(u.booked[posting.Transfer], step.Time)
 		u.apart = max(u.apart, step.Time-u.booked[posting.Transfer])
 	}

@@ -46,7 +46,7 @@ func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap
 	protocol := setup.Protocol
 	protocol.Links = run.Links.Kind
 	if len(run.Applications) > 0 {
-		protocol.Lab_CheckBounds = nil // those bounds suit the service alone, and are far too wide with applications
+		protocol.Lab.CheckBounds = nil // those bounds suit the service alone, and are far too wide with applications
 	}
 	course := newCourse(run, protocol)
 	from := course.start()
@@ -65,7 +65,7 @@ func (l *Lab) around(scenario *spec.Scenario, run *spec.Run, mutant string, wrap
 	}
 	return &explore.Entry{
 		Name: scenario.Name, Summary: cmp.Or(run.Title, scenario.Title),
-		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(endings(run))}, protocol.Lab_CheckBounds, sees, course.faults(from), run.Check),
+		Parameters: withDefaults(parameters, worldLimits, map[string]string{"idle": "1", "endings": strconv.Itoa(endings(run))}, protocol.Lab.CheckBounds, sees, course.faults(from), run.Check),
 		New: func(values explore.Values) (explore.Model, error) {
 			if values["scenario"] != scenario.Canonical || values["run"] != run.Name {
 				return nil, errors.New("to check another scenario or run, name it instead of using --set")

@@ -13,8 +13,10 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // What needs time or the end of a run is judged by `check` on endings (world.Ending). An
@@ -30,8 +32,8 @@ func (l *Lab) ended(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
 	described := append(invariant.All(protocol), Properties()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
-		at := protocols.Named(protocol.Lab_Invariants, name)
-		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.AtEnd(protocol.Lab_Invariants[at])) {
+		at := protocols.Named(protocol.Lab.Invariants, name)
+		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.AtEnd(protocol.Lab.Invariants[at])) {
 			d := described[slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })]
 			properties = append(properties, explore.Property{Name: name, Sentence: d.Sentence})
 		}
@@ -136,10 +138,10 @@ func (l *Lab) playOn(ctx context.Context, run *spec.Run, options Options, lead n
 		if v.Property != AvailableAs && v.Subject != "" && v.Expected == string(verdict.Violated) && !v.AsExpected {
 			v.Status = verdict.Holds // there is always some wait, but not one as long as the scenario shows
 		}
-		v.Property, v.Detail = figureName(v.Property, v.Subject), cmp.Or(v.Detail, v.Measured)
+		v.Property, v.Detail = figureName(v.Property, v.Subject), i18n.Plain(cmp.Or(render.English(v.Detail), render.English(v.Measured)))
 	}
 	if n, idle := x.lost(); n > 0 {
-		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Violated, Detail: fmt.Sprintf("acknowledged writes that are gone at the end: %d", n)})
+		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Violated, Detail: i18n.Plain(fmt.Sprintf("acknowledged writes that are gone at the end: %d", n))})
 	} else if idle == "" {
 		verdicts = append(verdicts, verdict.Verdict{Property: Lost, Status: verdict.Holds, Exercised: 1})
 	}

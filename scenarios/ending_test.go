@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // TestEndings: what needs time or the end of a run is judged by exploration too, and a
@@ -74,7 +75,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		name := scenario.Name + " " + run.Name + ", " + test.property
 		at := explore.PropertyNamed(model, test.property)
 		if at < 0 {
-			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(judged[0].Detail, "endings=0") {
+			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(render.English(judged[0].Detail), "endings=0") {
 				t.Errorf("%s is not judged: %+v", name, judged)
 			}
 			continue

@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
@@ -92,7 +93,7 @@ func (l *Lab) JudgeExplored(run *spec.Run, findings []explore.Finding) []verdict
 		if expected != spec.Any && !slices.ContainsFunc(verdicts, found) {
 			verdicts = append(verdicts, verdict.Verdict{
 				Run: run.Name, Property: property, Status: verdict.Unknown, Expected: string(expected),
-				Detail: cmp.Or(l.unjudged(run, property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it",
+				Detail: i18n.Plain(cmp.Or(l.unjudged(run, property), "nothing that is explored here could violate it") + "; `quorumlab sweep` judges it"),
 			})
 		}
 	}
@@ -172,8 +173,8 @@ func (l *Lab) unjudged(run *spec.Run, property string) string {
 		return "it needs time or the end of a run, and no run is played on with endings=0, eventually or changes"
 	}
 	protocol, _ := l.vocabulary.Protocol(run)
-	if at := protocols.Named(protocol.Lab_Invariants, property); at >= 0 {
-		why, _ := invariant.Missing(protocol.Lab_Invariants[at], nodes.Lacks())
+	if at := protocols.Named(protocol.Lab.Invariants, property); at >= 0 {
+		why, _ := invariant.Missing(protocol.Lab.Invariants[at], nodes.Lacks())
 		return why
 	}
 	return ""

@@ -12,8 +12,10 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // figures compares availability, waiting times and what must happen with what
@@ -41,12 +43,12 @@ func (j *judgement) figures() {
 		if !c.Count.Met(0) { // else its not happening is what is wanted
 			j.result.Reached[names[i]] = n
 		}
-		v := verdict.Verdict{Status: verdict.Unknown, Detail: names[i] + ": " + idle}
+		v := verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain(names[i] + ": " + idle)}
 		if idle == "" || !c.Count.Met(0) {
 			v = happened(c, n, names[i], conditionInWords(c, j.x.run))
 		}
 		if j.x.run.Episodic && demandsWork(c) && !v.AsExpected { // The drawn faults may be the cause.
-			v = verdict.Verdict{Status: verdict.Unknown, Detail: fmt.Sprintf("too little work was done: %s: %s, but %s was expected", names[i], times(n), boundInWords(c.Count, ""))}
+			v = verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain(fmt.Sprintf("too little work was done: %s: %s, but %s was expected", names[i], times(n), boundInWords(c.Count, "")))}
 		}
 		j.figure(Happens, names[i], v)
 	}
@@ -68,7 +70,7 @@ func idle(run *spec.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdi
 	}
 	return []verdict.Verdict{{
 		Run: run.Name, Property: Happens, Subject: idleSubject, Status: verdict.Unknown, Expected: string(verdict.Holds),
-		Detail: "no client request put anything to the test, and the scenario expects nothing else",
+		Detail: i18n.Plain("no client request put anything to the test, and the scenario expects nothing else"),
 	}}
 }
 
@@ -80,7 +82,7 @@ func ofApplication(v verdict.Verdict) bool {
 // figure adds the verdict on a figure, which only a run that went on to its end has.
 func (j *judgement) figure(property, subject string, v verdict.Verdict) {
 	if j.result.Failure != nil {
-		v = verdict.Verdict{Status: verdict.Unknown, Detail: "a failure ended the run early"}
+		v = verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain("a failure ended the run early")}
 	}
 	v.Run, v.Property, v.Subject, v.Expected = j.x.run.Name, property, subject, cmp.Or(v.Expected, string(verdict.Holds))
 	j.result.Verdicts = append(j.result.Verdicts, v)
@@ -91,7 +93,7 @@ func (j *judgement) figure(property, subject string, v verdict.Verdict) {
 func measured(bound spec.Bound, unit string, figure, best int64, fact string) verdict.Verdict {
 	v := verdict.Verdict{
 		Status: verdict.Holds, Expected: wants(bound, best), AsExpected: bound.Met(figure),
-		Measured: fact + within(bound, unit, figure), Bound: boundInWords(bound, unit), Exercised: 1,
+		Measured: i18n.Plain(fact + within(bound, unit, figure)), Bound: i18n.Plain(boundInWords(bound, unit)), Exercised: 1,
 	}
 	if figure != best && !(v.AsExpected && bound.Met(best)) {
 		v.Status = verdict.Violated
@@ -119,17 +121,17 @@ func wants(bound spec.Bound, best int64) string {
 // that is as expected.
 func happened(c spec.Condition, n int64, phrase, condition string) verdict.Verdict {
 	v := verdict.Verdict{
-		Status: verdict.Holds, AsExpected: c.Count.Met(n), Measured: phrase + ": " + times(n) + within(c.Count, "", n),
-		Bound: boundInWords(c.Count, ""), Exercised: 1,
+		Status: verdict.Holds, AsExpected: c.Count.Met(n), Measured: i18n.Plain(phrase + ": " + times(n) + within(c.Count, "", n)),
+		Bound: i18n.Plain(boundInWords(c.Count, "")), Exercised: 1,
 	}
 	if !v.AsExpected {
 		v.Status = verdict.Violated
 	}
 	switch never := c.Phrase != "" && c.Count.Met(0); {
 	case never && v.AsExpected:
-		v.Measured = phrase
+		v.Measured = i18n.Plain(phrase)
 	case never:
-		v.Measured = fmt.Sprintf("not so: %s (%s: %s)", phrase, condition, times(n))
+		v.Measured = i18n.Plain(fmt.Sprintf("not so: %s (%s: %s)", phrase, condition, times(n)))
 	}
 	return v
 }
@@ -159,13 +161,13 @@ func (j *judgement) available(e spec.AvailabilityExpectation) verdict.Verdict {
 	if share.Of == 0 {
 		return verdict.Verdict{
 			Status: verdict.Unknown, Expected: wants(e.Bound, spec.Whole),
-			Detail: fmt.Sprintf("no %s at %s shows how it was served%s", cmp.Or(e.Kind, "operation"), e.Side, j.result.meanwhile(e.Side)),
+			Detail: i18n.Plain(fmt.Sprintf("no %s at %s shows how it was served%s", cmp.Or(e.Kind, "operation"), e.Side, j.result.meanwhile(e.Side))),
 		}
 	}
 	millionths := int64(share.Answered) * spec.Whole / int64(share.Of)
 	v := measured(e.Bound, "%", millionths, spec.Whole, j.result.Answered(e.Side, e.Kind, share))
 	if v.Status == verdict.Violated {
-		v.Measured += map[bool]string{true: ": given up", false: ": partly given up"}[share.Answered == 0]
+		v.Measured = i18n.Plain(render.English(v.Measured) + map[bool]string{true: ": given up", false: ": partly given up"}[share.Answered == 0])
 	}
 	return v
 }
@@ -186,7 +188,7 @@ func (j *judgement) waits(e spec.WaitExpectation) verdict.Verdict {
 		waited, found = "notes "+string(e.Until)+" after "+string(e.Since), "made"
 	}
 	if len(all) == 0 {
-		return verdict.Verdict{Status: verdict.Unknown, Expected: wants(e.Bound, 0), Detail: "none of the " + waited + " was " + found}
+		return verdict.Verdict{Status: verdict.Unknown, Expected: wants(e.Bound, 0), Detail: i18n.Plain("none of the " + waited + " was " + found)}
 	}
 	slices.Sort(all)
 	counted := (int64(len(all))*cmp.Or(e.Of, spec.Whole) + spec.Whole - 1) / spec.Whole

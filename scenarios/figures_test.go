@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 func TestAvailability(t *testing.T) {
@@ -109,8 +110,8 @@ func TestWaits(t *testing.T) {
 		"side B":         "✗ the longest wait of operations at B was 30ms, but expected was > 30ms",
 		"side B, writes": "? waits: unknown, but it should hold — none of the writes at B was answered",
 	} {
-		if v := judgedAs(t, j.result, WaitsAs, subject); v.Line() != want {
-			t.Errorf("%s: %s, want %s", subject, v.Line(), want)
+		if v := judgedAs(t, j.result, WaitsAs, subject); render.English(v.Line()) != want {
+			t.Errorf("%s: %s, want %s", subject, render.English(v.Line()), want)
 		}
 	}
 	// A read waits from when it is due, even if its client is still busy with a write.
@@ -229,8 +230,8 @@ func TestFiguresInWords(t *testing.T) {
 	} {
 		expected := strings.Trim(c.expected, "'")
 		j := made(t, fmt.Sprintf(`expect: {all: {availability: {A: %q}}}`, expected), c.faults, ops(c.answered, c.all))
-		if v := judgedAs(t, j.result, AvailableAs, "side A"); v.Line() != c.want {
-			t.Errorf("%s\nwant %s", v.Line(), c.want)
+		if v := judgedAs(t, j.result, AvailableAs, "side A"); render.English(v.Line()) != c.want {
+			t.Errorf("%s\nwant %s", render.English(v.Line()), c.want)
 		}
 	}
 }
@@ -248,7 +249,7 @@ func TestHappeningsInWords(t *testing.T) {
 		"{operation: read, count: \"<= 1\", phrase: A reads little}": "✓ A reads little, as expected",
 	} {
 		j := made(t, "expect: {all: {happens: ["+condition+"]}}", nil, history)
-		if got := j.result.Verdicts[0].Line(); got != want {
+		if got := render.English(j.result.Verdicts[0].Line()); got != want {
 			t.Errorf("%s: %s\nwant %s", condition, got, want)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // Side is what was answered to the clients of one side.
@@ -93,7 +94,7 @@ func (r *Result) GivenUp(sides int) []string {
 		if v.Status == verdict.Violated && v.Subject == "" {
 			broken = append(broken, v.Property)
 		}
-		if fact, _, _ := strings.Cut(v.Measured, " (within "); v.Status == verdict.Violated && v.Property == WaitsAs {
+		if fact, _, _ := strings.Cut(render.English(v.Measured), " (within "); v.Status == verdict.Violated && v.Property == WaitsAs {
 			given = append(given, "time: "+fact)
 		}
 	}

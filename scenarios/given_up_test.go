@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 )
@@ -61,7 +62,7 @@ func TestGivenUp(t *testing.T) {
 			Availability: []scenarios.Availability{figure("N1", spec.Read, 96, 100)},
 		}, []string{"nothing"}},
 		{"a long wait", scenarios.Result{
-			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Status: verdict.Violated, Measured: "it took 5m (within 5m ± 1s)"}},
+			Verdicts: []verdict.Verdict{{Property: scenarios.WaitsAs, Subject: "every side", Status: verdict.Violated, Measured: i18n.Plain("it took 5m (within 5m ± 1s)")}},
 		}, []string{"time: it took 5m"}},
 	} {
 		c.result.Run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}

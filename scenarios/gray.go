@@ -41,7 +41,7 @@ func (s *swarm) passingGrayFailure(at, lasts time.Duration) {
 // Half of the time it includes the leader, where it does most harm.
 func (s *swarm) lastingGrayFailure(order []protocols.NodeID, until time.Duration) bool {
 	w := &s.run.Swarm
-	minority := (len(s.run.Cluster.Voters()) - s.protocol.Lab_Applications - 1) / 2
+	minority := (len(s.run.Cluster.Voters()) - s.protocol.Lab.Applications - 1) / 2
 	if s.run.Cluster.Members != nil {
 		minority = (len(s.run.Cluster.Members) - 1) / 2
 	}
@@ -70,7 +70,7 @@ func (s *swarm) grayFailure(node spec.Target, at, lasts time.Duration) {
 	const outgoing, incoming = 1, 2
 	directions := 1 + s.grayBelow(outgoing|incoming)
 	change := spec.LinksChange{Change: spec.ConditionsChange{MTU: new(uint64(swarmMTU))}, For: lasts}
-	for id := range protocols.NodeID(s.nodes - s.protocol.Lab_Applications) {
+	for id := range protocols.NodeID(s.nodes - s.protocol.Lab.Applications) {
 		peer := spec.Target{Node: id + 1}
 		if peer != node && directions&outgoing != 0 {
 			change.Pairs = append(change.Pairs, spec.TargetPair{From: node, To: peer})

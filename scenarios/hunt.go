@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // Hunt is the search for mutants: each in its scenario, within its budget.
@@ -110,7 +111,7 @@ func (l *Lab) twins(ctx context.Context, report *HuntReport, name string, sweep 
 	}
 	for i := range report.Mutants {
 		if c, f := &report.Mutants[i], &swept.Failed[0]; c.Scenario == name && f.Seed <= c.Seed {
-			c.Twin = fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Line())
+			c.Twin = fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, render.English(f.Line()))
 		}
 	}
 	return ctx.Err()
@@ -147,7 +148,7 @@ func (l *Lab) hunt(ctx context.Context, m protocols.Mutant, tell func(format str
 	if err != nil {
 		return catch, err
 	}
-	catch.Found, catch.By, catch.Witness = true, failure.Property, shrunk.Failure.Detail
+	catch.Found, catch.By, catch.Witness = true, failure.Property, render.English(shrunk.Failure.Detail)
 	catch.Run, catch.Mode, catch.Seed = failure.Run, failure.Mode, failure.Seed
 	catch.Faults, catch.Operations, catch.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
 	return catch, nil

@@ -7,6 +7,8 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -61,19 +63,19 @@ func newDoubts() *doubts {
 func (d *doubts) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	b := branch{step.Node, note.Slot}
 	switch note.Kind {
-	case noteWatcher.Voted:
-		if _, known := d.begun[b]; !known && note.Text == noteWatcher.VoteYes {
+	case notes.Voted:
+		if _, known := d.begun[b]; !known && note.Text == notes.VoteYes {
 			d.begun[b] = doubt{step.Time, locked(w, b)}
 			d.branches++
 		}
-	case noteWatcher.Decided:
+	case notes.Decided:
 		// A coordinator that takes part too is in doubt until it has
 		// carried out what it decided.
 		if begun, known := d.begun[b]; known && locked(w, b) == 0 {
 			d.end(begun, step.Time)
 			delete(d.begun, b)
 		}
-	case noteWatcher.Blocked:
+	case notes.Blocked:
 		if by, ok := note.Value.(protocols.ClientRequest); ok {
 			client, request := by.Origin()
 			d.delayed[bystander{client, request}] = true
@@ -122,7 +124,7 @@ func (d *doubts) measured(run string, now time.Duration) *InDoubt {
 func (j *judgement) inDoubt(figure string, bound spec.Bound) verdict.Verdict {
 	longest, locks := j.x.doubts.total(j.x.sim.World.Now)
 	if j.x.doubts.branches == 0 {
-		return verdict.Verdict{Status: verdict.Unknown, Detail: "nothing was ever in doubt"}
+		return verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain("nothing was ever in doubt")}
 	}
 	switch figure {
 	case "longest":

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -30,9 +31,9 @@ func TestInDoubt(t *testing.T) {
 		w.Nodes[node-1].Node.(*safe).held = held
 		d.Heard(w, &sim.Step{Node: node, Time: at * time.Second}, &note)
 	}
-	voted := protocols.Note{Kind: noteWatcher.Voted, Text: noteWatcher.VoteYes, Slot: 7}
-	decided := protocols.Note{Kind: noteWatcher.Decided, Text: noteWatcher.Commit, Slot: 7}
-	met := protocols.Note{Kind: noteWatcher.Blocked, Slot: 7, Value: noteWatcher.BlockedRequest{Client: 1, Request: 2}}
+	voted := protocols.Note{Kind: notes.Voted, Text: notes.VoteYes, Slot: 7}
+	decided := protocols.Note{Kind: notes.Decided, Text: notes.Commit, Slot: 7}
+	met := protocols.Note{Kind: notes.Blocked, Slot: 7, Value: notes.BlockedRequest{Client: 1, Request: 2}}
 	if d.measured("main", 0) != nil {
 		t.Error("nothing was in doubt")
 	}
@@ -40,7 +41,7 @@ func TestInDoubt(t *testing.T) {
 	shows(1, 2, 1, voted)
 	shows(2, 1, 2, voted)   // it repeats itself
 	shows(3, 1, 2, decided) // as coordinator
-	shows(4, 3, 2, protocols.Note{Kind: noteWatcher.Voted, Text: noteWatcher.VoteNo, Slot: 7})
+	shows(4, 3, 2, protocols.Note{Kind: notes.Voted, Text: notes.VoteNo, Slot: 7})
 	shows(4, 2, 1, met)
 	shows(4, 2, 1, met)
 	shows(5, 1, 0, decided)

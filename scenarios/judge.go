@@ -11,8 +11,10 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/history/workloads"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // The properties that are judged beside a protocol's invariants.
@@ -123,7 +125,7 @@ func (j *judgement) add(v verdict.Verdict) {
 	if e, asked := j.x.run.Expect.Properties[v.Property]; asked {
 		expected = e
 		if v.Status == verdict.Holds && v.IsVacuous() && expected != spec.Any {
-			v.Status, v.Detail = verdict.Unknown, cmp.Or(v.Detail, "nothing in the run could have violated it")
+			v.Status, v.Detail = verdict.Unknown, i18n.Plain(cmp.Or(render.English(v.Detail), "nothing in the run could have violated it"))
 		}
 	}
 	v.Run = j.x.run.Name
@@ -137,16 +139,17 @@ func (j *judgement) unjudged() {
 	for _, property := range slices.Sorted(maps.Keys(j.x.run.Expect.Properties)) {
 		about := func(v verdict.Verdict) bool { return v.Property == property }
 		if j.x.run.Expect.Properties[property] != spec.Any && !slices.ContainsFunc(j.result.Verdicts, about) {
-			j.add(verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: "nothing in the run tests it"})
+			j.add(verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: i18n.Plain("nothing in the run tests it")})
 		}
 	}
 }
 
 // whole judges what only a run that went on to its end can show.
 func (j *judgement) whole(property string, judge func() (verdict.Status, string)) {
-	v := verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: "a failure ended the run early"}
+	v := verdict.Verdict{Property: property, Status: verdict.Unknown, Detail: i18n.Plain("a failure ended the run early")}
 	if j.result.Failure == nil {
-		v.Status, v.Detail = judge()
+		status, detail := judge()
+		v.Status, v.Detail = status, i18n.Plain(detail)
 	}
 	if v.Status != verdict.Unknown {
 		v.Exercised = 1
@@ -158,7 +161,7 @@ func (j *judgement) failure() {
 	failure, failed := errors.AsType[*sim.Failure](j.result.Failure)
 	switch {
 	case failed:
-		j.add(verdict.Verdict{Property: NoFailure, Status: verdict.Violated, Detail: failure.Error(), Step: failure.Step, Exercised: j.result.Steps})
+		j.add(verdict.Verdict{Property: NoFailure, Status: verdict.Violated, Detail: i18n.Plain(failure.Error()), Step: failure.Step, Exercised: j.result.Steps})
 	case j.asked(NoFailure):
 		j.add(verdict.Verdict{Property: NoFailure, Status: verdict.Holds, Exercised: j.result.Steps})
 	}
@@ -173,7 +176,7 @@ func (j *judgement) history(ctx context.Context, model string) {
 	} else if j.linearizable && model != Eventual && found.Verdict == verdict.Unknown { // what is weaker follows
 		found = history.Result{Verdict: verdict.Holds, Statements: j.seen.observed()}
 	}
-	v := verdict.Verdict{Property: model, Status: found.Verdict, Detail: found.Explanation, Exercised: uint64(found.Statements)}
+	v := verdict.Verdict{Property: model, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements)}
 	if v.Operation = found.Offender; v.Operation != 0 {
 		v.Step = j.over(v.Operation)
 	} else {

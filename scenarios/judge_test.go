@@ -2,6 +2,7 @@ package scenarios
 
 import (
 	"context"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // TestPhases: what lasted when, of faults that overlap.
@@ -186,7 +188,7 @@ func TestSequential(t *testing.T) {
 	for rest, want := range map[string]verdict.Status{"": verdict.Holds, ", timeline: [{at: 5050ms, crash: n1}]": verdict.Violated} {
 		result := judged(t, head("primarybackup", 3)+text+rest+"}", Options{Seed: 1})
 		v := judgedAs(t, result, Sequential, "")
-		if v.Status != want || (want == verdict.Violated) != strings.Contains(v.Detail, `C at n1: read x → new, then read x → old`) {
+		if v.Status != want || (want == verdict.Violated) != strings.Contains(render.English(v.Detail), `C at n1: read x → new, then read x → old`) {
 			t.Errorf("%q: %+v", rest, v)
 		}
 		if v := judgedAs(t, result, Linearizable, ""); v.Status != verdict.Violated {
@@ -240,7 +242,7 @@ func TestTermination(t *testing.T) {
 	for _, test := range tests {
 		result := judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1})
 		v := judgedAs(t, result, Termination, "")
-		if v.Status != test.want || !strings.Contains(v.Detail, test.witness) || v.AsExpected != (test.want == verdict.Holds) {
+		if v.Status != test.want || !strings.Contains(render.English(v.Detail), test.witness) || v.AsExpected != (test.want == verdict.Holds) {
 			t.Errorf("%s: %+v, want %s", test.rest, v, test.want)
 		}
 	}
@@ -276,7 +278,7 @@ func TestFailureOfANode(t *testing.T) {
 	result := &report.Runs[0]
 	v := report.Verdicts[0]
 	failure, ok := result.Failure.(*sim.Failure)
-	if !ok || v.Property != NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(v.Detail, "boom") {
+	if !ok || v.Property != NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(render.English(v.Detail), "boom") {
 		t.Fatalf("%+v, failure %v", v, result.Failure)
 	}
 	if report.Held() || result.Steps != failure.Step-1 || result.Virtual >= s.run.Until {
@@ -298,7 +300,7 @@ func TestFailureOfANode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.Hash != report.Hash || !slices.Equal(again.Verdicts, report.Verdicts) {
+	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
 		t.Errorf("the replay gave %+v", again)
 	}
 	found, err := s.lab.FailureOf(context.Background(), strings.NewReader(file.String()))
@@ -392,7 +394,7 @@ func TestJudgements(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			v := judgedAs(t, judged(t, head(test.protocol, 3)+test.rest+"}", Options{Seed: 1}), test.property, test.subject)
-			if v.Status != test.want || !strings.Contains(v.Detail, test.witness) {
+			if v.Status != test.want || !strings.Contains(render.English(v.Detail), test.witness) {
 				t.Errorf("%+v, want %s", v, test.want)
 			}
 		})

@@ -196,7 +196,7 @@ func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (
 	if x.programs, err = l.host(run, setup, options); err != nil {
 		return nil, err
 	}
-	invariants := setup.Protocol.Lab_Invariants
+	invariants := setup.Protocol.Lab.Invariants
 	if options.Stage != nil {
 		invariants = nil // another stage has them judged: see Conclusion
 	}

@@ -19,6 +19,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 var update = flag.Bool("update", false, "rewrite golden files")
@@ -76,7 +77,7 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 	}
 	report := sweep(t, lab, scenarios.Sweep{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
 	for _, f := range report.Failed {
-		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, f.Detail)
+		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
 	if report.Unknown > 0 {
 		t.Errorf("%d verdicts are unknown", report.Unknown)

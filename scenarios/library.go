@@ -57,7 +57,7 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 	own, _ := fs.Sub(library, "library") // the name is valid
 	shelves := []fs.FS{own}
 	for i := range known {
-		if its := known[i].Lab_Scenarios; its != nil {
+		if its := known[i].Lab.Scenarios; its != nil {
 			shelves = append(shelves, its)
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 )
@@ -114,7 +115,7 @@ func (j *judgement) isolation(ctx context.Context, transactions history.History,
 	}
 	result, err := history.Check(ctx, transactions, model, j.x.search)
 	if err != nil && j.x.run.Program != nil { // the language does not look into requests
-		j.add(verdict.Verdict{Property: Strictest(), Status: verdict.Unknown, Detail: err.Error()})
+		j.add(verdict.Verdict{Property: Strictest(), Status: verdict.Unknown, Detail: i18n.Plain(err.Error())})
 		return
 	}
 	valid(err)
@@ -122,7 +123,7 @@ func (j *judgement) isolation(ctx context.Context, transactions history.History,
 		if !slices.Contains(isolationLevels(j.x.run), level.Level) {
 			continue
 		}
-		v := verdict.Verdict{Property: level.Level, Status: level.Verdict, Detail: level.Explanation, Exercised: uint64(result.Statements)}
+		v := verdict.Verdict{Property: level.Level, Status: level.Verdict, Detail: i18n.Plain(level.Explanation), Exercised: uint64(result.Statements)}
 		j.add(j.evident(v, level.Witness))
 	}
 }

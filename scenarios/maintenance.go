@@ -185,7 +185,7 @@ func (s *swarm) edit(node spec.Target, at, lasts time.Duration) {
 	if !s.take(node.Node, at, lasts) {
 		return
 	}
-	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab_Applications == 0
+	tick, tunes := s.run.Cluster.Tick, s.protocol.Lab.Applications == 0
 	edit := spec.Edit{Node: node, Newer: s.below(2) == 0}
 	if s.allows(spec.FaultPartition) && s.below(3) == 0 {
 		edit.Peers = known(s.shuffled()[:1+s.below(s.nodes)])

@@ -79,15 +79,20 @@ func councils(t testing.TB) *Lab {
 		t.Fatal(err)
 	}
 	protocol := protocols.Protocol{
-		Name: "council", Links: protocols.Datagram, SupportsLearners: true, SupportsReconfigure: true,
-		Lab_OtherNotes: []protocols.NoteKind{protocols.Leading, protocols.MembershipChanged},
-		Parameters:     []protocols.Parameter{{Name: "stubborn", Default: "no"}},
-		Types:          append(kv.Types(), (*council)(nil), decree{}),
+		Name:                "council",
+		Links:               protocols.Datagram,
+		SupportsLearners:    true,
+		SupportsReconfigure: true,
+		Parameters:          []protocols.Parameter{{Name: "stubborn", Default: "no"}},
+		Types:               append(kv.Types(), (*council)(nil), decree{}),
 		New: func(c protocols.Config) (protocols.Node, error) {
 			return &council{
 				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *kv.NewKV(),
 				Stubborn: c.Parameters["stubborn"] == "yes",
 			}, nil
+		},
+		Lab: protocols.Lab{
+			OtherNotes: []protocols.NoteKind{protocols.Leading, protocols.MembershipChanged},
 		},
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)

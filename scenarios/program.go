@@ -12,6 +12,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -145,7 +146,7 @@ func (j *judgement) workload(ctx context.Context) {
 	w := workloads.Named(p.Workload)
 	found, transactions := w.Judge(workloads.Seen{History: j.result.History, Quiet: time.Duration(j.result.Quiet()), Settle: p.Settle})
 	j.add(verdict.Verdict{
-		Property: Workload, Status: found.Verdict, Detail: found.Explanation, Exercised: uint64(found.Statements),
+		Property: Workload, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements),
 		Operation: found.Offender, Step: j.over(found.Offender),
 	})
 	if w.Model != nil {

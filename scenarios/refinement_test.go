@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/refine"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 func refined(t *testing.T, report *Report) verdict.Status {
@@ -72,8 +73,8 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(shrunk.Failure.Detail, "sends NEWLEADER(") {
-		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, shrunk.Failure.Detail)
+	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(render.English(shrunk.Failure.Detail), "sends NEWLEADER(") {
+		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, render.English(shrunk.Failure.Detail))
 	}
 	var file bytes.Buffer
 	options := Options{Seed: 1, Mutant: "zab-ring-with-hole", Refine: true, Trace: &file}

@@ -1,9 +1,7 @@
 package scenarios
 
 import (
-	"regexp"
 	"slices"
-	"strconv"
 	"time"
 
 	"quorumlab/checker/history"
@@ -103,19 +101,10 @@ type Result struct {
 	Failure error
 }
 
-var stepCited = regexp.MustCompile(`\bstep (\d+)`)
-
 // Cited returns the numbers of the steps to which the run's violations refer.
 func (r *Result) Cited() (steps []uint64) {
 	for _, v := range r.Verdicts {
-		if v.Status != verdict.Violated {
-			continue
-		}
-		for _, match := range stepCited.FindAllStringSubmatch(v.Describe(), -1) {
-			if step, _ := strconv.ParseUint(match[1], 10, 64); step > 0 {
-				steps = append(steps, step)
-			}
-		}
+		steps = append(steps, v.Steps()...)
 	}
 	return steps
 }

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // TestRows checks that every row of the source is shown by a run that some verdict is expected of, in the order
@@ -92,7 +93,7 @@ func missedAround(t *testing.T, lab *Lab, entry *explore.Entry, run *spec.Run, p
 	judged := lab.JudgeExplored(run, r.Findings)
 	for _, property := range properties {
 		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
-		why := judged[at].Detail
+		why := render.English(judged[at].Detail)
 		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Vacuous {
 			why = model.(*nodes.Model).Waits(property)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
 	"quorumlab/sim"
@@ -94,9 +95,9 @@ func (c *expiryChecker) verdict() verdict.Verdict {
 	v := verdict.Verdict{Property: SessionExpiry, Status: verdict.Holds, Exercised: c.expired}
 	switch {
 	case c.violation != "":
-		v.Status, v.Detail, v.Step, v.Exercised = verdict.Violated, c.violation, c.step, c.expired+1
+		v.Status, v.Detail, v.Step, v.Exercised = verdict.Violated, i18n.Plain(c.violation), c.step, c.expired+1
 	case c.expired == 0:
-		v.Status, v.Detail = verdict.Unknown, "no session of a crashed client was due to expire while the servers were healthy"
+		v.Status, v.Detail = verdict.Unknown, i18n.Plain("no session of a crashed client was due to expire while the servers were healthy")
 	}
 	return v
 }

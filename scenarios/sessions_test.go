@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/kv"
+	"quorumlab/sim/render"
 )
 
 // TestConvergenceOfParts: each node keeps a part of the keys; those that keep one
@@ -20,7 +21,7 @@ func TestConvergenceOfParts(t *testing.T) {
 		"{w: 1, r: 1, n: 2, sync_every: 0}":                      verdict.Holds, // by way of hints
 	} {
 		result := judged(t, head("quorumstore", 4)+text+"parameters: "+parameters+"}", Options{Seed: 1})
-		if v := judgedAs(t, result, Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(v.Detail, "of key k") {
+		if v := judgedAs(t, result, Convergence, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), "of key k") {
 			t.Errorf("%s: %+v, want %s", parameters, v, want)
 		}
 	}
@@ -55,7 +56,7 @@ func TestSessionGuarantees(t *testing.T) {
 		expect: {all: {linearizable: violated, read-your-writes: violated, monotonic-reads: violated}}}`
 	result = judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
 	for _, property := range []string{"read-your-writes", "monotonic-reads"} {
-		if v := judgedAs(t, result, property, ""); v.Status != verdict.Violated || !strings.Contains(v.Detail, `c at n2 read "old" of x`) {
+		if v := judgedAs(t, result, property, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) {
 			t.Errorf("%+v", v)
 		}
 	}
@@ -94,7 +95,7 @@ func TestCausalAndEventual(t *testing.T) {
 		timeline: [{at: 500ms, partition: {one-way: {from: n1, to: n2}}}, {at: 3s, crash: n1}, {at: 3500ms, heal: all}],
 		expect: {all: {linearizable: violated, causal: violated}}}`
 	result := judged(t, head("quorumstore", 2)+apart, Options{Seed: 1})
-	if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Violated || !strings.Contains(v.Detail, `c at n2 read "old" of x`) || v.Step == 0 {
+	if v := judgedAs(t, result, Causal, ""); v.Status != verdict.Violated || !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) || v.Step == 0 {
 		t.Errorf("%+v", v)
 	}
 }
@@ -116,7 +117,7 @@ func TestSessionsOfWriters(t *testing.T) {
 			if property == violated {
 				want = verdict.Violated
 			}
-			if v := judgedAs(t, result, property, ""); v.Status != want || want == verdict.Violated && !strings.Contains(v.Detail, `c at n2 read "old" of x`) {
+			if v := judgedAs(t, result, property, ""); v.Status != want || want == verdict.Violated && !strings.Contains(render.English(v.Detail), `c at n2 read "old" of x`) {
 				t.Errorf("%s writes second: %+v, want %s", writer, v, want)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 )
 
@@ -36,7 +38,7 @@ func TestShrinkIsMinimal(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Logf("%d faults, %d operations, %d tests: %s", shrunk.Faults, shrunk.Operations, shrunk.Tests, shrunk.Failure.Detail)
+	t.Logf("%d faults, %d operations, %d tests: %s", shrunk.Faults, shrunk.Operations, shrunk.Tests, render.English(shrunk.Failure.Detail))
 	if !shrunk.Minimal || len(progress) == 0 || shrunk.FaultsBefore != 6 || shrunk.OperationsBefore != 7 {
 		t.Errorf("%+v, %q", shrunk, progress)
 	}
@@ -57,7 +59,7 @@ func TestShrinkIsMinimal(t *testing.T) {
 			t.Errorf("without item %d (%+v) it still fails", i, items[i])
 		}
 	}
-	replaysAlike(t, lab, shrunk.Failure, shrunk.Failure.Detail)
+	replaysAlike(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))
 }
 
 // replaysAlike runs a failure's document, and replays the trace: both must show
@@ -74,11 +76,11 @@ func replaysAlike(t *testing.T, lab *Lab, failure Failure, witness string) []byt
 	if err != nil {
 		t.Fatal(err)
 	}
-	if again.Hash != report.Hash || !slices.Equal(again.Verdicts, report.Verdicts) {
+	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
 		t.Errorf("the replay showed %+v", again)
 	}
 	found, err := lab.FailureOf(context.Background(), bytes.NewReader(file.Bytes()))
-	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || found.Detail != witness {
+	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || render.English(found.Detail) != witness {
 		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, witness)
 	}
 	return file.Bytes()
@@ -101,7 +103,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 	modes := map[Mode]int{}
 	for _, failure := range report.Failed {
 		modes[failure.Mode]++
-		replaysAlike(t, lab, failure, failure.Detail)
+		replaysAlike(t, lab, failure, render.English(failure.Detail))
 	}
 	if modes[Scripted] == 0 || modes[Swarming] == 0 {
 		t.Errorf("failures by mode: %v: this shows little", modes)

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -97,9 +98,9 @@ func (c *stabilityChecker) verdict() verdict.Verdict {
 	v := verdict.Verdict{Property: Stability, Status: verdict.Holds, Exercised: c.steps}
 	switch {
 	case c.violation != "":
-		v.Status, v.Detail, v.Step = verdict.Violated, c.violation, c.step
+		v.Status, v.Detail, v.Step = verdict.Violated, i18n.Plain(c.violation), c.step
 	case c.steps == 0:
-		v.Status, v.Detail = verdict.Unknown, "the servers did not agree on a leader before the first fault or the end of the run"
+		v.Status, v.Detail = verdict.Unknown, i18n.Plain("the servers did not agree on a leader before the first fault or the end of the run")
 	}
 	return v
 }

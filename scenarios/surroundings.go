@@ -111,7 +111,7 @@ func (s *swarm) size() {
 // server maps any node to one of the servers: the disks and clocks of nodes that use the
 // servers do not matter.
 func (s *swarm) server(id protocols.NodeID) protocols.NodeID {
-	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab_Applications) + 1
+	return (id-1)%protocols.NodeID(s.nodes-s.protocol.Lab.Applications) + 1
 }
 
 // parameters draws the protocol parameters that the scenario leaves open and that do not

@@ -143,7 +143,7 @@ func (s *swarm) expectStability() {
 // a node. For half of the seeds with applications all of those crash instead, and their sessions must expire.
 func (s *swarm) crashOnce(at time.Duration) {
 	run := s.run
-	if s.protocol.Lab_Applications > 0 && s.below(2) == 0 {
+	if s.protocol.Lab.Applications > 0 && s.below(2) == 0 {
 		for _, node := range run.Cluster.Nodes[len(run.Servers()):] {
 			s.add(at, spec.Crash{Node: spec.Target{Node: node.ID}, Power: s.below(2) == 0})
 		}

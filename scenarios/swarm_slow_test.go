@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // TestSlowClustersAreStable runs every replicated protocol and the service at the slowest
@@ -36,7 +37,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 			}
 			for _, v := range result.Verdicts {
 				if v.Fails() {
-					t.Errorf("seed %d: %s", seed, v.Line())
+					t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 				}
 			}
 			property := Stability
@@ -44,7 +45,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 				property = Termination
 			}
 			if v := judgedAs(t, result, property, ""); v.Status != verdict.Holds {
-				t.Errorf("seed %d: %s", seed, v.Line())
+				t.Errorf("seed %d: %s", seed, render.English(v.Line()))
 			}
 		})
 	}
@@ -97,8 +98,8 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if v := judgedAs(t, result, Stability, ""); v.Status != c.want || !strings.Contains(v.Detail, c.witness) {
-				t.Errorf("got %s; want %s with %q", v.Line(), c.want, c.witness)
+			if v := judgedAs(t, result, Stability, ""); v.Status != c.want || !strings.Contains(render.English(v.Detail), c.witness) {
+				t.Errorf("got %s; want %s with %q", render.English(v.Line()), c.want, c.witness)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
@@ -204,7 +205,7 @@ func (l *Lab) sweepSeed(ctx context.Context, sweep *Sweep, seed uint64) (*SweepR
 				Scenario: scenario.Name, Seed: seed, Mode: sweep.Mode, Document: scenario,
 				Verdict: verdict.Verdict{
 					Run: scenario.Runs[0].Name, Property: Happens, Status: verdict.Unknown, Expected: string(verdict.Holds),
-					Detail: ErrSwarmless.Error(),
+					Detail: i18n.Plain(ErrSwarmless.Error()),
 				},
 			})
 		}

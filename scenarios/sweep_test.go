@@ -134,7 +134,7 @@ func TestUnknownIsCounted(t *testing.T) {
 		t.Fatalf("one node converges with nobody, yet %+v, %v", report, err)
 	}
 	for i, undecided := range report.Undecided {
-		if undecided.Property != Convergence || undecided.Seed != uint64(i+1) || undecided.Detail == "" {
+		if undecided.Property != Convergence || undecided.Seed != uint64(i+1) || undecided.Detail.IsZero() {
 			t.Errorf("undecided: %+v", undecided)
 		}
 	}
@@ -194,7 +194,7 @@ func milestonesOf(t *testing.T, name string) []protocols.Milestone {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return protocol.Lab_Milestones
+	return protocol.Lab.Milestones
 }
 
 // TestSwarmsCountToo: what a scenario expects is counted in its swarms, where it

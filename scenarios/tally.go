@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/notes"
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -40,7 +41,7 @@ type noted struct {
 }
 
 func newTally(run *spec.Run, p *phases, setup *sim.Setup) *tally {
-	milestones := setup.Protocol.Lab_Milestones
+	milestones := setup.Protocol.Lab.Milestones
 	t := &tally{
 		phases: p, kinds: map[protocols.NoteKind]bool{}, narrator: narrate.Of(setup),
 		milestones: milestones, open: map[protocols.NoteKind][]int{},
@@ -146,17 +147,17 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	told := protocols.Note{Kind: note.Kind, Text: note.Text}
 	switch note.Kind {
 	case protocols.Synchronized:
-		if w.Setup().Protocol.Lab_Applications == 0 { // else the story is about the applications, not about the service that they use
+		if w.Setup().Protocol.Lab.Applications == 0 { // else the story is about the applications, not about the service that they use
 			t.tellOnce(step, "%s %s", name, t.narrator.Note(&told))
 		}
-	case noteWatcher.LockAcquired, noteWatcher.LockReleased:
+	case notes.LockAcquired, notes.LockReleased:
 		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + t.narrator.Note(&told), turn: true})
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough
 	case protocols.Halted:
 		t.tell(step, Shows, "%s %s", name, t.narrator.Note(&told))
-	case noteWatcher.Heuristic, noteWatcher.HeuristicDamage:
+	case notes.Heuristic, notes.HeuristicDamage:
 		from := ""
 		if e, ok := step.Event.(protocols.Received); ok { // a coordinator hears of damage from each participant
 			from = " (message from " + t.narrator.Node(e.From) + ")"

@@ -13,6 +13,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -142,8 +143,8 @@ func (t *omniscientObserver) Observe(w *sim.World, step *sim.Step) {
 			}
 		case protocols.Note:
 			look = true
-			if e.Kind == noteWatcher.Decided || e.Kind == noteWatcher.Heuristic {
-				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == noteWatcher.Commit})
+			if e.Kind == notes.Decided || e.Kind == notes.Heuristic {
+				t.truth.Decisions = append(t.truth.Decisions, measure.Decision{Transaction: e.Slot, Commit: e.Text == notes.Commit})
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 )
 
@@ -72,10 +73,10 @@ func (j *judgement) checkWork() {
 		return
 	}
 	fact := fmt.Sprintf("%d of %d operations were acknowledged in the %.0f s of faults", work.Acknowledged, work.Due, work.Seconds)
-	v := verdict.Verdict{Status: verdict.Holds, AsExpected: true, Measured: fact, Exercised: 1}
+	v := verdict.Verdict{Status: verdict.Holds, AsExpected: true, Measured: i18n.Plain(fact), Exercised: 1}
 	if work.Acknowledged < work.Needed {
-		v = verdict.Verdict{Status: verdict.Unknown, Detail: fmt.Sprintf(
-			"only %s, and at least %d are needed for the faults to have something to lose; leave more time between the faults, or use a less busy machine", fact, work.Needed)}
+		v = verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain(fmt.Sprintf(
+			"only %s, and at least %d are needed for the faults to have something to lose; leave more time between the faults, or use a less busy machine", fact, work.Needed))}
 	}
 	j.figure(EnoughWork, "", v)
 }

@@ -95,7 +95,7 @@ func checkWorld(protocol protocols.Protocol) error {
 	for _, p := range slices.Concat(worldParameters(protocol), ownParameters(protocol)) {
 		names = append(names, p.Name)
 	}
-	for _, name := range sortedKeys(protocol.Lab_CheckBounds) {
+	for _, name := range sortedKeys(protocol.Lab.CheckBounds) {
 		if !slices.Contains(names, name) {
 			return fmt.Errorf("the World of %s sets %q, which does not exist; %s", protocol.Name, name, hint.For(name, names))
 		}
@@ -157,7 +157,7 @@ func (l *Lab) world(protocol protocols.Protocol, m *protocols.Mutant, wrap func(
 	}
 	return &explore.Entry{
 		Name: protocol.Name, Summary: protocol.Summary,
-		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.Lab_CheckBounds, sees, own),
+		Parameters: withDefaults(slices.Concat(worldParameters(protocol), ownParameters(protocol)), worldLimits, protocol.Lab.CheckBounds, sees, own),
 		New: func(values explore.Values) (explore.Model, error) {
 			return newWorld(nodes.Config{Protocol: protocol, Codec: codec, Wrap: wrap, Trusting: wrap != nil && m.SkipConfigCheck}, values)
 		},
@@ -210,7 +210,7 @@ func newWorld(config nodes.Config, values explore.Values) (explore.Model, error)
 		"rest": {{Kind: nodes.Settle}}, "leader": {{Kind: nodes.Settle}, {Kind: nodes.Elect}},
 	}[values["start"]]
 	if protocol.SupportsLearners {
-		nodes, voting := values.Number("nodes")-protocol.Lab_Applications, values.Number("members")
+		nodes, voting := values.Number("nodes")-protocol.Lab.Applications, values.Number("members")
 		if voting > nodes {
 			return nil, &protocols.ParameterError{Name: "members", Value: values["members"], Must: fmt.Sprintf("no more than the nodes that can vote, of which there are %d", nodes)}
 		}

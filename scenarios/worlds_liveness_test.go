@@ -17,6 +17,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -112,8 +113,8 @@ type Turncoat struct{ Inner protocols.Node }
 func (n *Turncoat) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
 	n.Inner.Step(now, event, out)
 	for i, effect := range *out {
-		if note, ok := effect.(protocols.Note); ok && note.Kind == noteWatcher.Decided && note.Text == noteWatcher.Commit {
-			note.Text = noteWatcher.Abort
+		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Decided && note.Text == notes.Commit {
+			note.Text = notes.Abort
 			(*out)[i] = note
 		}
 	}

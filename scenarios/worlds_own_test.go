@@ -17,6 +17,8 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
 
@@ -28,17 +30,17 @@ type Safety struct {
 }
 
 // Observe implements protocols.Watcher.
-func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	before, known := w.Known[said.Slot]
 	switch {
 	case said.Text == w.Never:
-		return true, fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.SlotText(said.Slot), said.Step)
+		return true, i18n.Plain(fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.SlotText(said.Slot), said.Step))
 	case !known:
 		w.Known[said.Slot] = said
 	case before.Text != said.Text:
-		return true, fmt.Sprintf("%s says %s, %s said %s", said.Name, said.Text, before.Name, before.Text)
+		return true, i18n.Plain(fmt.Sprintf("%s says %s, %s said %s", said.Name, said.Text, before.Name, before.Text))
 	}
-	return known, ""
+	return known, i18n.Message{}
 }
 
 // TestWorldsJudgeOwnInvariants: what stands in a protocol's folder is explored as what the
@@ -48,9 +50,9 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, never := range []string{"", noteWatcher.Commit} {
-		p.Lab_Invariants = append(p.Lab_Invariants, protocols.Invariant{
-			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{noteWatcher.Decided},
+	for _, never := range []string{"", notes.Commit} {
+		p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
+			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{notes.Decided},
 			NewWatcher: func() protocols.Watcher { return &Safety{map[uint64]protocols.NoteEvent{}, never} },
 		})
 	}

@@ -39,7 +39,7 @@ type Setup struct {
 
 // Servers returns how many of the nodes, the first ones, use none of the others. Only these can be
 // members.
-func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab_Applications }
+func (s *Setup) Servers() int { return len(s.Names) - s.Protocol.Lab.Applications }
 
 // State is the whole simulated system as exported plain data.
 type State struct {

@@ -192,7 +192,7 @@ func TestTerms(t *testing.T) {
 	}
 	words := []string{"~", "forced", "null", "ballotted"}
 	for _, p := range s.t.Lab.Catalog {
-		for _, field := range p.Lab_SummaryFields {
+		for _, field := range p.Lab.SummaryFields {
 			name, _, _ := strings.Cut(field, "=")
 			words = append(words, name)
 		}

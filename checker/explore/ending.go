@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // Ending is a model with properties that only a whole run in real time can show, such as
@@ -86,7 +87,7 @@ func Ended(model Model, path *Path, property string) string {
 	verdicts, _ := m.End(context.Background(), path) // a run that cannot be played on violates nothing
 	for _, v := range verdicts {
 		if v.Property == property && v.Status == verdict.Violated {
-			return v.Detail
+			return render.English(v.Detail)
 		}
 	}
 	return ""

@@ -9,8 +9,10 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // sameFate (ac1): no two nodes decide differently. What a node decided before
@@ -95,8 +97,8 @@ const settleTicks = 50
 // settle is the time a protocol is allowed, given its parameters.
 func settle(setup *sim.Setup) time.Duration {
 	ticks := settleTicks
-	if setup.Protocol.Lab_SettleTicks != nil {
-		ticks = max(ticks, setup.Protocol.Lab_SettleTicks(setup.Parameters))
+	if setup.Protocol.Lab.SettleTicks != nil {
+		ticks = max(ticks, setup.Protocol.Lab.SettleTicks(setup.Parameters))
 	}
 	return time.Duration(ticks) * setup.Tick
 }
@@ -115,8 +117,8 @@ func (r *resolved) closed(s *Set) verdict.Verdict {
 			return
 		}
 		f.Status, f.Step = verdict.Violated, s.step.Number
-		f.Detail = fmt.Sprintf("%s by %v, though the last fault was over at %v",
-			what, now.Round(time.Millisecond), c.trouble.Round(time.Millisecond))
+		f.Detail = i18n.Plain(fmt.Sprintf("%s by %v, though the last fault was over at %v",
+			what, now.Round(time.Millisecond), c.trouble.Round(time.Millisecond)))
 	}
 	for _, t := range c.transactions {
 		settled := well && now >= t.at+settle
@@ -230,11 +232,11 @@ func (r *conservation) sum(c *commitment) (sum, flying int64) {
 func (r *conservation) closed(s *Set) verdict.Verdict {
 	f := r.finding
 	if sum, _ := r.sum(s.commitment); f.Status == verdict.Violated && !r.over && sum == r.total {
-		f.Detail = "temporarily, " + f.Detail
+		f.Detail = i18n.Plain("temporarily, " + render.English(f.Detail))
 	}
 	for i, name := range s.view.Setup().Names {
 		if f.Status == verdict.Holds && s.commitment.halted[protocols.NodeID(i+1)] {
-			f.Exercised, f.Detail = 0, name+" has lost what it owned, and nobody else knows how much that was"
+			f.Exercised, f.Detail = 0, i18n.Plain(name+" has lost what it owned, and nobody else knows how much that was")
 		}
 	}
 	return f

@@ -296,7 +296,7 @@ func All(some ...protocols.Protocol) []Description {
 		all = append(all, Description{e.name, e.sentence, e.source})
 	}
 	for _, p := range some {
-		for _, i := range p.Lab_Invariants {
+		for _, i := range p.Lab.Invariants {
 			own := Description{i.Name, i.Statement, i.Source}
 			if i.NewWatcher != nil && !slices.Contains(all, own) {
 				all = append(all, own)

@@ -1,6 +1,7 @@
 package invariant_test
 
 import (
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/notes"
+	"quorumlab/sim/render"
 )
 
 func asked(client protocols.ClientID, number uint64) protocols.Requested {
@@ -68,7 +70,7 @@ func allBroken() []brokenRun {
 
 func TestSoundRun(t *testing.T) {
 	for name, f := range judge(t, slices.Concat(kept(sound()), soundCommitment(), soundBallots(), soundCoordination())) {
-		if f.Status != verdict.Holds || f.Detail != "" || f.Step != 0 {
+		if f.Status != verdict.Holds || !f.Detail.IsZero() || f.Step != 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
 		if f.Exercised == 0 {
@@ -256,12 +258,12 @@ func TestBrokenRuns(t *testing.T) {
 			for _, name := range names() {
 				f := findings[name]
 				if slices.Contains(test.violates, name) != (f.Status == verdict.Violated) {
-					t.Errorf("%s: %s %s", name, f.Status, f.Detail)
+					t.Errorf("%s: %s %s", name, f.Status, render.English(f.Detail))
 				}
 			}
 			f := findings[test.violates[0]]
-			if f.Detail != test.witness {
-				t.Errorf("witness\n got: %s\nwant: %s", f.Detail, test.witness)
+			if render.English(f.Detail) != test.witness {
+				t.Errorf("witness\n got: %s\nwant: %s", render.English(f.Detail), test.witness)
 			}
 			if f.Step != test.step {
 				t.Errorf("at step %d, want step %d", f.Step, test.step)
@@ -369,7 +371,7 @@ func TestDurabilityBesideTheTrunk(t *testing.T) {
 		casts(1, a), casts(2, tx{2, 1, asked(1, 1)}), delivers(1, a), delivers(2, tx{2, 1, asked(1, 1)}),
 		told(1, 1, command{"x"}), leads(1, 3),
 	})["durability"]
-	if f.Status != verdict.Violated || !strings.Contains(f.Detail, "slot 1 of epoch 2 (request 1 of c1)") {
+	if f.Status != verdict.Violated || !strings.Contains(render.English(f.Detail), "slot 1 of epoch 2 (request 1 of c1)") {
 		t.Errorf("%+v", f)
 	}
 }
@@ -379,7 +381,7 @@ func TestUnknownPlace(t *testing.T) {
 	for _, name := range []string{"zab-total-order", "zab-agreement", "prefix", "local-primary-order", "global-primary-order", "durability"} {
 		f := findings[name]
 		if f.Status != verdict.Unknown ||
-			f.Detail != "at step 3 node n2 took over a state after slot 2 that no node was seen to reach" {
+			render.English(f.Detail) != "at step 3 node n2 took over a state after slot 2 that no node was seen to reach" {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
@@ -403,7 +405,7 @@ func TestNames(t *testing.T) {
 		t.Error(err)
 	}
 	one, err := invariant.NewSet(protocols.StandardInvariants("prefix")...)
-	if err != nil || one.Findings()[0] != (verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
+	if err != nil || !reflect.DeepEqual(one.Findings()[0], verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
 		t.Error(one, err)
 	}
 	for _, d := range invariant.All() {

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
@@ -22,10 +23,10 @@ type vault struct {
 	pending map[uint64]int64
 }
 
-func (v *vault) Resource() commitText.Resource { return v }
-func (v *vault) Locked(t uint64) int           { return v.locks[t] }
-func (v *vault) Balance() int64                { return v.balance }
-func (v *vault) Pending(t uint64) int64        { return v.pending[t] }
+func (v *vault) Resource() commit.Resource { return v }
+func (v *vault) Locked(t uint64) int       { return v.locks[t] }
+func (v *vault) Balance() int64            { return v.balance }
+func (v *vault) Pending(t uint64) int64    { return v.pending[t] }
 
 // at lets an act change a node's vault, which runs then.
 func at(node protocols.NodeID, a act, change func(v *vault)) act {
@@ -273,7 +274,7 @@ func TestTerminationIsNotDemandedTooEarly(t *testing.T) {
 		}
 	}}
 	patient := act{prepare: func(w *sim.World) {
-		w.Setup().Protocol.Lab_SettleTicks = func(map[string]string) int { return 100_000 }
+		w.Setup().Protocol.Lab.SettleTicks = func(map[string]string) int { return 100_000 }
 	}}
 	for name, acts := range map[string][]act{
 		"a node is down":    append(slices.Clone(stuck), later(5000)),
@@ -438,7 +439,7 @@ func TestCorruptTransfersAreFound(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) {
 				acts, ok := c.spoil(t, drawTransfers(t))
-				if f := judge(t, acts)[c.property]; ok && (f.Status != verdict.Violated || f.Detail == "") {
+				if f := judge(t, acts)[c.property]; ok && (f.Status != verdict.Violated || f.Detail.IsZero()) {
 					t.Fatalf("not found: %+v", f)
 				}
 			})

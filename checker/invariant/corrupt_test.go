@@ -1,6 +1,7 @@
 package invariant_test
 
 import (
+	"reflect"
 	"slices"
 	"testing"
 
@@ -312,7 +313,7 @@ func TestCorruptRunsAreFound(t *testing.T) {
 					return
 				}
 				spoilt++
-				if f := judge(t, acts)[c.property]; f.Status != verdict.Violated || f.Detail == "" {
+				if f := judge(t, acts)[c.property]; f.Status != verdict.Violated || f.Detail.IsZero() {
 					t.Fatalf("not found: %+v", f)
 				}
 			})
@@ -342,7 +343,7 @@ func TestSetIsDeterministic(t *testing.T) {
 			play(t, acts, sim.Observer(set))
 			if now := set.Findings(); before == nil {
 				before = now
-			} else if !slices.Equal(before, now) {
+			} else if !reflect.DeepEqual(before, now) {
 				t.Fatalf("%+v\nand\n%+v", before, now)
 			}
 		}

@@ -3,6 +3,7 @@ package invariant
 import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
 // invariant is what a Set drives. Each receives the topics it is about (see the catalogue)
@@ -82,6 +83,6 @@ func (r *rule) violate(s *Set, witness string) {
 	if r.finding.Status == verdict.Violated {
 		return
 	}
-	r.finding.Status, r.finding.Detail = verdict.Violated, witness
+	r.finding.Status, r.finding.Detail = verdict.Violated, i18n.Plain(witness)
 	r.finding.Step = s.step.Number
 }

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/sim/render"
 )
 
 // forceOrder: a message that is true only if something is on its sender's disk is sent only
@@ -18,8 +19,8 @@ func (r *forceOrder) sent(s *Set, send protocols.Send) {
 	if !ok || !r.open() {
 		return
 	}
-	if missing := vow.CheckDurable(s.view.Durable(s.step.Node)); missing != "" {
+	if missing := vow.CheckDurable(s.view.Durable(s.step.Node)); !missing.IsZero() {
 		r.violate(s, fmt.Sprintf("%s sent %s %T%+v, but %s",
-			s.name(s.step.Node), s.name(send.To), send.Message, send.Message, missing))
+			s.name(s.step.Node), s.name(send.To), send.Message, send.Message, render.English(missing)))
 	}
 }

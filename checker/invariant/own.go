@@ -7,6 +7,8 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // own is a protocol-specific invariant: its watcher is told what the notes say.
@@ -41,11 +43,11 @@ func (r *own) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
 	tested, violation := r.watcher.Observe(protocols.NoteEvent{
 		Note: *note, Node: node, Name: s.name(node), Step: s.step.Number, Time: s.step.Time,
 	})
-	if tested || violation != "" {
+	if tested || !violation.IsZero() {
 		r.finding.Exercised++
 	}
-	if violation != "" {
-		r.violate(s, violation)
+	if !violation.IsZero() {
+		r.violate(s, render.English(violation))
 	}
 }
 
@@ -66,7 +68,8 @@ func (r *owing) closed(s *Set) verdict.Verdict { return s.ask(r) }
 
 // owes implements debtor.
 func (r *owing) owes() (waits bool, missing string, since time.Duration) {
-	missing, since = r.watcher.(protocols.LivenessWatcher).Pending()
+	pending, due := r.watcher.(protocols.LivenessWatcher).Pending()
+	missing, since = render.English(pending), due
 	return r.finding.Exercised > 0 || missing != "", missing, since
 }
 
@@ -113,7 +116,7 @@ func (s *Set) ask(d debtor) verdict.Verdict {
 	case !well:
 		f.Exercised = 0
 	case missing != "" && now >= since+settleTicks*s.view.Setup().Tick:
-		f.Status, f.Step, f.Detail = verdict.Violated, s.step.Number, fmt.Sprintf("%s by %v", missing, now.Round(time.Millisecond))
+		f.Status, f.Step, f.Detail = verdict.Violated, s.step.Number, i18n.Plain(fmt.Sprintf("%s by %v", missing, now.Round(time.Millisecond)))
 		f.Exercised++
 	}
 	return f

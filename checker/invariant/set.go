@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
@@ -76,7 +77,7 @@ func (s *Set) begin(v View) {
 	lacks := v.Lacks()
 	for i, made := range s.rules {
 		if why := s.asked[i].missing(lacks); why != "" {
-			made.state().finding.Status, made.state().finding.Detail = verdict.Unknown, why
+			made.state().finding.Status, made.state().finding.Detail = verdict.Unknown, i18n.Plain(why)
 			continue
 		}
 		for _, t := range s.asked[i].about {
@@ -109,7 +110,7 @@ func (s *Set) Findings() []verdict.Verdict {
 			findings[i] = r.closed(s)
 		}
 		if s.lost != "" && findings[i].Status == verdict.Holds && slices.Contains(s.asked[i].about, places) {
-			findings[i].Status, findings[i].Detail = verdict.Unknown, s.lost
+			findings[i].Status, findings[i].Detail = verdict.Unknown, i18n.Plain(s.lost)
 		}
 	}
 	return findings

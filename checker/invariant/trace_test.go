@@ -2,6 +2,7 @@ package invariant_test
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/twopc"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
@@ -49,11 +51,11 @@ func (*idle) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 // vow is true if its sender's log has that many records on disk.
 type vow struct{ Logged int }
 
-func (v vow) CheckDurable(durable protocols.Disk) string {
+func (v vow) CheckDurable(durable protocols.Disk) i18n.Message {
 	if len(durable.Log) < v.Logged {
-		return fmt.Sprintf("record %d is not on disk", v.Logged)
+		return i18n.Plain(fmt.Sprintf("record %d is not on disk", v.Logged))
 	}
-	return ""
+	return i18n.Message{}
 }
 
 func does(node protocols.NodeID, effects ...protocols.Effect) act {
@@ -153,7 +155,7 @@ func shared() []protocols.Invariant {
 }
 
 func all() []protocols.Invariant {
-	return append(shared(), slices.DeleteFunc(twopc.Protocol().Lab_Invariants, func(i protocols.Invariant) bool { return i.NewWatcher == nil })...)
+	return append(shared(), slices.DeleteFunc(twopc.Protocol().Lab.Invariants, func(i protocols.Invariant) bool { return i.NewWatcher == nil })...)
 }
 
 func names() []string {
@@ -208,7 +210,7 @@ func judge(t rapid.TB, acts []act) map[string]verdict.Verdict {
 	findings := map[string]verdict.Verdict{}
 	for i, f := range set.Findings() {
 		findings[f.Property] = f
-		if one := alone[i].Findings()[0]; one != f {
+		if one := alone[i].Findings()[0]; !reflect.DeepEqual(one, f) {
 			t.Fatalf("%s alone: %+v, in the set: %+v", f.Property, one, f)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // recorded is a run of which only the nodes' steps are known.
@@ -43,7 +44,7 @@ func TestMissingEvidence(t *testing.T) {
 		}
 		switch {
 		case want[f.Property] != "":
-			if f.Status != verdict.Unknown || f.Detail != want[f.Property] {
+			if f.Status != verdict.Unknown || render.English(f.Detail) != want[f.Property] {
 				t.Errorf("%+v, want it unknown: %s", f, want[f.Property])
 			}
 		case (f.Property == "one-leader-an-epoch" || f.Property == "epoch-established-once") != (f.Status == verdict.Violated):

@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
 // FsyncDurability is the property that a restarted node finds on its disk every write whose fsync
@@ -124,7 +125,7 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
 	if r.Missing != "" {
-		v.Status, v.Detail = verdict.Unknown, r.Missing
+		v.Status, v.Detail = verdict.Unknown, i18n.Plain(r.Missing)
 	}
 	excused := map[protocols.NodeID]int{}
 	for _, loss := range r.run.losses {
@@ -132,7 +133,7 @@ func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict
 			excused[loss.node]++
 			continue
 		}
-		v.Status, v.Detail = verdict.Violated, loss.description
+		v.Status, v.Detail = verdict.Violated, i18n.Plain(loss.description)
 		break
 	}
 	v.Expect(string(verdict.Holds))

@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -62,7 +63,7 @@ func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	}
 	var invariants []protocols.Invariant
 	if report.Absent == nil {
-		invariants = run.setup.Protocol.Lab_Invariants
+		invariants = run.setup.Protocol.Lab.Invariants
 	}
 	set, err := invariant.NewSet(invariants...)
 	if err != nil {
@@ -91,7 +92,7 @@ func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	for i := range report.Findings {
 		f := &report.Findings[i]
 		if report.Missing != "" && f.Status == verdict.Holds {
-			f.Status, f.Detail = verdict.Unknown, report.Missing
+			f.Status, f.Detail = verdict.Unknown, i18n.Plain(report.Missing)
 		}
 		f.Expect(string(verdict.Holds))
 		f.Invariant = true

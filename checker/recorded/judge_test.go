@@ -19,6 +19,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 )
 
@@ -84,7 +85,7 @@ func newTown(t *testing.T, protocol, mutant string, seed uint64, parameters map[
 		},
 		StreamTimeout: 200 * time.Millisecond, DialTimeout: time.Millisecond,
 	})
-	if w.set, err = invariant.NewSet(s.Protocol.Lab_Invariants...); err != nil {
+	if w.set, err = invariant.NewSet(s.Protocol.Lab.Invariants...); err != nil {
 		t.Fatal(err)
 	}
 	w.refined = refine.NewWatch()
@@ -199,7 +200,7 @@ func (w *town) agree(report *Report) (violated []string) {
 		want[i].Expect(string(verdict.Holds))
 		// An answer counts here when it leaves, and there when it has come.
 		if f.Status != want[i].Status && f.Property != "durability" {
-			w.t.Errorf("%s is %s (%s), and the simulator's judge says %s (%s)", f.Property, f.Status, f.Detail, want[i].Status, want[i].Detail)
+			w.t.Errorf("%s is %s (%s), and the simulator's judge says %s (%s)", f.Property, f.Status, render.English(f.Detail), want[i].Status, render.English(want[i].Detail))
 		}
 	}
 	return violated
@@ -231,7 +232,7 @@ func TestRecordsAreJudgedAsTheRunIs(t *testing.T) {
 					t.Errorf("seed %d: %s", seed, report.Missing)
 				}
 				if v := report.FsyncVerdict(map[protocols.NodeID]int{}); v.Status == verdict.Violated {
-					t.Errorf("seed %d: %s", seed, v.Detail)
+					t.Errorf("seed %d: %s", seed, render.English(v.Detail))
 				}
 				for _, property := range w.agree(report) {
 					found[property]++
@@ -298,7 +299,7 @@ func TestMissingRecords(t *testing.T) {
 		report := judged(t, files)
 		for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{})) {
 			if f.Status == verdict.Violated {
-				t.Errorf("seed %d: %s: %s", seed, f.Property, f.Detail)
+				t.Errorf("seed %d: %s: %s", seed, f.Property, render.English(f.Detail))
 			}
 		}
 		if report.Missing != "" {
@@ -341,7 +342,7 @@ func TestOlderCopies(t *testing.T) {
 	}
 	for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{3: 1})) {
 		if f.Status == verdict.Violated {
-			t.Errorf("%s: %s", f.Property, f.Detail)
+			t.Errorf("%s: %s", f.Property, render.English(f.Detail))
 		}
 	}
 }

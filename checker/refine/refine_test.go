@@ -15,6 +15,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // zabScenarios are those shipped that run Zab.
@@ -61,7 +62,7 @@ func TestRunsRefine(t *testing.T) {
 	seeds := uint64(effort.Of(2, 2, 4))
 	report := sweep(t, lab, scenarios.Sweep{Scenarios: shipped(t, lab, zabScenarios...), From: 1, To: seeds, Jobs: 2})
 	for _, f := range report.Failed {
-		t.Errorf("%s, seed %d, %s: %s: %s", f.Scenario, f.Seed, f.Mode, f.Property, f.Detail)
+		t.Errorf("%s, seed %d, %s: %s: %s", f.Scenario, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
 	for _, action := range refine.Actions() {
 		if report.Reached["zab: zab-spec's "+action.String()] == 0 {
@@ -123,7 +124,7 @@ func TestMutants(t *testing.T) {
 				if at < 0 {
 					continue
 				}
-				witness := report.Failed[at].Detail
+				witness := render.English(report.Failed[at].Detail)
 				if !known || strings.Contains(witness, want.did) && strings.Contains(witness, ": that would be "+want.action+",") {
 					return
 				}
@@ -227,9 +228,9 @@ func TestCorrupted(t *testing.T) {
 			case finding.Status != verdict.Violated:
 				t.Fatal("not seen")
 			case finding.Step != step && !test.later:
-				t.Errorf("corrupted at step %d, seen at %d: %s", step, finding.Step, finding.Detail)
-			case !strings.Contains(finding.Detail, "that would be "+test.action.String()+","):
-				t.Errorf("want %v: %s", test.action, finding.Detail)
+				t.Errorf("corrupted at step %d, seen at %d: %s", step, finding.Step, render.English(finding.Detail))
+			case !strings.Contains(render.English(finding.Detail), "that would be "+test.action.String()+","):
+				t.Errorf("want %v: %s", test.action, render.English(finding.Detail))
 			}
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
 )
@@ -68,8 +69,8 @@ func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
 		return
 	}
 	w.finding.Status, w.finding.Step = verdict.Violated, s.Number
-	w.finding.Detail = fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
-		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation)
+	w.finding.Detail = i18n.Plain(fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
+		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation))
 }
 
 func (w *Watch) took(t Taken) {

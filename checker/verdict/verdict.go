@@ -1,62 +1,71 @@
-// Package verdict has the one form in which a judgement of a run is passed on:
-// from the judges (invariants, histories, the explorer) to the commands, the
-// stepper, reports and traces. It imports nothing.
+// Package verdict defines the result of checking one property. The checkers of invariants and
+// histories and the model checker all produce a [Verdict]; commands, reports and the stepper
+// show it.
 package verdict
 
-// Status is the result of checking a property.
+import "quorumlab/protocols/i18n"
+
+// Status is the outcome of checking a property.
 type Status string
 
-// The judgements.
+// The statuses of a property that must always hold.
 const (
-	Holds    Status = "holds"
+	// Holds means that the run exercised the property and did not violate it.
+	Holds Status = "holds"
+	// Violated means that the run violated the property.
 	Violated Status = "violated"
-	// Vacuous: nothing in the run could have violated it.
-	Vacuous Status = "untested"
-	// Unknown: the run did not show enough to tell, or a bound was met first.
+	// Vacuous means that nothing in the run could have violated the property.
+	Vacuous Status = "vacuous"
+	// Unknown means that the run did not show enough to decide, or that the checker reached a bound.
 	Unknown Status = "unknown"
 )
 
-// The judgements of what must be reachable in a model (explore.Sometimes).
+// The statuses of a condition that some state of a model must satisfy (explore.Sometimes).
 const (
-	Reachable   Status = "reached"
-	Unreachable Status = "missed" // by every reachable state
+	// Reachable means that a reachable state satisfies the condition.
+	Reachable Status = "reachable"
+	// Unreachable means that no reachable state does.
+	Unreachable Status = "unreachable"
 )
 
-// Verdict is the judgement of one property of one run, together with what was expected of
-// it.
+// Verdict is the status of one property in one run, together with what the scenario expected.
 type Verdict struct {
-	Run      string `json:"run"`
+	// Run is the name of the run within its scenario.
+	Run string `json:"run"`
+	// Property is the name of the property, such as "linearizable".
 	Property string `json:"property"`
-	// Subject tells apart verdicts of one property, such as the side and the
-	// operation of an availability; else "".
-	Subject    string `json:"subject,omitempty"`
-	Status     Status `json:"verdict"`
-	Expected   string `json:"expected"` // holds, violated or any
-	AsExpected bool   `json:"as_expected"`
-	// Measured says in a sentence what was measured or counted, in verdicts on figures,
-	// and Wanted what was expected of it: a bound.
-	Measured string `json:"fact,omitempty"`
-	Bound    string `json:"wanted,omitempty"`
-	// Detail says in a sentence what violates the property, naming nodes, slots
-	// and values, or why it is unknown; "" if it holds.
-	Detail string `json:"witness"`
-	// Step is the number of the step at which it was violated, 0 if none.
+	// Subject distinguishes several verdicts on one property, such as the availability of each
+	// side of a partition. It is "" if there is only one.
+	Subject string `json:"subject,omitempty"`
+	// Status is the outcome of the check.
+	Status Status `json:"status"`
+	// Expected is what the scenario expects: "holds", "violated" or "any". It is "" if there is
+	// no expectation, as in a run that a user has changed in the stepper.
+	Expected string `json:"expected"`
+	// AsExpected is true if Status meets the expectation.
+	AsExpected bool `json:"as_expected"`
+	// Measured states the measured value, if the property is a bound on a measurement.
+	Measured i18n.Message `json:"measured,omitzero"`
+	// Bound states what Measured was required to be.
+	Bound i18n.Message `json:"bound,omitzero"`
+	// Detail explains the violation, naming nodes, slots and values, or says why the status is
+	// Unknown. It is empty if the property holds.
+	Detail i18n.Message `json:"detail,omitzero"`
+	// Step is the number of the step that violated the property, or 0.
 	Step uint64 `json:"step,omitempty"`
-	// Operation is the number of the client operation that violated it, in verdicts on
-	// histories; 0 if none.
+	// Operation is the number of the client operation that violated a property of the history, or 0.
 	Operation int `json:"operation,omitempty"`
-	// Exercised counts how often the property was put to the test.
-	Exercised uint64 `json:"checked"`
-	// Invariant: it is one of the protocol's invariants.
+	// Exercised counts the occasions on which the run could have violated the property.
+	Exercised uint64 `json:"exercised"`
+	// Invariant is true if the property is one of the protocol's invariants.
 	Invariant bool `json:"-"`
 }
 
 // IsVacuous reports whether nothing in the run could have violated the property.
 func (v Verdict) IsVacuous() bool { return v.Exercised == 0 }
 
-// Expect says what was expected of the property: that it holds or is violated, or any. One
-// that holds only because nothing put it to the test is untested, and that is as expected,
-// too.
+// Expect records the expectation ("holds", "violated" or "any") and sets AsExpected. A property
+// that holds without having been exercised becomes Vacuous, which meets the expectation "holds".
 func (v *Verdict) Expect(expected string) {
 	if v.Status == Holds && v.IsVacuous() {
 		v.Status = Vacuous
@@ -65,8 +74,19 @@ func (v *Verdict) Expect(expected string) {
 	v.AsExpected = expected == "any" || expected == string(v.Status) || expected == string(Holds) && v.Status == Vacuous
 }
 
-// Fails reports whether the property is unexpectedly violated, or a figure is not what was
-// expected.
+// Fails reports whether the property is unexpectedly violated, or a measurement is outside its bound.
 func (v Verdict) Fails() bool {
-	return !v.AsExpected && (v.Status == Violated || v.Status == Holds && v.Bound != "")
+	return !v.AsExpected && (v.Status == Violated || v.Status == Holds && !v.Bound.IsZero())
+}
+
+// Steps returns the numbers of the steps that a violation refers to: those in Detail, then Step.
+func (v Verdict) Steps() []uint64 {
+	if v.Status != Violated {
+		return nil
+	}
+	steps := v.Detail.Steps()
+	if v.Step > 0 {
+		steps = append(steps, v.Step)
+	}
+	return steps
 }

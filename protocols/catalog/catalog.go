@@ -99,7 +99,7 @@ func (c Catalog) Lookup(name string) (protocols.Protocol, error) {
 func (c Catalog) Mutants() []protocols.Mutant {
 	var all []protocols.Mutant
 	for i := range c {
-		for _, m := range c[i].Lab_Mutants {
+		for _, m := range c[i].Lab.Mutants {
 			m.Protocol = c[i].Name
 			all = append(all, m)
 		}
@@ -126,7 +126,7 @@ func (c Catalog) Types() []any {
 	types := append(kv.Types(), recipes.Types()...)
 	for _, protocol := range c {
 		types = append(types, protocol.Types...)
-		for _, i := range protocol.Lab_Invariants {
+		for _, i := range protocol.Lab.Invariants {
 			if i.NewWatcher != nil {
 				types = append(types, i.NewWatcher())
 			}

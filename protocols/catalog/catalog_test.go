@@ -20,7 +20,7 @@ func TestEveryProtocolIsDescribedAndStarts(t *testing.T) {
 		if protocol.Summary == "" || strings.Contains(protocol.Summary, "\n") {
 			t.Errorf("%s: summary %q", protocol.Name, protocol.Summary)
 		}
-		if len(protocol.Lab_Invariants) == 0 {
+		if len(protocol.Lab.Invariants) == 0 {
 			t.Errorf("%s: no invariants", protocol.Name)
 		}
 		names := map[string]bool{}
@@ -113,8 +113,8 @@ func TestValidate(t *testing.T) {
 		`two protocols are called "zab"`:  func(p *protocols.Protocol) { p.Name = "zab" },
 		"protocol mine has no New":        func(p *protocols.Protocol) { p.New = nil },
 		"protocol mine needs Links":       func(p *protocols.Protocol) { p.Links = "" },
-		"mutant bare has no Wrap":         func(p *protocols.Protocol) { p.Lab_Mutants = []protocols.Mutant{{Name: "bare"}} },
-		"two mutants are called":          func(p *protocols.Protocol) { p.Lab_Mutants = All()[0].Lab_Mutants },
+		"mutant bare has no Wrap":         func(p *protocols.Protocol) { p.Lab.Mutants = []protocols.Mutant{{Name: "bare"}} },
+		"two mutants are called":          func(p *protocols.Protocol) { p.Lab.Mutants = All()[0].Lab.Mutants },
 	} {
 		own := protocols.Protocol{Name: "mine", Links: protocols.Stream, New: All()[0].New}
 		change(&own)

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 )
 
 // Program is something that can be run as a node.
@@ -90,19 +91,23 @@ type Cluster struct {
 // Description returns the protocol without a way to make nodes.
 func Description() protocols.Protocol {
 	return protocols.Protocol{
-		Name: Name, Summary: "a program that speaks Maelstrom's protocol", Links: protocols.Datagram,
-		Types:             []any{&Node{}, &Services{}, Message{}, Request(""), Answer{}, &conduct{}},
-		Lab_SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
-		// Nothing is known of how many nodes a program needs.
-		Lab_CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return len(whole) == len(members) },
-		Lab_OtherNotes:  []protocols.NoteKind{protocols.Role, protocols.Halted, Logged},
-		Lab_Invariants: []protocols.Invariant{{
-			Name:       WellBehaved,
-			Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
-			Source:     "Kingsbury: Maelstrom, doc/protocol.md",
-			Notes:      []protocols.NoteKind{protocols.Role, protocols.Halted},
-			NewWatcher: func() protocols.Watcher { return &conduct{} },
-		}},
+		Name:    Name,
+		Summary: "a program that speaks Maelstrom's protocol",
+		Links:   protocols.Datagram,
+		Types:   []any{&Node{}, &Services{}, Message{}, Request(""), Answer{}, &conduct{}},
+		Lab: protocols.Lab{
+			SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
+			// Nothing is known of how many nodes a program needs.
+			CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return len(whole) == len(members) },
+			OtherNotes:  []protocols.NoteKind{protocols.Role, protocols.Halted, Logged},
+			Invariants: []protocols.Invariant{{
+				Name:       WellBehaved,
+				Statement:  "A program answers init, keeps running, waits between events, stays within its memory, and writes only messages, in moderation.",
+				Source:     "Kingsbury: Maelstrom, doc/protocol.md",
+				Notes:      []protocols.NoteKind{protocols.Role, protocols.Halted},
+				NewWatcher: func() protocols.Watcher { return &conduct{} },
+			}},
+		},
 	}
 }
 
@@ -135,11 +140,11 @@ const WellBehaved = "well-behaved"
 type conduct struct{}
 
 // Observe implements protocols.Watcher.
-func (*conduct) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (*conduct) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	if said.Kind == protocols.Halted {
-		return true, fmt.Sprintf("at %v, on %s, %s", said.Time, said.Name, said.Text)
+		return true, i18n.Plain(fmt.Sprintf("at %v, on %s, %s", said.Time, said.Name, said.Text))
 	}
-	return true, ""
+	return true, i18n.Message{}
 }
 
 // scramble is the output function of SplitMix64 (Steele, Lea and Flood, 2014).

@@ -106,6 +106,16 @@ func Plain(text string) Message { return Message{Text: text} }
 // otherwise. It is for text that protocols define, including those outside this module.
 func Lookup(id, english string) Message { return Message{ID: id, Text: english} }
 
+// First returns the first of its arguments that is not empty, like cmp.Or.
+func First(messages ...Message) Message {
+	for _, m := range messages {
+		if !m.IsZero() {
+			return m
+		}
+	}
+	return Message{}
+}
+
 // List joins items with commas: "a, b, c". Like the other functions that join items, it
 // leaves out empty ones.
 func List[T string | Message](items ...T) Message { return join(listID, items) }

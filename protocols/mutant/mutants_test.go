@@ -284,7 +284,7 @@ func TestZoo(t *testing.T) {
 	}
 	var applications protocols.Protocol
 	for _, r := range recipes.All() {
-		applications.Lab_Invariants = append(applications.Lab_Invariants, r.Invariants...)
+		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
 	}
 	for _, d := range invariant.All(append(catalog.All(), applications)...) {
 		if invariants[d.Name] {

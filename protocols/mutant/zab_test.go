@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zab"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // simulate runs three nodes of Zab under load. Again and again all of them
@@ -33,7 +34,7 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 		ClientDelay:   network.UniformDelay(50*time.Microsecond, 250*time.Microsecond),
 		StreamTimeout: 3 * time.Second, DialTimeout: 100 * time.Millisecond,
 	})
-	set, err := invariant.NewSet(protocol.Lab_Invariants...)
+	set, err := invariant.NewSet(protocol.Lab.Invariants...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -115,7 +116,7 @@ func TestAckBeforeDurableIsCaught(t *testing.T) {
 		}
 		if f := findings[mutant.Property]; f.Status == verdict.Violated {
 			lost++
-			t.Log(f.Detail)
+			t.Log(render.English(f.Detail))
 		}
 	}
 	if lost == 0 {

@@ -93,7 +93,7 @@ func (w *ward) step(p int, event protocols.Event) {
 		switch x := effect.(type) {
 		case protocols.Send:
 			if vow, ok := x.Message.(protocols.DurableClaim); ok {
-				if missing := vow.CheckDurable(w.disks[p].Durable); missing != "" {
+				if missing := vow.CheckDurable(w.disks[p].Durable); !missing.IsZero() {
 					w.t.Fatalf("seed %d: node %d says %T: %s", w.seed, n.Self, x.Message, missing)
 				}
 			}

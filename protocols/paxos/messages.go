@@ -1,11 +1,11 @@
 package paxos
 
 import (
-	"cmp"
 	"fmt"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
@@ -226,43 +226,47 @@ func (b Bound) and(other Bound) Bound {
 }
 
 // CheckDurable implements protocols.DurableClaim: a ballot is used when it is on its maker's disk.
-func (m Prepare) CheckDurable(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
-
-// CheckDurable implements protocols.DurableClaim.
-func (m Promise) CheckDurable(durable protocols.Disk) string {
-	return cmp.Or(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
+func (m Prepare) CheckDurable(durable protocols.Disk) i18n.Message {
+	return promiseKept(durable, m.Ballot)
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m PromisePart) CheckDurable(durable protocols.Disk) string {
-	return cmp.Or(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
+func (m Promise) CheckDurable(durable protocols.Disk) i18n.Message {
+	return i18n.First(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Continue) CheckDurable(durable protocols.Disk) string { return promiseKept(durable, m.Ballot) }
+func (m PromisePart) CheckDurable(durable protocols.Disk) i18n.Message {
+	return i18n.First(promiseKept(durable, m.Ballot), votesKept(durable, m.Accepted))
+}
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Accepted) CheckDurable(durable protocols.Disk) string {
+func (m Continue) CheckDurable(durable protocols.Disk) i18n.Message {
+	return promiseKept(durable, m.Ballot)
+}
+
+// CheckDurable implements protocols.DurableClaim.
+func (m Accepted) CheckDurable(durable protocols.Disk) i18n.Message {
 	for slot := m.First; slot <= m.Last; slot++ {
 		if missing := voteKept(durable, slot, m.Ballot); missing != "" {
-			return missing
+			return i18n.Plain(missing)
 		}
 	}
-	return ""
+	return i18n.Message{}
 }
 
-func promiseKept(durable protocols.Disk, ballot Ballot) string {
+func promiseKept(durable protocols.Disk, ballot Ballot) i18n.Message {
 	meta, _ := durable.Meta.(Meta)
 	return protocols.Unless(meta.Promised >= ballot, "the promise of ballot %v is not on disk", ballot)
 }
 
-func votesKept(durable protocols.Disk, votes []Vote) string {
+func votesKept(durable protocols.Disk, votes []Vote) i18n.Message {
 	for _, v := range votes {
 		if missing := voteKept(durable, v.Slot, v.Ballot); missing != "" {
-			return missing
+			return i18n.Plain(missing)
 		}
 	}
-	return ""
+	return i18n.Message{}
 }
 
 // voteKept looks for a vote of this ballot or a later one, from the log's end.

@@ -231,7 +231,7 @@ func (s *soup) step(id protocols.NodeID, event protocols.Event) {
 // inspect looks at what leaves a node.
 func (s *soup) inspect(id protocols.NodeID, message protocols.Message) {
 	if vow, ok := message.(protocols.DurableClaim); ok {
-		if missing := vow.CheckDurable(s.disks[id]); missing != "" {
+		if missing := vow.CheckDurable(s.disks[id]); !missing.IsZero() {
 			s.t.Fatalf("node %d says %T: %s", id, message, missing)
 		}
 	}

@@ -28,25 +28,29 @@ func Protocol() protocols.Protocol {
 			Canvass{}, CanvassReply{}, Prepare{}, Promise{}, PromisePart{}, Continue{}, Reject{},
 			Accept{}, Accepted{}, Commit{}, Submit{}, Heartbeat{}, HeartbeatReply{}, ReadIndex{}, ReadIndexReply{},
 			Ask{}, Learn{}, Fetch{}, Part{}, Succeed{}),
-		ServerDefaults:   protocols.ParseSettings("resume=off"),
-		New:              newNode,
-		SupportsLearners: true, SupportsReconfigure: true, Lab_CanProgress: suffices,
-		Lab_Invariants: protocols.StandardInvariants(
-			"agreement", "validity", "one-value-a-ballot", "p2c", "promise", "configuration", "lease",
-			"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
-			"snapshot", "exactly-once",
-		),
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
-		Lab_SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
-		Lab_Milestones:    milestones(),
-		// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
-		Lab_CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Timeouts:        protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
-		Lab_Variants: []protocols.Variant{{
-			ID: "paxos", Title: "Multi-Paxos",
-			Description: "Reads are confirmed by a round of heartbeats (read index).",
-		}},
+		ServerDefaults:      protocols.ParseSettings("resume=off"),
+		New:                 newNode,
+		SupportsLearners:    true,
+		SupportsReconfigure: true,
+		Timeouts:            protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Lab: protocols.Lab{
+			CanProgress: suffices,
+			Invariants: protocols.StandardInvariants(
+				"agreement", "validity", "one-value-a-ballot", "p2c", "promise", "configuration", "lease",
+				"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
+				"snapshot", "exactly-once",
+			),
+			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
+			Milestones:    milestones(),
+			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
+			CheckBounds: protocols.ParseSettings("proposers=all links=stream asks=writes contacts=own clients=2 crashes=1 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "paxos", Title: "Multi-Paxos",
+				Description: "Reads are confirmed by a round of heartbeats (read index).",
+			}},
+		},
 	}
 }
 

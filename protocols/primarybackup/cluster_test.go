@@ -198,7 +198,7 @@ func (c *cluster) do(id protocols.NodeID, effect protocols.Effect) {
 
 func (c *cluster) send(id protocols.NodeID, send protocols.Send) {
 	if vow, ok := send.Message.(protocols.DurableClaim); ok {
-		if why := vow.CheckDurable(c.disks[id].stable); why != "" {
+		if why := vow.CheckDurable(c.disks[id].stable); !why.IsZero() {
 			c.t.Fatalf("force order: node %d sent %#v, but %s", id, send.Message, why)
 		}
 	}

@@ -1,9 +1,8 @@
 package primarybackup
 
 import (
-	"cmp"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
@@ -101,45 +100,47 @@ type Bereft struct {
 }
 
 // CheckDurable reports whether the sender's disk supports the acknowledgement.
-func (m Ack) CheckDurable(durable protocols.Disk) string {
-	return cmp.Or(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term))
+func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
+	return i18n.First(keptTerm(durable, m.Term), protocols.Unless(holds(durable, m.End), "entry %d of term %d is not on disk", m.End.Index, m.End.Term))
 }
 
 // CheckDurable reports whether the sender's claim to the term is on its disk.
-func (m Sync) CheckDurable(durable protocols.Disk) string { return keptTerm(durable, m.Term) }
+func (m Sync) CheckDurable(durable protocols.Disk) i18n.Message {
+	return keptTerm(durable, m.Term)
+}
 
 // CheckDurable is as for Sync.
-func (m Part) CheckDurable(durable protocols.Disk) string { return m.Sync.CheckDurable(durable) }
+func (m Part) CheckDurable(durable protocols.Disk) i18n.Message { return m.Sync.CheckDurable(durable) }
 
 // CheckDurable reports whether the claim to the term, and what is said to be committed,
 // are on the sender's disk.
-func (m Append) CheckDurable(durable protocols.Disk) string {
+func (m Append) CheckDurable(durable protocols.Disk) i18n.Message {
 	return keptCommit(durable, m.Term, m.Commit)
 }
 
 // CheckDurable is as for Append.
-func (m Heartbeat) CheckDurable(durable protocols.Disk) string {
+func (m Heartbeat) CheckDurable(durable protocols.Disk) i18n.Message {
 	return keptCommit(durable, m.Term, m.Commit)
 }
 
 // CheckDurable is as for Append.
-func (m ReadIndex) CheckDurable(durable protocols.Disk) string {
+func (m ReadIndex) CheckDurable(durable protocols.Disk) i18n.Message {
 	return keptCommit(durable, m.Term, m.Index)
 }
 
-func keptTerm(disk protocols.Disk, term uint64) string {
+func keptTerm(disk protocols.Disk, term uint64) i18n.Message {
 	kept := metaOf(disk).Term
 	return protocols.Unless(kept >= term, "term %d is not on disk, only %d", term, kept)
 }
 
-func keptCommit(disk protocols.Disk, term, commit uint64) string {
+func keptCommit(disk protocols.Disk, term, commit uint64) i18n.Message {
 	last := snapshotOf(disk).End.Index
 	if len(disk.Log) > 0 {
 		if entry, readable := disk.Log[len(disk.Log)-1].(Entry); readable {
 			last = max(last, entry.Index)
 		}
 	}
-	return cmp.Or(keptTerm(disk, term), protocols.Unless(last >= commit, "entry %d is said to be committed, the disk has %d", commit, last))
+	return i18n.First(keptTerm(disk, term), protocols.Unless(last >= commit, "entry %d is said to be committed, the disk has %d", commit, last))
 }
 
 // holds reports whether an entry is on disk, by itself or in the snapshot.

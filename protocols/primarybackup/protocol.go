@@ -39,29 +39,31 @@ func Protocol() protocols.Protocol {
 		Types: append(kv.Types(),
 			(*Node)(nil), Snapshot{}, Entry{}, Meta{},
 			Follow{}, Sync{}, Part{}, Append{}, Heartbeat{}, Ack{}, Newer{}, Forward{}, ReadAsk{}, ReadIndex{}, Bereft{}),
-		New:               newFromConfig,
-		Lab_CanProgress:   suffices,
-		Lab_CanRepair:     restores,
-		Lab_SummaryFields: []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
-		Lab_Milestones:    milestones(),
-		// These hold in all modes. Prefix, total order and durability do not: some modes
-		// exist to show what a takeover loses.
-		Lab_Invariants: protocols.StandardInvariants(
-			"zab-integrity", "local-primary-order", "global-primary-order",
-			"force-order", "one-leader-an-epoch", "epoch-established-once",
-			"snapshot", "exactly-once",
-		),
-		Lab_CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Variants: []protocols.Variant{{
-			ID: "async-primary-backup", Title: "Primary-backup, asynchronous",
-			Parameters:  "replication: async, reads: local, takeover: timeout, takeover_after: 5",
-			Description: "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
-		}, {
-			ID: "sync-primary-backup", Title: "Primary-backup, synchronous",
-			Parameters:  "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
-			Description: "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
-		}},
+		New: newFromConfig,
+		Lab: protocols.Lab{
+			CanProgress:   suffices,
+			CanRepair:     restores,
+			SummaryFields: []string{"role=Role", "term=Term", "committed=Commit", "log=Log"},
+			Milestones:    milestones(),
+			// These hold in all modes. Prefix, total order and durability do not: some modes
+			// exist to show what a takeover loses.
+			Invariants: protocols.StandardInvariants(
+				"zab-integrity", "local-primary-order", "global-primary-order",
+				"force-order", "one-leader-an-epoch", "epoch-established-once",
+				"snapshot", "exactly-once",
+			),
+			CheckBounds: protocols.ParseSettings("clients=2 operations=2 crashes=1 breaks=1 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "async-primary-backup", Title: "Primary-backup, asynchronous",
+				Parameters:  "replication: async, reads: local, takeover: timeout, takeover_after: 5",
+				Description: "Writes are acknowledged before they are shipped, every node answers reads from its own state, and a backup takes over when it has not heard from the primary for half a second.",
+			}, {
+				ID: "sync-primary-backup", Title: "Primary-backup, synchronous",
+				Parameters:  "replication: sync, wait: all, reads: confirmed, takeover: timeout, takeover_after: 5",
+				Description: "Writes are acknowledged once all backups have them on disk; the primary confirms what backups read.",
+			}},
+		},
 	}
 }
 

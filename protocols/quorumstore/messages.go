@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
 // Fetch asks a replica what it holds for a key. Numbers are the sender's and are never
@@ -82,15 +83,15 @@ type Entry struct {
 }
 
 // CheckDurable reports whether the sender's disk supports the acknowledgement.
-func (m Stored) CheckDurable(durable protocols.Disk) string {
+func (m Stored) CheckDurable(durable protocols.Disk) i18n.Message {
 	held := heldOnDisk(durable, m.At, m.Key, m.For)
 	for i := range m.Versions {
 		// The initial values of keys were never written.
 		if !m.Versions[i].Stamp.initial() && !covers(held, &m.Versions[i]) {
-			return fmt.Sprintf("a version of key %q is not on disk", m.Key)
+			return i18n.Plain(fmt.Sprintf("a version of key %q is not on disk", m.Key))
 		}
 	}
-	return ""
+	return i18n.Message{}
 }
 
 // heldOnDisk returns the versions that a record of the log, or the snapshot in

@@ -32,31 +32,35 @@ func Protocol() protocols.Protocol {
 		Types: append(kv.Types(),
 			(*Node)(nil), Kept{}, Handed{}, Meta{}, Snapshot{},
 			Fetch{}, Fetched{}, Store{}, Stored{}, Digest{}, Agreed{}, Contents{}),
-		New: newFromConfig, Lab_CanProgress: suffices, Lab_CanRepair: restores,
-		// What clients may rely on depends on the parameters; scenarios say. No
-		// sequence is delivered, so there is none that a snapshot could replace.
-		Lab_Invariants: protocols.StandardInvariants("force-order"),
-		// Halting because neither metadata nor snapshot can be read is not among them: no
-		// sweep has reached it yet.
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
-		Lab_SummaryFields: []string{"coordinates=Operations", "hints=Hints"},
-		Lab_Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.VotesLost),
-			protocols.Synchronized.Milestones(antiEntropy, diskIsBack)...),
-		// A write, and two reads in sequence while it is under way; without
-		// --set writeback=off the second sees what the first saw.
-		Lab_CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Variants: []protocols.Variant{{
-			ID: "sloppy-quorum", Title: "Quorum store, sloppy",
-			Parameters:  "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
-			Placement:   "three of the five nodes hold a key",
-			Description: "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
-		}, {
-			ID: "strict-quorum", Title: "Quorum store, strict",
-			Parameters:  "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
-			Placement:   "three of the five nodes hold a key",
-			Description: "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
-		}},
+		New: newFromConfig,
+		Lab: protocols.Lab{
+			CanProgress: suffices,
+			CanRepair:   restores,
+			// What clients may rely on depends on the parameters; scenarios say. No
+			// sequence is delivered, so there is none that a snapshot could replace.
+			Invariants: protocols.StandardInvariants("force-order"),
+			// Halting because neither metadata nor snapshot can be read is not among them: no
+			// sweep has reached it yet.
+			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			SummaryFields: []string{"coordinates=Operations", "hints=Hints"},
+			Milestones: append(protocols.Milestones(HintKept, HintHanded, ReadRepaired, SiblingsRead, protocols.VotesLost),
+				protocols.Synchronized.Milestones(antiEntropy, diskIsBack)...),
+			// A write, and two reads in sequence while it is under way; without
+			// --set writeback=off the second sees what the first saw.
+			CheckBounds: protocols.ParseSettings("asks=sides contacts=own clients=2 operations=2 read_repair=off"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "sloppy-quorum", Title: "Quorum store, sloppy",
+				Parameters:  "n: 3, r: 2, w: 2, sloppy: on, conflicts: lww, writeback: off",
+				Placement:   "three of the five nodes hold a key",
+				Description: "Two answers are enough, and those of stand-ins count; of two writes, the one with the later wall-clock time wins. Transfers and transactions are not offered.",
+			}, {
+				ID: "strict-quorum", Title: "Quorum store, strict",
+				Parameters:  "n: 3, r: 2, w: 2, sloppy: off, conflicts: logical, writeback: on",
+				Placement:   "three of the five nodes hold a key",
+				Description: "Two owners of a key must answer, and reads write back what they found (ABD). Transfers and transactions are not offered.",
+			}},
+		},
 	}
 }
 

@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/quorumstore"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // run is a world in which a random choice follows the other.
@@ -58,7 +59,7 @@ func newRun(t *rapid.T, given map[string]string) *run {
 	if r.world, err = sim.NewWorld(setup); err != nil {
 		t.Fatal(err)
 	}
-	if r.set, err = invariant.NewSet(protocol.Lab_Invariants...); err != nil {
+	if r.set, err = invariant.NewSet(protocol.Lab.Invariants...); err != nil {
 		t.Fatal(err)
 	}
 	for id := range protocols.NodeID(nodes) {
@@ -203,7 +204,7 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			r.wantConverged()
 			for _, f := range r.set.Findings() {
 				if f.Status != verdict.Holds {
-					t.Fatalf("%s: %s", f.Property, f.Detail)
+					t.Fatalf("%s: %s", f.Property, render.English(f.Detail))
 				}
 			}
 			if !test.linearizable {

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
 // The kinds of note that Raft adds to those of package protocols.
@@ -65,7 +66,7 @@ func remember[K comparable, V any](m map[K]V, key K, value V) (first V, earlier 
 type ElectionSafety struct{ Leaders map[uint64]string }
 
 // Observe implements protocols.Watcher.
-func (w *ElectionSafety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *ElectionSafety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := remember(w.Leaders, said.Term, said.Name)
 	return true, protocols.Unless(!earlier, "%s is elected in term %d, in which %s was elected before", said.Name, said.Term, first)
 }
@@ -75,12 +76,12 @@ func (w *ElectionSafety) Observe(said protocols.NoteEvent) (tested bool, violati
 type LogMatching struct{ Entries map[Position]Entry }
 
 // Observe implements protocols.Watcher.
-func (w *LogMatching) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *LogMatching) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	e := said.Value.(Entry)
 	first, earlier := remember(w.Entries, e.At, e)
 	if earlier && !reflect.DeepEqual(first, e) {
-		violation = fmt.Sprintf("%s appends %+v after %v as entry %v, but another log has %+v after %v there",
-			said.Name, e.Value, e.previous(), e.At, first.Value, first.previous())
+		violation = i18n.Plain(fmt.Sprintf("%s appends %+v after %v as entry %v, but another log has %+v after %v there",
+			said.Name, e.Value, e.previous(), e.At, first.Value, first.previous()))
 	}
 	return earlier, violation
 }
@@ -91,7 +92,7 @@ type LeaderCompleteness struct{ Elected, Committed map[uint64]Position }
 
 // Observe implements protocols.Watcher. A deposed leader may still commit after a later one has
 // been elected, so both kinds of note can reveal a violation.
-func (w *LeaderCompleteness) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *LeaderCompleteness) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	leaders, commits := []uint64{said.Term}, []uint64{said.Term}
 	if said.Kind == Elected {
 		w.Elected[said.Term] = said.Value.(Position)
@@ -103,11 +104,11 @@ func (w *LeaderCompleteness) Observe(said protocols.NoteEvent) (tested bool, vio
 	for _, led := range leaders {
 		for _, term := range commits {
 			if tested = tested || term < led; term < led && w.lacks(led, w.Committed[term]) {
-				return true, fmt.Sprintf("the leader of term %d was elected without entry %v, which is committed in term %d", led, w.Committed[term], term)
+				return true, i18n.Plain(fmt.Sprintf("the leader of term %d was elected without entry %v, which is committed in term %d", led, w.Committed[term], term))
 			}
 		}
 	}
-	return tested, ""
+	return tested, i18n.Message{}
 }
 
 // lacks reports whether the leader of a term was elected without an entry. The entries of
@@ -129,10 +130,10 @@ func (w *LeaderCompleteness) lacks(term uint64, entry Position) bool {
 type StateMachineSafety struct{ Terms map[uint64]uint64 }
 
 // Observe implements protocols.Watcher.
-func (w *StateMachineSafety) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *StateMachineSafety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	first, earlier := remember(w.Terms, said.Slot, said.Term)
 	if first != said.Term {
-		violation = fmt.Sprintf("%s applies entry %v, but entry %v was applied before", said.Name, Position{said.Term, said.Slot}, Position{first, said.Slot})
+		violation = i18n.Plain(fmt.Sprintf("%s applies entry %v, but entry %v was applied before", said.Name, Position{said.Term, said.Slot}, Position{first, said.Slot}))
 	}
 	return earlier, violation
 }

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
@@ -133,7 +134,7 @@ func (PreVote) IsAdvisory() {}
 func (PreVoteReply) IsAdvisory() {}
 
 // CheckDurable implements protocols.DurableClaim: the vote is on disk, or a later term is.
-func (m Vote) CheckDurable(disk protocols.Disk) string {
+func (m Vote) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	return protocols.Unless(meta.Term > m.Term || meta.Term == m.Term && meta.VotedFor == m.For,
 		"its disk does not have that vote")
@@ -141,7 +142,7 @@ func (m Vote) CheckDurable(disk protocols.Disk) string {
 
 // CheckDurable implements protocols.DurableClaim: the term and the acknowledged entry are on disk, or a later
 // term is.
-func (m AppendReply) CheckDurable(disk protocols.Disk) string {
+func (m AppendReply) CheckDurable(disk protocols.Disk) i18n.Message {
 	meta, _ := disk.Meta.(Meta)
 	snapshot, _ := disk.Snapshot.(Snapshot)
 	if meta.Term != m.Term || m.Rejected != 0 || m.Match.Index <= snapshot.Last.Index {

@@ -14,38 +14,41 @@ import (
 // Protocol describes Raft to the lab.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:             "raft",
-		Summary:          "Raft: an elected leader replicates its log; snapshots, membership changes, linearizable reads",
-		Links:            protocols.Datagram,
-		Parameters:       parameters(),
-		New:              newNode,
-		SupportsLearners: true, SupportsReconfigure: true,
+		Name:                "raft",
+		Summary:             "Raft: an elected leader replicates its log; snapshots, membership changes, linearizable reads",
+		Links:               protocols.Datagram,
+		Parameters:          parameters(),
+		New:                 newNode,
+		SupportsLearners:    true,
+		SupportsReconfigure: true,
 		Types: append(kv.Types(),
 			(*Node)(nil), Meta{}, Entry{}, Snapshot{}, Noop{}, Command{}, Configuration{}, Position{},
 			protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			PreVote{}, PreVoteReply{}, RequestVote{}, Vote{}, TimeoutNow{}, StaleTerm{},
 			AppendEntries{}, AppendReply{}, InstallSnapshot{}, SnapshotReply{},
 			Forward{}, ReadIndex{}, ReadIndexReply{}, Fetch{}, Fetched{}),
-		Lab_SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
-		Lab_Invariants: append(invariants(), protocols.StandardInvariants(
-			"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
-		Lab_Milestones: slices.Concat(
-			protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
-			protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
-			protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
-			protocols.Synchronized.Milestones(bySnapshot, byFetching), SteppedDown.Milestones(noQuorum, handedOver),
-		),
-		Lab_OtherNotes: []protocols.NoteKind{protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
-		// A write and a read in a cluster with a leader, an election at any moment, and a crash
-		// that may cost the disk.
-		Lab_CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Timeouts:        protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
+		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
 		ServerDefaults: protocols.ParseSettings("electionTimeout=10 resume=off"),
-		Lab_Variants: []protocols.Variant{{
-			ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
-		}},
+		Lab: protocols.Lab{
+			SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
+			Invariants: append(invariants(), protocols.StandardInvariants(
+				"prefix", "durability", "force-order", "one-leader-an-epoch", "snapshot", "exactly-once", "lease")...),
+			Milestones: slices.Concat(
+				protocols.Role.Milestones(Follower.String(), PreCandidate.String(), Candidate.String(), Leader.String()),
+				protocols.Milestones(Elected, Appended, Committed, protocols.Leading, protocols.Broadcast, protocols.Delivered),
+				protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
+				protocols.Synchronized.Milestones(bySnapshot, byFetching), SteppedDown.Milestones(noQuorum, handedOver),
+			),
+			OtherNotes: []protocols.NoteKind{protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			// A write and a read in a cluster with a leader, an election at any moment, and a crash
+			// that may cost the disk.
+			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "raft", Title: "Raft", Description: "Reads are confirmed by a round of heartbeats (read index).",
+			}},
+		},
 	}
 }
 

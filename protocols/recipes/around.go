@@ -59,7 +59,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 		p.Timeouts.Latencies = nil // Applications have timeouts of their own there, which are not parameters.
 	}
 	p.Parameters, p.Types = slices.Clone(service.Parameters), slices.Clone(service.Types)
-	p.Lab_Invariants, p.Lab_OtherNotes, p.Lab_SummaryFields = slices.Clone(service.Lab_Invariants), slices.Clone(service.Lab_OtherNotes), slices.Clone(service.Lab_SummaryFields)
+	p.Lab.Invariants, p.Lab.OtherNotes, p.Lab.SummaryFields = slices.Clone(service.Lab.Invariants), slices.Clone(service.Lab.OtherNotes), slices.Clone(service.Lab.SummaryFields)
 	for _, r := range All() {
 		if counts[r.Name] == 0 {
 			continue
@@ -70,11 +70,11 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 				p.Parameters = append(p.Parameters, parameter)
 			}
 		}
-		p.Lab_Invariants = append(p.Lab_Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
-		p.Lab_OtherNotes, p.Lab_SummaryFields = append(p.Lab_OtherNotes, r.Notes...), append(p.Lab_SummaryFields, r.Glance...)
+		p.Lab.Invariants = append(p.Lab.Invariants, slices.DeleteFunc(r.Invariants, func(i protocols.Invariant) bool { return p.HasInvariant(i.Name) })...)
+		p.Lab.OtherNotes, p.Lab.SummaryFields = append(p.Lab.OtherNotes, r.Notes...), append(p.Lab.SummaryFields, r.Glance...)
 	}
 	if service.New != nil {
-		p.Lab_Applications, p.SupportsLearners = count, true // the applications, at least
+		p.Lab.Applications, p.SupportsLearners = count, true // the applications, at least
 	}
 	p.New = func(config protocols.Config) (protocols.Node, error) { return create(service, counts, count, config) }
 	return p

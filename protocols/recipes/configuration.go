@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/notes"
 	"quorumlab/protocols/zookeeper"
@@ -309,32 +310,32 @@ type Versions struct {
 }
 
 // Observe implements protocols.Watcher.
-func (v *Versions) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (v *Versions) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	if said.Kind == notes.ConfigPublished {
 		if v.Wanted == versionsFresh {
 			put(&v.At, said.Slot, said.Time)
 		}
-		return false, ""
+		return false, i18n.Message{}
 	}
 	known := v.Known[said.Node]
 	put(&v.Known, said.Node, said.Slot)
 	if known == 0 || said.Slot == 0 {
-		return false, ""
+		return false, i18n.Message{}
 	}
 	switch {
 	case v.Wanted == versionsMonotone && said.Slot < known:
-		return true, fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", said.Name, said.Slot, known)
+		return true, i18n.Plain(fmt.Sprintf("%s went back to version %d of the configuration after it had used version %d", said.Name, said.Slot, known))
 	case v.Wanted == versionsAll && said.Slot > known+1:
-		return true, fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", said.Name, known, said.Slot)
+		return true, i18n.Plain(fmt.Sprintf("%s went from version %d of the configuration to version %d, and never saw what came in between", said.Name, known, said.Slot))
 	case v.Wanted == versionsFresh:
 		next := min(known, said.Slot) + 1
 		at, published := v.At[next]
 		if age, bound := said.Time-at, time.Duration(said.Term)*time.Millisecond; bound != 0 && published && age > bound {
-			return true, fmt.Sprintf("%s still used version %d of the configuration %v after it was replaced; the promised bound is %v", said.Name, next-1, age.Round(time.Millisecond), bound)
+			return true, i18n.Plain(fmt.Sprintf("%s still used version %d of the configuration %v after it was replaced; the promised bound is %v", said.Name, next-1, age.Round(time.Millisecond), bound))
 		}
-		return said.Term != 0, ""
+		return said.Term != 0, i18n.Message{}
 	}
-	return true, ""
+	return true, i18n.Message{}
 }
 
 // Latest waits for all to learn of the latest version.
@@ -345,25 +346,25 @@ type Latest struct {
 }
 
 // Observe implements protocols.Watcher.
-func (l *Latest) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (l *Latest) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	if said.Kind == notes.ConfigPublished {
 		if said.Slot > l.Version {
 			l.Version, l.Since = said.Slot, said.Time
 		}
-		return true, ""
+		return true, i18n.Message{}
 	}
 	put(&l.Known, said.Name, said.Slot)
-	return false, ""
+	return false, i18n.Message{}
 }
 
 // Pending implements protocols.LivenessWatcher.
-func (l *Latest) Pending() (missing string, since time.Duration) {
+func (l *Latest) Pending() (missing i18n.Message, since time.Duration) {
 	for _, name := range slices.Sorted(maps.Keys(l.Known)) {
 		if l.Known[name] < l.Version {
-			return fmt.Sprintf("%s had not learned of version %d of the configuration", name, l.Version), l.Since
+			return i18n.Plain(fmt.Sprintf("%s had not learned of version %d of the configuration", name, l.Version)), l.Since
 		}
 	}
-	return "", 0
+	return i18n.Message{}, 0
 }
 
 // put sets a value in a map that may be nil.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
@@ -35,21 +36,21 @@ type BookedOnce struct {
 }
 
 // Observe implements protocols.Watcher.
-func (b *BookedOnce) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (b *BookedOnce) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	p, ok := said.Value.(Posting)
 	if !ok {
-		return false, "" // a teller has decided; what counts is what the banks do
+		return false, i18n.Message{} // a teller has decided; what counts is what the banks do
 	}
 	name := p.Transfer.String()
 	switch key := name + " " + p.Account; {
 	case p.Change != 0 && p.Change != p.Amount:
-		return true, fmt.Sprintf("transfer %s was to change %s by %+d, but has changed it by %+d", name, p.Account, p.Amount, p.Change)
+		return true, i18n.Plain(fmt.Sprintf("transfer %s was to change %s by %+d, but has changed it by %+d", name, p.Account, p.Amount, p.Change))
 	case p.State == Void:
 		put(&b.Void, key, true)
 	case b.Void[key]:
-		return true, fmt.Sprintf("%s has %s %d on %s for transfer %s, after that was cancelled there", said.Name, p.State, p.Amount, p.Account, name)
+		return true, i18n.Plain(fmt.Sprintf("%s has %s %d on %s for transfer %s, after that was cancelled there", said.Name, p.State, p.Amount, p.Account, name))
 	}
-	return true, ""
+	return true, i18n.Message{}
 }
 
 // Settled watches the outcomes of transfers.
@@ -65,26 +66,26 @@ type Half struct {
 }
 
 // Observe implements protocols.Watcher.
-func (s *Settled) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (s *Settled) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	p, ok := said.Value.(Posting)
 	if ok {
 		put(&s.Halves, p.Transfer.String()+" "+p.Account, Half{p, said.Time})
 	}
-	return ok, ""
+	return ok, i18n.Message{}
 }
 
 // Pending implements protocols.LivenessWatcher.
-func (s *Settled) Pending() (missing string, since time.Duration) {
+func (s *Settled) Pending() (missing i18n.Message, since time.Duration) {
 	for _, key := range slices.Sorted(maps.Keys(s.Halves)) {
 		h := s.Halves[key]
 		name := h.Transfer.String()
 		other := s.Halves[name+" "+h.Other].Change
 		switch {
 		case h.State == Held:
-			return fmt.Sprintf("transfer %s had not released its reservation of %d on %s", name, h.Amount, h.Account), h.Since
+			return i18n.Plain(fmt.Sprintf("transfer %s had not released its reservation of %d on %s", name, h.Amount, h.Account)), h.Since
 		case h.Change+other != 0:
-			return fmt.Sprintf("the two halves of transfer %s did not match (%s %+d, %s %+d)", name, h.Account, h.Change, h.Other, other), h.Since
+			return i18n.Plain(fmt.Sprintf("the two halves of transfer %s did not match (%s %+d, %s %+d)", name, h.Account, h.Change, h.Other, other)), h.Since
 		}
 	}
-	return "", 0
+	return i18n.Message{}, 0
 }

@@ -1,6 +1,9 @@
 package skeleton
 
-import "quorumlab/protocols"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
 
 // Messages and records are structs of exported plain data. They are shared, not copied: never
 // change one after it was sent or persisted.
@@ -27,7 +30,7 @@ type Append struct {
 type Ack struct{ Durable uint64 }
 
 // CheckDurable implements protocols.DurableClaim: the invariant force-order fails if an Ack is sent too early.
-func (a Ack) CheckDurable(disk protocols.Disk) string {
+func (a Ack) CheckDurable(disk protocols.Disk) i18n.Message {
 	return protocols.Unless(a.Durable < disk.NextIndex(), "entry %d is not on the disk", a.Durable)
 }
 

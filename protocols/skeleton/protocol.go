@@ -20,6 +20,7 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/mutant"
 	"quorumlab/protocols/notes"
@@ -34,32 +35,35 @@ func Protocol() protocols.Protocol {
 	return protocols.Protocol{
 		Name:    "skeleton",
 		Summary: "a replicated log with a fixed leader",
-		Links:   protocols.Datagram, // they lose, duplicate and reorder messages
+		Links:   protocols.Datagram,
+		// they lose, duplicate and reorder messages
 		// Add every new message and record here.
 		Types:      []any{(*Node)(nil), Entry{}, Append{}, Ack{}, Answer{}},
 		New:        newNode,
 		Parameters: parameters,
-		// The stepper shows these fields of every node.
-		Lab_SummaryFields: []string{"log=Log", "on disk=Durable", "committed=Committed"},
-		Lab_Milestones:    protocols.Milestones(protocols.Leading, protocols.Delivered),
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
-		// Linearizability is always judged. `list invariants` has those that can be shared.
-		Lab_Invariants: append(protocols.StandardInvariants("force-order"), protocols.Invariant{
-			Name:       "same-order",
-			Statement:  "All nodes apply the same request at the same index of the log.",
-			Source:     "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
-			Notes:      []protocols.NoteKind{protocols.Delivered},
-			NewWatcher: func() protocols.Watcher { return &SameOrder{First: map[uint64]notes.BlockedRequest{}} },
-		}),
-		// Progress is due whenever a majority is well, unless this says that more is needed.
-		Lab_CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
-		// What `check skeleton` explores; `list models --json` has all the settings.
-		Lab_CheckBounds: protocols.ParseSettings("links=stream operations=2 crashes=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Scenarios:   scenarios,
-		Lab_Variants: []protocols.Variant{{
-			ID: "skeleton", Title: "skeleton", Description: "A fixed leader orders reads and writes, and waits for a majority.",
-		}},
+		Lab: protocols.Lab{
+			// The stepper shows these fields of every node.
+			SummaryFields: []string{"log=Log", "on disk=Durable", "committed=Committed"},
+			Milestones:    protocols.Milestones(protocols.Leading, protocols.Delivered),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			// Linearizability is always judged. `list invariants` has those that can be shared.
+			Invariants: append(protocols.StandardInvariants("force-order"), protocols.Invariant{
+				Name:       "same-order",
+				Statement:  "All nodes apply the same request at the same index of the log.",
+				Source:     "Schneider: Implementing fault-tolerant services using the state machine approach, 1990",
+				Notes:      []protocols.NoteKind{protocols.Delivered},
+				NewWatcher: func() protocols.Watcher { return &SameOrder{First: map[uint64]notes.BlockedRequest{}} },
+			}),
+			// Progress is due whenever a majority is well, unless this says that more is needed.
+			CanProgress: func(_ map[string]string, members, whole []protocols.NodeID) bool { return whole[0] == members[0] },
+			// What `check skeleton` explores; `list models --json` has all the settings.
+			CheckBounds: protocols.ParseSettings("links=stream operations=2 crashes=1"),
+			Mutants:     mutant.Of[zoo](),
+			Scenarios:   scenarios,
+			Variants: []protocols.Variant{{
+				ID: "skeleton", Title: "skeleton", Description: "A fixed leader orders reads and writes, and waits for a majority.",
+			}},
+		},
 	}
 }
 
@@ -82,7 +86,7 @@ type SameOrder struct {
 }
 
 // Observe implements protocols.Watcher.
-func (w *SameOrder) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *SameOrder) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	var now notes.BlockedRequest
 	now.Client, now.Request = said.Value.(Entry).Origin()
 	first, known := w.First[said.Slot]
@@ -90,8 +94,8 @@ func (w *SameOrder) Observe(said protocols.NoteEvent) (tested bool, violation st
 	case !known:
 		w.First[said.Slot] = now
 	case first != now:
-		violation = fmt.Sprintf("%s applies request %d of client %d at index %d, where request %d of client %d was applied before",
-			said.Name, now.Request, now.Client, said.Slot, first.Request, first.Client)
+		violation = i18n.Plain(fmt.Sprintf("%s applies request %d of client %d at index %d, where request %d of client %d was applied before",
+			said.Name, now.Request, now.Client, said.Slot, first.Request, first.Client))
 	}
 	return known, violation
 }

@@ -5,6 +5,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
@@ -269,25 +270,25 @@ func (m SnapNext) of() (Epoch, uint64)          { return m.Epoch, m.Attempt }
 func (m AckNewLeader) of() (Epoch, uint64)      { return m.Epoch, m.Attempt }
 
 // CheckDurable implements protocols.DurableClaim: the leader is the first to accept its epoch.
-func (m LeaderInfo) CheckDurable(durable protocols.Disk) string {
+func (m LeaderInfo) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m AckEpoch) CheckDurable(durable protocols.Disk) string {
+func (m AckEpoch) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(metaOf(durable).AcceptedEpoch >= m.Epoch, "acceptedEpoch is not on disk")
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m AckNewLeader) CheckDurable(durable protocols.Disk) string {
+func (m AckNewLeader) CheckDurable(durable protocols.Disk) i18n.Message {
 	if !holds(durable, m.Zxid) {
-		return "the history is not on disk"
+		return i18n.Plain("the history is not on disk")
 	}
 	return protocols.Unless(metaOf(durable).CurrentEpoch >= m.Epoch, "currentEpoch is not on disk")
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Ack) CheckDurable(durable protocols.Disk) string {
+func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(holds(durable, m.Zxid), "the transaction is not on disk")
 }
 

@@ -40,7 +40,7 @@ func (p *probe) step(event protocols.Event) {
 			p.persist = e
 		case protocols.Send:
 			if vow, ok := e.Message.(protocols.DurableClaim); ok {
-				if missing := vow.CheckDurable(p.disk); missing != "" {
+				if missing := vow.CheckDurable(p.disk); !missing.IsZero() {
 					p.t.Fatalf("%#v: %s", e.Message, missing)
 				}
 			}

@@ -15,11 +15,12 @@ import (
 // Protocol describes Zab to the drivers.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:             "zab",
-		Summary:          "ZooKeeper's atomic broadcast: elect, discover, synchronize, broadcast",
-		Links:            protocols.Stream,
-		SupportsLearners: true, SupportsReconfigure: true,
-		Parameters: parameters(),
+		Name:                "zab",
+		Summary:             "ZooKeeper's atomic broadcast: elect, discover, synchronize, broadcast",
+		Links:               protocols.Stream,
+		SupportsLearners:    true,
+		SupportsReconfigure: true,
+		Parameters:          parameters(),
 		Types: append(kv.Types(),
 			(*Node)(nil), Transaction{}, Meta{}, Snapshot{}, protocols.Reconfigure{}, protocols.TransferLeadership{}, []protocols.NodeID{},
 			// In Stable.Waiting:
@@ -28,29 +29,31 @@ func Protocol() protocols.Protocol {
 			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, RollCall{}, UpToDate{},
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
-		New:               newNode,
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
-		Lab_SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
-		Lab_Milestones:    milestones(),
-		Lab_Invariants: protocols.StandardInvariants(
-			"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",
-			"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
-			"snapshot", "exactly-once",
-		),
-		// Two transactions, a crash with its restart, and a message lost by a break. Two timers
-		// end an election without the node that is down, so its log may end with what the
-		// others never had (TRUNC).
-		Lab_CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Timeouts:        protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
-		Lab_Variants: []protocols.Variant{{
-			ID: "zab", Title: "Zab",
-			Description: "Reads are confirmed by a quorum (sync).",
-		}},
+		New:      newNode,
+		Timeouts: protocols.Timeouts{Failure: "syncLimit", Join: "initLimit", Latencies: latencies},
 		// A leader drops a follower that does not have its proposals on disk within syncLimit.
 		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
 		// leader that is killed is missed at once, whatever the limit.
 		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40 resume=off"),
+		Lab: protocols.Lab{
+			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
+			Milestones:    milestones(),
+			Invariants: protocols.StandardInvariants(
+				"zab-integrity", "zab-total-order", "zab-agreement", "local-primary-order", "global-primary-order",
+				"primary-integrity", "prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
+				"snapshot", "exactly-once",
+			),
+			// Two transactions, a crash with its restart, and a message lost by a break. Two timers
+			// end an election without the node that is down, so its log may end with what the
+			// others never had (TRUNC).
+			CheckBounds: protocols.ParseSettings("asks=writes operations=2 crashes=1 breaks=1 idle=2 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "zab", Title: "Zab",
+				Description: "Reads are confirmed by a quorum (sync).",
+			}},
+		},
 	}
 }
 

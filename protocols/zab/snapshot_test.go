@@ -412,7 +412,7 @@ func TestAcknowledgementNeedsAWholeLog(t *testing.T) {
 		disk := protocols.Disk{Meta: meta, Snapshot: c.snapshot, First: 1, Log: c.log}
 		last := c.log[len(c.log)-1].(Transaction).Zxid
 		for _, vow := range []protocols.DurableClaim{Ack{Epoch: 2, Zxid: last}, AckNewLeader{Epoch: 2, Zxid: last}} {
-			if missing := vow.CheckDurable(disk); (missing == "") != c.kept {
+			if missing := vow.CheckDurable(disk); (missing.IsZero()) != c.kept {
 				t.Errorf("%T of %v with snapshot %v: %q", vow, c.log, c.snapshot, missing)
 			}
 		}

@@ -326,7 +326,7 @@ func (w *world) effect(id protocols.NodeID, effect protocols.Effect) {
 	switch e := effect.(type) {
 	case protocols.Send:
 		if vow, ok := e.Message.(protocols.DurableClaim); ok {
-			if missing := vow.CheckDurable(h.disk); missing != "" {
+			if missing := vow.CheckDurable(h.disk); !missing.IsZero() {
 				panic(fmt.Sprintf("force order: node %d sends %#v: %s", id, e.Message, missing))
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper/tree"
 )
 
@@ -87,25 +88,25 @@ type Seen struct {
 }
 
 // Observe implements protocols.Watcher.
-func (s *Seen) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (s *Seen) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	shown, told := s.Shown[said.Term], s.Told[said.Term]
 	switch {
 	case said.Slot == 0:
-		return false, ""
+		return false, i18n.Message{}
 	case said.Kind == Missed:
-		return true, fmt.Sprintf("%s watches %s, and sees in the state after change %d that it missed one", said.Name, said.Text, said.Slot)
+		return true, i18n.Plain(fmt.Sprintf("%s watches %s, and sees in the state after change %d that it missed one", said.Name, said.Text, said.Slot))
 	case said.Kind == Saw:
 		put(&s.Shown, said.Term, max(shown, said.Slot))
 		if last := max(shown, told); !s.Events && said.Slot < last {
-			return true, fmt.Sprintf("%s is shown the state after change %d, after it had seen that after %d", said.Name, said.Slot, last)
+			return true, i18n.Plain(fmt.Sprintf("%s is shown the state after change %d, after it had seen that after %d", said.Name, said.Slot, last))
 		}
-		return !s.Events && shown > 0, ""
+		return !s.Events && shown > 0, i18n.Message{}
 	}
 	put(&s.Told, said.Term, max(told, said.Slot))
 	if s.Events && (said.Slot <= shown || said.Slot < told) {
-		return true, fmt.Sprintf("%s is told of change %d of %s after it had seen %d", said.Name, said.Slot, said.Text, max(shown, told))
+		return true, i18n.Plain(fmt.Sprintf("%s is told of change %d of %s after it had seen %d", said.Name, said.Slot, said.Text, max(shown, told)))
 	}
-	return s.Events, ""
+	return s.Events, i18n.Message{}
 }
 
 // Watched checks the one-time watches.
@@ -115,15 +116,15 @@ type Watched struct {
 }
 
 // Observe implements protocols.Watcher.
-func (w *Watched) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (w *Watched) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	waits := w.Waits[said.Term]
 	switch {
 	case said.Kind == Notified && waits[""]:
 	case said.Kind == Notified && !waits[said.Text]:
-		return true, fmt.Sprintf("%s is told of a change of %s, and had been told of one since it asked", said.Name, said.Text)
+		return true, i18n.Plain(fmt.Sprintf("%s is told of a change of %s, and had been told of one since it asked", said.Name, said.Text))
 	case said.Kind == Notified:
 		delete(waits, said.Text)
-		return true, ""
+		return true, i18n.Message{}
 	case said.Kind == Following:
 		put(&waits, "", true)
 		put(&w.Waits, said.Term, waits)
@@ -131,7 +132,7 @@ func (w *Watched) Observe(said protocols.NoteEvent) (tested bool, violation stri
 		put(&waits, said.Text, true)
 		put(&w.Waits, said.Term, waits)
 	}
-	return false, ""
+	return false, i18n.Message{}
 }
 
 // Followed checks clients that are notified of every change: they count versions.
@@ -142,15 +143,15 @@ type Followed struct {
 }
 
 // Observe implements protocols.Watcher.
-func (f *Followed) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (f *Followed) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	versions := f.Versions[said.Term]
 	version, known := versions[said.Text]
 	switch {
 	case said.Kind == Following: // of what came before it was not told
 		delete(f.Versions, said.Term)
-		return false, ""
+		return false, i18n.Message{}
 	case said.Kind == Read && known && version != said.Slot:
-		return true, fmt.Sprintf("%s reads version %d of %s, and by what it was told it is %d", said.Name, int64(said.Slot)-1, said.Text, int64(version)-1)
+		return true, i18n.Plain(fmt.Sprintf("%s reads version %d of %s, and by what it was told it is %d", said.Name, int64(said.Slot)-1, said.Text, int64(version)-1))
 	case said.Kind == Read:
 		version = said.Slot
 	case said.Value == tree.Created:
@@ -160,11 +161,11 @@ func (f *Followed) Observe(said protocols.NoteEvent) (tested bool, violation str
 	case known:
 		version++
 	default:
-		return false, ""
+		return false, i18n.Message{}
 	}
 	put(&versions, said.Text, version)
 	put(&f.Versions, said.Term, versions)
-	return known && said.Kind == Read, ""
+	return known && said.Kind == Read, i18n.Message{}
 }
 
 // Sequence watches the numbers of nodes.
@@ -177,14 +178,14 @@ type Sequence struct {
 type Given struct{ Zxid, Number uint64 }
 
 // Observe implements protocols.Watcher.
-func (s *Sequence) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (s *Sequence) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	given := s.Given[said.Text]
 	at, _ := slices.BinarySearchFunc(given, said.Slot, func(g Given, zxid uint64) int { return cmp.Compare(g.Zxid, zxid) })
 	if at > 0 && given[at-1].Number >= said.Term || at < len(given) && given[at].Number <= said.Term {
-		return true, fmt.Sprintf("%s got the number %d below %s by operation %d, and others got %v", said.Name, said.Term, said.Text, said.Slot, given)
+		return true, i18n.Plain(fmt.Sprintf("%s got the number %d below %s by operation %d, and others got %v", said.Name, said.Term, said.Text, said.Slot, given))
 	}
 	put(&s.Given, said.Text, slices.Insert(given, at, Given{said.Slot, said.Term}))
-	return len(given) > 0, ""
+	return len(given) > 0, i18n.Message{}
 }
 
 // Gone watches what is left of sessions.
@@ -194,14 +195,14 @@ type Gone struct {
 }
 
 // Observe implements protocols.Watcher.
-func (g *Gone) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (g *Gone) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	if said.Kind == Ended {
 		put(&g.Over, said.Term, said.Node)
-		return false, ""
+		return false, i18n.Message{}
 	}
 	// Another client may see the time before the session ended.
 	if g.Over[said.Term] == said.Node {
-		return true, fmt.Sprintf("%s finds a node of its session %x at %s, which is over", said.Name, said.Term, said.Text)
+		return true, i18n.Plain(fmt.Sprintf("%s finds a node of its session %x at %s, which is over", said.Name, said.Term, said.Text))
 	}
-	return len(g.Over) > 0, ""
+	return len(g.Over) > 0, i18n.Message{}
 }

@@ -17,10 +17,10 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 	p.Name = name
 	// One server, and two applications that take a lock with ephemeral nodes and watches. Any
 	// of the three crashes.
-	p.Lab_CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
-	p.Lab_Mutants, p.Lab_Variants, p.Lab_Scenarios = nil, nil, nil
+	p.Lab.CheckBounds = protocols.ParseSettings("clients=0 timers=3 crashes=1")
+	p.Lab.Mutants, p.Lab.Variants, p.Lab.Scenarios = nil, nil, nil
 	if name == "zookeeper" { // their scenarios and worlds are those of the service on Zab
-		p.Lab_Mutants = mutant.Of[zoo]()
+		p.Lab.Mutants = mutant.Of[zoo]()
 	}
 	p.Links = protocols.Stream // clients need it
 	p.Summary = "a coordination service with ZooKeeper's znodes, sessions and watches, on " + replicator.Name
@@ -42,8 +42,8 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 		}
 		return t
 	}
-	p.Lab_Invariants = append(slices.Clone(replicator.Lab_Invariants), invariants()...)
-	p.Lab_OtherNotes = append(slices.Clone(replicator.Lab_OtherNotes), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
+	p.Lab.Invariants = append(slices.Clone(replicator.Lab.Invariants), invariants()...)
+	p.Lab.OtherNotes = append(slices.Clone(replicator.Lab.OtherNotes), Saw, Notified, Missed, Following, Read, Numbered, Connected, Suspended, Ended, Found, SessionExpired)
 	p.Timeouts.Latencies = latencies(replicator)
 	p.New = func(config protocols.Config) (protocols.Node, error) {
 		options, err := optionsOf(config)

@@ -13,6 +13,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // parse reads a scenario of a built-in protocol.
@@ -34,7 +35,7 @@ func Run(t testing.TB, document string, sets ...string) *scenarios.Report {
 	must(t, err)
 	for _, v := range report.Verdicts {
 		if !v.AsExpected {
-			t.Fatalf("%s: %s %s: %s", v.Run, v.Property, v.Status, v.Detail)
+			t.Fatalf("%s: %s %s: %s", v.Run, v.Property, v.Status, render.English(v.Detail))
 		}
 	}
 	return report

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // must ends the test if there is an error.
@@ -47,7 +48,7 @@ func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint6
 	if len(report.Failed) > 0 {
 		f := report.Failed[0]
 		t.Fatalf("%s/%s, %s: %s is %s: %s\nthis shrinks it and keeps its trace: sweep %s --seeds %d --keep failures",
-			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, f.Detail, scenario, f.Seed)
+			scenario, f.Run, f.Mode, f.Property, f.Verdict.Status, render.English(f.Detail), scenario, f.Seed)
 	}
 	if why := report.Inconclusive(); why != "" {
 		t.Fatalf("the sweep of %s is inconclusive: %s", scenario, why)
@@ -75,10 +76,10 @@ func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.R
 // the same seeds pass without it, as in `sweep --mutants`.
 func Hunt(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
-	if len(protocol.Lab_Mutants) == 0 {
+	if len(protocol.Lab.Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Lab_Mutants})
+	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Lab.Mutants})
 	must(t, err)
 	for i := range report.Mutants {
 		if c := &report.Mutants[i]; !c.Good() || c.By != c.Property {

@@ -25,7 +25,7 @@ func TestABrokenProtocolFails(t *testing.T) {
 	broken := skeleton.Protocol()
 	broken.New = func(config protocols.Config) (protocols.Node, error) {
 		node, err := skeleton.Protocol().New(config)
-		return broken.Lab_Mutants[0].Wrap(node), err
+		return broken.Lab.Mutants[0].Wrap(node), err
 	}
 	for hint, test := range map[string]func(rapid.TB){
 		"this shrinks it":           func(t rapid.TB) { Sweep(t, broken, "skeleton", 3) },

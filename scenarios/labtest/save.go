@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"quorumlab/scenarios"
+	"quorumlab/sim/render"
 )
 
 // folderOf returns where rapid leaves the failures of a test.
@@ -43,7 +44,7 @@ func (c *checks) save(test string) error {
 	if f.Mutant != "" {
 		fmt.Fprintf(&head, "# mutant: %s\n", f.Mutant)
 	}
-	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.Seed, f.Detail, test)
+	fmt.Fprintf(&head, "# seed: %d\n#\n# %s\n# Found by %s.\n", f.Seed, render.English(f.Detail), test)
 	fmt.Fprintf(&head, "# Its trace is %s", c.traceFile())
 	if files, _ := filepath.Glob(filepath.Join(c.folder, "*.fail")); files != nil { // their names sort by time
 		fmt.Fprintf(&head, ", rapid's file of the failure %s", files[len(files)-1])

@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // Space is what a property test draws its runs from.
@@ -130,7 +131,7 @@ func (c *checks) one(t *rapid.T) {
 			continue
 		}
 		c.failed = &scenarios.Failure{Scenario: scenario.Name, Verdict: v, Seed: seed, Mutant: c.space.Mutant, Document: scenario}
-		t.Logf("%s", v.Detail)
+		t.Logf("%s", render.English(v.Detail))
 		// A run that rapid shrinks must fail with the same message, so the message has
 		// nothing that varies between runs.
 		t.Fatalf("%s is %s: see %s and %s", v.Property, v.Status, c.scenarioFile(), c.traceFile())

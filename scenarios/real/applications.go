@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 )
@@ -96,12 +97,12 @@ func (s *stage) hear(node protocols.NodeID, output io.Reader) {
 			break
 		}
 		take(n)
-		if held[n.Text] = n.Kind == output.LockAcquired; !held[n.Text] {
+		if held[n.Text] = n.Kind == notes.LockAcquired; !held[n.Text] {
 			delete(held, n.Text)
 		}
 	}
 	for lock := range held {
-		take(Noted{At: time.Now(), Kind: output.LockReleased, Text: lock})
+		take(Noted{At: time.Now(), Kind: notes.LockReleased, Text: lock})
 	}
 }
 
@@ -170,7 +171,7 @@ func (s *stage) ephemeral(ctx context.Context) *verdict.Verdict {
 		}
 		if v.Exercised = 1; len(left) > 0 {
 			v.Status = verdict.Violated
-			v.Detail = fmt.Sprintf("%v after all sessions had lost their clients, %s still exists", most, strings.Join(left, ", "))
+			v.Detail = i18n.Plain(fmt.Sprintf("%v after all sessions had lost their clients, %s still exists", most, strings.Join(left, ", ")))
 		}
 		break
 	}

@@ -13,6 +13,7 @@ import (
 	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
@@ -162,7 +163,7 @@ func (s *stage) compareOnce(ctx context.Context) verdict.Verdict {
 const copiesEqual = "copies-equal"
 
 func uncompared(result verdict.Status, why string) verdict.Verdict {
-	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: why}
+	return verdict.Verdict{Property: copiesEqual, Status: result, Detail: i18n.Plain(why)}
 }
 
 // nodeCopy is a node's digest, or the reason why it gave none.
@@ -181,7 +182,7 @@ func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict 
 	for _, c := range copies {
 		switch {
 		case c.err != nil && slices.Contains(members, c.id):
-			v.Status, v.Detail = verdict.Unknown, fmt.Sprintf("%s gave no digest: %v", c.name, c.err)
+			v.Status, v.Detail = verdict.Unknown, i18n.Plain(fmt.Sprintf("%s gave no digest: %v", c.name, c.err))
 		case c.err != nil:
 		case first == nil:
 			first = &c
@@ -189,8 +190,8 @@ func equalCopies(copies []nodeCopy, members []protocols.NodeID) verdict.Verdict 
 			v.Exercised++
 		default:
 			v.Status, v.Exercised = verdict.Violated, v.Exercised+1
-			v.Detail = fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
-				first.name, first.digest.Revision, c.name, c.digest.Revision)
+			v.Detail = i18n.Plain(fmt.Sprintf("at the same place in the log, %s (revision %d) and %s (revision %d) hold different data",
+				first.name, first.digest.Revision, c.name, c.digest.Revision))
 			return v
 		}
 	}

@@ -23,6 +23,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // Options specify the processes on which runs are played.
@@ -414,7 +415,7 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 	seen, err := s.clients.stop()
 	c.Skipped = int(s.clients.skipped.Load())
 	if compared := s.compare(ctx); compared.Status == verdict.Vacuous {
-		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: compared.Detail})
+		c.Unchecked = append(c.Unchecked, spec.Unchecked{Run: s.play.Run.Name, Expectation: copiesEqual, Reason: render.English(compared.Detail)})
 	} else {
 		better = append(better, compared)
 	}

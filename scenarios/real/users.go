@@ -11,7 +11,7 @@ import (
 	"quorumlab/sim"
 )
 
-// In a simulation, nodes can use the others (protocols.Protocol.Lab_Applications), as applications use
+// In a simulation, nodes can use the others (protocols.Protocol.Lab.Applications), as applications use
 // a coordination service. Here a client at such a node runs in this process, with its own
 // session; what the node does on its own runs in a separate process (see applications).
 

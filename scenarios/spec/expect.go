@@ -179,7 +179,7 @@ func (e *Expectation) decode(d *decoder, t *tree) {
 	keys := d.keys(e)
 	known, properties := &tree{kind: kindMapping, place: t.place}, &tree{kind: kindMapping, place: t.place}
 	judged := slices.Clone(d.vocabulary.Properties)
-	for _, i := range d.protocol.Lab_Invariants {
+	for _, i := range d.protocol.Lab.Invariants {
 		judged = append(judged, i.Name)
 	}
 	for _, entry := range t.entries {

@@ -18,11 +18,23 @@ func words() Vocabulary {
 	return Vocabulary{
 		Protocols: []protocols.Protocol{
 			{
-				Name: "zab", Links: protocols.Stream, Lab_Invariants: protocols.StandardInvariants("prefix", "durability"),
-				Lab_Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
-				Parameters:     []protocols.Parameter{{Name: "reads", Default: "sync", Choices: []string{"sync", "local"}}, {Name: "syncLimit"}},
+				Name:       "zab",
+				Links:      protocols.Stream,
+				Parameters: []protocols.Parameter{{Name: "reads", Default: "sync", Choices: []string{"sync", "local"}}, {Name: "syncLimit"}},
+				Lab: protocols.Lab{
+					Invariants: protocols.StandardInvariants("prefix", "durability"),
+					Milestones: protocols.Milestones(protocols.Leading, protocols.Delivered),
+				},
 			},
-			{Name: "gossip", Links: protocols.Datagram, SupportsLearners: true, SupportsReconfigure: true, Lab_Milestones: protocols.Milestones(protocols.Leading)},
+			{
+				Name:                "gossip",
+				Links:               protocols.Datagram,
+				SupportsLearners:    true,
+				SupportsReconfigure: true,
+				Lab: protocols.Lab{
+					Milestones: protocols.Milestones(protocols.Leading),
+				},
+			},
 		},
 		Properties: []string{"linearizable"}, Applications: []string{"lock", "resource"},
 		Around: func(service protocols.Protocol, _ map[string]int) protocols.Protocol {

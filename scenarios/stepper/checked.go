@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -191,9 +192,9 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		v := verdict.Verdict{Run: "check", Property: p.Name, Status: verdict.Holds, Expected: expected, Invariant: true, AsExpected: true}
 		if never {
 			v.Status, v.AsExpected, v.Step = verdict.Violated, false, result.Steps
-			v.Detail = "nothing else can happen, against the rule: " + p.Sentence
+			v.Detail = i18n.Plain("nothing else can happen, against the rule: " + p.Sentence)
 			if l.path.Loop > 0 {
-				v.Detail = fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence)
+				v.Detail = i18n.Plain(fmt.Sprintf("the steps from %d on repeat forever, against the rule: %s", l.ends[l.path.Loop-1]+1, p.Sentence))
 			}
 			result.Verdicts = append(result.Verdicts, v)
 			continue
@@ -201,7 +202,7 @@ func (c *Checked) judge(l *Line) *scenarios.Result {
 		for step, state := range l.path.States {
 			if expander.Hits(state)>>i&1 != 0 {
 				v.Status, v.AsExpected, v.Step = verdict.Violated, false, uint64(l.ends[step])
-				v.Detail = "the rule is: " + p.Sentence
+				v.Detail = i18n.Plain("the rule is: " + p.Sentence)
 				break
 			}
 		}

@@ -49,7 +49,7 @@ func (t *Timeline) Glance() []Fact {
 		}
 		facts = append(facts, f)
 	}
-	fields := w.Setup().Protocol.Lab_SummaryFields
+	fields := w.Setup().Protocol.Lab.SummaryFields
 	if len(w.Nodes) == 1 && len(keysOf(w)) > 0 { // a single node has nobody to agree with: only its data matters
 		fields = nil
 	}
@@ -118,7 +118,7 @@ func keysOf(w *sim.World) []string {
 		}
 	}
 	keys, most := narrate.Keys(commands), keysMost
-	if len(w.Setup().Protocol.Lab_SummaryFields) == 0 {
+	if len(w.Setup().Protocol.Lab.SummaryFields) == 0 {
 		most *= 2
 	}
 	return keys[:min(len(keys), most)]

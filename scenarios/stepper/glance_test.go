@@ -36,7 +36,7 @@ func TestGlancesExist(t *testing.T) {
 		made := began(t, shipped, 0)
 		made.Go(made.Last() / 2)
 		w := made.World()
-		if len(w.Setup().Protocol.Lab_SummaryFields) == 0 {
+		if len(w.Setup().Protocol.Lab.SummaryFields) == 0 {
 			t.Errorf("%s: of %s nothing is to be seen", shipped, w.Setup().Protocol.Name)
 		}
 		for _, f := range made.Glance() {

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/sim/render"
 )
 
 // State is the status of a property at a step.
@@ -37,7 +38,7 @@ func (p Property) Line() string {
 	}
 	switch {
 	case p.Known:
-		return p.Verdict.Line()
+		return render.English(p.Verdict.Line())
 	case p.State == Open:
 		return "· " + name + ": open until the run is over"
 	case p.First > 0:
@@ -59,7 +60,7 @@ func (l *Line) Properties(step int) []Property {
 			if v.Property == scenarios.Happens { // it was expected only of the run as planned
 				continue
 			}
-			if v.Measured != "" && !v.AsExpected && v.Property != scenarios.AvailableAs { // a time is judged by the bound that the scenario sets
+			if !v.Measured.IsZero() && !v.AsExpected && v.Property != scenarios.AvailableAs { // a time is judged by the bound that the scenario sets
 				v.Status = map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated}[v.Expected == string(verdict.Violated)]
 			}
 			v.Expected, v.AsExpected = "", true

@@ -96,7 +96,7 @@ func TestLesson(t *testing.T) {
 		t.Errorf("a step before it is %s", p.State)
 	}
 	made.Go(made.Step() + 1)
-	if p := state(t, made, scenarios.Linearizable); p.State != stepper.Violated || p.Detail == "" {
+	if p := state(t, made, scenarios.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
 		t.Errorf("then it is %+v", p)
 	}
 	ops := made.Line().Operations(made.Step(), 9)

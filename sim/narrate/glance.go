@@ -37,7 +37,7 @@ func Follow(root any, path string) (reflect.Value, error) {
 	return v, nil
 }
 
-// Glance summarizes a field of a node (see protocols.Protocol.Lab_SummaryFields): a map by its keys, with
+// Glance summarizes a field of a node (see protocols.Protocol.Lab.SummaryFields): a map by its keys, with
 // their values if those are numbers, and a list by the IDs of its elements, by the State of its
 // only element, or else by its length. It is "" if the node has no such field.
 func (n *Narrator) Glance(node protocols.Node, path string) string {

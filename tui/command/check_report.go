@@ -12,6 +12,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 	"quorumlab/tui"
 )
 
@@ -108,7 +109,7 @@ func (c *checking) report(r *explore.Result) *checkReport {
 		report.Verdicts = append(report.Verdicts, v)
 	}
 	for _, v := range judged[len(r.Findings):] {
-		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Never], Verdict: string(verdict.Vacuous), Reason: v.Detail})
+		report.Verdicts = append(report.Verdicts, checkVerdict{Property: v.Property, Expected: expectations[explore.Never], Verdict: string(verdict.Vacuous), Reason: render.English(v.Detail)})
 	}
 	report.Coverage, report.Branches, report.NeverTaken = r.Coverage(c.model)
 	return report
@@ -180,7 +181,7 @@ func (c *checking) print(l *lab, r *explore.Result, report *checkReport) {
 	}
 	for _, v := range report.Verdicts[len(r.Findings):] {
 		judged := verdict.Status(v.Verdict)
-		paragraph(l.out, "  "+l.paint.glyph(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+judged.Describe())+" — ", "      ", v.Reason)
+		paragraph(l.out, "  "+l.paint.glyph(judged.Symbol(), judged.Symbol()+" "+v.Property+": "+render.English(judged.Describe()))+" — ", "      ", v.Reason)
 	}
 	if c.flags.coverage {
 		report.printCoverage(l)
@@ -281,7 +282,7 @@ func sameRun(shown []explore.Finding, f *explore.Finding) string {
 // property, unless it was already shown for another.
 func (c *checking) printFinding(l *lab, r *explore.Result, number int, v *checkVerdict) {
 	f := &r.Findings[number]
-	told, glyph := verdict.Status(v.Verdict).Describe(), verdict.Status(v.Verdict).Symbol()
+	told, glyph := render.English(verdict.Status(v.Verdict).Describe()), verdict.Status(v.Verdict).Symbol()
 	if f.Path != nil {
 		told += " in " + plural(v.Length, "step")
 	}

@@ -208,7 +208,7 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 			return &careless{*node.(*skeleton.Node), test.mistake}, err
 		}
 		if strings.Contains(test.mistake, "=") {
-			own.Lab_CheckBounds = protocols.ParseSettings(test.mistake)
+			own.Lab.CheckBounds = protocols.ParseSettings(test.mistake)
 		}
 		var said strings.Builder
 		code := execute(t.Context(), strings.Fields(test.args), streams{out: &said, err: &said}, own)

@@ -95,8 +95,8 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			return listed{p.Name, p.Summary, object{
 				"name": p.Name, "summary": p.Summary, "links": p.Links, "learners": p.SupportsLearners, "reconfigures": p.SupportsReconfigure,
 				"parameters": append([]protocols.Parameter{}, p.Parameters...),
-				"invariants": mapped(p.Lab_Invariants, func(i protocols.Invariant) string { return i.Name }),
-				"milestones": mapped(p.Lab_Milestones, protocols.Milestone.String),
+				"invariants": mapped(p.Lab.Invariants, func(i protocols.Invariant) string { return i.Name }),
+				"milestones": mapped(p.Lab.Milestones, protocols.Milestone.String),
 			}}
 		}), nil
 	case "applications":
@@ -189,7 +189,7 @@ func (l *lab) sections(kind string, entries []listed) (all []string) {
 func (l *lab) promising() []protocols.Protocol {
 	applications := protocols.Protocol{Name: "applications"}
 	for _, r := range recipes.All() {
-		applications.Lab_Invariants = append(applications.Lab_Invariants, r.Invariants...)
+		applications.Lab.Invariants = append(applications.Lab.Invariants, r.Invariants...)
 	}
 	return append(slices.Clone(l.Catalog), applications)
 }
@@ -198,8 +198,8 @@ func (l *lab) promising() []protocols.Protocol {
 func (l *lab) stages(name string) (all []listedStage) {
 	property := protocols.Invariant{Name: name}
 	for _, p := range l.promising() {
-		if at := protocols.Named(p.Lab_Invariants, name); at >= 0 {
-			property = p.Lab_Invariants[at]
+		if at := protocols.Named(p.Lab.Invariants, name); at >= 0 {
+			property = p.Lab.Invariants[at]
 		}
 	}
 	if _, err := invariant.Missing(property, invariant.Lacks{}); err != nil { // it is no protocol's

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/sim/render"
 )
 
 // TestServiceReplays: what ZooKeeper's clients did at a real cluster is told in words, and what
@@ -37,7 +38,7 @@ func TestServiceReplays(t *testing.T) {
 	tested := map[string]bool{}
 	for _, v := range replayed.Verdicts {
 		if v.Status != verdict.Holds && v.Status != verdict.Vacuous {
-			t.Errorf("%s: %s %s", v.Property, v.Status, v.Detail)
+			t.Errorf("%s: %s %s", v.Property, v.Status, render.English(v.Detail))
 		}
 		tested[v.Property] = v.Exercised > 0
 	}

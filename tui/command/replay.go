@@ -22,6 +22,7 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -236,7 +237,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	}
 	found, err := scenarios.Seen{History: ops, Search: history.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
 	judged := verdict.Verdict{
-		Property: scenarios.Linearizable, Status: found.Verdict, Detail: found.Explanation, Exercised: uint64(found.Statements),
+		Property: scenarios.Linearizable, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements),
 	}
 	judged.Expect(string(verdict.Holds))
 	return []verdict.Verdict{judged}, err

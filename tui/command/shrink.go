@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // shrunkReport is the JSON form of `shrink --json`.
@@ -75,7 +76,7 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 		return err
 	}
 	f := &shrunk.Failure
-	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, f.Detail, shrunk, report.Steps, out}, func() {
+	l.show(shrunkReport{1, f.Scenario, f.Run, f.Seed, f.Mutant, f.Property, render.English(f.Detail), shrunk, report.Steps, out}, func() {
 		fmt.Fprintln(l.out, shrunkInWords(shrunk))
 		l.printRuns(report, math.MaxInt)
 		fmt.Fprintln(l.out, commandLine("replay", out))

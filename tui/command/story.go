@@ -14,6 +14,7 @@ import (
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
+	"quorumlab/sim/render"
 	"quorumlab/tui"
 )
 
@@ -196,10 +197,10 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 	var plain, untested, unknown []string
 	for _, v := range verdicts {
-		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Detail == "" && v.Measured == ""; {
+		switch same := v.AsExpected && v.Expected == string(verdict.Holds) && v.Detail.IsZero() && v.Measured.IsZero(); {
 		case same && v.Status == verdict.Vacuous:
 			untested = append(untested, v.Property)
-		case v.Status == verdict.Unknown && v.Detail == "" && v.Measured == "":
+		case v.Status == verdict.Unknown && v.Detail.IsZero() && v.Measured.IsZero():
 			unknown = append(unknown, v.Property)
 		case same && v.Symbol() == verdict.SymbolHolds && v.Property != scenarios.Linearizable:
 			plain = append(plain, v.Property)
@@ -220,12 +221,12 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 
 func (l *lab) printVerdict(v verdict.Verdict) {
 	lead := v.Symbol()
-	if v.Measured == "" {
+	if v.Measured.IsZero() {
 		lead += " " + v.Property + ":"
 	}
-	words := v.Describe()
+	words := render.English(v.Describe())
 	if l.lang != scenarios.English { // the name and the judgement are translated together
-		lead, words, _ = strings.Cut(l.say(v.Line()), " ")
+		lead, words, _ = strings.Cut(l.say(render.English(v.Line())), " ")
 	}
 	paragraph(l.out, "  "+l.paint.glyph(v.Symbol(), lead)+" ", "      ", words)
 }

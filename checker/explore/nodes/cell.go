@@ -7,7 +7,9 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // content is everything about a node that is part of the state.
@@ -62,8 +64,8 @@ const (
 // frequent steps need is in one cache line, two outcomes per line.
 type outcome struct {
 	cell uint32
-	// notes is an interned observation of what the node noted, 0 if nothing.
-	notes uint32
+	// emitted is an interned observation of what the node noted, 0 if nothing.
+	emitted uint32
 	// sends are the first messages that it sent, padded with 0.
 	sends [4]send
 	// rare is nil if empty, as it usually is.
@@ -242,23 +244,23 @@ func (m *Model) compute(before *content, a act) *outcome {
 		return &outcome{cell: m.cellWord(c)}
 	}
 	o := &outcome{rare: &rare{}}
-	var notes []protocols.Note
+	var emitted []protocols.Note
 	switch a.kind {
 	case tick:
-		notes = m.tick(c, o)
+		emitted = m.tick(c, o)
 	case fire:
 		o.timers = m.timerClass(c.ID, m.timers.At(a.timer))
 		fallthrough
 	default:
-		notes = m.step(c, event, o, nil)
+		emitted = m.step(c, event, o, nil)
 	}
 	for a.atomic && c.Up && c.Disk.Syncing > 0 {
-		notes = m.step(c, m.force(c), o, notes)
+		emitted = m.step(c, m.force(c), o, emitted)
 	}
 	if len(c.Timers) == 0 {
 		c.Timers, c.Waits = nil, nil
 	}
-	o.notes = m.observed(c, event, notes, o.replies)
+	o.emitted = m.observed(c, event, emitted, o.replies)
 	o.cell = m.cellWord(c)
 	return o
 }
@@ -292,8 +294,8 @@ func (m *Model) replacement(c *content, how int) protocols.Disk {
 }
 
 // step has the node handle the event, and carries out the effects local to the node. It
-// returns the notes with the step's notes added.
-func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []protocols.Note) []protocols.Note {
+// returns the emitted with the step's emitted added.
+func (m *Model) step(c *content, event protocols.Event, o *outcome, emitted []protocols.Note) []protocols.Note {
 	var effects, sent protocols.Effects
 	failure := panics(func() {
 		c.Node.Step(m.clock(c), event, &effects)
@@ -309,15 +311,15 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 	if failure != "" {
 		o.broken, o.hits = fmt.Sprintf("node %s panics: %s", m.name(c.ID), failure), hitsPanic
 		c.Up, c.Node, c.Timers, c.Waits, c.Shadow = false, nil, nil, nil, nil
-		return notes
+		return emitted
 	}
 	o.rare.handled = append(o.rare.handled, handled{event, effects})
 	for _, effect := range sent {
 		switch e := effect.(type) {
 		case protocols.Send:
 			if vow, ok := e.Message.(protocols.DurableClaim); ok && o.broken == "" {
-				if missing := vow.CheckDurable(c.Disk.Durable); missing != "" {
-					o.broken = fmt.Sprintf("node %s vows what its disk does not bear out: %s", m.name(c.ID), missing)
+				if missing := vow.CheckDurable(c.Disk.Durable); !missing.IsZero() {
+					o.broken = fmt.Sprintf("node %s vows what its disk does not bear out: %s", m.name(c.ID), render.English(missing))
 					o.hits |= hitsForce
 				}
 			}
@@ -334,13 +336,13 @@ func (m *Model) step(c *content, event protocols.Event, o *outcome, notes []prot
 		case protocols.Reply:
 			o.replies = append(o.replies, reply{e.Client, e.Request, m.result(e)})
 		case protocols.Note:
-			notes = append(notes, e)
+			emitted = append(emitted, e)
 			o.leads = o.leads || e.Kind == protocols.Leading
 			o.commits = o.commits || e.Kind == notes.Decided && e.Text == notes.Commit
 		}
 	}
 	m.shadow(c, event, effects, o)
-	return notes
+	return emitted
 }
 
 func compareTimers(a, b protocols.Timer) int {

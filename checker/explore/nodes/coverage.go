@@ -90,7 +90,7 @@ func (c *covered) step(m *Model, event protocols.Event, effects protocols.Effect
 			}
 		case protocols.Note:
 			note(branch{ofNote, "", string(e.Kind)})
-			for _, milestone := range m.config.Protocol.Lab_Milestones {
+			for _, milestone := range m.config.Protocol.Lab.Milestones {
 				if milestone.Kind == e.Kind && (milestone.Text == "" || milestone.Text == e.Text) {
 					note(branch{ofMilestone, "", milestone.String()})
 				}
@@ -146,7 +146,7 @@ func (m *Model) Coverage() []explore.Branch {
 			all[branch{ofEvent, "", eventName(event)}] = 0
 		}
 	}
-	for _, milestone := range m.config.Protocol.Lab_Milestones {
+	for _, milestone := range m.config.Protocol.Lab.Milestones {
 		all[branch{ofMilestone, "", milestone.String()}] = 0
 	}
 	node := strings.TrimPrefix(typeName(m.newNode(&content{ID: 1})), "*")

@@ -115,7 +115,7 @@ func (s *situation) taken(o *outcome) {
 	if s.blind {
 		return
 	}
-	*s.monitor() = s.m.observe(*s.monitor(), o.notes)
+	*s.monitor() = s.m.observe(*s.monitor(), o.emitted)
 	if o.rare != nil && o.broken != "" {
 		*s.monitor() = s.m.fail(*s.monitor(), o.hits, o.broken)
 	}

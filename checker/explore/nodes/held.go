@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
+	"quorumlab/protocols/notes"
 )
 
 // Held stands for a node in an observation: it holds only what the judge may query, so that
@@ -33,17 +34,17 @@ type Lock struct {
 }
 
 // shown returns what the judge may ask of a node after a step that noted something.
-func (m *Model) shown(node protocols.Node, notes []protocols.Note) (h Held) {
+func (m *Model) shown(node protocols.Node, emitted []protocols.Note) (h Held) {
 	if participant, ok := protocols.As[commit.Participant](node); ok && m.voting {
 		owned := participant.Resource()
-		for _, note := range notes {
+		for _, note := range emitted {
 			if owned != nil && (note.Kind == notes.Voted || note.Kind == notes.Decided) {
 				h.Locks = append(h.Locks, Lock{note.Slot, owned.Locked(note.Slot)})
 			}
 		}
 	}
 	replica, ok := protocols.As[protocols.Replica](node)
-	if !ok || !m.replaying || !slices.ContainsFunc(notes, func(note protocols.Note) bool {
+	if !ok || !m.replaying || !slices.ContainsFunc(emitted, func(note protocols.Note) bool {
 		return note.Kind == protocols.Delivered || note.Kind == protocols.Restored
 	}) {
 		return h

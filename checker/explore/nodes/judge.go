@@ -14,6 +14,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // Nodes' notes and replies to clients are judged by a checker.Set, as in every run. A state
@@ -65,7 +66,7 @@ func Lacks() invariant.Lacks {
 // prepareJudge determines which of the protocol's invariants the set judges, and which are
 // judged otherwise: on each step as it is made, or on each state.
 func (m *Model) prepareJudge() error {
-	for _, i := range m.config.Protocol.Lab_Invariants {
+	for _, i := range m.config.Protocol.Lab.Invariants {
 		why, err := invariant.Missing(i, Lacks())
 		if err != nil {
 			return err
@@ -300,8 +301,8 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 	}
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits
-	if at := protocols.Named(m.config.Protocol.Lab_Invariants, property); at >= 0 {
-		set, err := invariant.NewSet(m.config.Protocol.Lab_Invariants[at])
+	if at := protocols.Named(m.config.Protocol.Lab.Invariants, property); at >= 0 {
+		set, err := invariant.NewSet(m.config.Protocol.Lab.Invariants[at])
 		if err == nil {
 			err = m.play(path, set.Observe)
 		}
@@ -313,7 +314,7 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
 		}
 		_, missing := set.Owed(0)
-		why, hits = cmp.Or(set.Findings()[0].Detail, missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
+		why, hits = cmp.Or(render.English(set.Findings()[0].Detail), missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
 	}
 	if m.prologue == nil || why == "" {
 		return why

@@ -97,7 +97,7 @@ func (x *expander) settle(s *situation) {
 
 // idle reports whether a step had no observable effect.
 func (o *outcome) idle() bool {
-	return o.send(0) == 0 && o.notes == 0 && (o.rare == nil || len(o.replies) == 0 && o.broken == "")
+	return o.send(0) == 0 && o.emitted == 0 && (o.rare == nil || len(o.replies) == 0 && o.broken == "")
 }
 
 // expandTimers adds the timers that may fire: at any time within one budget, or within a

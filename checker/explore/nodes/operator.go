@@ -25,7 +25,7 @@ import (
 func (m *Model) edit(id protocols.NodeID) sim.Edit {
 	edit := sim.Edit{Newer: true, Parameters: map[string]string{}}
 	for _, p := range m.config.Protocol.Parameters {
-		if len(p.SwarmValues) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Lab_Applications == 0 {
+		if len(p.SwarmValues) > 0 && !p.Fixed && m.config.Parameters[p.Name] == p.Default && m.config.Protocol.Lab.Applications == 0 {
 			edit.Parameters[p.Name] = p.SwarmValues[len(p.SwarmValues)-1]
 		}
 	}
@@ -91,7 +91,7 @@ func (m *Model) firstMembers() (all uint8) {
 }
 
 // servers is how many of the nodes, the first ones, can be members.
-func (m *Model) servers() int { return m.nodes - m.config.Protocol.Lab_Applications }
+func (m *Model) servers() int { return m.nodes - m.config.Protocol.Lab.Applications }
 
 // membersOf returns the nodes in a bit set.
 func membersOf(set uint8) (ids []protocols.NodeID) {

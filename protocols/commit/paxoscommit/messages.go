@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/i18n"
 )
 
 // The coordinator's requests to participants. Watermark says that no late copy of a message
@@ -118,26 +119,26 @@ type Forgettable struct {
 type Settled struct{ Transaction resource.ID }
 
 // CheckDurable reports whether what was performed is on the sender's disk.
-func (m Performed) CheckDurable(durable protocols.Disk) string {
+func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(m.Vote != resource.Yes || resource.IsResolved(durable, m.Transaction, resource.Commit),
 		"that transaction %v is committed is not on disk", m.Transaction)
 }
 
 // CheckDurable reports whether a NO that counts for good is on the sender's disk.
-func (m Voted) CheckDurable(durable protocols.Disk) string {
+func (m Voted) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(!m.Forced || resource.IsResolved(durable, m.Transaction, resource.Abort),
 		"its NO to transaction %v is not on disk", m.Transaction)
 }
 
 // CheckDurable reports whether the manager is prepared on its disk.
-func (m Offered) CheckDurable(durable protocols.Disk) string {
+func (m Offered) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(resource.IsPrepared(durable, m.Transaction),
 		"that it is prepared for transaction %v is not on disk", m.Transaction)
 }
 
 // CheckDurable reports whether a resource manager that leads will know, in its next life,
 // that it has led the ballot: it must lead none twice.
-func (m Phase1a) CheckDurable(durable protocols.Disk) string {
+func (m Phase1a) CheckDurable(durable protocols.Disk) i18n.Message {
 	id := m.Transaction
 	doubtful := resource.IsPrepared(durable, id) &&
 		!resource.IsResolved(durable, id, resource.Commit) && !resource.IsResolved(durable, id, resource.Abort)
@@ -147,19 +148,19 @@ func (m Phase1a) CheckDurable(durable protocols.Disk) string {
 }
 
 // CheckDurable reports whether the promise, and what was accepted, is on the acceptor's disk.
-func (m Phase1b) CheckDurable(durable protocols.Disk) string {
+func (m Phase1b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := kept(durable, m.Transaction)
 	switch {
 	case a.Promised < m.Ballot:
-		return fmt.Sprintf("that it takes part in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
+		return i18n.Plain(fmt.Sprintf("that it takes part in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction))
 	case m.Values != nil && (a.Values == nil || a.Ballot < m.Accepted):
-		return fmt.Sprintf("what it accepted in ballot %v of transaction %v is not on disk", m.Accepted, m.Transaction)
+		return i18n.Plain(fmt.Sprintf("what it accepted in ballot %v of transaction %v is not on disk", m.Accepted, m.Transaction))
 	}
-	return ""
+	return i18n.Message{}
 }
 
 // CheckDurable reports whether the values are on the acceptor's disk as accepted.
-func (m Phase2b) CheckDurable(durable protocols.Disk) string {
+func (m Phase2b) CheckDurable(durable protocols.Disk) i18n.Message {
 	a, _ := kept(durable, m.Transaction)
 	return protocols.Unless(a.Values != nil && a.Ballot >= m.Ballot,
 		"what it accepted in ballot %v of transaction %v is not on disk", m.Ballot, m.Transaction)
@@ -167,7 +168,7 @@ func (m Phase2b) CheckDurable(durable protocols.Disk) string {
 
 // CheckDurable reports whether the decision is on the sender's disk. A manager that never
 // voted YES has nothing to abort.
-func (m Done) CheckDurable(durable protocols.Disk) string {
+func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
 	nothing := m.Decision == resource.Abort && !resource.IsPrepared(durable, m.Transaction)
 	return protocols.Unless(nothing || resource.IsResolved(durable, m.Transaction, m.Decision),
 		"the %s of transaction %v is not on disk", m.Decision, m.Transaction)

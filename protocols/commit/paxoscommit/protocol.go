@@ -20,32 +20,34 @@ const (
 // Protocol describes Paxos Commit to the drivers.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:            "paxoscommit",
-		Summary:         "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
-		Links:           protocols.Datagram,
-		Sharded:         true,
-		Lab_SettleTicks: commitment.Settles,
-		Parameters:      parameters(),
+		Name:       "paxoscommit",
+		Summary:    "Paxos Commit: each participant's vote is chosen by acceptors, and no single failure blocks",
+		Links:      protocols.Datagram,
+		Sharded:    true,
+		Parameters: parameters(),
 		Types: append(resource.Types(),
 			(*Node)(nil), Enrolled{}, Led{}, Promised{}, Accepted{}, Forgotten{}, Table{}, Prepared,
 			Perform{}, Execute{}, Prepare{}, Performed{}, Executed{}, Voted{}, Offered{},
 			Phase1a{}, Phase1b{}, Phase2a{}, Phase2b{}, Higher{}, Decide{}, Done{}, Forgettable{}, Settled{}),
 		New: newFromConfig,
-		Lab_Invariants: protocols.StandardInvariants(
-			"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
-			"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
-		),
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
-		Lab_SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
-		Lab_Milestones: append(commitment.Milestones(), protocols.Milestones(
-			notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
-		Lab_CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Variants: []protocols.Variant{{
-			ID: "paxos-commit", Title: "Paxos Commit",
-			Parameters:  "faults: 2",
-			Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
-		}},
+		Lab: protocols.Lab{
+			SettleTicks: commitment.Settles,
+			Invariants: protocols.StandardInvariants(
+				"ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order",
+				"agreement", "validity", "one-value-a-ballot", "p2c", "promise",
+			),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+			Milestones: append(commitment.Milestones(), protocols.Milestones(
+				notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, Recovering)...),
+			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream crashes=1 idle=1 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "paxos-commit", Title: "Paxos Commit",
+				Parameters:  "faults: 2",
+				Description: "As two-phase commit, but the votes are chosen by consensus. All five nodes are acceptors.",
+			}},
+		},
 	}
 }
 

@@ -1,11 +1,10 @@
 package threepc
 
 import (
-	"cmp"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/i18n"
 )
 
 // Perform asks the only participant to execute its part and to commit.
@@ -105,59 +104,61 @@ type Report struct {
 }
 
 // CheckDurable reports whether a YES is on the sender's disk.
-func (m Vote) CheckDurable(durable protocols.Disk) string {
+func (m Vote) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
-		return ""
+		return i18n.Message{}
 	}
 	return keptYes(durable, m.Transaction)
 }
 
 // CheckDurable reports whether what was performed is on the sender's disk.
-func (m Performed) CheckDurable(durable protocols.Disk) string {
+func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Vote != resource.Yes {
-		return ""
+		return i18n.Message{}
 	}
 	return keptState(durable, m.Transaction, Committed)
 }
 
 // CheckDurable reports whether the state is on the sender's disk.
-func (m Ack) CheckDurable(disk protocols.Disk) string { return keptState(disk, m.Transaction, m.State) }
+func (m Ack) CheckDurable(disk protocols.Disk) i18n.Message {
+	return keptState(disk, m.Transaction, m.State)
+}
 
 // CheckDurable reports whether the decision is on the coordinator's disk.
-func (m DoCommit) CheckDurable(disk protocols.Disk) string {
+func (m DoCommit) CheckDurable(disk protocols.Disk) i18n.Message {
 	return keptState(disk, m.Transaction, Committed)
 }
 
 // CheckDurable is as for DoCommit.
-func (m DoAbort) CheckDurable(disk protocols.Disk) string {
+func (m DoAbort) CheckDurable(disk protocols.Disk) i18n.Message {
 	return keptState(disk, m.Transaction, Aborted)
 }
 
 // CheckDurable reports whether the sender's disk supports it: a process that never voted YES has
 // nothing to abort.
-func (m Done) CheckDurable(durable protocols.Disk) string {
-	if m.Decision == resource.Undecided || m.Decision == resource.Abort && keptYes(durable, m.Transaction) != "" {
-		return ""
+func (m Done) CheckDurable(durable protocols.Disk) i18n.Message {
+	if m.Decision == resource.Undecided || m.Decision == resource.Abort && !keptYes(durable, m.Transaction).IsZero() {
+		return i18n.Message{}
 	}
 	return keptState(durable, m.Transaction, commitment.StateOf(m.Decision))
 }
 
 // CheckDurable reports whether the state that is reported is on the sender's disk, and so
 // is the ballot that it is bound to, where that must outlive a crash.
-func (m Report) CheckDurable(durable protocols.Disk) string {
+func (m Report) CheckDurable(durable protocols.Disk) i18n.Message {
 	if m.Over {
-		return ""
+		return i18n.Message{}
 	}
 	_, _, elected := kept(durable, m.Transaction, m.State)
-	return cmp.Or(keptState(durable, m.Transaction, m.State), protocols.Unless(m.Elected <= max(first(m.Transaction), elected),
+	return i18n.First(keptState(durable, m.Transaction, m.State), protocols.Unless(m.Elected <= max(first(m.Transaction), elected),
 		"that it takes part in ballot %d of transaction %v is not on disk", m.Elected, m.Transaction))
 }
 
 // keptYes reports whether a process's YES is on its disk.
-func keptYes(disk protocols.Disk, id resource.ID) string { return keptState(disk, id, Waiting) }
+func keptYes(disk protocols.Disk, id resource.ID) i18n.Message { return keptState(disk, id, Waiting) }
 
 // keptState reports whether a process was in a state, as its disk says.
-func keptState(disk protocols.Disk, id resource.ID, state State) string {
+func keptState(disk protocols.Disk, id resource.ID, state State) i18n.Message {
 	if state.Decided() {
 		return protocols.Unless(resource.IsResolved(disk, id, state.Decision()), "that transaction %v is %s is not on disk", id, state)
 	}

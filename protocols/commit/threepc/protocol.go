@@ -19,35 +19,37 @@ const (
 // Protocol describes three-phase commit to the drivers.
 func Protocol() protocols.Protocol {
 	return protocols.Protocol{
-		Name:            "threepc",
-		Summary:         "three-phase commit: no process blocks, as long as silent nodes really are dead",
-		Links:           protocols.Datagram,
-		Sharded:         true,
-		Lab_SettleTicks: commitment.Settles,
-		Parameters:      parameters(),
+		Name:       "threepc",
+		Summary:    "three-phase commit: no process blocks, as long as silent nodes really are dead",
+		Links:      protocols.Datagram,
+		Sharded:    true,
+		Parameters: parameters(),
 		Types: append(resource.Types(),
 			(*Node)(nil), Enrolled{}, Shift{}, Ended{}, Table{},
 			Perform{}, Execute{}, CanCommit{}, Performed{}, Executed{}, Vote{}, PreCommit{}, PreAbort{}, Ack{},
 			DoCommit{}, DoAbort{}, Done{}, Poll{}, Report{}),
 		New: newFromConfig,
-		// With termination=simple, ac1 and conservation hold only as long as silent nodes
-		// are dead: a scenario shows that a cut breaks them.
-		Lab_Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
-		Lab_OtherNotes:    []protocols.NoteKind{protocols.Halted},
-		Lab_SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
-		Lab_Milestones: slices.Concat(
-			commitment.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
-			Stuck.Milestones(noQuorum, lastIsAway), protocols.Milestones(Split),
-		),
-		// A cut, and enough time to presume the others dead: the decision splits. Letting a client turn to
-		// another node multiplies the states by more than forty, and the split does not need it.
-		Lab_CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Variants: []protocols.Variant{{
-			ID: "3pc-quorum", Title: "Three-phase commit, quorum termination",
-			Parameters:  "termination: quorum",
-			Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
-		}},
+		Lab: protocols.Lab{
+			SettleTicks: commitment.Settles,
+			// With termination=simple, ac1 and conservation hold only as long as silent nodes
+			// are dead: a scenario shows that a cut breaks them.
+			Invariants:    protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"),
+			OtherNotes:    []protocols.NoteKind{protocols.Halted},
+			SummaryFields: []string{"leads=Leads", "undecided=Processes", "locks=Store.Locks"},
+			Milestones: slices.Concat(
+				commitment.Milestones(), protocols.Milestones(Precommit, Preabort, Elected),
+				Stuck.Milestones(noQuorum, lastIsAway), protocols.Milestones(Split),
+			),
+			// A cut, and enough time to presume the others dead: the decision splits. Letting a client turn to
+			// another node multiplies the states by more than forty, and the split does not need it.
+			CheckBounds: protocols.ParseSettings("ranges=nodes links=stream timeout=2 cuts=1 idle=5 contacts=own"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "3pc-quorum", Title: "Three-phase commit, quorum termination",
+				Parameters:  "termination: quorum",
+				Description: "As two-phase commit, but a quorum of the participants can finish a transaction without its coordinator.",
+			}},
+		},
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
@@ -68,7 +69,7 @@ func (f *Fate) truth() string {
 }
 
 // Observe implements protocols.Watcher.
-func (d *Damages) Observe(said protocols.NoteEvent) (tested bool, violation string) {
+func (d *Damages) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
 	f, known := d.Transactions[said.Slot]
 	if !known {
 		f.Begun = said.Time
@@ -81,12 +82,12 @@ func (d *Damages) Observe(said protocols.NoteEvent) (tested bool, violation stri
 	case notes.Heuristic:
 		f.Alone.add(s)
 	case notes.HeuristicDamage:
-		violation = f.wrongly(said.Slot, s)
+		violation = i18n.Plain(f.wrongly(said.Slot, s))
 		f.Damaged.add(s)
 		return true, violation
 	}
 	truth := f.truth()
-	return slices.ContainsFunc(f.Alone, func(s Saying) bool { return s.Text == truth }), ""
+	return slices.ContainsFunc(f.Alone, func(s Saying) bool { return s.Text == truth }), i18n.Message{}
 }
 
 // wrongly describes what is wrong with a node's damage report, "" if nothing is.
@@ -104,16 +105,16 @@ func (f *Fate) wrongly(number uint64, s Saying) string {
 }
 
 // Pending implements protocols.LivenessWatcher.
-func (d *Damages) Pending() (missing string, since time.Duration) {
+func (d *Damages) Pending() (missing i18n.Message, since time.Duration) {
 	for _, number := range slices.Sorted(maps.Keys(d.Transactions)) {
 		f := d.Transactions[number]
 		truth := f.truth()
 		for _, s := range f.Alone {
 			if truth != "" && truth != s.Text && !slices.ContainsFunc(f.Damaged, func(o Saying) bool { return o.Name == s.Name }) {
-				return fmt.Sprintf("%s decided to %s transaction %s by itself at step %d, which was decided to %s, and has not said so",
-					s.Name, s.Text, display.SlotText(number), s.Step, truth), f.Begun
+				return i18n.Plain(fmt.Sprintf("%s decided to %s transaction %s by itself at step %d, which was decided to %s, and has not said so",
+					s.Name, s.Text, display.SlotText(number), s.Step, truth)), f.Begun
 			}
 		}
 	}
-	return "", 0
+	return i18n.Message{}, 0
 }

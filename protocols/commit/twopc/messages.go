@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit/internal/commitment"
 	"quorumlab/protocols/commit/internal/resource"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
@@ -57,7 +58,7 @@ func (m Ballotted) Answer() commitment.Answer {
 }
 
 // CheckDurable implements protocols.DurableClaim: a YES is true only if the branch is prepared.
-func (m Ballotted) CheckDurable(durable protocols.Disk) string {
+func (m Ballotted) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(m.Vote != resource.Yes || resource.IsPrepared(durable, m.Transaction),
 		"transaction %v is not prepared on its disk", m.Transaction)
 }
@@ -71,7 +72,7 @@ type Decide struct {
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Decide) CheckDurable(durable protocols.Disk) string {
+func (m Decide) CheckDurable(durable protocols.Disk) i18n.Message {
 	aborted := m.Decision == resource.Abort && resource.IsResolved(durable, m.Transaction, resource.Abort)
 	return protocols.Unless(!m.Logged || aborted || decidedOn(durable, m.Transaction, m.Decision),
 		"the decision to %s transaction %v is not on its disk", m.Decision, m.Transaction)
@@ -87,7 +88,7 @@ type Ack struct {
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Ack) CheckDurable(durable protocols.Disk) string {
+func (m Ack) CheckDurable(durable protocols.Disk) i18n.Message {
 	return protocols.Unless(resource.IsResolved(durable, m.Transaction, m.Decision),
 		"that transaction %v was resolved to %s is not on its disk", m.Transaction, m.Decision)
 }
@@ -113,7 +114,7 @@ type Performed struct {
 }
 
 // CheckDurable implements protocols.DurableClaim.
-func (m Performed) CheckDurable(durable protocols.Disk) string {
+func (m Performed) CheckDurable(durable protocols.Disk) i18n.Message {
 	decision := resource.Commit
 	if m.Refusal != "" {
 		decision = resource.Abort

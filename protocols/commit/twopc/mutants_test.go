@@ -10,6 +10,6 @@ import (
 
 func TestMutantsAreFound(t *testing.T) {
 	p := twopc.Protocol()
-	p.Lab_Mutants = p.Lab_Mutants[:effort.Of(1, 3, len(p.Lab_Mutants))] // .ci/run hunts all
+	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 3, len(p.Lab.Mutants))] // .ci/run hunts all
 	labtest.Hunt(t, p)
 }

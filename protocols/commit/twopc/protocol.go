@@ -34,22 +34,24 @@ func Protocol() protocols.Protocol {
 		Types: append(resource.Types(),
 			(*Node)(nil), Work{}, Worked{}, Prepare{}, Ballotted{}, Decide{}, Ack{}, Inquire{}, Perform{}, Performed{},
 			Collecting{}, Decision{}, End{}, Settled{}, Table{}),
-		New:               newNode,
-		Sharded:           true,
-		Lab_SettleTicks:   settles,
-		Lab_Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
-		Lab_SummaryFields: []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
-		Lab_Milestones: slices.Concat(
-			protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
-			protocols.Milestones(notes.Heuristic, notes.HeuristicDamage, protocols.Halted), notes.Voted.Milestones(notes.VoteNo),
-			notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
-		),
-		Lab_CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
-		Lab_Mutants:     mutant.Of[zoo](),
-		Lab_Variants: []protocols.Variant{{
-			ID: "2pc", Title: "Two-phase commit",
-			Description: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
-		}},
+		New:     newNode,
+		Sharded: true,
+		Lab: protocols.Lab{
+			SettleTicks:   settles,
+			Invariants:    append(protocols.StandardInvariants("ac1", "ac2", "ac3", "ac4", "ac5", "in-doubt-locks", "conservation", "force-order"), damageReported()),
+			SummaryFields: []string{"coordinates=Transactions", "in doubt=Doubts", "locks=Store.Locks"},
+			Milestones: slices.Concat(
+				protocols.Milestones(notes.TxnStarted), notes.Voted.Milestones(notes.VoteYes, notes.VoteReadOnly),
+				protocols.Milestones(notes.Heuristic, notes.HeuristicDamage, protocols.Halted), notes.Voted.Milestones(notes.VoteNo),
+				notes.Decided.Milestones(notes.Commit, notes.Abort), notes.Blocked.Milestones("waits", "refused"),
+			),
+			CheckBounds: protocols.ParseSettings("ranges=nodes crashes=1 idle=2 losses=1 edits=1"),
+			Mutants:     mutant.Of[zoo](),
+			Variants: []protocols.Variant{{
+				ID: "2pc", Title: "Two-phase commit",
+				Description: "A transaction commits if all owners of its keys vote YES; only its coordinator knows the outcome.",
+			}},
+		},
 	}
 }
 

@@ -64,11 +64,11 @@ func TestVows(t *testing.T) {
 		{"an acknowledgement", twopc.Ack{Transaction: id, Decision: resource.Commit}, resolved},
 		{"an answer in one phase", twopc.Performed{Transaction: id, Logged: true}, finished},
 	} {
-		if c.vow.CheckDurable(protocols.Disk{}) == "" {
+		if c.vow.CheckDurable(protocols.Disk{}).IsZero() {
 			t.Errorf("%s is taken for true without a record", c.name)
 		}
 		for _, record := range []protocols.Record{prepared, resolved, decision, finished} {
-			kept := c.vow.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}) == ""
+			kept := c.vow.CheckDurable(protocols.Disk{First: 1, Log: []protocols.Record{record}}).IsZero()
 			suffices := sameKind(record, c.needs) ||
 				c.name == "a YES" && !sameKind(record, decision) || // what is resolved was prepared
 				c.name == "an acknowledgement" && sameKind(record, finished) ||
@@ -84,7 +84,7 @@ func TestVows(t *testing.T) {
 		twopc.Decide{Transaction: id, Decision: resource.Abort},
 		twopc.Performed{Transaction: id},
 	} {
-		if missing := vow.CheckDurable(protocols.Disk{}); missing != "" {
+		if missing := vow.CheckDurable(protocols.Disk{}); !missing.IsZero() {
 			t.Errorf("%+v needs no record: %s", vow, missing)
 		}
 	}
