@@ -109,7 +109,7 @@ func Recorded(ctx context.Context, recordings []Recording) (*Collected, error) {
 }
 
 func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
-	ops := measure.Of(slices.Concat(r.History, r.Transactions))
+	ops := measure.FromHistory(slices.Concat(r.History, r.Transactions))
 	var s sample
 	for i := range ops {
 		if ops[i].Side == "" {
@@ -130,12 +130,12 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 	for _, f := range r.Faults {
 		struck, quiet = append(struck, measure.Window{From: f.From, To: f.To}), max(quiet, f.To)
 	}
-	s.lasting = measure.Struck(struck, deadline, s.end)
+	s.lasting = measure.FaultWindows(struck, deadline, s.end)
 	s.clientSide(ops, deadline)
 	if r.Clock == history.Lines {
 		s.latencies, s.rates, s.timeline = nil, [3]*float64{}, nil
 		for i := range s.reads {
-			s.reads[i].Age, s.reads[i].Since = 0, -1
+			s.reads[i].Age, s.reads[i].SinceLatest = 0, -1
 		}
 	}
 	s.ops = ops

@@ -144,10 +144,10 @@ func (f *Figure) short() string {
 
 // words shows a share with the quartiles of its runs, and the total count.
 func (a Available) words() string {
-	if a.Of == 0 {
+	if a.Total == 0 {
 		return none
 	}
-	return fmt.Sprintf("%s%s of %d", percentOf(a), a.Percent.quartiles(), a.Of)
+	return fmt.Sprintf("%s%s of %d", percentOf(a), a.Percent.quartiles(), a.Total)
 }
 
 func millisWords(ms *float64) string {

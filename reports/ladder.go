@@ -58,7 +58,7 @@ func ladderOf(transactions bool) []Model {
 		weaker = append(weaker, level.Name)
 	}
 	for i := range models {
-		models[i].Meaning = find(scenarios.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Sentence
+		models[i].Meaning = find(scenarios.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
 	}
 	return models
 }

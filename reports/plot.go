@@ -129,7 +129,7 @@ func latencies(samples []sample) (all []charts.Series) {
 	for style, outcome := range []history.Outcome{history.OK, history.Fail, history.Info} {
 		series := charts.Series{Style: style, Dots: true}
 		for _, op := range samples[0].ops {
-			if op.Begun && op.Return != history.Never && op.Outcome == outcome {
+			if op.Started && op.Return != history.Never && op.Outcome == outcome {
 				series.Points = append(series.Points, charts.Point{X: float64(op.Intended) / 1e9, Y: max(millis(op.Return-op.Intended), 0.05)})
 			}
 		}

@@ -95,7 +95,7 @@ func (s *SideReport) lacking() *KindReport {
 }
 
 // full reports whether it answered every request, and at least one.
-func (s *SideReport) full() bool { return s != nil && s.All.All() }
+func (s *SideReport) full() bool { return s != nil && s.All.AllAnswered() }
 
 // explain derives a row's label and commentary from the figures.
 func (r *Report) explain(row *RowReport) {
@@ -181,7 +181,7 @@ func (r *Report) gaveUp(row *RowReport) string {
 		}
 	}
 	for _, side := range row.foremost().Sides {
-		if r.Recorded || side.All.Answered == side.All.Of {
+		if r.Recorded || side.All.Answered == side.All.Total {
 			continue
 		}
 		what := "availability"
@@ -227,7 +227,7 @@ func kindsInWords(s *SideReport) string {
 	}
 	var parts []string
 	for _, k := range s.Kinds {
-		if k.Offered && k.Available.Answered < k.Available.Of {
+		if k.Offered && k.Available.Answered < k.Available.Total {
 			parts = append(parts, fmt.Sprintf("%s of %ss", percentOf(k.Available), k.Kind))
 		}
 	}

@@ -48,7 +48,7 @@ func (r *RowReport) because(format string, args ...any) {
 func (r *RowReport) notOffered() history.Kind {
 	for _, p := range r.Phases {
 		for _, side := range p.Sides {
-			if k := find(side.Kinds, func(k *KindReport) bool { return !k.Offered && k.Available.Of > 0 }); k != nil {
+			if k := find(side.Kinds, func(k *KindReport) bool { return !k.Offered && k.Available.Total > 0 }); k != nil {
 				return k.Kind
 			}
 		}

@@ -17,7 +17,7 @@ func sketch(minority, majority [2]int, verdicts ...verdict.Status) (*Report, *Ro
 	side := func(name string, answered [2]int) SideReport {
 		s := SideReport{Side: name}
 		for i, kind := range []history.Kind{history.Read, history.Write} {
-			a := Available{Share: measure.Share{Answered: answered[i], Of: 100}}
+			a := Available{Share: measure.Share{Answered: answered[i], Total: 100}}
 			s.All.Add(a.Share)
 			s.Kinds = append(s.Kinds, KindReport{Kind: kind, Available: a, Offered: true})
 		}

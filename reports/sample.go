@@ -44,7 +44,7 @@ type sample struct {
 	// In milliseconds; nil if it never happened.
 	failover, recovery, convergence *float64
 
-	reads             []measure.Read
+	reads             []measure.ReadStaleness
 	staleVersions, of int      // of reads, by the order of versions
 	diverged          *float64 // nil: there are no copies
 	lost              LostReport
@@ -53,8 +53,8 @@ type sample struct {
 	cost              *cost.Cost
 	verdicts          []judgement // of the models, in their order
 	failing           []string    // invariants that are violated, unexpectedly
-	levels            []measure.Level
-	timeline          []measure.SideShares
+	levels            []measure.DivergenceLevel
+	timeline          []measure.SideTimeline
 	// ops are kept for the plots, of one seed only.
 	ops    []measure.Operation
 	faults []scenarios.FaultSpan
@@ -106,7 +106,7 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 		}
 		ops = append(ops, op)
 	}
-	measure.ByIntention(ops)
+	measure.SortByIntendedStart(ops)
 	return ops
 }
 
@@ -177,7 +177,7 @@ func (s *sample) windows(ops []measure.Operation) {
 // clientSide computes what a history alone can show.
 func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	s.shares = measure.Availability(slices.Values(ops), s.lasting, deadline, s.end)
-	s.errors = measure.Errors(ops, s.during)
+	s.errors = measure.CountErrors(ops, s.during)
 	for i, part := range []measure.Window{s.before, s.during, {From: min(s.during.To+1, s.works), To: s.works}} {
 		s.rates[i] = known(measure.Goodput(ops, part))
 	}
@@ -189,10 +189,10 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 		}
 		return unsupported
 	})
-	s.timeline = measure.OverTime(offered, int64(time.Second), deadline, s.end)
+	s.timeline = measure.AvailabilityOverTime(offered, int64(time.Second), deadline, s.end)
 	recordedOps := make(history.History, 0, len(ops))
 	for i := range ops {
-		if ops[i].Begun {
+		if ops[i].Started {
 			recordedOps = append(recordedOps, ops[i].Operation)
 			if ops[i].Kind == history.Write && ops[i].Outcome == history.OK {
 				s.lost.Acknowledged++
@@ -200,7 +200,7 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 		}
 	}
 	s.reads = measure.Staleness(recordedOps)
-	lost, of := measure.LostReads(recordedOps)
+	lost, of := measure.LostWrites(recordedOps)
 	s.lost.ByReads, s.lost.ByReadsOf = len(lost), of
 	if !s.struck {
 		return
@@ -212,9 +212,9 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 		return f.Kind == spec.FaultPartition || f.Kind == spec.FaultCrash
 	})
 	if s.broken {
-		s.failover = knownMillis(measure.Failover(ops, s.during, stands))
+		s.failover = knownMillis(measure.FailoverTime(ops, s.during, stands))
 	}
-	s.recovery = knownMillis(measure.Recovery(offered, s.before, s.during, s.works, deadline))
+	s.recovery = knownMillis(measure.RecoveryTime(offered, s.before, s.during, s.works, deadline))
 }
 
 func (s *sample) takeLatencies(ops []measure.Operation) {
@@ -225,7 +225,7 @@ func (s *sample) takeLatencies(ops []measure.Operation) {
 			of.part = partDuring
 		}
 		counts := of.part == partBefore || slices.ContainsFunc(s.lasting, func(w measure.Window) bool { return w.Contains(op.Intended) })
-		if op.Begun && op.Outcome == history.OK && counts {
+		if op.Started && op.Outcome == history.OK && counts {
 			s.latencies[of] = append(s.latencies[of], op.Return-op.Intended)
 		}
 	}
@@ -238,8 +238,8 @@ func (s *sample) onlooker(result *scenarios.Result, deadline int64) {
 	if truth == nil {
 		return
 	}
-	s.cap = measure.GilbertLynch(truth.Requests, s.during, deadline, s.end)
-	s.decided, s.mixed = measure.Fates(truth.Decisions)
+	s.cap = measure.CAPAvailability(truth.Requests, s.during, deadline, s.end)
+	s.decided, s.mixed = measure.CountOutcomes(truth.Decisions)
 	if truth.LostKnown {
 		s.lost.Lost, s.lost.Outrun, s.lost.Runs = len(truth.Lost), len(truth.Outrun), 1
 	}
@@ -249,9 +249,9 @@ func (s *sample) onlooker(result *scenarios.Result, deadline int64) {
 		return
 	}
 	s.levels = measure.Divergence(holdings, truth.Keepers)
-	s.diverged = new(float64(measure.Most(s.levels, s.during)))
-	quiet := measure.Quiet(result.History, s.during.To)
+	s.diverged = new(float64(measure.MaxDivergence(s.levels, s.during)))
+	quiet := measure.UnchangedKeys(result.History, s.during.To)
 	kept := maps.Clone(truth.Keepers)
 	maps.DeleteFunc(kept, func(key string, _ []string) bool { return !quiet[key] })
-	s.convergence = knownMillis(measure.Convergence(measure.Divergence(holdings, kept), s.during.To))
+	s.convergence = knownMillis(measure.ConvergenceTime(measure.Divergence(holdings, kept), s.during.To))
 }

@@ -12,7 +12,7 @@ import (
 // too; what was never begun, or not answered ok, has no latency.
 func TestLatenciesCountFromTheIntendedStart(t *testing.T) {
 	read := func(intended, invoke, returned int64, outcome history.Outcome) measure.Operation {
-		return measure.Operation{Intended: intended, Begun: true, Operation: history.Operation{
+		return measure.Operation{Intended: intended, Started: true, Operation: history.Operation{
 			Kind: history.Read, Invoke: invoke, Return: returned, Outcome: outcome,
 		}}
 	}

@@ -165,8 +165,8 @@ func staleReport(samples []sample) (r StaleReport) {
 			if read.K > 0 && read.Age > 0 {
 				ages = append(ages, read.Age)
 			}
-			if span := find(r.Visible, func(v *VisibleReport) bool { return millis(read.Since) < v.ToMillis || v.ToMillis < 0 }); read.Since >= 0 {
-				if span.Reads++; read.Seen {
+			if span := find(r.Visible, func(v *VisibleReport) bool { return millis(read.SinceLatest) < v.ToMillis || v.ToMillis < 0 }); read.SinceLatest >= 0 {
+				if span.Reads++; read.SawLatest {
 					span.Seen++
 				}
 			}

@@ -43,7 +43,7 @@ var costKinds = []string{cost.Read, cost.Write}
 func (r *RowReport) addCosts(samples []sample) {
 	samples = slices.DeleteFunc(slices.Clone(samples), func(s sample) bool { return s.cost == nil || s.end == 0 })
 	r.Upkeep = over(samples, "messages/s", 0, func(s *sample) *float64 {
-		return new(float64(s.cost.Upkeep.Sent()) / (float64(s.end) / 1e9))
+		return new(float64(s.cost.Background.MessageCount()) / (float64(s.end) / 1e9))
 	})
 	for _, kind := range costKinds {
 		var answered int64
@@ -52,9 +52,9 @@ func (r *RowReport) addCosts(samples []sample) {
 			o := samples[i].cost.Of(kind)
 			answered += o.Answered
 			means[i] = [...]*float64{
-				quotient(o.Sent(), o.Answered),
+				quotient(o.MessageCount(), o.Answered),
 				quotient(total(o.Messages, func(m cost.Messages) int64 { return m.Bytes }), o.Answered),
-				quotient(total(o.Forces, func(f cost.Forces) int64 { return f.Count }), o.Answered),
+				quotient(total(o.Fsyncs, func(f cost.Fsyncs) int64 { return f.Count }), o.Answered),
 				quotient(total(o.Delays, func(d cost.Delays) int64 { return int64(d.Delays) * d.Operations }), total(o.Delays, func(d cost.Delays) int64 { return d.Operations })),
 			}
 		}

@@ -38,7 +38,7 @@ func watched(run *spec.Run) *nodes.Seen {
 	described := Properties()
 	for _, name := range slices.Concat(models, levels) {
 		at := slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })
-		seen.Properties = append(seen.Properties, explore.Property{Name: name, Sentence: described[at].Sentence})
+		seen.Properties = append(seen.Properties, explore.Property{Name: name, Sentence: described[at].Statement})
 	}
 	seen.Judge = func(ops history.History) []nodes.SeenVerdict {
 		single, transactions := ops.Apart()
@@ -174,7 +174,7 @@ func (l *Lab) unjudged(run *spec.Run, property string) string {
 	}
 	protocol, _ := l.vocabulary.Protocol(run)
 	if at := protocols.Named(protocol.Lab.Invariants, property); at >= 0 {
-		why, _ := invariant.Missing(protocol.Lab.Invariants[at], nodes.Lacks())
+		why, _ := invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.Lacks())
 		return why
 	}
 	return ""

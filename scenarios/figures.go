@@ -158,13 +158,13 @@ func (j *judgement) available(e spec.AvailabilityExpectation) verdict.Verdict {
 			share.Add(a.Share)
 		}
 	}
-	if share.Of == 0 {
+	if share.Total == 0 {
 		return verdict.Verdict{
 			Status: verdict.Unknown, Expected: wants(e.Bound, spec.Whole),
 			Detail: i18n.Plain(fmt.Sprintf("no %s at %s shows how it was served%s", cmp.Or(e.Kind, "operation"), e.Side, j.result.meanwhile(e.Side))),
 		}
 	}
-	millionths := int64(share.Answered) * spec.Whole / int64(share.Of)
+	millionths := int64(share.Answered) * spec.Whole / int64(share.Total)
 	v := measured(e.Bound, "%", millionths, spec.Whole, j.result.Answered(e.Side, e.Kind, share))
 	if v.Status == verdict.Violated {
 		v.Measured = i18n.Plain(render.English(v.Measured) + map[bool]string{true: ": given up", false: ": partly given up"}[share.Answered == 0])
@@ -206,7 +206,7 @@ func (j *judgement) waits(e spec.WaitExpectation) verdict.Verdict {
 // Answered says how many operations of a side were answered; "" is every kind. A side is
 // named after the node that answers, or after the clients that ask.
 func (r *Result) Answered(side string, kind spec.OperationKind, share measure.Share) string {
-	count := fmt.Sprintf("%d of %d", share.Answered, share.Of)
+	count := fmt.Sprintf("%d of %d", share.Answered, share.Total)
 	words, what := side+" got answers to "+count, " requests"
 	if slices.Contains(NodeNames(&r.Run), side) {
 		words, what = side+" answered "+count, ""
@@ -214,7 +214,7 @@ func (r *Result) Answered(side string, kind spec.OperationKind, share measure.Sh
 	if kind != "" {
 		what = " " + kind.Plural()
 	}
-	if share.Of >= 10 { // of fewer a percentage says nothing
+	if share.Total >= 10 { // of fewer a percentage says nothing
 		what += strings.TrimPrefix(share.String(), count)
 	}
 	if r.answeredLate(side) {
@@ -237,7 +237,7 @@ func (r *Result) answeredLate(side string) bool {
 }
 
 // FaultsLasted reports whether any fault lasted. Otherwise availability is measured from the
-// first fault on (measure.Struck).
+// first fault on (measure.FaultWindows).
 func (r *Result) FaultsLasted() bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.To > f.From })
 }
@@ -287,7 +287,7 @@ func (r *Result) Struck() []measure.Window {
 	for i, f := range r.Faults {
 		faults[i] = measure.Window{From: int64(f.From), To: int64(f.To)}
 	}
-	return measure.Struck(faults, int64(r.Run.Deadline), int64(r.Virtual))
+	return measure.FaultWindows(faults, int64(r.Run.Deadline), int64(r.Virtual))
 }
 
 // availability returns what was answered in them, by side and kind.
@@ -305,7 +305,7 @@ func (r *Result) Due() iter.Seq[measure.Operation] {
 	return func(yield func(measure.Operation) bool) {
 		begun := make([]bool, len(r.Run.Script))
 		for i := range r.History {
-			op := measure.Operation{Operation: r.History[i], Begun: true}
+			op := measure.Operation{Operation: r.History[i], Started: true}
 			begun[op.ID-1] = true
 			op.Intended, op.Kind = int64(r.Run.Script[op.ID-1].At), history.Kind(kindOf(&op.Operation))
 			if !yield(op) {

@@ -37,7 +37,7 @@ func TestAvailability(t *testing.T) {
 	const rest = `expect: {all: {availability: {A: {read: 50%, write: "< 50%"}, B: ">= 66.6666%"}}}`
 	j := made(t, rest, faults, ops)
 	answered := func(side string, kind spec.OperationKind, answered, of int) Availability {
-		return Availability{"main", measure.SideShare{Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Of: of}}}
+		return Availability{"main", measure.SideShare{Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Total: of}}}
 	}
 	want := []Availability{
 		answered("A", spec.Read, 1, 2), answered("A", spec.Write, 0, 1),
@@ -93,7 +93,7 @@ expect:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !report.Held() || len(report.Availability) != 2 || report.Availability[0].Of < 35 || report.Availability[1].Of < 35 {
+	if !report.Held() || len(report.Availability) != 2 || report.Availability[0].Total < 35 || report.Availability[1].Total < 35 {
 		t.Errorf("availability is %+v, want none of about forty at n1: %+v", report.Availability, report.Verdicts)
 	}
 }
@@ -269,7 +269,7 @@ func TestLostDiskLasts(t *testing.T) {
 	} {
 		var answered []string
 		for _, a := range judged(t, head(test.protocol, 3)+lost, Options{Seed: 1}).Availability {
-			answered = append(answered, fmt.Sprintf("%s %d of %d", a.Side, a.Answered, a.Of))
+			answered = append(answered, fmt.Sprintf("%s %d of %d", a.Side, a.Answered, a.Total))
 		}
 		if !slices.Equal(answered, test.answered) {
 			t.Errorf("%s: %q, want %q", test.protocol, answered, test.answered)

@@ -72,9 +72,9 @@ func (r *Result) GivenUp(sides int) []string {
 		}
 	}
 	var unavailable []string
-	short := slices.DeleteFunc(r.Sides(), func(s Side) bool { return s.All.Answered == s.All.Of || r.enough(s.Name) })
+	short := slices.DeleteFunc(r.Sides(), func(s Side) bool { return s.All.Answered == s.All.Total || r.enough(s.Name) })
 	if sides > 0 && len(short) > sides {
-		slices.SortStableFunc(short, func(a, b Side) int { return a.All.Answered*b.All.Of - b.All.Answered*a.All.Of })
+		slices.SortStableFunc(short, func(a, b Side) int { return a.All.Answered*b.All.Total - b.All.Answered*a.All.Total })
 		short = short[:sides]
 	}
 	for _, side := range short {

@@ -18,7 +18,7 @@ func TestGivenUp(t *testing.T) {
 	}
 	figure := func(side string, kind spec.OperationKind, answered, invoked int) scenarios.Availability {
 		return scenarios.Availability{SideShare: measure.SideShare{
-			Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Of: invoked},
+			Side: side, Kind: history.Kind(kind), Share: measure.Share{Answered: answered, Total: invoked},
 		}}
 	}
 	for _, c := range []struct {

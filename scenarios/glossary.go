@@ -45,7 +45,7 @@ func (l *Lab) Glossary(lang string) ([]Term, error) {
 	say := Phrases(lang).Say
 	for _, d := range append(invariant.All(l.Catalog...), Properties()...) {
 		if !slices.ContainsFunc(terms, func(t Term) bool { return slices.Contains(t.Names, d.Name) }) {
-			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Sentence)})
+			terms = append(terms, Term{slices.Compact([]string{say(d.Name), d.Name}), say(d.Statement)})
 		}
 	}
 	return terms, nil

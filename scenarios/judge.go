@@ -58,7 +58,7 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 	if j.asked(Eventual) {
 		j.history(ctx, Eventual)
 	}
-	for _, v := range slices.Concat(x.invariants.Findings(), x.conclusion.Findings) {
+	for _, v := range slices.Concat(x.invariants.Verdicts(), x.conclusion.Findings) {
 		v.Invariant = true
 		j.add(v)
 	}

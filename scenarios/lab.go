@@ -154,7 +154,7 @@ type Running struct {
 	trace      *trace.Recorder     // nil: no hash is wanted
 	cost       *cost.Meter         // nil: it is not wanted
 	truth      *omniscientObserver // nil: likewise
-	refinement *refine.Watch       // nil: likewise, or there is no specification
+	refinement *refine.Checker     // nil: likewise, or there is no specification
 	explored   bool                // it is an ending: exploration has judged what clients see
 	failure    error               // of a node
 	search     history.Options     // for an order of what clients saw
@@ -209,15 +209,15 @@ func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (
 	}
 	x.addObservers(setup, options)
 	if options.Cost {
-		x.cost = cost.New(l.codec)
+		x.cost = cost.NewMeter(l.codec)
 		x.sim.Watch(x.cost)
 	}
 	if options.Truth {
 		x.truth = newTruth(run)
 		x.sim.Watch(x.truth)
 	}
-	if options.Refine && refine.Specified(setup.Protocol.Name) {
-		x.refinement = refine.NewWatch()
+	if options.Refine && refine.HasSpec(setup.Protocol.Name) {
+		x.refinement = refine.NewChecker()
 		x.sim.Watch(x.refinement)
 	}
 	if !options.Hashless && options.Stage == nil {

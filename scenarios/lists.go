@@ -137,9 +137,9 @@ func levels() []invariant.Description {
 			names[i] = string(anomaly)
 		}
 		all = append(all, invariant.Description{
-			Name:     level.Name,
-			Sentence: "No list transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
-			Source:   "Adya: Weak consistency, 1999; Kingsbury, Alvaro: Elle: inferring isolation anomalies from experimental observations, VLDB 2020",
+			Name:      level.Name,
+			Statement: "No list transaction shows any of the anomalies " + strings.Join(names, ", ") + ".",
+			Source:    "Adya: Weak consistency, 1999; Kingsbury, Alvaro: Elle: inferring isolation anomalies from experimental observations, VLDB 2020",
 		})
 	}
 	return all

@@ -20,7 +20,7 @@ func (f *Failure) Refines() bool { return f.Property == refine.Property }
 // Refinable returns an error if no run of a scenario can be checked against a
 // specification.
 func Refinable(s *spec.Scenario) error {
-	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.Specified(r.Protocol) && len(r.Applications) == 0 }) {
+	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) && len(r.Applications) == 0 }) {
 		return nil
 	}
 	protocols := map[string]bool{}
@@ -38,10 +38,10 @@ func (j *judgement) refinement() {
 	if w == nil {
 		return
 	}
-	finding := w.Finding()
+	finding := w.Verdict()
 	finding.Invariant = true
 	j.add(finding)
 	for _, action := range refine.Actions() {
-		j.result.Milestones["zab-spec's "+action.String()] = int64(min(1, w.Taken(action)))
+		j.result.Milestones["zab-spec's "+action.String()] = int64(min(1, w.Count(action)))
 	}
 }

@@ -38,7 +38,7 @@ func (j *judgement) termination() (verdict.Status, string) {
 			exposed = exposed || time.Duration(op.Invoke) < from+x.run.Liveness/4
 			continue
 		}
-		served = served || measure.Served(op) && time.Duration(op.Return) <= due
+		served = served || measure.IsServed(op) && time.Duration(op.Return) <= due
 		late := time.Duration(op.Return) >= from+x.run.Liveness/2
 		asked = asked || late && !x.clients.lost[op.ID] && time.Duration(op.Invoke)+x.run.Deadline <= due && x.asks(op, core)
 	}

@@ -23,7 +23,7 @@ import (
 type Truth struct {
 	// Holdings lists what nodes came to hold, in order; it is empty for a protocol whose
 	// nodes cannot be inspected (protocols.Replica).
-	Holdings []measure.Holding
+	Holdings []measure.ReplicaValue
 	// Keepers names, for each key, the nodes that keep a copy of it, if they run at
 	// the end. It is nil where no key has more than one copy (protocols.Protocol.Sharded).
 	Keepers map[string][]string
@@ -162,7 +162,7 @@ func (t *omniscientObserver) stopped(w *sim.World, step *sim.Step) {
 	}
 	if t.held[step.Stopped-1] != nil {
 		t.held[step.Stopped-1] = nil
-		t.truth.Holdings = append(t.truth.Holdings, measure.Holding{At: int64(step.Time), Node: w.Setup().Name(step.Stopped), Down: true})
+		t.truth.Holdings = append(t.truth.Holdings, measure.ReplicaValue{At: int64(step.Time), Node: w.Setup().Name(step.Stopped), Down: true})
 	}
 }
 
@@ -195,7 +195,7 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 		}
 	}
 	for _, key := range sortedKeys(changed) {
-		t.truth.Holdings = append(t.truth.Holdings, measure.Holding{At: int64(step.Time), Node: name, Key: key, Value: changed[key]})
+		t.truth.Holdings = append(t.truth.Holdings, measure.ReplicaValue{At: int64(step.Time), Node: name, Key: key, Value: changed[key]})
 	}
 	t.held[step.Node-1] = maps.Clone(kv.Values)
 }

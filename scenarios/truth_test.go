@@ -52,7 +52,7 @@ func TestTruth(t *testing.T) {
 	if keepers := truth.Keepers["x"]; !slices.Equal(keepers, []string{"A", "B"}) {
 		t.Errorf("x is kept by %v, want A and B, which run at the end", keepers)
 	}
-	down := slices.IndexFunc(truth.Holdings, func(h measure.Holding) bool { return h.Down })
+	down := slices.IndexFunc(truth.Holdings, func(h measure.ReplicaValue) bool { return h.Down })
 	if down < 0 || truth.Holdings[down].Node != "C" || truth.Holdings[down].At != int64(9*time.Second) {
 		t.Errorf("that C goes down at 9s is not among %v", truth.Holdings)
 	}

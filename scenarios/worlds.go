@@ -75,7 +75,7 @@ func boundParameters(protocol protocols.Protocol) []explore.Parameter {
 	if protocol.SupportsReconfigure {
 		bounds = append(bounds, explore.Count("changes", 0, 0, nodes.BudgetMax, "how often an operator asks for one member more or fewer"))
 	}
-	if refine.Specified(protocol.Name) {
+	if refine.HasSpec(protocol.Name) {
 		bounds = append(bounds, explore.Parameter{
 			Name: "refine", Default: "on", Choices: []string{"on", "off"},
 			Help: "on: check every step of a node against the specification, zab-spec; off by default for mutants, because the consequences of an error say more than the deviation itself",
@@ -249,7 +249,7 @@ func boundWorld(config *nodes.Config, values explore.Values) (explore.Model, err
 	}
 	config.AtLast, config.Turns = values["eventually"] != "off", values["eventually"] == "turns"
 	if values["refine"] == "on" {
-		config.Shadow = func(id protocols.NodeID) nodes.Shadow { return refine.New(id, len(config.Names), config.Members) }
+		config.Shadow = func(id protocols.NodeID) nodes.Shadow { return refine.NewServer(id, len(config.Names), config.Members) }
 	}
 	config.Limits = nodes.Limits{
 		Before: config.Limits.Before, Fires: strings.FieldsFunc(values["fires"], func(r rune) bool { return r == ',' }), PromptDisks: values["disks"] == "prompt",

@@ -21,7 +21,7 @@ type Ending interface {
 	End(ctx context.Context, path *Path) ([]verdict.Verdict, error)
 }
 
-// judgeEndings adds the verdicts on the properties that are judged AtEnd. It visits the quiet
+// judgeEndings adds the verdicts on the properties that are judged IsCheckedAtEnd. It visits the quiet
 // states breadth first, so no violation has a shorter run before its ending.
 func (r *Result) judgeEndings(ctx context.Context, model Model, o *Options) error {
 	open := func(f Finding) bool { return f.Property.AtEnd && f.Verdict != verdict.Violated }

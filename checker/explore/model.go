@@ -92,6 +92,6 @@ type Property struct {
 	// Sentence is what holds, in words.
 	Sentence    string
 	Expectation Expectation
-	// AtEnd: it is also judged on the runs that an Ending model plays on to their end.
+	// IsCheckedAtEnd: it is also judged on the runs that an Ending model plays on to their end.
 	AtEnd bool
 }

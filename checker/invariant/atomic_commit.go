@@ -160,7 +160,7 @@ func (r *doubtfulLocks) lived(s *Set, node protocols.NodeID) {
 		if b == nil || !b.doubtful() || !r.open() {
 			continue
 		}
-		if !b.promise(t).Kept(p.Locked(t.number)) {
+		if !b.promise(t).HoldsEnoughLocks(p.Locked(t.number)) {
 			r.violate(s, fmt.Sprintf("%s holds %d of the %d locks of transaction %s, to which it voted YES at step %d and has not decided",
 				s.name(node), p.Locked(t.number), max(b.locks, 1), transactionName(t), b.step))
 		}

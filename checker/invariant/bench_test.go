@@ -66,7 +66,7 @@ func BenchmarkTransaction(b *testing.B) {
 			set.Observe(w, &steps[4*at+k])
 		}
 	}
-	if f := set.Findings(); slices.ContainsFunc(f, func(f verdict.Verdict) bool { return f.Status == verdict.Violated }) {
+	if f := set.Verdicts(); slices.ContainsFunc(f, func(f verdict.Verdict) bool { return f.Status == verdict.Violated }) {
 		b.Fatal(f)
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 // Description tells people what an invariant demands.
 type Description struct {
-	Name     string
-	Sentence string
-	Source   string
+	Name      string
+	Statement string
+	Source    string
 }
 
 // entry is an invariant in the catalogue.

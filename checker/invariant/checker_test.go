@@ -405,11 +405,11 @@ func TestNames(t *testing.T) {
 		t.Error(err)
 	}
 	one, err := invariant.NewSet(protocols.StandardInvariants("prefix")...)
-	if err != nil || !reflect.DeepEqual(one.Findings()[0], verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
+	if err != nil || !reflect.DeepEqual(one.Verdicts()[0], verdict.Verdict{Property: "prefix", Status: verdict.Holds}) {
 		t.Error(one, err)
 	}
 	for _, d := range invariant.All() {
-		if d.Sentence == "" || d.Source == "" {
+		if d.Statement == "" || d.Source == "" {
 			t.Errorf("%+v", d)
 		}
 	}

@@ -111,7 +111,7 @@ func (c *commitment) doubtful(node protocols.NodeID) bool {
 // open, and the time.
 func (c *commitment) well(s *Set) (bool, time.Duration) {
 	settle, now := settleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
-	return s.view.Whole() && len(c.halted) == 0 && now >= c.trouble+settle, now
+	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.trouble+settle, now
 }
 
 // refresh rechecks the work in progress at a node, which may have completed it.
@@ -189,20 +189,20 @@ func (t *undertaking) vote(node protocols.NodeID) *ballot {
 	return nil
 }
 
-// Promise is a participant's YES to a transaction: until it decides it holds at least as
+// YesVote is a participant's YES to a transaction: until it decides it holds at least as
 // many locks as when it voted.
-type Promise struct {
+type YesVote struct {
 	Node        protocols.NodeID
 	Transaction uint64
 	Locks       int
 	Decided     bool
 }
 
-// Kept reports whether a participant holding this many of its locks keeps the promise.
-func (p Promise) Kept(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
+// HoldsEnoughLocks reports whether a participant holding this many of its locks keeps the promise.
+func (p YesVote) HoldsEnoughLocks(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
 
-// Promises returns all of them.
-func (s *Set) Promises() (promises []Promise) {
+// YesVotes returns all of them.
+func (s *Set) YesVotes() (promises []YesVote) {
 	if s.commitment == nil {
 		return nil
 	}
@@ -216,10 +216,10 @@ func (s *Set) Promises() (promises []Promise) {
 	return promises
 }
 
-func (b *ballot) promise(t *undertaking) Promise { return Promise{b.node, t.number, b.locks, b.over} }
+func (b *ballot) promise(t *undertaking) YesVote { return YesVote{b.node, t.number, b.locks, b.over} }
 
-// Committed returns the transactions that some node has reported as committed.
-func (s *Set) Committed() (numbers []uint64) {
+// CommittedTxns returns the transactions that some node has reported as committed.
+func (s *Set) CommittedTxns() (numbers []uint64) {
 	if s.commitment == nil {
 		return nil
 	}

@@ -341,7 +341,7 @@ func TestSetIsDeterministic(t *testing.T) {
 				t.Fatal(err)
 			}
 			play(t, acts, sim.Observer(set))
-			if now := set.Findings(); before == nil {
+			if now := set.Verdicts(); before == nil {
 				before = now
 			} else if !reflect.DeepEqual(before, now) {
 				t.Fatalf("%+v\nand\n%+v", before, now)

@@ -72,7 +72,7 @@ func (r *durability) acknowledged(s *Set) {
 	if int(c.Node) > s.view.Setup().Servers() {
 		return // what it says is done it had others do, by requests of its own
 	}
-	q := request{c.Client, s.view.Asked(c.Client)}
+	q := request{c.Client, s.view.LastRequest(c.Client)}
 	number, first := s.history.request(q), int32(0)
 	if int(number) < len(r.asked) {
 		first = r.asked[number]

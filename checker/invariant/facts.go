@@ -12,15 +12,15 @@ import (
 	"quorumlab/protocols"
 )
 
-// Facts appends everything that later verdicts depend on, as canonical bytes: sets with the
+// AppendState appends everything that later verdicts depend on, as canonical bytes: sets with the
 // same invariants and the same facts reach the same verdicts, whatever follows. So the
 // explorer, which reaches the same state by many paths, judges it once. The facts exclude
 // when and by whom something was first done, which is reported but decides nothing. They
 // also exclude what can be read from the nodes at any time (their resources), and what
 // belongs to Time. encode appends the canonical bytes of a value.
 //
-// Facts are unordered, so that independent steps lead to the same facts.
-func (s *Set) Facts(dst []byte, encode func(dst []byte, value any) []byte) []byte {
+// AppendState are unordered, so that independent steps lead to the same facts.
+func (s *Set) AppendState(dst []byte, encode func(dst []byte, value any) []byte) []byte {
 	f := &facts{encode: encode, text: dst, all: make([]span, 0, 16)}
 	for _, r := range s.rules {
 		if finding := &r.state().finding; finding.Status == verdict.Violated {

@@ -13,7 +13,7 @@ import (
 // factsOf returns what a set knows.
 func factsOf(set *invariant.Set) string {
 	var encoder codec.Encoder
-	return string(set.Facts(nil, encoder.Append))
+	return string(set.AppendState(nil, encoder.Append))
 }
 
 // judgeOf returns a set of all invariants that has seen a run.
@@ -48,9 +48,9 @@ func TestFactsHaveNoOrder(t *testing.T) {
 			if factsOf(ahead) != factsOf(behind) {
 				t.Errorf("steps %d and %d: the order matters", i, j)
 			}
-			for k, f := range ahead.Findings() {
-				if f.Status != behind.Findings()[k].Status {
-					t.Errorf("steps %d and %d: %s is %s, the other way round %s", i, j, f.Property, f.Status, behind.Findings()[k].Status)
+			for k, f := range ahead.Verdicts() {
+				if f.Status != behind.Verdicts()[k].Status {
+					t.Errorf("steps %d and %d: %s is %s, the other way round %s", i, j, f.Property, f.Status, behind.Verdicts()[k].Status)
 				}
 			}
 		}

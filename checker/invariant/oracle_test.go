@@ -169,7 +169,7 @@ func TestSetAgreesWithOracle(t *testing.T) {
 			}
 		}
 		play(t, acts, set)
-		for _, f := range set.Findings() {
+		for _, f := range set.Verdicts() {
 			if f.Step != first[f.Property] || (f.Status == verdict.Violated) != (f.Step > 0) {
 				t.Fatalf("%+v, the oracle says step %d", f, first[f.Property])
 			}

@@ -82,22 +82,22 @@ type debtor interface {
 	owes() (waits bool, missing string, since time.Duration)
 }
 
-// AtEnd reports whether an invariant waits for something, or says how long it may take: a
+// IsCheckedAtEnd reports whether an invariant waits for something, or says how long it may take: a
 // run without time or without an end may never put it to the test.
-func AtEnd(i protocols.Invariant) bool {
+func IsCheckedAtEnd(i protocols.Invariant) bool {
 	set, err := NewSet(i)
-	return err == nil && (i.Timed || set.Waits(0))
+	return err == nil && (i.Timed || set.IsLiveness(0))
 }
 
-// Waits reports whether the invariant at an index is a debtor.
-func (s *Set) Waits(at int) bool {
+// IsLiveness reports whether the invariant at an index is a debtor.
+func (s *Set) IsLiveness(at int) bool {
 	_, its := s.rules[at].(debtor)
 	return its
 }
 
-// Owed reports whether the invariant at an index has anything to check once nothing more
+// Pending reports whether the invariant at an index has anything to check once nothing more
 // happens, and what would violate it then, "" if nothing would.
-func (s *Set) Owed(at int) (waits bool, missing string) {
+func (s *Set) Pending(at int) (waits bool, missing string) {
 	if d, its := s.rules[at].(debtor); its && d.state().finding.Status != verdict.Violated {
 		waits, missing, _ = d.owes()
 	}

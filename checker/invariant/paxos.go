@@ -78,7 +78,7 @@ func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) 
 	}
 	q := requestOf(note.Value)
 	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab.Applications > 0 // what those ask nobody counts
-	if q.client != 0 && !application && s.view.Asked(q.client) < q.number {
+	if q.client != 0 && !application && s.view.LastRequest(q.client) < q.number {
 		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which was never asked",
 			s.name(node), display.SlotText(note.Slot), s.decreed(note.Value)))
 		return

@@ -307,12 +307,12 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	for i := range steps {
 		set.Observe(w, &steps[i])
 	}
-	if set.Findings()[0].Status != verdict.Holds {
-		t.Fatal("who stopped, or whose time was up, holds no lease:", set.Findings())
+	if set.Verdicts()[0].Status != verdict.Holds {
+		t.Fatal("who stopped, or whose time was up, holds no lease:", set.Verdicts())
 	}
 	w.Nodes[1].Clock.Jump(6*time.Second, -5*time.Second)
 	set.Observe(w, &sim.Step{Number: 6, Time: 6 * time.Second, Fault: &sim.Fault{Kind: sim.JumpClock, Node: 2}})
-	if f := set.Findings()[0]; f.Status != verdict.Violated || f.Step != 6 {
+	if f := set.Verdicts()[0]; f.Status != verdict.Violated || f.Step != 6 {
 		t.Error(f)
 	}
 }

@@ -69,12 +69,12 @@ func newSet(asked []entry) *Set {
 	return s
 }
 
-// Anew returns a set of the same invariants that has seen nothing.
-func (s *Set) Anew() *Set { return newSet(s.asked) }
+// NewEmpty returns a set of the same invariants that has seen nothing.
+func (s *Set) NewEmpty() *Set { return newSet(s.asked) }
 
 // begin starts the rules on a run, except those that need evidence it does not show.
 func (s *Set) begin(v View) {
-	lacks := v.Lacks()
+	lacks := v.MissingEvidence()
 	for i, made := range s.rules {
 		if why := s.asked[i].missing(lacks); why != "" {
 			made.state().finding.Status, made.state().finding.Detail = verdict.Unknown, i18n.Plain(why)
@@ -101,8 +101,8 @@ func (s *Set) begin(v View) {
 // heeds reports whether any invariant follows a topic.
 func (s *Set) heeds(t topic) bool { return len(s.told[t]) > 0 }
 
-// Findings returns the verdict on each invariant, as of now.
-func (s *Set) Findings() []verdict.Verdict {
+// Verdicts returns the verdict on each invariant, as of now.
+func (s *Set) Verdicts() []verdict.Verdict {
 	findings := make([]verdict.Verdict, len(s.rules))
 	for i, r := range s.rules {
 		findings[i] = r.state().finding
@@ -117,11 +117,11 @@ func (s *Set) Findings() []verdict.Verdict {
 }
 
 // Observe implements sim.Observer.
-func (s *Set) Observe(w *sim.World, step *sim.Step) { s.Judge((*world)(w), step) }
+func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*world)(w), step) }
 
-// Judge processes one step of a run, whoever made it. Steps are numbered, and come in an
+// CheckStep processes one step of a run, whoever made it. Steps are numbered, and come in an
 // order in which no message is received before it is sent.
-func (s *Set) Judge(v View, step *sim.Step) {
+func (s *Set) CheckStep(v View, step *sim.Step) {
 	if s.view == nil {
 		s.begin(v)
 	}
@@ -194,8 +194,8 @@ func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	return 0, false
 }
 
-// Heeds reports whether notes of a kind matter to a run that has begun.
-func (s *Set) Heeds(kind protocols.NoteKind) bool {
+// UsesNote reports whether notes of a kind matter to a run that has begun.
+func (s *Set) UsesNote(kind protocols.NoteKind) bool {
 	t, known := topicOf(kind)
 	return known && s.heeds(t) || slices.ContainsFunc(s.told[owned], func(r invariant) bool { return r.(interface{ heeds(protocols.NoteKind) bool }).heeds(kind) })
 }

@@ -208,9 +208,9 @@ func judge(t rapid.TB, acts []act) map[string]verdict.Verdict {
 	}
 	play(t, acts, observers...)
 	findings := map[string]verdict.Verdict{}
-	for i, f := range set.Findings() {
+	for i, f := range set.Verdicts() {
 		findings[f.Property] = f
-		if one := alone[i].Findings()[0]; !reflect.DeepEqual(one, f) {
+		if one := alone[i].Verdicts()[0]; !reflect.DeepEqual(one, f) {
 			t.Fatalf("%s alone: %+v, in the set: %+v", f.Property, one, f)
 		}
 	}

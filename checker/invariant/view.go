@@ -14,20 +14,20 @@ import (
 type View interface {
 	// Setup returns what does not change: names, parameters, the state machine.
 	Setup() *sim.Setup
-	// Lacks says which evidence the run does not show, and why. The other methods are
+	// MissingEvidence says which evidence the run does not show, and why. The other methods are
 	// not asked for what is lacking.
-	Lacks() Lacks
+	MissingEvidence() MissingEvidence
 	// Node returns the state of a node, nil while it is down.
 	Node(protocols.NodeID) protocols.Node
 	// Durable returns what a node has forced to its disk (Disks).
 	Durable(protocols.NodeID) protocols.Disk
-	// Asked returns the number of the last request that a client has begun (Clients).
-	Asked(protocols.ClientID) uint64
+	// LastRequest returns the number of the last request that a client has begun (Clients).
+	LastRequest(protocols.ClientID) uint64
 	// Now returns the true time, Clock what a node's clock reads at a given true time (Time).
 	Now() time.Duration
 	Clock(node protocols.NodeID, at time.Duration) time.Duration
-	// Whole tells whether all nodes run and reach each other (Faults).
-	Whole() bool
+	// IsHealthy tells whether all nodes run and reach each other (Faults).
+	IsHealthy() bool
 }
 
 // Evidence is what an invariant may need beside the notes and messages of nodes.
@@ -46,12 +46,12 @@ const (
 	evidences
 )
 
-// Lacks says, for each kind of evidence, why a run does not show it; "" if it does.
-type Lacks [evidences]string
+// MissingEvidence says, for each kind of evidence, why a run does not show it; "" if it does.
+type MissingEvidence [evidences]string
 
 // missing says why a run that lacks something does not show whether the invariant holds,
 // "" if it does.
-func (e *entry) missing(lacks Lacks) string {
+func (e *entry) missing(lacks MissingEvidence) string {
 	for _, evidence := range e.needs {
 		if lacks[evidence] != "" {
 			return lacks[evidence]
@@ -60,9 +60,9 @@ func (e *entry) missing(lacks Lacks) string {
 	return ""
 }
 
-// Missing says why a run that lacks something does not show whether an invariant holds, ""
+// WhyUnknown says why a run that lacks something does not show whether an invariant holds, ""
 // if it does.
-func Missing(i protocols.Invariant, lacks Lacks) (string, error) {
+func WhyUnknown(i protocols.Invariant, lacks MissingEvidence) (string, error) {
 	e, err := lookup(i)
 	if err != nil {
 		return "", err
@@ -75,13 +75,13 @@ type world sim.World
 
 func (w *world) Setup() *sim.Setup { return (*sim.World)(w).Setup() }
 
-func (w *world) Lacks() Lacks { return Lacks{} }
+func (w *world) MissingEvidence() MissingEvidence { return MissingEvidence{} }
 
 func (w *world) Node(id protocols.NodeID) protocols.Node { return w.Nodes[id-1].Node }
 
 func (w *world) Durable(id protocols.NodeID) protocols.Disk { return w.Nodes[id-1].Disk.Durable }
 
-func (w *world) Asked(client protocols.ClientID) uint64 {
+func (w *world) LastRequest(client protocols.ClientID) uint64 {
 	if client == 0 || int(client) > len(w.Clients) {
 		return 0
 	}
@@ -94,7 +94,7 @@ func (w *world) Clock(id protocols.NodeID, at time.Duration) time.Duration {
 	return w.Nodes[id-1].Clock.Read(at)
 }
 
-func (w *world) Whole() bool {
+func (w *world) IsHealthy() bool {
 	for i := range w.Nodes {
 		if !w.Nodes[i].Up || w.Nodes[i].Paused {
 			return false

@@ -18,8 +18,8 @@ type recorded struct {
 
 func (r recorded) Setup() *sim.Setup { return r.setup }
 
-func (recorded) Lacks() invariant.Lacks {
-	return invariant.Lacks{invariant.Disks: "no disks", invariant.Clients: "no clients", invariant.Time: "no time", invariant.Faults: "no faults"}
+func (recorded) MissingEvidence() invariant.MissingEvidence {
+	return invariant.MissingEvidence{invariant.Disks: "no disks", invariant.Clients: "no clients", invariant.Time: "no time", invariant.Faults: "no faults"}
 }
 
 func (recorded) Node(protocols.NodeID) protocols.Node { return nil }
@@ -32,14 +32,14 @@ func TestMissingEvidence(t *testing.T) {
 	}
 	view := recorded{setup: newWorld(t).Setup()}
 	for i, a := range []act{sends(1, 2, vow{7}), leads(1, 1), leads(2, 1)} {
-		set.Judge(view, &sim.Step{Number: uint64(i + 1), Node: a.node, Event: a.event, Effects: a.effects})
+		set.CheckStep(view, &sim.Step{Number: uint64(i + 1), Node: a.node, Event: a.event, Effects: a.effects})
 	}
 	want := map[string]string{
 		"force-order": "no disks", "durability": "no clients", "conservation": "no clients", "validity": "no clients",
 		"lease": "no time", "ac4": "no faults", "ac5": "no faults", "heuristic-damage": "no faults", "job": "no faults",
 	}
-	for i, f := range set.Findings() {
-		if why, err := invariant.Missing(all()[i], view.Lacks()); err != nil || why != want[f.Property] {
+	for i, f := range set.Verdicts() {
+		if why, err := invariant.WhyUnknown(all()[i], view.MissingEvidence()); err != nil || why != want[f.Property] {
 			t.Errorf("%s is said to miss %q (%v), want %q", f.Property, why, err, want[f.Property])
 		}
 		switch {

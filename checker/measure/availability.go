@@ -14,7 +14,7 @@ import (
 // Share is how many of how many.
 type Share struct {
 	Answered int `json:"answered"`
-	Of       int `json:"of"`
+	Total    int `json:"of"`
 }
 
 // Two refusals do not count as unavailability: Unsupported is a protocol's answer to an operation
@@ -27,28 +27,28 @@ const (
 // Add adds another share.
 func (s *Share) Add(other Share) {
 	s.Answered += other.Answered
-	s.Of += other.Of
+	s.Total += other.Total
 }
 
 // Ratio returns the share as a number from 0 to 1; ok is false if the total is 0.
 func (s Share) Ratio() (ratio float64, ok bool) {
-	if s.Of == 0 {
+	if s.Total == 0 {
 		return 0, false
 	}
-	return float64(s.Answered) / float64(s.Of), true
+	return float64(s.Answered) / float64(s.Total), true
 }
 
-// All reports whether the total is positive and all were answered.
-func (s Share) All() bool { return s.Of > 0 && s.Answered == s.Of }
+// AllAnswered reports whether the total is positive and all were answered.
+func (s Share) AllAnswered() bool { return s.Total > 0 && s.Answered == s.Total }
 
 // String shows the share in numbers and in percent, rounded down to a tenth so
 // that 100% is all.
 func (s Share) String() string {
-	if s.Of == 0 {
+	if s.Total == 0 {
 		return "none asked"
 	}
-	tenths := s.Answered * 1000 / s.Of
-	return fmt.Sprintf("%d of %d (%v%%)", s.Answered, s.Of, float64(tenths)/10)
+	tenths := s.Answered * 1000 / s.Total
+	return fmt.Sprintf("%d of %d (%v%%)", s.Answered, s.Total, float64(tenths)/10)
 }
 
 // SideShare is the answered share of one kind of operation on one side.
@@ -58,12 +58,12 @@ type SideShare struct {
 	Share
 }
 
-// Struck returns the windows in which availability is measured: while a fault
+// FaultWindows returns the windows in which availability is measured: while a fault
 // lasted. Faults that overlap, or lie less than a deadline apart, share a window:
 // a client that waits out the pause between two cuts sees one. If no fault has a
 // duration (a clock jumps, a record rots), the window is all that follows the
 // first; if there is no fault, it is the whole run.
-func Struck(faults []Window, deadline, end int64) []Window {
+func FaultWindows(faults []Window, deadline, end int64) []Window {
 	if len(faults) == 0 {
 		return []Window{{math.MinInt64, end}}
 	}
@@ -114,42 +114,42 @@ func Availability(ops iter.Seq[Operation], during []Window, deadline, end int64)
 
 // count adds one operation.
 func (s *Share) count(answered bool) {
-	s.Of++
+	s.Total++
 	if answered {
 		s.Answered++
 	}
 }
 
-// SideShares is the answered share on one side, by intended start time.
-type SideShares struct {
+// SideTimeline is the answered share on one side, by intended start time.
+type SideTimeline struct {
 	Side   string
 	Shares []Share // of one span after the other, from 0 on
 }
 
-// OverTime returns the share of operations answered within the deadline, by side and by the
+// AvailabilityOverTime returns the share of operations answered within the deadline, by side and by the
 // span of time in which they were due, regardless of the faults at the time.
-func OverTime(ops []Operation, span, deadline, end int64) []SideShares {
-	var sides []SideShares
+func AvailabilityOverTime(ops []Operation, span, deadline, end int64) []SideTimeline {
+	var sides []SideTimeline
 	for i := range ops {
 		op := &ops[i]
 		if op.Intended < 0 || op.unsettled(deadline, end) {
 			continue
 		}
-		at := slices.IndexFunc(sides, func(s SideShares) bool { return s.Side == op.Side })
+		at := slices.IndexFunc(sides, func(s SideTimeline) bool { return s.Side == op.Side })
 		if at < 0 {
 			at = len(sides)
-			sides = append(sides, SideShares{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/span+1)})
+			sides = append(sides, SideTimeline{Side: op.Side, Shares: make([]Share, ops[len(ops)-1].Intended/span+1)})
 		}
 		sides[at].Shares[op.Intended/span].count(op.answered(deadline))
 	}
 	return sides
 }
 
-// GilbertLynch returns the share of requests that ever got a non-error answer, among those
+// CAPAvailability returns the share of requests that ever got a non-error answer, among those
 // that in the window reached a node that did not crash while handling them: the
 // availability of the CAP theorem (Gilbert and Lynch, 2002). Unanswered requests that
 // arrived less than patience before the end are not counted.
-func GilbertLynch(requests []Request, during Window, patience, end int64) Share {
+func CAPAvailability(requests []Request, during Window, patience, end int64) Share {
 	var share Share
 	for _, r := range requests {
 		late := end-r.At < patience && !r.Answered
@@ -169,7 +169,7 @@ func Goodput(ops []Operation, during Window) (perSecond float64, ok bool) {
 	}
 	answered := 0
 	for i := range ops {
-		if ops[i].Begun && ops[i].Outcome == history.OK && during.Contains(ops[i].Return) {
+		if ops[i].Started && ops[i].Outcome == history.OK && during.Contains(ops[i].Return) {
 			answered++
 		}
 	}
@@ -184,13 +184,13 @@ type ErrorCount struct {
 	Info int `json:"info"`
 }
 
-// Errors counts the operations invoked in the window that did not end ok, by kind of error,
+// CountErrors counts the operations invoked in the window that did not end ok, by kind of error,
 // most frequent first.
-func Errors(ops []Operation, during Window) []ErrorCount {
+func CountErrors(ops []Operation, during Window) []ErrorCount {
 	var counts []ErrorCount
 	for i := range ops {
 		op := &ops[i]
-		if !op.Begun || op.Outcome == history.OK || !during.Contains(op.Invoke) {
+		if !op.Started || op.Outcome == history.OK || !during.Contains(op.Invoke) {
 			continue
 		}
 		name := cmp.Or(op.Error, "unknown")
@@ -216,13 +216,13 @@ func SortErrors(counts []ErrorCount) {
 	})
 }
 
-// Failover returns the time from the start of the fault until an operation invoked after
+// FailoverTime returns the time from the start of the fault until an operation invoked after
 // that, and selected by counts, returned ok; ok is false if none did while the fault
 // lasted.
-func Failover(ops []Operation, fault Window, counts func(*Operation) bool) (after int64, ok bool) {
+func FailoverTime(ops []Operation, fault Window, counts func(*Operation) bool) (after int64, ok bool) {
 	for i := range ops {
 		op := &ops[i]
-		if !op.Begun || op.Outcome != history.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !counts(op) {
+		if !op.Started || op.Outcome != history.OK || op.Invoke < fault.From || !fault.Contains(op.Return) || !counts(op) {
 			continue
 		}
 		if took := op.Return - fault.From; !ok || took < after {
@@ -238,11 +238,11 @@ const (
 	rateEvery = int64(100 * time.Millisecond)
 )
 
-// Recovery returns how long after the end of the fault the share of operations
+// RecoveryTime returns how long after the end of the fault the share of operations
 // that are answered within the deadline is, and stays until the work ends, at 95 %
 // of what it was before the fault. ok is false if that never happens, or there is
 // nothing to compare with.
-func Recovery(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
+func RecoveryTime(ops []Operation, before, fault Window, workEnds, deadline int64) (after int64, ok bool) {
 	baseline, known := answeredIn(ops, before, deadline).Ratio()
 	if !known || baseline == 0 {
 		return 0, false

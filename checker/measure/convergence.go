@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Level is how far apart copies are, from an instant on.
-type Level struct {
+// DivergenceLevel is how far apart copies are, from an instant on.
+type DivergenceLevel struct {
 	At int64
 	// Extra is the number of distinct values among a key's copies, minus one, maximized
 	// over all keys. 0: all copies agree.
@@ -19,10 +19,10 @@ type Level struct {
 // Divergence returns how far apart the copies of some keys are, at each instant at which
 // that changes. keepers names the nodes that keep each relevant key; a down node does not
 // count, and a running node that lacks a value that others have differs from them.
-func Divergence(holdings []Holding, keepers map[string][]string) []Level {
+func Divergence(holdings []ReplicaValue, keepers map[string][]string) []DivergenceLevel {
 	held := map[string]map[string]history.Value{} // by key and node
 	up := map[string]bool{}
-	var levels []Level
+	var levels []DivergenceLevel
 	for i, h := range holdings {
 		up[h.Node] = !h.Down
 		if h.Down {
@@ -43,7 +43,7 @@ func Divergence(holdings []Holding, keepers map[string][]string) []Level {
 			most = max(most, apart(keepers[key], held[key], up))
 		}
 		if len(levels) == 0 && most > 0 || len(levels) > 0 && levels[len(levels)-1].Extra != most {
-			levels = append(levels, Level{h.At, most})
+			levels = append(levels, DivergenceLevel{h.At, most})
 		}
 	}
 	return levels
@@ -60,9 +60,9 @@ func apart(keepers []string, held map[string]history.Value, up map[string]bool) 
 	return max(0, len(values)-1)
 }
 
-// Convergence returns how long after an instant the copies still differed, 0 if
+// ConvergenceTime returns how long after an instant the copies still differed, 0 if
 // they did not; ok is false if they differ at the end.
-func Convergence(levels []Level, healed int64) (after int64, ok bool) {
+func ConvergenceTime(levels []DivergenceLevel, healed int64) (after int64, ok bool) {
 	ok = true
 	for i, l := range levels {
 		if l.Extra > 0 {
@@ -74,8 +74,8 @@ func Convergence(levels []Level, healed int64) (after int64, ok bool) {
 	return max(0, after), ok
 }
 
-// Most returns the greatest divergence in a window.
-func Most(levels []Level, during Window) int {
+// MaxDivergence returns the greatest divergence in a window.
+func MaxDivergence(levels []DivergenceLevel, during Window) int {
 	most := 0
 	for i, l := range levels {
 		ends := during.To
@@ -89,9 +89,9 @@ func Most(levels []Level, during Window) int {
 	return most
 }
 
-// Quiet returns the keys not written from an instant on: those for which it makes sense to
+// UnchangedKeys returns the keys not written from an instant on: those for which it makes sense to
 // ask when their copies converge.
-func Quiet(ops history.History, from int64) map[string]bool {
+func UnchangedKeys(ops history.History, from int64) map[string]bool {
 	quiet := map[string]bool{}
 	for i := range ops {
 		if op := &ops[i]; op.Kind == history.Write && op.Outcome != history.Fail {
@@ -110,10 +110,10 @@ func Quiet(ops history.History, from int64) map[string]bool {
 	return quiet
 }
 
-// LostReads returns the IDs of acknowledged writes that were never overwritten yet are
+// LostWrites returns the IDs of acknowledged writes that were never overwritten yet are
 // missing from the last read of their key, begun after all writes to it were over: the lost
 // updates that clients can detect. of is the number of writes that such a read can check.
-func LostReads(ops history.History) (lost []int, of int) {
+func LostWrites(ops history.History) (lost []int, of int) {
 	last := map[string]*history.Operation{}
 	for i := range ops {
 		op := &ops[i]
@@ -143,9 +143,9 @@ func LostReads(ops history.History) (lost []int, of int) {
 	return lost, of
 }
 
-// Fates counts the transactions that nodes decided, and those that one node committed and
+// CountOutcomes counts the transactions that nodes decided, and those that one node committed and
 // another aborted.
-func Fates(decisions []Decision) (decided, mixed int) {
+func CountOutcomes(decisions []Decision) (decided, mixed int) {
 	type fate struct{ commit, abort bool }
 	fates := map[uint64]fate{}
 	for _, d := range decisions {

@@ -17,7 +17,7 @@ const ms = int64(time.Millisecond)
 // op makes an operation of the side and kind given, to start at intended, and
 // answered ok took after that.
 func op(id int, side string, kind history.Kind, intended, took int64) measure.Operation {
-	return measure.Operation{Intended: intended, Begun: true, Operation: history.Operation{
+	return measure.Operation{Intended: intended, Started: true, Operation: history.Operation{
 		ID: id, Side: side, Kind: kind, Invoke: intended, Return: intended + took, Outcome: history.OK,
 	}}
 }
@@ -46,35 +46,35 @@ func TestAvailability(t *testing.T) {
 	}{
 		{"what is due before or after the fault does not count", []measure.Operation{
 			op(1, "a", history.Read, 99*ms, ms), op(2, "a", history.Read, 100*ms, ms), op(3, "a", history.Read, 201*ms, ms),
-		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}}},
+		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 1}}}},
 		{"in time or too late, refused or unknown", []measure.Operation{
 			op(1, "a", history.Read, 100*ms, 10*ms), op(2, "a", history.Read, 110*ms, 11*ms),
 			failed(op(3, "b", history.Write, 130*ms, ms), history.Fail, "no-quorum"), failed(op(4, "b", history.Write, 140*ms, ms), history.Info, "timeout"),
-		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 2}}, {"b", history.Write, measure.Share{Of: 2}}}},
-		{"forty on an isolated side, of which one is ever begun", isolated, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Of: 40}}}},
-		{"due during the fault, begun after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Of: 1}}}},
+		}, nil, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 2}}, {"b", history.Write, measure.Share{Total: 2}}}},
+		{"forty on an isolated side, of which one is ever begun", isolated, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 40}}}},
+		{"due during the fault, begun after it", []measure.Operation{late}, nil, []measure.SideShare{{"cut", history.Write, measure.Share{Total: 1}}}},
 		{"an answer that the heal brought says nothing", []measure.Operation{op(1, "cut", history.Read, 195*ms, 6*ms)}, nil, nil},
 		{"nor does what the end left no time for", []measure.Operation{queued(1, 295*ms)}, []measure.Window{{From: 200 * ms, To: 300 * ms}}, nil},
 		{"the healthy time between two faults does not count", []measure.Operation{
 			op(1, "a", history.Read, 10*ms, ms), op(2, "a", history.Read, 50*ms, ms), op(3, "a", history.Read, 100*ms, ms),
-		}, []measure.Window{{From: 90 * ms, To: 120 * ms}, {From: 0, To: 20 * ms}}, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 2, Of: 2}}}},
+		}, []measure.Window{{From: 90 * ms, To: 120 * ms}, {From: 0, To: 20 * ms}}, []measure.SideShare{{"a", history.Read, measure.Share{Answered: 2, Total: 2}}}},
 		{
 			"a pause shorter than the deadline does",
 			[]measure.Operation{op(1, "a", history.Read, 25*ms, ms)},
 			[]measure.Window{{From: 0, To: 20 * ms}, {From: 29 * ms, To: 40 * ms}},
-			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}},
+			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 1}}},
 		},
 		{
 			"a fault without a duration is not over",
 			[]measure.Operation{op(1, "a", history.Read, 25*ms, ms), op(2, "a", history.Read, 5*ms, ms)},
 			[]measure.Window{{From: 20 * ms, To: 20 * ms}},
-			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Of: 1}}},
+			[]measure.SideShare{{"a", history.Read, measure.Share{Answered: 1, Total: 1}}},
 		},
 	} {
 		if c.faults == nil {
 			c.faults = []measure.Window{{From: 100 * ms, To: 200 * ms}}
 		}
-		got := measure.Availability(slices.Values(c.ops), measure.Struck(c.faults, 10*ms, 300*ms), 10*ms, 300*ms)
+		got := measure.Availability(slices.Values(c.ops), measure.FaultWindows(c.faults, 10*ms, 300*ms), 10*ms, 300*ms)
 		if !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: availability is %v, want %v", c.name, got, c.want)
 		}
@@ -92,8 +92,8 @@ func TestGilbertLynch(t *testing.T) {
 		{At: 12, Crashed: true},  // its node crashed: does not count
 		{At: 95},                 // the end left it no time
 	}
-	got := measure.GilbertLynch(requests, measure.Window{From: 10, To: 100}, 10, 100)
-	if want := (measure.Share{Answered: 1, Of: 2}); got != want {
+	got := measure.CAPAvailability(requests, measure.Window{From: 10, To: 100}, 10, 100)
+	if want := (measure.Share{Answered: 1, Total: 2}); got != want {
 		t.Errorf("CAP availability is %v, want %v", got, want)
 	}
 }
@@ -114,7 +114,7 @@ func TestGoodputAndErrors(t *testing.T) {
 		t.Error("an empty window has a goodput")
 	}
 	want := []measure.ErrorCount{{Error: "timeout", Info: 2}, {Error: "no-quorum", Fail: 1}}
-	if got := measure.Errors(ops, during); !slices.Equal(got, want) {
+	if got := measure.CountErrors(ops, during); !slices.Equal(got, want) {
 		t.Errorf("errors are %v, want %v", got, want)
 	}
 }
@@ -167,10 +167,10 @@ func TestFailover(t *testing.T) {
 		op(4, "majority", history.Write, 150*ms, 10*ms), // returns 60 ms after the fault
 	}
 	majority := func(o *measure.Operation) bool { return o.Side == "majority" }
-	if after, ok := measure.Failover(ops, fault, majority); !ok || after != 60*ms {
+	if after, ok := measure.FailoverTime(ops, fault, majority); !ok || after != 60*ms {
 		t.Errorf("fail-over took %d ms, want 60", after/ms)
 	}
-	if after, ok := measure.Failover(ops[:2], fault, majority); ok {
+	if after, ok := measure.FailoverTime(ops[:2], fault, majority); ok {
 		t.Errorf("nothing was answered, yet fail-over took %d ms", after/ms)
 	}
 }
@@ -189,13 +189,13 @@ func TestRecovery(t *testing.T) {
 		ops = append(ops, o)
 	}
 	// From 5.5 s on all are in time; of the 20 from 5.4 s on 19 are, which is 95 %.
-	if after, ok := measure.Recovery(ops, before, fault, 10*second, deadline); !ok || after != 1400*ms {
+	if after, ok := measure.RecoveryTime(ops, before, fault, 10*second, deadline); !ok || after != 1400*ms {
 		t.Errorf("recovery took %d ms, want 1400", after/ms)
 	}
 	for i := 70; i <= 71; i++ { // a relapse: 18 of 20 are not 95 %
 		ops[i] = op(i, "", history.Read, int64(i)*100*ms, deadline+1)
 	}
-	if after, ok := measure.Recovery(ops, before, fault, 10*second, deadline); !ok || after != 3100*ms {
+	if after, ok := measure.RecoveryTime(ops, before, fault, 10*second, deadline); !ok || after != 3100*ms {
 		t.Errorf("with a relapse at 7 s recovery took %d ms, want 3100", after/ms)
 	}
 	for i := range ops {
@@ -203,10 +203,10 @@ func TestRecovery(t *testing.T) {
 			ops[i] = op(i, "", history.Read, ops[i].Intended, deadline+1)
 		}
 	}
-	if after, ok := measure.Recovery(ops, before, fault, 10*second, deadline); ok {
+	if after, ok := measure.RecoveryTime(ops, before, fault, 10*second, deadline); ok {
 		t.Errorf("it never lasts, yet recovery took %d ms", after/ms)
 	}
-	if _, ok := measure.Recovery(nil, before, fault, 10*second, deadline); ok {
+	if _, ok := measure.RecoveryTime(nil, before, fault, 10*second, deadline); ok {
 		t.Error("without a baseline there is a recovery")
 	}
 }
@@ -230,9 +230,9 @@ func TestShareInWords(t *testing.T) {
 		want  string
 	}{
 		{measure.Share{}, "none asked"},
-		{measure.Share{Answered: 2, Of: 2}, "2 of 2 (100%)"},
-		{measure.Share{Answered: 9999, Of: 10000}, "9999 of 10000 (99.9%)"},
-		{measure.Share{Answered: 0, Of: 7}, "0 of 7 (0%)"},
+		{measure.Share{Answered: 2, Total: 2}, "2 of 2 (100%)"},
+		{measure.Share{Answered: 9999, Total: 10000}, "9999 of 10000 (99.9%)"},
+		{measure.Share{Answered: 0, Total: 7}, "0 of 7 (0%)"},
 	} {
 		if got := c.share.String(); got != c.want {
 			t.Errorf("%+v is shown as %q, want %q", c.share, got, c.want)

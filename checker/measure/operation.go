@@ -12,39 +12,39 @@ type Operation struct {
 	history.Operation
 	// Intended is its intended start time or, if that is unknown, its Invoke.
 	Intended int64
-	// Begun is false if the history ended before its client got to it. Then only Intended,
+	// Started is false if the history ended before its client got to it. Then only Intended,
 	// Side, Kind and the like are meaningful.
-	Begun bool
+	Started bool
 }
 
 // answered reports whether it was answered within a deadline of its intended start.
 func (o *Operation) answered(deadline int64) bool {
-	return o.Begun && Served(&o.Operation) && o.Return-o.Intended <= deadline
+	return o.Started && IsServed(&o.Operation) && o.Return-o.Intended <= deadline
 }
 
-// Served reports whether an operation got an answer based on the data.
-func Served(op *history.Operation) bool {
+// IsServed reports whether an operation got an answer based on the data.
+func IsServed(op *history.Operation) bool {
 	return op.Outcome == history.OK || op.Outcome == history.Fail && op.Error == Declined
 }
 
 // unsettled reports whether the history ends too early to say that it was not
 // answered in time.
 func (o *Operation) unsettled(deadline, end int64) bool {
-	return end-o.Intended < deadline && (!o.Begun || o.Return == history.Never)
+	return end-o.Intended < deadline && (!o.Started || o.Return == history.Never)
 }
 
-// Of returns the operations of a history, by actual start: the intended start is unknown.
-func Of(history history.History) []Operation {
+// FromHistory returns the operations of a history, by actual start: the intended start is unknown.
+func FromHistory(history history.History) []Operation {
 	ops := make([]Operation, 0, len(history))
 	for _, op := range history {
-		ops = append(ops, Operation{Operation: op, Intended: op.Invoke, Begun: true})
+		ops = append(ops, Operation{Operation: op, Intended: op.Invoke, Started: true})
 	}
-	ByIntention(ops)
+	SortByIntendedStart(ops)
 	return ops
 }
 
-// ByIntention sorts operations by their intended start.
-func ByIntention(ops []Operation) {
+// SortByIntendedStart sorts operations by their intended start.
+func SortByIntendedStart(ops []Operation) {
 	slices.SortStableFunc(ops, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Intended, b.Intended), cmp.Compare(a.ID, b.ID))
 	})
@@ -59,9 +59,9 @@ func (w Window) Contains(at int64) bool { return at >= w.From && at <= w.To }
 // Seconds returns how long the window is.
 func (w Window) Seconds() float64 { return float64(w.To-w.From) / 1e9 }
 
-// Holding records that from an instant on a node holds a value of a key, or that it is down
+// ReplicaValue records that from an instant on a node holds a value of a key, or that it is down
 // and holds nothing.
-type Holding struct {
+type ReplicaValue struct {
 	At    int64
 	Node  string
 	Key   string // "": Down

@@ -8,8 +8,8 @@ import (
 	"quorumlab/checker/history"
 )
 
-// Read describes how stale the result of a read was.
-type Read struct {
+// ReadStaleness describes how stale the result of a read was.
+type ReadStaleness struct {
 	ID int
 	// K counts the writes that were acknowledged before the read began and are
 	// newer than what it returned (k-staleness); 0: it was not stale.
@@ -17,12 +17,12 @@ type Read struct {
 	// Age is how long before the read the first of them was acknowledged
 	// (t-staleness).
 	Age int64
-	// Since is how long before the read the latest write was acknowledged, and
+	// SinceLatest is how long before the read the latest write was acknowledged, and
 	// Seen whether the read returned it or something that is not older
 	// (t-visibility: Bailis et al., "Probabilistically Bounded Staleness", VLDB
-	// 2012). Since is negative if there was none.
-	Since int64
-	Seen  bool
+	// 2012). SinceLatest is negative if there was none.
+	SinceLatest int64
+	SawLatest   bool
 }
 
 // Staleness reports how old the answer to each answered read was. One value is newer than
@@ -30,7 +30,7 @@ type Read struct {
 // returned, or had been read. So it errs in the store's favor: of two concurrent writes
 // neither counts as newer. Reads whose value has an ambiguous origin (two writes wrote it)
 // are left out, and so are keys that transfers or appends change.
-func Staleness(ops history.History) []Read {
+func Staleness(ops history.History) []ReadStaleness {
 	keys := map[string]*keyHistory{}
 	for i := range ops {
 		op := &ops[i]
@@ -39,7 +39,7 @@ func Staleness(ops history.History) []Read {
 			at(keys, op.To).murky = true
 		}
 	}
-	var reads []Read
+	var reads []ReadStaleness
 	for i := range ops {
 		op := &ops[i]
 		k := keys[op.Key]
@@ -52,7 +52,7 @@ func Staleness(ops history.History) []Read {
 		}
 		reads = append(reads, k.judge(op, settled))
 	}
-	slices.SortFunc(reads, func(a, b Read) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(reads, func(a, b ReadStaleness) int { return cmp.Compare(a.ID, b.ID) })
 	return reads
 }
 
@@ -110,8 +110,8 @@ func (k *keyHistory) settledOf(v history.Value) (int64, bool) {
 	return latest, true
 }
 
-func (k *keyHistory) judge(read *history.Operation, settled int64) Read {
-	r := Read{ID: read.ID, Since: -1, Seen: true}
+func (k *keyHistory) judge(read *history.Operation, settled int64) ReadStaleness {
+	r := ReadStaleness{ID: read.ID, SinceLatest: -1, SawLatest: true}
 	for _, w := range k.acked {
 		if w.Return >= read.Invoke {
 			continue
@@ -121,8 +121,8 @@ func (k *keyHistory) judge(read *history.Operation, settled int64) Read {
 			r.K++
 			r.Age = max(r.Age, read.Invoke-w.Return)
 		}
-		if since := read.Invoke - w.Return; r.Since < 0 || since < r.Since {
-			r.Since, r.Seen = since, !missed
+		if since := read.Invoke - w.Return; r.SinceLatest < 0 || since < r.SinceLatest {
+			r.SinceLatest, r.SawLatest = since, !missed
 		}
 	}
 	return r
@@ -132,7 +132,7 @@ func (k *keyHistory) judge(read *history.Operation, settled int64) Read {
 // acknowledged before the read began, in the version order an onlooker sees: the order in
 // which each value of a key was first held by some node. of is the number of reads whose
 // value is a version. It is the onlooker's k-staleness.
-func StaleByVersion(ops history.History, holdings []Holding) (stale, of int) {
+func StaleByVersion(ops history.History, holdings []ReplicaValue) (stale, of int) {
 	versions := map[string][]history.Value{}
 	for _, h := range holdings {
 		if !h.Down && !slices.Contains(versions[h.Key], h.Value) {

@@ -35,13 +35,13 @@ func TestStaleness(t *testing.T) {
 		read(10, "x", "e", 80, 81),                                                     // nobody wrote e; it counts as there from the start
 		write(11, "y", "p", 0, 1), write(12, "y", "p", 2, 3), read(13, "y", "p", 4, 5), // from which write is p?
 	}
-	want := []measure.Read{
-		{ID: 4, K: 2, Age: 30, Since: 10},
-		{ID: 5, Since: 10, Seen: true},
-		{ID: 6, K: 3, Age: 50, Since: 10},
-		{ID: 7, Since: 15, Seen: true},
-		{ID: 9, Since: 10, Seen: true},
-		{ID: 10, K: 4, Age: 70, Since: 10},
+	want := []measure.ReadStaleness{
+		{ID: 4, K: 2, Age: 30, SinceLatest: 10},
+		{ID: 5, SinceLatest: 10, SawLatest: true},
+		{ID: 6, K: 3, Age: 50, SinceLatest: 10},
+		{ID: 7, SinceLatest: 15, SawLatest: true},
+		{ID: 9, SinceLatest: 10, SawLatest: true},
+		{ID: 10, K: 4, Age: 70, SinceLatest: 10},
 	}
 	if got := measure.Staleness(history); !reflect.DeepEqual(got, want) {
 		t.Errorf("staleness is\n%+v, want\n%+v", got, want)
@@ -55,22 +55,22 @@ func TestStalenessOfWhatWasReadBefore(t *testing.T) {
 	lost.Outcome, lost.Error = history.Info, "timeout"
 	ops := history.History{lost, read(2, "x", "a", 5, 10), write(3, "x", "b", 20, 30), read(4, "x", "a", 40, 41)}
 	got := measure.Staleness(ops)
-	if want := (measure.Read{ID: 4, K: 1, Age: 10, Since: 10}); got[1] != want {
+	if want := (measure.ReadStaleness{ID: 4, K: 1, Age: 10, SinceLatest: 10}); got[1] != want {
 		t.Errorf("staleness of the second read is %+v, want %+v", got[1], want)
 	}
 	siblings := history.History{
 		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+history.Siblings+"b", 40, 41),
 	}
-	if got := measure.Staleness(siblings); got[0].K != 0 || !got[0].Seen {
+	if got := measure.Staleness(siblings); got[0].K != 0 || !got[0].SawLatest {
 		t.Errorf("a read of both siblings is stale: %+v", got[0])
 	}
 }
 
 func TestStaleByVersion(t *testing.T) {
-	held := func(node, key, value string) measure.Holding {
-		return measure.Holding{Node: node, Key: key, Value: history.Some(value)}
+	held := func(node, key, value string) measure.ReplicaValue {
+		return measure.ReplicaValue{Node: node, Key: key, Value: history.Some(value)}
 	}
-	holdings := []measure.Holding{
+	holdings := []measure.ReplicaValue{
 		held("n1", "x", "a"), held("n2", "x", "b"), held("n1", "x", "b"), held("n2", "x", "a"), {Node: "n1", Down: true},
 	}
 	history := history.History{
@@ -83,11 +83,11 @@ func TestStaleByVersion(t *testing.T) {
 }
 
 func TestDivergence(t *testing.T) {
-	held := func(at int, node, value string) measure.Holding {
-		return measure.Holding{At: int64(at), Node: node, Key: "x", Value: history.Some(value)}
+	held := func(at int, node, value string) measure.ReplicaValue {
+		return measure.ReplicaValue{At: int64(at), Node: node, Key: "x", Value: history.Some(value)}
 	}
 	keepers := map[string][]string{"x": {"n1", "n2", "n3"}}
-	holdings := []measure.Holding{
+	holdings := []measure.ReplicaValue{
 		held(0, "n1", "a"), held(0, "n2", "a"), held(0, "n3", "a"),
 		held(10, "n1", "b"), held(12, "n2", "c"), // three values
 		{At: 13, Node: "n2", Down: true}, // two
@@ -95,23 +95,23 @@ func TestDivergence(t *testing.T) {
 		held(30, "n3", "b"),              // all equal
 	}
 	levels := measure.Divergence(holdings, keepers)
-	want := []measure.Level{{10, 1}, {12, 2}, {13, 1}, {30, 0}}
+	want := []measure.DivergenceLevel{{10, 1}, {12, 2}, {13, 1}, {30, 0}}
 	if !slices.Equal(levels, want) {
 		t.Fatalf("divergence is %v, want %v", levels, want)
 	}
-	if after, ok := measure.Convergence(levels, 25); !ok || after != 5 {
+	if after, ok := measure.ConvergenceTime(levels, 25); !ok || after != 5 {
 		t.Errorf("convergence after 25 took %d, want 5", after)
 	}
-	if after, ok := measure.Convergence(levels, 40); !ok || after != 0 {
+	if after, ok := measure.ConvergenceTime(levels, 40); !ok || after != 0 {
 		t.Errorf("convergence after 40 took %d, want 0", after)
 	}
-	if _, ok := measure.Convergence(levels[:3], 25); ok {
+	if _, ok := measure.ConvergenceTime(levels[:3], 25); ok {
 		t.Error("the copies differ at the end, yet they converged")
 	}
-	if most := measure.Most(levels, measure.Window{From: 12, To: 12}); most != 2 {
+	if most := measure.MaxDivergence(levels, measure.Window{From: 12, To: 12}); most != 2 {
 		t.Errorf("at 12 the divergence is %d, want 2", most)
 	}
-	if most := measure.Most(levels, measure.Window{From: 15, To: 20}); most != 1 {
+	if most := measure.MaxDivergence(levels, measure.Window{From: 15, To: 20}); most != 1 {
 		t.Errorf("from 15 to 20 the divergence is %d, want 1", most)
 	}
 	if levels := measure.Divergence(holdings, nil); len(levels) != 0 {
@@ -130,18 +130,18 @@ func TestQuietAndLost(t *testing.T) {
 		write(11, "unread", "e", 0, 1),
 		write(12, "busy", "f", 0, 1), write(13, "busy", "g", 50, 51),
 	}
-	lost, of := measure.LostReads(history)
+	lost, of := measure.LostWrites(history)
 	if !slices.Equal(lost, []int{3}) || of != 3 { // kept, lost, and the second of over
 		t.Errorf("lost are %v of %d, want 3 of 3", lost, of)
 	}
-	quiet := measure.Quiet(history, 50)
+	quiet := measure.UnchangedKeys(history, 50)
 	if !quiet["kept"] || quiet["busy"] || quiet["never written"] {
 		t.Errorf("from 50 on quiet are %v", quiet)
 	}
 }
 
 func TestFates(t *testing.T) {
-	decided, mixed := measure.Fates([]measure.Decision{
+	decided, mixed := measure.CountOutcomes([]measure.Decision{
 		{Transaction: 1, Commit: true},
 		{Transaction: 1, Commit: true},
 		{Transaction: 2, Commit: true},

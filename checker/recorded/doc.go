@@ -4,7 +4,7 @@
 // A node observed by a [Recording] leaves a file with its lives, each from one start to
 // the next: every event that it handled, and what it did. A [Run] executes the lives of
 // all nodes again and merges them into one sequence of sim.Step, which a checker.Set
-// reads; [Judge] judges all invariants of the protocol, and checks runs of Zab against
+// reads; [Check] judges all invariants of the protocol, and checks runs of Zab against
 // its specification.
 //
 // # The order of steps

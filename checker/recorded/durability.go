@@ -124,8 +124,8 @@ func (r *Run) checkRestart(n *node, found *protocols.Disk) {
 // it is nil that is unknown, and any disk may have been.
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
-	if r.Missing != "" {
-		v.Status, v.Detail = verdict.Unknown, i18n.Plain(r.Missing)
+	if r.MissingRecords != "" {
+		v.Status, v.Detail = verdict.Unknown, i18n.Plain(r.MissingRecords)
 	}
 	excused := map[protocols.NodeID]int{}
 	for _, loss := range r.run.losses {

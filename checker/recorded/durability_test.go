@@ -40,8 +40,8 @@ func TestLostFsyncIsAViolation(t *testing.T) {
 			w.strike(sim.Fault{Kind: sim.RestartNode, Node: 3})
 
 			report := judged(t, w.recorded())
-			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Status != c.want || report.Missing != "" {
-				t.Errorf("%s loses %s: %+v, want %s; %s", protocol, c.name, got, c.want, report.Missing)
+			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Status != c.want || report.MissingRecords != "" {
+				t.Errorf("%s loses %s: %+v, want %s; %s", protocol, c.name, got, c.want, report.MissingRecords)
 			}
 		}
 	}

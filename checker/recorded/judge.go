@@ -20,85 +20,85 @@ import (
 
 // Report is what Judge found.
 type Report struct {
-	Lives []Life
-	// Findings are the verdicts; every property is expected to hold.
-	Findings []verdict.Verdict
-	// Missing says which records are missing, "" if none is known to be.
-	Missing string
-	// Absent are the nodes that had no Source: without them a node can only be checked
+	Incarnations []Incarnation
+	// Verdicts are the verdicts; every property is expected to hold.
+	Verdicts []verdict.Verdict
+	// MissingRecords says which records are missing, "" if none is known to be.
+	MissingRecords string
+	// AbsentNodes are the nodes that had no Source: without them a node can only be checked
 	// against a specification.
-	Absent []string
-	run    *Run
+	AbsentNodes []string
+	run         *Run
 }
 
-// Life is one life of a node.
-type Life struct {
+// Incarnation is one life of a node.
+type Incarnation struct {
 	*trace.Live
 	Mutant string
 	Steps  uint64
 	Hash   string
 	// Time is the time of the last step, from the start. Cut: there is no end, because the
 	// node was killed or is still running.
-	Time time.Duration
-	Cut  bool
+	Time       time.Duration
+	Unfinished bool
 }
 
-// Place returns where a step of the run is to be found.
-func (r *Report) Place(step uint64) Place { return r.run.places[step-1] }
+// Locate returns where a step of the run is to be found.
+func (r *Report) Locate(step uint64) Location { return r.run.places[step-1] }
 
-// Judge replays what a cluster's nodes did and checks it against all invariants of their
+// Check replays what a cluster's nodes did and checks it against all invariants of their
 // protocol, and against its specification if there is one. If a record is damaged, or a
 // node behaves differently than recorded, it returns an error along with the report. Each
 // watcher is shown every step.
-func Judge(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
+func Check(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(known, sources)
 	if err != nil {
 		return nil, err
 	}
 	report := &Report{run: run}
 	for i, name := range run.setup.Names {
-		if !run.Known(protocols.NodeID(i + 1)) {
-			report.Absent = append(report.Absent, name)
+		if !run.HasSource(protocols.NodeID(i + 1)) {
+			report.AbsentNodes = append(report.AbsentNodes, name)
 		}
 	}
 	var invariants []protocols.Invariant
-	if report.Absent == nil {
+	if report.AbsentNodes == nil {
 		invariants = run.setup.Protocol.Lab.Invariants
 	}
 	set, err := invariant.NewSet(invariants...)
 	if err != nil {
 		return nil, err
 	}
-	var specification *refine.Watch
-	if refine.Specified(run.setup.Protocol.Name) {
-		specification = refine.NewWatch()
+	var specification *refine.Checker
+	if refine.HasSpec(run.setup.Protocol.Name) {
+		specification = refine.NewChecker()
 	}
 	err = run.judge(ctx, func(step *sim.Step) {
-		set.Judge(run, step)
+		set.CheckStep(run, step)
 		if specification != nil {
-			specification.Judge(run.setup, step)
+			specification.CheckStep(run.setup, step)
 		}
 		for _, watch := range watchers {
 			watch(run, step)
 		}
 	})
-	if report.Missing = run.Missing(); err != nil {
-		report.Missing = err.Error()
+	if report.MissingRecords = run.MissingRecords(); err != nil {
+		report.MissingRecords = err.Error()
 	}
 	if specification != nil {
-		report.Findings = append(report.Findings, specification.Finding())
+		report.Verdicts = append(report.Verdicts, specification.Verdict())
 	}
-	report.Findings = append(report.Findings, set.Findings()...)
-	for i := range report.Findings {
-		f := &report.Findings[i]
-		if report.Missing != "" && f.Status == verdict.Holds {
-			f.Status, f.Detail = verdict.Unknown, i18n.Plain(report.Missing)
+	report.Verdicts = append(report.Verdicts, set.Verdicts()...)
+	for i := range report.Verdicts {
+		f := &report.Verdicts[i]
+		if report.MissingRecords != "" && f.Status == verdict.Holds {
+			f.Status, f.Detail = verdict.Unknown, i18n.Plain(report.MissingRecords)
 		}
 		f.Expect(string(verdict.Holds))
 		f.Invariant = true
 	}
-	slices.SortStableFunc(run.lives, func(a, b Life) int { return cmp.Compare(a.Self, b.Self) })
-	report.Lives = run.lives
+	slices.SortStableFunc(run.lives, func(a, b Incarnation) int { return cmp.Compare(a.Self, b.Self) })
+	report.Incarnations = run.lives
 	return report, err
 }
 

@@ -32,7 +32,7 @@ type town struct {
 	skew     []time.Duration // of the wall clocks
 	sim      *sim.Simulator
 	set      *invariant.Set
-	refined  *refine.Watch
+	refined  *refine.Checker
 	files    []bytes.Buffer
 	lives    []*trace.Recorder
 	began    []time.Duration
@@ -88,10 +88,10 @@ func newTown(t *testing.T, protocol, mutant string, seed uint64, parameters map[
 	if w.set, err = invariant.NewSet(s.Protocol.Lab.Invariants...); err != nil {
 		t.Fatal(err)
 	}
-	w.refined = refine.NewWatch()
+	w.refined = refine.NewChecker()
 	w.sim.Watch(w)
 	w.sim.Watch(w.set)
-	if refine.Specified(protocol) {
+	if refine.HasSpec(protocol) {
 		w.sim.Watch(w.refined)
 	}
 	return w
@@ -171,7 +171,7 @@ func judged(t *testing.T, files [][]byte, watchers ...func(*Run, *sim.Step)) *Re
 	for i, file := range files {
 		sources = append(sources, Source{fmt.Sprintf("n%d", i+1), bytes.NewReader(file)})
 	}
-	report, err := Judge(context.Background(), catalog.All(), sources, watchers...)
+	report, err := Check(context.Background(), catalog.All(), sources, watchers...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -188,11 +188,11 @@ func (w *town) recorded() [][]byte {
 
 // agree holds what was found in the records against what the simulator's judges found.
 func (w *town) agree(report *Report) (violated []string) {
-	want := w.set.Findings()
-	if refine.Specified(w.live.Protocol) {
-		want = append(want, w.refined.Finding())
+	want := w.set.Verdicts()
+	if refine.HasSpec(w.live.Protocol) {
+		want = append(want, w.refined.Verdict())
 	}
-	for _, f := range report.Findings {
+	for _, f := range report.Verdicts {
 		i := slices.IndexFunc(want, func(other verdict.Verdict) bool { return other.Property == f.Property })
 		if f.Status == verdict.Violated {
 			violated = append(violated, f.Property)
@@ -228,8 +228,8 @@ func TestRecordsAreJudgedAsTheRunIs(t *testing.T) {
 				w.skew[seed%townNodes] = time.Duration(seed%5) * 7 * time.Millisecond
 				w.play(seed)
 				report := judged(t, w.recorded())
-				if report.Missing != "" {
-					t.Errorf("seed %d: %s", seed, report.Missing)
+				if report.MissingRecords != "" {
+					t.Errorf("seed %d: %s", seed, report.MissingRecords)
 				}
 				if v := report.FsyncVerdict(map[protocols.NodeID]int{}); v.Status == verdict.Violated {
 					t.Errorf("seed %d: %s", seed, render.English(v.Detail))
@@ -272,8 +272,8 @@ func TestDriftingClocksAreKnown(t *testing.T) {
 		}
 		report := judged(t, w.recorded())
 		w.agree(report)
-		i := slices.IndexFunc(report.Findings, func(f verdict.Verdict) bool { return f.Property == "lease" })
-		if lease := report.Findings[i]; lease.Status != want || lease.Exercised == 0 {
+		i := slices.IndexFunc(report.Verdicts, func(f verdict.Verdict) bool { return f.Property == "lease" })
+		if lease := report.Verdicts[i]; lease.Status != want || lease.Exercised == 0 {
 			t.Errorf("%q: %+v", mutant, lease)
 		}
 	}
@@ -297,12 +297,12 @@ func TestMissingRecords(t *testing.T) {
 			break
 		}
 		report := judged(t, files)
-		for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{})) {
+		for _, f := range append(report.Verdicts, report.FsyncVerdict(map[protocols.NodeID]int{})) {
 			if f.Status == verdict.Violated {
 				t.Errorf("seed %d: %s: %s", seed, f.Property, render.English(f.Detail))
 			}
 		}
-		if report.Missing != "" {
+		if report.MissingRecords != "" {
 			unknown++
 		}
 	}
@@ -337,10 +337,10 @@ func TestOlderCopies(t *testing.T) {
 	w.strike(sim.Fault{Kind: sim.RestartNode, Node: 3})
 	w.wait(time.Second)
 	report := judged(t, w.recorded())
-	if report.Missing != "" || len(report.Lives) != 6 {
-		t.Errorf("%d lives, %q", len(report.Lives), report.Missing)
+	if report.MissingRecords != "" || len(report.Incarnations) != 6 {
+		t.Errorf("%d lives, %q", len(report.Incarnations), report.MissingRecords)
 	}
-	for _, f := range append(report.Findings, report.FsyncVerdict(map[protocols.NodeID]int{3: 1})) {
+	for _, f := range append(report.Verdicts, report.FsyncVerdict(map[protocols.NodeID]int{3: 1})) {
 		if f.Status == verdict.Violated {
 			t.Errorf("%s: %s", f.Property, render.English(f.Detail))
 		}

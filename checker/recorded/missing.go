@@ -22,9 +22,9 @@ func (r *Run) ready(n *node) bool {
 	return n.needs.from > protocols.MaxNodeID || r.sent[n.needs] > 0 || r.nodes[n.needs.from-1] == nil
 }
 
-// Missing says, after the last step, which missing records kept the run from continuing; ""
+// MissingRecords says, after the last step, which missing records kept the run from continuing; ""
 // if all nodes reached their ends.
-func (r *Run) Missing() string {
+func (r *Run) MissingRecords() string {
 	var first *node
 	for _, n := range r.nodes {
 		if n != nil && n.next != nil && (first == nil || n.at.Before(first.at)) {

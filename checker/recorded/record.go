@@ -24,9 +24,9 @@ type Recording struct {
 	err      error
 }
 
-// Record appends a section for a life that begins now to a file, which need not exist. A
+// StartRecording appends a section for a life that begins now to a file, which need not exist. A
 // partial last line left by a kill is cut off. Live's Started and Host are filled in.
-func Record(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
+func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
 	l.Started = time.Now()
 	l.Host, _ = os.Hostname() // without a name it is taken for the others' machine
 	header, err := l.Header(mutant, "")

@@ -49,9 +49,9 @@ type Run struct {
 
 	step   sim.Step
 	began  time.Time
-	lives  []Life  // that are over
-	places []Place // of steps, from 1
-	lacks  invariant.Lacks
+	lives  []Incarnation // that are over
+	places []Location    // of steps, from 1
+	lacks  invariant.MissingEvidence
 	buffer []byte
 }
 
@@ -87,12 +87,12 @@ type message struct {
 	hash     uint64
 }
 
-// Place locates a step: a life of a node, and the step's number in it. What a client
+// Location locates a step: a life of a node, and the step's number in it. What a client
 // learned is placed where it was told. Step 0 is not a step of any node.
-type Place struct {
-	File string
-	Life int
-	Step uint64
+type Location struct {
+	File        string
+	Incarnation int
+	Step        uint64
 	// Time is the time since the first node started.
 	Time time.Duration
 }
@@ -104,7 +104,7 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 		return nil, err
 	}
 	r := &Run{known: known, codec: codec, sent: map[message]int{}, asked: map[protocols.ClientID]protocols.Requested{}}
-	r.lacks = Lacks()
+	r.lacks = MissingEvidence()
 	for _, source := range sources {
 		n := &node{name: source.Name, reader: trace.NewReader(source), former: map[uint64]sim.Disk{}}
 		err := r.begin(n)
@@ -142,11 +142,11 @@ func (r *Run) grow(l *trace.Live) error {
 	return nil
 }
 
-// Known reports whether a node has a Source.
-func (r *Run) Known(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
+// HasSource reports whether a node has a Source.
+func (r *Run) HasSource(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 
-// Fresh returns a node in the initial state of one that started in the latest step.
-func (r *Run) Fresh(id protocols.NodeID) protocols.Node {
+// NewInitialNode returns a node in the initial state of one that started in the latest step.
+func (r *Run) NewInitialNode(id protocols.NodeID) protocols.Node {
 	n := r.nodes[id-1]
 	fresh, err := NewNode(r.known, n.player.Live, n.mutant)
 	if err != nil {
@@ -160,9 +160,9 @@ func inFile(name string, err error) error { return fmt.Errorf("%s: %w", name, er
 // begin goes to the next life of a node; the error is io.EOF if there is none.
 func (r *Run) begin(n *node) error {
 	if n.player != nil {
-		r.lives = append(r.lives, Life{
+		r.lives = append(r.lives, Incarnation{
 			Live: n.player.Live, Mutant: n.mutant, Steps: n.player.Steps(), Hash: n.player.Hash(),
-			Time: n.player.Step.Time, Cut: n.player.Cut,
+			Time: n.player.Step.Time, Unfinished: n.player.Cut,
 		})
 	}
 	n.player = nil
@@ -276,7 +276,7 @@ func (r *Run) Next() (*sim.Step, error) {
 }
 
 // number gives the step its number.
-func (r *Run) number(at Place) *sim.Step {
+func (r *Run) number(at Location) *sim.Step {
 	at.Time = r.step.Time
 	r.places = append(r.places, at)
 	r.step.Number = uint64(len(r.places))
@@ -288,7 +288,7 @@ func (r *Run) number(at Place) *sim.Step {
 func (r *Run) stop(n *node) (*sim.Step, error) {
 	n.up = false
 	r.step = sim.Step{Time: r.step.Time, Choice: sim.Choice{Kind: sim.Crash, Node: n.id}, Done: true, Stopped: n.id}
-	return r.number(Place{}), r.look(n)
+	return r.number(Location{}), r.look(n)
 }
 
 // make makes the next step of a node.
@@ -316,7 +316,7 @@ func (r *Run) make(n *node) (*sim.Step, error) {
 	if err := n.player.Next(); err != nil {
 		return nil, inFile(n.name, err)
 	}
-	at := Place{File: n.name, Life: n.life, Step: n.player.Steps()}
+	at := Location{File: n.name, Incarnation: n.life, Step: n.player.Steps()}
 	time := max(r.step.Time, n.at.Sub(r.began))
 	r.step = n.player.Step
 	r.step.Time = time

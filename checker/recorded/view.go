@@ -9,16 +9,16 @@ import (
 	"quorumlab/sim"
 )
 
-// Lacks says what the records of a real cluster never show.
-func Lacks() invariant.Lacks {
-	return invariant.Lacks{invariant.Faults: "what struck a real cluster is not in its nodes' records"}
+// MissingEvidence says what the records of a real cluster never show.
+func MissingEvidence() invariant.MissingEvidence {
+	return invariant.MissingEvidence{invariant.Faults: "what struck a real cluster is not in its nodes' records"}
 }
 
 // Setup implements checker.View.
 func (r *Run) Setup() *sim.Setup { return r.setup }
 
-// Lacks implements checker.View.
-func (r *Run) Lacks() invariant.Lacks { return r.lacks }
+// MissingEvidence implements checker.View.
+func (r *Run) MissingEvidence() invariant.MissingEvidence { return r.lacks }
 
 // Node implements checker.View.
 func (r *Run) Node(id protocols.NodeID) protocols.Node {
@@ -34,8 +34,8 @@ func (r *Run) Node(id protocols.NodeID) protocols.Node {
 // Durable implements checker.View.
 func (r *Run) Durable(id protocols.NodeID) protocols.Disk { return r.nodes[id-1].disk.Durable }
 
-// Asked implements checker.View.
-func (r *Run) Asked(client protocols.ClientID) uint64 { return r.asked[client].Request }
+// LastRequest implements checker.View.
+func (r *Run) LastRequest(client protocols.ClientID) uint64 { return r.asked[client].Request }
 
 // Now implements checker.View.
 func (r *Run) Now() time.Duration { return r.step.Time }
@@ -49,8 +49,8 @@ func (r *Run) Clock(id protocols.NodeID, _ time.Duration) time.Duration {
 	return math.MaxInt64
 }
 
-// Whole implements checker.View: this evidence is lacking.
-func (r *Run) Whole() bool { return false }
+// IsHealthy implements checker.View: this evidence is lacking.
+func (r *Run) IsHealthy() bool { return false }
 
-// Began returns the time the first node started, which is time 0 for steps.
-func (r *Run) Began() time.Time { return r.began }
+// StartTime returns the time the first node started, which is time 0 for steps.
+func (r *Run) StartTime() time.Time { return r.began }

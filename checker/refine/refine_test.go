@@ -137,7 +137,7 @@ func TestMutants(t *testing.T) {
 
 // corrupter shows a watch a run in which one effect is another.
 type corrupter struct {
-	*refine.Watch
+	*refine.Checker
 	corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)
 	done    uint64 // the step
 }
@@ -155,7 +155,7 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 			c.done = step.Number
 		}
 	}
-	c.Watch.Observe(w, &shown)
+	c.Checker.Observe(w, &shown)
 }
 
 // corrupted follows a run of which one effect is shown as another.
@@ -166,12 +166,12 @@ func corrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step 
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &corrupter{Watch: refine.NewWatch(), corrupt: corrupt}
+	c := &corrupter{Checker: refine.NewChecker(), corrupt: corrupt}
 	running.Watch(c)
 	if err := running.CarryOut(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	return c.Finding(), c.done
+	return c.Verdict(), c.done
 }
 
 // send is a corruption of messages of one type.

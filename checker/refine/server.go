@@ -205,8 +205,8 @@ const (
 	Serving                      // ACKLD came
 )
 
-// New returns an unstarted server in a cluster of the given size. If members is nil, all vote.
-func New(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
+// NewServer returns an unstarted server in a cluster of the given size. If members is nil, all vote.
+func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
 	s := &Server{Self: self, Infos: make([]Info, nodes)}
 	for i := range nodes {
 		s.Nodes = append(s.Nodes, protocols.NodeID(i+1))

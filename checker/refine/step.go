@@ -8,25 +8,25 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// Taken is a specification action that a step performed: by Server, with Peer, or alone if
+// TakenAction is a specification action that a step performed: by Server, with Peer, or alone if
 // Peer is 0. Zxid is the transaction it concerns, along with all earlier ones not yet
 // covered, or 0.
-type Taken struct {
+type TakenAction struct {
 	Action       Action
 	Server, Peer protocols.NodeID
 	Zxid         zab.Zxid
 }
 
-// View is what a step is seen by.
-type View struct {
+// Options is what a step is seen by.
+type Options struct {
 	// Names are the nodes' names, in order; by default node 1 is n1.
 	Names []string
-	// Took, if not nil, is called for each action.
-	Took func(Taken)
+	// OnAction, if not nil, is called for each action.
+	OnAction func(TakenAction)
 }
 
 // name returns what a node is called.
-func (v View) name(id protocols.NodeID) string {
+func (v Options) name(id protocols.NodeID) string {
 	if i := int(id) - 1; i >= 0 && i < len(v.Names) {
 		return v.Names[i]
 	}
@@ -36,7 +36,7 @@ func (v View) name(id protocols.NodeID) string {
 // step is one step of a node.
 type step struct {
 	*Server
-	View
+	Options
 	event     protocols.Event
 	deviation string
 	// due is what the follower must have delivered by the end of the step, unless it
@@ -49,18 +49,18 @@ type step struct {
 
 // Follow is Judge without a View.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation string) {
-	return s.Judge(event, effects, View{})
+	return s.CheckStep(event, effects, Options{})
 }
 
-// Judge advances the server by a step of its node. It returns "", or how the step deviates
+// CheckStep advances the server by a step of its node. It returns "", or how the step deviates
 // from the specification; after that the server's state is unknown.
-func (s *Server) Judge(event protocols.Event, effects protocols.Effects, view View) (deviation string) {
+func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, view Options) (deviation string) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
 			return ""
 		}
 	}
-	x := &step{Server: s, View: view, event: event}
+	x := &step{Server: s, Options: view, event: event}
 	x.intake()
 	for i := range effects {
 		if x.deviation != "" {
@@ -89,8 +89,8 @@ func (x *step) deviate(action Action, did, why string, values ...any) {
 }
 
 func (x *step) take(action Action, peer protocols.NodeID, zxid zab.Zxid) {
-	if x.Took != nil {
-		x.Took(Taken{action, x.Self, peer, zxid})
+	if x.OnAction != nil {
+		x.OnAction(TakenAction{action, x.Self, peer, zxid})
 	}
 }
 

@@ -17,54 +17,54 @@ const Property = "refines-zab-spec"
 // Description says in a sentence what it demands.
 func Description() invariant.Description {
 	return invariant.Description{
-		Name:     Property,
-		Sentence: "Every step of a node is a step of the specification Zab.tla, or changes nothing that the specification describes.",
-		Source:   "Apache ZooKeeper, zookeeper-specifications/protocol-spec/Zab.tla",
+		Name:      Property,
+		Statement: "Every step of a node is a step of the specification Zab.tla, or changes nothing that the specification describes.",
+		Source:    "Apache ZooKeeper, zookeeper-specifications/protocol-spec/Zab.tla",
 	}
 }
 
-// Specified reports whether a protocol has a specification to check its runs against.
-func Specified(protocol string) bool { return protocol == "zab" }
+// HasSpec reports whether a protocol has a specification to check its runs against.
+func HasSpec(protocol string) bool { return protocol == "zab" }
 
-// Watch follows a run, whoever made it. It is an observer of the simulator, too
+// Checker follows a run, whoever made it. It is an observer of the simulator, too
 // (sim.Observer).
-type Watch struct {
-	view    View
+type Checker struct {
+	view    Options
 	servers []*Server
 	finding verdict.Verdict
 	taken   [actionCount]uint64
 }
 
-// NewWatch returns a watch of a run that has yet to begin.
-func NewWatch() *Watch {
-	return &Watch{finding: verdict.Verdict{Property: Property, Status: verdict.Holds}}
+// NewChecker returns a watch of a run that has yet to begin.
+func NewChecker() *Checker {
+	return &Checker{finding: verdict.Verdict{Property: Property, Status: verdict.Holds}}
 }
 
-// Finding returns the verdict, as of now. Checked counts the steps of the
+// Verdict returns the verdict, as of now. Checked counts the steps of the
 // specification.
-func (w *Watch) Finding() verdict.Verdict { return w.finding }
+func (w *Checker) Verdict() verdict.Verdict { return w.finding }
 
-// Taken returns how many steps of the run were this action.
-func (w *Watch) Taken(a Action) uint64 { return w.taken[a] }
+// Count returns how many steps of the run were this action.
+func (w *Checker) Count(a Action) uint64 { return w.taken[a] }
 
 // Observe implements sim.Observer.
-func (w *Watch) Observe(world *sim.World, s *sim.Step) { w.Judge(world.Setup(), s) }
+func (w *Checker) Observe(world *sim.World, s *sim.Step) { w.CheckStep(world.Setup(), s) }
 
-// Judge takes up one step of a run.
-func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
+// CheckStep takes up one step of a run.
+func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 	if s.Node == 0 || w.finding.Status == verdict.Violated {
 		return
 	}
 	if w.servers == nil {
 		w.servers = make([]*Server, len(setup.Names))
-		w.view = View{Names: setup.Names, Took: w.took}
+		w.view = Options{Names: setup.Names, OnAction: w.took}
 	}
 	server := w.servers[s.Node-1]
 	if _, boots := s.Event.(protocols.Recovered); boots {
-		server = New(s.Node, len(setup.Names), setup.Members)
+		server = NewServer(s.Node, len(setup.Names), setup.Members)
 		w.servers[s.Node-1] = server
 	}
-	deviation := server.Judge(s.Event, s.Effects, w.view)
+	deviation := server.CheckStep(s.Event, s.Effects, w.view)
 	if deviation == "" {
 		return
 	}
@@ -73,7 +73,7 @@ func (w *Watch) Judge(setup *sim.Setup, s *sim.Step) {
 		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation))
 }
 
-func (w *Watch) took(t Taken) {
+func (w *Checker) took(t TakenAction) {
 	w.taken[t.Action]++
 	w.finding.Exercised++
 }

@@ -54,7 +54,7 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 		injectFault(sim.CrashNode)
 	}
 	findings := map[string]verdict.Verdict{}
-	for _, f := range set.Findings() {
+	for _, f := range set.Verdicts() {
 		findings[f.Property] = f
 	}
 	return findings

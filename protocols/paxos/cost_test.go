@@ -38,13 +38,13 @@ func delays(t *testing.T, c cost.Operations, leading, following int) (handed int
 	total := int64(0)
 	for _, d := range c.Delays {
 		want := following
-		if d.Asked == "leading" {
+		if d.Role == "leading" {
 			want = leading
 		}
 		if d.Delays != want {
-			t.Errorf("asked of a node that is %q: %d delays, want %d", d.Asked, d.Delays, want)
+			t.Errorf("asked of a node that is %q: %d delays, want %d", d.Role, d.Delays, want)
 		}
-		if total += d.Operations; d.Asked != "leading" {
+		if total += d.Operations; d.Role != "leading" {
 			handed += d.Operations
 		}
 	}
@@ -63,18 +63,18 @@ func TestCostOfACommand(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		c := labtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v")).Of(cost.Write)
 		handed := delays(t, c, 2, 4)
-		if sent, want := c.Sent(), int64(3*3*(nodes-1))+handed; sent != want {
+		if sent, want := c.MessageCount(), int64(3*3*(nodes-1))+handed; sent != want {
 			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v", nodes, sent, want, c.Messages)
 		}
 		forced := int64(0)
-		for _, f := range c.Forces {
+		for _, f := range c.Fsyncs {
 			forced += f.Count
 			if f.Count != 3 {
 				t.Errorf("%d nodes: %s forces %d writes for three commands", nodes, f.Node, f.Count)
 			}
 		}
 		if forced != int64(3*nodes) {
-			t.Errorf("%d nodes: three commands take %+v", nodes, c.Forces)
+			t.Errorf("%d nodes: three commands take %+v", nodes, c.Fsyncs)
 		}
 	}
 }
@@ -84,23 +84,23 @@ func TestCostOfACommand(t *testing.T) {
 func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(alone, 3, "read: x")
 	c := labtest.Cost(t, document).Of(cost.Read)
-	if handed := delays(t, c, 2, 4); handed != 2 || c.Sent() != 3*4+2*2 || len(c.Forces) != 0 {
-		t.Errorf("index: %d messages %+v, forces %+v", c.Sent(), c.Messages, c.Forces)
+	if handed := delays(t, c, 2, 4); handed != 2 || c.MessageCount() != 3*4+2*2 || len(c.Fsyncs) != 0 {
+		t.Errorf("index: %d messages %+v, forces %+v", c.MessageCount(), c.Messages, c.Fsyncs)
 	}
 	c = labtest.Cost(t, document, "parameters.reads=lease").Of(cost.Read)
 	delays(t, c, 0, 2)
-	if sent := c.Sent(); sent != 2*2 || len(c.Forces) != 0 {
-		t.Errorf("lease: %d messages %+v, forces %+v", sent, c.Messages, c.Forces)
+	if sent := c.MessageCount(); sent != 2*2 || len(c.Fsyncs) != 0 {
+		t.Errorf("lease: %d messages %+v, forces %+v", sent, c.Messages, c.Fsyncs)
 	}
 	c = labtest.Cost(t, document, "parameters.reads=log").Of(cost.Read)
 	delays(t, c, 2, 4)
-	if len(c.Forces) != 3 {
-		t.Errorf("log: forces %+v", c.Forces)
+	if len(c.Fsyncs) != 3 {
+		t.Errorf("log: forces %+v", c.Fsyncs)
 	}
 	c = labtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
 	delays(t, c, 0, 0)
-	if c.Sent() != 0 || len(c.Forces) != 0 {
-		t.Errorf("local: messages %+v, forces %+v", c.Messages, c.Forces)
+	if c.MessageCount() != 0 || len(c.Fsyncs) != 0 {
+		t.Errorf("local: messages %+v, forces %+v", c.Messages, c.Fsyncs)
 	}
 }
 
@@ -113,7 +113,7 @@ func TestCostOfTheSynod(t *testing.T) {
 		c := labtest.Cost(t, fmt.Sprintf(alone, nodes, "write: x, value: v"), "parameters.proposers=all").Of(cost.Write)
 		delays(t, c, 4, 4)
 		forced := map[string]int64{}
-		for _, f := range c.Forces {
+		for _, f := range c.Fsyncs {
 			forced[f.Node] += f.Count
 		}
 		for node, count := range forced {
@@ -121,8 +121,8 @@ func TestCostOfTheSynod(t *testing.T) {
 				t.Errorf("%d nodes: %s forces %d writes for three commands", nodes, node, count)
 			}
 		}
-		if sent, want := c.Sent(), int64(3*7*(nodes-1)); sent != want || len(forced) != nodes {
-			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v, forces %+v", nodes, sent, want, c.Messages, c.Forces)
+		if sent, want := c.MessageCount(), int64(3*7*(nodes-1)); sent != want || len(forced) != nodes {
+			t.Errorf("%d nodes: three commands take %d messages, want %d: %+v, forces %+v", nodes, sent, want, c.Messages, c.Fsyncs)
 		}
 	}
 }
@@ -150,7 +150,7 @@ until: 12s
 		t.Fatalf("%d commands were answered", c.Answered)
 	}
 	forced := int64(0)
-	for _, f := range c.Forces {
+	for _, f := range c.Fsyncs {
 		forced = max(forced, f.Count)
 	}
 	if forced*2 > c.Answered {

@@ -37,14 +37,14 @@ func TestCostOfAWrite(t *testing.T) {
 	for replication, delays := range map[string]int{"none": 0, "async": 0, "sync": 2} {
 		for _, nodes := range []int{2, 3, 5} {
 			c := labtest.Cost(t, alone, "parameters.replication="+replication, "parameters.reads=local", fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
-			want := cost.Delays{Asked: "primary", Delays: delays, Operations: 2}
+			want := cost.Delays{Role: "primary", Delays: delays, Operations: 2}
 			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want {
 				t.Errorf("%s, %d nodes: delays %+v, want %+v", replication, nodes, c.Delays, want)
 			}
-			if primary, backups := c.Forced("primary"), c.Forced("backup"); primary != 2 || backups != int64(2*forces[replication]*(nodes-1)) {
-				t.Errorf("%s, %d nodes: %+v", replication, nodes, c.Forces)
+			if primary, backups := c.FsyncCount("primary"), c.FsyncCount("backup"); primary != 2 || backups != int64(2*forces[replication]*(nodes-1)) {
+				t.Errorf("%s, %d nodes: %+v", replication, nodes, c.Fsyncs)
 			}
-			if sent := c.Sent(); sent != int64(2*messages[replication]*(nodes-1)) {
+			if sent := c.MessageCount(); sent != int64(2*messages[replication]*(nodes-1)) {
 				t.Errorf("%s, %d nodes: two writes take %d messages: %+v", replication, nodes, sent, c.Messages)
 			}
 		}
@@ -67,10 +67,10 @@ func TestCostOfARead(t *testing.T) {
 		document := strings.NewReplacer("at: n1", "at: "+test.at, "write: x, value: a", "read: x", "write: x, value: b", "read: y").Replace(alone)
 		for _, replication := range []string{"async", "sync"} {
 			c := labtest.Cost(t, document, "parameters.reads="+test.reads, "parameters.replication="+replication).Of(cost.Read)
-			want := cost.Delays{Asked: test.asked, Delays: test.delays, Operations: 2}
-			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want || c.Sent() != test.messages || len(c.Forces) != 0 {
+			want := cost.Delays{Role: test.asked, Delays: test.delays, Operations: 2}
+			if c.Answered != 2 || len(c.Delays) != 1 || c.Delays[0] != want || c.MessageCount() != test.messages || len(c.Fsyncs) != 0 {
 				t.Errorf("%s, %s at %s: %d messages %+v, delays %+v, forces %+v",
-					replication, test.reads, test.at, c.Sent(), c.Messages, c.Delays, c.Forces)
+					replication, test.reads, test.at, c.MessageCount(), c.Messages, c.Delays, c.Fsyncs)
 			}
 		}
 	}
@@ -102,12 +102,12 @@ func TestCostOfAWriteThatWaitsForTheLiving(t *testing.T) {
 		if test.answered == 0 {
 			continue
 		}
-		want := cost.Delays{Asked: "primary", Delays: test.delays, Operations: 2}
+		want := cost.Delays{Role: "primary", Delays: test.delays, Operations: 2}
 		if len(c.Delays) != 1 || c.Delays[0] != want {
 			t.Errorf("wait=%s: delays %+v", test.wait, c.Delays)
 		}
-		if c.Sent() != test.messages || c.Forced("primary") != test.forced || c.Forced("backup") != test.fsync {
-			t.Errorf("wait=%s: %d messages %+v, forces %+v", test.wait, c.Sent(), c.Messages, c.Forces)
+		if c.MessageCount() != test.messages || c.FsyncCount("primary") != test.forced || c.FsyncCount("backup") != test.fsync {
+			t.Errorf("wait=%s: %d messages %+v, forces %+v", test.wait, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 	}
 }

@@ -47,11 +47,11 @@ func TestCostOfOperations(t *testing.T) {
 	} {
 		c := labtest.Cost(t, fmt.Sprintf(alone, test.parameters, test.at, test.operation)).Of(test.kind)
 		var forced int64
-		for _, f := range c.Forces {
+		for _, f := range c.Fsyncs {
 			forced += f.Count
 		}
-		if c.Answered != 3 || c.Sent() != 3*test.messages || forced != 3*test.forces {
-			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.name, c.Answered, c.Sent(), c.Messages, c.Forces)
+		if c.Answered != 3 || c.MessageCount() != 3*test.messages || forced != 3*test.forces {
+			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.name, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 		if len(c.Delays) != 1 || c.Delays[0].Delays != test.delays || c.Delays[0].Operations != 3 {
 			t.Errorf("%s: delays %+v", test.name, c.Delays)
@@ -84,11 +84,11 @@ until: 5s
 	if c.Answered != 1 || len(c.Delays) != 1 || c.Delays[0].Delays != 4 {
 		t.Errorf("delays %+v", c.Delays)
 	}
-	if c.Sent() != 8 {
-		t.Errorf("%d messages %+v", c.Sent(), c.Messages)
+	if c.MessageCount() != 8 {
+		t.Errorf("%d messages %+v", c.MessageCount(), c.Messages)
 	}
-	if !slices.ContainsFunc(c.Forces, func(f cost.Forces) bool { return f.Count > 0 }) {
-		t.Errorf("nothing was written back: %+v", c.Forces)
+	if !slices.ContainsFunc(c.Fsyncs, func(f cost.Fsyncs) bool { return f.Count > 0 }) {
+		t.Errorf("nothing was written back: %+v", c.Fsyncs)
 	}
 }
 
@@ -116,14 +116,14 @@ func TestCostOfASloppyQuorum(t *testing.T) {
 	} {
 		c := labtest.Cost(t, fmt.Sprintf(document, test.parameters+", handoff_every: 1000", "n1", "write: x, value: v")).Of(cost.Write)
 		var forced int64
-		for _, f := range c.Forces {
+		for _, f := range c.Fsyncs {
 			forced += f.Count
 		}
 		if test.answered == 0 && c.Answered == 0 {
 			continue // what it costs to try in vain depends on the patience
 		}
-		if c.Answered != test.answered || c.Sent() != 3*test.messages || forced != 3*test.forces {
-			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.parameters, c.Answered, c.Sent(), c.Messages, c.Forces)
+		if c.Answered != test.answered || c.MessageCount() != 3*test.messages || forced != 3*test.forces {
+			t.Errorf("%s: %d answered, %d messages %+v, forces %+v", test.parameters, c.Answered, c.MessageCount(), c.Messages, c.Fsyncs)
 		}
 		if len(c.Delays) != 1 || c.Delays[0].Delays != test.delays {
 			t.Errorf("%s: delays %+v", test.parameters, c.Delays)

@@ -202,7 +202,7 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			}
 			r.recover()
 			r.wantConverged()
-			for _, f := range r.set.Findings() {
+			for _, f := range r.set.Verdicts() {
 				if f.Status != verdict.Holds {
 					t.Fatalf("%s: %s", f.Property, render.English(f.Detail))
 				}

@@ -36,15 +36,15 @@ func TestCostOfAWrite(t *testing.T) {
 	for _, nodes := range []int{3, 5} {
 		leader := fmt.Sprintf("n%d", nodes)
 		c := labtest.Cost(t, fmt.Sprintf(alone, leader, "write: x, value: v"), fmt.Sprintf("cluster.nodes=%d", nodes)).Of(cost.Write)
-		want := []cost.Delays{{Asked: "following", Delays: 4, Operations: 1}, {Asked: "leading", Delays: 2, Operations: 2}}
+		want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
 		if c.Answered != 3 || !slices.Equal(c.Delays, want) {
 			t.Errorf("%d nodes: %d answered, delays %+v", nodes, c.Answered, c.Delays)
 		}
-		if sent, want := c.Sent(), int64(3*3*(nodes-1)+1); sent != want {
+		if sent, want := c.MessageCount(), int64(3*3*(nodes-1)+1); sent != want {
 			t.Errorf("%d nodes: three writes take %d messages, want %d: %+v", nodes, sent, want, c.Messages)
 		}
-		if leading, following := c.Forced("leading"), c.Forced("following"); leading != 3 || following != int64(3*(nodes-1)) || len(c.Forces) != nodes {
-			t.Errorf("%d nodes: three writes take %+v", nodes, c.Forces)
+		if leading, following := c.FsyncCount("leading"), c.FsyncCount("following"); leading != 3 || following != int64(3*(nodes-1)) || len(c.Fsyncs) != nodes {
+			t.Errorf("%d nodes: three writes take %+v", nodes, c.Fsyncs)
 		}
 	}
 }
@@ -60,7 +60,7 @@ func TestCostOfObservers(t *testing.T) {
 			c := labtest.Cost(t, document, "cluster.members=3", fmt.Sprintf("cluster.nodes=%d", 3+observers)).Of(cost.Write)
 			delays := map[string]int{"leading": 2, "following": 4, "observing": 4}
 			for _, d := range c.Delays {
-				if d.Delays != delays[d.Asked] {
+				if d.Delays != delays[d.Role] {
 					t.Errorf("%d observers, asked at %s: %+v", observers, at, d)
 				}
 			}
@@ -68,11 +68,11 @@ func TestCostOfObservers(t *testing.T) {
 			if at != "n3" {
 				hops = 3
 			}
-			if sent, want := c.Sent(), int64(3*(3*2+observers)+hops); c.Answered != 3 || sent != want {
+			if sent, want := c.MessageCount(), int64(3*(3*2+observers)+hops); c.Answered != 3 || sent != want {
 				t.Errorf("%d observers, asked at %s: three writes take %d messages, want %d: %+v", observers, at, sent, want, c.Messages)
 			}
-			if voting := c.Forced("leading") + c.Forced("following"); voting != 9 || c.Forced("observing") != int64(3*observers) {
-				t.Errorf("%d observers, asked at %s: three writes take %+v", observers, at, c.Forces)
+			if voting := c.FsyncCount("leading") + c.FsyncCount("following"); voting != 9 || c.FsyncCount("observing") != int64(3*observers) {
+				t.Errorf("%d observers, asked at %s: three writes take %+v", observers, at, c.Fsyncs)
 			}
 		}
 	}
@@ -83,14 +83,14 @@ func TestCostOfObservers(t *testing.T) {
 func TestCostOfARead(t *testing.T) {
 	document := fmt.Sprintf(alone, "n3", "read: x")
 	c := labtest.Cost(t, document).Of(cost.Read)
-	want := []cost.Delays{{Asked: "following", Delays: 4, Operations: 1}, {Asked: "leading", Delays: 2, Operations: 2}}
-	if sent := c.Sent(); sent != 3*4+2 || !slices.Equal(c.Delays, want) || len(c.Forces) != 0 {
-		t.Errorf("%d messages %+v, delays %+v, forces %+v", sent, c.Messages, c.Delays, c.Forces)
+	want := []cost.Delays{{Role: "following", Delays: 4, Operations: 1}, {Role: "leading", Delays: 2, Operations: 2}}
+	if sent := c.MessageCount(); sent != 3*4+2 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
+		t.Errorf("%d messages %+v, delays %+v, forces %+v", sent, c.Messages, c.Delays, c.Fsyncs)
 	}
 	c = labtest.Cost(t, document, "parameters.reads=local").Of(cost.Read)
-	want = []cost.Delays{{Asked: "following", Operations: 1}, {Asked: "leading", Operations: 2}}
-	if c.Sent() != 0 || !slices.Equal(c.Delays, want) || len(c.Forces) != 0 {
-		t.Errorf("local: messages %+v, delays %+v, forces %+v", c.Messages, c.Delays, c.Forces)
+	want = []cost.Delays{{Role: "following", Operations: 1}, {Role: "leading", Operations: 2}}
+	if c.MessageCount() != 0 || !slices.Equal(c.Delays, want) || len(c.Fsyncs) != 0 {
+		t.Errorf("local: messages %+v, delays %+v, forces %+v", c.Messages, c.Delays, c.Fsyncs)
 	}
 }
 
@@ -112,10 +112,10 @@ until: 12s
 	if c.Answered < 1000 {
 		t.Fatalf("%d writes were answered", c.Answered)
 	}
-	if forced := c.Forced("leading"); forced*3 > c.Answered {
+	if forced := c.FsyncCount("leading"); forced*3 > c.Answered {
 		t.Errorf("%d forces of the leader for %d writes", forced, c.Answered)
 	}
-	if sent := c.Sent(); sent >= 5*c.Answered || sent < 2*c.Answered {
+	if sent := c.MessageCount(); sent >= 5*c.Answered || sent < 2*c.Answered {
 		t.Errorf("%d messages for %d writes: %+v", sent, c.Answered, c.Messages)
 	}
 	if len(c.Delays) != 1 || c.Delays[0].Delays != 2 || c.Delays[0].Operations != c.Answered {

@@ -79,11 +79,11 @@ type Price struct {
 // ones.
 func (p Price) Check(t testing.TB, o cost.Operations, operations int64) {
 	t.Helper()
-	if sent := o.Sent(); sent != p.Messages*operations {
+	if sent := o.MessageCount(); sent != p.Messages*operations {
 		t.Errorf("%d messages for %d operations, want %d each: %+v", sent, operations, p.Messages, o.Messages)
 	}
 	forced := map[string]int64{}
-	for _, f := range o.Forces {
+	for _, f := range o.Fsyncs {
 		forced[f.Node] += f.Count
 	}
 	for _, node := range []string{"n1", "n2", "n3"} {
@@ -113,7 +113,7 @@ func Bench(t testing.TB, protocol, client string, commands []protocols.Command, 
 		}
 	})
 	must(t, err)
-	meter, seen := cost.New(s.World.Setup().Codec), &footprint{}
+	meter, seen := cost.NewMeter(s.World.Setup().Codec), &footprint{}
 	s.Watch(meter)
 	s.Watch(seen)
 	_, err = s.RunUntil(run.Script[len(commands)-1].At+time.Second, nil)

@@ -66,7 +66,7 @@ func TestLocksAreJudged(t *testing.T) {
 			set.Observe(world, &step)
 		}
 		var violated []string
-		for _, f := range set.Findings() {
+		for _, f := range set.Verdicts() {
 			if f.Status == verdict.Violated {
 				violated = append(violated, f.Property)
 			}

@@ -437,9 +437,9 @@ func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
 		return c, err
 	}
 	if locks := s.applications.locks; locks != nil {
-		better = append(better, locks.Findings()...)
+		better = append(better, locks.Verdicts()...)
 	}
-	c.Findings = append(replace(report.Findings, better...), report.FsyncVerdict(s.replaced))
+	c.Findings = append(replace(report.Verdicts, better...), report.FsyncVerdict(s.replaced))
 	return c, nil
 }
 
@@ -448,7 +448,7 @@ func (s *stage) relate(run *recorded.Run, step *sim.Step) {
 	if step.Node == 0 || step.Node > protocols.MaxNodeID { // a client told what it saw
 		return
 	}
-	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.Began())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
+	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
 	s.play.Ledger.Relate(&told)
 	s.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
 }

@@ -66,13 +66,13 @@ func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 	watch := recording{line: l}
 	var w *sim.World
 	var broken error
-	report, err := recorded.Judge(ctx, l.subject.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
+	report, err := recorded.Check(ctx, l.subject.Lab.Catalog, sources, func(run *recorded.Run, step *sim.Step) {
 		if w == nil {
 			if w, broken = sim.NewWorld(run.Setup()); broken != nil {
 				return
 			}
 			for i := range w.Nodes { // of those that left nothing nobody knows that they are down
-				w.Nodes[i].Up = !run.Known(w.Nodes[i].ID)
+				w.Nodes[i].Up = !run.HasSource(w.Nodes[i].ID)
 			}
 			l.snapshots = newSnapshots(w.Clone())
 		}
@@ -88,7 +88,7 @@ func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 	if err = errors.Join(err, broken); err != nil {
 		return nil, err
 	}
-	l.result = &scenarios.Result{Verdicts: report.Findings, Steps: uint64(l.Len())}
+	l.result = &scenarios.Result{Verdicts: report.Verdicts, Steps: uint64(l.Len())}
 	return l, nil
 }
 
@@ -100,7 +100,7 @@ func (v *Lived) step(run *recorded.Run, step *sim.Step) lived {
 		kept.Node, kept.Words = 0, display.PeerName(step.Node)+" hears from the service"
 	}
 	if _, boots := step.Event.(protocols.Recovered); boots {
-		kept.fresh = run.Fresh(step.Node)
+		kept.fresh = run.NewInitialNode(step.Node)
 	}
 	return kept
 }

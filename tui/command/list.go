@@ -123,11 +123,11 @@ func (l *lab) entries(kind string) ([]listed, error) {
 	case "invariants":
 		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, scenarios.Properties())
 		return mapped(all, func(d invariant.Description) listed {
-			form := object{"name": d.Name, "sentence": d.Sentence, "source": d.Source}
+			form := object{"name": d.Name, "sentence": d.Statement, "source": d.Source}
 			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
 				form["stages"] = stages
 			}
-			return listed{d.Name, d.Sentence, form}
+			return listed{d.Name, d.Statement, form}
 		}), nil
 	}
 	rows, err := l.Rows()
@@ -202,22 +202,22 @@ func (l *lab) stages(name string) (all []listedStage) {
 			property = p.Lab.Invariants[at]
 		}
 	}
-	if _, err := invariant.Missing(property, invariant.Lacks{}); err != nil { // it is no protocol's
+	if _, err := invariant.WhyUnknown(property, invariant.MissingEvidence{}); err != nil { // it is no protocol's
 		return []listedStage{{"run", true, ""}, {"check", true, ""}, {"torture", true, ""}}
 	}
 	for _, stage := range []struct {
 		verb  string
-		lacks invariant.Lacks
+		lacks invariant.MissingEvidence
 		runs  func(protocol string) bool
 	}{
-		{"run", invariant.Lacks{}, func(string) bool { return true }},
+		{"run", invariant.MissingEvidence{}, func(string) bool { return true }},
 		{"check", nodes.Lacks(), func(string) bool { return true }},
-		{"torture", recorded.Lacks(), l.tortures},
+		{"torture", recorded.MissingEvidence(), l.tortures},
 	} {
-		why, _ := invariant.Missing(property, stage.lacks)
+		why, _ := invariant.WhyUnknown(property, stage.lacks)
 		promise := func(p protocols.Protocol) bool { return p.HasInvariant(name) }
 		switch {
-		case stage.verb == "check" && invariant.AtEnd(property):
+		case stage.verb == "check" && invariant.IsCheckedAtEnd(property):
 			why = "" // it is judged on endings
 		case !slices.ContainsFunc(l.promising(), promise):
 			why = "no protocol has it yet"

@@ -30,7 +30,7 @@ func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint6
 	if err != nil {
 		t.Fatal(err)
 	}
-	recording, err := recorded.Record(name, codec, liveOne, mutant)
+	recording, err := recorded.StartRecording(name, codec, liveOne, mutant)
 	if err != nil {
 		t.Fatal(err)
 	}

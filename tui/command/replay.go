@@ -219,7 +219,7 @@ func (l *lab) judgeLives(ctx context.Context, names []string, watchers ...func(*
 		defer file.Close()
 		sources = append(sources, recorded.Source{Name: name, Reader: file})
 	}
-	return recorded.Judge(ctx, l.Catalog, sources, watchers...)
+	return recorded.Check(ctx, l.Catalog, sources, watchers...)
 }
 
 // historyName is the file in a cluster's folder that holds what its clients saw.
@@ -253,12 +253,12 @@ func (l *lab) replayLives(ctx context.Context, names []string) error {
 	if err != nil {
 		return err
 	}
-	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(slices.Concat(seen, found.Findings), found.FsyncVerdict(nil))}
-	for _, life := range found.Lives {
+	report := liveReplay{Schema: 1, Lives: []liveLife{}, Verdicts: append(slices.Concat(seen, found.Verdicts), found.FsyncVerdict(nil))}
+	for _, life := range found.Incarnations {
 		report.Steps += life.Steps
 		report.Lives = append(report.Lives, liveLife{
 			Cluster: life.Cluster, Node: uint64(life.Self), Protocol: life.Protocol, Mutant: life.Mutant, Started: life.Started,
-			Steps: life.Steps, Seconds: life.Time.Seconds(), Hash: life.Hash, Killed: life.Cut,
+			Steps: life.Steps, Seconds: life.Time.Seconds(), Hash: life.Hash, Killed: life.Unfinished,
 		})
 	}
 	l.show(report, func() { l.printLives(&report, found) })
@@ -289,21 +289,21 @@ func (l *lab) printLives(report *liveReplay, found *recorded.Report) {
 	if slices.ContainsFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == "single-system-image" }) {
 		l.hint("what clients do with their locks and watches is not in the servers' records, so the invariants about it are not tested")
 	}
-	if len(found.Absent) > 0 {
-		l.hint("judging the invariants of %s takes the traces of all nodes: %s are missing", found.Lives[0].Protocol, strings.Join(found.Absent, ", "))
+	if len(found.AbsentNodes) > 0 {
+		l.hint("judging the invariants of %s takes the traces of all nodes: %s are missing", found.Incarnations[0].Protocol, strings.Join(found.AbsentNodes, ", "))
 	}
 }
 
 // printPlaces prints how to look at the steps that violate something.
 func (l *lab) printPlaces(verdicts []verdict.Verdict, found *recorded.Report) {
-	var told []recorded.Place
+	var told []recorded.Location
 	for _, v := range verdicts {
 		if v.Step == 0 {
 			continue
 		}
-		if at := found.Place(v.Step); at.Step != 0 && !slices.Contains(told, at) {
+		if at := found.Locate(v.Step); at.Step != 0 && !slices.Contains(told, at) {
 			told = append(told, at)
-			fmt.Fprintf(l.out, "step %d, after %.3f s: %s\n", v.Step, at.Time.Seconds(), commandLine("step", at.File, "--run", fmt.Sprint("life ", at.Life), "--at", fmt.Sprint(at.Step)))
+			fmt.Fprintf(l.out, "step %d, after %.3f s: %s\n", v.Step, at.Time.Seconds(), commandLine("step", at.File, "--run", fmt.Sprint("life ", at.Incarnation), "--at", fmt.Sprint(at.Step)))
 		}
 	}
 }

@@ -72,7 +72,7 @@ func traced(dir string, id protocols.NodeID) []string {
 
 // record writes a driver's steps to a trace, before they take effect.
 func (s *server) record(driver *tcp.Config, life trace.Live) error {
-	recording, err := recorded.Record(s.options.trace, driver.Codec, life, s.options.mutant)
+	recording, err := recorded.StartRecording(s.options.trace, driver.Codec, life, s.options.mutant)
 	if err != nil {
 		return fileError(s.options.trace, err)
 	}

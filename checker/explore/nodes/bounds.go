@@ -69,7 +69,7 @@ func (m *Model) Bounds() []string {
 	bounds = append(bounds, m.beginning()...)
 	bounds = append(bounds, l.prompt()...)
 	for _, i := range m.config.Protocol.Lab.Invariants {
-		if why, _ := invariant.Missing(i, Lacks()); why != "" && !m.config.AtLast && !m.ended(i.Name) {
+		if why, _ := invariant.WhyUnknown(i, Lacks()); why != "" && !m.config.AtLast && !m.ended(i.Name) {
 			bounds = append(bounds, i.Name+" is not judged: "+why)
 		}
 	}

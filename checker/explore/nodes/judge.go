@@ -36,7 +36,7 @@ type monitor struct {
 	leader protocols.NodeID
 	term   uint64
 	// promises and committed are checked against the nodes' resources in every state.
-	promises  []invariant.Promise
+	promises  []invariant.YesVote
 	committed []uint64
 }
 
@@ -55,19 +55,19 @@ type Observation struct {
 // show has a set judge what was observed, as a step.
 func (m *Model) show(set *invariant.Set, o *Observation, step *sim.Step) {
 	step.Stopped, step.Node, step.Event, step.Effects, step.Client = o.Stopped, o.Node, o.Event, o.Effects, o.Client
-	set.Judge(view{m, o}, step)
+	set.CheckStep(view{m, o}, step)
 }
 
 // Lacks says what no world shows.
-func Lacks() invariant.Lacks {
-	return invariant.Lacks{invariant.Time: "exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged"}
+func Lacks() invariant.MissingEvidence {
+	return invariant.MissingEvidence{invariant.Time: "exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged"}
 }
 
 // prepareJudge determines which of the protocol's invariants the set judges, and which are
 // judged otherwise: on each step as it is made, or on each state.
 func (m *Model) prepareJudge() error {
 	for _, i := range m.config.Protocol.Lab.Invariants {
-		why, err := invariant.Missing(i, Lacks())
+		why, err := invariant.WhyUnknown(i, Lacks())
 		if err != nil {
 			return err
 		}
@@ -79,7 +79,7 @@ func (m *Model) prepareJudge() error {
 	if err != nil {
 		return err
 	}
-	set.Judge(view{m: m}, &sim.Step{})
+	set.CheckStep(view{m: m}, &sim.Step{})
 	m.monitorOf(set, &monitor{})
 	m.first = set
 	return nil
@@ -93,7 +93,7 @@ type view struct {
 
 func (v view) Setup() *sim.Setup { return v.m.setup }
 
-func (v view) Lacks() invariant.Lacks { return Lacks() }
+func (v view) MissingEvidence() invariant.MissingEvidence { return Lacks() }
 
 // Node returns the stand-in for the node that stepped.
 func (v view) Node(id protocols.NodeID) protocols.Node {
@@ -105,8 +105,8 @@ func (v view) Node(id protocols.NodeID) protocols.Node {
 
 func (v view) Durable(protocols.NodeID) protocols.Disk { return protocols.Disk{} }
 
-// Asked returns the request just answered to a client, or all it can ever ask.
-func (v view) Asked(client protocols.ClientID) uint64 {
+// LastRequest returns the request just answered to a client, or all it can ever ask.
+func (v view) LastRequest(client protocols.ClientID) uint64 {
 	if v.o.Client.Client == client {
 		return v.o.Request
 	}
@@ -120,7 +120,7 @@ func (v view) Now() time.Duration { return 0 }
 
 func (v view) Clock(protocols.NodeID, time.Duration) time.Duration { return 0 }
 
-func (v view) Whole() bool { return false }
+func (v view) IsHealthy() bool { return false }
 
 // observed interns what a step showed; it returns 0 if none of it matters.
 func (m *Model) observed(c *content, event protocols.Event, notes []protocols.Note, replies []reply) uint32 {
@@ -133,7 +133,7 @@ func (m *Model) observed(c *content, event protocols.Event, notes []protocols.No
 		o.Event = protocols.Recovered{Disk: disk}
 	}
 	for _, note := range notes {
-		if note.Kind == protocols.Leading || m.first.Heeds(note.Kind) {
+		if note.Kind == protocols.Leading || m.first.UsesNote(note.Kind) {
 			o.Effects = append(o.Effects, note)
 		}
 	}
@@ -179,7 +179,7 @@ func (m *Model) observe(id, observed uint32) uint32 {
 
 // again makes the set that a monitor stands for.
 func (m *Model) again(id uint32) *invariant.Set {
-	set, step := m.first.Anew(), new(sim.Step)
+	set, step := m.first.NewEmpty(), new(sim.Step)
 	for _, o := range m.trail(id) {
 		m.show(set, o, step)
 	}
@@ -202,7 +202,7 @@ func (m *Model) trail(id uint32) (all []*Observation) {
 // monitorOf interns a monitor with what a set has found.
 func (m *Model) monitorOf(set *invariant.Set, o *monitor) uint32 {
 	tested := uint64(0)
-	for i, f := range set.Findings() {
+	for i, f := range set.Verdicts() {
 		if f.Status == verdict.Violated {
 			o.hits |= hitsJudged << i
 		}
@@ -217,13 +217,13 @@ func (m *Model) monitorOf(set *invariant.Set, o *monitor) uint32 {
 	defer rooms.Put(room)
 	key := binary.LittleEndian.AppendUint64((*room)[:0], o.hits)
 	key = binary.AppendUvarint(append(key, byte(o.leader)), o.term)
-	key = set.Facts(key, m.encode)
+	key = set.AppendState(key, m.encode)
 	*room = key
 	size := int(unsafe.Sizeof(*o)) + 2*len(key) // a promise takes about twice what is told of it
 	return explore.NumberBytes(&m.monitors, key, size, func() *monitor {
-		o.promises, o.committed = set.Promises(), set.Committed()
+		o.promises, o.committed = set.YesVotes(), set.CommittedTxns()
 		for i := range m.judged {
-			waits, missing := set.Owed(i)
+			waits, missing := set.Pending(i)
 			if waits {
 				o.waits |= hitsJudged << i
 			}
@@ -248,7 +248,7 @@ func (m *Model) Waits(property string) string {
 	if m.ended(property) {
 		return "none of the runs that were played on to their end could have violated it"
 	}
-	if at := protocols.Named(m.judged, property); at < 0 || !m.first.Waits(at) {
+	if at := protocols.Named(m.judged, property); at < 0 || !m.first.IsLiveness(at) {
 		return ""
 	}
 	return "no state here violates it; but only a run that has come to rest can show that something never happens, and this world has no end: in every state a timer is still set, or a fault lasts; `quorumlab sweep` judges it"
@@ -268,7 +268,7 @@ func (m *Model) fail(id uint32, hits uint64, broken string) uint32 {
 
 // stopped records that a node went down, with the locks it held.
 func (s *situation) stopped(node protocols.NodeID) {
-	if !s.blind && s.m.first.Heeds(notes.LockAcquired) {
+	if !s.blind && s.m.first.UsesNote(notes.LockAcquired) {
 		*s.monitor() = s.m.observe(*s.monitor(), s.m.observationWord(&Observation{Stopped: node}))
 	}
 }
@@ -309,12 +309,12 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 		if err != nil {
 			return err.Error()
 		}
-		if apart[property] == hitsConserved && set.Findings()[0].Step == 0 { // that witness is of a transfer before exploration begins
+		if apart[property] == hitsConserved && set.Verdicts()[0].Step == 0 { // that witness is of a transfer before exploration begins
 			sum, _ := m.sum(path.States[len(path.Steps)])
 			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
 		}
-		_, missing := set.Owed(0)
-		why, hits = cmp.Or(render.English(set.Findings()[0].Detail), missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
+		_, missing := set.Pending(0)
+		why, hits = cmp.Or(render.English(set.Verdicts()[0].Detail), missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
 	}
 	if m.prologue == nil || why == "" {
 		return why

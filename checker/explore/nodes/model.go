@@ -215,7 +215,7 @@ func (m *Model) asked() (all []question) {
 		if at >= 0 {
 			bit = hitsJudged << at
 		}
-		ask(bit, d.Name, d.Sentence, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
+		ask(bit, d.Name, d.Statement, explore.Never, bit != 0 && m.config.Protocol.HasInvariant(d.Name) &&
 			(m.clientCount() > 0 || !slices.Contains(ofRequests, d.Name)) &&
 			(bit != hitsConserved || m.conserving) && (d.Name != reasoned || !m.disturbed))
 	}

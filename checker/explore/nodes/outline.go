@@ -32,7 +32,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 		}
 		for _, effect := range step.Effects {
 			note, ok := effect.(protocols.Note)
-			if ok && note.Kind != notes.TxnStarted && (set.Heeds(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
+			if ok && note.Kind != notes.TxnStarted && (set.UsesNote(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
 				*said = append(*said, m.name(step.Node)+" "+m.narrator.Note(&note)+cause)
 			}
 		}

@@ -97,7 +97,7 @@ func (m *Model) resourceHits(words []uint32) (hits uint64) {
 	}
 	for _, p := range m.monitors.At(words[len(words)-2]).promises {
 		cell := words[p.Node-1]
-		if !p.Decided && m.cellOf(cell).Up && !p.Kept(m.locks(cell, p.Transaction)) {
+		if !p.Decided && m.cellOf(cell).Up && !p.HoldsEnoughLocks(m.locks(cell, p.Transaction)) {
 			hits |= hitsLocks
 		}
 	}

@@ -21,7 +21,7 @@ import (
 // is, by server.
 type takes struct {
 	servers []*refine.Server
-	queues  [][]refine.Taken
+	queues  [][]refine.TakenAction
 	parted  string
 }
 
@@ -32,10 +32,10 @@ func (k *takes) Observe(w *sim.World, step *sim.Step) {
 	}
 	at := step.Node - 1
 	if _, boots := step.Event.(protocols.Recovered); boots {
-		k.servers[at] = refine.New(step.Node, len(w.Nodes), nil)
+		k.servers[at] = refine.NewServer(step.Node, len(w.Nodes), nil)
 	}
-	took := func(t refine.Taken) { k.queues[t.Server-1] = append(k.queues[t.Server-1], t) }
-	if d := k.servers[at].Judge(step.Event, step.Effects, refine.View{Took: took}); d != "" {
+	took := func(t refine.TakenAction) { k.queues[t.Server-1] = append(k.queues[t.Server-1], t) }
+	if d := k.servers[at].CheckStep(step.Event, step.Effects, refine.Options{OnAction: took}); d != "" {
 		k.parted = d
 	}
 }
@@ -48,11 +48,11 @@ type playing struct {
 	stepper *explore.Stepper
 	words   []uint32
 	state   zbState
-	queues  [][]refine.Taken
+	queues  [][]refine.TakenAction
 	steps   int
 }
 
-func newPlaying(t *testing.T, servers int, queues [][]refine.Taken) *playing {
+func newPlaying(t *testing.T, servers int, queues [][]refine.TakenAction) *playing {
 	m := &ZabSpec{n: servers, txnsMax: 255, timeoutsMax: 255, restartsMax: 255}
 	m.permutations = permutations(servers)
 	m.zbTables.history(nil)
@@ -125,14 +125,16 @@ func (p *playing) skip(i int) bool {
 	return true
 }
 
-func leaves(t refine.Taken) bool { return t.Action == refine.Timeout || t.Action == refine.Restart }
+func leaves(t refine.TakenAction) bool {
+	return t.Action == refine.Timeout || t.Action == refine.Restart
+}
 
 // short is a zxid as the specification has it.
 func short(z real.Zxid) zxid { return zxid{uint8(z.Epoch()), uint8(z.Counter())} }
 
 // take makes an action of a server, in one step of the specification or, if it
 // stands for several, in several. It reports whether all are made.
-func (p *playing) take(i int, t refine.Taken) bool {
+func (p *playing) take(i int, t refine.TakenAction) bool {
 	j := int(t.Peer) - 1
 	server := &p.state.servers[i]
 	switch t.Action {
@@ -164,7 +166,7 @@ func (p *playing) take(i int, t refine.Taken) bool {
 }
 
 // several makes the actions that stand for all up to a transaction.
-func (p *playing) several(i, j int, t refine.Taken) bool {
+func (p *playing) several(i, j int, t refine.TakenAction) bool {
 	to := short(t.Zxid)
 	upTo := func(kind uint8, action int) {
 		for {
@@ -379,7 +381,7 @@ func (p *playing) same(i int, s *refine.Server) error {
 // played runs a scenario, and makes it in zab-spec; change, if not nil, may change
 // what it is there before.
 func played(
-	t *testing.T, lab *scenarios.Lab, servers int, rest string, seed uint64, change func([][]refine.Taken),
+	t *testing.T, lab *scenarios.Lab, servers int, rest string, seed uint64, change func([][]refine.TakenAction),
 ) (p *playing, left []string) {
 	t.Helper()
 	text := fmt.Sprintf("{name: r, title: r, protocol: zab, cluster: {nodes: %d, tick: 100ms}, until: 8s, %s}", servers, rest)
@@ -395,7 +397,7 @@ func played(
 	if err != nil {
 		t.Fatal(err)
 	}
-	k := &takes{servers: make([]*refine.Server, servers), queues: make([][]refine.Taken, servers)}
+	k := &takes{servers: make([]*refine.Server, servers), queues: make([][]refine.TakenAction, servers)}
 	running.Watch(k)
 	if err := running.CarryOut(context.Background()); err != nil {
 		t.Fatal(err)
@@ -481,9 +483,9 @@ func TestRunsOfZabWithoutOneAction(t *testing.T) {
 		refine.FollowerProcessCOMMITLD, refine.LeaderProcessRequest,
 	} {
 		taken := false
-		_, left := played(t, lab, 3, rest, 1, func(queues [][]refine.Taken) {
+		_, left := played(t, lab, 3, rest, 1, func(queues [][]refine.TakenAction) {
 			for i, queue := range queues {
-				at := slices.IndexFunc(queue, func(k refine.Taken) bool { return k.Action == action })
+				at := slices.IndexFunc(queue, func(k refine.TakenAction) bool { return k.Action == action })
 				if at >= 0 && !taken {
 					queues[i], taken = slices.Delete(queue, at, at+1), true
 				}

@@ -9,8 +9,8 @@ import (
 type Cost struct {
 	// Operations holds reads and then writes, if there were any.
 	Operations []Operations `json:"operations"`
-	// Upkeep is the cost not attributable to any request.
-	Upkeep Spent `json:"upkeep"`
+	// Background is the cost not attributable to any request.
+	Background Usage `json:"upkeep"`
 }
 
 // Operations is what all operations of one kind have cost.
@@ -21,7 +21,7 @@ type Operations struct {
 	// Delays counts the answered operations by number of message delays. It omits those
 	// whose chain was broken by a crash.
 	Delays []Delays `json:"delays"`
-	Spent
+	Usage
 }
 
 // The kinds of operation. Anything a state machine does not answer as a query is a write.
@@ -32,16 +32,16 @@ const (
 
 // Delays counts operations.
 type Delays struct {
-	// Asked is the role of the node that was asked and that replied.
-	Asked      string `json:"asked"`
+	// Role is the role of the node that was asked and that replied.
+	Role       string `json:"asked"`
 	Delays     int    `json:"delays"`
 	Operations int64  `json:"operations"`
 }
 
-// Spent is messages and forces.
-type Spent struct {
+// Usage is messages and forces.
+type Usage struct {
 	Messages []Messages `json:"messages"`
-	Forces   []Forces   `json:"forces"`
+	Fsyncs   []Fsyncs   `json:"forces"`
 }
 
 // Messages counts the messages of one type that nodes sent, whether or not they
@@ -52,8 +52,8 @@ type Messages struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// Forces counts the forces of one node's disk in one role.
-type Forces struct {
+// Fsyncs counts the forces of one node's disk in one role.
+type Fsyncs struct {
 	Node  string `json:"node"`
 	Role  string `json:"role"` // "" if it never named one
 	Count int64  `json:"count"`
@@ -69,8 +69,8 @@ func (c Cost) Of(kind string) Operations {
 	return Operations{Kind: kind}
 }
 
-// Sent returns the number of all messages.
-func (s Spent) Sent() int64 {
+// MessageCount returns the number of all messages.
+func (s Usage) MessageCount() int64 {
 	sum := int64(0)
 	for _, m := range s.Messages {
 		sum += m.Count
@@ -78,10 +78,10 @@ func (s Spent) Sent() int64 {
 	return sum
 }
 
-// Forced returns the number of forces in a role.
-func (s Spent) Forced(role string) int64 {
+// FsyncCount returns the number of forces in a role.
+func (s Usage) FsyncCount(role string) int64 {
 	sum := int64(0)
-	for _, f := range s.Forces {
+	for _, f := range s.Fsyncs {
 		if f.Role == role {
 			sum += f.Count
 		}
@@ -103,13 +103,13 @@ func entry[T any](list *[]T, is func(*T) bool, added T) *T {
 
 // inOrder returns a copy with all lists sorted, including the list of nodes.
 func (o Operations) inOrder(nodes []string) Operations {
-	o.Messages, o.Forces, o.Delays = append([]Messages{}, o.Messages...), append([]Forces{}, o.Forces...), append([]Delays{}, o.Delays...)
+	o.Messages, o.Fsyncs, o.Delays = append([]Messages{}, o.Messages...), append([]Fsyncs{}, o.Fsyncs...), append([]Delays{}, o.Delays...)
 	slices.SortFunc(o.Messages, func(a, b Messages) int { return cmp.Compare(a.Type, b.Type) })
-	slices.SortFunc(o.Forces, func(a, b Forces) int {
+	slices.SortFunc(o.Fsyncs, func(a, b Fsyncs) int {
 		return cmp.Or(cmp.Compare(slices.Index(nodes, a.Node), slices.Index(nodes, b.Node)), cmp.Compare(a.Role, b.Role))
 	})
 	slices.SortFunc(o.Delays, func(a, b Delays) int {
-		return cmp.Or(cmp.Compare(a.Asked, b.Asked), cmp.Compare(a.Delays, b.Delays))
+		return cmp.Or(cmp.Compare(a.Role, b.Role), cmp.Compare(a.Delays, b.Delays))
 	})
 	return o
 }

@@ -55,25 +55,25 @@ type written struct {
 	stamp
 }
 
-// New returns a meter. It measures bytes if it is given a codec that knows the
+// NewMeter returns a meter. It measures bytes if it is given a codec that knows the
 // messages.
-func New(codec *codec.Codec) *Meter {
+func NewMeter(codec *codec.Codec) *Meter {
 	return &Meter{codec: codec, open: map[request]opened{}, packets: map[uint64]stamp{}, pruneAt: packetsMany}
 }
 
 // Cost returns what the run has cost so far.
 func (m *Meter) Cost() Cost {
-	c := Cost{Operations: []Operations{}, Upkeep: Spent{Messages: []Messages{}, Forces: []Forces{}}}
+	c := Cost{Operations: []Operations{}, Background: Usage{Messages: []Messages{}, Fsyncs: []Fsyncs{}}}
 	if m.setup == nil {
 		return c
 	}
 	for kind, name := range [...]string{read: Read, write: Write} {
 		o := m.accounts[kind].inOrder(m.setup.Names)
-		if o.Kind = name; name != "" && (o.Answered > 0 || o.Sent() > 0 || len(o.Forces) > 0) {
+		if o.Kind = name; name != "" && (o.Answered > 0 || o.MessageCount() > 0 || len(o.Fsyncs) > 0) {
 			c.Operations = append(c.Operations, o)
 		}
 	}
-	c.Upkeep = m.accounts[upkeep].inOrder(m.setup.Names).Spent
+	c.Background = m.accounts[upkeep].inOrder(m.setup.Names).Usage
 	return c
 }
 
@@ -166,7 +166,7 @@ func (m *Meter) done(step *sim.Step) {
 	if _, ended := step.Event.(protocols.Persisted); ended {
 		name := m.setup.Name(step.Node)
 		m.each(func(o *Operations) {
-			entry(&o.Forces, func(f *Forces) bool { return f.Node == name && f.Role == n.role }, Forces{Node: name, Role: n.role}).Count++
+			entry(&o.Fsyncs, func(f *Fsyncs) bool { return f.Node == name && f.Role == n.role }, Fsyncs{Node: name, Role: n.role}).Count++
 		})
 	}
 	sent := m.stamp.further(1)
@@ -249,7 +249,7 @@ func (m *Meter) replied(e *protocols.Reply) {
 	account.Answered++
 	if at := find(m.stamp.depths, r); at >= 0 {
 		took := m.stamp.depths[at].delays
-		entry(&account.Delays, func(d *Delays) bool { return d.Asked == asked.asked && d.Delays == took }, Delays{Asked: asked.asked, Delays: took}).Operations++
+		entry(&account.Delays, func(d *Delays) bool { return d.Role == asked.asked && d.Delays == took }, Delays{Role: asked.asked, Delays: took}).Operations++
 	}
 	delete(m.open, r)
 }

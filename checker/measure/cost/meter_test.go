@@ -114,7 +114,7 @@ func newScene(t *testing.T, links protocols.LinkKind, commands ...protocols.Comm
 		t.Fatal(err)
 	}
 	constant := func() network.Distribution { return network.ConstantDelay(time.Millisecond) }
-	s := &scene{meter: New(codec), Simulator: sim.NewSimulator(world, sim.Config{
+	s := &scene{meter: NewMeter(codec), Simulator: sim.NewSimulator(world, sim.Config{
 		Seed: 1, Conditions: func(_, _ protocols.NodeID) network.Conditions { return network.Conditions{Delay: constant()} },
 		DiskLatency:   func(protocols.NodeID) network.Distribution { return constant() },
 		StreamTimeout: 200 * time.Millisecond, DialTimeout: 5 * time.Millisecond,
@@ -150,17 +150,17 @@ func TestDelays(t *testing.T) {
 		order    order
 		delays   int
 		messages int64
-		forces   []Forces
+		forces   []Fsyncs
 	}{
 		"answered at once":      {do(answer(1)), 0, 0, nil},
-		"forced, then answered": {do(force(answer(1))), 0, 0, []Forces{{"n1", "", 1}}},
+		"forced, then answered": {do(force(answer(1))), 0, 0, []Fsyncs{{"n1", "", 1}}},
 		"there and back":        {do(send(2, send(1, answer(1)))), 2, 2, nil},
 		"a ring":                {do(send(2, send(3, send(1, answer(1))))), 3, 3, nil},
 		"forced on the way": {
-			do(send(2, force(send(1, force(answer(1)))))), 2, 2, []Forces{{"n1", "", 1}, {"n2", "", 1}},
+			do(send(2, force(send(1, force(answer(1)))))), 2, 2, []Fsyncs{{"n1", "", 1}, {"n2", "", 1}},
 		},
 		"what is sent after the answer is its cost as well": {
-			do(send(2, send(1, answer(1), send(2, force(send(3)))))), 2, 4, []Forces{{"n2", "", 1}},
+			do(send(2, send(1, answer(1), send(2, force(send(3)))))), 2, 4, []Fsyncs{{"n2", "", 1}},
 		},
 		"the message that brings the answer about counts, not the longest way": {
 			do(send(3, send(2, send(3, send(2)))), send(2, send(1, answer(1)))), 2, 6, nil,
@@ -168,11 +168,11 @@ func TestDelays(t *testing.T) {
 		"the last of a quorum": {
 			do(send(2, send(3, send(1, answer(1)))), send(3, send(1))), 3, 5, nil,
 		},
-		"in a role":         {do(role("king"), force(answer(1))), 0, 0, []Forces{{"n1", "king", 1}}},
+		"in a role":         {do(role("king"), force(answer(1))), 0, 0, []Fsyncs{{"n1", "king", 1}}},
 		"after a timer":     {do(send(2, wait("w", send(1, answer(1))))), 2, 2, nil},
 		"resent by a timer": {do(send(2), wait("w", send(2, send(1, answer(1))))), 2, 3, nil},
 		"two forces in one": {
-			do(force(), force(send(2, send(1, answer(1)))), force()), 2, 2, []Forces{{"n1", "", 2}},
+			do(force(), force(send(2, send(1, answer(1)))), force()), 2, 2, []Fsyncs{{"n1", "", 2}},
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -181,19 +181,19 @@ func TestDelays(t *testing.T) {
 			if len(c.Operations) != 1 || o.Answered != 1 || len(o.Delays) != 1 || o.Delays[0].Delays != test.delays {
 				t.Fatalf("delays %+v, want %d", c.Operations, test.delays)
 			}
-			if o.Sent() != test.messages {
-				t.Errorf("%d messages, want %d", o.Sent(), test.messages)
+			if o.MessageCount() != test.messages {
+				t.Errorf("%d messages, want %d", o.MessageCount(), test.messages)
 			}
 			for _, m := range o.Messages {
 				if m.Type != "cost.order" || m.Bytes < 5*m.Count {
 					t.Errorf("%+v", m)
 				}
 			}
-			if fmt.Sprint(o.Forces) != fmt.Sprint(test.forces) {
-				t.Errorf("forces %+v, want %+v", o.Forces, test.forces)
+			if fmt.Sprint(o.Fsyncs) != fmt.Sprint(test.forces) {
+				t.Errorf("forces %+v, want %+v", o.Fsyncs, test.forces)
 			}
-			if c.Upkeep.Sent() != 0 || len(c.Upkeep.Forces) != 0 {
-				t.Errorf("upkeep %+v", c.Upkeep)
+			if c.Background.MessageCount() != 0 || len(c.Background.Fsyncs) != 0 {
+				t.Errorf("upkeep %+v", c.Background)
 			}
 		})
 	}
@@ -204,8 +204,8 @@ func TestDelays(t *testing.T) {
 func TestHeartbeatsAreUpkeep(t *testing.T) {
 	beat := wait("beat", send(2), wait("beat", send(2, force()), wait("beat")))
 	c := newScene(t, protocols.Stream, do(beat, send(2, send(1, answer(1))))).run(t, 10*time.Second)
-	if o := c.Of(Write); o.Sent() != 2 || c.Upkeep.Sent() != 2 || len(o.Forces) != 0 || c.Upkeep.Forced("") != 1 {
-		t.Errorf("%+v, upkeep %+v", o, c.Upkeep)
+	if o := c.Of(Write); o.MessageCount() != 2 || c.Background.MessageCount() != 2 || len(o.Fsyncs) != 0 || c.Background.FsyncCount("") != 1 {
+		t.Errorf("%+v, upkeep %+v", o, c.Background)
 	}
 }
 
@@ -226,7 +226,7 @@ func TestLostMessagesAndRetries(t *testing.T) {
 	s.injectFault(t, sim.Fault{Kind: sim.CrashNode, Node: 3})
 	c := s.run(t, 10*time.Second)
 	// Node 1 refuses, node 2, asked then, does the same, and nobody answers.
-	if o := c.Of(Write); o.Answered != 0 || o.Sent() != 4 || len(o.Delays) != 0 {
+	if o := c.Of(Write); o.Answered != 0 || o.MessageCount() != 4 || len(o.Delays) != 0 {
 		t.Errorf("%+v", c)
 	}
 	if len(s.meter.packets) > 4 || len(s.meter.open) != 0 {
@@ -242,7 +242,7 @@ func TestDuplicates(t *testing.T) {
 		Delay: network.ConstantDelay(time.Millisecond), Duplicate: network.Certain,
 	}})
 	o := s.run(t, 10*time.Second).Of(Write)
-	if o.Answered != 1 || o.Sent() != 3 || o.Delays[0].Delays != 2 {
+	if o.Answered != 1 || o.MessageCount() != 3 || o.Delays[0].Delays != 2 {
 		t.Errorf("%+v", o)
 	}
 }
@@ -268,14 +268,14 @@ func TestMeterIsBounded(t *testing.T) {
 	s := newScene(t, protocols.Datagram, order{flood}, order{flood}, order{flood}, order{flood}, order{flood}, order{flood})
 	s.injectFault(t, sim.Fault{Kind: sim.CrashNode, Node: 2})
 	o := s.run(t, 20*time.Second).Of(Write)
-	if sent := o.Sent(); sent < 6*packetsMany/2 || len(s.meter.packets) > packetsMany {
+	if sent := o.MessageCount(); sent < 6*packetsMany/2 || len(s.meter.packets) > packetsMany {
 		t.Errorf("%d stamps are kept of %d messages", len(s.meter.packets), sent)
 	}
 }
 
 // An observer that has seen nothing has nothing to tell.
 func TestNothing(t *testing.T) {
-	if c := New(nil).Cost(); !reflect.DeepEqual(c.Of(Read), Operations{Kind: Read}) || c.Upkeep.Sent() != 0 {
+	if c := NewMeter(nil).Cost(); !reflect.DeepEqual(c.Of(Read), Operations{Kind: Read}) || c.Background.MessageCount() != 0 {
 		t.Errorf("%+v", c)
 	}
 }

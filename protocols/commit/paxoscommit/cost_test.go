@@ -66,11 +66,11 @@ func TestNoFailureCostsWhatTwoPhaseCommitCosts(t *testing.T) {
 		for _, client := range []string{"n1", "n2", "n3"} {
 			paxos := labtest.Cost(t, labtest.Banking("paxoscommit", client, work), "parameters.faults=0").Of(cost.Write)
 			twophase := labtest.Cost(t, labtest.Banking("paxoscommit", client, work), "protocol=twopc").Of(cost.Write)
-			if paxos.Sent() != twophase.Sent() || paxos.Sent() == 0 && client != "n1" {
-				t.Errorf("%s at %s: %d messages, two-phase commit %d", work, client, paxos.Sent(), twophase.Sent())
+			if paxos.MessageCount() != twophase.MessageCount() || paxos.MessageCount() == 0 && client != "n1" {
+				t.Errorf("%s at %s: %d messages, two-phase commit %d", work, client, paxos.MessageCount(), twophase.MessageCount())
 			}
-			if !reflect.DeepEqual(paxos.Forces, twophase.Forces) {
-				t.Errorf("%s at %s: forces %+v, two-phase commit %+v", work, client, paxos.Forces, twophase.Forces)
+			if !reflect.DeepEqual(paxos.Fsyncs, twophase.Fsyncs) {
+				t.Errorf("%s at %s: forces %+v, two-phase commit %+v", work, client, paxos.Fsyncs, twophase.Fsyncs)
 			}
 			if !reflect.DeepEqual(paxos.Delays, twophase.Delays) {
 				t.Errorf("%s at %s: delays %+v, two-phase commit %+v", work, client, paxos.Delays, twophase.Delays)

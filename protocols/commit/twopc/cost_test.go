@@ -100,7 +100,7 @@ func TestCostOfReading(t *testing.T) {
 				for _, m := range o.Messages {
 					messages[m.Type] += m.Count
 				}
-				for _, f := range o.Forces {
+				for _, f := range o.Fsyncs {
 					forces[f.Node] += f.Count
 				}
 			}
@@ -158,11 +158,11 @@ expect: {all: {linearizable: any, conservation: any, ac1: any, heuristic-damage:
 			measured := labtest.Cost(t, document, c.set...)
 			// Each node forces once as it boots: numbers for transactions.
 			messages, forces := map[string]int64{}, map[string]int64{"n1": -1, "n2": -1, "n3": -1}
-			for _, spent := range []cost.Spent{measured.Of(cost.Write).Spent, measured.Upkeep} {
+			for _, spent := range []cost.Usage{measured.Of(cost.Write).Usage, measured.Background} {
 				for _, m := range spent.Messages {
 					messages[strings.TrimPrefix(m.Type, "twopc.")] += m.Count
 				}
-				for _, f := range spent.Forces {
+				for _, f := range spent.Fsyncs {
 					forces[f.Node] += f.Count
 				}
 			}
