@@ -40,7 +40,9 @@ type Protocol struct {
 	Sharded bool
 	// Timeouts names the parameters that set how long nodes wait for each other.
 	Timeouts Timeouts
-	// ServerDefaults holds, by name, the parameter defaults that differ on a real cluster.
+	// ServerDefaults holds, by name, the timeouts that are longer on a real cluster, where an fsync
+	// can take half a second. All other parameters have the same defaults in the simulator and on a
+	// server.
 	ServerDefaults map[string]string
 	// LabOnly explains why the protocol cannot run on a real cluster. It is "" if it can.
 	LabOnly string

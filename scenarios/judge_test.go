@@ -214,8 +214,8 @@ func TestTermination(t *testing.T) {
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, pause: [n1, n2]}]", verdict.Unknown, "waits by design"},
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], full: true}]", verdict.Unknown, "waits by design"},
 		// All are up, but a majority of the disks is lost; or only one is.
-		{"zab", "parameters: {resume: off}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "waits by design"},
-		{"paxos", "parameters: {resume: off}, " + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "waits by design"},
+		{"zab", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "waits by design"},
+		{"paxos", "" + work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: [n1, n2], lost: true}, {at: 5s, restart: all}]", verdict.Unknown, "waits by design"},
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: n1, lost: true}, {at: 5s, restart: all}]", verdict.Holds, ""},
 		{"paxos", work + "liveness: {within: 4s}, timeline: [{at: 4s, disk: n1, lost: true}, {at: 5s, restart: all}]", verdict.Holds, ""},
 		{"zab", work + "liveness: {within: 4s}, timeline: [{at: 4s, crash: [n1, n2]}, {at: 11900ms, restart: all}]", verdict.Unknown, "the run ends at 12s"},

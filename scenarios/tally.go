@@ -163,8 +163,6 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 			from = " (message from " + t.narrator.Node(e.From) + ")"
 		}
 		t.tell(step, Shows, "%s %s%s", name, t.narrator.Note(note), from)
-	case protocols.Resumed:
-		t.tell(step, Shows, "%s resumes without most disks: acknowledged writes after slot %s may be lost", name, display.SlotText(note.Slot))
 	case recipes.Refused:
 		t.tell(step, Shows, "%s refuses token %d", name, note.Term)
 	case recipes.Found:

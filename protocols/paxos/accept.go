@@ -121,7 +121,7 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 	g.Next += uint64(len(values))
 	g.Batches = append(g.Batches, g.Next-1)
 	n.tell(c.Voters, n.accept(first, values), out)
-	if n.votes(first) || n.stranded(c) {
+	if n.votes(first) {
 		n.hold(n.Position, Accepted{
 			Ballot: g.Ballot, Disk: n.Life.Disk, First: first, Last: g.Next - 1,
 		}, values)
@@ -131,7 +131,7 @@ func (n *Node) sendAccept(c *Configuration, values []protocols.Record, out *prot
 // accept builds the message that proposes values for the slots from first on.
 func (n *Node) accept(first uint64, values []protocols.Record) Accept {
 	return Accept{
-		Ballot: n.Leading.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage, Resuming: n.stranded(n.at(first)),
+		Ballot: n.Leading.Ballot, First: first, Values: values, Chosen: n.Chosen, Lineage: n.Lineage,
 	}
 }
 
@@ -146,7 +146,7 @@ func (m Accept) arrive(n *Node, _ time.Duration, from int, out *protocols.Effect
 	n.follow(from, m.Ballot, out)
 	n.hear(from, Commit{m.Ballot, m.Chosen, m.Lineage}, out)
 	last := m.First + uint64(len(m.Values)) - 1
-	if len(m.Values) > 0 && last <= n.Chosen+n.lag() && (n.votes(m.First) || m.Resuming) && n.ready(n.at(m.First)) {
+	if len(m.Values) > 0 && last <= n.Chosen+n.lag() && n.votes(m.First) && n.ready(n.at(m.First)) {
 		n.raise(m.Ballot)
 		for i, value := range m.Values {
 			slot := m.First + uint64(i)
@@ -258,11 +258,11 @@ func (m Accepted) arrive(n *Node, now time.Duration, from int, out *protocols.Ef
 	for slot := max(m.First, n.Chosen+1); slot <= m.Last && slot < g.Next; slot++ {
 		c := n.at(slot)
 		open := &g.Open[slot-n.Chosen-1]
-		if open.Chosen || !n.counts(c, from, m.Disk) {
+		if open.Chosen || !c.has(n.Nodes[from], m.Disk) {
 			continue
 		}
 		open.Votes |= bit(from)
-		if bits.OnesCount64(open.Votes&c.Voters) >= n.needed(c) {
+		if bits.OnesCount64(open.Votes&c.Voters) >= n.q2(c) {
 			open.Chosen = true
 			out.Note(protocols.Note{
 				Kind: notes.Chosen, Term: uint64(g.Ballot), Slot: slot, Value: n.Log.at(slot).Value,

@@ -48,9 +48,8 @@
 // machine"). An older copy is noticed only when a peer that knows better is up; diverged.go
 // says what happens if that is too late.
 //
-// If a majority of the disks is lost, that promise ends. The nodes wait until all of them are
-// up, go on with the votes that are left, and say that later writes may be lost (resume.go; with
-// resume=off they wait for the disks).
+// If a majority of the disks is lost, that promise ends, and the nodes wait for the disks or for an
+// operator who restores a backup.
 //
 // # Single-decree Paxos
 //

@@ -214,7 +214,7 @@ func (n *Node) onElection(now time.Duration, out *protocols.Effects) {
 	n.Leading = Leading{
 		Stage: Canvassing, Ballot: max(n.Seen, n.Promised).After(n.Self),
 		Answered: bit(n.Position), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
-		Patience: n.endurance(), Resuming: n.Options.Resume,
+		Patience: n.endurance(),
 	}
 	n.Leading.Disks[n.Position] = n.Life.Disk
 	n.sendCanvass(out)

@@ -113,7 +113,7 @@ func (n *Node) probeLargeMessages(from int, m *HeartbeatReply) {
 		g.Padding, g.Echoed = grayfailure.NewPadding(m.StarvedBytes), bit(n.Position)
 	case g.Padding != "" && m.Padding == g.Padding:
 		g.Echoed |= bit(from)
-		if c := n.at(n.Chosen + 1); bits.OnesCount64(c.Voters&g.Echoed) >= n.needed(c) {
+		if c := n.at(n.Chosen + 1); bits.OnesCount64(c.Voters&g.Echoed) >= n.q2(c) {
 			g.Padding, g.Echoed = "", 0
 		}
 	}

@@ -94,8 +94,6 @@ type Accept struct {
 	Values  []protocols.Record
 	Chosen  uint64
 	Lineage protocols.Nonce // see Commit
-	// Resuming asks for the votes of disks that have none yet (resume.go).
-	Resuming bool
 }
 
 // Accepted (2b): the sender has accepted what was proposed in Ballot for the

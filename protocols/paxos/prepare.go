@@ -29,21 +29,17 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 		n.arm(out)
 		return
 	}
-	number, resuming := max(n.Seen, n.Promised).Count()+1, n.stranded(n.at(n.Chosen+1))
-	if resuming {
-		number += protocols.ResumeLeap
-	}
-	ballot := protocols.NewBallot(number, n.Self)
+	ballot := protocols.NewBallot(max(n.Seen, n.Promised).Count()+1, n.Self)
 	n.Leading = Leading{
 		Stage: Preparing, Ballot: ballot, Nonce: protocols.Nonce(now), Disks: make([]uint64, len(n.Nodes)), Unsure: make([]Bound, len(n.Nodes)),
-		Fill: n.unsure().Slot, Resuming: resuming,
+		Fill:  n.unsure().Slot,
 		Acked: make([]uint64, len(n.Nodes)), AckedAs: make([]uint64, len(n.Nodes)), Heard: make([]uint64, len(n.Nodes)),
 		Pending: map[protocols.ClientID]uint64{}, OpenBytes: n.openBytes(), Patience: n.endurance(),
 	}
 	n.Leader = 0
 	n.raise(ballot)
 	n.hold(n.Position, n.promise(Prepare{Ballot: ballot, From: n.Chosen + 1}), nil)
-	voters := n.invited()
+	voters := n.electorate()
 	for p := range n.Nodes {
 		if p != n.Position && voters&bit(p) != 0 {
 			n.hold(p, Prepare{Ballot: ballot, From: n.Chosen + 1}, nil)
@@ -54,7 +50,7 @@ func (n *Node) prepare(now time.Duration, out *protocols.Effects) {
 // invite requests a promise from voters on future slots that have not given one.
 func (n *Node) invite(out *protocols.Effects) {
 	g := &n.Leading
-	missing := n.invited() &^ g.Answered
+	missing := n.electorate() &^ g.Answered
 	for p, id := range n.Nodes {
 		if p != n.Position && missing&bit(p) != 0 && !n.continues(p, out) {
 			out.Send(id, Prepare{Ballot: g.Ballot, From: n.Chosen + 1})
@@ -110,9 +106,6 @@ func (m Promise) arrive(n *Node, now time.Duration, from int, out *protocols.Eff
 // count counts a promise whose votes have all been processed.
 func (n *Node) count(now time.Duration, from int, disk uint64, unsure Bound, out *protocols.Effects) {
 	g := &n.Leading
-	if n.changed(from, disk, unsure, out) {
-		return
-	}
 	g.Answered |= bit(from)
 	g.Disks[from], g.Unsure[from] = disk, unsure
 	n.lead(now, out)
@@ -188,10 +181,10 @@ func (n *Node) inherit(vote Vote) {
 	}
 }
 
-// promised reports whether a phase 1 quorum has promised the ballot, or all nodes have.
+// promised reports whether a phase 1 quorum has promised the ballot.
 func (n *Node) promised(c *Configuration) bool {
 	count, _ := n.answered(c)
-	return n.stranded(c) || count >= n.q1(c)
+	return count >= n.q1(c)
 }
 
 // answered counts the members that answered with their voting disks and that know all their
@@ -234,7 +227,6 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 		g.Next, g.Progress = n.Chosen+1, grayfailure.Watchdog{}
 		g.Inherited = slices.DeleteFunc(g.Inherited, func(v Vote) bool { return v.Slot <= n.Chosen })
 		n.Leader = n.Self
-		n.tellResumed(out)
 		out.Note(protocols.Note{Kind: protocols.Role, Term: uint64(g.Ballot), Text: "leading"})
 		n.beat(now, out)
 	}

@@ -28,7 +28,6 @@ func Protocol() protocols.Protocol {
 			Canvass{}, CanvassReply{}, Prepare{}, Promise{}, PromisePart{}, Continue{}, Reject{},
 			Accept{}, Accepted{}, Commit{}, Submit{}, Heartbeat{}, HeartbeatReply{}, ReadIndex{}, ReadIndexReply{},
 			Ask{}, Learn{}, Fetch{}, Part{}, Succeed{}),
-		ServerDefaults:      protocols.ParseSettings("resume=off"),
 		New:                 newNode,
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
@@ -40,7 +39,7 @@ func Protocol() protocols.Protocol {
 				"prefix", "durability", "force-order", "one-leader-an-epoch", "epoch-established-once",
 				"snapshot", "exactly-once",
 			),
-			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes:    []protocols.NoteKind{protocols.Broadcast, protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"leader=Leader", "promised=Promised", "chosen=Chosen", "log=Log.Entries"},
 			Milestones:    milestones(),
 			// Two proposers, a command each, and a crash of any acceptor, which may lose its disk or be upgraded.
@@ -94,7 +93,6 @@ func parameters() []protocols.Parameter {
 		{Name: "retain", Default: "200", SwarmValues: []string{"0"}, Help: "slots that the log keeps before a snapshot, for nodes that lag behind"},
 		{Name: "part", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the parts in which a snapshot is sent"},
 		{Name: "session", Default: "0", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
-		protocols.ResumeParameter(),
 	}
 }
 
@@ -166,7 +164,6 @@ func optionsOf(r *protocols.ParameterReader) Options {
 		Canvass:    value["prevote"] == "on",
 		Backoff:    value["backoff"] == "on",
 		AllPropose: value["proposers"] == "all",
-		Resume:     value["resume"] == "on",
 		Slots:      r.Between("slots", 0, many),
 		Alpha:      r.Between("alpha", 1, many),
 		Batch:      int(r.Between("batch", 1, many)),

@@ -219,7 +219,7 @@ func (m Heartbeat) arrive(n *Node, now time.Duration, from int, out *protocols.E
 
 func (m HeartbeatReply) arrive(n *Node, now time.Duration, from int, out *protocols.Effects) {
 	g := &n.Leading
-	if g.Stage < Recovering || m.Ballot != g.Ballot || m.Round > g.Round || n.changed(from, m.Disk, Bound{}, out) {
+	if g.Stage < Recovering || m.Ballot != g.Ballot || m.Round > g.Round {
 		return
 	}
 	g.Heard[from] = 0
@@ -248,11 +248,11 @@ func (n *Node) leaderOnTick(now time.Duration, out *protocols.Effects) {
 	heard := 0
 	for p := range n.Nodes {
 		g.Heard[p]++
-		if p == n.Position || g.Heard[p] <= g.Patience && (g.Acked[p] == 0 || n.counts(c, p, g.AckedAs[p])) {
+		if p == n.Position || g.Heard[p] <= g.Patience && (g.Acked[p] == 0 || c.has(n.Nodes[p], g.AckedAs[p])) {
 			heard += int(c.Voters >> uint(p) & 1)
 		}
 	}
-	if heard < n.needed(c) {
+	if heard < n.q2(c) {
 		n.loseQuorum("no contact to a quorum", out)
 		return
 	}

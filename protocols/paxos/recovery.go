@@ -41,7 +41,7 @@ import (
 // from the earlier and b's from the later one count its amount twice. (In that paper all nodes take
 // theirs at the same slot.) If all are damaged, only a backup is left.
 //
-// If most disks are lost altogether, see resume.go.
+// If most disks are lost altogether, no quorum is left, and the nodes wait.
 
 // onRecovered begins a life.
 func (n *Node) onRecovered(now time.Duration, disk protocols.Disk, out *protocols.Effects) {

@@ -109,7 +109,6 @@ type Options struct {
 	Canvass    bool
 	Backoff    bool
 	AllPropose bool
-	Resume     bool
 	// Slots is the last slot, 0 if there is none.
 	Slots  uint64
 	Alpha  uint64
@@ -180,8 +179,6 @@ type Leading struct {
 	// Disks.
 	Answered uint64
 	Disks    []uint64
-	// Resuming says that all nodes together count as a quorum (resume.go).
-	Resuming bool
 	// Unsure holds, by node, the bounds that the promises reported (Meta.Unsure).
 	Unsure []Bound
 	// Fill is the slot up to which the leader fills the log with no-ops, for unsure nodes.

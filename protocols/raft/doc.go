@@ -22,7 +22,6 @@
 //   - read.go: linearizable reads by read index or by lease (section 6.4).
 //   - recovery.go: restarts, lost disks and damaged records.
 //   - gray.go: stalled disks, and leaders that are heard but cannot replicate.
-//   - resume.go: going on when most disks are lost, which may lose acknowledged writes.
 //
 // # How it fits into the lab
 //

@@ -24,9 +24,6 @@ func (n *Node) become(role Role, out *protocols.Effects) {
 		n.resetElectionTimer(out)
 	}
 	n.Role, n.Leader, n.Leadership, n.Peers = role, 0, Leadership{}, nil
-	if role != Leader {
-		n.Resuming = nil
-	}
 	if role != Follower {
 		for _, id := range n.Nodes {
 			n.Peers = append(n.Peers, Peer{Server: n.configuration().server(id)})
@@ -63,10 +60,10 @@ func (n *Node) onElectionTimeout(now time.Duration, out *protocols.Effects) {
 	n.mend(out)
 	switch {
 	case n.DiskHealth.Stalled:
-	case !n.eligible() && (!n.Stranded || n.damaged()) || n.boundByLease(now):
+	case !n.eligible() || n.boundByLease(now):
 	case n.Options.PreVote || n.Stranded:
 		n.become(PreCandidate, out)
-		out.SendOthers(n.Self.Node, n.Nodes, PreVote{Term: n.Meta.Term, Last: n.Log.last(), Stranded: n.Stranded && n.Options.Resume})
+		out.SendOthers(n.Self.Node, n.Nodes, PreVote{Term: n.Meta.Term, Last: n.Log.last()})
 		n.onBallot(now, PreCandidate, n.Self, true, out)
 	default:
 		n.campaign(false, out)
@@ -93,9 +90,6 @@ func (n *Node) upToDate(last Position) bool {
 func (n *Node) onPreVote(now time.Duration, from protocols.NodeID, m PreVote, out *protocols.Effects) {
 	led := n.Role == Leader || n.Leader != 0 && now < n.LoyalUntil || n.boundByLease(now)
 	out.Send(from, PreVoteReply{Term: m.Term, Disk: n.Self.Disk, Granted: !led && n.upToDate(m.Last)})
-	if m.Stranded && !led && !n.upToDate(m.Last) {
-		n.Stranded = true // it may have the best log that is left, and stands even without a vote
-	}
 }
 
 // campaign starts an election. The node's own vote goes through the disk like any other.
@@ -132,9 +126,6 @@ func (n *Node) onBallot(now time.Duration, role Role, voter Server, granted bool
 	p.Server, p.Granted = voter, granted
 	switch {
 	case !n.quorum(n.configuration(), func(p *Peer) bool { return p.Granted }):
-		if role == PreCandidate && n.mayResume() {
-			n.resume(out)
-		}
 	case role == PreCandidate:
 		n.campaign(false, out)
 	default:
@@ -148,9 +139,6 @@ func (n *Node) lead(now time.Duration, out *protocols.Effects) {
 	n.become(Leader, out)
 	last := n.Log.last()
 	out.Note(protocols.Note{Kind: Elected, Term: n.Meta.Term, Value: last})
-	if n.Resuming != nil {
-		out.Note(protocols.Note{Kind: protocols.Resumed, Term: n.Meta.Term, Slot: last.Index})
-	}
 	n.Leader, n.Leadership.First, n.Stranded = n.Self.Node, last.Index+1, false
 	for i := range n.Peers {
 		n.Peers[i].Next = last.Index + 1

@@ -68,7 +68,7 @@ func (c Configuration) server(id protocols.NodeID) Server {
 func (n *Node) configuration() *Configuration { return &n.Configurations[len(n.Configurations)-1] }
 
 // quorum reports whether something holds for a quorum of a configuration. A node counts only
-// with the disk that the configuration names, except in a unanimous quorum (resume.go).
+// with the disk that the configuration names.
 func (n *Node) quorum(c *Configuration, holds func(*Peer) bool) bool {
 	majority := func(voters []Server) bool {
 		count := 0
@@ -79,7 +79,7 @@ func (n *Node) quorum(c *Configuration, holds func(*Peer) bool) bool {
 		}
 		return count > len(voters)/2
 	}
-	return majority(c.Voters) && (!c.joint() || majority(c.Old)) || n.unanimous(holds)
+	return majority(c.Voters) && (!c.joint() || majority(c.Old))
 }
 
 // agreed returns the highest value that a quorum has reached.

@@ -16,8 +16,6 @@ import (
 type PreVote struct {
 	Term uint64
 	Last Position
-	// Stranded: the sender has found that most voters have lost their disks (resume.go).
-	Stranded bool
 }
 
 // PreVoteReply answers a PreVote. It promises nothing.

@@ -29,7 +29,7 @@ func Protocol() protocols.Protocol {
 			Forward{}, ReadIndex{}, ReadIndexReply{}, Fetch{}, Fetched{}),
 		Timeouts: protocols.Timeouts{Failure: "electionTimeout", Latencies: latencies},
 		// Replies to heartbeats wait for the disk, and a real one can stall for half a second.
-		ServerDefaults: protocols.ParseSettings("electionTimeout=10 resume=off"),
+		ServerDefaults: protocols.ParseSettings("electionTimeout=10"),
 		Lab: protocols.Lab{
 			SummaryFields: []string{"role=Role", "term=Meta.Term", "log=Log.Entries", "commit=Commit", "voted=Meta.VotedFor.Node"},
 			Invariants: append(invariants(), protocols.StandardInvariants(
@@ -40,7 +40,7 @@ func Protocol() protocols.Protocol {
 				protocols.Milestones(protocols.Restored, protocols.MembershipChanged, protocols.VotesLost, notes.LeaseAcquired, notes.LeaseExpired),
 				protocols.Synchronized.Milestones(bySnapshot, byFetching), SteppedDown.Milestones(noQuorum, handedOver),
 			),
-			OtherNotes: []protocols.NoteKind{protocols.Halted, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes: []protocols.NoteKind{protocols.Halted, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			// A write and a read in a cluster with a leader, an election at any moment, and a crash
 			// that may cost the disk.
 			CheckBounds: protocols.ParseSettings("start=leader links=stream prevote=off operations=2 fires=election timers=1 crashes=1 losses=1 edits=1"),
@@ -73,7 +73,6 @@ func parameters() []protocols.Parameter {
 		{Name: "snapshot", Default: "10000", SwarmValues: []string{"3"}, Help: "entries between two snapshots"},
 		{Name: "retain", Default: "500", SwarmValues: []string{"0"}, Help: "entries before a snapshot that stay in memory, for followers that lag behind"},
 		{Name: "chunk", Default: "65536", SwarmValues: []string{"100"}, Help: "size in bytes of the chunks in which a snapshot is sent"},
-		protocols.ResumeParameter(),
 	}
 }
 
@@ -83,12 +82,12 @@ func latencies(map[string]string) map[string]int { return map[string]int{"electi
 
 // Options are the parameters of a node.
 type Options struct {
-	Tick                                       time.Duration // between two heartbeats
-	Election                                   uint64        // the shortest election timeout, in ticks
-	Lease                                      time.Duration // how long the leader relies on a lease; 0: no leases
-	PreVote, SingleChanges, LocalReads, Resume bool
-	Batch, Pipeline, Chunk                     int
-	Snapshot, Retain                           uint64
+	Tick                               time.Duration // between two heartbeats
+	Election                           uint64        // the shortest election timeout, in ticks
+	Lease                              time.Duration // how long the leader relies on a lease; 0: no leases
+	PreVote, SingleChanges, LocalReads bool
+	Batch, Pipeline, Chunk             int
+	Snapshot, Retain                   uint64
 }
 
 func (o *Options) timeout() time.Duration { return time.Duration(o.Election) * o.Tick }
@@ -99,7 +98,7 @@ func optionsOf(r *protocols.ParameterReader) Options {
 		Tick: r.Tick, Election: r.Between("electionTimeout", 2, 65535),
 		PreVote: value["prevote"] == "on", SingleChanges: value["membership"] == "single", LocalReads: value["reads"] == "local",
 		Batch: int(r.Between("batch", 1, 1<<15)), Pipeline: int(r.Between("pipeline", 1, 1<<15)), Chunk: int(r.Number("chunk", 64)),
-		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0), Resume: value["resume"] == "on",
+		Snapshot: r.Number("snapshot", 1), Retain: r.Number("retain", 0),
 	}
 	if drift := r.Percent("drift"); value["reads"] == "lease" {
 		o.Lease = time.Duration(float64(o.timeout()) * (100 - drift) / (100 + drift))

@@ -13,7 +13,7 @@ import (
 // The disk is another one: empty, an older copy, or without readable metadata. The node is
 // then a new server, as section 3.8 demands, and no configuration names it. It learns, and
 // the leader lets it replace the lost server by a change of members (as in Apache Kafka,
-// KIP-853). If most voters lose their disks, see resume.go.
+// KIP-853). If most voters lose their disks, no quorum is left, and the nodes wait.
 //
 // Entries or the snapshot are damaged. The node keeps its identity, and records how far its
 // log went at most (Meta.Had). Until the log is that long again it does not stand for

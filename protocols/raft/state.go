@@ -27,8 +27,6 @@ type Node struct {
 	// Peers has one element per node, this one included, unless the node is a follower.
 	Peers      []Peer
 	Leadership Leadership
-	// Resuming holds the servers of a unanimous quorum, in the order of Peers; usually nil (resume.go).
-	Resuming []Server
 
 	// Commit is the last index known to be committed. Entries are applied as soon as they
 	// are committed, so it is also the last index applied to Sessions.
@@ -41,7 +39,7 @@ type Node struct {
 	Storage   Storage
 	Weight    kv.Weight   // of the commands since the last snapshot
 	Receiving kv.Assembly // the chunks of a snapshot that have arrived
-	Stranded  bool        // it has found, or was told, that most voters have lost their disks
+	Stranded  bool        // it has found that most voters have lost their disks
 	Halted    bool
 
 	// DiskHealth detects a stalled disk (gray.go).

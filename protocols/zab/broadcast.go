@@ -137,8 +137,7 @@ func (n *Node) committable() Zxid {
 func (n *Node) acknowledged(zxid Zxid) bool {
 	backs := func(p int) bool { return n.Leading.Learners[p].Acked >= zxid }
 	return n.Active.backed(n.Disks, backs) &&
-		(n.Pending.Quorum == 0 || zxid < n.Pending.Configuration.Version || n.Pending.backed(n.Disks, backs)) ||
-		n.unanimous(backs)
+		(n.Pending.Quorum == 0 || zxid < n.Pending.Configuration.Version || n.Pending.backed(n.Disks, backs))
 }
 
 // tellCommitted tells the learners how far the leader has committed: COMMIT goes to those

@@ -71,7 +71,6 @@ func (n *Node) admit(position int, m FollowerInfo) {
 	if n.Disks[position] != m.Disk {
 		n.Disks[position], *l = m.Disk, Learner{} // what it promised was promised by another
 	}
-	g.Resuming = false // it may not be the one that promised
 	tick := g.HalfTicks / 2
 	*l = Learner{
 		Stage: Joined, Attempt: m.Attempt, Joined: tick,
@@ -98,8 +97,6 @@ func (n *Node) chooseEpoch(out *protocols.Effects) {
 		return
 	case n.quorum(func(p int) bool { return g.Learners[p].Informed }):
 		g.Epoch = g.EpochSeen + 1
-	case n.mayResume():
-		g.Epoch, g.Resuming = g.EpochSeen+1+protocols.ResumeLeap, true
 	default:
 		return
 	}

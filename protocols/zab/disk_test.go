@@ -7,10 +7,11 @@ import (
 	"quorumlab/protocols"
 )
 
-// TestMostDisksMissing: with most disks gone and resume=off nobody goes on, though all members are up. Each
-// says so once, and whose disks they are. With one of them back all is as it was.
+// TestMostDisksMissing checks that no node makes progress when most disks are gone, although all
+// members are up. Each node reports once whose disks are missing. When one of the disks returns,
+// the cluster works again.
 func TestMostDisksMissing(t *testing.T) {
-	w := settled(t, 3, map[string]string{"resume": "off"})
+	w := settled(t, 3, nil)
 	w.mustCount(t, 2, 1, 1)
 	w.crash(1, 0)
 	w.mustCount(t, 2, 2, 2)

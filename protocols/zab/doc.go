@@ -102,10 +102,9 @@
 // others has accepted that disk by a configuration (membership.go; ZOOKEEPER-261 is the bug,
 // Kafka's KIP-853 the rule). After that the next minority may be lost.
 //
-// If a majority of the disks is lost, that promise ends. A real cluster waits for them. With
-// resume=on, the lab's default, the nodes wait until all are up, continue from the best surviving
-// history, and warn that later writes may be lost (resume.go). An older copy is noticed only when a peer that
-// knows better is up; diverged.go says what happens if that is too late.
+// If a majority of the disks is lost, that promise ends, and the nodes wait for the disks or for an
+// operator who restores a backup. An older copy is noticed only when a peer that knows better is
+// up; diverged.go says what happens if that is too late.
 //
 // # Invariants
 //

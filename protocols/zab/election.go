@@ -139,7 +139,6 @@ func (n *Node) onNotificationTimeout(out *protocols.Effects) {
 	n.tellLost(out)
 	n.armNotification(out)
 	n.askToMend(out)
-	n.callRoll(out)
 }
 
 func (m Notification) arrive(n *Node, position int, out *protocols.Effects) {

@@ -98,9 +98,9 @@ func (e *Electorate) backed(disks []Disk, backs func(position int) bool) bool {
 }
 
 // quorum reports whether a quorum backs something: of the active configuration,
-// and of a pending one; or all nodes do (resume.go).
+// and of a pending one.
 func (n *Node) quorum(backs func(position int) bool) bool {
-	return n.Active.backed(n.Disks, backs) && (n.Pending.Quorum == 0 || n.Pending.backed(n.Disks, backs)) || n.unanimous(backs)
+	return n.Active.backed(n.Disks, backs) && (n.Pending.Quorum == 0 || n.Pending.backed(n.Disks, backs))
 }
 
 // voter reports whether a node votes, in either configuration.
@@ -231,7 +231,7 @@ func (n *Node) reconfigure(w Write, command protocols.Reconfigure, out *protocol
 	acknowledges := func(p int) bool {
 		return p == n.Position || g.Learners[p].Stage == Serving && (next.has(n.Disks, p) || n.voter(p))
 	}
-	if !next.backed(n.Disks, acknowledges) || !n.Active.backed(n.Disks, acknowledges) && !n.unanimous(acknowledges) {
+	if !next.backed(n.Disks, acknowledges) || !n.Active.backed(n.Disks, acknowledges) {
 		return protocols.NoQuorum
 	}
 	for p := range g.Learners {
@@ -272,7 +272,7 @@ func (n *Node) disksOf(members []protocols.NodeID) []uint64 {
 // is a disk rather than a name (as in Apache Kafka, KIP-853): with a different disk the
 // node is an observer until a configuration that names it is committed by a quorum of the
 // earlier disks. The lost disk's promises still count for any node that heard them, like
-// those of a node that never comes back. If a majority of the disks is lost, see resume.go.
+// those of a node that never comes back. If a majority of the disks is lost, the nodes wait.
 
 // readmit proposes that members vote with their current disks, if a member whose disk has
 // changed is synchronized.
@@ -305,7 +305,7 @@ func (n *Node) pendingIs(w Write) bool {
 // commitPending commits everything up to the pending configuration, which becomes active.
 func (n *Node) commitPending(out *protocols.Effects) {
 	g := &n.Leading
-	g.Committed, g.Resuming = n.Pending.Configuration.Version, false
+	g.Committed = n.Pending.Configuration.Version
 	for p := range g.Learners {
 		if n.voter(p) { // who is an observer from now on has got all proposals
 			g.Learners[p].Sent = n.History.Last()

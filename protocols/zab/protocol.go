@@ -26,7 +26,7 @@ func Protocol() protocols.Protocol {
 			// In Stable.Waiting:
 			protocols.Append{}, protocols.SetMeta{}, protocols.Truncate{}, protocols.SaveSnapshot{},
 			Notification{}, FollowerInfo{}, ObserverInfo{}, LeaderInfo{}, AckEpoch{}, Close{},
-			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, RollCall{}, UpToDate{},
+			Diff{}, Trunc{}, Snap{}, SnapPart{}, SnapNext{}, NewLeader{}, AckNewLeader{}, Mend{}, Missing{}, UpToDate{},
 			Propose{}, Ack{}, Commit{}, CommitAndActivate{}, Inform{}, InformAndActivate{}, HandOver{},
 			Request{}, Refused{}, Ping{}, Pong{}, Touch{}, ReadIndex{}, ReadIndexReply{}),
 		New:      newNode,
@@ -34,9 +34,9 @@ func Protocol() protocols.Protocol {
 		// A leader drops a follower that does not have its proposals on disk within syncLimit.
 		// Half a second is too short for a real disk with a snapshot or megabytes to write. A
 		// leader that is killed is missed at once, whatever the limit.
-		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40 resume=off"),
+		ServerDefaults: protocols.ParseSettings("syncLimit=20 initLimit=40"),
 		Lab: protocols.Lab{
-			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, protocols.Resumed, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
+			OtherNotes:    []protocols.NoteKind{protocols.MembershipChanged, protocols.TransferringLeadership, Mended, grayfailure.DiskStalled, grayfailure.DiskRecovered, grayfailure.GivingWay},
 			SummaryFields: []string{"role=Role", "epoch=CurrentEpoch", "committed=History.Committed()", "last zxid=History.Last()", "promised=AcceptedEpoch", "phase=Phase"},
 			Milestones:    milestones(),
 			Invariants: protocols.StandardInvariants(
@@ -88,7 +88,6 @@ func parameters() []protocols.Parameter {
 		{Name: "commitLogCount", Default: "500", SwarmValues: []string{"1"}, Help: "transactions before a snapshot that the log keeps for nodes that lag behind"},
 		{Name: "sessionTimeout", Default: "600", SwarmValues: []string{"5"}, Help: "ticks after which the session of a silent client ends; 0: never"},
 		{Name: "snapChunk", Default: "65536", SwarmValues: []string{"128"}, Help: "size in bytes of the parts in which a snapshot is sent (SNAP)"},
-		protocols.ResumeParameter(),
 	}
 }
 
@@ -121,7 +120,6 @@ func optionsOf(r *protocols.ParameterReader) Options {
 		InitLimit:      ticksOf(r, "initLimit"),
 		FinalizeWait:   r.Tick,
 		LocalReads:     r.Parameters["reads"] == "local",
-		Resume:         r.Parameters["resume"] == "on",
 		CounterMax:     uint32(r.Between("counterMax", 1, math.MaxUint32)),
 		SnapCount:      r.Between("snapCount", 0, most),
 		CommitLogCount: r.Between("commitLogCount", 0, most),

@@ -137,8 +137,6 @@ type Options struct {
 	FinalizeWait         time.Duration
 	// LocalReads answers reads from the node's own state, however stale.
 	LocalReads bool
-	// Resume lets all nodes together go on when most voting disks are lost.
-	Resume bool
 	// CounterMax is the counter after which an epoch is used up.
 	CounterMax uint32
 	// SnapCount is the most transactions delivered between two snapshots, 0
@@ -245,8 +243,6 @@ type Leading struct {
 	// of those.
 	Epoch     Epoch
 	EpochSeen Epoch
-	// Resuming says that all nodes together count as a quorum (resume.go).
-	Resuming bool
 	// Nonce is what the clock read when Epoch was chosen.
 	Nonce protocols.Nonce
 	// EpochWrite and HistoryWrite are the numbers of the disk writes that

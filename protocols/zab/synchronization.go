@@ -293,9 +293,6 @@ func (n *Node) establish(out *protocols.Effects) {
 	n.Phase, n.Bereft = Broadcast, false
 	n.Election.Vote.PeerEpoch = g.Epoch
 	g.Committed, g.Progress = n.History.Last(), grayfailure.Watchdog{}
-	if g.Resuming {
-		out.Note(protocols.Note{Kind: protocols.Resumed, Term: uint64(g.Epoch), Slot: uint64(g.Committed)})
-	}
 	out.Note(protocols.Note{Kind: protocols.Leading, Term: uint64(g.Epoch)})
 	n.deliver(g.Committed, out)
 	for p := range g.Learners {

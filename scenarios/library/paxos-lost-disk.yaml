@@ -69,9 +69,9 @@ runs:
       - {at: 9s, restart: [n1, n2]}
       - at: 12s
         ask: "n1 and n2 are two of three nodes, and both have lost everything. May they go on?"
-        answer: "Not without n3, which has the only votes that are left. And even n3 may never have heard what the other two chose."
+        answer: "No, not even with n3. It has the only votes that are left, and may never have heard what the other two chose."
       - {at: 20s, restart: n3}
-      - {at: 28s, say: "All three have promised a new ballot. They go on with n3's votes, and report that later writes may be lost. With resume=off they would wait for the lost disks instead."}
+      - {at: 28s, say: "All three are up, but only one acceptor is left. The nodes wait for the lost disks, or for an operator who restores n3's data into a new cluster."}
     until: 30s
   damaged:
     title: n3 can no longer read its votes while n2 lags
@@ -124,8 +124,8 @@ expect:
     linearizable: holds
     agreement: holds
     happens:
-      - {note: resumed, count: 1, phrase: n3 resumes and says what may be lost}
-      - {operation: read, during: after, outcome: ok, phrase: clients are served again}
+      - {note: lost, during: after, phrase: the nodes report that most voting disks are missing}
+      - {operation: read, during: after, outcome: ok, count: 0, phrase: no client is served again}
   damaged:
     linearizable: holds
     agreement: holds

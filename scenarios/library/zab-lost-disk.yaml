@@ -56,9 +56,9 @@ runs:
       - {at: 9s, restart: [n1, n2]}
       - at: 12s
         ask: "n1 and n2 are two of three, and know nothing. n3 still has its disk. May they go on when it is back?"
-        answer: "Only with a warning. Once all three are up, no node can hold more than n3. But n3 may never have heard of writes that the other two acknowledged."
+        answer: "No. n3 may never have heard of writes that the other two acknowledged, and nobody can tell."
       - {at: 20s, restart: n3}
-      - {at: 20s, say: "All three are up. Together they form an epoch with n3's history, and report that later writes may be lost. With resume=off they would wait for the lost disks instead."}
+      - {at: 20s, say: "All three are up, but only one disk has a vote. The nodes wait for the lost disks, or for an operator who restores n3's data into a new cluster."}
     until: 30s
 
 expect:
@@ -72,5 +72,5 @@ expect:
     linearizable: holds
     durability: holds
     happens:
-      - {note: resumed, count: 1, phrase: n3 resumes and says what may be lost}
-      - {operation: write, during: after, outcome: ok, phrase: clients are served again}
+      - {note: lost, during: after, phrase: the nodes report that most voting disks are missing}
+      - {operation: write, during: after, outcome: ok, count: 0, phrase: no client is served again}

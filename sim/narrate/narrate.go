@@ -264,7 +264,6 @@ var verbs = map[protocols.NoteKind]string{
 	notes.Blocked: "has a request blocked by a lock, which", notes.Heuristic: "decides alone:",
 	notes.HeuristicDamage: "learns of heuristic damage: a participant went against the decision to", notes.Proposed: "proposes",
 	notes.Accepted: "accepts", notes.Chosen: "learns the chosen value", notes.Promised: "promises",
-	protocols.Resumed:   "resumes without most disks; acknowledged writes beyond its history may be lost",
 	protocols.VotesLost: "reports that", notes.LeaseAcquired: "holds the lease", notes.LeaseExpired: "gives up the lease",
 	notes.LockAcquired: "acquires", notes.LockReleased: "releases", notes.TokenAccepted: "admits a request to",
 	grayfailure.DiskStalled: "stays out because its fsync has stalled", grayfailure.DiskRecovered: "rejoins because its disk has recovered",

@@ -34,8 +34,6 @@ func newClusterBackup(l *lab) *cobra.Command {
 			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
 			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
 			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
-			"If most disks are lost but all nodes can run, the cluster can also go on in place, with the same\n" +
-			"losses: `cluster down`, then `cluster up --dir DIR --set resume=on`.\n\n" +
 			"For a cluster that `cluster up` did not start, use --admin; --local then counts the given addresses\n" +
 			"from 1. The admin address serves the same as GET /backup, or /backup?local=yes.",
 		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +

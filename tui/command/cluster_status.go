@@ -150,9 +150,6 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 		if node.Door != nil && node.Door.DiskStall != "" {
 			fmt.Fprintf(w, "n%d is not ready: %s\n", node.ID, node.Door.DiskStall)
 		}
-		if node.Door != nil && node.Door.Alarm != "" {
-			fmt.Fprintf(w, "ALARM at n%d: %s\n", node.ID, node.Door.Alarm)
-		}
 	}
 	if len(s.Cuts) > 0 {
 		words := make([]string, len(s.Cuts))

@@ -182,8 +182,8 @@ func TestDamagedMajority(t *testing.T) {
 	}
 }
 
-// TestMostDisksLost: the cluster waits until an operator has it go on with the survivor's data. Its
-// alarm outlasts a restart.
+// TestMostDisksLost checks that the cluster waits when two of three disks are lost, and that an
+// operator can save the survivor's data with a local backup.
 func TestMostDisksLost(t *testing.T) {
 	c := newTown(t)
 	c.must("kv", "put", "a", "kept")
@@ -198,23 +198,11 @@ func TestMostDisksLost(t *testing.T) {
 		c.must("cluster", "restart", node)
 	}
 	if code, value, _ := c.run("kv", "get", "a", "--timeout", "2s"); code == exitHeld {
-		t.Fatalf("nobody allowed it to resume, and a is %q", value)
+		t.Fatalf("the cluster answered without a quorum of disks: a is %q", value)
 	}
-	c.must("cluster", "down")
-	c.must("cluster", "up", "--dir", c.dir, "--set", "resume=on")
-	if _, value, said := c.run("kv", "get", "a", "--timeout", "30s"); !strings.Contains(value, "kept") {
-		t.Fatalf("a is %q: %s", value, said)
-	}
-	c.must("cluster", "remove", "1")
-	c.must("cluster", "down")
-	c.must("cluster", "up", "--dir", c.dir)
-	_, status, _ := c.run("cluster", "status")
-	for _, want := range []string{"ALARM at n3", "may be lost", "n1  removed"} {
-		if !strings.Contains(status, want) {
-			t.Errorf("no %q in:\n%s", want, status)
-		}
-	}
-	if code, copies, said := c.run("cluster", "compare"); code != exitHeld || strings.Contains(copies, "n1") {
-		t.Errorf("compare: exit code %d, %s%s", code, copies, said)
+	saved := filepath.Join(t.TempDir(), "saved.jsonl")
+	c.must("cluster", "backup", "--local", "3", saved)
+	if text, err := os.ReadFile(saved); err != nil || !strings.Contains(string(text), `"path":"/a",`) {
+		t.Errorf("%v:\n%s", err, text)
 	}
 }

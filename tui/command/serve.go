@@ -100,7 +100,7 @@ const serveZooCfgHelp = `Each setting of a zoo.cfg is honoured, harmless or unsu
 unsupported or unknown one concerns security, quorums or where data lives, serve exits with code 2
 and names it. The -D flags in SERVER_JVMFLAGS, JVMFLAGS and KAFKA_OPTS count like lines of a
 zoo.cfg. What ZooKeeper has no setting for is written with a prefix: quorumlab.http.login=ops:secret
-or quorumlab.parameters.resume=on. A dataDir with only ZooKeeper's data is refused; see
+or quorumlab.parameters.reads=local. A dataDir with only ZooKeeper's data is refused; see
 "quorumlab help cluster import".`
 
 const serveAdminHelp = `At the admin address, health and metrics are answered under any host name. Everything that reveals
@@ -270,7 +270,7 @@ func (s *server) open(ctx context.Context) error {
 	doors := admin.Config{ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log, Reload: s.askReload}
 	doors.Disk = s.disk
 	doors.FailureTimeout, _ = protocol.Timeouts.Durations(parameters, c.Tick)
-	doors.Fixed, doors.Alarm = !protocol.SupportsReconfigure, s.alarm
+	doors.Fixed = !protocol.SupportsReconfigure
 	doors.ReportedFile, doors.AwaitsRestore, doors.OnRestored = filepath.Join(c.Data, "reported"), s.awaitsRestore.Load, s.onRestored
 	doors.Bare = s.machine == "kv"
 	if cluster.Znodes(c.Protocol) {
@@ -419,44 +419,15 @@ func (s *server) tellRole(step tcp.Step) {
 			if s.machine == "journal" {
 				s.setAside(step.Node)
 			}
-		case protocols.Resumed:
-			s.raiseAlarm(note)
 		case protocols.VotesLost:
 			if note.Value == nil {
 				s.log.Warn("the node joins with an empty or replaced disk", "reason", note.Text)
 				continue
 			}
-			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, and every member is among the peers "+
-				"and up, set "+s.config.Example("parameters.resume", "on")+" at each node and restart it (quorumlab cluster up --set resume=on): the cluster goes on with what is left. "+
-				"Or GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
+			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with the disks that they had. If those are lost for good, "+
+				"GET /backup?local=yes from the node that has most, and restore that into a new cluster (see quorumlab cluster backup --help)")
 		}
 	}
-}
-
-// alarmFile is where a node keeps its alarm, across restarts, until an operator deletes it.
-func (s *server) alarmFile() string { return filepath.Join(s.config.Data, "alarm") }
-
-// raiseAlarm reports that the cluster has resumed without most of its disks.
-func (s *server) raiseAlarm(note protocols.Note) {
-	text := fmt.Sprintf("most voting disks were lost, and the cluster resumed in epoch %s from the best surviving history, which ends at %s: "+
-		"writes acknowledged after that may be lost. If the lost disks turn up, do not start nodes with them", display.TermText(note.Term), display.SlotText(note.Slot))
-	s.log.Warn(text)
-	before, _ := os.ReadFile(s.alarmFile())
-	if err := replace(s.alarmFile(), func(w io.Writer) error {
-		_, err := fmt.Fprintf(w, "%s%s %s\n", before, time.Now().UTC().Format(time.RFC3339), text)
-		return err
-	}); err != nil {
-		s.log.Error("the alarm cannot be kept", "error", err)
-	}
-}
-
-// alarm returns the node's alarm, "" if it has none.
-func (s *server) alarm() string {
-	text, err := os.ReadFile(s.alarmFile())
-	if err != nil {
-		return ""
-	}
-	return fmt.Sprintf("%s  to acknowledge this, delete %s", text, s.alarmFile())
 }
 
 // setAside saves a node's data before it adopts another history: some of it may have been

@@ -206,8 +206,6 @@ type Status struct {
 	Connected []protocols.NodeID `json:"connected"`
 	// DiskStall describes an fsync that has been outstanding for too long, "" if there is none.
 	DiskStall string `json:"diskStall,omitempty"`
-	// Alarm is what an operator must know and has not yet acknowledged, "" if nothing.
-	Alarm string `json:"alarm,omitempty"`
 }
 
 // Fault is the body of an error.

@@ -109,9 +109,6 @@ func (d *Door) status(r *request) (any, error) {
 	role := d.view.now()
 	s.Role, s.Leading, s.Epoch, s.Members = role.name, role.leading, role.epoch, role.members
 	s.DiskStall = d.DiskStall()
-	if d.config.Alarm != nil {
-		s.Alarm = d.config.Alarm()
-	}
 	for _, peer := range r.node.Stats().Peers {
 		if peer.Connected {
 			s.Connected = append(s.Connected, peer.ID)

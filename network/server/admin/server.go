@@ -46,8 +46,6 @@ type Config struct {
 	Disk *wal.Monitor
 	// FailureTimeout is how long the other nodes wait for this one, or 0 if the protocol does not say.
 	FailureTimeout time.Duration
-	// Alarm, if not nil, returns Status.Alarm.
-	Alarm func() string
 	// ReportedFile, if not "", is where the door remembers which restore and which change of the
 	// members it has logged, so that a restart does not log them again.
 	ReportedFile string

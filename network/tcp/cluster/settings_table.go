@@ -50,7 +50,7 @@ var settingsTable = []settingGroup{
 	honoured(security, "quorumlab.tls.certificate quorumlab.tls.key quorumlab.tls.authority", "These PEM files turn on mutual TLS between servers. The certificate of server N needs the DNS name node-N.CLUSTER."),
 	honoured(quorums, "quorumlab.cluster", "Servers with another cluster name are rejected. The default is zookeeper."),
 	honoured(dataLocation, "quorumlab.awaitRestore", "If true, a server without data of its own accepts no clients until a backup has been restored into its cluster."),
-	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as resume. See quorumlab list protocols --json."),
+	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as reads. See quorumlab list protocols --json."),
 	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
 	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
 

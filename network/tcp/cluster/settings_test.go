@@ -272,7 +272,7 @@ func TestExamplesCanBeFollowed(t *testing.T) {
 		field       func(*cluster.Config) any
 		want        any
 	}{
-		{"parameters.resume", "on", func(c *cluster.Config) any { return c.Parameters["resume"] }, "on"},
+		{"parameters.reads", "local", func(c *cluster.Config) any { return c.Parameters["reads"] }, "local"},
 		{"http.login", "NAME:PASSWORD", func(c *cluster.Config) any { return c.HTTP.Login }, "NAME:PASSWORD"},
 		{"http.hosts", "NAME", func(c *cluster.Config) any { return c.HTTP.Hosts }, []string{"NAME"}},
 		{"zookeeper.superDigest", "NAME:DIGEST", func(c *cluster.Config) any { return c.ZooKeeper.SuperDigest }, "NAME:DIGEST"},
