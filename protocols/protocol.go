@@ -18,9 +18,8 @@ type Protocol struct {
 	Summary string
 	// Links is the kind of link that the protocol requires between its nodes.
 	Links LinkKind
-	// Types holds a zero value of every type that the protocol uses as a Node, Message, Record
-	// or Note.Value.
-	Types []any
+	// Types names every type that the protocol uses as a Node, Message, Record or Note.Value.
+	Types Types
 	// New creates a node, whose first event will be Recovered. If a parameter is invalid, the
 	// error is a *ParameterError. The error does not name the protocol.
 	New func(Config) (Node, error)

@@ -51,12 +51,12 @@ func NewLab(known catalog.Catalog) (*Lab, error) {
 			return nil, err
 		}
 	}
-	c, err := codec.NewCodec(slices.Concat(known.Types(), external.Description().Types, sim.Types())...)
+	c, err := codec.NewCodec(known.Types(), external.Description().Types, sim.Types())
 	if err != nil {
 		return nil, fmt.Errorf("scenarios: %w", err)
 	}
 	worldCodec := sync.OnceValues(func() (*codec.Codec, error) {
-		return codec.NewCodec(slices.Concat(known.Types(), sim.Types(), nodes.Types(), refine.Types())...)
+		return codec.NewCodec(known.Types(), sim.Types(), nodes.Types(), refine.Types())
 	})
 	shelves, err := shelve(known)
 	return &Lab{Catalog: known, codec: c, worldCodec: worldCodec, shelves: shelves, vocabulary: vocabulary(known), mutant: known.Mutant}, err

@@ -84,7 +84,7 @@ func councils(t testing.TB) *Lab {
 		SupportsLearners:    true,
 		SupportsReconfigure: true,
 		Parameters:          []protocols.Parameter{{Name: "stubborn", Default: "no"}},
-		Types:               append(kv.Types(), (*council)(nil), decree{}),
+		Types:               kv.Types().With(codec.ByGoName((*council)(nil), decree{})),
 		New: func(c protocols.Config) (protocols.Node, error) {
 			return &council{
 				Self: c.Self, Nodes: c.Nodes, Members: c.Members, Store: *kv.NewKV(),
@@ -96,8 +96,8 @@ func councils(t testing.TB) *Lab {
 		},
 	}
 	lab.vocabulary.Protocols = append(slices.Clone(lab.vocabulary.Protocols), protocol)
-	types := append(append(catalog.All().Types(), protocol.Types...), sim.Types()...)
-	if lab.codec, err = codec.NewCodec(types...); err != nil {
+	types := catalog.All().Types().With(protocol.Types, sim.Types())
+	if lab.codec, err = codec.NewCodec(types); err != nil {
 		t.Fatal(err)
 	}
 	return lab

@@ -126,7 +126,7 @@ func (n *Turncoat) Unwrap() protocols.Node { return n.Inner }
 // TestWorldsAskReasons: who aborts what all have voted for needs a fault or a time-out
 // (ac4).
 func TestWorldsAskReasons(t *testing.T) {
-	codec, err := codec.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), []any{&Turncoat{}})...)
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Turncoat{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -56,7 +56,7 @@ func TestWorldsJudgeOwnInvariants(t *testing.T) {
 			NewWatcher: func() protocols.Watcher { return &Safety{map[uint64]protocols.NoteEvent{}, never} },
 		})
 	}
-	codec, err := codec.NewCodec(slices.Concat(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), []any{&Safety{}})...)
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Safety{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -103,7 +103,7 @@ func newScene(t failer, nodes int, links protocols.LinkKind) *scene {
 			return &puppet{Timers: map[string]protocols.Effects{}}, nil
 		},
 	}
-	codec, err := codec.NewCodec(append(sim.Types(), (*puppet)(nil), (*fickle)(nil), order{})...)
+	codec, err := codec.NewCodec(sim.Types(), codec.ByGoName((*puppet)(nil), (*fickle)(nil), order{}))
 	if err != nil {
 		t.Fatal(err)
 	}

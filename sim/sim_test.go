@@ -56,8 +56,8 @@ func start(t testing.TB, setup *sim.Setup, config sim.Config) *sim.Simulator {
 // its operations have the same numbers.
 func replicated(t testing.TB, protocol protocols.Protocol, nodes, clients, writes int) *sim.Setup {
 	t.Helper()
-	types := append(protocol.Types, kv.Types()...)
-	codec, err := codec.NewCodec(append(types, sim.Types()...)...)
+	types := protocol.Types.With(kv.Types())
+	codec, err := codec.NewCodec(types, sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}

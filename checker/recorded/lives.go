@@ -16,7 +16,7 @@ import (
 
 // NewCodec returns a codec for everything that real nodes send, store and record.
 func NewCodec(known catalog.Catalog) (*codec.Codec, error) {
-	return codec.NewCodec(append(known.Types(), sim.Types()...)...)
+	return codec.NewCodec(known.Types(), sim.Types())
 }
 
 // machines are the state machines that a real node may replicate, by name.

@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/zab"
 )
 
@@ -219,7 +220,7 @@ func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Se
 }
 
 // Types returns what a codec must know to keep servers.
-func Types() []any { return []any{(*Server)(nil)} }
+func Types() protocols.Types { return codec.ByGoName((*Server)(nil)) }
 
 // position returns a node's index among all nodes.
 func (s *Server) position(id protocols.NodeID) (int, bool) {

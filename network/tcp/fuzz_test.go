@@ -55,7 +55,7 @@ func FuzzHandshake(f *testing.F) {
 
 // FuzzFrames: a frame gives the messages that were put into it, or an error.
 func FuzzFrames(f *testing.F) {
-	c, err := codec.NewCodec(protocols.Requested{})
+	c, err := codec.NewCodec()
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -70,7 +70,7 @@ func FuzzFrames(f *testing.F) {
 	f.Add(out.frames[0][network.FrameHeader:])
 	f.Add([]byte{0, 0, 0, 9, 1})
 	type novelty struct{}
-	newer, err := codec.NewCodec(novelty{}, protocols.Requested{})
+	newer, err := codec.NewCodec(codec.ByGoName(novelty{}))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -162,7 +162,7 @@ func TestOutbox(t *testing.T) {
 
 // BenchmarkDecodeFrame takes a full frame apart, as a stream does.
 func BenchmarkDecodeFrame(b *testing.B) {
-	codec, err := codec.NewCodec(protocols.Requested{})
+	codec, err := codec.NewCodec()
 	if err != nil {
 		b.Fatal(err)
 	}

@@ -155,7 +155,7 @@ func quick() tcp.Limits {
 
 func newLab(t testing.TB, nodes int, links protocols.LinkKind, change func(*tcp.Config)) *lab {
 	t.Helper()
-	codec, err := codec.NewCodec(big{})
+	codec, err := codec.NewCodec(codec.ByGoName(big{}))
 	if err != nil {
 		t.Fatal(err)
 	}

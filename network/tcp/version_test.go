@@ -36,13 +36,13 @@ func versions(t *testing.T) (l *lab, newLetter func(text string, content any) pr
 	}
 	said = new(bytes.Buffer)
 	l = newLab(t, 2, protocols.Stream, func(c *tcp.Config) {
-		types := []any{letter{}, note{}}
+		types := codec.ByGoName(letter{}, note{})
 		if c.Self == 2 {
-			types = []any{known}
+			types = codec.ByGoName(known)
 			c.Log = slog.New(slog.NewTextHandler(said, nil))
 		}
 		var err error
-		if c.Codec, err = codec.NewCodec(types...); err != nil {
+		if c.Codec, err = codec.NewCodec(types); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -25,7 +25,7 @@ type Entry struct {
 // otherCodec does not know the record of the tests.
 func otherCodec(t testing.TB) *codec.Codec {
 	t.Helper()
-	c, err := codec.NewCodec(sim.Types()...)
+	c, err := codec.NewCodec(sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -35,7 +35,7 @@ func otherCodec(t testing.TB) *codec.Codec {
 // recordCodec knows all that a disk of the tests holds.
 func recordCodec(t testing.TB) *codec.Codec {
 	t.Helper()
-	c, err := codec.NewCodec(append(sim.Types(), Entry{})...)
+	c, err := codec.NewCodec(sim.Types(), codec.ByGoName(Entry{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -43,7 +43,7 @@ func TestOtherVersions(t *testing.T) {
 		Text   string
 		Added  map[string]any
 	}
-	later, err := codec.NewCodec(append(sim.Types(), Entry{})...)
+	later, err := codec.NewCodec(sim.Types(), codec.ByGoName(Entry{}))
 	if err != nil {
 		t.Fatal(err)
 	}

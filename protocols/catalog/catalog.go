@@ -1,17 +1,18 @@
-// Package catalog is how the lab finds protocols by name. A Catalog is a list that the
-// composition root makes, from All and whatever a program adds, and hands to the lab; there
-// is no registry.
+// Package catalog finds protocols by name. A program builds a Catalog from All and its own
+// protocols, and passes it to the lab; there is no global registry.
 //
-// Errors name what was found and the nearest name that exists.
+// An error about an unknown name suggests the most similar name that exists.
 package catalog
 
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"regexp"
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/commit/paxoscommit"
 	"quorumlab/protocols/commit/threepc"
 	"quorumlab/protocols/commit/twopc"
@@ -27,7 +28,7 @@ import (
 	"quorumlab/protocols/zookeeper"
 )
 
-// Catalog is the protocols that a lab knows, in the order in which it lists them.
+// Catalog is the list of protocols that a lab knows, in the order in which it shows them.
 type Catalog []protocols.Protocol
 
 // All returns the protocols that come with the lab, the simpler ones first.
@@ -49,8 +50,8 @@ func All() Catalog {
 
 var validName = regexp.MustCompile(`^[a-z0-9][a-z0-9-]*$`)
 
-// Validate reports the first thing that a protocol's description lacks, or a name that is
-// used twice.
+// Validate returns an error for the first protocol that lacks a required field, and for a name of a
+// protocol, mutant or type that is used twice.
 func (c Catalog) Validate() error {
 	for i, p := range c {
 		switch {
@@ -73,6 +74,21 @@ func (c Catalog) Validate() error {
 			return fmt.Errorf("two mutants are called %q", m.Name)
 		}
 		seen[m.Name] = true
+	}
+	return c.validateTypeNames()
+}
+
+// validateTypeNames returns an error if two protocols use one name for different types.
+func (c Catalog) validateTypeNames() error {
+	known := kv.Types().With(recipes.Types())
+	for _, p := range c {
+		for _, name := range slices.Sorted(maps.Keys(p.Types)) {
+			if other, ok := known[name]; ok && reflect.TypeOf(other) != reflect.TypeOf(p.Types[name]) {
+				return fmt.Errorf("protocol %s names its type %T %q, but %T already has that name; begin the name with %q",
+					p.Name, p.Types[name], name, other, p.Name+".")
+			}
+			known[name] = p.Types[name]
+		}
 	}
 	return nil
 }
@@ -119,23 +135,29 @@ func (c Catalog) Mutant(name string) (protocols.Mutant, error) {
 	return protocols.Mutant{}, fmt.Errorf("no mutant %q; %s", name, hint.For(name, names))
 }
 
-// Types returns a zero value of every type that a protocol, a mutant, an application or the
-// lab's state machine puts where the contract says Node, Message, Record, Command, Result or
-// Note.Value, and of every Watcher. They are for state.NewCodec; a type may occur twice.
-func (c Catalog) Types() []any {
-	types := append(kv.Types(), recipes.Types()...)
+// Types returns every type that the protocols, their mutants and watchers, the applications and
+// the key-value state machine put into an interface. It is the argument for codec.NewCodec.
+func (c Catalog) Types() protocols.Types {
+	types := kv.Types().With(recipes.Types())
+	var inMemory []any
 	for _, protocol := range c {
-		types = append(types, protocol.Types...)
+		types = types.With(protocol.Types)
 		for _, i := range protocol.Lab.Invariants {
 			if i.NewWatcher != nil {
-				types = append(types, i.NewWatcher())
+				inMemory = append(inMemory, i.NewWatcher())
 			}
 		}
 	}
 	for _, m := range c.Mutants() {
-		types = append(types, m.Wrap(nil))
+		inMemory = append(inMemory, m.Wrap(nil))
 	}
-	return types
+	// Watchers and the wrappers of mutants are never sent or stored, so they need no stable name.
+	named := map[reflect.Type]bool{}
+	for _, value := range types.Values() {
+		named[reflect.TypeOf(value)] = true
+	}
+	inMemory = slices.DeleteFunc(inMemory, func(value any) bool { return named[reflect.TypeOf(value)] })
+	return types.With(codec.ByGoName(inMemory...))
 }
 
 // Parameters returns a value for every parameter of a protocol: the one given,

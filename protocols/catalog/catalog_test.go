@@ -105,7 +105,7 @@ func TestParameters(t *testing.T) {
 
 // Random states, messages and records of every protocol are cloned, encoded,
 // decoded, compared and shown as package state promises.
-func TestTypesOfAllProtocolsArePlainData(t *testing.T) { codectest.Check(t, All().Types()...) }
+func TestTypesOfAllProtocolsArePlainData(t *testing.T) { codectest.Check(t, All().Types()) }
 
 func TestValidate(t *testing.T) {
 	for want, change := range map[string]func(*protocols.Protocol){

@@ -63,7 +63,7 @@ const (
 )
 
 func marathon(t *testing.T, protocol protocols.Protocol, parameters map[string]string) {
-	codec, err := codec.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ func TestCanonicalBytesAreDeterministicCBOR(t *testing.T) {
 		role(0), digest(nil), []put(nil),
 		map[string]int8(nil), map[int64]any(nil), (*remove)(nil), map[bool]uint32(nil),
 	}
-	codec, err := codec.NewCodec(zeros...)
+	codec, err := codec.NewCodec(codec.ByGoName(zeros...))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -140,7 +140,7 @@ func TestDecodeRefusesTypeThatDoesNotFit(t *testing.T) {
 // Bytes and values are refused from the same depth on, and long before the
 // stack ends.
 func TestDecodeBoundsDepthAsEncodingDoes(t *testing.T) {
-	codec, err := codec.NewCodec([]any(nil))
+	codec, err := codec.NewCodec(codec.ByGoName([]any(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,9 @@ package codec
 
 import (
 	"fmt"
+	"maps"
 	"reflect"
+	"slices"
 
 	"quorumlab/protocols"
 )
@@ -28,22 +30,65 @@ type Codec struct {
 	// open lets types be added on sight. Diff and Encoder set it, on codecs
 	// of their own.
 	open bool
+	// anonymous makes an open codec give all the types that it adds the same tag.
+	anonymous bool
 }
 
-// NewCodec returns a codec for the types of the given zero values: values of
-// plain data, and pointers to structs (the pointers may be nil). Booleans,
-// integers, strings and []byte are known without being named. The error gives
-// the path to what is not plain data, or the two types whose tags collide.
-func NewCodec(types ...any) (_ *Codec, err error) {
+// NewCodec returns a codec for the given types, which must be plain data or pointers to structs
+// of plain data. Booleans, integers, strings, []byte and the types of package protocols are always
+// known. A type may be listed more than once under the same name. The error gives the path to a
+// field that is not plain data, or says which names conflict.
+func NewCodec(types ...protocols.Types) (_ *Codec, err error) {
 	defer caught(&err)
 	c := newCodec()
-	for i, zero := range types {
-		if zero == nil {
-			return nil, fmt.Errorf("state: type %d to register is nil", i+1)
+	for _, set := range append([]protocols.Types{contractTypes()}, types...) {
+		for _, name := range slices.Sorted(maps.Keys(set)) {
+			if set[name] == nil {
+				return nil, fmt.Errorf("codec: the value for type %q is nil; use a zero value of the type", name)
+			}
+			c.register(name, reflect.TypeOf(set[name]))
 		}
-		c.register(reflect.TypeOf(zero))
 	}
 	return c, nil
+}
+
+// ByGoName names the types of the given values after their Go identifiers, such as
+// "*raft.watcher". Such names change when the code is refactored, so ByGoName is only for types
+// that are never sent, stored or written to a trace, and for tests.
+func ByGoName(values ...any) protocols.Types {
+	types := protocols.Types{}
+	for _, value := range values {
+		types[fmt.Sprintf("%T", value)] = value
+	}
+	return types
+}
+
+// contractTypes returns the types of package protocols that occur in interfaces.
+func contractTypes() protocols.Types {
+	return protocols.Types{
+		"protocols.Disk":               protocols.Disk{},
+		"protocols.Effects":            protocols.Effects{},
+		"protocols.Recovered":          protocols.Recovered{},
+		"protocols.Received":           protocols.Received{},
+		"protocols.TimerFired":         protocols.TimerFired{},
+		"protocols.Requested":          protocols.Requested{},
+		"protocols.Persisted":          protocols.Persisted{},
+		"protocols.Disconnected":       protocols.Disconnected{},
+		"protocols.UnknownMessage":     protocols.UnknownMessage{},
+		"protocols.Reconfigure":        protocols.Reconfigure{},
+		"protocols.TransferLeadership": protocols.TransferLeadership{},
+		"[]protocols.NodeID":           []protocols.NodeID(nil),
+		"protocols.Send":               protocols.Send{},
+		"protocols.SetTimer":           protocols.SetTimer{},
+		"protocols.CancelTimer":        protocols.CancelTimer{},
+		"protocols.Persist":            protocols.Persist{},
+		"protocols.Reply":              protocols.Reply{},
+		"protocols.Note":               protocols.Note{},
+		"protocols.Append":             protocols.Append{},
+		"protocols.SetMeta":            protocols.SetMeta{},
+		"protocols.Truncate":           protocols.Truncate{},
+		"protocols.SaveSnapshot":       protocols.SaveSnapshot{},
+	}
 }
 
 func newCodec() *Codec {
@@ -57,7 +102,7 @@ func newCodec() *Codec {
 		false, "", []byte(nil), int(0), int8(0), int16(0), int32(0), int64(0),
 		uint(0), uint8(0), uint16(0), uint32(0), uint64(0),
 	} {
-		c.register(reflect.TypeOf(zero))
+		c.register(fmt.Sprintf("%T", zero), reflect.TypeOf(zero))
 	}
 	return c
 }
@@ -77,10 +122,13 @@ func (c *Codec) of(t reflect.Type) *shape {
 	if s := c.registered[t]; s != nil {
 		return s
 	}
-	if c.open {
-		return c.register(t)
+	switch {
+	case c.anonymous:
+		return c.register("", t)
+	case c.open:
+		return c.register(t.String(), t)
 	}
-	panic(&fault{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add a value of it to the Types of its Protocol", fullName(t)))})
+	panic(&fault{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add it to the Types of its Protocol", t))})
 }
 
 // caught, when deferred, turns a walk's panic into an error.
@@ -104,7 +152,7 @@ func (f *fault) Unwrap() error { return f.error }
 // fail ends a walk.
 func fail(format string, args ...any) { panic(&fault{fmt.Errorf(format, args...)}) }
 
-var errDeep = fmt.Errorf("state: nested more than %d deep, perhaps a cycle", depthMax)
+var errDeep = fmt.Errorf("codec: nested more than %d deep, perhaps a cycle", depthMax)
 
 // deeper returns depth+1, or panics if that is too deep.
 func deeper(depth int) int {
@@ -114,11 +162,17 @@ func deeper(depth int) int {
 	return depth + 1
 }
 
-// Encoder makes the canonical bytes of values of unregistered types: for example, of any
-// state machine's snapshot, for a digest. It learns types as it meets them, so for a few
-// values a codec, which knows its types, is faster. The zero value is ready for use; it is
-// not safe for concurrent use.
-type Encoder struct{ codec *Codec }
+// Encoder produces canonical bytes for values whose types are not registered, in order to compare
+// or hash them. The bytes cannot be decoded. An Encoder analyses each type when it first meets it,
+// so a Codec is faster for a few values. The zero value is ready for use; it is not safe for
+// concurrent use.
+type Encoder struct {
+	// Anonymous leaves the names of Go types out of the bytes. It must be set for a digest that
+	// is sent to another node, whose version of the program may have renamed a type.
+	Anonymous bool
+
+	codec *Codec
+}
 
 // Append appends the canonical bytes of v, which may be nil. It panics on what
 // is not plain data.
@@ -135,7 +189,7 @@ func (e *Encoder) Pieces(v any, size int, take func(piece []byte) error) error {
 func (e *Encoder) open() *Codec {
 	if e.codec == nil {
 		e.codec = newCodec()
-		e.codec.open = true
+		e.codec.open, e.codec.anonymous = true, e.Anonymous
 	}
 	return e.codec
 }

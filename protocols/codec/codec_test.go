@@ -60,7 +60,7 @@ func TestNewCodecNamesWhatIsNotPlainData(t *testing.T) {
 		{uintptr(0), "uintptr is not plain data"},
 		{nil, "type 2 to register is nil"},
 	} {
-		_, err := codec.NewCodec(put{}, test.zero)
+		_, err := codec.NewCodec(codec.ByGoName(put{}, test.zero))
 		if err == nil || !strings.Contains(err.Error(), test.want) {
 			t.Errorf("NewCodec(%T): error %v, want %q", test.zero, err, test.want)
 		}
@@ -71,7 +71,7 @@ func TestNewCodecRefusesTagCollision(t *testing.T) {
 	// The full names of these two types have the same hash (found by search).
 	one := reflect.New(reflect.ArrayOf(620098, reflect.TypeFor[bool]())).Elem().Interface()
 	two := reflect.New(reflect.ArrayOf(808216, reflect.TypeFor[bool]())).Elem().Interface()
-	_, err := codec.NewCodec(one, two)
+	_, err := codec.NewCodec(codec.ByGoName(one, two))
 	const want = "state: types [620098]bool and [808216]bool have the same tag"
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("error %v, want %q", err, want)
@@ -79,11 +79,11 @@ func TestNewCodecRefusesTagCollision(t *testing.T) {
 }
 
 func TestNewCodecTakesTypesTwiceAndInAnyOrder(t *testing.T) {
-	one, err := codec.NewCodec(put{}, (*remove)(nil), put{}, remove{}, role(0))
+	one, err := codec.NewCodec(codec.ByGoName(put{}, (*remove)(nil), put{}, remove{}, role(0)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	two, err := codec.NewCodec(role(0), remove{}, (*remove)(nil), put{})
+	two, err := codec.NewCodec(codec.ByGoName(role(0), remove{}, (*remove)(nil), put{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestNewCodecTakesTypesTwiceAndInAnyOrder(t *testing.T) {
 }
 
 func TestUnregisteredTypeIsNamed(t *testing.T) {
-	codec, err := codec.NewCodec(labelled{})
+	codec, err := codec.NewCodec(codec.ByGoName(labelled{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func TestUnregisteredTypeIsNamed(t *testing.T) {
 }
 
 func TestCycleIsAnError(t *testing.T) {
-	c, err := codec.NewCodec([]any(nil))
+	c, err := codec.NewCodec(codec.ByGoName([]any(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

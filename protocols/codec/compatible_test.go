@@ -24,7 +24,7 @@ type accounts struct {
 
 func codecOf(t testing.TB, zeros ...any) *codec.Codec {
 	t.Helper()
-	codec, err := codec.NewCodec(zeros...)
+	codec, err := codec.NewCodec(codec.ByGoName(zeros...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -87,7 +87,7 @@ type decoder struct {
 func (d *decoder) top() (v any, err error) {
 	defer func() {
 		if err != nil {
-			v, err = nil, fmt.Errorf("state: byte %d of %d: %w", d.dropped+uint64(d.at), d.dropped+uint64(len(d.bytes))+d.left, err)
+			v, err = nil, fmt.Errorf("codec: byte %d of %d: %w", d.dropped+uint64(d.at), d.dropped+uint64(len(d.bytes))+d.left, err)
 		}
 	}()
 	defer caught(&err)
@@ -116,7 +116,7 @@ func (d *decoder) load(n uint64) {
 	for uint64(len(d.bytes)-d.at) < n {
 		piece, err := d.source()
 		if err == nil && (len(piece) == 0 || uint64(len(piece)) > d.left) {
-			err = fmt.Errorf("state: a piece of %d bytes, where %d are left", len(piece), d.left)
+			err = fmt.Errorf("codec: a piece of %d bytes, where %d are left", len(piece), d.left)
 		}
 		if d.failed = err; err != nil {
 			fail("%w", err)
@@ -222,12 +222,12 @@ func (d *decoder) held(target *shape, depth int) any {
 	}
 	s, tagged := d.shape(depth)
 	if target.hasMethods && !s.typ.Implements(target.typ) {
-		fail("%s is no %s", fullName(s.typ), target.typ)
+		fail("%s is no %s", s.typ, target.typ)
 	}
 	built := s.take() // the interface copies it
 	d.value(s, built.value, deeper(depth))
 	if tagged == s.isBare(built.value.Addr().UnsafePointer()) {
-		fail("%s with a tag where none belongs, or without", fullName(s.typ))
+		fail("%s with a tag where none belongs, or without", s.typ)
 	}
 	v := built.value.Interface()
 	s.give(built)

@@ -147,7 +147,7 @@ func (d *differ) text(v reflect.Value) string {
 func (d *differ) exactText(v reflect.Value) string {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()
-		return fullName(v.Type()) + "(" + d.text(v) + ")"
+		return v.Type().String() + "(" + d.text(v) + ")"
 	}
 	switch {
 	case v.Kind() == reflect.String:

@@ -17,7 +17,7 @@ type Register struct {
 }
 
 func Example() {
-	c, err := codec.NewCodec((*Register)(nil), Write{})
+	c, err := codec.NewCodec(codec.ByGoName((*Register)(nil), Write{}))
 	if err != nil {
 		fmt.Println(err)
 		return

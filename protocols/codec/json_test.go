@@ -70,7 +70,7 @@ func TestJSONView(t *testing.T) {
 type names struct{ A, ID, IDs, NodeID, HTTPPort, Zxid, XMLHTTPRequest, Epoch2, Élan int }
 
 func TestJSONNames(t *testing.T) {
-	codec, err := codec.NewCodec(names{})
+	codec, err := codec.NewCodec(codec.ByGoName(names{}))
 	if err != nil {
 		t.Fatal(err)
 	}

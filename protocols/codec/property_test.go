@@ -3,9 +3,10 @@ package codec_test
 import (
 	"testing"
 
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/codec/codectest"
 )
 
 func TestPromisesHoldForRandomValues(t *testing.T) {
-	codectest.Check(t, samples...)
+	codectest.Check(t, codec.ByGoName(samples...))
 }

@@ -39,7 +39,7 @@ func TestDiffOfBoxes(t *testing.T) {
 
 // TestCloneShares: what cannot change is shared, what can is not.
 func TestCloneShares(t *testing.T) {
-	codec, err := codec.NewCodec(boxed{}, many{})
+	codec, err := codec.NewCodec(codec.ByGoName(boxed{}, many{}))
 	if err != nil {
 		t.Fatal(err)
 	}

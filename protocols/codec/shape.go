@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"reflect"
+	"strings"
 	"sync"
 	"time"
 	"unsafe"
@@ -32,9 +33,11 @@ type shape struct {
 	// pool holds scratch values, because reflection would allocate each.
 	pool sync.Pool
 
-	// The rest is set if the type is registered: it may stand at the top of a value or
-	// behind an interface, where nothing else tells which type it is.
-	tag uint64
+	// The remaining fields are set only if the type is registered, so that it may appear at the top
+	// level or in an interface.
+	// name is the type's name in protocols.Types, and tag is derived from it.
+	name string
+	tag  uint64
 	// bare values carry no tag: CBOR's own kinds tell them apart.
 	bare bool
 	// label is the beginning of the JSON view, {"type":"zab.Proposal", or nil for a built-in
@@ -76,7 +79,7 @@ var (
 )
 
 // refuse panics with the reason why something is not plain data.
-func refuse(format string, args ...any) { fail("state: "+format, args...) }
+func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 
 // shape returns the shape of a type that is a part of another one. Path leads to it from
 // the registered type.
@@ -163,10 +166,13 @@ func checkKey(t reflect.Type, path string) {
 	}
 }
 
-// register makes t known as a type that may stand at the top or behind an interface, where
-// pointers to structs are allowed.
-func (c *Codec) register(t reflect.Type) *shape {
+// register makes t known under a name, as a type that may appear at the top level or in an
+// interface. Only in those places may it be a pointer to a struct.
+func (c *Codec) register(name string, t reflect.Type) *shape {
 	if s := c.registered[t]; s != nil {
+		if s.name != name {
+			refuse("type %s has two names, %q and %q: keep one", t, s.name, name)
+		}
 		return s
 	}
 	named := t
@@ -182,43 +188,25 @@ func (c *Codec) register(t reflect.Type) *shape {
 	if named != t {
 		s = &shape{memory: memoryOf(t), kind: pointerKind, elem: s}
 	}
-	s.tag, s.bare = tagOf(fullName(t)), t == boolType || t == intType || t == stringType || t == bytesType
+	s.name, s.tag = name, tagOf(name)
+	s.bare = t == boolType || t == intType || t == stringType || t == bytesType
 	if builtin := t.PkgPath() == "" && t.Name() != "" || t == bytesType; !builtin {
-		s.label = appendQuoted([]byte(`{"type":`), named.String())
+		s.label = appendQuoted([]byte(`{"type":`), strings.TrimPrefix(name, "*"))
 	}
-	if other := c.byTag[s.tag]; other != nil {
-		refuse("types %s and %s have the same tag %d: rename one", fullName(other.typ), fullName(t), s.tag)
+	switch other := c.byTag[s.tag]; {
+	case other == nil || c.open: // An open codec never decodes.
+	case other.name == name:
+		refuse("types %s and %s are both named %q: rename one", other.typ, t, name)
+	default:
+		refuse("the names %q and %q have the same tag %d: rename one", other.name, name, s.tag)
 	}
 	c.registered[t], c.byTag[s.tag], *c.place(t) = s, s, s
 	return s
 }
 
-// fullName returns a name that no other type of the program has, unless both
-// are declared inside functions or are unnamed structs.
-func fullName(t reflect.Type) string {
-	if t.Name() != "" {
-		if t.PkgPath() == "" {
-			return t.Name()
-		}
-		return t.PkgPath() + "." + t.Name()
-	}
-	switch t.Kind() {
-	case reflect.Pointer:
-		return "*" + fullName(t.Elem())
-	case reflect.Slice:
-		return "[]" + fullName(t.Elem())
-	case reflect.Array:
-		return fmt.Sprintf("[%d]%s", t.Len(), fullName(t.Elem()))
-	case reflect.Map:
-		return "map[" + fullName(t.Key()) + "]" + fullName(t.Elem())
-	default:
-		return t.String()
-	}
-}
-
-// tagOf derives a tag number from a type's full name: 31 bits of FNV-1a in
-// the upper half of the 32-bit numbers. It has the same length for every type
-// and stays clear of the tags to which RFC 8949 gives a meaning.
+// tagOf derives the CBOR tag of a type from its registered name: the FNV-1a hash of the name, with
+// the highest of its 32 bits set. Every tag therefore has the same length, and none is among the
+// tags that RFC 8949 defines.
 func tagOf(name string) uint64 {
 	hash := fnv.New32a()
 	hash.Write([]byte(name))

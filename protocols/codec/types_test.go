@@ -150,7 +150,7 @@ var samples = []any{
 
 func newCodec(t testing.TB) *codec.Codec {
 	t.Helper()
-	codec, err := codec.NewCodec(samples...)
+	codec, err := codec.NewCodec(codec.ByGoName(samples...))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,7 +62,7 @@ func TestCopiesRunAgainOnlyWhereTheyDiverge(t *testing.T) {
 	s := &script{does: func(given []string) Output {
 		return says("n2", fmt.Sprintf(`{"a":%d}`, strings.Count(strings.Join(given, ""), `"a"`)))
 	}}
-	c, err := codec.NewCodec(Description().Types...)
+	c, err := codec.NewCodec(Description().Types)
 	if err != nil {
 		t.Fatal(err)
 	}

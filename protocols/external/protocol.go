@@ -94,7 +94,14 @@ func Description() protocols.Protocol {
 		Name:    Name,
 		Summary: "a program that speaks Maelstrom's protocol",
 		Links:   protocols.Datagram,
-		Types:   []any{&Node{}, &Services{}, Message{}, Request(""), Answer{}, &conduct{}},
+		Types: protocols.Types{
+			"external.Node":     &Node{},
+			"external.Services": &Services{},
+			"external.Message":  Message{},
+			"external.Request":  Request(""),
+			"external.Answer":   Answer{},
+			"external.conduct":  &conduct{},
+		},
 		Lab: protocols.Lab{
 			SummaryFields: []string{"phase=Phase", "inputs=Inputs", "sent=Sent"},
 			// Nothing is known of how many nodes a program needs.

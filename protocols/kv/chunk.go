@@ -33,7 +33,7 @@ type ChunkCarrier interface {
 
 // EncodedSize returns the number of canonical bytes of the chunk's part.
 func (c Chunk) EncodedSize() int {
-	var encoder codec.Encoder
+	encoder := codec.Encoder{Anonymous: true}
 	return len(encoder.Append(nil, c.Part))
 }
 
@@ -64,7 +64,7 @@ type Divisible interface {
 // result, and what a Divisible says. Equal snapshots give equal chunks.
 func (s *Sessions) Split(snapshot protocols.Record, size int) []Chunk {
 	whole := snapshot.(SessionsSnapshot)
-	var encoder codec.Encoder
+	encoder := codec.Encoder{Anonymous: true}
 	var series uint64
 	length := SizeOf(whole)
 	large := length > max(size, digestedMost)

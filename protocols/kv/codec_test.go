@@ -3,9 +3,10 @@ package kv
 import (
 	"testing"
 
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/codec/codectest"
 )
 
 func TestTypesArePlainData(t *testing.T) {
-	codectest.Check(t, append(Types(), (*Sessions)(nil))...)
+	codectest.Check(t, Types(), codec.ByGoName((*Sessions)(nil)))
 }

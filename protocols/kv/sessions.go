@@ -312,21 +312,21 @@ func (a *Activity) Tick(sessions *Sessions, limit uint64) (Expire, bool) {
 // Types returns a zero value of every type that this package puts where the
 // contract says StateMachine, Command, Result, Record or Message. A protocol that
 // replicates into a Sessions adds them to its own.
-func Types() []any {
-	return []any{
-		(*KV)(nil),
-		Command{},
-		Result{},
-		Transaction{},
-		TransactionResult{},
-		Expire{},
-		SessionsSnapshot{},
-		KVSnapshot{},
-		SessionsPart{},
-		KVPart{},
-		Chunk{},
-		(*Journal)(nil),
-		JournalPages{},
-		JournalPagesPart{},
+func Types() protocols.Types {
+	return protocols.Types{
+		"kv.KV":                (*KV)(nil),
+		"kv.Command":           Command{},
+		"kv.Result":            Result{},
+		"kv.Transaction":       Transaction{},
+		"kv.TransactionResult": TransactionResult{},
+		"kv.Expire":            Expire{},
+		"kv.SessionsSnapshot":  SessionsSnapshot{},
+		"kv.KVSnapshot":        KVSnapshot{},
+		"kv.SessionsPart":      SessionsPart{},
+		"kv.KVPart":            KVPart{},
+		"kv.Chunk":             Chunk{},
+		"kv.Journal":           (*Journal)(nil),
+		"kv.JournalPages":      JournalPages{},
+		"kv.JournalPagesPart":  JournalPagesPart{},
 	}
 }

@@ -251,9 +251,7 @@ func TestCrossedAnswers(t *testing.T) {
 
 // A clone goes on like the original, and does not share its state.
 func TestWrappersCanBeCloned(t *testing.T) {
-	codec, err := codec.NewCodec(append(catalog.All().Types(), (*Scripted)(nil), protocols.Note{}, protocols.Persist{},
-		protocols.Append{}, protocols.Send{}, protocols.Reply{}, protocols.TimerFired{},
-		protocols.Requested{}, protocols.Persisted{})...)
+	codec, err := codec.NewCodec(catalog.All().Types(), codec.ByGoName((*Scripted)(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -62,8 +62,8 @@ func simulate(t *testing.T, seed uint64, wrap func(protocols.Node) protocols.Nod
 
 func newZabWorld(t *testing.T, protocol protocols.Protocol, wrap func(protocols.Node) protocols.Node) *sim.World {
 	t.Helper()
-	types := append(protocol.Types, catalog.All().Types()...)
-	codec, err := codec.NewCodec(append(types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
+	types := protocol.Types.With(catalog.All().Types())
+	codec, err := codec.NewCodec(types, codec.ByGoName(sim.State{}, sim.Fault{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,5 +8,5 @@ import (
 )
 
 func TestTypesArePlainData(t *testing.T) {
-	codectest.Check(t, paxos.Protocol().Types...)
+	codectest.Check(t, paxos.Protocol().Types)
 }

@@ -18,7 +18,7 @@ const frame = 16 << 20
 // under way, which the others have accepted. What does not go into a frame never
 // arrives; somebody is elected all the same, and nothing is lost.
 func TestLeaderIsElectedAmongLargeVotes(t *testing.T) {
-	codec, err := codec.NewCodec(Protocol().Types...)
+	codec, err := codec.NewCodec(Protocol().Types)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,7 +57,7 @@ type disk struct {
 }
 
 func newCluster(t failer, nodes int, parameters map[string]string) *cluster {
-	codec, err := codec.NewCodec(append(Protocol().Types, protocols.Disk{})...)
+	codec, err := codec.NewCodec(Protocol().Types)
 	if err != nil {
 		t.Fatalf("%v", err)
 	}

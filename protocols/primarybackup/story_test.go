@@ -435,4 +435,4 @@ func TestWrongParametersAreNamed(t *testing.T) {
 	}
 }
 
-func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types) }

@@ -96,4 +96,4 @@ func TestWhatNeedsConsensusIsRefused(t *testing.T) {
 	}
 }
 
-func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Protocol().Types) }

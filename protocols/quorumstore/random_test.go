@@ -33,7 +33,7 @@ type run struct {
 
 func newRun(t *rapid.T, given map[string]string) *run {
 	protocol := quorumstore.Protocol()
-	codec, err := codec.NewCodec(append(protocol.Types, sim.State{}, sim.Fault{}, protocols.Requested{})...)
+	codec, err := codec.NewCodec(protocol.Types, codec.ByGoName(sim.State{}, sim.Fault{}))
 	if err != nil {
 		t.Fatal(err)
 	}

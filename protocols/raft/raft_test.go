@@ -17,7 +17,7 @@ func TestMain(m *testing.M) { effort.Main(m, 30) }
 
 func TestStories(t *testing.T) { simtest.Run(t, raft.Protocol(), "testdata") }
 
-func TestTypesArePlainData(t *testing.T) { codectest.Check(t, raft.Protocol().Types...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, raft.Protocol().Types) }
 
 func parameters(reads string) map[string][]string {
 	return map[string][]string{

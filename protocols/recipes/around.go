@@ -3,6 +3,7 @@ package recipes
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -15,7 +16,7 @@ type Recipe struct {
 	Name, Summary string
 	Parameters    []protocols.Parameter
 	// Types are those that a codec has to know.
-	Types []any
+	Types protocols.Types
 	// Invariants must hold in every run with such applications. Notes are the kinds of note that they make.
 	Invariants []protocols.Invariant
 	Notes      []protocols.NoteKind
@@ -58,7 +59,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 	if !isZooKeeper(service) {
 		p.Timeouts.Latencies = nil // Applications have timeouts of their own there, which are not parameters.
 	}
-	p.Parameters, p.Types = slices.Clone(service.Parameters), slices.Clone(service.Types)
+	p.Parameters, p.Types = slices.Clone(service.Parameters), maps.Clone(service.Types)
 	p.Lab.Invariants, p.Lab.OtherNotes, p.Lab.SummaryFields = slices.Clone(service.Lab.Invariants), slices.Clone(service.Lab.OtherNotes), slices.Clone(service.Lab.SummaryFields)
 	for _, r := range All() {
 		if counts[r.Name] == 0 {
@@ -82,7 +83,7 @@ func Around(service protocols.Protocol, counts map[string]int) protocols.Protoco
 
 // isZooKeeper reports whether a protocol is the coordination service.
 func isZooKeeper(service protocols.Protocol) bool {
-	return slices.ContainsFunc(service.Types, func(t any) bool { _, is := t.(*zookeeper.Server); return is })
+	return slices.ContainsFunc(service.Types.Values(), func(t any) bool { _, is := t.(*zookeeper.Server); return is })
 }
 
 // create makes a node of the service, or an application.
@@ -133,10 +134,15 @@ func serve(service protocols.Protocol, config protocols.Config, servers []protoc
 }
 
 // Types returns a zero value of every type that applications use as a Node, Message, Record or Note.Value.
-func Types() []any {
-	types := []any{(*Desk)(nil), Ask{}, Answer{}, Lives{}}
+func Types() protocols.Types {
+	types := protocols.Types{
+		"recipes.Desk":   (*Desk)(nil),
+		"recipes.Ask":    Ask{},
+		"recipes.Answer": Answer{},
+		"recipes.Lives":  Lives{},
+	}
 	for _, r := range All() {
-		types = append(types, r.Types...)
+		types = types.With(r.Types)
 	}
 	return types
 }

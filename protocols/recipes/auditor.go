@@ -82,7 +82,7 @@ func auditor() Recipe {
 	return Recipe{
 		Name: "auditor", Alone: true, Summary: "compares the books of the banks, and books what is missing",
 		Parameters: []protocols.Parameter{{Name: "audit", Default: "10", Help: "ticks between two audits"}},
-		Types:      []any{(*Auditor)(nil)}, Notes: []protocols.NoteKind{Found},
+		Types:      protocols.Types{"recipes.Auditor": (*Auditor)(nil)}, Notes: []protocols.NoteKind{Found},
 		New: func(p *Place) protocols.Node {
 			return &Auditor{Banks: p.Applications["bank"], Every: p.Ticks("audit", 1)}
 		},

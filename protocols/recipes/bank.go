@@ -317,7 +317,16 @@ func bank() Recipe {
 		Name: "bank", Alone: true, Summary: "keeps accounts: those in `initial` go to the banks in turn, in the order of their names",
 		Parameters: []protocols.Parameter{{Name: "guards", Default: "on", Choices: []string{"on", "off"}, Help: "whether banks check what they already know of a transfer before they act on it"}},
 		Glance:     []string{"balances=Balances"},
-		Types:      []any{(*Bank)(nil), Posting{}, Order{}, Obeyed{}, Audit{}, Statement{}, (*BookedOnce)(nil), (*Settled)(nil)},
+		Types: protocols.Types{
+			"recipes.Bank":       (*Bank)(nil),
+			"recipes.Posting":    Posting{},
+			"recipes.Order":      Order{},
+			"recipes.Obeyed":     Obeyed{},
+			"recipes.Audit":      Audit{},
+			"recipes.Statement":  Statement{},
+			"recipes.BookedOnce": (*BookedOnce)(nil),
+			"recipes.Settled":    (*Settled)(nil),
+		},
 		Invariants: append(protocols.StandardInvariants("ac1", "conservation"), settled()...),
 		Notes:      []protocols.NoteKind{notes.Voted, notes.Decided},
 		New: func(p *Place) protocols.Node {

@@ -83,7 +83,11 @@ func post(broker, bank protocols.NodeID, o Order, out *protocols.Effects) {
 func broker() Recipe {
 	return Recipe{
 		Name: "broker", Alone: true, Summary: "carries the credit of a transfer by steps or by an outbox, and delivers it at least once",
-		Types: []any{(*Broker)(nil), Backlog{}, Publish{}},
-		New:   func(p *Place) protocols.Node { return &Broker{Patience: 3 * p.Tick} },
+		Types: protocols.Types{
+			"recipes.Broker":  (*Broker)(nil),
+			"recipes.Backlog": Backlog{},
+			"recipes.Publish": Publish{},
+		},
+		New: func(p *Place) protocols.Node { return &Broker{Patience: 3 * p.Tick} },
 	}
 }

@@ -240,7 +240,14 @@ func configuration() (dump, publisher, subscriber Recipe) {
 		Name: "versions", Default: "latest", Choices: []string{"latest", "each"},
 		Help: "whether the service keeps only the latest version of the configuration, or every version",
 	}
-	types := []any{(*Follower)(nil), (*Dump)(nil), (*Key)(nil), (*Znode)(nil), (*Versions)(nil), (*Latest)(nil)}
+	types := protocols.Types{
+		"recipes.Follower": (*Follower)(nil),
+		"recipes.Dump":     (*Dump)(nil),
+		"recipes.Key":      (*Key)(nil),
+		"recipes.Znode":    (*Znode)(nil),
+		"recipes.Versions": (*Versions)(nil),
+		"recipes.Latest":   (*Latest)(nil),
+	}
 	dump = Recipe{
 		Name: "dump", Summary: "reads the configuration periodically, and serves it to subscribers", Parameters: []protocols.Parameter{dumps, long}, Types: types,
 		New: func(p *Place) protocols.Node {

@@ -412,7 +412,12 @@ func job() Recipe {
 	return Recipe{
 		Name: "job", Summary: "runs a job whenever it is due, alone or in turn with others", Parameters: parameters,
 		Glance: []string{"runs the job of=Doing"},
-		Types:  []any{(*Worker)(nil), Every(0), Do{}, Done{}}, Invariants: protocols.StandardInvariants("job"), Notes: []protocols.NoteKind{Alerted, Operated},
+		Types: protocols.Types{
+			"recipes.Worker": (*Worker)(nil),
+			"recipes.Every":  Every(0),
+			"recipes.Do":     Do{},
+			"recipes.Done":   Done{},
+		}, Invariants: protocols.StandardInvariants("job"), Notes: []protocols.NoteKind{Alerted, Operated},
 		New: func(p *Place) protocols.Node {
 			w := &Worker{
 				Caller: p.caller(), Name: fmt.Sprint(uint64(p.Self)), Outside: p.one("outside"), Shards: make([]Shard, p.Between("shards", 1, 100)),
@@ -439,7 +444,7 @@ func outside() Recipe {
 	return Recipe{
 		Name: "outside", Summary: "is where jobs take effect", Parameters: parameters,
 		Glance: []string{"last due=Instant"},
-		Types:  []any{(*Outside)(nil)}, Notes: []protocols.NoteKind{notes.JobDue, notes.JobDone},
+		Types:  protocols.Types{"recipes.Outside": (*Outside)(nil)}, Notes: []protocols.NoteKind{notes.JobDue, notes.JobDone},
 		New: func(p *Place) protocols.Node {
 			return &Outside{Every: Every(p.Ticks("every", 1)), Shards: int(p.Between("shards", 1, 100)), Once: p.Parameters["once"] == "on", Fails: p.Number("fails", 0)}
 		},

@@ -363,8 +363,14 @@ func lock() Recipe {
 	}
 	return Recipe{
 		Name: "lock", Summary: "takes a lock or becomes the leader, and writes to the resources while it is the holder", Parameters: parameters,
-		Glance:     []string{"has the lock=Holds", "its token=Token"},
-		Types:      []any{(*Holder)(nil), (*Lease)(nil), (*ZnodeLock)(nil), (*Mutex)(nil), Write{}},
+		Glance: []string{"has the lock=Holds", "its token=Token"},
+		Types: protocols.Types{
+			"recipes.Holder":    (*Holder)(nil),
+			"recipes.Lease":     (*Lease)(nil),
+			"recipes.ZnodeLock": (*ZnodeLock)(nil),
+			"recipes.Mutex":     (*Mutex)(nil),
+			"recipes.Write":     Write{},
+		},
 		Invariants: protocols.StandardInvariants("lock", "fencing"), Notes: []protocols.NoteKind{notes.LockAcquired, notes.LockReleased},
 		New: func(p *Place) protocols.Node {
 			return &Holder{Lock: p.lock(), Resources: p.Applications["resource"], Hold: p.Ticks("hold", 0), Rest: p.Ticks("rest", 1), Tick: p.Tick}

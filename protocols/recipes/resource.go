@@ -67,7 +67,7 @@ func resource() Recipe {
 		Name: "resource", Alone: true, Summary: "is what a lock protects, outside the service",
 		Parameters: []protocols.Parameter{{Name: "fence", Default: "on", Choices: []string{"on", "off"}, Help: "whether resources refuse tokens below the highest they have accepted"}},
 		Glance:     []string{"highest token=Highest"},
-		Types:      []any{(*Resource)(nil), Fence{}}, Notes: []protocols.NoteKind{notes.TokenAccepted, Refused},
+		Types:      protocols.Types{"recipes.Resource": (*Resource)(nil), "recipes.Fence": Fence{}}, Notes: []protocols.NoteKind{notes.TokenAccepted, Refused},
 		New: func(p *Place) protocols.Node { return &Resource{Fenced: p.Parameters["fence"] == "on"} },
 	}
 }

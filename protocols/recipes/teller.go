@@ -252,7 +252,11 @@ func teller() Recipe {
 	}}
 	return Recipe{
 		Name: "teller", Alone: true, Summary: "moves amounts between accounts of different banks for its clients", Parameters: parameters,
-		Types: []any{(*Teller)(nil), Begun{}, notes.TxnInfo{}}, Notes: []protocols.NoteKind{notes.TxnStarted},
+		Types: protocols.Types{
+			"recipes.Teller": (*Teller)(nil),
+			"recipes.Begun":  Begun{},
+			"notes.TxnInfo":  notes.TxnInfo{},
+		}, Notes: []protocols.NoteKind{notes.TxnStarted},
 		New: func(p *Place) protocols.Node {
 			banks, _ := p.accounts()
 			how := p.Parameters["transfers"]

@@ -90,7 +90,7 @@ func balancer() Recipe {
 	}, registryParameter}
 	return Recipe{
 		Name: "balancer", Alone: true, Summary: "distributes users over the web servers, always sending each to the same one", Parameters: parameters,
-		Types: []any{(*Relay)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, notes.ConfigLearned}, Invariants: []protocols.Invariant{latest()},
+		Types: protocols.Types{"recipes.Relay": (*Relay)(nil), "recipes.Listed": (*Listed)(nil)}, Notes: []protocols.NoteKind{Discovered, notes.ConfigLearned}, Invariants: []protocols.Invariant{latest()},
 		New: func(p *Place) protocols.Node {
 			relay := p.relay(p.Applications["web"])
 			if relay.Rehash = p.Parameters["list"] == "removed"; len(relay.Behind) == 0 {

@@ -61,7 +61,13 @@ func web() Recipe {
 	}
 	return Recipe{
 		Name: "web", Alone: true, Summary: "serves users on the web, who have sessions", Parameters: parameters,
-		Types: []any{(*Web)(nil), Copy{}, (*Relay)(nil), (*Gate)(nil), (*Listed)(nil)}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
+		Types: protocols.Types{
+			"recipes.Web":    (*Web)(nil),
+			"recipes.Copy":   Copy{},
+			"recipes.Relay":  (*Relay)(nil),
+			"recipes.Gate":   (*Gate)(nil),
+			"recipes.Listed": (*Listed)(nil),
+		}, Notes: []protocols.NoteKind{Copied, Degraded, notes.ConfigPublished},
 		New: func(p *Place) protocols.Node {
 			memory := p.Machine
 			if p.Znodes {

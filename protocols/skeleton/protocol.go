@@ -38,7 +38,13 @@ func Protocol() protocols.Protocol {
 		Links:   protocols.Datagram,
 		// they lose, duplicate and reorder messages
 		// Add every new message and record here.
-		Types:      []any{(*Node)(nil), Entry{}, Append{}, Ack{}, Answer{}},
+		Types: protocols.Types{
+			"skeleton.Node":   (*Node)(nil),
+			"skeleton.Entry":  Entry{},
+			"skeleton.Append": Append{},
+			"skeleton.Ack":    Ack{},
+			"skeleton.Answer": Answer{},
+		},
 		New:        newNode,
 		Parameters: parameters,
 		Lab: protocols.Lab{

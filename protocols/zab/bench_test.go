@@ -114,7 +114,7 @@ type content struct {
 // newContent returns that of the leader after a few writes, and a codec for it.
 func newContent(b *testing.B) (*codec.Codec, content) {
 	b.Helper()
-	codec, err := codec.NewCodec(append(Protocol().Types, content{})...)
+	codec, err := codec.NewCodec(Protocol().Types, codec.ByGoName(content{}))
 	if err != nil {
 		b.Fatal(err)
 	}

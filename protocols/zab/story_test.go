@@ -200,8 +200,8 @@ func TestAllCrash(t *testing.T) {
 // TestPlainData: nodes can be copied and encoded at any moment, and a copy goes
 // on as its original does.
 func TestPlainData(t *testing.T) {
-	types := append(Protocol().Types, (*tally)(nil), add{}, total{})
-	codec, err := codec.NewCodec(types...)
+	types := Protocol().Types.With(codec.ByGoName((*tally)(nil), add{}, total{}))
+	codec, err := codec.NewCodec(types)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -33,8 +33,25 @@ func Protocol(name string, replicator protocols.Protocol) protocols.Protocol {
 			p.Parameters[i].SwarmValues = []string{"2000"}
 		}
 	}
-	p.Types = append(slices.Clone(replicator.Types), tree.Types()...)
-	p.Types = append(p.Types, (*Server)(nil), (*Client)(nil), (*Replica)(nil), Hello{}, Welcome{}, Call{}, Answer{}, Event{}, Bye{}, Backlogged{}, Alive{}, Submit{}, WallClock(0), ChangeMembers{}, Unchanged{}, tree.ChangeKind(0))
+	p.Types = replicator.Types.With(tree.Types())
+	p.Types = p.Types.With(protocols.Types{
+		"zookeeper.Server":        (*Server)(nil),
+		"zookeeper.Client":        (*Client)(nil),
+		"zookeeper.Replica":       (*Replica)(nil),
+		"zookeeper.Hello":         Hello{},
+		"zookeeper.Welcome":       Welcome{},
+		"zookeeper.Call":          Call{},
+		"zookeeper.Answer":        Answer{},
+		"zookeeper.Event":         Event{},
+		"zookeeper.Bye":           Bye{},
+		"zookeeper.Backlogged":    Backlogged{},
+		"zookeeper.Alive":         Alive{},
+		"zookeeper.Submit":        Submit{},
+		"zookeeper.WallClock":     WallClock(0),
+		"zookeeper.ChangeMembers": ChangeMembers{},
+		"zookeeper.Unchanged":     Unchanged{},
+		"tree.ChangeKind":         tree.ChangeKind(0),
+	})
 	p.NewMachine = func(initial map[string]string) protocols.StateMachine {
 		t := tree.New()
 		for _, key := range sorted(initial) {

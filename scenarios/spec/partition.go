@@ -35,7 +35,7 @@ func (p *Partition) check(d *decoder, t *tree) {
 
 // MessageNames returns the names of the types that a protocol's messages may have.
 func MessageNames(protocol protocols.Protocol) (names []string) {
-	for _, value := range protocol.Types {
+	for _, value := range protocol.Types.Values() {
 		if of := reflect.TypeOf(value); of.Kind() == reflect.Struct {
 			names = append(names, of.Name())
 		}

@@ -25,7 +25,7 @@ func (c *Checked) boot() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.Boot()
 	}
-	codec, err := codec.NewCodec(append(sim.Types(), (*Processes)(nil))...)
+	codec, err := codec.NewCodec(sim.Types(), codec.ByGoName((*Processes)(nil)))
 	if err != nil {
 		return nil, err
 	}

@@ -109,7 +109,7 @@ func number(word string) int {
 // knownKind fails for a type that the protocol does not have.
 func (p *player) knownKind(kind string) {
 	known := []string{breakKind}
-	for _, v := range p.setup.Protocol.Types {
+	for _, v := range p.setup.Protocol.Types.Values() {
 		known = append(known, narrate.TypeName(v))
 	}
 	if !slices.Contains(known, kind) {

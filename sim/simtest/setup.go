@@ -75,7 +75,7 @@ func names(words []string, letter string) []string {
 // begin makes the world of the setup, in which nothing runs yet.
 func (p *player) begin() {
 	var err error
-	p.setup.Codec, err = codec.NewCodec(slices.Concat(p.setup.Protocol.Types, kv.Types(), sim.Types())...)
+	p.setup.Codec, err = codec.NewCodec(p.setup.Protocol.Types, kv.Types(), sim.Types())
 	must(err)
 	world, err := sim.NewWorld(&p.setup)
 	must(err)

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
 	"quorumlab/protocols/kv"
 )
 
@@ -82,7 +83,7 @@ func scribes(links protocols.LinkKind) protocols.Protocol {
 	return protocols.Protocol{
 		Name: "scribes", Links: links,
 		Parameters: []protocols.Parameter{{Name: "pace", Default: "slow"}},
-		Types:      append(kv.Types(), (*scribe)(nil), record{}, copyOf{}, beat{}),
+		Types:      kv.Types().With(codec.ByGoName((*scribe)(nil), record{}, copyOf{}, beat{})),
 		New: func(c protocols.Config) (protocols.Node, error) {
 			if c.Parameters["pace"] == "wrong" {
 				return nil, fmt.Errorf("pace is wrong")

@@ -19,7 +19,7 @@ import (
 // newRecorder returns a recorder for steps made by hand, and an empty step.
 func newRecorder(t testing.TB, w io.Writer) (*trace.Recorder, *sim.Step) {
 	t.Helper()
-	codec, err := codec.NewCodec(sim.Types()...)
+	codec, err := codec.NewCodec(sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +145,7 @@ func TestHashTellsRunsApart(t *testing.T) {
 	hash := func(change func(*trace.Header)) string {
 		h := header
 		change(&h)
-		codec, err := codec.NewCodec(sim.Types()...)
+		codec, err := codec.NewCodec(sim.Types())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -29,7 +29,7 @@ var finding = map[string]any{"property": "agreement", "verdict": "holds"}
 func newRun(t testing.TB, seed uint64) *sim.Simulator {
 	t.Helper()
 	protocol := zab.Protocol()
-	codec, err := codec.NewCodec(append(append(protocol.Types, kv.Types()...), sim.Types()...)...)
+	codec, err := codec.NewCodec(protocol.Types, kv.Types(), sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -128,7 +128,7 @@ func forge(t *testing.T, name string) []byte {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := codec.NewCodec(append(catalog.All().Types(), sim.Types()...)...)
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -202,7 +202,7 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		{"crashs=1", "check skeleton", exitUsage, `did you mean "crashes"`},
 	} {
 		own := skeleton.Protocol()
-		own.Types = append(own.Types, (*careless)(nil))
+		own.Types = own.Types.With(codec.ByGoName((*careless)(nil)))
 		own.New = func(config protocols.Config) (protocols.Node, error) {
 			node, err := skeleton.Protocol().New(config)
 			return &careless{*node.(*skeleton.Node), test.mistake}, err

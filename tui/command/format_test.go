@@ -20,7 +20,7 @@ func TestFormats(t *testing.T) {
 	const name = "testdata/formats.golden"
 	now := map[string]string{}
 	for _, p := range catalog.All() {
-		for _, value := range p.Types {
+		for _, value := range p.Types.Values() {
 			if of := reflect.TypeOf(value); of.Kind() != reflect.Pointer { // those are nodes
 				shape(now, of)
 			}

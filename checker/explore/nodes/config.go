@@ -123,4 +123,4 @@ const (
 
 // Types returns a zero value of each type that the codec must know beside the
 // protocol's, the machine's and the simulator's.
-func Types() []any { return []any{&content{}, &Observation{}} }
+func Types() protocols.Types { return codec.ByGoName(&content{}, &Observation{}) }

@@ -151,7 +151,7 @@ func (m *Model) Coverage() []explore.Branch {
 	}
 	node := strings.TrimPrefix(typeName(m.newNode(&content{ID: 1})), "*")
 	own := node[:strings.IndexByte(node, '.')+1]
-	for _, value := range m.config.Protocol.Types {
+	for _, value := range m.config.Protocol.Types.Values() {
 		if name := typeName(value); strings.HasPrefix(name, own) && name != node && !c.types[name] {
 			all[branch{ofType, "", name}] = 0
 		}

@@ -105,7 +105,7 @@ const nodesMax = 32
 func New(config Config) (*Model, error) {
 	m := &Model{config: config, codec: config.Codec, nodes: len(config.Names)}
 	// If no message is a hint, the limit has no effect and reductions can ignore it.
-	m.config.Limits.PromptHints = config.Limits.AllHints || config.Limits.PromptHints && slices.ContainsFunc(config.Protocol.Types, func(value any) bool {
+	m.config.Limits.PromptHints = config.Limits.AllHints || config.Limits.PromptHints && slices.ContainsFunc(config.Protocol.Types.Values(), func(value any) bool {
 		_, ok := value.(protocols.Advisory)
 		return ok
 	})

@@ -93,7 +93,7 @@ type scene struct {
 
 func newScene(t *testing.T, links protocols.LinkKind, commands ...protocols.Command) *scene {
 	t.Helper()
-	codec, err := codec.NewCodec(append(sim.Types(), append(kv.Types(), order{}, later{}, protocols.Send{}, protocols.Reply{}, (*puppet)(nil))...)...)
+	codec, err := codec.NewCodec(sim.Types(), kv.Types(), codec.ByGoName(order{}, later{}, (*puppet)(nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

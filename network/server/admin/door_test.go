@@ -52,7 +52,7 @@ func newHouse(t *testing.T, protocol string, parameters map[string]string) *hous
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := codec.NewCodec(append(kv.Types(), p.Types...)...)
+	codec, err := codec.NewCodec(kv.Types(), p.Types)
 	if err != nil {
 		t.Fatal(err)
 	}

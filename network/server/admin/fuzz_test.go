@@ -36,7 +36,7 @@ func FuzzDoor(f *testing.F) {
 	f.Add("POST", "/v1/transaction", `{"commands":[{"op":"put","key":"a","base64":"/w=="}]}`, "7/1")
 	f.Add("POST", "/v1/session", "", "")
 	f.Add("GET", "/v1/status", "", "")
-	codec, err := codec.NewCodec(kv.Types()...)
+	codec, err := codec.NewCodec(kv.Types())
 	if err != nil {
 		f.Fatal(err)
 	}

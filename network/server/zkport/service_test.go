@@ -41,7 +41,7 @@ func newService(t *testing.T, config zkport.Config) *stage {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codec, err := codec.NewCodec(protocol.Types...)
+	codec, err := codec.NewCodec(protocol.Types)
 	if err != nil {
 		t.Fatal(err)
 	}

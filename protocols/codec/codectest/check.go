@@ -13,15 +13,17 @@ import (
 
 	"pgregory.net/rapid"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
 
 // Check fails the test if the types of the zero values, registered with one
 // codec, are not plain data, or if random values of them break a promise of
 // package state.
-func Check(t *testing.T, zeros ...any) {
+func Check(t *testing.T, named ...protocols.Types) {
 	t.Helper()
-	codec, err := codec.NewCodec(zeros...)
+	zeros := protocols.Types{}.With(named...).Values()
+	codec, err := codec.NewCodec(named...)
 	if err != nil {
 		t.Fatal(err)
 	}

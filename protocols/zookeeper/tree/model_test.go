@@ -253,7 +253,7 @@ func drawBatch(t *rapid.T, tree *Tree) Batch {
 // TestNonsense: whatever is in the log, no operation panics, the invariants hold, and
 // another replica, which began with a snapshot in parts, has the same tree and Outcomes.
 func TestNonsense(t *testing.T) {
-	c, err := codec.NewCodec(Types()...)
+	c, err := codec.NewCodec(Types())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -306,7 +306,7 @@ func TestNonsense(t *testing.T) {
 	})
 }
 
-func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Types()...) }
+func TestTypesArePlainData(t *testing.T) { codectest.Check(t, Types()) }
 
 func TestUniteRefuses(t *testing.T) {
 	parts := New().Divide(New().Snapshot(), 160)

@@ -255,6 +255,15 @@ func (c *call) tell(kind ChangeKind, path string, n node) {
 
 // Types returns a zero value of every type that this package puts where the contract says
 // StateMachine, Command or Record.
-func Types() []any {
-	return []any{(*Tree)(nil), Batch{}, Probe{}, Load{}, Loaded{}, Mark{}, Snapshot{}, Part{}}
+func Types() protocols.Types {
+	return protocols.Types{
+		"tree.Tree":     (*Tree)(nil),
+		"tree.Batch":    Batch{},
+		"tree.Probe":    Probe{},
+		"tree.Load":     Load{},
+		"tree.Loaded":   Loaded{},
+		"tree.Mark":     Mark{},
+		"tree.Snapshot": Snapshot{},
+		"tree.Part":     Part{},
+	}
 }

@@ -290,7 +290,7 @@ func TestWhatTheDiskSays(t *testing.T) {
 
 // What is put into states and records is plain data, and all types are known.
 func TestTypes(t *testing.T) {
-	codec, err := codec.NewCodec(resource.Types()...)
+	codec, err := codec.NewCodec(resource.Types())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -171,9 +171,14 @@ type Snapshot struct {
 
 // Types returns a zero value of every type of this package that protocols put
 // where the contract says Record, and of what they hold.
-func Types() []any {
-	return append(
-		kv.Types(), Prepared{}, Resolved{}, Finished{}, Reservation{}, Snapshot{},
-		notes.TxnInfo{}, notes.BlockedRequest{},
-	)
+func Types() protocols.Types {
+	return kv.Types().With(protocols.Types{
+		"resource.Prepared":    Prepared{},
+		"resource.Resolved":    Resolved{},
+		"resource.Finished":    Finished{},
+		"resource.Reservation": Reservation{},
+		"resource.Snapshot":    Snapshot{},
+		"notes.TxnInfo":        notes.TxnInfo{},
+		"notes.BlockedRequest": notes.BlockedRequest{},
+	})
 }

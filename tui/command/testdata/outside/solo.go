@@ -9,7 +9,7 @@ import (
 
 // Solo has only what a protocol must have. Its first node serves everybody, from a log on its disk.
 var Solo = protocols.Protocol{
-	Name: "solo", Links: protocols.Datagram, Types: []any{(*Node)(nil), protocols.Requested{}},
+	Name: "solo", Links: protocols.Datagram, Types: protocols.Types{"solo.Node": (*Node)(nil)},
 	New: func(c protocols.Config) (protocols.Node, error) {
 		return &Node{Serves: c.Self == c.Nodes[0], Sessions: *machine.New(c.Machine)}, nil
 	},
