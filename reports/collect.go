@@ -122,7 +122,7 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 	}
 	s.windows(ops)
 	deadline := int64(time.Second)
-	if r.Clock == history.Lines {
+	if r.Clock == history.LineNumbers {
 		deadline = math.MaxInt64 / 2 // there are no times to be late by
 	}
 	var struck []measure.Window
@@ -132,7 +132,7 @@ func recordedSample(ctx context.Context, r *Recording, models []Model) sample {
 	}
 	s.lasting = measure.FaultWindows(struck, deadline, s.end)
 	s.clientSide(ops, deadline)
-	if r.Clock == history.Lines {
+	if r.Clock == history.LineNumbers {
 		s.latencies, s.rates, s.timeline = nil, [3]*float64{}, nil
 		for i := range s.reads {
 			s.reads[i].Age, s.reads[i].SinceLatest = 0, -1

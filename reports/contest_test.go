@@ -269,7 +269,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 			}
 		}
 		if strings.HasSuffix(name, "history.jsonl") {
-			if _, _, err := history.Decode(bytes.NewReader(data), history.Reading{}); err != nil {
+			if _, _, err := history.Decode(bytes.NewReader(data), history.DecodeOptions{}); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}

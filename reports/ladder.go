@@ -83,7 +83,7 @@ type judgement struct {
 }
 
 func unknown(words string, vacuous bool) judgement {
-	return judgement{history.Result{Verdict: verdict.Unknown, Explanation: words}, vacuous}
+	return judgement{history.Result{Status: verdict.Unknown, Explanation: words}, vacuous}
 }
 
 // The bounds of the searches; beyond them a verdict is unknown.
@@ -99,7 +99,7 @@ const settle = int64(2e9)
 // newJudged prepares a history. Its transactions are judged by the model.
 func newJudged(ctx context.Context, single, transactions history.History, model history.Model, initial map[string]history.Value, clock history.Clock) *judged {
 	h := &judged{
-		Seen:  scenarios.Seen{History: single, Initial: initial, Search: history.Options{Steps: linearSteps, Clock: clock}, Settle: settle},
+		Seen:  scenarios.Seen{History: single, Initial: initial, Search: history.Options{MaxSteps: linearSteps, Clock: clock}, Settle: settle},
 		plain: plainOf(single), transactions: transactions,
 	}
 	if len(transactions) > 0 {
@@ -119,17 +119,17 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 		return unknown("transactions on lists are judged by levels of isolation", true)
 	case m.Name == linearizable:
 		return h.inOrder(ctx)
-	case m.Name == scenarios.Sequential && h.linearizable != nil && h.linearizable.Verdict == verdict.Holds: // and so this, too
+	case m.Name == scenarios.Sequential && h.linearizable != nil && h.linearizable.Status == verdict.Holds: // and so this, too
 		return *h.linearizable
 	case m.Name == scenarios.Sequential:
-		seen.Search.Steps = sequentialSteps
+		seen.Search.MaxSteps = sequentialSteps
 	case m.Name == scenarios.Eventual:
-		if seen.Search.Clock == history.Lines {
+		if seen.Search.Clock == history.LineNumbers {
 			return unknown("the history has no times, and eventual is a matter of time", true)
 		}
 		seen.History = readTwice(h.plain, h.Quiet+h.Settle)
 		j := judge(ctx, seen, m.Name)
-		j.vacuous = j.Verdict == verdict.Unknown && j.Statements == 0
+		j.vacuous = j.Status == verdict.Unknown && j.Exercised == 0
 		return j
 	}
 	return judge(ctx, seen, m.Name)
@@ -140,7 +140,7 @@ func judge(ctx context.Context, seen scenarios.Seen, model string) judgement {
 	if err != nil {
 		return unknown(err.Error(), false)
 	}
-	if found.Verdict == verdict.Holds && found.Statements == 0 {
+	if found.Status == verdict.Holds && found.Exercised == 0 {
 		return unknown("nothing in it could have violated that", true)
 	}
 	return judgement{Result: found}
@@ -156,7 +156,7 @@ func (h *judged) inOrder(ctx context.Context) judgement {
 	seen := h.Seen
 	seen.History = h.plain
 	j := judge(ctx, seen, linearizable)
-	if j.Verdict != verdict.Violated {
+	if j.Status != verdict.Violated {
 		j = judge(ctx, h.Seen, linearizable)
 	}
 	return j
@@ -170,24 +170,24 @@ func (h *judged) level(name string) judgement {
 	case h.invalid != nil:
 		return unknown(h.invalid.Error(), false)
 	}
-	at := slices.IndexFunc(h.isolation.Levels, func(v history.LevelVerdict) bool { return v.Level == name })
+	at := slices.IndexFunc(h.isolation.Levels, func(v history.LevelResult) bool { return v.Level == name })
 	found := h.isolation.Levels[at]
-	if found.Verdict == verdict.Holds && h.isolation.Statements == 0 {
+	if found.Status == verdict.Holds && h.isolation.Exercised == 0 {
 		return unknown("no list transaction observed another one", true)
 	}
-	return judgement{Result: history.Result{Verdict: found.Verdict, Witness: found.Witness, Explanation: found.Explanation, Statements: h.isolation.Statements}}
+	return judgement{Result: history.Result{Status: found.Status, Counterexample: found.Counterexample, Explanation: found.Explanation, Exercised: h.isolation.Exercised}}
 }
 
 // all judges by all models, the weakest first: violating one violates all that imply it.
 func (h *judged) all(ctx context.Context, models []Model) []judgement {
 	found := make([]judgement, len(models))
 	for i, m := range slices.Backward(models) {
-		for k := i + 1; k < len(models) && m.Name != linearizable && found[i].Verdict == ""; k++ {
-			if found[k].Verdict == verdict.Violated && slices.Contains(m.Implies, models[k].Name) {
+		for k := i + 1; k < len(models) && m.Name != linearizable && found[i].Status == ""; k++ {
+			if found[k].Status == verdict.Violated && slices.Contains(m.Implies, models[k].Name) {
 				found[i] = found[k]
 			}
 		}
-		if found[i].Verdict == "" {
+		if found[i].Status == "" {
 			found[i] = h.by(ctx, &m)
 		}
 	}

@@ -150,7 +150,7 @@ func TestRecordedHistories(t *testing.T) {
 	stale := history.History{
 		op(1, 1, history.Write, "a", 0, 1e6), op(2, 1, history.Write, "b", 2e6, 3e6), op(3, 2, history.Read, "a", 4e6, 5e6),
 	}
-	for _, clock := range []history.Clock{history.Nanoseconds, history.Lines} {
+	for _, clock := range []history.Clock{history.Nanoseconds, history.LineNumbers} {
 		c, err := Recorded(context.Background(), []Recording{{Name: "h", History: stale, Clock: clock}})
 		if err != nil {
 			t.Fatal(err)
@@ -179,12 +179,14 @@ func TestRecordedHistories(t *testing.T) {
 }
 
 func TestRecordedTransactions(t *testing.T) {
-	appends := func(key, element string) history.Step { return history.Step{Key: key, In: element} }
-	reads := func(key string, list ...string) history.Step { return history.Step{Key: key, Read: true, Out: list} }
+	appends := func(key, element string) history.MicroOp { return history.MicroOp{Key: key, In: element} }
+	reads := func(key string, list ...string) history.MicroOp {
+		return history.MicroOp{Key: key, Read: true, Out: list}
+	}
 	skew := history.History{
-		{ID: 1, Session: 1, Kind: history.Txn, Steps: []history.Step{appends("x", "1"), appends("y", "1")}, Invoke: 1, Return: 9, Outcome: history.OK},
-		{ID: 2, Session: 2, Kind: history.Txn, Steps: []history.Step{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: history.OK},
-		{ID: 3, Session: 3, Kind: history.Txn, Steps: []history.Step{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: history.OK},
+		{ID: 1, Session: 1, Kind: history.Txn, MicroOps: []history.MicroOp{appends("x", "1"), appends("y", "1")}, Invoke: 1, Return: 9, Outcome: history.OK},
+		{ID: 2, Session: 2, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x"), reads("y", "1")}, Invoke: 2, Return: 8, Outcome: history.OK},
+		{ID: 3, Session: 3, Kind: history.Txn, MicroOps: []history.MicroOp{reads("x", "1"), reads("y", "1")}, Invoke: 10, Return: 11, Outcome: history.OK},
 	}
 	c, err := Recorded(context.Background(), []Recording{{Name: "skew", Transactions: skew}})
 	if err != nil {

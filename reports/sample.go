@@ -81,12 +81,12 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 	s.lasting = lastingOf(result)
 	s.clientSide(ops, deadline)
 	s.onlooker(result, deadline)
-	single, transactions := result.History.Apart()
+	single, transactions := result.History.SplitTransactions()
 	h := newJudged(ctx, single, transactions, history.ListAppend(), scenarios.Before(&result.Run), history.Nanoseconds)
 	h.Settle, h.Quiet = scenarios.Settle(&result.Run), result.Quiet()
 	for _, v := range result.Verdicts {
 		if v.Property == linearizable && v.Status == verdict.Holds {
-			h.linearizable = &judgement{Result: history.Result{Verdict: verdict.Holds, Statements: int(v.Exercised)}}
+			h.linearizable = &judgement{Result: history.Result{Status: verdict.Holds, Exercised: int(v.Exercised)}}
 		}
 		if v.Invariant && v.Status == verdict.Violated && !v.AsExpected {
 			s.failing = append(s.failing, v.Property)

@@ -83,12 +83,12 @@ func verdictOn(m int, model string, phases []string, samples [][]sample) Verdict
 				phase = withoutFault
 			}
 			count := entry(&v.Where, func(c *PhaseCount) bool { return c.Phase == phase }, PhaseCount{Phase: phase})
-			v.Runs, v.Tested, count.Runs = v.Runs+1, v.Tested+j.Statements, count.Runs+1
-			switch j.Verdict {
+			v.Runs, v.Tested, count.Runs = v.Runs+1, v.Tested+j.Exercised, count.Runs+1
+			switch j.Status {
 			case verdict.Violated:
 				v.Violated, count.Shown = v.Violated+1, count.Shown+1
-				if v.Witness == nil || v.Witness.Phase == phases[p] && len(j.Witness) < len(v.Witness.Operations) {
-					v.Witness = &Witness{Phase: phases[p], Seed: s.seed, Words: j.Explanation, Key: j.Key, Operations: j.Witness.IDs()}
+				if v.Witness == nil || v.Witness.Phase == phases[p] && len(j.Counterexample) < len(v.Witness.Operations) {
+					v.Witness = &Witness{Phase: phases[p], Seed: s.seed, Words: j.Explanation, Key: j.Key, Operations: j.Counterexample.IDs()}
 				}
 			case verdict.Unknown:
 				v.Unknown, v.Why = v.Unknown+1, j.Explanation

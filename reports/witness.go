@@ -144,12 +144,12 @@ func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create
 // pages writes porcupine's page for each non-linearizable key of a run, and returns the
 // page name for the given key.
 func pages(ctx context.Context, folder, run, key string, result *scenarios.Result, create Create) (string, error) {
-	single, _ := result.History.Apart()
+	single, _ := result.History.SplitTransactions()
 	left := append(scenarios.Initial(&result.Run), single...)
 	wanted := ""
 	for ctx.Err() == nil {
-		found, err := history.Check(ctx, left, history.KV(), history.Options{Steps: linearSteps})
-		if err != nil || found.Verdict != verdict.Violated {
+		found, err := history.Check(ctx, left, history.KV(), history.Options{MaxSteps: linearSteps})
+		if err != nil || found.Status != verdict.Violated {
 			return wanted, err
 		}
 		name := path.Join(folder, run+"-"+found.Key+".html")
@@ -160,7 +160,7 @@ func pages(ctx context.Context, folder, run, key string, result *scenarios.Resul
 		if err != nil {
 			return wanted, err
 		}
-		left = left.Without(found.Key)
+		left = left.WithoutKey(found.Key)
 	}
 	return wanted, ctx.Err()
 }

@@ -41,8 +41,8 @@ func watched(run *spec.Run) *nodes.Seen {
 		seen.Properties = append(seen.Properties, explore.Property{Name: name, Sentence: described[at].Statement})
 	}
 	seen.Judge = func(ops history.History) []nodes.SeenVerdict {
-		single, transactions := ops.Apart()
-		judged := Seen{History: single, Initial: seen.Initial, Search: history.Options{Clock: history.Steps}}
+		single, transactions := ops.SplitTransactions()
+		judged := Seen{History: single, Initial: seen.Initial, Search: history.Options{Clock: history.StepNumbers}}
 		found := make([]nodes.SeenVerdict, 0, len(seen.Properties))
 		add := func(judgement verdict.Status, why string, tested bool, err error) {
 			switch {
@@ -55,13 +55,13 @@ func watched(run *spec.Run) *nodes.Seen {
 		}
 		for _, model := range models {
 			result, err := judged.Judge(context.Background(), model)
-			add(result.Verdict, result.Explanation, result.Statements > 0, err)
+			add(result.Status, result.Explanation, result.Exercised > 0, err)
 		}
 		if len(levels) > 0 {
 			result, err := history.Check(context.Background(), transactions, history.ListAppend(), judged.Search)
 			for _, level := range result.Levels {
 				if slices.Contains(levels, level.Level) {
-					add(level.Verdict, level.Explanation, result.Statements > 0, err)
+					add(level.Status, level.Explanation, result.Exercised > 0, err)
 				}
 			}
 		}

@@ -67,7 +67,7 @@ func (x *Running) converged() (verdict.Status, string) {
 
 // changes reports whether an operation may change something.
 func changes(op *history.Operation) bool {
-	return op.Writes() || op.Kind == history.Transfer || slices.ContainsFunc(op.Steps, func(s history.Step) bool { return !s.Read })
+	return op.MayWrite() || op.Kind == history.Transfer || slices.ContainsFunc(op.MicroOps, func(s history.MicroOp) bool { return !s.Read })
 }
 
 // quietFor is how many deadlines must pass without a write for a run to be quiet.
@@ -175,7 +175,7 @@ func (x *Running) lost() (n int64, idle string) {
 			transferred = transferred || op.Swapped
 			continue
 		case op.Kind == history.Txn:
-			gone = slices.ContainsFunc(op.Steps, func(s history.Step) bool {
+			gone = slices.ContainsFunc(op.MicroOps, func(s history.MicroOp) bool {
 				return !s.Read && !slices.ContainsFunc(running, func(r replica) bool {
 					return slices.Contains(strings.Split(valueAt(&r, s.Key).Text, kv.Separator), s.In)
 				})
@@ -218,7 +218,7 @@ func (x *Running) awayWithAll() bool {
 // written returns the keys that an operation changed, or may have.
 func written(op *history.Operation) []string {
 	switch {
-	case op.Writes():
+	case op.MayWrite():
 		return []string{op.Key}
 	case op.Kind == history.Transfer && (op.Swapped || op.Outcome == history.Info):
 		return []string{op.Key, op.To}

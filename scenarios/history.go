@@ -73,7 +73,7 @@ func (r *recorder) lose(w *sim.World, call uint64) {
 func came(op *history.Operation, got protocols.Result) (ok bool) {
 	switch result := got.(type) {
 	case external.Answer:
-		workloads.Answered(op, result)
+		workloads.SetResponse(op, result)
 		return true
 	case kv.TransactionResult:
 		if op.Kind == history.Txn {
@@ -109,14 +109,14 @@ func begun(w *sim.World, step *sim.Step) history.Operation {
 // wanted fills in what a client asks.
 func wanted(op *history.Operation, asked protocols.Command) {
 	if request, ok := asked.(external.Request); ok {
-		workloads.Asked(op, request)
+		workloads.SetRequest(op, request)
 		return
 	}
 	if t, ok := asked.(kv.Transaction); ok {
 		if isTransfer(t) {
 			transferred(op, t)
 		} else {
-			op.Kind, op.Steps = history.Txn, listOps(t)
+			op.Kind, op.MicroOps = history.Txn, listOps(t)
 		}
 		return
 	}
@@ -143,7 +143,7 @@ func wanted(op *history.Operation, asked protocols.Command) {
 // without the values this one read.)
 func moves(op *history.Operation, done kv.TransactionResult) {
 	op.Swapped = !done.Aborted
-	if op.Swapped && op.Look != "" && len(done.Results) == 3 && done.Results[2].Found {
+	if op.Swapped && op.ReadKey != "" && len(done.Results) == 3 && done.Results[2].Found {
 		op.Out = history.Some(done.Results[2].Value)
 	}
 }
@@ -159,8 +159,8 @@ func transferred(op *history.Operation, t kv.Transaction) {
 	op.Kind, op.Key, op.To, op.Amount = history.Transfer, t.Commands[0].Key, t.Commands[1].Key, amount
 	made := kv.Transfer(op.Key, op.To, amount)
 	if len(t.Commands) == 3 {
-		op.Look = t.Commands[2].Key
-		made = made.Looking(op.Look)
+		op.ReadKey = t.Commands[2].Key
+		made = made.Looking(op.ReadKey)
 	}
 	if err != nil || !reflect.DeepEqual(t, made) {
 		panic(fmt.Sprintf("scenarios: no transfer: %+v", t))

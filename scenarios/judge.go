@@ -45,7 +45,7 @@ func (x *Running) judge(ctx context.Context, result *Result) {
 	j := judgement{x: x, result: result}
 	j.refinement()
 	j.failure()
-	single, transactions := result.History.Apart()
+	single, transactions := result.History.SplitTransactions()
 	j.seen = Seen{
 		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.Quiet(), Settle: Settle(x.run),
 	}
@@ -172,15 +172,15 @@ func (j *judgement) history(ctx context.Context, model string) {
 	found, err := j.seen.Judge(ctx, model)
 	valid(err)
 	if model == Linearizable {
-		j.linearizable = found.Verdict == verdict.Holds
-	} else if j.linearizable && model != Eventual && found.Verdict == verdict.Unknown { // what is weaker follows
-		found = history.Result{Verdict: verdict.Holds, Statements: j.seen.observed()}
+		j.linearizable = found.Status == verdict.Holds
+	} else if j.linearizable && model != Eventual && found.Status == verdict.Unknown { // what is weaker follows
+		found = history.Result{Status: verdict.Holds, Exercised: j.seen.observed()}
 	}
-	v := verdict.Verdict{Property: model, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements)}
-	if v.Operation = found.Offender; v.Operation != 0 {
+	v := verdict.Verdict{Property: model, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised)}
+	if v.Operation = found.OffendingID; v.Operation != 0 {
 		v.Step = j.over(v.Operation)
 	} else {
-		v = j.evident(v, found.Witness)
+		v = j.evident(v, found.Counterexample)
 	}
 	j.add(v)
 }

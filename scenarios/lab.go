@@ -191,7 +191,7 @@ func (l *Lab) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (
 	}
 	x := &Running{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
-		search: history.Options{Steps: cmp.Or(options.SearchSteps, LinearSteps)},
+		search: history.Options{MaxSteps: cmp.Or(options.SearchSteps, LinearSteps)},
 	}
 	if x.programs, err = l.host(run, setup, options); err != nil {
 		return nil, err

@@ -48,8 +48,8 @@ func transaction(steps []spec.ListStep) kv.Transaction {
 }
 
 // listOps returns the list operations that a client requests.
-func listOps(t kv.Transaction) []history.Step {
-	ops := make([]history.Step, len(t.Commands))
+func listOps(t kv.Transaction) []history.MicroOp {
+	ops := make([]history.MicroOp, len(t.Commands))
 	for i, c := range t.Commands {
 		switch ops[i].Key = c.Key; c.Op {
 		case kv.Get:
@@ -70,8 +70,8 @@ func seen(op *history.Operation, answer *kv.TransactionResult) bool {
 		return false
 	}
 	for i, r := range answer.Results {
-		if i < len(op.Steps) && op.Steps[i].Read && r.Found {
-			op.Steps[i].Out = strings.Split(r.Value, kv.Separator)
+		if i < len(op.MicroOps) && op.MicroOps[i].Read && r.Found {
+			op.MicroOps[i].Out = strings.Split(r.Value, kv.Separator)
 		}
 	}
 	return true
@@ -123,8 +123,8 @@ func (j *judgement) isolation(ctx context.Context, transactions history.History,
 		if !slices.Contains(isolationLevels(j.x.run), level.Level) {
 			continue
 		}
-		v := verdict.Verdict{Property: level.Level, Status: level.Verdict, Detail: i18n.Plain(level.Explanation), Exercised: uint64(result.Statements)}
-		j.add(j.evident(v, level.Witness))
+		v := verdict.Verdict{Property: level.Level, Status: level.Status, Detail: i18n.Plain(level.Explanation), Exercised: uint64(result.Exercised)}
+		j.add(j.evident(v, level.Counterexample))
 	}
 }
 

@@ -58,7 +58,7 @@ func TestTransactionsOnLists(t *testing.T) {
 			t.Errorf("%s is violated at %d, with operation %d", strict.Property, strict.Step, strict.Operation)
 		}
 		last := ops[len(ops)-1]
-		if last.Kind != history.Txn || len(last.Steps) != 4 || len(last.Steps[3].Out) != len(last.Steps[0].Out)+1 {
+		if last.Kind != history.Txn || len(last.MicroOps) != 4 || len(last.MicroOps[3].Out) != len(last.MicroOps[0].Out)+1 {
 			t.Errorf("the last is %+v", last)
 		}
 	}

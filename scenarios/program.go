@@ -89,13 +89,13 @@ func request(o *spec.Operation) protocols.Command {
 	if o.Kind == spec.Request {
 		return external.Request(o.Body)
 	}
-	return workloads.OnRegister(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
+	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
 // requested turns the operations that were drawn for a run into those of its program's workload,
 // and adds the final requests. Values are small numbers, as in Maelstrom.
 func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
-	w, random := workloads.Named(run.Program.Workload), sim.Stream(seed, "requests", 0)
+	w, random := workloads.ByName(run.Program.Workload), sim.Stream(seed, "requests", 0)
 	turn := workloads.Turn{Random: &random}
 	if len(run.Script) > 0 {
 		turn.Number = 1000 // leaves the numbers below to the script
@@ -110,9 +110,9 @@ func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spe
 	}
 	written := map[string][]string{}
 	for _, o := range byStart(drawn) {
-		turn.Number, turn.Reads = turn.Number+1, o.Kind == spec.Read
-		if w.Draw != nil {
-			ask(o.At, o.Client, w.Draw(turn))
+		turn.Number, turn.IsRead = turn.Number+1, o.Kind == spec.Read
+		if w.Generate != nil {
+			ask(o.At, o.Client, w.Generate(turn))
 			continue
 		}
 		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
@@ -125,14 +125,14 @@ func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spe
 		default: // one of the last values, so that it often succeeds
 			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
 		}
-		if !turn.Reads {
+		if !turn.IsRead {
 			op.Value = fmt.Sprint(turn.Number)
 			written[o.Key] = append(values, op.Value)
 		}
 		script = append(script, op)
 	}
-	for i := 0; w.Final != nil && i < len(run.Clients); i++ {
-		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.Final(turn.Keys))
+	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
+		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.FinalRequests(turn.Keys))
 	}
 	return script
 }
@@ -143,11 +143,11 @@ func (j *judgement) workload(ctx context.Context) {
 	if p == nil {
 		return
 	}
-	w := workloads.Named(p.Workload)
-	found, transactions := w.Judge(workloads.Seen{History: j.result.History, Quiet: time.Duration(j.result.Quiet()), Settle: p.Settle})
+	w := workloads.ByName(p.Workload)
+	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.Quiet()), SettleTime: p.Settle})
 	j.add(verdict.Verdict{
-		Property: Workload, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements),
-		Operation: found.Offender, Step: j.over(found.Offender),
+		Property: Workload, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
+		Operation: found.OffendingID, Step: j.over(found.OffendingID),
 	})
 	if w.Model != nil {
 		j.isolation(ctx, transactions, w.Model())

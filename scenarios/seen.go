@@ -25,15 +25,15 @@ func Settle(run *spec.Run) int64 { return int64(quietFor * run.Deadline) }
 func (s Seen) Judge(ctx context.Context, model string) (found history.Result, err error) {
 	switch model {
 	case Linearizable:
-		found, err = history.Check(ctx, append(history.Initial(s.Initial, s.History), s.History...), history.KV(), s.Search)
-		found.Statements = s.observed()
+		found, err = history.Check(ctx, append(history.InitialWrites(s.Initial, s.History), s.History...), history.KV(), s.Search)
+		found.Exercised = s.observed()
 	case Sequential:
 		found, err = history.CheckSequential(ctx, s.History, s.Initial, s.Search)
-		found.Statements = s.observed()
+		found.Exercised = s.observed()
 	case Causal:
 		return history.CheckCausal(s.History, s.Initial, s.Search.Clock)
 	case Eventual:
-		return history.CheckEventual(s.History, history.EventualOptions{Initial: s.Initial, Clock: s.Search.Clock, Quiet: s.Quiet, Settle: s.Settle})
+		return history.CheckEventual(s.History, history.EventualOptions{Initial: s.Initial, Clock: s.Search.Clock, FaultsEnd: s.Quiet, SettleTime: s.Settle})
 	default:
 		return history.CheckSessions(s.History, history.Guarantee(model), s.Initial, s.Search.Clock)
 	}
@@ -62,4 +62,4 @@ func Before(run *spec.Run) map[string]history.Value {
 
 // Initial returns the operations that stand for these values: writes that returned before
 // anything else began.
-func Initial(run *spec.Run) history.History { return history.Initial(Before(run), nil) }
+func Initial(run *spec.Run) history.History { return history.InitialWrites(Before(run), nil) }

@@ -96,8 +96,8 @@ type shrinking struct {
 
 func (s *shrinking) fails(items []planned) bool { return s.witness(assemble(s.run, items)) != nil }
 
-func (s *shrinking) minimize(items []planned) shrink.Outcome[planned] {
-	s.options.Budget = max(1, shrinkBudget-s.tests)
+func (s *shrinking) minimize(items []planned) shrink.Result[planned] {
+	s.options.MaxTests = max(1, shrinkBudget-s.tests)
 	outcome := shrink.Minimize(items, s.fails, s.options)
 	s.tests += outcome.Tests
 	return outcome

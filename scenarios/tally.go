@@ -276,11 +276,11 @@ func (t *tally) countOperations(c spec.Condition, ops history.History) int64 {
 func touches(op *history.Operation, value history.Value) bool {
 	switch op.Kind {
 	case history.Read:
-		return op.Out == value || slices.Contains(op.Out.Values(), value)
+		return op.Out == value || slices.Contains(op.Out.Siblings(), value)
 	case history.Transfer:
 		return strconv.FormatInt(op.Amount, 10) == value.Text
 	case history.Txn:
-		return slices.ContainsFunc(op.Steps, func(s history.Step) bool {
+		return slices.ContainsFunc(op.MicroOps, func(s history.MicroOp) bool {
 			return !s.Read && s.In == value.Text || slices.Contains(s.Out, value.Text)
 		})
 	}

@@ -72,7 +72,7 @@ func (r *Result) Quiet() (since int64) {
 func (r *Result) FaultsInHistory() []history.Fault {
 	var faults []history.Fault
 	for _, f := range r.Faults {
-		fault := history.Fault{From: int64(f.From), To: int64(f.To), Text: string(f.Kind), Details: cmp.Or(f.Node, f.GroupsInWords())}
+		fault := history.Fault{From: int64(f.From), To: int64(f.To), Name: string(f.Kind), Details: cmp.Or(f.Node, f.GroupsInWords())}
 		faults = append(faults, fault)
 	}
 	return faults
@@ -81,7 +81,7 @@ func (r *Result) FaultsInHistory() []history.Fault {
 // WriteHistory writes what clients saw, and the keys' initial values, which are needed to
 // judge it. List transactions, if any, go to a separate file.
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
-	single, transactions := r.History.Apart()
+	single, transactions := r.History.SplitTransactions()
 	err := create(file, func(w io.Writer) error {
 		return history.Encode(w, append(Initial(&r.Run), single...), r.FaultsInHistory()...)
 	})
@@ -210,13 +210,13 @@ func (t *omniscientObserver) concluded(x *Running) *Truth {
 	}
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
-		if op.Outcome != history.OK || !op.Writes() || !t.truth.LostKnown || present(running, op.Key, op.In) {
+		if op.Outcome != history.OK || !op.MayWrite() || !t.truth.LostKnown || present(running, op.Key, op.In) {
 			continue
 		}
 		switch {
 		case writes.last(op):
 			t.truth.Lost = append(t.truth.Lost, op.ID)
-		case !slices.ContainsFunc(writes[op.Key], func(o *history.Operation) bool { return o.Writes() && o.Invoke > op.Return }):
+		case !slices.ContainsFunc(writes[op.Key], func(o *history.Operation) bool { return o.MayWrite() && o.Invoke > op.Return }):
 			t.truth.Outrun = append(t.truth.Outrun, op.ID)
 		}
 	}

@@ -62,7 +62,7 @@ func (g *graph) around(out [][]edge, first uint32, owed uint64) *Path {
 	path := g.way(first)
 	path.Loop = len(path.States)
 	for at := first; owed != 0 || at != first || len(path.States) == path.Loop; {
-		for _, step := range cycles.Way(out, edge.end, int(at), func(e edge) bool {
+		for _, step := range cycles.ShortestPath(out, edge.end, int(at), func(e edge) bool {
 			return owed == 0 && e.to == first || (e.serves|^g.owed[e.to])&owed != 0
 		}) {
 			path.States, path.Steps = append(path.States, g.state(step.to)), append(path.Steps, step.label)

@@ -100,8 +100,8 @@ func benchmarkCheck(b *testing.B, history History, want verdict.Status) {
 	b.ReportAllocs()
 	for b.Loop() {
 		result, err := Check(context.Background(), history, KV(), Options{})
-		if err != nil || result.Verdict != want {
-			b.Fatalf("%v %s: %s", err, result.Verdict, result.Explanation)
+		if err != nil || result.Status != want {
+			b.Fatalf("%v %s: %s", err, result.Status, result.Explanation)
 		}
 	}
 	b.ReportMetric(float64(len(history)*b.N)/b.Elapsed().Seconds(), "operations/s")
@@ -112,9 +112,9 @@ func benchmarkCheck(b *testing.B, history History, want verdict.Status) {
 func TestSteps(t *testing.T) {
 	for _, lost := range []int{0, 10, 50} {
 		history := load{10_000, 10, 10, 0, lost, false}.history()
-		result, err := Check(context.Background(), history, KV(), Options{Steps: 20_000})
-		if err != nil || result.Verdict != verdict.Holds {
-			t.Errorf("lost %d%%: %v %s: %s", lost, err, result.Verdict, result.Explanation)
+		result, err := Check(context.Background(), history, KV(), Options{MaxSteps: 20_000})
+		if err != nil || result.Status != verdict.Holds {
+			t.Errorf("lost %d%%: %v %s: %s", lost, err, result.Status, result.Explanation)
 		}
 	}
 }
@@ -161,7 +161,7 @@ func BenchmarkDecodeJSONL(b *testing.B) {
 	}
 	b.SetBytes(int64(file.Len()))
 	for b.Loop() {
-		if _, _, err := Decode(bytes.NewReader(file.Bytes()), Reading{}); err != nil {
+		if _, _, err := Decode(bytes.NewReader(file.Bytes()), DecodeOptions{}); err != nil {
 			b.Fatal(err)
 		}
 	}

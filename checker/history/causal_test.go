@@ -130,17 +130,17 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 				t.Fatal(err)
 			}
 			expected := newCausalOracle(history).violated()
-			if expected != (result.Verdict == verdict.Violated) {
-				t.Fatalf("%s (%s), the oracle says violated: %v; of %+v", result.Verdict, result.Explanation, expected, history)
+			if expected != (result.Status == verdict.Violated) {
+				t.Fatalf("%s (%s), the oracle says violated: %v; of %+v", result.Status, result.Explanation, expected, history)
 			}
 			if !expected {
 				held++
 				continue
 			}
 			violated++
-			again, err := CheckCausal(result.Witness, nil, Nanoseconds)
-			if err != nil || again.Verdict != verdict.Violated || !strings.HasPrefix(result.Explanation, "causal: ") {
-				t.Fatalf("the witness %+v by itself: %s, %v; %q", result.Witness, again.Verdict, err, result.Explanation)
+			again, err := CheckCausal(result.Counterexample, nil, Nanoseconds)
+			if err != nil || again.Status != verdict.Violated || !strings.HasPrefix(result.Explanation, "causal: ") {
+				t.Fatalf("the witness %+v by itself: %s, %v; %q", result.Counterexample, again.Status, err, result.Explanation)
 			}
 		}
 	})
@@ -164,10 +164,10 @@ func TestCausalImpliesSessionGuarantees(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				if result.Verdict == verdict.Violated {
+				if result.Status == verdict.Violated {
 					broken++
-					if causal.Verdict != verdict.Violated {
-						t.Fatalf("%s is violated (%s), causal %s; %+v", g, result.Explanation, causal.Verdict, history)
+					if causal.Status != verdict.Violated {
+						t.Fatalf("%s is violated (%s), causal %s; %+v", g, result.Explanation, causal.Status, history)
 					}
 				}
 			}
@@ -220,11 +220,11 @@ func TestCausalWitnesses(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckCausal(test.history, nil, Nanoseconds)
-			if err != nil || result.Verdict != test.verdict {
+			if err != nil || result.Status != test.verdict {
 				t.Fatalf("%+v, %v", result, err)
 			}
 			var ids []int
-			for _, op := range result.Witness {
+			for _, op := range result.Counterexample {
 				ids = append(ids, op.ID)
 			}
 			slices.Sort(ids)
@@ -240,16 +240,16 @@ func TestCausalWitnesses(t *testing.T) {
 }
 
 func TestCausalBounds(t *testing.T) {
-	history := make(History, causalMost+1)
+	history := make(History, maxCausalOps+1)
 	for i := range history {
 		history[i] = row(1, int64(i), Write, fmt.Sprint(i))
 	}
 	result, err := CheckCausal(history, nil, Nanoseconds)
-	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "20001 operations") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "20001 operations") {
 		t.Errorf("%+v, %v", result, err)
 	}
 	history = History{{ID: 1, Session: 1, Key: "x", Kind: Append, In: Some("a"), Outcome: OK}}
-	if result, err := CheckCausal(history, nil, Nanoseconds); err != nil || result.Verdict != verdict.Unknown {
+	if result, err := CheckCausal(history, nil, Nanoseconds); err != nil || result.Status != verdict.Unknown {
 		t.Errorf("%+v, %v", result, err)
 	}
 }

@@ -79,50 +79,50 @@ func TestTraps(t *testing.T) {
 		history History
 		want    verdict.Status
 	}{
-		{"nothing", named("register"), nil, verdict.Holds},
-		{"a register starts absent", named("register"), History{read(1, 1, "", 0, 1)}, verdict.Holds},
-		{"absent is not empty", named("register"), History{write(1, 1, "", 0, 1), read(2, 1, "", 2, 3)}, verdict.Violated},
-		{"read after write", named("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "a", 2, 3)}, verdict.Holds},
-		{"stale read", named("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "", 2, 3)}, verdict.Violated},
-		{"touching is concurrent", named("register"), History{write(1, 1, "a", 0, 2), read(2, 2, "", 2, 3)}, verdict.Holds},
-		{"touching at one instant", named("register"), History{write(1, 1, "a", 2, 2), read(2, 2, "", 2, 2)}, verdict.Holds},
-		{"an open write may be seen late", named("register"), History{
+		{"nothing", mustModel("register"), nil, verdict.Holds},
+		{"a register starts absent", mustModel("register"), History{read(1, 1, "", 0, 1)}, verdict.Holds},
+		{"absent is not empty", mustModel("register"), History{write(1, 1, "", 0, 1), read(2, 1, "", 2, 3)}, verdict.Violated},
+		{"read after write", mustModel("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "a", 2, 3)}, verdict.Holds},
+		{"stale read", mustModel("register"), History{write(1, 1, "a", 0, 1), read(2, 2, "", 2, 3)}, verdict.Violated},
+		{"touching is concurrent", mustModel("register"), History{write(1, 1, "a", 0, 2), read(2, 2, "", 2, 3)}, verdict.Holds},
+		{"touching at one instant", mustModel("register"), History{write(1, 1, "a", 2, 2), read(2, 2, "", 2, 2)}, verdict.Holds},
+		{"an open write may be seen late", mustModel("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "", 1, 2), read(3, 2, "a", 3, 4),
 		}, verdict.Holds},
-		{"an open write may be seen after its client gave up", named("register"), History{
+		{"an open write may be seen after its client gave up", mustModel("register"), History{
 			info(write(1, 1, "a", 0, 1)), read(2, 2, "", 2, 3), read(3, 2, "a", 4, 5),
 		}, verdict.Holds},
-		{"an open write may never be seen", named("register"), History{
+		{"an open write may never be seen", mustModel("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "", 1, 2),
 		}, verdict.Holds},
-		{"an open write is not unseen again", named("register"), History{
+		{"an open write is not unseen again", mustModel("register"), History{
 			info(write(1, 1, "a", 0, Never)), read(2, 2, "a", 1, 2), read(3, 2, "", 3, 4),
 		}, verdict.Violated},
-		{"an open write is not seen before it began", named("register"), History{
+		{"an open write is not seen before it began", mustModel("register"), History{
 			info(write(1, 1, "a", 5, Never)), read(2, 2, "a", 1, 2),
 		}, verdict.Violated},
-		{"a failed write is not seen", named("register"), History{
+		{"a failed write is not seen", mustModel("register"), History{
 			fail(write(1, 1, "a", 0, 1), "not-leader"), read(2, 2, "a", 2, 3),
 		}, verdict.Violated},
-		{"a failed write does not trouble", named("register"), History{
+		{"a failed write does not trouble", mustModel("register"), History{
 			fail(write(1, 1, "a", 0, 1), "not-leader"), read(2, 2, "", 2, 3),
 		}, verdict.Holds},
-		{"a read without an answer says nothing", named("register"), History{
+		{"a read without an answer says nothing", mustModel("register"), History{
 			write(1, 1, "a", 0, 1), info(read(2, 2, "", 2, 3)), fail(read(3, 2, "", 4, 5), "timeout"),
 		}, verdict.Holds},
-		{"a cas that swapped", named("cas"), History{
+		{"a cas that swapped", mustModel("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", true, 2, 3), read(3, 1, "b", 4, 5),
 		}, verdict.Holds},
-		{"two cas cannot both swap", named("cas"), History{
+		{"two cas cannot both swap", mustModel("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", true, 2, 5), swap(3, 3, "a", "c", true, 2, 5),
 		}, verdict.Violated},
-		{"a cas that should have swapped", named("cas"), History{
+		{"a cas that should have swapped", mustModel("cas"), History{
 			write(1, 1, "a", 0, 1), swap(2, 2, "a", "b", false, 2, 3),
 		}, verdict.Violated},
-		{"an unseen open write explains a failed comparison", named("cas"), History{
+		{"an unseen open write explains a failed comparison", mustModel("cas"), History{
 			write(1, 1, "a", 0, 1), info(write(2, 3, "x", 0, Never)), swap(3, 2, "a", "b", false, 2, 3),
 		}, verdict.Holds},
-		{"an open cas may have swapped", named("cas"), History{
+		{"an open cas may have swapped", mustModel("cas"), History{
 			write(1, 1, "a", 0, 1), info(swap(2, 2, "a", "b", false, 2, 3)), read(3, 1, "b", 9, 10),
 		}, verdict.Holds},
 		{"keys are apart", KV(), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", read(2, 2, "", 2, 3))...), verdict.Holds},
@@ -133,14 +133,14 @@ func TestTraps(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			result := mustCheck(t, c.history, c.model)
-			if result.Verdict != c.want {
-				t.Errorf("%s, want %s: %s", result.Verdict, c.want, result.Explanation)
+			if result.Status != c.want {
+				t.Errorf("%s, want %s: %s", result.Status, c.want, result.Explanation)
 			}
 			if holds := bruteForce(c.history); holds != (c.want == verdict.Holds) {
 				t.Errorf("the oracle says %v", holds)
 			}
-			if (result.Verdict == verdict.Violated) != (len(result.Witness) > 0 && result.Explanation != "") {
-				t.Errorf("witness %v, explanation %q", result.Witness, result.Explanation)
+			if (result.Status == verdict.Violated) != (len(result.Counterexample) > 0 && result.Explanation != "") {
+				t.Errorf("witness %v, explanation %q", result.Counterexample, result.Explanation)
 			}
 		})
 	}
@@ -152,19 +152,19 @@ func TestCheckRejects(t *testing.T) {
 		history History
 		want    string
 	}{
-		{named("register"), History{swap(1, 1, "a", "b", true, 0, 1)}, "operation 1 is a cas, which the model register does not have; try the model cas or kv"},
-		{named("cas"), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", write(2, 1, "a", 0, 1))...), "try the model kv"},
-		{named("register"), History{write(1, 1, "a", 0, 1), write(1, 1, "b", 2, 3)}, "id used twice"},
-		{named("register"), History{write(1, 1, "a", 2, 1)}, "return 1 is before invoke 2"},
-		{named("register"), History{write(1, 1, "a", 2, Never)}, "never returned, yet its outcome is ok"},
-		{named("register"), History{{ID: 1, Kind: "move", Outcome: OK}}, `op "move"`},
-		{named("register"), History{{ID: 1, Kind: Read, Outcome: "maybe"}}, `outcome "maybe"`},
+		{mustModel("register"), History{swap(1, 1, "a", "b", true, 0, 1)}, "operation 1 is a cas, which the model register does not have; try the model cas or kv"},
+		{mustModel("cas"), append(onKey("x", write(1, 1, "a", 0, 1)), onKey("y", write(2, 1, "a", 0, 1))...), "try the model kv"},
+		{mustModel("register"), History{write(1, 1, "a", 0, 1), write(1, 1, "b", 2, 3)}, "id used twice"},
+		{mustModel("register"), History{write(1, 1, "a", 2, 1)}, "return 1 is before invoke 2"},
+		{mustModel("register"), History{write(1, 1, "a", 2, Never)}, "never returned, yet its outcome is ok"},
+		{mustModel("register"), History{{ID: 1, Kind: "move", Outcome: OK}}, `op "move"`},
+		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: "maybe"}}, `outcome "maybe"`},
 		{KV(), History{{ID: 1, Kind: Append, Outcome: OK}}, "append of null"},
-		{named("register"), History{{ID: 1, Kind: Read, Outcome: OK, In: Some("a")}}, "a read has an input"},
-		{named("register"), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "what only a cas has"},
-		{named("register"), History{{ID: 1, Kind: Read, Outcome: Info, Out: Some("a")}}, "has an output"},
-		{named("cas"), History{{ID: 1, Kind: CAS, Outcome: Info, Swapped: true}}, "has taken effect"},
-		{named("register"), History{write(1, 1, "\xff", 0, 1)}, "not UTF-8"},
+		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: OK, In: Some("a")}}, "a read has an input"},
+		{mustModel("register"), History{{ID: 1, Kind: Write, Outcome: OK, Swapped: true}}, "what only a cas has"},
+		{mustModel("register"), History{{ID: 1, Kind: Read, Outcome: Info, Out: Some("a")}}, "has an output"},
+		{mustModel("cas"), History{{ID: 1, Kind: CAS, Outcome: Info, Swapped: true}}, "has taken effect"},
+		{mustModel("register"), History{write(1, 1, "\xff", 0, 1)}, "not UTF-8"},
 	} {
 		_, err := Check(context.Background(), c.history, c.model, Options{})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -187,20 +187,20 @@ func hard() History {
 }
 
 func TestUnknown(t *testing.T) {
-	result, err := Check(context.Background(), hard(), named("cas"), Options{Steps: 1000})
-	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "within 1000 steps") {
+	result, err := Check(context.Background(), hard(), mustModel("cas"), Options{MaxSteps: 1000})
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "within 1000 steps") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
-	result, err = Check(ended, hard(), named("cas"), Options{})
-	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "canceled") {
+	result, err = Check(ended, hard(), mustModel("cas"), Options{})
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "canceled") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	// A key that cannot be decided does not hide one that is violated.
 	history := append(onKey("a", hard()...), onKey("b", write(200, 1, "x", 0, 1), read(201, 1, "", 2, 3))...)
-	result, err = Check(context.Background(), history, KV(), Options{Steps: 1000})
-	if err != nil || result.Verdict != verdict.Violated || result.Key != "b" {
+	result, err = Check(context.Background(), history, KV(), Options{MaxSteps: 1000})
+	if err != nil || result.Status != verdict.Violated || result.Key != "b" {
 		t.Errorf("%+v %v, want b violated", result, err)
 	}
 }
@@ -208,7 +208,7 @@ func TestUnknown(t *testing.T) {
 // drawHistory draws a tiny history whose answers are near enough to the truth
 // for both verdicts to be common.
 func drawHistory(t *rapid.T, model Model) History {
-	kinds, values := model.kinds, []string{"a", "b", "c"}
+	kinds, values := model.Kinds, []string{"a", "b", "c"}
 	moves := slices.Contains(kinds, Transfer) && rapid.Bool().Draw(t, "moves")
 	if moves {
 		kinds, values = []Kind{Read, Read, Write, CAS, Transfer, Transfer}, []string{"1", "2", "x"}
@@ -227,7 +227,7 @@ func drawHistory(t *rapid.T, model Model) History {
 	var history History
 	for i := range rapid.IntRange(1, 7).Draw(t, "operations") {
 		o := Operation{ID: i + 1, Session: uint64(i + 1), Kind: rapid.SampledFrom(kinds).Draw(t, "kind")}
-		if model.byKey {
+		if model.MultiKey {
 			keys := []string{"x", "y", "z"}
 			if !moves {
 				keys = keys[:2]
@@ -252,9 +252,9 @@ func drawHistory(t *rapid.T, model Model) History {
 			o.To, o.Amount = map[string]string{"x": "y", "y": "z", "z": "x"}[o.Key], int64(rapid.IntRange(1, 2).Draw(t, "amount"))
 			o.Swapped = o.Outcome == OK && rapid.Bool().Draw(t, "moved")
 			if rapid.Bool().Draw(t, "looks") {
-				o.Look = map[string]string{"x": "z", "y": "x", "z": "y"}[o.Key]
+				o.ReadKey = map[string]string{"x": "z", "y": "x", "z": "y"}[o.Key]
 			}
-			if o.Swapped && o.Look != "" {
+			if o.Swapped && o.ReadKey != "" {
 				o.Out = value("found")
 			}
 		case o.Kind == CAS:
@@ -262,7 +262,7 @@ func drawHistory(t *rapid.T, model Model) History {
 			o.Swapped = o.Outcome == OK && rapid.Bool().Draw(t, "swapped")
 		case o.Kind == Read && o.Outcome == OK:
 			o.Out = value("out")
-			if model.byKey && !moves && rapid.Bool().Draw(t, "long") {
+			if model.MultiKey && !moves && rapid.Bool().Draw(t, "long") {
 				o.Out = Some(o.Out.Text + value("more").Text)
 			}
 		}
@@ -283,21 +283,21 @@ func many(t *testing.T, property func(*rapid.T)) {
 // TestCheckAgainstBruteForce compares the verdicts, and demands of every witness
 // that it be violated by itself, be part of the history, and hold the offender.
 func TestCheckAgainstBruteForce(t *testing.T) {
-	for _, model := range []Model{named("cas"), KV(), named("register")} { // the others: object_test.go
+	for _, model := range []Model{mustModel("cas"), KV(), mustModel("register")} { // the others: object_test.go
 		t.Run(model.Name, func(t *testing.T) {
 			seen := map[verdict.Status]int{}
 			many(t, func(t *rapid.T) {
 				history := drawHistory(t, model)
 				result := mustCheckRapid(t, history, model)
-				seen[result.Verdict]++
-				if bruteForce(history) != (result.Verdict == verdict.Holds) {
-					t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Verdict, history)
+				seen[result.Status]++
+				if bruteForce(history) != (result.Status == verdict.Holds) {
+					t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 				}
 				shuffled := rapid.Permutation(history).Draw(t, "shuffled")
 				if again := mustCheckRapid(t, shuffled, model); again.Explanation != result.Explanation {
 					t.Fatalf("the order of recording matters: %q, %q", result.Explanation, again.Explanation)
 				}
-				if result.Verdict == verdict.Violated {
+				if result.Status == verdict.Violated {
 					checkWitness(t, history, result)
 				}
 			})
@@ -317,35 +317,35 @@ func mustCheckRapid(t *rapid.T, history History, model Model) Result {
 }
 
 func checkWitness(t *rapid.T, history History, result Result) {
-	witness := result.Witness
-	if bruteForce(witness) {
-		t.Fatalf("witness %+v is linearizable", witness)
+	counterexample := result.Counterexample
+	if bruteForce(counterexample) {
+		t.Fatalf("witness %+v is linearizable", counterexample)
 	}
-	for _, o := range witness {
-		if !slices.ContainsFunc(history.joined(result.Key), func(other Operation) bool { return reflect.DeepEqual(o, other) }) {
+	for _, o := range counterexample {
+		if !slices.ContainsFunc(history.objectHistory(result.Key), func(other Operation) bool { return reflect.DeepEqual(o, other) }) {
 			t.Fatalf("witness has %+v, which the history has not", o)
 		}
 	}
-	at := slices.IndexFunc(witness, func(o Operation) bool { return o.ID == result.Offender })
-	if at < 0 || witness[at].Outcome != OK || witness[at].Kind == Write || witness[at].Kind == Append {
-		t.Fatalf("offender %d of %+v", result.Offender, witness)
+	at := slices.IndexFunc(counterexample, func(o Operation) bool { return o.ID == result.OffendingID })
+	if at < 0 || counterexample[at].Outcome != OK || counterexample[at].Kind == Write || counterexample[at].Kind == Append {
+		t.Fatalf("offender %d of %+v", result.OffendingID, counterexample)
 	}
 	// Minimal: no operation alone can be taken away.
-	part := prefix(witness, witness[at])
+	part := prefixUntil(counterexample, counterexample[at])
 	if bruteForce(part) {
-		t.Fatalf("witness %+v is linearizable up to the offender's return", witness)
+		t.Fatalf("witness %+v is linearizable up to the offender's return", counterexample)
 	}
 	for _, o := range part {
-		rest := without(part, [][]int{{o.ID}}, result.Offender)
-		if len(rest) < len(part) && admissible(part, rest) && !bruteForce(rest) {
-			t.Fatalf("operation %d can be left out of %+v", o.ID, witness)
+		rest := withoutGroups(part, [][]int{{o.ID}}, result.OffendingID)
+		if len(rest) < len(part) && isSoundReduction(part, rest) && !bruteForce(rest) {
+			t.Fatalf("operation %d can be left out of %+v", o.ID, counterexample)
 		}
 	}
 	// The offender is where it went wrong: one return less and all is well.
-	returned := returns(history.joined(result.Key))
-	i := slices.IndexFunc(returned, func(o Operation) bool { return o.ID == result.Offender })
-	if i > 0 && !bruteForce(prefix(history.joined(result.Key), returned[i-1])) {
-		t.Fatalf("violated before the offender %d returned", result.Offender)
+	returned := sortedByReturn(history.objectHistory(result.Key))
+	i := slices.IndexFunc(returned, func(o Operation) bool { return o.ID == result.OffendingID })
+	if i > 0 && !bruteForce(prefixUntil(history.objectHistory(result.Key), returned[i-1])) {
+		t.Fatalf("violated before the offender %d returned", result.OffendingID)
 	}
 }
 
@@ -354,14 +354,14 @@ func checkWitness(t *rapid.T, history History, result Result) {
 func TestAdmissibleIsSound(t *testing.T) {
 	useful := 0
 	many(t, func(t *rapid.T) {
-		part := dropFails(drawHistory(t, rapid.SampledFrom([]Model{named("cas"), named("register")}).Draw(t, "model")))
+		part := dropFails(drawHistory(t, rapid.SampledFrom([]Model{mustModel("cas"), mustModel("register")}).Draw(t, "model")))
 		var rest History
 		for _, o := range part {
 			if rapid.Bool().Draw(t, "keep") {
 				rest = append(rest, o)
 			}
 		}
-		if !admissible(part, rest) || bruteForce(rest) {
+		if !isSoundReduction(part, rest) || bruteForce(rest) {
 			return
 		}
 		useful++
@@ -392,20 +392,20 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 		at := 100 + 10*i
 		history = append(history, write(300+int(i), 1, "a", at, at+1), swap(400+int(i), 2, "a", "b", false, at+2, at+3))
 	}
-	if result := mustCheck(t, history, named("cas")); result.Verdict != verdict.Holds {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, history, mustModel("cas")); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 	// 120 can hide an a; for the 121st comparison none is left.
 	for i := range int64(91) {
 		at := 500 + 10*i
 		history = append(history, write(500+int(i), 1, "a", at, at+1), swap(600+int(i), 2, "a", "b", false, at+2, at+3))
 	}
-	result := mustCheck(t, history, named("cas"))
-	if result.Verdict != verdict.Violated || result.Offender != 690 {
-		t.Errorf("%s: offender %d: %s", result.Verdict, result.Offender, result.Explanation)
+	result := mustCheck(t, history, mustModel("cas"))
+	if result.Status != verdict.Violated || result.OffendingID != 690 {
+		t.Errorf("%s: offender %d: %s", result.Status, result.OffendingID, result.Explanation)
 	}
-	if result := mustCheck(t, dropLast(history, 2), named("cas")); result.Verdict != verdict.Holds {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, dropLast(history, 2), mustModel("cas")); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 }
 
@@ -431,11 +431,11 @@ func TestPrepareForgets(t *testing.T) {
 	for i := range 59 {
 		history = append(history, read(200+i, 2, fmt.Sprint("lost", (i+8)%60), int64(10+2*i), int64(11+2*i)))
 	}
-	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Holds {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, history, mustModel("register")); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 	history = append(history, read(300, 2, "lost7", 200, 201))
-	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Violated || len(result.Witness) != 5 {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, history, mustModel("register")); result.Status != verdict.Violated || len(result.Counterexample) != 5 {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 }

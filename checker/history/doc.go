@@ -14,7 +14,7 @@
 // For transactions (on lists, registers or sets) Check says which isolation levels they
 // satisfy, by cycles of dependencies, and for counters and banks whether their sums are
 // right; see Models and Step. A history can contain transactions as well as other
-// operations; History.Apart separates them.
+// operations; History.SplitTransactions separates them.
 //
 // # Invariants
 //

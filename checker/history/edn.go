@@ -18,8 +18,8 @@ import (
 // null and the colon after a key. The only EDN library for Go has not changed since 2020,
 // never had a release, and reports no positions.
 
-// nestingMax bounds the depth of collections.
-const nestingMax = 64
+// maxNesting bounds the depth of collections.
+const maxNesting = 64
 
 // ednReader reads forms from a stream. After an error it finds only the end of the file.
 type ednReader struct {
@@ -32,37 +32,37 @@ type ednReader struct {
 	err          error
 }
 
-// ended is the character after the last.
-const ended rune = -1
+// endOfInput is the character after the last.
+const endOfInput rune = -1
 
 func newEDNReader(in *bufio.Reader) *ednReader { return &ednReader{in: in, line: 1, column: 1} }
 
-// fault records what was found, unless there was an earlier error.
-func (e *ednReader) fault(line, column int, found, expected string) {
+// fail records what was found, unless there was an earlier error.
+func (e *ednReader) fail(line, column int, found, expected string) {
 	if e.err == nil {
-		e.err = &ReadError{Line: line, Column: column, Found: found, Expected: expected}
+		e.err = &SyntaxError{Line: line, Column: column, Found: found, Expected: expected}
 	}
 }
 
-// get returns the next character.
-func (e *ednReader) get() rune {
+// readRune returns the next character.
+func (e *ednReader) readRune() rune {
 	if e.err != nil {
-		return ended
+		return endOfInput
 	}
 	r, size, err := e.in.ReadRune()
 	e.size += size
 	switch {
 	case errors.Is(err, io.EOF):
-		return ended
+		return endOfInput
 	case err != nil:
 		e.err = err
-		return ended
+		return endOfInput
 	case r == utf8.RuneError && size == 1:
-		e.fault(e.line, e.column, "bytes that are not UTF-8", "text")
-		return ended
-	case e.size > sizeMax:
-		e.fault(e.line, e.column, "an event of more than 16 MiB", "a shorter one")
-		return ended
+		e.fail(e.line, e.column, "bytes that are not UTF-8", "text")
+		return endOfInput
+	case e.size > maxEventBytes:
+		e.fail(e.line, e.column, "an event of more than 16 MiB", "a shorter one")
+		return endOfInput
 	}
 	if e.column++; r == '\n' {
 		e.line, e.column = e.line+1, 1
@@ -73,8 +73,8 @@ func (e *ednReader) get() rune {
 // peek returns the next character without consuming it.
 func (e *ednReader) peek() rune {
 	line, column, size := e.line, e.column, e.size
-	r := e.get()
-	if r != ended {
+	r := e.readRune()
+	if r != endOfInput {
 		_ = e.in.UnreadRune() // one was read
 		e.line, e.column, e.size = line, column, size
 	}
@@ -85,35 +85,35 @@ func (e *ednReader) peek() rune {
 // list that is the whole file. After the last it returns io.EOF.
 func (e *ednReader) next() (form, error) {
 	e.size = 0
-	r := e.skip()
+	r := e.skipSpace()
 	if !e.started && (r == '[' || r == '(') {
 		e.closer = closerOf(r)
-		e.get()
-		r = e.skip()
+		e.readRune()
+		r = e.skipSpace()
 	}
 	e.started = true
 	var f form
 	switch {
-	case r == ended && e.closer != 0:
-		e.cut("more events, or " + string(e.closer))
-	case r == ended:
+	case r == endOfInput && e.closer != 0:
+		e.failTruncated("more events, or " + string(e.closer))
+	case r == endOfInput:
 		return f, cmp.Or(e.err, io.EOF)
 	case r == e.closer:
-		e.get()
+		e.readRune()
 		e.closer, e.size = 0, 0
-		if r = e.skip(); r == ended {
+		if r = e.skipSpace(); r == endOfInput {
 			return f, cmp.Or(e.err, io.EOF)
 		}
-		e.fault(e.line, e.column, strconv.QuoteRune(r), "the end of the file")
+		e.fail(e.line, e.column, strconv.QuoteRune(r), "the end of the file")
 	default:
-		f = e.read()
+		f = e.readForm()
 	}
 	return f, e.err
 }
 
-// cut reports a file that ends too early.
-func (e *ednReader) cut(expected string) {
-	e.fault(e.line, e.column, "the end of the file", expected+"; the file seems cut off")
+// failTruncated reports a file that ends too early.
+func (e *ednReader) failTruncated(expected string) {
+	e.fail(e.line, e.column, "the end of the file", expected+"; the file seems cut off")
 }
 
 func closerOf(opener rune) rune {
@@ -126,208 +126,208 @@ func closerOf(opener rune) rune {
 	return '}'
 }
 
-// skip consumes white space, comments and discarded forms, and peeks.
-func (e *ednReader) skip() rune {
+// skipSpace consumes white space, comments and discarded forms, and peeks.
+func (e *ednReader) skipSpace() rune {
 	for {
 		r := e.peek()
 		switch {
 		case r == ',' || unicode.IsSpace(r):
-			e.get()
+			e.readRune()
 		case r == ';':
-			for r != '\n' && r != ended {
-				r = e.get()
+			for r != '\n' && r != endOfInput {
+				r = e.readRune()
 			}
 		case r == '#':
 			if ahead, _ := e.in.Peek(2); string(ahead) != "#_" {
 				return r
 			}
-			e.get()
-			e.get()
-			e.read()
+			e.readRune()
+			e.readRune()
+			e.readForm()
 		default:
 			return r
 		}
 	}
 }
 
-// read reads one form.
-func (e *ednReader) read() form {
-	r := e.skip()
+// readForm reads one form.
+func (e *ednReader) readForm() form {
+	r := e.skipSpace()
 	f := form{line: e.line, column: e.column}
-	if e.depth++; e.depth > nestingMax {
-		e.fault(f.line, f.column, fmt.Sprintf("more than %d nested collections", nestingMax), "fewer")
+	if e.depth++; e.depth > maxNesting {
+		e.fail(f.line, f.column, fmt.Sprintf("more than %d nested collections", maxNesting), "fewer")
 	}
 	defer func() { e.depth-- }()
 	switch r {
-	case ended:
-		e.cut("a value")
+	case endOfInput:
+		e.failTruncated("a value")
 	case '{':
-		return e.mapping(f)
+		return e.readMap(f)
 	case '[', '(':
 		f.kind = vectorForm
-		return e.collection(f, closerOf(r))
+		return e.readCollection(f, closerOf(r))
 	case '"':
-		return e.text(f)
+		return e.readString(f)
 	case '#':
-		return e.dispatch(f)
+		return e.readDispatch(f)
 	case ']', ')', '}':
-		e.fault(f.line, f.column, strconv.QuoteRune(r), "a value")
+		e.fail(f.line, f.column, strconv.QuoteRune(r), "a value")
 	default:
-		return e.atom(f)
+		return e.readAtom(f)
 	}
 	return f
 }
 
-// collection reads items up to the closer. The opener is still to come.
-func (e *ednReader) collection(f form, closer rune) form {
-	e.get()
+// readCollection reads items up to the closer. The opener is still to come.
+func (e *ednReader) readCollection(f form, closer rune) form {
+	e.readRune()
 	for {
-		switch e.skip() {
-		case ended:
-			e.cut(fmt.Sprintf("%c for the one opened in line %d, column %d", closer, f.line, f.column))
+		switch e.skipSpace() {
+		case endOfInput:
+			e.failTruncated(fmt.Sprintf("%c for the one opened in line %d, column %d", closer, f.line, f.column))
 			return f
 		case closer:
-			e.get()
+			e.readRune()
 			return f
 		}
-		item := e.read()
+		item := e.readForm()
 		f.items = append(f.items, item)
 		if f.kind == mapForm && len(f.items)%2 == 1 && item.kind == stringForm {
-			e.colon()
+			e.skipJSONColon()
 		}
 	}
 }
 
-// colon consumes the JSON colon between a key and its value, if there is one. An EDN
+// skipJSONColon consumes the JSON colon between a key and its value, if there is one. An EDN
 // keyword's colon has white space before it and none after.
-func (e *ednReader) colon() {
+func (e *ednReader) skipJSONColon() {
 	if e.peek() != ':' {
-		e.skip()
+		e.skipSpace()
 		ahead, _ := e.in.Peek(2)
 		if len(ahead) < 2 || ahead[0] != ':' || !strings.ContainsRune(" \t\r\n\"[{-0123456789", rune(ahead[1])) {
 			return
 		}
 	}
-	e.get()
+	e.readRune()
 }
 
-func (e *ednReader) mapping(f form) form {
+func (e *ednReader) readMap(f form) form {
 	f.kind = mapForm
-	f = e.collection(f, '}')
+	f = e.readCollection(f, '}')
 	if len(f.items)%2 != 0 {
 		last := f.items[len(f.items)-1]
-		e.fault(last.line, last.column, "a key without a value", "pairs in a map")
+		e.fail(last.line, last.column, "a key without a value", "pairs in a map")
 	}
 	seen := make(map[string]struct{}, len(f.items)/2)
 	for i := 0; i < len(f.items); i += 2 {
 		key := f.items[i].String()
 		if _, twice := seen[key]; twice {
-			e.fault(f.items[i].line, f.items[i].column, "the key "+quote(key)+" again", "it once")
+			e.fail(f.items[i].line, f.items[i].column, "the key "+quote(key)+" again", "it once")
 		}
 		seen[key] = struct{}{}
 	}
 	return f
 }
 
-// dispatch reads what begins with #: a set, or a tag and the form it is on.
-func (e *ednReader) dispatch(f form) form {
-	e.get()
+// readDispatch reads what begins with #: a set, or a tag and the form it is on.
+func (e *ednReader) readDispatch(f form) form {
+	e.readRune()
 	switch r := e.peek(); {
 	case r == '{':
 		f.kind = setForm
-		return e.collection(f, '}')
+		return e.readCollection(f, '}')
 	case r == '#': // ##NaN, ##Inf, ##-Inf
-		f.kind, f.text = floatForm, "#"+e.token()
+		f.kind, f.text = floatForm, "#"+e.readToken()
 	case unicode.IsLetter(r):
-		e.token()
-		tagged := e.read()
+		e.readToken()
+		tagged := e.readForm()
 		tagged.line, tagged.column = f.line, f.column
 		return tagged
 	default:
-		e.fault(f.line, f.column, "#", "a tag like #jepsen.history.Op, or #{, #_ or ##NaN")
+		e.fail(f.line, f.column, "#", "a tag like #jepsen.history.Op, or #{, #_ or ##NaN")
 	}
 	return f
 }
 
-// text reads a string.
-func (e *ednReader) text(f form) form {
+// readString reads a string.
+func (e *ednReader) readString(f form) form {
 	f.kind = stringForm
-	e.get()
+	e.readRune()
 	var b strings.Builder
 	for {
-		r := e.get()
+		r := e.readRune()
 		switch r {
 		case '"':
 			f.text = b.String()
 			return f
 		case '\\':
-			r = e.escape()
+			r = e.readEscape()
 		}
-		if r == ended {
-			e.cut(fmt.Sprintf("the end of the string begun in line %d, column %d", f.line, f.column))
+		if r == endOfInput {
+			e.failTruncated(fmt.Sprintf("the end of the string begun in line %d, column %d", f.line, f.column))
 			return f
 		}
 		b.WriteRune(r)
 	}
 }
 
-// escape reads what follows a backslash in a string.
-func (e *ednReader) escape() rune {
+// readEscape reads what follows a backslash in a string.
+func (e *ednReader) readEscape() rune {
 	line, column := e.line, e.column
-	r := e.get()
+	r := e.readRune()
 	if i := strings.IndexRune(`tnrbf"\/`, r); i >= 0 {
 		return []rune("\t\n\r\b\f\"\\/")[i]
 	}
 	code := r
 	if r == 'u' {
-		code = e.codePoint()
+		code = e.readCodePoint()
 	}
 	if ahead, _ := e.in.Peek(2); utf16.IsSurrogate(code) && string(ahead) == `\u` {
-		e.get()
-		e.get()
-		code = utf16.DecodeRune(code, e.codePoint())
+		e.readRune()
+		e.readRune()
+		code = utf16.DecodeRune(code, e.readCodePoint())
 	}
-	if code != ended && (r != 'u' || !utf8.ValidRune(code)) {
-		e.fault(line, column, quote(`\`+string(r)), `an escape such as \n, \" or \u0041`)
+	if code != endOfInput && (r != 'u' || !utf8.ValidRune(code)) {
+		e.fail(line, column, quote(`\`+string(r)), `an escape such as \n, \" or \u0041`)
 	}
 	return code
 }
 
-// codePoint reads the digits after \u.
-func (e *ednReader) codePoint() rune {
+// readCodePoint reads the digits after \u.
+func (e *ednReader) readCodePoint() rune {
 	line, column := e.line, e.column
 	var code rune
 	for range 4 {
-		digit := e.get()
-		if digit == ended {
-			return ended
+		digit := e.readRune()
+		if digit == endOfInput {
+			return endOfInput
 		}
 		value, err := strconv.ParseUint(string(digit), 16, 8)
 		if err != nil {
-			e.fault(line, column, quote(string(digit)), "four hexadecimal digits after \\u")
+			e.fail(line, column, quote(string(digit)), "four hexadecimal digits after \\u")
 		}
 		code = code<<4 | rune(value)
 	}
 	return code
 }
 
-// token reads up to the next delimiter.
-func (e *ednReader) token() string {
+// readToken reads up to the next delimiter.
+func (e *ednReader) readToken() string {
 	var b strings.Builder
 	for {
 		r := e.peek()
 		delimits := unicode.IsSpace(r) || strings.ContainsRune(`,;"[](){}`, r)
 		// The first character is the caller's, and \( is a character.
-		if r == ended || delimits && b.Len() > 0 && b.String() != `\` {
+		if r == endOfInput || delimits && b.Len() > 0 && b.String() != `\` {
 			return b.String()
 		}
-		b.WriteRune(e.get())
+		b.WriteRune(e.readRune())
 	}
 }
 
-// atom reads a scalar other than a string.
-func (e *ednReader) atom(f form) form {
-	token := e.token()
+// readAtom reads a scalar other than a string.
+func (e *ednReader) readAtom(f form) form {
+	token := e.readToken()
 	f.text = token
 	first, _ := utf8.DecodeRuneInString(token)
 	second, _ := utf8.DecodeRuneInString(strings.TrimLeft(token, "+-"))
@@ -341,27 +341,27 @@ func (e *ednReader) atom(f form) form {
 	case first == '\\' && len(token) > 1:
 		f.kind = charForm
 	case second >= '0' && second <= '9':
-		return e.number(f)
+		return e.normalizeNumber(f)
 	case unicode.IsLetter(first) || strings.ContainsRune(".*+!-_?$%&=<>/", first):
 		f.kind = symbolForm
 	default:
-		e.fault(f.line, f.column, quote(token), "an EDN value")
+		e.fail(f.line, f.column, quote(token), "an EDN value")
 	}
 	return f
 }
 
-// number gives equal numbers the same text: 3 and 3N, 1.0 and 1.00.
-func (e *ednReader) number(f form) form {
+// normalizeNumber gives equal numbers the same text: 3 and 3N, 1.0 and 1.00.
+func (e *ednReader) normalizeNumber(f form) form {
 	sign, digits := "", strings.TrimPrefix(f.text, "+")
 	if rest, negative := strings.CutPrefix(f.text, "-"); negative {
 		sign, digits = "-", rest
 	}
-	if whole := strings.TrimSuffix(digits, "N"); strings.Trim(whole, "0123456789") == "" {
+	if integer := strings.TrimSuffix(digits, "N"); strings.Trim(integer, "0123456789") == "" {
 		f.kind = intForm
-		if whole = strings.TrimLeft(whole, "0"); whole == "" {
-			sign, whole = "", "0"
+		if integer = strings.TrimLeft(integer, "0"); integer == "" {
+			sign, integer = "", "0"
 		}
-		f.text = sign + whole
+		f.text = sign + integer
 		return f
 	}
 	if over, under, ratio := strings.Cut(digits, "/"); ratio && strings.Trim(over+under, "0123456789") == "" && over != "" && under != "" {
@@ -370,7 +370,7 @@ func (e *ednReader) number(f form) form {
 	}
 	value, err := strconv.ParseFloat(sign+strings.TrimSuffix(digits, "M"), 64)
 	if err != nil || strings.Trim(digits, "+-0123456789.eEM") != "" {
-		e.fault(f.line, f.column, quote(f.text), "a number")
+		e.fail(f.line, f.column, quote(f.text), "a number")
 	}
 	f.kind, f.text = floatForm, strconv.FormatFloat(value, 'g', -1, 64)
 	return f

@@ -19,12 +19,12 @@ type EventualOptions struct {
 	// in it was absent.
 	Initial map[string]Value
 	Clock   Clock
-	// Quiet is an instant from which nothing disturbs the system any more, 0
+	// FaultsEnd is an instant from which nothing disturbs the system any more, 0
 	// if nothing ever did.
-	Quiet int64
-	// Settle is the time allowed, from then and from the end of a key's last write, until
+	FaultsEnd int64
+	// SettleTime is the time allowed, from then and from the end of a key's last write, until
 	// all reads of the key agree.
-	Settle int64
+	SettleTime int64
 }
 
 // CheckEventual judges a history. A write of unknown outcome may take effect at any time,
@@ -34,47 +34,47 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 	if err := history.Validate(); err != nil {
 		return Result{}, err
 	}
-	result := Result{Verdict: verdict.Holds}
-	for _, part := range history.parts() {
-		if options.judge(byInvocation(part), &result); result.Verdict == verdict.Violated {
+	result := Result{Status: verdict.Holds}
+	for _, part := range history.splitByObject() {
+		if options.checkObject(sortByInvocation(part), &result); result.Status == verdict.Violated {
 			return result, nil
 		}
 	}
-	if result.Statements == 0 && result.Explanation == "" {
-		result.Verdict = verdict.Unknown
+	if result.Exercised == 0 && result.Explanation == "" {
+		result.Status = verdict.Unknown
 		result.Explanation = "eventual: nothing was read late enough, when all had been quiet for a while"
 	}
 	return result, nil
 }
 
-// judge judges the operations of keys that belong together.
-func (o *EventualOptions) judge(ops History, result *Result) {
-	quiet := o.Quiet
+// checkObject judges the operations of keys that belong together.
+func (o *EventualOptions) checkObject(ops History, result *Result) {
+	quiet := o.FaultsEnd
 	for i := range ops {
-		if op := &ops[i]; op.changes() && op.Return != Never {
+		if op := &ops[i]; op.mayChangeState() && op.Return != Never {
 			quiet = max(quiet, op.Return)
 		}
 	}
 	first := map[string]*Operation{}
 	for i := range ops {
 		read := &ops[i]
-		if read.Kind != Read || read.Outcome != OK || read.Invoke < quiet+o.Settle {
+		if read.Kind != Read || read.Outcome != OK || read.Invoke < quiet+o.SettleTime {
 			continue
 		}
-		if unsure(ops, read) {
-			result.Verdict = verdict.Unknown
+		if mayReadIndeterminateWrite(ops, read) {
+			result.Status = verdict.Unknown
 			result.Explanation = fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read))
 			return
 		}
-		result.Statements++
+		result.Exercised++
 		first[read.Key] = cmp.Or(first[read.Key], read)
 		switch before := first[read.Key]; {
-		case o.Initial[read.Key] != read.Out && !written(ops, read):
-			result.Verdict, result.Witness = verdict.Violated, History{*read}
+		case o.Initial[read.Key] != read.Out && !wasWritten(ops, read):
+			result.Status, result.Counterexample = verdict.Violated, History{*read}
 			result.Explanation = fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read))
 			return
 		case before.Out != read.Out:
-			result.Verdict, result.Witness = verdict.Violated, History{*before, *read}
+			result.Status, result.Counterexample = verdict.Violated, History{*before, *read}
 			result.Explanation = fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
 				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet))
 			return
@@ -82,20 +82,20 @@ func (o *EventualOptions) judge(ops History, result *Result) {
 	}
 }
 
-// unsure reports whether what was read may come from a write of unknown fate.
-func unsure(ops History, read *Operation) bool {
+// mayReadIndeterminateWrite reports whether what was read may come from a write of unknown fate.
+func mayReadIndeterminateWrite(ops History, read *Operation) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool {
-		v, writes := op.writes()
-		return op.Outcome == Info && op.changes() && (!writes || op.Key == read.Key && v == read.Out)
+		v, writes := op.writtenValue()
+		return op.Outcome == Info && op.mayChangeState() && (!writes || op.Key == read.Key && v == read.Out)
 	})
 }
 
-// written reports whether the value read, or each of its siblings, was written. Values derived
+// wasWritten reports whether the value read, or each of its siblings, was written. Values derived
 // from others (appends, transfers) are not checked.
-func written(ops History, read *Operation) bool {
-	return !slices.ContainsFunc(read.Out.Values(), func(sibling Value) bool {
+func wasWritten(ops History, read *Operation) bool {
+	return !slices.ContainsFunc(read.Out.Siblings(), func(sibling Value) bool {
 		return !slices.ContainsFunc(ops, func(op Operation) bool {
-			v, writes := op.writes()
+			v, writes := op.writtenValue()
 			return op.Kind == Append || op.Kind == Transfer || writes && op.Key == read.Key && (v == sibling || v == read.Out)
 		})
 	})

@@ -15,7 +15,7 @@ const settle = 5
 // eventualOracle knows the definition: of any two reads that began late enough
 // neither may contradict the other, and each must be of something written.
 func eventualOracle(history History) verdict.Status {
-	judged, unsure := 0, false
+	status, unsure := 0, false
 	for _, a := range history {
 		late := func(r Operation) bool {
 			return r.Kind == Read && r.Outcome == OK && r.Key == a.Key && !slices.ContainsFunc(history, func(w Operation) bool {
@@ -30,7 +30,7 @@ func eventualOracle(history History) verdict.Status {
 		if !late(a) {
 			continue
 		}
-		judged++
+		status++
 		unsure = unsure || writers(a, Info)
 	}
 	for _, a := range history {
@@ -39,7 +39,7 @@ func eventualOracle(history History) verdict.Status {
 			return verdict.Violated
 		}
 	}
-	if unsure || judged == 0 {
+	if unsure || status == 0 {
 		return verdict.Unknown
 	}
 	return verdict.Holds
@@ -49,7 +49,7 @@ func eventualOracle(history History) verdict.Status {
 // has been met.
 func eventualOfKey(ops History) verdict.Status {
 	var late History
-	for _, r := range byInvocation(slices.Clone(ops)) {
+	for _, r := range sortByInvocation(slices.Clone(ops)) {
 		quiet := r.Invoke >= settle
 		for _, w := range ops {
 			quiet = quiet && (w.Kind != Write || w.Outcome == Fail || r.Invoke >= w.Return+settle)
@@ -84,23 +84,23 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 					history[i].Return += 20
 				}
 			}
-			result, err := CheckEventual(history, EventualOptions{Settle: settle})
+			result, err := CheckEventual(history, EventualOptions{SettleTime: settle})
 			if err != nil {
 				t.Fatal(err)
 			}
 			expected := eventualOracle(history)
-			if result.Verdict != expected {
-				t.Fatalf("%s (%s), by the definition %s; %+v", result.Verdict, result.Explanation, expected, history)
+			if result.Status != expected {
+				t.Fatalf("%s (%s), by the definition %s; %+v", result.Status, result.Explanation, expected, history)
 			}
 			found[expected]++
-			if expected == verdict.Violated && (len(result.Witness) == 0 || result.Explanation == "") {
+			if expected == verdict.Violated && (len(result.Counterexample) == 0 || result.Explanation == "") {
 				t.Fatalf("no witness: %+v", result)
 			}
 		}
 	})
-	for _, judged := range []verdict.Status{verdict.Holds, verdict.Violated, verdict.Unknown} {
-		if !testing.Short() && found[judged] < 200 {
-			t.Errorf("%s %d times", judged, found[judged])
+	for _, status := range []verdict.Status{verdict.Holds, verdict.Violated, verdict.Unknown} {
+		if !testing.Short() && found[status] < 200 {
+			t.Errorf("%s %d times", status, found[status])
 		}
 	}
 }
@@ -122,12 +122,12 @@ func TestEventualWitnesses(t *testing.T) {
 		},
 		{"stale while it may be", History{written, row(2, 2, Read, ""), row(2, 20, Read, "new")}, verdict.Holds, ""},
 		{"nobody looked", History{written, row(2, 2, Read, "")}, verdict.Unknown, "eventual: nothing was read late enough"},
-		{"of siblings one", History{written, row(2, 2, Write, "b"), row(1, 20, Read, "new"+Siblings+"b"), row(2, 21, Read, "new"+Siblings+"b")}, verdict.Holds, ""},
-		{"of siblings one that nobody wrote", History{written, row(1, 20, Read, "new"+Siblings+"b")}, verdict.Violated, "which nobody wrote"},
+		{"of siblings one", History{written, row(2, 2, Write, "b"), row(1, 20, Read, "new"+SiblingSeparator+"b"), row(2, 21, Read, "new"+SiblingSeparator+"b")}, verdict.Holds, ""},
+		{"of siblings one that nobody wrote", History{written, row(1, 20, Read, "new"+SiblingSeparator+"b")}, verdict.Violated, "which nobody wrote"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result, err := CheckEventual(test.history, EventualOptions{Settle: 10_000})
-			if err != nil || result.Verdict != test.verdict || !strings.Contains(result.Explanation, test.words) {
+			result, err := CheckEventual(test.history, EventualOptions{SettleTime: 10_000})
+			if err != nil || result.Status != test.verdict || !strings.Contains(result.Explanation, test.words) {
 				t.Errorf("%+v, %v", result, err)
 			}
 		})

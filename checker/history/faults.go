@@ -13,88 +13,88 @@ const nemesis = "nemesis"
 // beside the operations.
 type Fault struct {
 	From, To int64 // virtual nanoseconds, as in the history
-	Text     string
+	Name     string
 	Details  string // what exactly, "" if nobody said
 }
 
-// faults collects a history's faults. Jepsen records each nemesis action twice, when it
+// faultTracker collects a history's faults. Jepsen records each nemesis action twice, when it
 // begins and when it is done, both with the type info.
-type faults struct {
-	list    []Fault
-	lasting []int  // of the list, those that no action has ended yet
-	begun   string // the action that is not done yet, "" if there is none
-	injects bool   // it is the last of the list
+type faultTracker struct {
+	list           []Fault
+	active         []int  // of the list, those that no action has ended yet
+	pendingAction  string // the action that is not done yet, "" if there is none
+	pendingIsFault bool   // it is the last of the list
 }
 
-// event takes the next event of the nemesis.
-func (f *faults) event(action, details string, time int64) {
-	if f.begun == action {
-		if f.begun = ""; f.injects {
+// addEvent takes the next event of the nemesis.
+func (f *faultTracker) addEvent(action, details string, time int64) {
+	if f.pendingAction == action {
+		if f.pendingAction = ""; f.pendingIsFault {
 			last := &f.list[len(f.list)-1]
 			last.To, last.Details = time, details
 		}
 		return
 	}
-	before := len(f.lasting)
-	f.lasting = slices.DeleteFunc(f.lasting, func(i int) bool {
-		over := endOf(f.list[i].Text) == action
+	before := len(f.active)
+	f.active = slices.DeleteFunc(f.active, func(i int) bool {
+		over := repairActionFor(f.list[i].Name) == action
 		if over {
 			f.list[i].To = time
 		}
 		return over
 	})
-	f.begun, f.injects = action, len(f.lasting) == before && !onlyEnds.MatchString(action)
-	if f.injects {
-		if endOf(action) != "" {
-			f.lasting = append(f.lasting, len(f.list))
+	f.pendingAction, f.pendingIsFault = action, len(f.active) == before && !repairAction.MatchString(action)
+	if f.pendingIsFault {
+		if repairActionFor(action) != "" {
+			f.active = append(f.active, len(f.list))
 		}
-		f.list = append(f.list, Fault{From: time, To: time, Text: action, Details: details})
+		f.list = append(f.list, Fault{From: time, To: time, Name: action, Details: details})
 	}
 }
 
-// onlyEnds are actions that inject nothing, even if there is nothing to end.
-var onlyEnds = regexp.MustCompile("^(stop|heal|resume|reset)")
+// repairAction are actions that inject nothing, even if there is nothing to end.
+var repairAction = regexp.MustCompile("^(stop|heal|resume|reset)")
 
-// endOf returns the action that ends a fault, using Jepsen's names; "" if the fault is over
+// repairActionFor returns the action that ends a fault, using Jepsen's names; "" if the fault is over
 // at once.
-func endOf(fault string) string {
+func repairActionFor(fault string) string {
 	if kind, starts := strings.CutPrefix(fault, "start"); starts {
 		return "stop" + kind
 	}
 	return map[string]string{"kill": "start", "pause": "resume", "bump-clock": "reset-clock", "partition": "heal"}[fault]
 }
 
-// all returns the faults; one that was never ended lasts until the end of the history.
-func (f *faults) all(end int64) []Fault {
-	for _, i := range f.lasting {
+// finish returns the faults; one that was never ended lasts until the end of the history.
+func (f *faultTracker) finish(end int64) []Fault {
+	for _, i := range f.active {
 		f.list[i].To = max(f.list[i].To, end)
 	}
 	return f.list
 }
 
-// fault takes an event of the nemesis.
-func (p *pairing) fault(event form) error {
-	name, details := event.at("f").name(), ""
-	if value := event.at("value"); value.given() {
+// addNemesisEvent takes an event of the nemesis.
+func (p *decoder) addNemesisEvent(event form) error {
+	name, details := event.field("f").name(), ""
+	if value := event.field("value"); value.isPresent() {
 		details = value.value().Text
 	}
-	if event.at("invoke").given() {
-		from, err := instant(event.at("invoke"))
+	if event.field("invoke").isPresent() {
+		from, err := parseTime(event.field("invoke"))
 		if err != nil {
 			return err
 		}
-		to, err := instant(event.at("return"))
-		p.faults.list = append(p.faults.list, Fault{From: from, To: to, Text: name, Details: details})
+		to, err := parseTime(event.field("return"))
+		p.faults.list = append(p.faults.list, Fault{From: from, To: to, Name: name, Details: details})
 		return err
 	}
 	time := int64(event.line)
-	if at := event.at("time"); at.given() && p.report.Clock != Lines {
+	if at := event.field("time"); at.isPresent() && p.report.Clock != LineNumbers {
 		var err error
-		if time, err = instant(at); err != nil {
+		if time, err = parseTime(at); err != nil {
 			return err
 		}
 	}
 	p.clock = max(p.clock+1, time)
-	p.faults.event(name, details, p.clock)
+	p.faults.addEvent(name, details, p.clock)
 	return nil
 }

@@ -42,12 +42,12 @@ func (f form) String() string {
 	case keywordForm:
 		return ":" + f.text
 	case vectorForm, setForm, mapForm:
-		return f.collected()
+		return f.formatCollection()
 	}
 	return f.text
 }
 
-func (f form) collected() string {
+func (f form) formatCollection() string {
 	parts := make([]string, len(f.items))
 	for i := range f.items {
 		parts[i] = f.items[i].String()
@@ -86,8 +86,8 @@ func (f form) name() string {
 	return f.value().Text
 }
 
-// at returns a field of a map. A missing field has no kind, and the map's position.
-func (f form) at(name string) form {
+// field returns a field of a map. A missing field has no kind, and the map's position.
+func (f form) field(name string) form {
 	for i := 0; i+1 < len(f.items); i += 2 {
 		if f.items[i].text == name {
 			return f.items[i+1]
@@ -96,15 +96,15 @@ func (f form) at(name string) form {
 	return form{line: f.line, column: f.column}
 }
 
-// given reports whether a form is there and not nil.
-func (f form) given() bool { return f.kind != noForm && f.kind != nilForm }
+// isPresent reports whether a form is there and not nil.
+func (f form) isPresent() bool { return f.kind != noForm && f.kind != nilForm }
 
-func (f form) fault(found, expected string) error {
-	return &ReadError{Line: f.line, Column: f.column, Found: found, Expected: expected}
+func (f form) syntaxError(found, expected string) error {
+	return &SyntaxError{Line: f.line, Column: f.column, Found: found, Expected: expected}
 }
 
-// show describes what was found in a field.
-func (f form) show() string {
+// describe describes what was found in a field.
+func (f form) describe() string {
 	switch f.kind {
 	case noForm:
 		return "nothing"

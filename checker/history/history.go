@@ -100,11 +100,11 @@ type Operation struct {
 	// To is the second key of a Transfer, Amount what it moves, above 0.
 	To     string
 	Amount int64
-	// Steps is what a Txn does, in order. If the Txn is not OK, its reads are unknown and
+	// MicroOps is what a Txn does, in order. If the Txn is not OK, its reads are unknown and
 	// Out is empty in its steps.
-	Steps []Step
-	// Look is a third key that a Transfer looks at, "" if it does not.
-	Look string
+	MicroOps []MicroOp
+	// ReadKey is a third key that a Transfer looks at, "" if it does not.
+	ReadKey string
 	// Out is what a Read, Dequeue or Acquire with the outcome OK returned, and
 	// what a Transfer that moved its amount found at Look.
 	Out Value
@@ -121,7 +121,7 @@ type Operation struct {
 	Error string
 }
 
-// Step is one read or change within a transaction. Every operation of the models append,
+// MicroOp is one read or change within a transaction. Every operation of the models append,
 // rw-register, set and counter is a Txn, even if it stands alone in a file, and so is a
 // read of the model bank. In Jepsen's files they look like this:
 //
@@ -139,7 +139,7 @@ type Operation struct {
 // A bank's :f :transfer, :value {:from 0, :to 1, :amount 2} is an Operation of the kind
 // Transfer; Swapped, if it is OK. Where many sets or counters are tested, and a value is
 // [KEY VALUE] (jepsen.independent), Key says which.
-type Step struct {
+type MicroOp struct {
 	Key  string
 	Read bool
 	// In is what is appended, written or added, Out what was read. Reads with an unknown
@@ -155,7 +155,7 @@ type History []Operation
 func (h History) Keys() []string {
 	seen := make(map[string]struct{})
 	for i := range h {
-		for _, step := range h[i].Steps {
+		for _, step := range h[i].MicroOps {
 			seen[step.Key] = struct{}{}
 		}
 		if h[i].Kind != Txn {
@@ -163,8 +163,8 @@ func (h History) Keys() []string {
 		}
 		if h[i].Kind == Transfer {
 			seen[h[i].To] = struct{}{}
-			if h[i].Look != "" {
-				seen[h[i].Look] = struct{}{}
+			if h[i].ReadKey != "" {
+				seen[h[i].ReadKey] = struct{}{}
 			}
 		}
 	}
@@ -180,8 +180,8 @@ func (h History) IDs() []int {
 	return ids
 }
 
-// ids returns the IDs of the operations.
-func (h History) ids() map[int]bool {
+// idSet returns the IDs of the operations.
+func (h History) idSet() map[int]bool {
 	ids := make(map[int]bool, len(h))
 	for i := range h {
 		ids[h[i].ID] = true
@@ -189,9 +189,9 @@ func (h History) ids() map[int]bool {
 	return ids
 }
 
-// Apart separates non-transactions from transactions; a Request is in neither part. A
+// SplitTransactions separates non-transactions from transactions; a Request is in neither part. A
 // history with nothing to remove is not copied.
-func (h History) Apart() (single, transactions History) {
+func (h History) SplitTransactions() (single, transactions History) {
 	apart := func(op Operation) bool { return op.Kind == Txn || op.Kind == Request }
 	if !slices.ContainsFunc(h, apart) {
 		return h, nil
@@ -207,10 +207,10 @@ func (h History) Apart() (single, transactions History) {
 // Validate returns the first defect in an operation that makes the history meaningless: an
 // ID used twice, a kind or outcome that does not exist, a return before the invocation, or
 // a field that its kind does not have.
-func (h History) Validate() error { return h.validate("operation", (*Operation).validate) }
+func (h History) Validate() error { return h.validateEach("operation", (*Operation).Validate) }
 
-// validate returns the first defect found; called names the items.
-func (h History) validate(called string, find func(*Operation) error) error {
+// validateEach returns the first defect found; called names the items.
+func (h History) validateEach(called string, find func(*Operation) error) error {
 	seen := make(map[int]struct{}, len(h))
 	for i := range h {
 		err := find(&h[i])
@@ -225,9 +225,9 @@ func (h History) validate(called string, find func(*Operation) error) error {
 	return nil
 }
 
-// beyondRegisters returns the first kind of operation that leaves values which nobody
+// firstNonRegisterKind returns the first kind of operation that leaves values which nobody
 // wrote, "" if there is none; the error is that of Validate.
-func (h History) beyondRegisters() (Kind, error) {
+func (h History) firstNonRegisterKind() (Kind, error) {
 	for i := range h {
 		if kind := h[i].Kind; kind != Read && kind != Write && kind != CAS {
 			return kind, h.Validate()
@@ -236,8 +236,8 @@ func (h History) beyondRegisters() (Kind, error) {
 	return "", h.Validate()
 }
 
-func (o *Operation) validate() error {
-	if !o.Kind.exists() {
+func (o *Operation) Validate() error {
+	if !o.Kind.IsValid() {
 		return fmt.Errorf("op %q, expected %s", o.Kind, expectedKinds)
 	}
 	if err := o.validateOutcome(); err != nil {
@@ -246,28 +246,28 @@ func (o *Operation) validate() error {
 	switch {
 	case (o.Kind == Append || o.Kind == Enqueue) && !o.In.Present:
 		return fmt.Errorf("%s of null, expected a text", o.Kind)
-	case (o.answers() || o.Kind == Release) && o.In != Value{}:
-		return fmt.Errorf("%s has an input, %v", o.Kind.named(), o.In)
+	case (o.returnsValue() || o.Kind == Release) && o.In != Value{}:
+		return fmt.Errorf("%s has an input, %v", o.Kind.withArticle(), o.In)
 	case o.Kind == Acquire && o.Out.Present && !isToken(o.Out.Text):
 		return fmt.Errorf("an acquire returned %v, expected an integer, its fencing token, or null", o.Out)
 	case o.Kind != CAS && (o.Expected != Value{} || o.Swapped && o.Kind != Transfer):
 		return fmt.Errorf("a %s has what only a cas has: an expected value or a swap", o.Kind)
-	case len(o.Steps) > 0 && o.Kind != Txn:
+	case len(o.MicroOps) > 0 && o.Kind != Txn:
 		return fmt.Errorf("a %s has what only a transaction has: steps", o.Kind)
-	case o.Kind != Transfer && (o.To != "" || o.Amount != 0 || o.Look != ""):
+	case o.Kind != Transfer && (o.To != "" || o.Amount != 0 || o.ReadKey != ""):
 		return fmt.Errorf("a %s has what only a transfer has: a second key, an amount or a key to look at", o.Kind)
 	case o.Kind == Transfer && (o.In != Value{}):
 		return fmt.Errorf("a transfer has an input, %v", o.In)
 	case o.Kind == Transfer && (o.To == o.Key || o.Amount <= 0):
 		return fmt.Errorf("a transfer of %d from %q to %q, expected an amount above 0 and two keys", o.Amount, o.Key, o.To)
-	case o.Kind == Transfer && o.Look != "" && (o.Look == o.Key || o.Look == o.To):
-		return fmt.Errorf("a transfer from %q to %q that looks at %q, expected a third key", o.Key, o.To, o.Look)
-	case (!o.answers() && !o.looked() || o.Outcome != OK) && o.Out != Value{}:
+	case o.Kind == Transfer && o.ReadKey != "" && (o.ReadKey == o.Key || o.ReadKey == o.To):
+		return fmt.Errorf("a transfer from %q to %q that looks at %q, expected a third key", o.Key, o.To, o.ReadKey)
+	case (!o.returnsValue() && !o.hasReadThirdKey() || o.Outcome != OK) && o.Out != Value{}:
 		return fmt.Errorf("a %s with outcome %s has an output, %v", o.Kind, o.Outcome, o.Out)
 	case o.Outcome != OK && o.Swapped:
 		return fmt.Errorf("a %s with outcome %s has taken effect", o.Kind, o.Outcome)
 	}
-	for _, text := range [...]string{o.Client, o.Node, o.Side, o.Key, o.To, o.Look, o.Expected.Text, o.In.Text, o.Out.Text, o.Error} {
+	for _, text := range [...]string{o.Client, o.Node, o.Side, o.Key, o.To, o.ReadKey, o.Expected.Text, o.In.Text, o.Out.Text, o.Error} {
 		if !utf8.ValidString(text) {
 			return fmt.Errorf("%q is not UTF-8", text)
 		}
@@ -288,17 +288,19 @@ func (o *Operation) validateOutcome() error {
 	return nil
 }
 
-// answers reports whether an operation is one that asks for a value.
-func (o *Operation) answers() bool { return o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire }
+// returnsValue reports whether an operation is one that asks for a value.
+func (o *Operation) returnsValue() bool {
+	return o.Kind == Read || o.Kind == Dequeue || o.Kind == Acquire
+}
 
-// looked reports whether an operation is a transfer that has found out what another key holds.
-func (o *Operation) looked() bool { return o.Kind == Transfer && o.Look != "" && o.Swapped }
+// hasReadThirdKey reports whether an operation is a transfer that has found out what another key holds.
+func (o *Operation) hasReadThirdKey() bool { return o.Kind == Transfer && o.ReadKey != "" && o.Swapped }
 
 // expectedKinds names all kinds in an error.
 const expectedKinds = "read, write, cas, append, transfer, enqueue, dequeue, acquire, release or txn"
 
-// exists reports whether it is one of the kinds.
-func (k Kind) exists() bool {
+// IsValid reports whether it is one of the kinds.
+func (k Kind) IsValid() bool {
 	switch k {
 	case Read, Write, CAS, Append, Transfer, Enqueue, Dequeue, Acquire, Release, Txn:
 		return true
@@ -306,8 +308,8 @@ func (k Kind) exists() bool {
 	return false
 }
 
-// named is the kind with its article.
-func (k Kind) named() string {
+// withArticle is the kind with its article.
+func (k Kind) withArticle() string {
 	switch k {
 	case Append, Enqueue, Acquire:
 		return "an " + string(k)

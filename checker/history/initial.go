@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// Initial returns writes of the keys' initial values, to be prepended to a history. Their
+// InitialWrites returns writes of the keys' initial values, to be prepended to a history. Their
 // times are before 0 and before any in the history.
-func Initial(values map[string]Value, history History) History {
+func InitialWrites(values map[string]Value, history History) History {
 	began := int64(0)
 	for i := range history {
 		began = min(began, history[i].Invoke)
@@ -29,10 +29,10 @@ func Initial(values map[string]Value, history History) History {
 // KEY=VALUE,… where keys have values of their own.
 func ParseInitial(text string, model Model, history History) (map[string]Value, error) {
 	values := map[string]Value{}
-	if !model.has(Write) {
+	if !model.Supports(Write) {
 		return nil, errors.New("the model " + model.Name + " has no initial value; register, cas and kv have")
 	}
-	if !model.byKey || !strings.Contains(text, "=") {
+	if !model.MultiKey || !strings.Contains(text, "=") {
 		for _, key := range history.Keys() {
 			values[key] = Some(text)
 		}
@@ -51,9 +51,9 @@ func ParseInitial(text string, model Model, history History) (map[string]Value, 
 	return values, nil
 }
 
-// Untested explains why no answer in a history could be wrong, or returns "" if one could.
+// WhyVacuous explains why no answer in a history could be wrong, or returns "" if one could.
 // Such a history satisfies every guarantee and shows nothing.
-func (h History) Untested(model Model) string {
+func (h History) WhyVacuous(model Model) string {
 	answered, told := false, 0
 	for i := range h {
 		op := &h[i]
@@ -61,7 +61,7 @@ func (h History) Untested(model Model) string {
 			continue
 		}
 		answered = true
-		reads := slices.ContainsFunc(op.Steps, func(s Step) bool { return s.Read })
+		reads := slices.ContainsFunc(op.MicroOps, func(s MicroOp) bool { return s.Read })
 		if op.Kind != Write && op.Kind != Append && op.Kind != Enqueue && (op.Kind != Txn || reads) &&
 			(op.Kind != Transfer || model.Name != "bank") { // a bank's transfers tell no balance
 			told++

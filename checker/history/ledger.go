@@ -20,9 +20,9 @@ import (
 
 // specification is an object's behaviour, in the form porcupine needs.
 type specification interface {
-	searched() porcupine.Model
-	// replayed tells all states apart, to show orders.
-	replayed() porcupine.Model
+	searchModel() porcupine.Model
+	// displayModel tells all states apart, to show orders.
+	displayModel() porcupine.Model
 	// input is what the models know of an operation.
 	input(op *Operation) any
 }
@@ -33,9 +33,9 @@ func toPorcupine(s specification, op, original *Operation, client int) porcupine
 	return porcupine.Operation{ClientId: client, Call: op.Invoke, Return: op.Return, Input: s.input(op), Output: original}
 }
 
-// modelOf converts a specification to porcupine's form. number gives equal states the same
+// newPorcupineModel converts a specification to porcupine's form. number gives equal states the same
 // small number, and tell names a state.
-func modelOf[S comparable, I any](first S, step func(S, I) (bool, S), number func(S) int, tell func(S) string) porcupine.Model {
+func newPorcupineModel[S comparable, I any](first S, step func(S, I) (bool, S), number func(S) int, tell func(S) string) porcupine.Model {
 	return porcupine.Model{
 		Init: func() any { return first },
 		Step: func(state, input, _ any) (bool, any) {
@@ -52,80 +52,80 @@ func modelOf[S comparable, I any](first S, step func(S, I) (bool, S), number fun
 	}
 }
 
-// specify returns the specification of the object that operations are on.
-func specify(ops History) specification {
-	if onObject(ops) {
-		return newObject(ops)
+// newSpecification returns the specification of the object that operations are on.
+func newSpecification(ops History) specification {
+	if isQueueOrLock(ops) {
+		return newQueueOrLock(ops)
 	}
-	c := newCell()
-	if joint(ops) {
-		l := &ledger{cell: c, keys: ops.Keys()}
-		l.states.number(make([]valueID, len(l.keys))) // at first all are absent
+	c := newRegister()
+	if spansKeys(ops) {
+		l := &accounts{register: c, keys: ops.Keys()}
+		l.states.intern(make([]valueID, len(l.keys))) // at first all are absent
 		return l
 	}
-	c.compare(ops)
-	c.tellTwins(ops)
+	c.collectComparedTexts(ops)
+	c.classifyIndeterminate(ops)
 	return c
 }
 
-// ledger is the specification of keys that transfers join. It numbers the states, each of
+// accounts is the specification of keys that transfers join. It numbers the states, each of
 // which has one value per key.
-type ledger struct {
-	cell   *cell // the values
-	keys   []string
-	states numbering[valueID]
+type accounts struct {
+	register *register // the values
+	keys     []string
+	states   vectorInterner[valueID]
 }
 
-// ledgerInput is what porcupine hands to the step function.
-type ledgerInput struct {
-	cellInput
-	key, to int
-	amount  int64
-	look    int    // -1: none
-	keys    uint64 // all of them, as bits; keys share bits if there are more than 64
-	open    bool   // its outcome is unknown
+// accountsInput is what porcupine hands to the step function.
+type accountsInput struct {
+	registerInput
+	key, to       int
+	amount        int64
+	readKey       int    // -1: none
+	keyBits       uint64 // all of them, as bits; keys share bits if there are more than 64
+	indeterminate bool   // its outcome is unknown
 }
 
 // apply is the specification: see cell.apply.
-func (l *ledger) apply(state int, in ledgerInput) (bool, int) {
+func (l *accounts) apply(state int, in accountsInput) (bool, int) {
 	values := l.states.vectors[state]
 	if in.kind != Transfer {
-		ok, value := l.cell.apply(values[in.key], in.cellInput)
+		ok, value := l.register.apply(values[in.key], in.registerInput)
 		if value == values[in.key] {
 			return ok, state
 		}
 		values = slices.Clone(values)
 		values[in.key] = value
-		return ok, l.states.number(values)
+		return ok, l.states.intern(values)
 	}
-	from, to, moved := move(l.cell.values[values[in.key]], l.cell.values[values[in.to]], in.amount)
-	if in.known && in.swapped != moved {
+	from, to, moved := applyTransfer(l.register.values[values[in.key]], l.register.values[values[in.to]], in.amount)
+	if in.hasResponse && in.swapped != moved {
 		return false, state
 	}
 	if !moved {
 		return true, state
 	}
-	if in.look >= 0 && in.known && in.out != values[in.look] {
+	if in.readKey >= 0 && in.hasResponse && in.out != values[in.readKey] {
 		return false, state
 	}
 	values = slices.Clone(values)
-	values[in.key], values[in.to] = l.cell.id(from), l.cell.id(to)
-	return true, l.states.number(values)
+	values[in.key], values[in.to] = l.register.intern(from), l.register.intern(to)
+	return true, l.states.intern(values)
 }
 
-// move moves an amount from one balance to another, unless either is not an integer, the
+// applyTransfer moves an amount from one balance to another, unless either is not an integer, the
 // first would fall below zero or the second would grow too large. An absent value counts as
 // 0.
-func move(from, to Value, amount int64) (left, gained Value, moved bool) {
-	a, fromOK := balance(from)
-	b, toOK := balance(to)
+func applyTransfer(from, to Value, amount int64) (left, gained Value, moved bool) {
+	a, fromOK := parseBalance(from)
+	b, toOK := parseBalance(to)
 	if !fromOK || !toOK || a < amount || b > math.MaxInt64-amount {
 		return from, to, false
 	}
 	return Some(strconv.FormatInt(a-amount, 10)), Some(strconv.FormatInt(b+amount, 10)), true
 }
 
-func balance(v Value) (int64, bool) {
+func parseBalance(v Value) (int64, bool) {
 	if !v.Present {
 		return 0, true
 	}
@@ -133,92 +133,92 @@ func balance(v Value) (int64, bool) {
 	return n, err == nil
 }
 
-// findsLazily looks only for some orders, but finds them soon: those in which a few operations of
+// searchLazily looks only for some orders, but finds them soon: those in which a few operations of
 // unknown outcome take effect just before an answer that is wrong without them, on one of its keys.
 // Transfers commute unless money runs out, so if there is an order, there is nearly always such a one.
 // The full search guesses early, and tries up to 2^k subsets before an answer refutes its guess.
-func (l *ledger) findsLazily(ops History, operations []porcupine.Operation, b *budget) bool {
+func (l *accounts) searchLazily(ops History, operations []porcupine.Operation, b *budget) bool {
 	known := len(slices.DeleteFunc(slices.Clone(ops), func(op Operation) bool { return op.Outcome == Info }))
-	for few := 1; few < len(ops)-known && !b.spent(); few *= 2 {
-		if porcupine.CheckOperations(b.within(l.lazily(known, few)), operations) {
+	for maxRun := 1; maxRun < len(ops)-known && !b.exhausted(); maxRun *= 2 {
+		if porcupine.CheckOperations(b.limitModel(l.lazyModel(known, maxRun)), operations) {
 			return true
 		}
 	}
 	return false
 }
 
-// lazy is a position of the lazy search.
-type lazy struct {
+// lazyState is a position of the lazy search.
+type lazyState struct {
 	// state is that after all operations so far, settled that after the last one of known outcome.
-	state, settled int
-	// since counts the operations after that one, and shared has the keys that they all touch, as bits.
-	since  int
-	shared uint64
-	// left is how many operations of known outcome are still to come.
-	left int
+	state, afterLastOK int
+	// runLength counts the operations after that one, and shared has the keys that they all touch, as bits.
+	runLength  int
+	sharedKeys uint64
+	// remainingOK is how many operations of known outcome are still to come.
+	remainingOK int
 }
 
-// lazily returns the model of the lazy search, for so many operations of known outcome, with at most
+// lazyModel returns the model of the lazy search, for so many operations of known outcome, with at most
 // few others before each.
-func (l *ledger) lazily(known, few int) porcupine.Model {
-	step := func(at lazy, in ledgerInput) (bool, lazy) {
-		if at.left == 0 { // nothing matters any more
+func (l *accounts) lazyModel(known, maxRun int) porcupine.Model {
+	step := func(at lazyState, in accountsInput) (bool, lazyState) {
+		if at.remainingOK == 0 { // nothing matters any more
 			return true, at
 		}
-		shared := at.shared & in.keys
-		if shared == 0 || in.open && at.since == few {
+		shared := at.sharedKeys & in.keyBits
+		if shared == 0 || in.indeterminate && at.runLength == maxRun {
 			return false, at
 		}
 		ok, next := l.apply(at.state, in)
-		if in.open {
-			return next != at.state, lazy{next, at.settled, at.since + 1, shared, at.left}
+		if in.indeterminate {
+			return next != at.state, lazyState{next, at.afterLastOK, at.runLength + 1, shared, at.remainingOK}
 		}
-		if ok && at.since > 0 {
-			needless, _ := l.apply(at.settled, in)
+		if ok && at.runLength > 0 {
+			needless, _ := l.apply(at.afterLastOK, in)
 			ok = !needless
 		}
-		return ok, lazy{next, next, 0, math.MaxUint64, at.left - 1}
+		return ok, lazyState{next, next, 0, math.MaxUint64, at.remainingOK - 1}
 	}
-	return modelOf(lazy{shared: math.MaxUint64, left: known}, step, func(at lazy) int { return at.state }, nil)
+	return newPorcupineModel(lazyState{sharedKeys: math.MaxUint64, remainingOK: known}, step, func(at lazyState) int { return at.state }, nil)
 }
 
-func (l *ledger) searched() porcupine.Model { return l.replayed() }
+func (l *accounts) searchModel() porcupine.Model { return l.displayModel() }
 
-func (l *ledger) replayed() porcupine.Model {
-	return modelOf(0, l.apply, func(state int) int { return state }, func(state int) string {
+func (l *accounts) displayModel() porcupine.Model {
+	return newPorcupineModel(0, l.apply, func(state int) int { return state }, func(state int) string {
 		var words []string
 		for i, id := range l.states.vectors[state] {
-			words = append(words, fmt.Sprintf("%s: %v", nameOfKey(l.keys[i]), l.cell.values[id]))
+			words = append(words, fmt.Sprintf("%s: %v", nameOfKey(l.keys[i]), l.register.values[id]))
 		}
 		return strings.Join(words, ", ")
 	})
 }
 
-func (l *ledger) input(op *Operation) any {
-	in := ledgerInput{cellInput: l.cell.input(op).(cellInput), amount: op.Amount, look: -1, open: op.Outcome == Info}
+func (l *accounts) input(op *Operation) any {
+	in := accountsInput{registerInput: l.register.input(op).(registerInput), amount: op.Amount, readKey: -1, indeterminate: op.Outcome == Info}
 	place := func(key string) int {
 		i, _ := slices.BinarySearch(l.keys, key)
-		in.keys |= 1 << (i % 64)
+		in.keyBits |= 1 << (i % 64)
 		return i
 	}
 	in.key = place(op.Key)
 	if op.Kind == Transfer {
 		in.to = place(op.To)
-		if op.Look != "" {
-			in.look = place(op.Look)
+		if op.ReadKey != "" {
+			in.readKey = place(op.ReadKey)
 		}
 	}
 	return in
 }
 
-// joint reports whether the operations are on more than one key, or any of them is
+// spansKeys reports whether the operations are on more than one key, or any of them is
 // on several.
-func joint(ops History) bool {
+func spansKeys(ops History) bool {
 	return slices.ContainsFunc(ops, func(op Operation) bool { return op.Kind == Transfer || op.Key != ops[0].Key })
 }
 
-// changes reports whether an operation changed something, or may have.
-func (o *Operation) changes() bool {
+// mayChangeState reports whether an operation changed something, or may have.
+func (o *Operation) mayChangeState() bool {
 	switch o.Kind {
 	case Read:
 		return false
@@ -228,8 +228,8 @@ func (o *Operation) changes() bool {
 	return o.Outcome != Fail
 }
 
-// objects gives each key the first, by name, of the keys that it is joined with.
-func (h History) objects() map[string]string {
+// objectRoots gives each key the first, by name, of the keys that it is joined with.
+func (h History) objectRoots() map[string]string {
 	first, keys := make(map[string]string), h.Keys()
 	for _, key := range keys {
 		first[key] = key
@@ -242,7 +242,7 @@ func (h History) objects() map[string]string {
 	}
 	for i := range h {
 		if h[i].Kind == Transfer && h[i].Outcome != Fail {
-			for _, other := range [...]string{h[i].To, cmp.Or(h[i].Look, h[i].To)} {
+			for _, other := range [...]string{h[i].To, cmp.Or(h[i].ReadKey, h[i].To)} {
 				a, b := root(h[i].Key), root(other)
 				first[max(a, b)] = min(a, b)
 			}
@@ -254,10 +254,10 @@ func (h History) objects() map[string]string {
 	return first
 }
 
-// parts splits a history into the objects that are judged one by one, in the
+// splitByObject splits a history into the objects that are judged one by one, in the
 // order of their keys.
-func (h History) parts() []History {
-	objects := h.objects()
+func (h History) splitByObject() []History {
+	objects := h.objectRoots()
 	sizes, byObject := map[string]int{}, map[string]History{}
 	for i := range h {
 		sizes[objects[h[i].Key]]++
@@ -276,14 +276,14 @@ func (h History) parts() []History {
 	return parts
 }
 
-// joined returns the operations on the object that a key belongs to.
-func (h History) joined(key string) History {
-	objects := h.objects()
+// objectHistory returns the operations on the object that a key belongs to.
+func (h History) objectHistory(key string) History {
+	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] != objects[key] })
 }
 
-// Without returns the history without a key, and those that transfers join to it.
-func (h History) Without(key string) History {
-	objects := h.objects()
+// WithoutKey returns the history without a key, and those that transfers join to it.
+func (h History) WithoutKey(key string) History {
+	objects := h.objectRoots()
 	return slices.DeleteFunc(slices.Clone(h), func(op Operation) bool { return objects[op.Key] == objects[key] })
 }

@@ -37,14 +37,14 @@ func readOf(id int, key, value string, invoke, ret int64) Operation {
 func TestTransfersJoinKeys(t *testing.T) {
 	torn := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "10", 13, 14))
 	result := mustCheck(t, torn, KV())
-	if result.Verdict != verdict.Violated || result.Key != "a" ||
+	if result.Status != verdict.Violated || result.Key != "a" ||
 		!strings.Contains(result.Explanation, `read of a by client 9 (invoked 13ns, returned 14ns) returned "10", but no order`) ||
 		!strings.Contains(result.Explanation, "client 1: transfer 4 from a to b → ok") {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
-	for _, op := range result.Witness {
+	for _, op := range result.Counterexample {
 		if op.Key == "c" {
-			t.Errorf("c has nothing to do with it: %+v", result.Witness)
+			t.Errorf("c has nothing to do with it: %+v", result.Counterexample)
 		}
 	}
 	var page bytes.Buffer
@@ -52,7 +52,7 @@ func TestTransfersJoinKeys(t *testing.T) {
 		t.Errorf("%v", err)
 	}
 	whole := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "6", 13, 14))
-	if result := mustCheck(t, whole, KV()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, whole, KV()); result.Status != verdict.Holds {
 		t.Errorf("%s", result.Explanation)
 	}
 	roundTrip(t, whole)
@@ -70,8 +70,8 @@ func TestManyOpenTransfers(t *testing.T) {
 			Operation{ID: 200 + i, Key: account, Kind: Write, In: Some("0"), Outcome: OK, Invoke: int64(2 + 2*i), Return: int64(2 + 2*i)},
 			readOf(300+i, account, []string{"1", "0", "0"}[i%3], at, at+1))
 	}
-	if result := mustCheck(t, append(history, readOf(2, "a", "86", 2000, 2001)), KV()); result.Verdict != verdict.Holds {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, append(history, readOf(2, "a", "86", 2000, 2001)), KV()); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 }
 
@@ -96,14 +96,14 @@ func TestLazySearchAgainstBruteForce(t *testing.T) {
 			history = append(history, op)
 		}
 		exists := bruteForce(history)
-		if result := mustCheckRapid(t, history, KV()); exists != (result.Verdict == verdict.Holds) {
-			t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Verdict, history)
+		if result := mustCheckRapid(t, history, KV()); exists != (result.Status == verdict.Holds) {
+			t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 		}
-		spec, prepared, operations := specified(history)
+		spec, prepared, operations := toPorcupineHistory(history)
 		if !exists {
 			violated++
 		}
-		if spec.(*ledger).findsLazily(prepared, operations, newBudget(context.Background(), Options{})) {
+		if spec.(*accounts).searchLazily(prepared, operations, newBudget(context.Background(), Options{})) {
 			if found++; !exists {
 				t.Fatalf("the lazy search finds an order of %+v", history)
 			}
@@ -117,7 +117,7 @@ func TestLazySearchAgainstBruteForce(t *testing.T) {
 
 // looking lets a transfer look at a key as well.
 func looking(o Operation, key string, found Value) Operation {
-	o.Look, o.Out = key, found
+	o.ReadKey, o.Out = key, found
 	return o
 }
 
@@ -131,16 +131,16 @@ func TestTransfersLook(t *testing.T) {
 			looking(transfer(11, 2, "b", "e", 3, true, 11, 19), "a", Some(found)),
 		), readOf(12, "a", "6", 30, 31), readOf(13, "b", "7", 30, 31))
 	}
-	if result := mustCheck(t, crossed("6"), KV()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, crossed("6"), KV()); result.Status != verdict.Holds {
 		t.Errorf("%s", result.Explanation)
 	}
 	result := mustCheck(t, crossed("10"), KV())
-	if result.Verdict != verdict.Violated || !strings.Contains(result.Explanation, "transfer 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
+	if result.Status != verdict.Violated || !strings.Contains(result.Explanation, "transfer 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
 		!strings.Contains(result.Explanation, "client 2: transfer 3 from b to e, looking at a → ok; 10") {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 	nothing := looking(transfer(14, 1, "a", "b", 4, true, 10, 20), "d", Value{})
-	if result := mustCheck(t, bank(nothing), KV()); result.Verdict != verdict.Holds {
+	if result := mustCheck(t, bank(nothing), KV()); result.Status != verdict.Holds {
 		t.Errorf("%s", result.Explanation)
 	}
 	refused := looking(transfer(15, 1, "a", "b", 400, false, 21, 22), "d", Value{})
@@ -162,8 +162,8 @@ func TestTransfersThatCannotBe(t *testing.T) {
 		"to no number":          {transfer(10, 1, "a", "c", 1, true, 10, 20), verdict.Violated},
 		"to a new key":          {transfer(10, 1, "a", "d", 1, true, 10, 20), verdict.Holds},
 	} {
-		if result := mustCheck(t, bank(c.op), KV()); result.Verdict != c.want {
-			t.Errorf("%s: %s, want %s", name, result.Verdict, c.want)
+		if result := mustCheck(t, bank(c.op), KV()); result.Status != c.want {
+			t.Errorf("%s: %s, want %s", name, result.Status, c.want)
 		}
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// narrowPasses bounds the passes of narrow; fewer are still correct, but slow the search.
+// maxNarrowPasses bounds the passes of narrow; fewer are still correct, but slow the search.
 // Each pass carries a bound over one more link of a chain of CAS.
-const narrowPasses = 8
+const maxNarrowPasses = 8
 
-// narrow shortens intervals where values reveal the order.
+// narrowIntervals shortens intervals where values reveal the order.
 //
 // Writers: if only w writes v, and the key does not start with v, then w precedes every
 // operation that surely observes v. So w precedes everything that begins after the first of
@@ -24,16 +24,16 @@ const narrowPasses = 8
 // (Gibbons and Korach, "Testing Shared Memories", 1997, decide registers by this alone.)
 //
 // An append may produce any value, so nothing is known if there is one.
-func narrow(ops History) {
+func narrowIntervals(ops History) {
 	if hasAppend(ops) {
 		return
 	}
-	n := newNarrowing(ops)
-	for range narrowPasses {
+	n := newNarrower(ops)
+	for range maxNarrowPasses {
 		changed := false
 		for i := range ops {
-			w := n.writer(n.observed[i])
-			if w != nobody && w != i && ops[i].Outcome == OK && narrowPair(&ops[w], &ops[i]) {
+			w := n.soleWriter(n.observed[i])
+			if w != noWriter && w != i && ops[i].Outcome == OK && narrowPair(&ops[w], &ops[i]) {
 				changed = true
 			}
 		}
@@ -46,31 +46,31 @@ func narrow(ops History) {
 	}
 }
 
-// narrowing is the work of narrow.
-type narrowing struct {
+// narrower is the work of narrow.
+type narrower struct {
 	ops History
 	// written and observed hold, by operation, its value, nil if it has none.
-	written, observed []*writing
-	first             *writing // of the value that a key has at first
+	written, observed []*valueWriters
+	initial           *valueWriters // of the value that a key has at first
 	blocks            []block
-	of                []int // by operation, the place of its block, else nowhere
+	blockOf           []int // by operation, the place of its block, else nowhere
 }
 
-// writing records a value's writers: their number, and one of them. This does not change as
+// valueWriters records a value's writers: their number, and one of them. This does not change as
 // more is learned about the operations.
-type writing struct{ writers, writer int }
+type valueWriters struct{ count, writer int }
 
 const (
-	nobody  = -1
-	nowhere = -1
+	noWriter = -1
+	noBlock  = -1
 )
 
-func newNarrowing(ops History) *narrowing {
-	n := &narrowing{ops: ops, first: &writing{}, of: make([]int, len(ops))}
-	values := map[Value]*writing{{}: n.first}
-	find := func(v Value, is bool) *writing {
+func newNarrower(ops History) *narrower {
+	n := &narrower{ops: ops, initial: &valueWriters{}, blockOf: make([]int, len(ops))}
+	values := map[Value]*valueWriters{{}: n.initial}
+	find := func(v Value, is bool) *valueWriters {
 		if is && values[v] == nil {
-			values[v] = &writing{}
+			values[v] = &valueWriters{}
 		}
 		if !is {
 			return nil
@@ -78,20 +78,20 @@ func newNarrowing(ops History) *narrowing {
 		return values[v]
 	}
 	for i := range ops {
-		written := find(ops[i].writes())
+		written := find(ops[i].writtenValue())
 		if written != nil {
-			written.writers, written.writer = written.writers+1, i
+			written.count, written.writer = written.count+1, i
 		}
-		n.written, n.observed = append(n.written, written), append(n.observed, find(ops[i].observes()))
+		n.written, n.observed = append(n.written, written), append(n.observed, find(ops[i].observedValue()))
 	}
 	return n
 }
 
-// writer returns the only writer of a non-initial value, or nobody if there is not exactly
+// soleWriter returns the only writer of a non-initial value, or nobody if there is not exactly
 // one.
-func (n *narrowing) writer(value *writing) int {
-	if value == nil || value == n.first || value.writers != 1 {
-		return nobody
+func (n *narrower) soleWriter(value *valueWriters) int {
+	if value == nil || value == n.initial || value.count != 1 {
+		return noWriter
 	}
 	return value.writer
 }
@@ -114,84 +114,84 @@ func narrowPair(writer, observer *Operation) bool {
 
 // block holds the operations on one value: its only writer and all reads of it.
 type block struct {
-	returnMin int64 // one member surely took effect by then
-	invokeMax int64 // one member surely did not take effect before
+	minReturn int64 // one member surely took effect by then
+	maxInvoke int64 // one member surely did not take effect before
 }
 
 // listBlocks lists the blocks. The reads of the initial value form one too, if nobody
 // writes that value; it precedes all others.
-func (n *narrowing) listBlocks() {
+func (n *narrower) listBlocks() {
 	n.blocks = n.blocks[:0]
-	places := map[*writing]int{}
+	places := map[*valueWriters]int{}
 	for i := range n.ops {
 		op, value := &n.ops[i], n.observed[i]
-		in := op.Kind == Read && (n.writer(value) != nobody || value == n.first && value.writers == 0)
+		in := op.Kind == Read && (n.soleWriter(value) != noWriter || value == n.initial && value.count == 0)
 		if op.Kind != Read {
 			value = n.written[i]
-			in = n.writer(value) == i && (op.Kind == Write || op.Outcome == OK)
+			in = n.soleWriter(value) == i && (op.Kind == Write || op.Outcome == OK)
 		}
-		if n.of[i] = nowhere; !in {
+		if n.blockOf[i] = noBlock; !in {
 			continue
 		}
 		at, known := places[value]
 		if !known {
 			at = len(n.blocks)
 			places[value] = at
-			n.blocks = append(n.blocks, block{returnMin: math.MaxInt64, invokeMax: math.MinInt64})
+			n.blocks = append(n.blocks, block{minReturn: math.MaxInt64, maxInvoke: math.MinInt64})
 		}
-		n.of[i] = at
+		n.blockOf[i] = at
 		b := &n.blocks[at]
-		b.returnMin, b.invokeMax = min(b.returnMin, op.Return), max(b.invokeMax, op.Invoke)
+		b.minReturn, b.maxInvoke = min(b.minReturn, op.Return), max(b.maxInvoke, op.Invoke)
 	}
-	if at, some := places[n.first]; some {
-		n.blocks[at].returnMin = math.MinInt64
+	if at, some := places[n.initial]; some {
+		n.blocks[at].minReturn = math.MinInt64
 	}
 }
 
 // narrowBlocks narrows every block by those that surely come before and after it, and
-// reports whether anything changed. A block comes before another if its returnMin is less
-// than the other's invokeMax.
-func (n *narrowing) narrowBlocks() bool {
+// reports whether anything changed. A block comes before another if its minReturn is less
+// than the other's maxInvoke.
+func (n *narrower) narrowBlocks() bool {
 	n.listBlocks()
 	reversed := make([]block, len(n.blocks)) // in time
 	for i, b := range n.blocks {
-		reversed[i] = block{returnMin: ^b.invokeMax, invokeMax: ^b.returnMin}
+		reversed[i] = block{minReturn: ^b.maxInvoke, maxInvoke: ^b.minReturn}
 	}
 	after, until := latestBefore(n.blocks), latestBefore(reversed)
 	changed := false
-	for i, at := range n.of {
-		if at != nowhere && narrowTo(&n.ops[i], after[at], ^until[at]) {
+	for i, at := range n.blockOf {
+		if at != noBlock && narrowTo(&n.ops[i], after[at], ^until[at]) {
 			changed = true
 		}
 	}
 	return changed
 }
 
-// latestBefore returns, for each block, the latest invokeMax of the blocks before it. These
-// are contiguous when sorted by returnMin. The latest of them counts, or the second latest
+// latestBefore returns, for each block, the latest maxInvoke of the blocks before it. These
+// are contiguous when sorted by minReturn. The latest of them counts, or the second latest
 // if the latest is the block itself.
 func latestBefore(blocks []block) []int64 {
 	byReturn, byInvoke := make([]int, len(blocks)), make([]int, len(blocks))
 	for i := range blocks {
 		byReturn[i], byInvoke[i] = i, i
 	}
-	slices.SortFunc(byReturn, func(a, b int) int { return cmp.Compare(blocks[a].returnMin, blocks[b].returnMin) })
-	slices.SortFunc(byInvoke, func(a, b int) int { return cmp.Compare(blocks[a].invokeMax, blocks[b].invokeMax) })
+	slices.SortFunc(byReturn, func(a, b int) int { return cmp.Compare(blocks[a].minReturn, blocks[b].minReturn) })
+	slices.SortFunc(byInvoke, func(a, b int) int { return cmp.Compare(blocks[a].maxInvoke, blocks[b].maxInvoke) })
 	latest := make([]int64, len(blocks))
 	first, second, next := -1, int64(math.MinInt64), 0
 	for _, b := range byInvoke {
-		for ; next < len(blocks) && blocks[byReturn[next]].returnMin < blocks[b].invokeMax; next++ {
+		for ; next < len(blocks) && blocks[byReturn[next]].minReturn < blocks[b].maxInvoke; next++ {
 			switch at := byReturn[next]; {
 			case first < 0:
 				first = at
-			case blocks[at].invokeMax > blocks[first].invokeMax:
-				first, second = at, blocks[first].invokeMax
+			case blocks[at].maxInvoke > blocks[first].maxInvoke:
+				first, second = at, blocks[first].maxInvoke
 			default:
-				second = max(second, blocks[at].invokeMax)
+				second = max(second, blocks[at].maxInvoke)
 			}
 		}
 		if latest[b] = second; first >= 0 && first != b {
-			latest[b] = blocks[first].invokeMax
+			latest[b] = blocks[first].maxInvoke
 		}
 	}
 	return latest

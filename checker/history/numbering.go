@@ -2,14 +2,14 @@ package history
 
 import "encoding/binary"
 
-// numbering numbers vectors from 0; equal ones share a number.
-type numbering[T ~int | ~int32] struct {
+// vectorInterner numbers vectors from 0; equal ones share a number.
+type vectorInterner[T ~int | ~int32] struct {
 	vectors [][]T
 	index   map[string]int
 }
 
-// number returns a vector's number. The vector is kept: it must not change any more.
-func (n *numbering[T]) number(vector []T) int {
+// intern returns a vector's number. The vector is kept: it must not change any more.
+func (n *vectorInterner[T]) intern(vector []T) int {
 	var name []byte
 	for _, element := range vector {
 		name = binary.AppendUvarint(name, uint64(element))

@@ -91,7 +91,7 @@ func drawObject(t *rapid.T, model Model) History {
 	clock := map[uint64]int64{} // most sessions are sequential
 	for i := range rapid.IntRange(1, 6).Draw(t, "operations") {
 		op := Operation{
-			ID: i + 1, Session: uint64(rapid.IntRange(1, 3).Draw(t, "session")), Kind: rapid.SampledFrom(model.kinds).Draw(t, "kind"),
+			ID: i + 1, Session: uint64(rapid.IntRange(1, 3).Draw(t, "session")), Kind: rapid.SampledFrom(model.Kinds).Draw(t, "kind"),
 			Key:     rapid.SampledFrom(keys).Draw(t, "key"),
 			Outcome: rapid.SampledFrom([]Outcome{OK, OK, OK, OK, Info, Fail}).Draw(t, "outcome"),
 		}
@@ -122,30 +122,30 @@ func drawObject(t *rapid.T, model Model) History {
 // TestObjectsAgainstOracle compares verdicts, and demands of a witness that it is
 // violated by itself, holds the offender and only what the history has.
 func TestObjectsAgainstOracle(t *testing.T) {
-	for _, model := range []Model{named("queue"), named("lock")} {
+	for _, model := range []Model{mustModel("queue"), mustModel("lock")} {
 		seen := map[verdict.Status]int{}
 		many(t, func(t *rapid.T) {
 			history := drawObject(t, model)
 			result := mustCheckRapid(t, history, model)
-			seen[result.Verdict]++
-			if oracleOf(history) != (result.Verdict == verdict.Holds) {
-				t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Verdict, history)
+			seen[result.Status]++
+			if oracleOf(history) != (result.Status == verdict.Holds) {
+				t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 			}
-			if result.Verdict != verdict.Violated {
+			if result.Status != verdict.Violated {
 				return
 			}
-			if oracleOf(result.Witness) {
-				t.Fatalf("witness %+v is linearizable", result.Witness)
+			if oracleOf(result.Counterexample) {
+				t.Fatalf("witness %+v is linearizable", result.Counterexample)
 			}
 			offends := false
-			for _, op := range result.Witness {
-				offends = offends || op.ID == result.Offender
+			for _, op := range result.Counterexample {
+				offends = offends || op.ID == result.OffendingID
 				if !slices.ContainsFunc(history, func(o Operation) bool { return o.ID == op.ID && o.Key == result.Key }) {
 					t.Fatalf("witness has %+v, which the history has not", op)
 				}
 			}
 			if !offends || result.Explanation == "" {
-				t.Fatalf("offender %d is not in %+v: %q", result.Offender, result.Witness, result.Explanation)
+				t.Fatalf("offender %d is not in %+v: %q", result.OffendingID, result.Counterexample, result.Explanation)
 			}
 		})
 		if total := seen[verdict.Holds] + seen[verdict.Violated]; seen[verdict.Holds]*6 < total || seen[verdict.Violated]*6 < total {
@@ -158,7 +158,7 @@ func TestObjectsAgainstOracle(t *testing.T) {
 func TestObjectAdmissibleIsSound(t *testing.T) {
 	useful := 0
 	many(t, func(t *rapid.T) {
-		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{named("queue"), named("lock")}).Draw(t, "model")))
+		part := dropFails(drawObject(t, rapid.SampledFrom([]Model{mustModel("queue"), mustModel("lock")}).Draw(t, "model")))
 		part = slices.DeleteFunc(part, func(op Operation) bool { return op.Key != "" })
 		var rest History
 		for i := range part {
@@ -166,7 +166,7 @@ func TestObjectAdmissibleIsSound(t *testing.T) {
 				rest = append(rest, part[i])
 			}
 		}
-		if len(part) == 0 || len(rest) == len(part) || !admissible(part, rest) {
+		if len(part) == 0 || len(rest) == len(part) || !isSoundReduction(part, rest) {
 			return
 		}
 		useful++
@@ -227,33 +227,33 @@ func TestObjectsInEveryFormat(t *testing.T) {
 		model Model
 		why   string
 	}{
-		"queue edn": {queueEDN, named("queue"), ""}, "queue log": {logOf(queueEDN), named("queue"), ""},
-		"queue lines": {objectLines(queueLines), named("queue"), ""},
-		"lock edn":    {lockEDN, named("lock"), ""}, "lock log": {logOf(lockEDN), named("lock"), ""},
-		"lock lines":  {objectLines(lockLines), named("lock"), ""},
-		"keys":        {strings.ReplaceAll(strings.ReplaceAll(queueEDN, ":value ", ":value [:a "), "}", "]}"), named("queue"), ""},
-		"twice edn":   {twice, named("queue"), again},
-		"twice log":   {logOf(twice), named("queue"), again},
-		"twice lines": {objectLines(strings.Replace(queueLines, "null", `"1"`, 1)), named("queue"), again},
-		"stolen edn":  {stolen, named("lock"), "client 0 held it since an acquire that had returned in line 2, and had not released it"},
-		"fallen log":  {logOf(fallen), named("lock"), higher},
+		"queue edn": {queueEDN, mustModel("queue"), ""}, "queue log": {logOf(queueEDN), mustModel("queue"), ""},
+		"queue lines": {objectLines(queueLines), mustModel("queue"), ""},
+		"lock edn":    {lockEDN, mustModel("lock"), ""}, "lock log": {logOf(lockEDN), mustModel("lock"), ""},
+		"lock lines":  {objectLines(lockLines), mustModel("lock"), ""},
+		"keys":        {strings.ReplaceAll(strings.ReplaceAll(queueEDN, ":value ", ":value [:a "), "}", "]}"), mustModel("queue"), ""},
+		"twice edn":   {twice, mustModel("queue"), again},
+		"twice log":   {logOf(twice), mustModel("queue"), again},
+		"twice lines": {objectLines(strings.Replace(queueLines, "null", `"1"`, 1)), mustModel("queue"), again},
+		"stolen edn":  {stolen, mustModel("lock"), "client 0 held it since an acquire that had returned in line 2, and had not released it"},
+		"fallen log":  {logOf(fallen), mustModel("lock"), higher},
 		"fallen lines": {
-			objectLines(strings.Replace(lockLines, "34", "32", 1)), named("lock"),
+			objectLines(strings.Replace(lockLines, "34", "32", 1)), mustModel("lock"),
 			"acquire by client 1 had returned the higher token 33 at 1ns",
 		},
-		"from nowhere": {objectLines(`dequeue "1" 0 1`), named("queue"), "nobody enqueued that"},
-		"not held":     {objectLines(`release null 0 1`), named("lock"), "that client had never acquired it"},
-		"overtaken":    {objectLines(`enqueue "1" 0 1|enqueue "2" 2 3|dequeue "2" 4 5`), named("queue"), "no order of it and the other operations allows that: client 1: enqueue 1 to q → ok"},
+		"from nowhere": {objectLines(`dequeue "1" 0 1`), mustModel("queue"), "nobody enqueued that"},
+		"not held":     {objectLines(`release null 0 1`), mustModel("lock"), "that client had never acquired it"},
+		"overtaken":    {objectLines(`enqueue "1" 0 1|enqueue "2" 2 3|dequeue "2" 4 5`), mustModel("queue"), "no order of it and the other operations allows that: client 1: enqueue 1 to q → ok"},
 	} {
-		history, report, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
+		history, report, err := Decode(strings.NewReader(c.text), DecodeOptions{Model: c.model})
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
 		}
 		roundTrip(t, history)
 		result, err := Check(context.Background(), history, c.model, Options{Clock: report.Clock})
-		if err != nil || (result.Verdict == verdict.Violated) != (c.why != "") || !strings.Contains(result.Explanation, c.why) {
-			t.Errorf("%s: %v %s: %s, want %q", name, err, result.Verdict, result.Explanation, c.why)
+		if err != nil || (result.Status == verdict.Violated) != (c.why != "") || !strings.Contains(result.Explanation, c.why) {
+			t.Errorf("%s: %v %s: %s, want %q", name, err, result.Status, result.Explanation, c.why)
 		}
 	}
 }
@@ -264,16 +264,16 @@ func TestObjectErrors(t *testing.T) {
 		model Model
 		want  string
 	}{
-		{objectLines(queueLines), named("lock"), `line 2, column 28: found the operation enqueue, expected what the model lock has: acquire, release; try the model queue`},
+		{objectLines(queueLines), mustModel("lock"), `line 2, column 28: found the operation enqueue, expected what the model lock has: acquire, release; try the model queue`},
 		{queueEDN, KV(), `line 1, column 32: found the operation enqueue, expected what the model kv has: `},
-		{logOf(lockEDN), named("queue"), `line 1, column 31: found the operation acquire, expected what the model queue has: enqueue, dequeue; try the model lock`},
-		{`{:process 0, :type :invoke, :f :drain, :value nil}`, named("queue"), `line 1, column 32: found :f :drain, many dequeues in one`},
-		{objectLines(`pop "1" 0 1`), named("queue"), `line 2, column 28: found :f a string, "\"pop\"", expected read,`},
-		{objectLines(`acquire "x" 0 1`), named("lock"), `line 2, column 46: found an acquire that returned a string`},
-		{strings.Replace(lockEDN, "33", ":x", 1), named("lock"), `line 2, column 45: found an acquire that returned a keyword`},
-		{strings.Replace(queueEDN, "1", "nil", 2), named("queue"), `found an enqueue of nil`},
+		{logOf(lockEDN), mustModel("queue"), `line 1, column 31: found the operation acquire, expected what the model queue has: enqueue, dequeue; try the model lock`},
+		{`{:process 0, :type :invoke, :f :drain, :value nil}`, mustModel("queue"), `line 1, column 32: found :f :drain, many dequeues in one`},
+		{objectLines(`pop "1" 0 1`), mustModel("queue"), `line 2, column 28: found :f a string, "\"pop\"", expected read,`},
+		{objectLines(`acquire "x" 0 1`), mustModel("lock"), `line 2, column 46: found an acquire that returned a string`},
+		{strings.Replace(lockEDN, "33", ":x", 1), mustModel("lock"), `line 2, column 45: found an acquire that returned a keyword`},
+		{strings.Replace(queueEDN, "1", "nil", 2), mustModel("queue"), `found an enqueue of nil`},
 	} {
-		_, _, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
+		_, _, err := Decode(strings.NewReader(c.text), DecodeOptions{Model: c.model})
 		if err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%v, want %q", err, c.want)
 		}
@@ -294,11 +294,11 @@ func TestLongQueue(t *testing.T) {
 		at := int64(10*n + 2*i)
 		history = append(history, Operation{ID: n + i + 1, Session: 9, Kind: Dequeue, Out: Some(fmt.Sprint(element)), Invoke: at, Return: at + 1, Outcome: OK})
 	}
-	if result := mustCheck(t, history, named("queue")); result.Verdict != verdict.Holds {
-		t.Errorf("%s: %s", result.Verdict, result.Explanation)
+	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Holds {
+		t.Errorf("%s: %s", result.Status, result.Explanation)
 	}
 	history[2*n-1].Out = Some("3")
-	if result := mustCheck(t, history, named("queue")); result.Verdict != verdict.Violated || len(result.Witness) != 3 {
-		t.Errorf("%s: %d operations: %s", result.Verdict, len(result.Witness), result.Explanation)
+	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Violated || len(result.Counterexample) != 3 {
+		t.Errorf("%s: %d operations: %s", result.Status, len(result.Counterexample), result.Explanation)
 	}
 }

@@ -6,11 +6,11 @@ import (
 	"slices"
 )
 
-// objectGroups groups the queue or lock operations that can be removed together: all on one
+// queueOrLockGroups groups the queue or lock operations that can be removed together: all on one
 // element, each acquire with the next release in its session, and all of a session.
-func objectGroups(part History) [][]int {
-	var elements groups[string]
-	var sessions groups[uint64]
+func queueOrLockGroups(part History) [][]int {
+	var elements grouping[string]
+	var sessions grouping[uint64]
 	var pairs [][]int
 	last := map[uint64]int{}
 	for i := range part {
@@ -29,11 +29,11 @@ func objectGroups(part History) [][]int {
 	return slices.Concat(elements.ids, pairs, sessions.ids)
 }
 
-// keepUnknown leaves a dequeue after the offender unknown, as it is in part, if its result
+// keepDequeuesUnknown leaves a dequeue after the offender unknown, as it is in part, if its result
 // was not needed; otherwise the result would seem to come from nowhere.
-func keepUnknown(whole, part History) History {
-	for i := range whole {
-		op := &whole[i]
+func keepDequeuesUnknown(restored, part History) History {
+	for i := range restored {
+		op := &restored[i]
 		enqueued := slices.ContainsFunc(part, func(other Operation) bool {
 			return other.Kind == Enqueue && other.In == op.Out
 		})
@@ -42,7 +42,7 @@ func keepUnknown(whole, part History) History {
 			*op = part[at]
 		}
 	}
-	return whole
+	return restored
 }
 
 // elementOf is the element that an operation shows.
@@ -53,41 +53,41 @@ func elementOf(op *Operation) string {
 	return op.Out.Text
 }
 
-// objectAdmissible is admissible for queues and locks: an order of part stays valid without
+// isSoundQueueOrLockReduction is admissible for queues and locks: an order of part stays valid without
 // an element and all operations that show it, without answers that the queue was empty,
 // without a session, and without a release and the acquire that surely matches it.
-func objectAdmissible(part, rest History) bool {
-	kept, shown, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
+func isSoundQueueOrLockReduction(part, rest History) bool {
+	kept, keptElements, sessions := map[int]bool{}, map[string]bool{}, map[uint64]bool{}
 	for i := range rest {
 		op := &rest[i]
 		kept[op.ID], sessions[op.Session] = true, true
 		if op.Kind == Enqueue || op.Out.Present {
-			shown[elementOf(op)] = true
+			keptElements[elementOf(op)] = true
 		}
 	}
 	pending := map[uint64]*Operation{} // a session's operation before
-	tangled := map[uint64]bool{}       // sessions that are not surely sequential
-	for _, op := range byInvocation(slices.Clone(part)) {
+	overlapping := map[uint64]bool{}   // sessions that are not surely sequential
+	for _, op := range sortByInvocation(slices.Clone(part)) {
 		before := pending[op.Session]
 		pending[op.Session] = &op
-		gone := !kept[op.ID]
-		tangled[op.Session] = tangled[op.Session] || op.Outcome != OK || before != nil && before.Return >= op.Invoke
+		removed := !kept[op.ID]
+		overlapping[op.Session] = overlapping[op.Session] || op.Outcome != OK || before != nil && before.Return >= op.Invoke
 		switch {
 		case op.Kind == Enqueue || op.Kind == Dequeue && op.Out.Present:
-			if gone && shown[elementOf(&op)] {
+			if removed && keptElements[elementOf(&op)] {
 				return false
 			}
 		case op.Kind == Dequeue:
-			if gone && op.Outcome == Info {
+			if removed && op.Outcome == Info {
 				return false
 			}
 		case !sessions[op.Session]:
 		case before != nil && !kept[before.ID] && before.Kind == Acquire:
 			// The acquire of a pair was removed: this must be its release.
-			if !gone || op.Kind != Release || tangled[op.Session] {
+			if !removed || op.Kind != Release || overlapping[op.Session] {
 				return false
 			}
-		case gone && (op.Kind != Acquire || tangled[op.Session]):
+		case removed && (op.Kind != Acquire || overlapping[op.Session]):
 			return false
 		}
 	}
@@ -118,25 +118,25 @@ func dequeueReason(ops History, offender *Operation, clock Clock) string {
 	case len(enqueues) == 0:
 		return "nobody enqueued that"
 	case len(enqueues) == 1 && enqueues[0].Invoke > offender.Return:
-		return fmt.Sprintf("%s by %s was invoked only %s", enqueues[0].Asks(), who(enqueues[0]), clock.at(enqueues[0].Invoke))
+		return fmt.Sprintf("%s by %s was invoked only %s", enqueues[0].DescribeRequest(), who(enqueues[0]), clock.at(enqueues[0].Invoke))
 	case len(enqueues) == 1 && len(others) > 0:
 		return fmt.Sprintf("it was enqueued once, and dequeue by %s %s had returned it", who(others[0]), clock.span(others[0]))
 	}
 	return ""
 }
 
-func lockReason(ops, witness History, offender *Operation, clock Clock) string {
+func lockReason(ops, counterexample History, offender *Operation, clock Clock) string {
 	if offender.Kind == Release && !slices.ContainsFunc(ops, func(op Operation) bool {
 		return op.Kind == Acquire && op.Outcome != Fail && op.Session == offender.Session && op.Invoke <= offender.Return
 	}) {
 		return "that client had never acquired it"
 	}
-	for i := range witness {
-		op := &witness[i]
+	for i := range counterexample {
+		op := &counterexample[i]
 		if op.Kind != Acquire || op.Outcome != OK || offender.Kind != Acquire || op.Return >= offender.Invoke {
 			continue
 		}
-		if op.Out.Present && offender.Out.Present && tokenOf(op.Out) > tokenOf(offender.Out) {
+		if op.Out.Present && offender.Out.Present && parseToken(op.Out) > parseToken(offender.Out) {
 			return fmt.Sprintf("acquire by %s had returned the higher token %s %s", who(op), op.Out.Text, clock.at(op.Return))
 		}
 		if !slices.ContainsFunc(ops, func(other Operation) bool {

@@ -35,7 +35,7 @@ func tryOrders(rest []Operation, state map[string]Value) bool {
 		after, allowed := effect(next, state[next.Key])
 		changed := map[string]Value{next.Key: after}
 		if next.Kind == Transfer {
-			changed, allowed = transferred(next, state[next.Key], state[next.To], state[next.Look])
+			changed, allowed = transferred(next, state[next.Key], state[next.To], state[next.ReadKey])
 		}
 		if !allowed {
 			continue
@@ -76,7 +76,7 @@ func transferred(op Operation, from, to, looked Value) (map[string]Value, bool) 
 	}
 	return map[string]Value{
 		op.Key: Some(fmt.Sprint(a - op.Amount)), op.To: Some(fmt.Sprint(b + op.Amount)),
-	}, op.Outcome != OK || op.Swapped && (op.Look == "" || op.Out == looked)
+	}, op.Outcome != OK || op.Swapped && (op.ReadKey == "" || op.Out == looked)
 }
 
 // effect is the specification once more, on values instead of numbers.

@@ -2,78 +2,78 @@ package history
 
 import "slices"
 
-// keyed is a value of a key.
-type keyed struct {
+// keyValue is a value of a key.
+type keyValue struct {
 	key   string
 	value Value
 }
 
-// origins numbers the values that a history wrote or started with, and records where they
+// valueIndex numbers the values that a history wrote or started with, and records where they
 // came from.
-type origins struct {
+type valueIndex struct {
 	// ops are the operations that took effect, or may have, by invocation.
 	ops    History
-	values []keyed
-	ids    map[keyed]int
+	values []keyValue
+	ids    map[keyValue]int
 	// writer holds, for each value, the index of the operation that wrote it, or initially
-	// or severalTimes.
+	// or multipleWriters.
 	writer []int
 }
 
 const (
-	initially = -1 - iota
-	severalTimes
+	initialWriter = -1 - iota
+	multipleWriters
 )
 
-func originsOf(history History, initial map[string]Value) origins {
-	o := origins{ops: byInvocation(dropIneffective(history)), ids: map[keyed]int{}}
-	number := func(v keyed, writer int) {
+func newValueIndex(history History, initial map[string]Value) valueIndex {
+	o := valueIndex{ops: sortByInvocation(dropIneffective(history)), ids: map[keyValue]int{}}
+	number := func(v keyValue, writer int) {
 		if id, known := o.ids[v]; known {
-			o.writer[id] = severalTimes
+			o.writer[id] = multipleWriters
 			return
 		}
 		o.ids[v] = len(o.values)
 		o.values, o.writer = append(o.values, v), append(o.writer, writer)
 	}
 	for _, key := range history.Keys() {
-		number(keyed{key, initial[key]}, initially)
+		number(keyValue{key, initial[key]}, initialWriter)
 	}
 	for i := range o.ops {
-		if v, writes := o.ops[i].writes(); writes {
-			number(keyed{o.ops[i].Key, v}, i)
+		if v, writes := o.ops[i].writtenValue(); writes {
+			number(keyValue{o.ops[i].Key, v}, i)
 		}
 	}
 	return o
 }
 
-// seen returns the values that an operation's answer showed: several if it consists of
+// returnedValues returns the values that an operation's answer showed: several if it consists of
 // siblings that nobody wrote as a whole.
-func (o *origins) seen(op *Operation) []Value {
-	v, observes := op.observes()
+func (o *valueIndex) returnedValues(op *Operation) []Value {
+	v, observes := op.observedValue()
 	if !observes || op.Outcome != OK {
 		return nil
 	}
-	if _, whole := o.ids[keyed{op.Key, v}]; whole {
+	if _, written := o.ids[keyValue{op.Key, v}]; written {
 		return []Value{v}
 	}
-	return v.Values()
+	return v.Siblings()
 }
 
-// observed returns the values an operation has seen whose writers are known, and whether
+// identifiedValues returns the values an operation has seen whose writers are known, and whether
 // these are all of them.
-func (o *origins) observed(op *Operation) (ids []int, all bool) {
-	values := o.seen(op)
+func (o *valueIndex) identifiedValues(op *Operation) (ids []int, all bool) {
+	values := o.returnedValues(op)
 	for _, v := range values {
-		id, known := o.ids[keyed{op.Key, v}]
-		if known && (o.writer[id] == initially || o.writer[id] >= 0 && o.ops[o.writer[id]].Invoke < op.Return) {
+		id, known := o.ids[keyValue{op.Key, v}]
+		if known && (o.writer[id] == initialWriter || o.writer[id] >= 0 && o.ops[o.writer[id]].Invoke < op.Return) {
 			ids = append(ids, id)
 		}
 	}
 	return ids, len(ids) == len(values)
 }
 
-// at returns the operations at some places, each once, by invocation.
-func (o *origins) at(places []int) (ops History) {
+// operationsAt returns the operations at some places, each once, by invocation.
+func (o *valueIndex) operationsAt(places []int) (ops History) {
 	slices.Sort(places)
 	for _, i := range slices.Compact(places) {
 		ops = append(ops, o.ops[i])

@@ -31,7 +31,7 @@ func TestPointsExplainAnswers(t *testing.T) {
 			}
 			history = append(history, op)
 		}
-		points, err := Points(context.Background(), history, KV(), Options{})
+		points, err := LinearizationPoints(context.Background(), history, KV(), Options{})
 		if err != nil || len(points) != len(history) {
 			t.Fatalf("found %d points of %d, %v", len(points), len(history), err)
 		}
@@ -51,7 +51,7 @@ func TestPointsOfASequence(t *testing.T) {
 		{ID: 3, Key: "x", Kind: Write, In: Some("b"), Invoke: 20, Return: 40, Outcome: OK},
 		{ID: 4, Key: "x", Kind: Read, Out: Some("a"), Invoke: 50, Return: 60, Outcome: OK}, // stale
 	}
-	points, err := Points(context.Background(), history, KV(), Options{})
+	points, err := LinearizationPoints(context.Background(), history, KV(), Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

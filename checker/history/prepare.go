@@ -10,8 +10,8 @@ import "slices"
 // Words used: an operation *writes* the value that the key has after it took
 // effect, and *observes* the value that its answer shows the key to have had.
 
-// writes returns the value that an operation writes, if it does or may.
-func (o *Operation) writes() (Value, bool) {
+// writtenValue returns the value that an operation writes, if it does or may.
+func (o *Operation) writtenValue() (Value, bool) {
 	switch {
 	case o.Outcome == Fail:
 	case o.Kind == Write, o.Kind == CAS && (o.Outcome == Info || o.Swapped):
@@ -20,14 +20,14 @@ func (o *Operation) writes() (Value, bool) {
 	return Value{}, false
 }
 
-// Writes reports whether an operation put its value In into its key, or may have.
-func (o *Operation) Writes() bool {
-	_, writes := o.writes()
+// MayWrite reports whether an operation put its value In into its key, or may have.
+func (o *Operation) MayWrite() bool {
+	_, writes := o.writtenValue()
 	return writes
 }
 
-// observes returns the value that an operation observes, if it does or may.
-func (o *Operation) observes() (Value, bool) {
+// observedValue returns the value that an operation observes, if it does or may.
+func (o *Operation) observedValue() (Value, bool) {
 	switch {
 	case o.Kind == Read && o.Outcome == OK:
 		return o.Out, true
@@ -37,28 +37,28 @@ func (o *Operation) observes() (Value, bool) {
 	return Value{}, false
 }
 
-// observed returns the values that operations on one key observe, or may.
-func (h History) observed() map[Value]bool {
+// observedValues returns the values that operations on one key observe, or may.
+func (h History) observedValues() map[Value]bool {
 	observed := map[Value]bool{}
 	for i := range h {
-		if v, ok := h[i].observes(); ok {
+		if v, ok := h[i].observedValue(); ok {
 			observed[v] = true
 		}
 	}
 	return observed
 }
 
-// mismatched reports a comparison that was made and failed. It observes that
+// isFailedComparison reports a comparison that was made and failed. It observes that
 // the key did not have a value.
-func (o *Operation) mismatched() bool {
+func (o *Operation) isFailedComparison() bool {
 	return o.Kind == CAS && o.Outcome == OK && !o.Swapped
 }
 
-// hidesWrites reports whether a write can matter although nobody observes its
+// dependsOnUnobservedWrites reports whether a write can matter although nobody observes its
 // value: a failed comparison may have needed any other value than its own, and
 // an append builds on the value.
-func hidesWrites(ops History) bool {
-	return hasAppend(ops) || slices.ContainsFunc(ops, func(op Operation) bool { return op.mismatched() })
+func dependsOnUnobservedWrites(ops History) bool {
+	return hasAppend(ops) || slices.ContainsFunc(ops, func(op Operation) bool { return op.isFailedComparison() })
 }
 
 func hasAppend(ops History) bool {
@@ -68,17 +68,17 @@ func hasAppend(ops History) bool {
 // prepare returns the operations of one object that the search needs, all closed. They are
 // linearizable if and only if the given ones are.
 func prepare(ops History) History {
-	if onObject(ops) {
-		return prepareObject(ops)
+	if isQueueOrLock(ops) {
+		return prepareQueueOrLock(ops)
 	}
-	if joint(ops) {
+	if spansKeys(ops) {
 		kept := dropIneffective(ops)
-		closeOpen(kept)
+		completeIndeterminate(kept)
 		return kept
 	}
-	kept := forgetUnobserved(dropIneffective(ops))
-	closeOpen(kept)
-	narrow(kept)
+	kept := dropUnobservedWrites(dropIneffective(ops))
+	completeIndeterminate(kept)
+	narrowIntervals(kept)
 	return kept
 }
 
@@ -90,8 +90,8 @@ func dropIneffective(ops History) History {
 	})
 }
 
-// forgetUnobserved drops the operations of unknown outcome that write a value
-// which no operation observes, unless hidesWrites.
+// dropUnobservedWrites drops the operations of unknown outcome that write a value
+// which no operation observes, unless dependsOnUnobservedWrites.
 //
 // Lemma, also used by admissible: an order with them yields one without them. Let D be
 // operations that write values which no operation outside D observes, and let no kept
@@ -105,15 +105,15 @@ func dropIneffective(ops History) History {
 // one with them by putting them at its end.
 //
 // It uses up what it is given.
-func forgetUnobserved(ops History) History {
+func dropUnobservedWrites(ops History) History {
 	unsure := slices.ContainsFunc(ops, func(op Operation) bool { return op.Outcome == Info })
-	if !unsure || hidesWrites(ops) {
+	if !unsure || dependsOnUnobservedWrites(ops) {
 		return ops
 	}
 	for {
-		observed := ops.observed()
+		observed := ops.observedValues()
 		kept := slices.DeleteFunc(ops, func(op Operation) bool {
-			v, writes := op.writes()
+			v, writes := op.writtenValue()
 			return writes && !observed[v] && op.Outcome == Info
 		})
 		if len(kept) == len(ops) {
@@ -123,10 +123,10 @@ func forgetUnobserved(ops History) History {
 	}
 }
 
-// closeOpen lets every operation of unknown outcome return at the end of the history:
+// completeIndeterminate lets every operation of unknown outcome return at the end of the history:
 // porcupine silently misjudges an operation without a return. Intervals are closed, so it
 // may still come after all others.
-func closeOpen(ops History) {
+func completeIndeterminate(ops History) {
 	if len(ops) == 0 {
 		return
 	}

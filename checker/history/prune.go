@@ -23,90 +23,90 @@ import (
 // Applying all three still leaves an order if any exists: among those with the fewest open
 // operations before the end, the one with each sort in invocation order.
 
-// spot is a search's position. It is small because a search creates very many.
-type spot struct {
+// searchState is a search's position. It is small because a search creates very many.
+type searchState struct {
 	value int32 // a valueID
-	// left is how many operations of known outcome are still to come.
-	left int32
-	// placed is the number assigned to the counts of placed open operations.
-	placed int32
-	// unused: the value is that of an open operation, and none has looked at it.
-	unused bool
+	// remainingOK is how many operations of known outcome are still to come.
+	remainingOK int32
+	// placedCounts is the number assigned to the counts of placed open operations.
+	placedCounts int32
+	// valueUnobserved: the value is that of an open operation, and none has looked at it.
+	valueUnobserved bool
 }
 
-// twin gives an open operation's sort, that is, all those that do the same, and how many of
+// classMember gives an open operation's sort, that is, all those that do the same, and how many of
 // that sort precede it.
-type twin struct {
-	open       bool
-	sort, rank int32
+type classMember struct {
+	indeterminate bool
+	id, rank      int32
 }
 
-// tellTwins finds the open operations that do the same. They are in invocation order.
-func (c *cell) tellTwins(ops History) {
-	type intervention struct {
+// classifyIndeterminate finds the open operations that do the same. They are in invocation order.
+func (c *register) classifyIndeterminate(ops History) {
+	type effect struct {
 		kind         Kind
 		in, expected valueID
 	}
-	interventions := map[intervention]int32{}
+	classes := map[effect]int32{}
 	var total []int32
-	c.twins, c.sure = map[int]twin{}, 0
+	c.classOf, c.numOK = map[int]classMember{}, 0
 	for i := range ops {
 		op := &ops[i]
 		if op.Outcome == OK {
-			c.sure++
+			c.numOK++
 			continue
 		}
-		does := intervention{kind: op.Kind, in: c.id(op.In), expected: c.id(op.Expected)}
+		does := effect{kind: op.Kind, in: c.intern(op.In), expected: c.intern(op.Expected)}
 		if op.Kind != Append {
-			does.in = c.likened(does.in)
+			does.in = c.representative(does.in)
 		}
-		sort, known := interventions[does]
+		class, known := classes[does]
 		if !known {
-			sort = int32(len(interventions))
-			interventions[does] = sort
+			class = int32(len(classes))
+			classes[does] = class
 			total = append(total, 0)
 		}
-		c.twins[op.ID] = twin{open: true, sort: sort, rank: total[sort]}
-		total[sort]++
+		c.classOf[op.ID] = classMember{indeterminate: true, id: class, rank: total[class]}
+		total[class]++
 	}
-	c.placed.number(make([]int32, len(total)))
+	c.placedCounts.intern(make([]int32, len(total)))
 }
 
-// likened returns the representative of all states that behave like this one.
-func (c *cell) likened(state valueID) valueID {
-	for int(state) >= len(c.alike) {
-		id := valueID(len(c.alike))
-		if id != absentID && !c.leadsTo(c.values[id].Text) {
-			id = lostID
+// representative returns the representative of all states that behave like this one.
+func (c *register) representative(state valueID) valueID {
+	for int(state) >= len(c.representatives) {
+		id := valueID(len(c.representatives))
+		if id != absentID && !c.isComparedPrefix(c.values[id].Text) {
+			id = unobservableID
 		}
-		c.alike = append(c.alike, id)
+		c.representatives = append(c.representatives, id)
 	}
-	return c.alike[state]
+	return c.representatives[state]
 }
 
-func (c *cell) searched() porcupine.Model {
-	return modelOf(spot{left: c.sure}, c.place, func(at spot) int { return int(at.value) }, nil)
+func (c *register) searchModel() porcupine.Model {
+	return newPorcupineModel(searchState{remainingOK: c.numOK}, c.searchStep, func(at searchState) int { return int(at.value) }, nil)
 }
 
-// place adds one more operation to the order, unless it cannot go there or there is a
+// searchStep adds one more operation to the order, unless it cannot go there or there is a
 // better order.
-func (c *cell) place(at spot, in cellInput) (ok bool, next spot) {
+func (c *register) searchStep(at searchState, in registerInput) (ok bool, next searchState) {
 	ok, value := c.apply(valueID(at.value), in)
-	if !ok || in.kind == Write && at.unused && at.left > 0 {
+	if !ok || in.kind == Write && at.valueUnobserved && at.remainingOK > 0 {
 		return false, at
 	}
-	next = spot{value: int32(c.likened(value)), left: at.left, placed: at.placed}
+	next = searchState{value: int32(c.representative(value)), remainingOK: at.remainingOK, placedCounts: at.placedCounts}
 	switch {
-	case !in.twin.open:
-		next.left--
+	case !in.class.indeterminate:
+		next.remainingOK--
 		return true, next
-	case at.left == 0: // nothing matters any more
+	case at.remainingOK == 0: // nothing matters any more
 		return true, next
-	case next.value == at.value, c.placed.vectors[at.placed][in.twin.sort] != in.twin.rank:
+	case next.value == at.value, c.placedCounts.vectors[at.placedCounts][in.class.id] != in.class.rank:
 		return false, at
 	}
-	placed := slices.Clone(c.placed.vectors[at.placed])
-	placed[in.twin.sort]++
-	next.placed, next.unused = int32(c.placed.number(placed)), true
+	placed := slices.Clone(c.placedCounts.vectors[at.placedCounts])
+	placed[in.class.id]++
+	next.placedCounts, next.valueUnobserved = int32(c.placedCounts.intern(placed)), true
 	return true, next
 }

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// sizeMax bounds the bytes buffered for one line or event.
-const sizeMax = 16 << 20
+// maxEventBytes bounds the bytes buffered for one line or event.
+const maxEventBytes = 16 << 20
 
 // Report says what was read, beside the operations.
 type Report struct {
@@ -20,25 +20,25 @@ type Report struct {
 	Clock  Clock
 	// Open counts operations that were invoked and never completed.
 	Open int
-	// Registers: its transactions write registers ([:w KEY VALUE]), and append to no lists.
-	Registers bool
+	// HasRegisterTxns: its transactions write registers ([:w KEY VALUE]), and append to no lists.
+	HasRegisterTxns bool
 	// Faults are the fault injector's actions in the history.
 	Faults []Fault
 	// Shifted counts events whose time was not later than the previous event's. The order
 	// of events takes precedence, so each was placed one nanosecond after the previous one.
 	Shifted int
 	// Unused lists fields of client events that mean nothing to a check.
-	Unused []Unused
+	Unused []UnusedField
 }
 
-// Unused is a field that was skipped, and how often.
-type Unused struct {
+// UnusedField is a field that was skipped, and how often.
+type UnusedField struct {
 	Field string
 	Count int
 }
 
-// ReadError reports malformed input at a position in a file.
-type ReadError struct {
+// SyntaxError reports malformed input at a position in a file.
+type SyntaxError struct {
 	// Line and Column (in characters) count from 1; Column is 0 when the
 	// fault is the line or event as a whole.
 	Line, Column    int
@@ -46,7 +46,7 @@ type ReadError struct {
 }
 
 // Error gives the position, what was found and what was expected.
-func (e *ReadError) Error() string {
+func (e *SyntaxError) Error() string {
 	place := fmt.Sprintf("line %d", e.Line)
 	if e.Column > 0 {
 		place += fmt.Sprintf(", column %d", e.Column)
@@ -54,35 +54,35 @@ func (e *ReadError) Error() string {
 	return fmt.Sprintf("%s: found %s, expected %s", place, e.Found, e.Expected)
 }
 
-// Reading says how a history is to be read.
-type Reading struct {
+// DecodeOptions says how a history is to be read.
+type DecodeOptions struct {
 	// Model is what the history is to be judged by. An operation that it does not have is
-	// a *ReadError. The zero Model has all operations.
+	// a *SyntaxError. The zero Model has all operations.
 	Model Model
-	// Untimed: its clocks cannot be trusted. The position in the file serves as the time.
-	Untimed bool
+	// IgnoreTimes: its clocks cannot be trusted. The position in the file serves as the time.
+	IgnoreTimes bool
 }
 
 // Decode reads a recorded history in one of the formats described in the package comment.
-// Anything it does not understand is a *ReadError: it skips only what the report counts.
+// Anything it does not understand is a *SyntaxError: it skips only what the report counts.
 // Operations are numbered from 1 in the order of their invocations in the file.
-func Decode(r io.Reader, reading Reading) (History, Report, error) {
+func Decode(r io.Reader, reading DecodeOptions) (History, Report, error) {
 	in := bufio.NewReaderSize(r, 1<<16)
-	next, format, err := eventsOf(in)
+	next, format, err := detectFormat(in)
 	if err != nil {
 		return nil, Report{}, err
 	}
-	p := &pairing{
-		reading: reading, report: Report{Format: format}, open: map[string]call{},
-		names: map[string]uint64{}, unused: map[string]int{}, count: -1,
+	p := &decoder{
+		options: reading, report: Report{Format: format}, open: map[string]openCall{},
+		sessionByName: map[string]uint64{}, unused: map[string]int{}, declaredCount: -1,
 	}
 	for {
 		event, err := next()
 		if errors.Is(err, io.EOF) {
-			return p.done()
+			return p.finish()
 		}
 		if err == nil {
-			err = p.add(event)
+			err = p.addEvent(event)
 		}
 		if err != nil {
 			return nil, p.report, err
@@ -90,9 +90,9 @@ func Decode(r io.Reader, reading Reading) (History, Report, error) {
 	}
 }
 
-// eventsOf detects a history's format from its beginning, and returns a function that reads
+// detectFormat detects a history's format from its beginning, and returns a function that reads
 // the next event: a map with Jepsen's fields, or io.EOF.
-func eventsOf(in *bufio.Reader) (next func() (form, error), format string, err error) {
+func detectFormat(in *bufio.Reader) (next func() (form, error), format string, err error) {
 	if mark, _ := in.Peek(3); string(mark) == "\ufeff" {
 		_, _ = in.Discard(len(mark))
 	}
@@ -102,7 +102,7 @@ func eventsOf(in *bufio.Reader) (next func() (form, error), format string, err e
 	}
 	text := bytes.TrimLeft(head, " \t\r\n,")
 	if len(text) == 0 && err != nil {
-		return nil, "", &ReadError{Line: 1, Found: "an empty file", Expected: "a history"}
+		return nil, "", &SyntaxError{Line: 1, Found: "an empty file", Expected: "a history"}
 	}
 	line, _, _ := bytes.Cut(text, []byte("\n"))
 	switch {
@@ -113,10 +113,10 @@ func eventsOf(in *bufio.Reader) (next func() (form, error), format string, err e
 		return newEDNReader(in).next, "EDN", nil
 	case logStart.Match(line) || operationStart.Match(line):
 		lines := bufio.NewScanner(in)
-		lines.Buffer(nil, sizeMax)
-		return (&textReader{lines: lines, log: logStart.Match(line)}).next, "text", nil
+		lines.Buffer(nil, maxEventBytes)
+		return (&textReader{lines: lines, isLog: logStart.Match(line)}).next, "text", nil
 	}
-	return nil, "", &ReadError{
+	return nil, "", &SyntaxError{
 		Line: 1 + bytes.Count(head[:len(head)-len(text)], []byte("\n")), Found: quote(string(line)),
 		Expected: "a history: JSON or EDN with a :process, :type, :f and :value, or Jepsen's history.txt or jepsen.log",
 	}

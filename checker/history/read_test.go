@@ -28,16 +28,16 @@ func TestFiles(t *testing.T) {
 		why    string
 	}{
 		{
-			"stale-read.jsonl", named("register"),
+			"stale-read.jsonl", mustModel("register"),
 			Report{Format: "JSON", Open: 1},
 			5, verdict.Violated,
 			`read of V by client 2 at N2 (invoked 12ms, returned 14ms) returned "V0", but write V=V1 by client 1 at N1 had returned at 8ms`,
 		},
-		{"blocked-read.jsonl", named("cas"), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
+		{"blocked-read.jsonl", mustModel("cas"), Report{Format: "JSON", Open: 1}, 6, verdict.Holds, ""},
 		{
-			"lines.edn", named("cas"),
+			"lines.edn", mustModel("cas"),
 			Report{
-				Format: "EDN", Open: 1, Shifted: 1, Unused: []Unused{{"debug", 1}},
+				Format: "EDN", Open: 1, Shifted: 1, Unused: []UnusedField{{"debug", 1}},
 				Faults: []Fault{{2500, 9500, "start-partition", `[:isolated {"n1" #{"n2" "n3"}}]`}},
 			},
 			6, verdict.Holds, "",
@@ -55,30 +55,30 @@ func TestFiles(t *testing.T) {
 			`read of 3 by client 1 (invoked 50ns, returned 60ns) returned null, but write 3=a/b by client 0 had returned at 40ns`,
 		},
 		{
-			"history.txt", named("cas"),
-			Report{Format: "text", Clock: Lines, Faults: []Fault{{3, 10, "start-partition", `[:isolated {"n1" #{"n2" "n3"}}]`}}},
+			"history.txt", mustModel("cas"),
+			Report{Format: "text", Clock: LineNumbers, Faults: []Fault{{3, 10, "start-partition", `[:isolated {"n1" #{"n2" "n3"}}]`}}},
 			4, verdict.Holds, "",
 		},
 		{
 			"jepsen.log", KV(),
-			Report{Format: "text", Clock: Lines, Faults: []Fault{{7, 15, "kill", `{"n1" :killed}`}}},
+			Report{Format: "text", Clock: LineNumbers, Faults: []Fault{{7, 15, "kill", `{"n1" :killed}`}}},
 			3, verdict.Violated, `read of x by client 2 (invoked in line 14, returned in line 15) returned "3", but nobody wrote that`,
 		},
 		{
-			"register.log", named("cas"),
-			Report{Format: "text", Clock: Lines, Open: 1, Faults: []Fault{{5, 14, "start", ""}}},
+			"register.log", mustModel("cas"),
+			Report{Format: "text", Clock: LineNumbers, Open: 1, Faults: []Fault{{5, 14, "start", ""}}},
 			7, verdict.Holds, "",
 		},
 		{
-			"register-bad.log", named("cas"),
-			Report{Format: "text", Clock: Lines},
+			"register-bad.log", mustModel("cas"),
+			Report{Format: "text", Clock: LineNumbers},
 			3, verdict.Violated,
 			`read of the register by client 2 (invoked in line 5, returned in line 6) returned "3", but cas from 3 to 2 by client 0 had returned in line 4`,
 		},
-		{"appends.txt", KV(), Report{Format: "EDN", Clock: Lines, Open: 1}, 7, verdict.Holds, ""},
+		{"appends.txt", KV(), Report{Format: "EDN", Clock: LineNumbers, Open: 1}, 7, verdict.Holds, ""},
 		{
 			"appends-bad.txt", KV(),
-			Report{Format: "EDN", Clock: Lines},
+			Report{Format: "EDN", Clock: LineNumbers},
 			3, verdict.Violated,
 			`returned "x 0 1 y", but append "x 0 0 y" to 1 by client 0 had returned in line 2`,
 		},
@@ -89,8 +89,8 @@ func TestFiles(t *testing.T) {
 				t.Errorf("%+v, %d operations, want %+v, %d", report, len(history), c.report, c.count)
 			}
 			result, err := Check(context.Background(), history, c.model, Options{Clock: report.Clock})
-			if err != nil || result.Verdict != c.want || !strings.Contains(result.Explanation, c.why) {
-				t.Errorf("%v %s: %s\nwant %s: %s", err, result.Verdict, result.Explanation, c.want, c.why)
+			if err != nil || result.Status != c.want || !strings.Contains(result.Explanation, c.why) {
+				t.Errorf("%v %s: %s\nwant %s: %s", err, result.Status, result.Explanation, c.want, c.why)
 			}
 			roundTrip(t, history)
 		})
@@ -108,7 +108,7 @@ func roundTrip(t *testing.T, history History) {
 	if err := Encode(&file, history); err != nil {
 		t.Fatal(err)
 	}
-	again, _, err := Decode(&file, Reading{})
+	again, _, err := Decode(&file, DecodeOptions{})
 	if err != nil || !reflect.DeepEqual(again, history) {
 		t.Errorf("%v: read %+v\nwrote %+v", err, again, history)
 	}
@@ -197,7 +197,7 @@ func TestBadInput(t *testing.T) {
 		{"log without value", "INFO  jepsen.util - 0\t:invoke\t:read\n", "line 1, column 36: found the end of the file"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			history, _, err := Decode(strings.NewReader(c.input), Reading{})
+			history, _, err := Decode(strings.NewReader(c.input), DecodeOptions{})
 			if err == nil || !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%v\nwant %s (read %d operations)", err, c.want, len(history))
 			}
@@ -212,16 +212,16 @@ func TestSingleSteps(t *testing.T) {
 	for _, c := range []struct {
 		text  string
 		model Model
-		want  []Step
+		want  []MicroOp
 	}{
-		{add, named("set"), []Step{{In: "7"}}},
-		{add, named("counter"), []Step{{In: "7"}}},
-		{read + "#{2 1}}", named("set"), []Step{{Read: true, Out: []string{"2", "1"}}}},
-		{read + "7}", named("counter"), []Step{{Read: true, Out: []string{"7"}}}},
-		{read + "{0 9, 1 nil}}", named("bank"), []Step{{Key: "0", Read: true, Out: []string{"9"}}, {Key: "1", Read: true}}},
+		{add, mustModel("set"), []MicroOp{{In: "7"}}},
+		{add, mustModel("counter"), []MicroOp{{In: "7"}}},
+		{read + "#{2 1}}", mustModel("set"), []MicroOp{{Read: true, Out: []string{"2", "1"}}}},
+		{read + "7}", mustModel("counter"), []MicroOp{{Read: true, Out: []string{"7"}}}},
+		{read + "{0 9, 1 nil}}", mustModel("bank"), []MicroOp{{Key: "0", Read: true, Out: []string{"9"}}, {Key: "1", Read: true}}},
 	} {
-		history, _, err := Decode(strings.NewReader(c.text), Reading{Model: c.model})
-		if err != nil || len(history) != 1 || history[0].Kind != Txn || !reflect.DeepEqual(history[0].Steps, c.want) {
+		history, _, err := Decode(strings.NewReader(c.text), DecodeOptions{Model: c.model})
+		if err != nil || len(history) != 1 || history[0].Kind != Txn || !reflect.DeepEqual(history[0].MicroOps, c.want) {
 			t.Errorf("%s: %+v, %v, want %+v", c.text, history, err, c.want)
 		}
 	}
@@ -242,8 +242,8 @@ func (e *endless) Read(p []byte) (int, error) {
 func TestEndlessLine(t *testing.T) {
 	for _, start := range []string{"INFO ", ";", header, "{:process ", "{:process \""}[:effort.Of(1, 2, 5)] {
 		var source endless
-		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &source), Reading{})
-		var fault *ReadError
+		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &source), DecodeOptions{})
+		var fault *SyntaxError
 		if !errors.As(err, &fault) || !strings.Contains(err.Error(), "more than 16 MiB") || source.read > 64<<20 {
 			t.Errorf("%q: %v after %d bytes", start, err, source.read)
 		}
@@ -254,7 +254,7 @@ func TestEndlessLine(t *testing.T) {
 func TestReadFails(t *testing.T) {
 	broken := errors.New("disk on fire")
 	for _, start := range []string{"", header + `{"id"`, "{:process", `{:process "`, "{:process 0 ", "INFO  jepsen.util"} {
-		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &failing{broken}), Reading{})
+		_, _, err := Decode(io.MultiReader(strings.NewReader(start), &failing{broken}), DecodeOptions{})
 		if !errors.Is(err, broken) {
 			t.Errorf("%q: %v", start, err)
 		}
@@ -300,7 +300,7 @@ func TestValues(t *testing.T) {
 		{"##NaN", "##NaN"},
 	} {
 		edn := newEDNReader(bufio.NewReader(strings.NewReader(c.text)))
-		if f := edn.read(); edn.err != nil || f.value() != Some(c.want) {
+		if f := edn.readForm(); edn.err != nil || f.value() != Some(c.want) {
 			t.Errorf("%s: %v %v, want %q", c.text, f.value(), edn.err, c.want)
 		}
 	}
@@ -314,13 +314,13 @@ func TestDigits(t *testing.T) {
 	} {
 		for i, answer := range answers {
 			history, _, err := Decode(strings.NewReader("{:process 0, :type :invoke, :f :write, :value "+written+"}{:process 0, :type :ok, :f :write}"+
-				"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value "+answer+"}"), Reading{Model: named("register")})
+				"{:process 0, :type :invoke, :f :read}{:process 0, :type :ok, :f :read, :value "+answer+"}"), DecodeOptions{Model: mustModel("register")})
 			if err != nil {
 				t.Fatal(err)
 			}
 			want := []verdict.Status{verdict.Holds, verdict.Violated}[i]
-			if found, err := Check(context.Background(), history, named("register"), Options{}); err != nil || found.Verdict != want || history[0].In != Some(strings.Trim(written, `"`)) {
-				t.Errorf("%s is written and %s read: %v %v, %v, want %s", written, answer, found.Verdict, err, history[0].In, want)
+			if found, err := Check(context.Background(), history, mustModel("register"), Options{}); err != nil || found.Status != want || history[0].In != Some(strings.Trim(written, `"`)) {
+				t.Errorf("%s is written and %s read: %v %v, %v, want %s", written, answer, found.Status, err, history[0].In, want)
 			}
 		}
 	}
@@ -342,7 +342,7 @@ func TestOddButFine(t *testing.T) {
 		"value only before":     "{:process 0, :type :invoke, :f :read, :value 1}{:process 0, :type :ok, :f :read}",
 		"transaction without f": "{:process 0, :type :invoke, :value [[:r 1 nil]]}{:process 0, :type :ok, :value [[:r 1 [2]]]}",
 	} {
-		if history, _, err := Decode(strings.NewReader(input), Reading{}); err != nil || len(history) == 0 {
+		if history, _, err := Decode(strings.NewReader(input), DecodeOptions{}); err != nil || len(history) == 0 {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -355,12 +355,12 @@ func TestSequenceBeatsClock(t *testing.T) {
 		{:process 0, :type :ok, :f :write, :value 1, :time 20}
 		{:process 1, :type :invoke, :f :read, :value nil, :time 20}
 		{:process 1, :type :ok, :f :read, :value nil, :time 15}`
-	history, report, err := Decode(strings.NewReader(input), Reading{})
+	history, report, err := Decode(strings.NewReader(input), DecodeOptions{})
 	if err != nil || report.Shifted != 2 {
 		t.Fatalf("%+v %v", report, err)
 	}
-	if result := mustCheck(t, history, named("register")); result.Verdict != verdict.Violated {
-		t.Errorf("%s", result.Verdict)
+	if result := mustCheck(t, history, mustModel("register")); result.Status != verdict.Violated {
+		t.Errorf("%s", result.Status)
 	}
 }
 
@@ -388,9 +388,9 @@ func FuzzDecode(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, data []byte) {
-		history, _, err := Decode(bytes.NewReader(data), Reading{})
+		history, _, err := Decode(bytes.NewReader(data), DecodeOptions{})
 		if err != nil {
-			var fault *ReadError
+			var fault *SyntaxError
 			if !errors.As(err, &fault) || fault.Line < 1 || fault.Column < 0 || fault.Found == "" || fault.Expected == "" {
 				t.Fatalf("an error without a place: %v", err)
 			}

@@ -36,7 +36,7 @@ func decodeFile(tb testing.TB, path string) (History, Report) {
 		tb.Fatal(err)
 	}
 	defer file.Close()
-	history, report, err := Decode(file, Reading{})
+	history, report, err := Decode(file, DecodeOptions{})
 	if err != nil {
 		tb.Fatalf("%s: %v", path, err)
 	}
@@ -53,10 +53,10 @@ func TestRecordedEtcd(t *testing.T) {
 			continue
 		}
 		history, report := decodeFile(t, filepath.Join(dir, "jepsen", fmt.Sprintf("etcd_%03d.log", run)))
-		if report.Clock != Lines {
+		if report.Clock != LineNumbers {
 			t.Fatalf("run %d: %+v", run, report)
 		}
-		result, err := Check(context.Background(), history, named("cas"), Options{Clock: report.Clock})
+		result, err := Check(context.Background(), history, mustModel("cas"), Options{Clock: report.Clock})
 		if err != nil {
 			t.Fatalf("run %d: %v", run, err)
 		}
@@ -64,11 +64,11 @@ func TestRecordedEtcd(t *testing.T) {
 		if slices.Contains(linearizable, run) {
 			want = verdict.Holds
 		}
-		if result.Verdict != want {
-			t.Errorf("run %d: %s, want %s", run, result.Verdict, want)
+		if result.Status != want {
+			t.Errorf("run %d: %s, want %s", run, result.Status, want)
 		}
 		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("run %d: %d operations: %s", run, len(result.Witness), result.Explanation)
+			t.Logf("run %d: %d operations: %s", run, len(result.Counterexample), result.Explanation)
 		}
 	}
 }
@@ -77,7 +77,7 @@ func TestRecordedKV(t *testing.T) {
 	dir := recorded(t)
 	for _, name := range []string{"c01-ok", "c01-bad", "c10-ok", "c10-bad", "c50-ok", "c50-bad"} {
 		history, report := decodeFile(t, filepath.Join(dir, "kv", name+".txt"))
-		if report.Clock != Lines {
+		if report.Clock != LineNumbers {
 			t.Fatalf("%s: %+v", name, report)
 		}
 		result, err := Check(context.Background(), history, KV(), Options{Clock: report.Clock})
@@ -88,11 +88,11 @@ func TestRecordedKV(t *testing.T) {
 		if strings.HasSuffix(name, "bad") {
 			want = verdict.Violated
 		}
-		if result.Verdict != want {
-			t.Errorf("%s: %s, want %s: %s", name, result.Verdict, want, result.Explanation)
+		if result.Status != want {
+			t.Errorf("%s: %s, want %s: %s", name, result.Status, want, result.Explanation)
 		}
 		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("%s: %d operations: %s", name, len(result.Witness), result.Explanation)
+			t.Logf("%s: %d operations: %s", name, len(result.Counterexample), result.Explanation)
 		}
 	}
 }

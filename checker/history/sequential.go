@@ -22,43 +22,43 @@ import (
 // verdict, the witness (a part of the history that no order explains) and the explanation.
 // An error means that the history is invalid.
 func CheckSequential(ctx context.Context, history History, initial map[string]Value, options Options) (Result, error) {
-	if other, err := history.beyondRegisters(); err != nil || other != "" {
-		return Result{Verdict: verdict.Unknown, Explanation: fmt.Sprintf("operations of kind %s are not judged", other)}, err
+	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
+		return Result{Status: verdict.Unknown, Explanation: fmt.Sprintf("operations of kind %s are not judged", other)}, err
 	}
 	b := newBudget(ctx, options)
-	ops := byInvocation(slices.Clone(history))
-	judged := ordered(ops, initial, b)
-	switch judged {
+	ops := sortByInvocation(slices.Clone(history))
+	status := findSequentialOrder(ops, initial, b)
+	switch status {
 	case verdict.Holds:
-		return Result{Verdict: verdict.Holds}, nil
+		return Result{Status: verdict.Holds}, nil
 	case verdict.Unknown:
-		return Result{Verdict: verdict.Unknown, Explanation: "not decided" + b.why()}, nil
+		return Result{Status: verdict.Unknown, Explanation: "not decided" + b.why()}, nil
 	}
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
-		return closed(part, ops) && ordered(part, initial, b.of(b.all/firstShare)) == verdict.Violated
-	}, shrink.Options{Budget: sequentialTests})
-	witness := History(smallest.Items)
-	return Result{Verdict: verdict.Violated, Witness: witness, Explanation: explainSequential(witness)}, nil
+		return containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
+	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
+	counterexample := History(smallest.Items)
+	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil
 }
 
-// sequentialTests bounds the search for a small witness.
-const sequentialTests = 2000
+// maxSequentialShrinkTests bounds the search for a small witness.
+const maxSequentialShrinkTests = 2000
 
-// closed reports whether a part of a history proves something about the whole: it contains
+// containsAllWriters reports whether a part of a history proves something about the whole: it contains
 // all writers of the values it observes and, where a comparison failed, all writers of the
 // key. Any operation outside it then has an answer that is not checked, or a value that
 // nobody read: without it, an order of the whole is still an order of the part.
-func closed(part, whole []Operation) bool {
-	there := History(part).ids()
+func containsAllWriters(part, all []Operation) bool {
+	there := History(part).idSet()
 	for i := range part {
 		o := &part[i]
-		v, observes := o.observes()
-		if o.Outcome != OK || !observes && !o.mismatched() {
+		v, observes := o.observedValue()
+		if o.Outcome != OK || !observes && !o.isFailedComparison() {
 			continue
 		}
-		for k := range whole {
-			w := &whole[k]
-			if in, writes := w.writes(); writes && w.Key == o.Key && !there[w.ID] && (o.mismatched() || in == v) {
+		for k := range all {
+			w := &all[k]
+			if in, writes := w.writtenValue(); writes && w.Key == o.Key && !there[w.ID] && (o.isFailedComparison() || in == v) {
 				return false
 			}
 		}
@@ -66,129 +66,129 @@ func closed(part, whole []Operation) bool {
 	return true
 }
 
-// ordered searches for an order: among those in which the writes of each key have the
+// findSequentialOrder searches for an order: among those in which the writes of each key have the
 // order that force decided on, and then among all.
-func ordered(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
-	s := newOrdering(ops, initial, b)
-	impossible, decided := s.force(initial)
+func findSequentialOrder(ops []Operation, initial map[string]Value, b *budget) verdict.Status {
+	s := newSequentialSearch(ops, initial, b)
+	impossible, decided := s.inferOrder(initial)
 	if impossible {
 		return verdict.Violated
 	}
-	judged := s.begin()
-	if judged == verdict.Holds || !decided {
-		return judged
+	status := s.run()
+	if status == verdict.Holds || !decided {
+		return status
 	}
-	s = newOrdering(ops, initial, b)
-	return s.begin()
+	s = newSequentialSearch(ops, initial, b)
+	return s.run()
 }
 
-// begin searches from the empty order.
-func (s *ordering) begin() verdict.Status {
+// run searches from the empty order.
+func (s *sequentialSearch) run() verdict.Status {
 	for i := range s.ops {
-		if s.waits[i] == 0 {
+		if s.unplacedPredecessors[i] == 0 {
 			s.ready = append(s.ready, i)
 		}
 	}
 	return s.search()
 }
 
-// ordering is a search for an order of operations.
-type ordering struct {
-	budget *budget
-	ops    History
-	cell   *cell       // the values
-	inputs []cellInput // by operation
-	// waits counts, for each operation, those of its session that must precede it and are
+// sequentialSearch is a search for an order of operations.
+type sequentialSearch struct {
+	budget   *budget
+	ops      History
+	register *register       // the values
+	inputs   []registerInput // by operation
+	// unplacedPredecessors counts, for each operation, those of its session that must precede it and are
 	// not yet placed; after lists those that wait for it.
-	waits []int
-	after [][]int
-	ready []int // the places of those that wait for none, growing
-	left  int   // those that surely happened and have no place yet
-	state map[string]valueID
-	keys  []string
-	taken []byte // a bit an operation
-	dead  map[string]struct{}
-	// sights holds each value's readers and writers; sees and makes are each operation's
+	unplacedPredecessors []int
+	successors           [][]int
+	ready                []int // the places of those that wait for none, growing
+	remainingOK          int   // those that surely happened and have no place yet
+	state                map[string]valueID
+	keys                 []string
+	placed               []byte // a bit an operation
+	deadEnds             map[string]struct{}
+	// usages holds each value's readers and writers; sees and makes are each operation's
 	// sights, nil if it has none.
-	sights      []*sight
-	sightOf     map[keyed]*sight
-	sees, makes []*sight
+	usages                []*valueUsage
+	usageOf               map[keyValue]*valueUsage
+	observedBy, writtenBy []*valueUsage
 }
 
-func newOrdering(all []Operation, initial map[string]Value, b *budget) *ordering {
-	s := &ordering{
-		budget: b.of(b.all), ops: dropIneffective(all),
-		cell: newCell(), state: map[string]valueID{}, dead: map[string]struct{}{},
+func newSequentialSearch(all []Operation, initial map[string]Value, b *budget) *sequentialSearch {
+	s := &sequentialSearch{
+		budget: b.withLimit(b.limit), ops: dropIneffective(all),
+		register: newRegister(), state: map[string]valueID{}, deadEnds: map[string]struct{}{},
 	}
 	for i := range s.ops {
-		s.inputs = append(s.inputs, s.cell.input(&s.ops[i]).(cellInput))
+		s.inputs = append(s.inputs, s.register.input(&s.ops[i]).(registerInput))
 	}
 	s.keys = s.ops.Keys()
 	for _, key := range s.keys {
-		s.state[key] = s.cell.id(initial[key])
+		s.state[key] = s.register.intern(initial[key])
 	}
-	s.waits, s.after, s.taken = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
+	s.unplacedPredecessors, s.successors, s.placed = make([]int, len(s.ops)), make([][]int, len(s.ops)), make([]byte, len(s.ops)/8+1)
 	for i := range s.ops {
 		for k := range i {
 			// An unknown operation may take effect much later, or never.
 			if a, b := &s.ops[k], &s.ops[i]; a.Session == b.Session && a.Outcome == OK && a.Return <= b.Invoke {
-				s.waits[i]++
-				s.after[k] = append(s.after[k], i)
+				s.unplacedPredecessors[i]++
+				s.successors[k] = append(s.successors[k], i)
 			}
 		}
 		if s.ops[i].Outcome == OK {
-			s.left++
+			s.remainingOK++
 		}
 	}
-	s.look()
+	s.indexValues()
 	return s
 }
 
 // search extends the order taken so far, and backtracks from dead ends.
-func (s *ordering) search() verdict.Status {
-	observed := s.observeAll()
-	if s.left == 0 {
+func (s *sequentialSearch) search() verdict.Status {
+	observed := s.placeObservers()
+	if s.remainingOK == 0 {
 		return verdict.Holds
 	}
-	here := s.key()
-	if _, known := s.dead[here]; !known {
+	here := s.stateKey()
+	if _, known := s.deadEnds[here]; !known {
 		for _, i := range slices.Clone(s.ready) {
 			if !s.budget.spend(1) {
 				return verdict.Unknown
 			}
 			op := &s.ops[i]
 			before := s.state[op.Key]
-			allowed, value := s.cell.apply(before, s.inputs[i])
-			if !allowed || value == before && op.Outcome != OK || value != before && s.hides(i, before) {
+			allowed, value := s.register.apply(before, s.inputs[i])
+			if !allowed || value == before && op.Outcome != OK || value != before && s.overwritesNeededValue(i, before) {
 				continue
 			}
-			s.take(i)
+			s.place(i)
 			s.state[op.Key] = value
 			if v := s.search(); v != verdict.Violated {
 				return v
 			}
 			s.state[op.Key] = before
-			s.giveBack(i)
+			s.unplace(i)
 		}
-		s.dead[here] = struct{}{}
+		s.deadEnds[here] = struct{}{}
 	}
 	for _, i := range slices.Backward(observed) {
-		s.giveBack(i)
+		s.unplace(i)
 	}
 	return verdict.Violated
 }
 
-// observeAll repeatedly takes the operations that are valid now and change nothing: taking
+// placeObservers repeatedly takes the operations that are valid now and change nothing: taking
 // them later could not help.
-func (s *ordering) observeAll() (observed []int) {
+func (s *sequentialSearch) placeObservers() (observed []int) {
 	for again := true; again; {
 		again = false
 		for _, i := range slices.Clone(s.ready) {
 			op := &s.ops[i]
 			now := s.state[op.Key]
-			allowed, value := s.cell.apply(now, s.inputs[i])
+			allowed, value := s.register.apply(now, s.inputs[i])
 			if allowed && value == now && op.Outcome == OK && op.Kind != Write {
-				s.take(i)
+				s.place(i)
 				observed, again = append(observed, i), true
 			}
 		}
@@ -196,51 +196,51 @@ func (s *ordering) observeAll() (observed []int) {
 	return observed
 }
 
-func (s *ordering) take(i int) {
+func (s *sequentialSearch) place(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Delete(s.ready, at, at+1)
-	s.taken[i/8] |= 1 << (i % 8)
-	s.count(i, -1)
-	for _, k := range s.after[i] {
-		if s.waits[k]--; s.waits[k] == 0 {
-			s.readies(k)
+	s.placed[i/8] |= 1 << (i % 8)
+	s.adjustCounts(i, -1)
+	for _, k := range s.successors[i] {
+		if s.unplacedPredecessors[k]--; s.unplacedPredecessors[k] == 0 {
+			s.markReady(k)
 		}
 	}
 }
 
-func (s *ordering) giveBack(i int) {
-	for _, k := range s.after[i] {
-		if s.waits[k]++; s.waits[k] == 1 {
+func (s *sequentialSearch) unplace(i int) {
+	for _, k := range s.successors[i] {
+		if s.unplacedPredecessors[k]++; s.unplacedPredecessors[k] == 1 {
 			at, _ := slices.BinarySearch(s.ready, k)
 			s.ready = slices.Delete(s.ready, at, at+1)
 		}
 	}
-	s.taken[i/8] &^= 1 << (i % 8)
-	s.count(i, 1)
-	s.readies(i)
+	s.placed[i/8] &^= 1 << (i % 8)
+	s.adjustCounts(i, 1)
+	s.markReady(i)
 }
 
-// count updates the counts for an operation that was just removed or placed.
-func (s *ordering) count(i, by int) {
+// adjustCounts updates the counts for an operation that was just removed or placed.
+func (s *sequentialSearch) adjustCounts(i, by int) {
 	if s.ops[i].Outcome == OK {
-		s.left += by
+		s.remainingOK += by
 	}
-	if s.sees[i] != nil {
-		s.sees[i].unseen += by
+	if s.observedBy[i] != nil {
+		s.observedBy[i].unplacedObservers += by
 	}
-	if s.makes[i] != nil {
-		s.makes[i].unwritten += by
+	if s.writtenBy[i] != nil {
+		s.writtenBy[i].unplacedWriters += by
 	}
 }
 
-func (s *ordering) readies(i int) {
+func (s *sequentialSearch) markReady(i int) {
 	at, _ := slices.BinarySearch(s.ready, i)
 	s.ready = slices.Insert(s.ready, at, i)
 }
 
-// key names what is taken, and what the keys then hold.
-func (s *ordering) key() string {
-	key := slices.Clone(s.taken)
+// stateKey names what is taken, and what the keys then hold.
+func (s *sequentialSearch) stateKey() string {
+	key := slices.Clone(s.placed)
 	for _, k := range s.keys {
 		key = binary.AppendUvarint(key, uint64(s.state[k]))
 	}
@@ -248,19 +248,19 @@ func (s *ordering) key() string {
 }
 
 // explainSequential lists what no order explains, session by session.
-func explainSequential(witness History) string {
+func explainSequential(counterexample History) string {
 	var sessions []uint64
 	lines := map[uint64][]string{}
-	for i := range witness {
-		op := &witness[i]
+	for i := range counterexample {
+		op := &counterexample[i]
 		if lines[op.Session] == nil {
 			sessions = append(sessions, op.Session)
 		}
-		lines[op.Session] = append(lines[op.Session], strings.TrimSuffix(op.Asks()+" → "+op.Answer(), " → ok"))
+		lines[op.Session] = append(lines[op.Session], strings.TrimSuffix(op.DescribeRequest()+" → "+op.DescribeResponse(), " → ok"))
 	}
 	var words []string
 	for _, session := range sessions {
-		op := witness[slices.IndexFunc(witness, func(op Operation) bool { return op.Session == session })]
+		op := counterexample[slices.IndexFunc(counterexample, func(op Operation) bool { return op.Session == session })]
 		words = append(words, fmt.Sprintf("%s: %s", who(&op), strings.Join(lines[session], ", then ")))
 	}
 	return "no one order of these shows what was read: " + strings.Join(words, "; ")

@@ -10,96 +10,96 @@ import "quorumlab/checker/verdict"
 // on registers, and is solved the same way: its conclusions cut the search short, and if it
 // has no solution there is no order.
 
-// forcedMost bounds the operations of a puzzle, which takes a bit for each pair of them.
-const forcedMost = 2048
+// maxPolygraphOps bounds the operations of a puzzle, which takes a bit for each pair of them.
+const maxPolygraphOps = 2048
 
-// sight lists the readers and writers of a key's value.
-type sight struct {
-	keyed
+// valueUsage lists the readers and writers of a key's value.
+type valueUsage struct {
+	keyValue
 	observers []int // that surely saw it
 	writers   []int // that write it, or may
-	// unseen and unwritten count those of them that have no place yet.
-	unseen, unwritten int
+	// unplacedObservers and unwritten count those of them that have no place yet.
+	unplacedObservers, unplacedWriters int
 }
 
-// look records who writes and who sees what.
-func (s *ordering) look() {
-	s.sightOf = map[keyed]*sight{}
-	s.sees, s.makes = make([]*sight, len(s.ops)), make([]*sight, len(s.ops))
-	of := func(key string, v Value) *sight {
-		at := keyed{key, v}
-		if s.sightOf[at] == nil {
-			s.sightOf[at] = &sight{keyed: at}
-			s.sights = append(s.sights, s.sightOf[at])
+// indexValues records who writes and who sees what.
+func (s *sequentialSearch) indexValues() {
+	s.usageOf = map[keyValue]*valueUsage{}
+	s.observedBy, s.writtenBy = make([]*valueUsage, len(s.ops)), make([]*valueUsage, len(s.ops))
+	of := func(key string, v Value) *valueUsage {
+		at := keyValue{key, v}
+		if s.usageOf[at] == nil {
+			s.usageOf[at] = &valueUsage{keyValue: at}
+			s.usages = append(s.usages, s.usageOf[at])
 		}
-		return s.sightOf[at]
+		return s.usageOf[at]
 	}
 	for i := range s.ops {
 		op := &s.ops[i]
-		if v, ok := op.observes(); ok && op.Outcome == OK {
-			s.sees[i] = of(op.Key, v)
-			s.sees[i].observers = append(s.sees[i].observers, i)
-			s.sees[i].unseen++
+		if v, ok := op.observedValue(); ok && op.Outcome == OK {
+			s.observedBy[i] = of(op.Key, v)
+			s.observedBy[i].observers = append(s.observedBy[i].observers, i)
+			s.observedBy[i].unplacedObservers++
 		}
-		if v, ok := op.writes(); ok {
-			s.makes[i] = of(op.Key, v)
-			s.makes[i].writers = append(s.makes[i].writers, i)
-			s.makes[i].unwritten++
+		if v, ok := op.writtenValue(); ok {
+			s.writtenBy[i] = of(op.Key, v)
+			s.writtenBy[i].writers = append(s.writtenBy[i].writers, i)
+			s.writtenBy[i].unplacedWriters++
 		}
 	}
 }
 
-// hides reports whether an operation would permanently overwrite a value that somebody has
+// overwritesNeededValue reports whether an operation would permanently overwrite a value that somebody has
 // yet to see.
-func (s *ordering) hides(i int, before valueID) bool {
-	now := s.sightOf[keyed{s.ops[i].Key, s.cell.values[before]}]
-	if now == nil || now.unwritten > 0 {
+func (s *sequentialSearch) overwritesNeededValue(i int, before valueID) bool {
+	now := s.usageOf[keyValue{s.ops[i].Key, s.register.values[before]}]
+	if now == nil || now.unplacedWriters > 0 {
 		return false
 	}
-	left := now.unseen
-	if s.sees[i] == now {
+	left := now.unplacedObservers
+	if s.observedBy[i] == now {
 		left--
 	}
 	return left > 0
 }
 
-// force decides, as far as it can, which operations precede which, and makes them wait.
+// inferOrder decides, as far as it can, which operations precede which, and makes them wait.
 // There may be no order (impossible); if it chose an order where any was allowed, there may
 // be another.
-func (s *ordering) force(initial map[string]Value) (impossible, decided bool) {
-	if len(s.ops) > forcedMost {
+func (s *sequentialSearch) inferOrder(initial map[string]Value) (impossible, decided bool) {
+	if len(s.ops) > maxPolygraphOps {
 		return false, false
 	}
-	p := s.puzzle(initial)
-	switch p.solve(s.budget.of(s.budget.all)) {
+	p := s.buildPolygraph(initial)
+	switch p.solve(s.budget.withLimit(s.budget.limit)) {
 	case verdict.Violated:
 		return true, false
 	case verdict.Holds:
 		decided = true
 	}
-	clear(s.waits)
-	for i, later := range p.links {
-		s.after[i] = nil
+	clear(s.unplacedPredecessors)
+	for i, later := range p.edges {
+		s.successors[i] = nil
 		for _, l := range later {
-			s.after[i] = append(s.after[i], l.to)
-			s.waits[l.to]++
+			s.successors[i] = append(s.successors[i], l.to)
+			s.unplacedPredecessors[l.to]++
 		}
 	}
 	return false, decided
 }
 
-// puzzle asks for an order of each key's writes that surely happened. An operation that saw
+// buildPolygraph asks for an order of each key's writes that surely happened. An operation that saw
 // a value written only once, or an initial value, is known to have read it from there.
-func (s *ordering) puzzle(initial map[string]Value) *puzzle {
-	p := &puzzle{links: make([][]link, len(s.ops)), anti: true}
-	add := func(a, b int) { p.links[a] = append(p.links[a], link{from: a, to: b}) }
-	for a := range s.after {
-		for _, b := range s.after[a] {
+func (s *sequentialSearch) buildPolygraph(initial map[string]Value) *polygraph {
+	p := &polygraph{edges: make([][]edge, len(s.ops)), antiDependenciesAreEdges: true}
+	add := func(a, b int) { p.edges[a] = append(p.edges[a], edge{from: a, to: b}) }
+	for a := range s.successors {
+		for _, b := range s.successors[a] {
 			add(a, b)
 		}
 	}
 	versions := map[string][]*version{}
-	for i, made := range s.makes {
+	for i, made := range s.writtenBy {
 		if made == nil {
 			continue
 		}
@@ -114,13 +114,13 @@ func (s *ordering) puzzle(initial map[string]Value) *puzzle {
 			add(i, reader)
 		}
 		for _, other := range versions[made.key] {
-			if s.makes[other.writer] != made {
-				p.open = append(p.open, [2]*version{other, v})
+			if s.writtenBy[other.writer] != made {
+				p.choices = append(p.choices, [2]*version{other, v})
 			}
 		}
 		versions[made.key] = append(versions[made.key], v)
 	}
-	for _, seen := range s.sights {
+	for _, seen := range s.usages {
 		if len(seen.writers) > 0 || seen.value != initial[seen.key] {
 			continue
 		}

@@ -91,22 +91,22 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		history := drawSessions(t)
 		result := sequential(t, history)
-		seen[result.Verdict]++
-		if want := inSomeOrder(history, map[string]Value{}); want != (result.Verdict == verdict.Holds) || result.Verdict == verdict.Unknown {
-			t.Fatalf("%s, all orders say %v", result.Verdict, want)
+		seen[result.Status]++
+		if want := inSomeOrder(history, map[string]Value{}); want != (result.Status == verdict.Holds) || result.Status == verdict.Unknown {
+			t.Fatalf("%s, all orders say %v", result.Status, want)
 		}
 		linearizable, err := Check(context.Background(), history, KV(), Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if linearizable.Verdict == verdict.Holds && result.Verdict != verdict.Holds {
+		if linearizable.Status == verdict.Holds && result.Status != verdict.Holds {
 			t.Fatalf("linearizable, but: %s", result.Explanation)
 		}
-		if result.Verdict != verdict.Violated {
+		if result.Status != verdict.Violated {
 			return
 		}
-		if inSomeOrder(result.Witness, map[string]Value{}) || !closed(result.Witness, history) || result.Explanation == "" {
-			t.Fatalf("the witness proves nothing: %+v (%s)", result.Witness, result.Explanation)
+		if inSomeOrder(result.Counterexample, map[string]Value{}) || !containsAllWriters(result.Counterexample, history) || result.Explanation == "" {
+			t.Fatalf("the witness proves nothing: %+v (%s)", result.Counterexample, result.Explanation)
 		}
 	})
 	if !testing.Short() && (seen[verdict.Holds] < 5 || seen[verdict.Violated] < 5) {
@@ -127,11 +127,11 @@ func TestSequentialIsNotByKey(t *testing.T) {
 	result := sequential(t, history)
 	const want = `no one order of these shows what was read: client 1: write x=1, then read y → nothing; ` +
 		`client 2: write y=1, then read x → nothing`
-	if result.Verdict != verdict.Violated || len(result.Witness) != 4 || result.Explanation != want {
+	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || result.Explanation != want {
 		t.Errorf("%+v", result)
 	}
 	history[3].Out = Some("1")
-	if result := sequential(t, history); result.Verdict != verdict.Holds {
+	if result := sequential(t, history); result.Status != verdict.Holds {
 		t.Errorf("%+v", result)
 	}
 }
@@ -139,11 +139,11 @@ func TestSequentialIsNotByKey(t *testing.T) {
 // A stale read is in order, if its session saw nothing newer before.
 func TestSequentialAllowsStaleReads(t *testing.T) {
 	stale := History{write(1, 1, "new", 0, 1), read(2, 2, "", 5, 6), read(3, 2, "new", 7, 8)}
-	if result := sequential(t, stale); result.Verdict != verdict.Holds {
+	if result := sequential(t, stale); result.Status != verdict.Holds {
 		t.Errorf("%+v", result)
 	}
 	back := History{write(1, 1, "new", 0, 1), read(2, 2, "new", 5, 6), read(3, 2, "", 7, 8)}
-	if result := sequential(t, back); result.Verdict != verdict.Violated || len(result.Witness) != 3 {
+	if result := sequential(t, back); result.Status != verdict.Violated || len(result.Counterexample) != 3 {
 		t.Errorf("%+v", result)
 	}
 }
@@ -154,21 +154,21 @@ func TestSequentialBounds(t *testing.T) {
 		hard = append(hard, write(i+1, uint64(i+1), fmt.Sprint(i), 0, 1))
 	}
 	hard = append(hard, read(100, 100, "nobody wrote this", 0, 1))
-	result, err := CheckSequential(context.Background(), hard, nil, Options{Steps: 1000})
-	if err != nil || result.Verdict != verdict.Unknown || result.Explanation != "not decided within 1000 steps; allow more steps" {
+	result, err := CheckSequential(context.Background(), hard, nil, Options{MaxSteps: 1000})
+	if err != nil || result.Status != verdict.Unknown || result.Explanation != "not decided within 1000 steps; allow more steps" {
 		t.Errorf("%+v, %v", result, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
-	if result, err := CheckSequential(ctx, hard, nil, Options{}); err != nil || result.Verdict != verdict.Unknown {
+	if result, err := CheckSequential(ctx, hard, nil, Options{}); err != nil || result.Status != verdict.Unknown {
 		t.Errorf("%+v, %v", result, err)
 	}
-	if result := sequential(t, History{{ID: 1, Session: 1, Kind: Append, In: Some("a"), Return: 1, Outcome: OK}}); result.Verdict != verdict.Unknown {
+	if result := sequential(t, History{{ID: 1, Session: 1, Kind: Append, In: Some("a"), Return: 1, Outcome: OK}}); result.Status != verdict.Unknown {
 		t.Errorf("%+v", result)
 	}
 	known := History{read(1, 1, "given", 0, 1)}
 	known[0].Key = "x"
-	if result, err := CheckSequential(context.Background(), known, map[string]Value{"x": Some("given")}, Options{}); err != nil || result.Verdict != verdict.Holds {
+	if result, err := CheckSequential(context.Background(), known, map[string]Value{"x": Some("given")}, Options{}); err != nil || result.Status != verdict.Holds {
 		t.Errorf("%+v, %v", result, err)
 	}
 }

@@ -44,18 +44,18 @@ func Guarantees() []Guarantee {
 	return []Guarantee{ReadYourWrites, MonotonicReads, MonotonicWrites, WritesFollowReads}
 }
 
-// Siblings separates the values of a read that returned several at once, from writes none
+// SiblingSeparator separates the values of a read that returned several at once, from writes none
 // of which replaced another. Such a read has seen all of them. On whether it is stale, it
 // gets the benefit of the doubt.
-const Siblings = "‖"
+const SiblingSeparator = "‖"
 
-// Values returns the values that one answer stands for: more than one if it has siblings.
-func (v Value) Values() []Value {
+// Siblings returns the values that one answer stands for: more than one if it has siblings.
+func (v Value) Siblings() []Value {
 	if !v.Present {
 		return []Value{v}
 	}
 	var values []Value
-	for text := range strings.SplitSeq(v.Text, Siblings) {
+	for text := range strings.SplitSeq(v.Text, SiblingSeparator) {
 		values = append(values, Some(text))
 	}
 	return values
@@ -67,214 +67,214 @@ func (v Value) Values() []Value {
 // leave values that nobody wrote, is not judged. An error means that the history is
 // invalid.
 func CheckSessions(history History, guarantee Guarantee, initial map[string]Value, clock Clock) (Result, error) {
-	if other, err := history.beyondRegisters(); err != nil || other != "" {
+	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
 		why := fmt.Sprintf("%s: values that come from an operation of kind %s are not told apart", guarantee, other)
-		return Result{Verdict: verdict.Unknown, Explanation: why}, err
+		return Result{Status: verdict.Unknown, Explanation: why}, err
 	}
-	s := &sessions{
-		origins: originsOf(history, initial), clock: clock, guarantee: guarantee,
-		states: map[uint64]*session{}, closures: map[int][]standing{}, known: known{},
+	s := &sessionChecker{
+		valueIndex: newValueIndex(history, initial), clock: clock, guarantee: guarantee,
+		states: map[uint64]*sessionState{}, impliedBy: map[int][]seenValue{}, writeConstraints: constraintSet{},
 	}
 	for i := range s.ops {
-		s.invoke(i)
+		s.onInvoke(i)
 	}
-	result := Result{Verdict: verdict.Holds, Statements: s.statements}
-	if cycle := s.cycle(); cycle != nil {
-		result.Verdict = verdict.Violated
-		result.Witness, result.Explanation = s.witness(cycle), s.explain(cycle)
+	result := Result{Status: verdict.Holds, Exercised: s.exercised}
+	if cycle := s.findCycle(); cycle != nil {
+		result.Status = verdict.Violated
+		result.Counterexample, result.Explanation = s.counterexample(cycle), s.explain(cycle)
 	}
 	return result, nil
 }
 
-// standing is a value that a session must treat as seen, and the operations that show why.
+// seenValue is a value that a session must treat as seen, and the operations that show why.
 // own: this follows from the guarantee, not from monotonic-reads.
-type standing struct {
-	value int
-	own   bool
-	why   []int
+type seenValue struct {
+	value         int
+	fromGuarantee bool
+	evidence      []int
 }
 
-// statement says that one value is older than another one.
-type statement struct {
-	from, to int
-	own      bool
-	why      []int // places in ops
+// constraint says that one value is older than another one.
+type constraint struct {
+	from, to      int
+	fromGuarantee bool
+	evidence      []int // places in ops
 }
 
-func (st statement) end() int { return st.to }
+func (st constraint) target() int { return st.to }
 
-// sessions goes through a history in the order of invocations.
-type sessions struct {
-	origins
+// sessionChecker goes through a history in the order of invocations.
+type sessionChecker struct {
+	valueIndex
 	clock     Clock
 	guarantee Guarantee
-	states    map[uint64]*session
-	// closures holds what is seen with a value, by key.
-	closures   map[int][]standing
-	statements int
-	known      known // is stated of writes, and so to all
+	states    map[uint64]*sessionState
+	// impliedBy holds what is seen with a value, by key.
+	impliedBy        map[int][]seenValue
+	exercised        int
+	writeConstraints constraintSet // is stated of writes, and so to all
 }
 
-// known holds statements by their two values.
-type known map[[2]int]statement
+// constraintSet holds statements by their two values.
+type constraintSet map[[2]int]constraint
 
-// session is what one session has seen and written so far, by key, except what its later
+// sessionState is what one session has seen and written so far, by key, except what its later
 // entries imply. Its operations may overlap.
-type session struct {
-	seen    map[string][]standing
-	wrote   map[string][]int // writes that returned ok
-	known   known            // is stated of its reads
-	pending []pending
+type sessionState struct {
+	seenValues      map[string][]seenValue
+	lastWrites      map[string][]int // writes that returned ok
+	readConstraints constraintSet    // is stated of its reads
+	inFlight        []inFlightOp
 }
 
-// pending is an operation that has not returned at the current instant. Older lists the
+// inFlightOp is an operation that has not returned at the current instant. Older lists the
 // values stated to be older than what it observed.
-type pending struct {
-	at    int
+type inFlightOp struct {
+	index int
 	older []int
 }
 
-// precedes reports whether an operation of a session was over when another one of it
+// precedesInSession reports whether an operation of a session was over when another one of it
 // began. A client may go on at the very instant at which it is answered.
-func precedes(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
+func precedesInSession(a, b *Operation) bool { return a.Return <= b.Invoke && a.Invoke < b.Invoke }
 
-// invoke records what an operation states when it begins.
-func (s *sessions) invoke(i int) {
+// onInvoke records what an operation states when it begins.
+func (s *sessionChecker) onInvoke(i int) {
 	op := &s.ops[i]
 	state := s.states[op.Session]
 	if state == nil {
-		state = &session{seen: map[string][]standing{}, wrote: map[string][]int{}, known: known{}}
+		state = &sessionState{seenValues: map[string][]seenValue{}, lastWrites: map[string][]int{}, readConstraints: constraintSet{}}
 		s.states[op.Session] = state
 	}
-	state.pending = slices.DeleteFunc(state.pending, func(earlier pending) bool {
-		over := precedes(&s.ops[earlier.at], op)
+	state.inFlight = slices.DeleteFunc(state.inFlight, func(earlier inFlightOp) bool {
+		over := precedesInSession(&s.ops[earlier.index], op)
 		if over {
-			s.returned(state, earlier)
+			s.onReturn(state, earlier)
 		}
 		return over
 	})
-	observed := s.observed(i)
-	now := pending{at: i}
+	observed := s.observedIDs(i)
+	now := inFlightOp{index: i}
 	if len(observed) == 1 {
-		for _, old := range state.seen[op.Key] {
+		for _, old := range state.seenValues[op.Key] {
 			now.older = append(now.older, old.value)
-			s.state(state.known, old.value, observed[0], old.own, append(slices.Clone(old.why), i))
+			s.addConstraint(state.readConstraints, old.value, observed[0], old.fromGuarantee, append(slices.Clone(old.evidence), i))
 		}
 	}
-	if v, writes := op.writes(); writes {
-		if id := s.ids[keyed{op.Key, v}]; s.writer[id] == i {
-			s.write(state, i, id, observed)
+	if v, writes := op.writtenValue(); writes {
+		if id := s.ids[keyValue{op.Key, v}]; s.writer[id] == i {
+			s.onWrite(state, i, id, observed)
 		}
 	}
-	state.pending = append(state.pending, now)
+	state.inFlight = append(state.inFlight, now)
 }
 
-// write records a write's own statements, and what is seen with it.
-func (s *sessions) write(state *session, i, id int, observed []int) {
+// onWrite records a write's own statements, and what is seen with it.
+func (s *sessionChecker) onWrite(state *sessionState, i, id int, observed []int) {
 	switch s.guarantee {
 	case MonotonicWrites:
-		for _, key := range slices.Sorted(maps.Keys(state.wrote)) {
-			for _, earlier := range state.wrote[key] {
-				v, _ := s.ops[earlier].writes()
-				s.follow(standing{value: s.ids[keyed{key, v}], own: true, why: []int{earlier, i}}, i, id)
+		for _, key := range slices.Sorted(maps.Keys(state.lastWrites)) {
+			for _, earlier := range state.lastWrites[key] {
+				v, _ := s.ops[earlier].writtenValue()
+				s.addImplication(seenValue{value: s.ids[keyValue{key, v}], fromGuarantee: true, evidence: []int{earlier, i}}, i, id)
 			}
 		}
 	case WritesFollowReads:
-		for _, key := range slices.Sorted(maps.Keys(state.seen)) {
-			for _, old := range state.seen[key] {
-				s.follow(standing{value: old.value, own: true, why: append(slices.Clone(old.why), i)}, i, id)
+		for _, key := range slices.Sorted(maps.Keys(state.seenValues)) {
+			for _, old := range state.seenValues[key] {
+				s.addImplication(seenValue{value: old.value, fromGuarantee: true, evidence: append(slices.Clone(old.evidence), i)}, i, id)
 			}
 		}
 		for _, value := range observed { // a cas has seen what it replaces
-			s.follow(standing{value: value, own: true, why: []int{i}}, i, id)
+			s.addImplication(seenValue{value: value, fromGuarantee: true, evidence: []int{i}}, i, id)
 		}
 	}
 }
 
-// follow records that seeing a write implies seeing another value.
-func (s *sessions) follow(before standing, i, id int) {
-	if s.writer[before.value] == initially {
+// addImplication records that seeing a write implies seeing another value.
+func (s *sessionChecker) addImplication(before seenValue, i, id int) {
+	if s.writer[before.value] == initialWriter {
 		return // older than all, whoever read it
 	}
-	s.closures[id] = append(s.closures[id], before)
+	s.impliedBy[id] = append(s.impliedBy[id], before)
 	if s.values[before.value].key == s.ops[i].Key {
-		s.state(s.known, before.value, id, true, before.why)
+		s.addConstraint(s.writeConstraints, before.value, id, true, before.evidence)
 	}
 }
 
-// returned records what a session has seen or written through a completed operation.
-func (s *sessions) returned(state *session, over pending) {
-	i := over.at
+// onReturn records what a session has seen or written through a completed operation.
+func (s *sessionChecker) onReturn(state *sessionState, over inFlightOp) {
+	i := over.index
 	op := &s.ops[i]
 	if op.Outcome != OK {
 		return
 	}
-	if v, writes := op.writes(); writes {
-		id := s.ids[keyed{op.Key, v}]
+	if v, writes := op.writtenValue(); writes {
+		id := s.ids[keyValue{op.Key, v}]
 		if s.writer[id] == i {
-			state.wrote[op.Key] = append(slices.DeleteFunc(state.wrote[op.Key], func(earlier int) bool {
-				return precedes(&s.ops[earlier], op)
+			state.lastWrites[op.Key] = append(slices.DeleteFunc(state.lastWrites[op.Key], func(earlier int) bool {
+				return precedesInSession(&s.ops[earlier], op)
 			}), i)
 			if s.guarantee == ReadYourWrites {
-				state.seen[op.Key] = append(state.seen[op.Key], standing{value: id, own: true, why: []int{i}})
+				state.seenValues[op.Key] = append(state.seenValues[op.Key], seenValue{value: id, fromGuarantee: true, evidence: []int{i}})
 			}
 		}
 	}
 	if s.guarantee == ReadYourWrites {
 		return
 	}
-	observed := s.observed(i)
-	if len(observed) == 1 && s.writer[observed[0]] != initially { // of which a later write says nothing
-		state.seen[op.Key] = slices.DeleteFunc(state.seen[op.Key], func(old standing) bool {
+	observed := s.observedIDs(i)
+	if len(observed) == 1 && s.writer[observed[0]] != initialWriter { // of which a later write says nothing
+		state.seenValues[op.Key] = slices.DeleteFunc(state.seenValues[op.Key], func(old seenValue) bool {
 			return old.value != observed[0] && slices.Contains(over.older, old.value)
 		})
 	}
 	for _, id := range observed {
-		see(state, op.Key, standing{value: id, own: s.guarantee == MonotonicReads, why: []int{i}})
-		for _, with := range s.closures[id] {
+		addSeenValue(state, op.Key, seenValue{value: id, fromGuarantee: s.guarantee == MonotonicReads, evidence: []int{i}})
+		for _, with := range s.impliedBy[id] {
 			key := s.values[with.value].key
-			see(state, key, standing{value: with.value, own: true, why: append(slices.Clone(with.why), i)})
+			addSeenValue(state, key, seenValue{value: with.value, fromGuarantee: true, evidence: append(slices.Clone(with.evidence), i)})
 		}
 	}
 }
 
-// see adds to what a session has seen. For the same value, the guarantee's statement takes
+// addSeenValue adds to what a session has seen. For the same value, the guarantee's statement takes
 // precedence over that of monotonic-reads.
-func see(state *session, key string, new standing) {
-	at := slices.IndexFunc(state.seen[key], func(old standing) bool { return old.value == new.value })
+func addSeenValue(state *sessionState, key string, new seenValue) {
+	at := slices.IndexFunc(state.seenValues[key], func(old seenValue) bool { return old.value == new.value })
 	switch {
 	case at < 0:
-		state.seen[key] = append(state.seen[key], new)
-	case new.own && !state.seen[key][at].own:
-		state.seen[key][at] = new
+		state.seenValues[key] = append(state.seenValues[key], new)
+	case new.fromGuarantee && !state.seenValues[key][at].fromGuarantee:
+		state.seenValues[key][at] = new
 	}
 }
 
-// observed returns the values that an operation has seen and whose writers are known.
-func (s *sessions) observed(i int) []int {
-	ids, all := s.origins.observed(&s.ops[i])
+// observedIDs returns the values that an operation has seen and whose writers are known.
+func (s *sessionChecker) observedIDs(i int) []int {
+	ids, all := s.valueIndex.identifiedValues(&s.ops[i])
 	if !all && len(ids) == 1 {
 		return nil // one of several: not the whole of what was seen
 	}
 	return ids
 }
 
-// state records that one value is older than another one.
-func (s *sessions) state(in known, from, to int, own bool, why []int) {
+// addConstraint records that one value is older than another one.
+func (s *sessionChecker) addConstraint(in constraintSet, from, to int, own bool, why []int) {
 	if own {
-		s.statements++
+		s.exercised++
 	}
-	if from == to || s.writer[to] == severalTimes || s.writer[from] == severalTimes {
+	if from == to || s.writer[to] == multipleWriters || s.writer[from] == multipleWriters {
 		return
 	}
 	pair := [2]int{from, to}
 	old, stated := in[pair]
-	if !stated || old.yieldsTo(own, why) {
-		in[pair] = statement{from: from, to: to, own: own, why: why}
+	if !stated || old.isWeakerThan(own, why) {
+		in[pair] = constraint{from: from, to: to, fromGuarantee: own, evidence: why}
 	}
 }
 
-// yieldsTo: the other statement says the same better, by the guarantee or more briefly.
-func (st statement) yieldsTo(own bool, why []int) bool {
-	return own && !st.own || own == st.own && len(why) < len(st.why)
+// isWeakerThan: the other statement says the same better, by the guarantee or more briefly.
+func (st constraint) isWeakerThan(own bool, why []int) bool {
+	return own && !st.fromGuarantee || own == st.fromGuarantee && len(why) < len(st.evidence)
 }

@@ -262,8 +262,8 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 	}
 	oracle := sessionOracle{ops: history, initial: map[string]Value{}}
 	violated = oracle.violated(g)
-	if violated != (result.Verdict == verdict.Violated) {
-		t.Fatalf("%s: %s (%s), the oracle says violated: %v; of %+v", g, result.Verdict, result.Explanation, violated, history)
+	if violated != (result.Status == verdict.Violated) {
+		t.Fatalf("%s: %s (%s), the oracle says violated: %v; of %+v", g, result.Status, result.Explanation, violated, history)
 	}
 	if violated {
 		checkSessionWitness(t, g, result)
@@ -274,10 +274,10 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 // checkSessionWitness: with the writes of what it read the witness is violated by
 // itself.
 func checkSessionWitness(t *rapid.T, g Guarantee, result Result) {
-	if len(result.Witness) < 2 || result.Statements == 0 || result.Explanation == "" {
+	if len(result.Counterexample) < 2 || result.Exercised == 0 || result.Explanation == "" {
 		t.Fatalf("%s: %+v", g, result)
 	}
-	for _, op := range result.Witness {
+	for _, op := range result.Counterexample {
 		if !strings.Contains(result.Explanation, op.Out.String()) && op.Kind == Read {
 			t.Fatalf("%s: %v is not explained: %s", g, op, result.Explanation)
 		}
@@ -349,12 +349,12 @@ func TestSessionWitnesses(t *testing.T) {
 		},
 		{
 			"siblings have seen both",
-			History{row(1, 1, Write, "a"), row(2, 1, Write, "b"), row(1, 2, Read, "a"+Siblings+"b"), row(1, 3, Read, "old")},
+			History{row(1, 1, Write, "a"), row(2, 1, Write, "b"), row(1, 2, Read, "a"+SiblingSeparator+"b"), row(1, 3, Read, "old")},
 			"both", nil, "",
 		},
 		{
 			"who reads siblings is given the benefit of the doubt",
-			History{row(1, 1, Write, "a"), row(2, 2, Write, "b"), row(1, 3, Read, "b"), row(1, 4, Read, "a"+Siblings+"b")},
+			History{row(1, 1, Write, "a"), row(2, 2, Write, "b"), row(1, 3, Read, "b"), row(1, 4, Read, "a"+SiblingSeparator+"b")},
 			"", nil, "",
 		},
 	} {
@@ -370,12 +370,12 @@ func TestSessionWitnesses(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if result.Verdict != verdict.Violated {
+			if result.Status != verdict.Violated {
 				continue
 			}
 			violated = append(violated, g)
-			if g == test.guarantee && (len(result.Witness) != len(test.witness) || !strings.Contains(result.Explanation, test.says)) {
-				t.Errorf("%s: %s\n%v", test.name, result.Explanation, result.Witness)
+			if g == test.guarantee && (len(result.Counterexample) != len(test.witness) || !strings.Contains(result.Explanation, test.says)) {
+				t.Errorf("%s: %s\n%v", test.name, result.Explanation, result.Counterexample)
 			}
 		}
 		want := []Guarantee{test.guarantee}
@@ -403,8 +403,8 @@ func TestSeenTwice(t *testing.T) {
 			history = slices.Delete(history, 4, 5)
 		}
 		result, err := CheckSessions(history, WritesFollowReads, nil, Nanoseconds)
-		if err != nil || result.Verdict != verdict.Violated {
-			t.Errorf("read again: %t: %s, %v", again, result.Verdict, err)
+		if err != nil || result.Status != verdict.Violated {
+			t.Errorf("read again: %t: %s, %v", again, result.Status, err)
 		}
 	}
 }
@@ -412,7 +412,7 @@ func TestSeenTwice(t *testing.T) {
 func TestSessionsDoNotJudgeWhatTheyCannotTell(t *testing.T) {
 	history := History{{ID: 1, Kind: Append, In: Some("a"), Outcome: OK}}
 	result, err := CheckSessions(history, MonotonicReads, nil, Nanoseconds)
-	if err != nil || result.Verdict != verdict.Unknown || !strings.Contains(result.Explanation, "kind append") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "kind append") {
 		t.Error(result, err)
 	}
 	history[0].ID, history = 2, append(history, history[0])

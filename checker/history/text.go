@@ -14,11 +14,11 @@ import (
 // error, separated by tabs. They are the lines of a history.txt; in a jepsen.log they
 // follow the time and the logger's name, mixed with other log output.
 type textReader struct {
-	lines  *bufio.Scanner
-	number int // of the line read last
-	log    bool
-	// failed: the last operation had an error, whose text may have more than one line.
-	failed bool
+	lines      *bufio.Scanner
+	lineNumber int // of the line read last
+	isLog      bool
+	// inErrorText: the last operation had an error, whose text may have more than one line.
+	inErrorText bool
 }
 
 var (
@@ -30,44 +30,44 @@ var (
 // next returns the next operation as a map with the fields that it has in EDN.
 func (t *textReader) next() (form, error) {
 	for t.lines.Scan() && t.lines.Err() == nil {
-		t.number++
+		t.lineNumber++
 		line, start := t.lines.Bytes(), 0
 		if !utf8.Valid(line) {
-			return form{}, &ReadError{Line: t.number, Found: "bytes that are not UTF-8", Expected: "text"}
+			return form{}, &SyntaxError{Line: t.lineNumber, Found: "bytes that are not UTF-8", Expected: "text"}
 		}
-		if t.log {
+		if t.isLog {
 			prefix := logPrefix.FindIndex(line)
 			if prefix == nil {
 				continue
 			}
 			start = prefix[1]
 		}
-		if (t.log || t.failed) && !operationStart.Match(line[start:]) {
+		if (t.isLog || t.inErrorText) && !operationStart.Match(line[start:]) {
 			continue
 		}
-		return t.operation(string(line[start:]), 1+utf8.RuneCount(line[:start]))
+		return t.parseOperation(string(line[start:]), 1+utf8.RuneCount(line[:start]))
 	}
 	if errors.Is(t.lines.Err(), bufio.ErrTooLong) {
-		return form{}, &ReadError{Line: t.number + 1, Found: "a line of more than 16 MiB", Expected: "one operation or event a line"}
+		return form{}, &SyntaxError{Line: t.lineNumber + 1, Found: "a line of more than 16 MiB", Expected: "one operation or event a line"}
 	}
 	return form{}, cmp.Or(t.lines.Err(), io.EOF)
 }
 
-// operation reads the text of one operation, which begins at a column.
-func (t *textReader) operation(text string, column int) (form, error) {
-	event := form{kind: mapForm, line: t.number, column: column}
+// parseOperation reads the text of one operation, which begins at a column.
+func (t *textReader) parseOperation(text string, column int) (form, error) {
+	event := form{kind: mapForm, line: t.lineNumber, column: column}
 	edn := newEDNReader(bufio.NewReaderSize(strings.NewReader(text), 64))
-	edn.line, edn.column = t.number, column
+	edn.line, edn.column = t.lineNumber, column
 	for _, name := range [...]string{"process", "type", "f", "value"} {
-		if name == "value" && event.at("process").text == nemesis {
+		if name == "value" && event.field("process").text == nemesis {
 			break // prints what is not always EDN
 		}
-		event.items = append(event.items, form{kind: keywordForm, text: name}, edn.read())
+		event.items = append(event.items, form{kind: keywordForm, text: name}, edn.readForm())
 	}
 	if edn.err != nil {
 		return event, edn.err
 	}
-	at := form{kind: stringForm, line: t.number, column: edn.column}
+	at := form{kind: stringForm, line: t.lineNumber, column: edn.column}
 	left, err := io.ReadAll(edn.in)
 	if err != nil {
 		return event, err
@@ -75,12 +75,12 @@ func (t *textReader) operation(text string, column int) (form, error) {
 	at.text = strings.TrimSpace(string(left))
 	name := "error"
 	switch {
-	case event.at("process").text == nemesis:
+	case event.field("process").text == nemesis:
 		name = "value"
 	case at.text != "" && left[0] != '\t':
-		return event, at.fault(quote(at.text)+" behind the value", "one value, and an error behind a tab")
+		return event, at.syntaxError(quote(at.text)+" behind the value", "one value, and an error behind a tab")
 	}
-	if t.failed = name == "error" && at.text != ""; at.text != "" && at.text != "nil" {
+	if t.inErrorText = name == "error" && at.text != ""; at.text != "" && at.text != "nil" {
 		event.items = append(event.items, form{kind: keywordForm, text: name}, at)
 	}
 	return event, nil

@@ -20,11 +20,11 @@ func possibleSum(history History, read *Operation, value int) bool {
 		for i := range history {
 			op := &history[i]
 			in := some>>i&1 == 1
-			adds := !op.Steps[0].Read && op.Outcome != Fail && op.Invoke <= read.Return
+			adds := !op.MicroOps[0].Read && op.Outcome != Fail && op.Invoke <= read.Return
 			sure := adds && op.Outcome == OK && op.Return < read.Invoke
 			if fits = fits && (adds || !in) && (in || !sure); in && adds {
 				var n int
-				if _, err := fmt.Sscan(op.Steps[0].In, &n); err != nil {
+				if _, err := fmt.Sscan(op.MicroOps[0].In, &n); err != nil {
 					panic(err)
 				}
 				sum += n
@@ -47,23 +47,23 @@ func TestCounterAgainstAllSums(t *testing.T) {
 			at := int64(random.IntN(20))
 			history[i] = Operation{
 				ID: i + 1, Session: uint64(i), Kind: Txn, Invoke: at, Return: at + int64(random.IntN(8)),
-				Outcome: []Outcome{OK, OK, OK, Info, Fail}[random.IntN(5)], Steps: []Step{{In: fmt.Sprint(random.IntN(6) - 1)}},
+				Outcome: []Outcome{OK, OK, OK, Info, Fail}[random.IntN(5)], MicroOps: []MicroOp{{In: fmt.Sprint(random.IntN(6) - 1)}},
 			}
 		}
 		read := &history[0]
 		value := random.IntN(9)
-		read.Outcome, read.Steps = OK, []Step{{Read: true, Out: []string{fmt.Sprint(value)}}}
+		read.Outcome, read.MicroOps = OK, []MicroOp{{Read: true, Out: []string{fmt.Sprint(value)}}}
 		if !possibleSum(history, read, value) {
 			want = verdict.Violated
 		}
-		result, err := Check(context.Background(), history, named("counter"), Options{})
-		if err != nil || result.Verdict != want {
-			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Verdict, err, want, result.Explanation, shown(history))
+		result, err := Check(context.Background(), history, mustModel("counter"), Options{})
+		if err != nil || result.Status != want {
+			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Status, err, want, result.Explanation, shown(history))
 		}
 		if found[want]++; want == verdict.Violated {
-			small, err := Check(context.Background(), result.Witness, named("counter"), Options{})
-			if err != nil || small.Verdict != verdict.Violated {
-				t.Fatalf("seed %d: the witness does not prove it: %v\n%s", seed, err, shown(result.Witness))
+			small, err := Check(context.Background(), result.Counterexample, mustModel("counter"), Options{})
+			if err != nil || small.Status != verdict.Violated {
+				t.Fatalf("seed %d: the witness does not prove it: %v\n%s", seed, err, shown(result.Counterexample))
 			}
 		}
 	}
@@ -76,11 +76,11 @@ func TestBank(t *testing.T) {
 	balances := func(id int, balances ...string) Operation {
 		op := txn(id, int64(id))
 		for i, balance := range balances {
-			step := Step{Key: fmt.Sprint(i), Read: true}
+			step := MicroOp{Key: fmt.Sprint(i), Read: true}
 			if balance != "" {
 				step.Out = []string{balance}
 			}
-			op.Steps = append(op.Steps, step)
+			op.MicroOps = append(op.MicroOps, step)
 		}
 		return op
 	}
@@ -96,9 +96,9 @@ func TestBank(t *testing.T) {
 		"no balance":   {History{balances(1, "10", "")}, verdict.Violated, "client 1 found no balance of 1 (invoked 1ns, returned 11ns)"},
 		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "client 2 found 10 in 1 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
 	} {
-		result, err := Check(context.Background(), test.history, named("bank"), Options{})
-		if err != nil || result.Verdict != test.want || result.Explanation != test.words {
-			t.Errorf("%s: %s, %v: %s", name, result.Verdict, err, result.Explanation)
+		result, err := Check(context.Background(), test.history, mustModel("bank"), Options{})
+		if err != nil || result.Status != test.want || result.Explanation != test.words {
+			t.Errorf("%s: %s, %v: %s", name, result.Status, err, result.Explanation)
 		}
 	}
 }
@@ -114,15 +114,15 @@ func TestBoundsOfTransactions(t *testing.T) {
 	for _, test := range []struct {
 		model   Model
 		history History
-	}{{RWRegister(), blind}, {named("counter"), counted}} {
+	}{{RWRegister(), blind}, {mustModel("counter"), counted}} {
 		for _, bound := range []struct {
 			ctx   context.Context
 			steps int
 			want  verdict.Status
 		}{{context.Background(), 0, verdict.Holds}, {context.Background(), 1, verdict.Unknown}, {over, 0, verdict.Unknown}} {
-			result, err := Check(bound.ctx, test.history, test.model, Options{Steps: bound.steps})
-			if err != nil || result.Verdict != bound.want || (result.Explanation == "") != (bound.want == verdict.Holds) {
-				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Verdict, err, result.Explanation)
+			result, err := Check(bound.ctx, test.history, test.model, Options{MaxSteps: bound.steps})
+			if err != nil || result.Status != bound.want || (result.Explanation == "") != (bound.want == verdict.Holds) {
+				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Status, err, result.Explanation)
 			}
 		}
 	}

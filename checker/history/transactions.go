@@ -25,40 +25,40 @@ type Anomaly string
 // The anomalies. Those with cycles have variants that also need real time or each client's
 // own order: their names end with "-realtime" or "-process".
 const (
-	// Garbage: a read returned what nobody wrote.
-	Garbage Anomaly = "garbage-read"
-	// Duplicate: a read returned an element twice.
-	Duplicate Anomaly = "duplicate-elements"
-	// Incompatible: no order of the elements explains all reads of a list.
-	Incompatible Anomaly = "incompatible-order"
-	// Internal: a transaction does not see its own last write.
-	Internal Anomaly = "internal"
-	// G0: transactions overwrite each other's changes in different orders (dirty write).
-	G0 Anomaly = "G0"
-	// G1a: a read returned what an aborted transaction wrote.
-	G1a Anomaly = "G1a"
-	// G1b: a read returned a value that its writer later overwrote.
-	G1b Anomaly = "G1b"
-	// FutureRead: a transaction read what it wrote only later.
-	FutureRead Anomaly = "future-read"
-	// G1c: information flows in a cycle.
-	G1c Anomaly = "G1c"
-	// LostUpdate: two transactions read the same version, and both replaced it.
-	LostUpdate Anomaly = "lost-update"
-	// GSingle: a transaction saw a part of what another one did (read skew).
-	GSingle Anomaly = "G-single"
-	// GNonadjacent: a cycle with several anti-dependencies, none next to another
+	// garbageRead: a read returned what nobody wrote.
+	garbageRead Anomaly = "garbage-read"
+	// duplicateElements: a read returned an element twice.
+	duplicateElements Anomaly = "duplicate-elements"
+	// incompatibleOrder: no order of the elements explains all reads of a list.
+	incompatibleOrder Anomaly = "incompatible-order"
+	// internalInconsistency: a transaction does not see its own last write.
+	internalInconsistency Anomaly = "internal"
+	// g0: transactions overwrite each other's changes in different orders (dirty write).
+	g0 Anomaly = "G0"
+	// g1a: a read returned what an aborted transaction wrote.
+	g1a Anomaly = "G1a"
+	// g1b: a read returned a value that its writer later overwrote.
+	g1b Anomaly = "G1b"
+	// futureRead: a transaction read what it wrote only later.
+	futureRead Anomaly = "future-read"
+	// g1c: information flows in a cycle.
+	g1c Anomaly = "G1c"
+	// lostUpdate: two transactions read the same version, and both replaced it.
+	lostUpdate Anomaly = "lost-update"
+	// gSingle: a transaction saw a part of what another one did (read skew).
+	gSingle Anomaly = "G-single"
+	// gNonadjacent: a cycle with several anti-dependencies, none next to another
 	// one, which snapshot isolation forbids (long fork).
-	GNonadjacent Anomaly = "G-nonadjacent"
-	// G2: any other cycle with several anti-dependencies (write skew). There are no
-	// predicates here, so that it is Adya's G2-item.
-	G2 Anomaly = "G2-item"
+	gNonadjacent Anomaly = "G-nonadjacent"
+	// g2Item: any other cycle with several anti-dependencies (write skew). There are no
+	// predicates here, so that it is Adya's g2Item-item.
+	g2Item Anomaly = "G2-item"
 )
 
 // The suffixes of an anomaly's name if it needs real time or session order.
 const (
-	realtime = "-realtime"
-	process  = "-process"
+	realtimeSuffix = "-realtime"
+	processSuffix  = "-process"
 )
 
 // SessionSerializable takes the place of the strictest level where no time can be trusted: the
@@ -76,17 +76,17 @@ type Level struct {
 // Adya's PL-1, PL-2, PL-2+, PL-3 (with PL-2.99, repeatable read, as there are no
 // predicates) and PL-SS.
 func Levels() []Level {
-	cycles := []Anomaly{G0, G1c, GSingle, GNonadjacent, G2}
+	cycles := []Anomaly{g0, g1c, gSingle, gNonadjacent, g2Item}
 	for i := range cycles {
-		cycles[i] += realtime
+		cycles[i] += realtimeSuffix
 	}
 	var forbids []Anomaly
 	var levels []Level
 	for _, next := range []Level{
-		{"read-uncommitted", []Anomaly{Garbage, Duplicate, Incompatible, Internal, G0}},
-		{"read-committed", []Anomaly{G1a, G1b, FutureRead, G1c}},
-		{"consistent-view", []Anomaly{LostUpdate, GSingle}},
-		{"serializable", []Anomaly{GNonadjacent, G2}},
+		{"read-uncommitted", []Anomaly{garbageRead, duplicateElements, incompatibleOrder, internalInconsistency, g0}},
+		{"read-committed", []Anomaly{g1a, g1b, futureRead, g1c}},
+		{"consistent-view", []Anomaly{lostUpdate, gSingle}},
+		{"serializable", []Anomaly{gNonadjacent, g2Item}},
 		{"strict-serializable", cycles},
 	} {
 		forbids = append(slices.Clip(forbids), next.Forbids...)
@@ -104,10 +104,10 @@ const (
 	strictSerializable
 )
 
-// LevelVerdict is the verdict on one level.
-type LevelVerdict struct {
-	Level   string
-	Verdict verdict.Status
+// LevelResult is the verdict on one level.
+type LevelResult struct {
+	Level  string
+	Status verdict.Status
 	// FoundAnomaly is what violates the level. If the verdict is Unknown, it holds only the
 	// explanation why.
 	FoundAnomaly
@@ -116,9 +116,9 @@ type LevelVerdict struct {
 // FoundAnomaly is an anomaly with its evidence.
 type FoundAnomaly struct {
 	Anomaly Anomaly
-	// Witness holds the transactions involved, in cycle order for a cycle.
-	Witness     History
-	Explanation string
+	// Counterexample holds the transactions involved, in cycle order for a cycle.
+	Counterexample History
+	Explanation    string
 }
 
 // checkTransactions is Check for the models append, rw-register and set.
@@ -129,75 +129,75 @@ func checkTransactions(ctx context.Context, history History, model Model, option
 	if err := validateSet(history); model.Name == "set" && err != nil {
 		return Result{}, err
 	}
-	t := newTransactions(history, model, options.Clock)
-	t.sessions = options.Sessions
-	result := Result{Levels: t.judge(newBudget(ctx, options)), Statements: t.links}
-	at := slices.IndexFunc(result.Levels, func(v LevelVerdict) bool {
+	t := newIsolationChecker(history, model, options.Clock)
+	t.sessionOrder = options.SessionOrder
+	result := Result{Levels: t.checkLevels(newBudget(ctx, options)), Exercised: t.numDependencies}
+	at := slices.IndexFunc(result.Levels, func(v LevelResult) bool {
 		return v.Level == cmp.Or(options.Level, result.Levels[strictSerializable].Level)
 	})
 	if at < 0 {
 		return Result{}, fmt.Errorf("unknown level %q", options.Level)
 	}
 	reads := func(t Operation) bool {
-		return t.Outcome == OK && slices.ContainsFunc(t.Steps, func(s Step) bool { return s.Read })
+		return t.Outcome == OK && slices.ContainsFunc(t.MicroOps, func(s MicroOp) bool { return s.Read })
 	}
 	if slices.ContainsFunc(history, reads) {
-		result.Statements = max(result.Statements, 1) // a read may be wrong by itself
+		result.Exercised = max(result.Exercised, 1) // a read may be wrong by itself
 	}
 	asked := &result.Levels[at]
-	result.Verdict, result.Witness, result.Explanation = asked.Verdict, asked.Witness, asked.Explanation
+	result.Status, result.Counterexample, result.Explanation = asked.Status, asked.Counterexample, asked.Explanation
 	return result, nil
 }
 
-// judge returns the verdict on each level. If a level holds, so do those before it; if it
+// checkLevels returns the verdict on each level. If a level holds, so do those before it; if it
 // is violated, so are those after it. The strictest is checked early, because most good
 // histories satisfy it.
-func (t *transactions) judge(b *budget) []LevelVerdict {
-	verdicts := make([]LevelVerdict, strictSerializable+1)
+func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
+	verdicts := make([]LevelResult, strictSerializable+1)
 	for i, level := range Levels() {
 		verdicts[i].Level = level.Name
 	}
-	if t.sessions {
+	if t.sessionOrder {
 		verdicts[strictSerializable].Level = SessionSerializable
 	}
 	settle := func(level int, found *FoundAnomaly) {
 		if found != nil {
 			for i := level; i < len(verdicts); i++ {
-				verdicts[i].Verdict, verdicts[i].FoundAnomaly = verdict.Violated, *found
+				verdicts[i].Status, verdicts[i].FoundAnomaly = verdict.Violated, *found
 			}
 			return
 		}
 		for i := range verdicts[:level+1] {
-			verdicts[i].Verdict, verdicts[i].FoundAnomaly = verdict.Holds, FoundAnomaly{}
+			verdicts[i].Status, verdicts[i].FoundAnomaly = verdict.Holds, FoundAnomaly{}
 		}
 	}
-	found := t.impossible()
+	found := t.findImpossibleRead()
 	if found == nil {
-		_, found = t.graph(t.outcomes(false), ww)
+		_, found = t.buildAcyclicGraph(t.committedTxns(false), ww)
 	}
 	if settle(readUncommitted, found); found != nil {
 		return verdicts
 	}
-	found = t.uncommitted()
-	committed := t.outcomes(true)
-	var g *serialization
+	found = t.findDirtyRead()
+	committed := t.committedTxns(true)
+	var g *dependencyGraph
 	if found == nil {
-		g, found = t.graph(committed, ww|wr)
+		g, found = t.buildAcyclicGraph(committed, ww|wr)
 	}
 	if settle(readCommitted, found); found != nil {
 		return verdicts
 	}
 	for i := range g.out {
-		t.links += len(g.out[i])
+		t.numDependencies += len(g.out[i])
 	}
 	for _, level := range []int{strictSerializable, consistentView, serializable} {
-		if verdicts[level].Verdict != "" {
+		if verdicts[level].Status != "" {
 			continue
 		}
-		b.left = b.all
-		judged, found := g.judge(level, committed, verdicts[strictSerializable].Witness, b)
-		if judged == verdict.Unknown {
-			verdicts[level].Verdict, verdicts[level].Explanation = verdict.Unknown, verdicts[level].Level+": not decided"+b.why()
+		b.remaining = b.limit
+		status, found := g.checkLevel(level, committed, verdicts[strictSerializable].Counterexample, b)
+		if status == verdict.Unknown {
+			verdicts[level].Status, verdicts[level].Explanation = verdict.Unknown, verdicts[level].Level+": not decided"+b.why()
 			continue
 		}
 		settle(level, found)
@@ -205,25 +205,25 @@ func (t *transactions) judge(b *budget) []LevelVerdict {
 	return verdicts
 }
 
-// graph returns the graph of the committed transactions, or why every such graph has a
+// buildAcyclicGraph returns the graph of the committed transactions, or why every such graph has a
 // cycle of the given link kinds.
-func (t *transactions) graph(committed []bool, kinds dependencyKind) (*serialization, *FoundAnomaly) {
-	orders, found := t.orders(committed)
+func (t *isolationChecker) buildAcyclicGraph(committed []bool, kinds dependencyKind) (*dependencyGraph, *FoundAnomaly) {
+	orders, found := t.versionOrders(committed)
 	if found != nil {
 		return nil, found
 	}
-	g := t.serialize(orders)
-	return g, g.cycle(kinds)
+	g := t.buildGraph(orders)
+	return g, g.findCycle(kinds)
 }
 
 func validateTransactions(history History) error {
-	if err := history.validate("transaction", (*Operation).validateOutcome); err != nil {
+	if err := history.validateEach("transaction", (*Operation).validateOutcome); err != nil {
 		return err
 	}
 	written := map[element]int{}
 	for i := range history {
 		t := &history[i]
-		for _, step := range t.Steps {
+		for _, step := range t.MicroOps {
 			if step.Read {
 				continue
 			}
@@ -245,7 +245,7 @@ func validateTransactions(history History) error {
 type element struct{ key, text string }
 
 // who names a transaction.
-func (t *transactions) who(i int) string {
+func (t *isolationChecker) who(i int) string {
 	return fmt.Sprintf("transaction %d of %s", t.txns[i].ID, clientOf(&t.txns[i]))
 }
 

@@ -29,34 +29,34 @@ type dependency struct {
 	version  *version // that the later one wrote or, of wr, read; nil for rt
 }
 
-// serialization is Adya's direct serialization graph, as far as it is known.
-type serialization struct {
-	*transactions
+// dependencyGraph is Adya's direct serialization graph, as far as it is known.
+type dependencyGraph struct {
+	*isolationChecker
 	orders []versionOrder
 	// out holds each transaction's outgoing links; the transactions are followed by
 	// vertices for the instants at which one completed.
 	out [][]dependency
-	// needs is the suffix of a cycle's name if some links or versions are ordered by real
+	// suffix is the suffix of a cycle's name if some links or versions are ordered by real
 	// time or by sessions.
-	needs Anomaly
+	suffix Anomaly
 }
 
-// serialize makes the graph of transactions that left versions in these orders.
-func (t *transactions) serialize(orders []versionOrder) *serialization {
-	g := &serialization{transactions: t, orders: orders, out: make([][]dependency, len(t.txns))}
+// buildGraph makes the graph of transactions that left versions in these orders.
+func (t *isolationChecker) buildGraph(orders []versionOrder) *dependencyGraph {
+	g := &dependencyGraph{isolationChecker: t, orders: orders, out: make([][]dependency, len(t.txns))}
 	for _, order := range orders {
 		for at, group := range order {
 			for _, v := range group {
 				for _, reader := range v.readers {
-					g.link(v.writer, reader, wr, v)
+					g.addDependency(v.writer, reader, wr, v)
 				}
 				if at+1 == len(order) {
 					continue
 				}
 				for _, next := range order[at+1] {
-					g.link(v.writer, next.writer, ww, next)
+					g.addDependency(v.writer, next.writer, ww, next)
 					for _, reader := range v.readers {
-						g.link(reader, next.writer, rw, next)
+						g.addDependency(reader, next.writer, rw, next)
 					}
 				}
 			}
@@ -65,23 +65,23 @@ func (t *transactions) serialize(orders []versionOrder) *serialization {
 	return g
 }
 
-func (g *serialization) link(from, to int, kind dependencyKind, v *version) {
-	if from != initially && from != to {
+func (g *dependencyGraph) addDependency(from, to int, kind dependencyKind, v *version) {
+	if from != initialWriter && from != to {
 		g.out[from] = append(g.out[from], dependency{from, to, kind, v})
 	}
 }
 
-// inTurn links each of the given transactions to those that began after it ended, through
+// addRealTimeEdges links each of the given transactions to those that began after it ended, through
 // one vertex per end: n links instead of n squared.
-func (g *serialization) inTurn(txns []int) {
+func (g *dependencyGraph) addRealTimeEdges(txns []int) {
 	ends := slices.DeleteFunc(slices.Clone(txns), func(i int) bool { return g.txns[i].Outcome != OK })
 	slices.SortStableFunc(ends, func(a, b int) int { return cmp.Compare(g.txns[a].Return, g.txns[b].Return) })
 	first := len(g.out)
 	g.out = append(g.out, make([][]dependency, len(ends))...)
 	for at, i := range ends {
-		g.link(i, first+at, rt, nil)
+		g.addDependency(i, first+at, rt, nil)
 		if at > 0 {
-			g.link(first+at-1, first+at, rt, nil)
+			g.addDependency(first+at-1, first+at, rt, nil)
 		}
 	}
 	for _, i := range txns {
@@ -90,13 +90,13 @@ func (g *serialization) inTurn(txns []int) {
 			return cmp.Compare(g.txns[end].Return, invoke)
 		})
 		if over > 0 {
-			g.link(first+over-1, i, rt, nil)
+			g.addDependency(first+over-1, i, rt, nil)
 		}
 	}
 }
 
-// within returns the components of the graph of links of some kinds.
-func (g *serialization) within(kinds dependencyKind) []int {
+// components returns the components of the graph of links of some kinds.
+func (g *dependencyGraph) components(kinds dependencyKind) []int {
 	return cycles.Components(g.out, func(d dependency) int {
 		if d.kind&kinds == 0 {
 			return d.from // of others no cycle is made
@@ -105,9 +105,9 @@ func (g *serialization) within(kinds dependencyKind) []int {
 	})
 }
 
-// cycle returns the shortest cycle of links of some kinds, nil if there is none.
-func (g *serialization) cycle(kinds dependencyKind) *FoundAnomaly {
-	component := g.within(kinds)
+// findCycle returns the shortest cycle of links of some kinds, nil if there is none.
+func (g *dependencyGraph) findCycle(kinds dependencyKind) *FoundAnomaly {
+	component := g.components(kinds)
 	var closing []dependency
 	for i := range g.txns {
 		for _, d := range g.out[i] {
@@ -120,21 +120,21 @@ func (g *serialization) cycle(kinds dependencyKind) *FoundAnomaly {
 	slices.SortStableFunc(closing, func(a, b dependency) int {
 		return cmp.Compare(g.txns[a.to].Return-g.txns[a.from].Invoke, g.txns[b.to].Return-g.txns[b.from].Invoke)
 	})
-	return g.shortest(closing, kinds, component)
+	return g.shortestCycle(closing, kinds, component)
 }
 
-// shortest returns the shortest cycle that begins with one of the given links, each of
+// shortestCycle returns the shortest cycle that begins with one of the given links, each of
 // which is in a cycle, and continues with links of the given kinds.
-func (g *serialization) shortest(closing []dependency, kinds dependencyKind, component []int) *FoundAnomaly {
-	best := lightest(closing, func(d dependency) []dependency { return g.way(d.to, d.from, kinds, component) }, g.length)
+func (g *dependencyGraph) shortestCycle(closing []dependency, kinds dependencyKind, component []int) *FoundAnomaly {
+	best := lightestCycle(closing, func(d dependency) []dependency { return g.shortestPath(d.to, d.from, kinds, component) }, g.countTxns)
 	if best == nil {
 		return nil
 	}
 	return g.explain(best)
 }
 
-// length counts the transactions on a path.
-func (g *serialization) length(way []dependency) int {
+// countTxns counts the transactions on a path.
+func (g *dependencyGraph) countTxns(way []dependency) int {
 	n := 0
 	for _, d := range way {
 		if d.to < len(g.txns) {
@@ -144,9 +144,9 @@ func (g *serialization) length(way []dependency) int {
 	return n
 }
 
-// way returns the path over the given link kinds with the fewest transactions, not counting
+// shortestPath returns the path over the given link kinds with the fewest transactions, not counting
 // instants. A path must exist.
-func (g *serialization) way(from, to int, kinds dependencyKind, component []int) []dependency {
+func (g *dependencyGraph) shortestPath(from, to int, kinds dependencyKind, component []int) []dependency {
 	came := map[int]dependency{}
 	var next []int // one transaction further
 	for queue := []int{from}; queue[0] != to; {
@@ -174,7 +174,7 @@ func (g *serialization) way(from, to int, kinds dependencyKind, component []int)
 
 // explain names a cycle and says it in words, beginning with what a transaction did not
 // see.
-func (g *serialization) explain(cycle []dependency) *FoundAnomaly {
+func (g *dependencyGraph) explain(cycle []dependency) *FoundAnomaly {
 	if at := slices.IndexFunc(cycle, func(d dependency) bool { return d.kind == rw }); at > 0 {
 		cycle = slices.Concat(cycle[at:], cycle[:at])
 	}
@@ -191,13 +191,13 @@ func (g *serialization) explain(cycle []dependency) *FoundAnomaly {
 		txns = append(txns, d.from)
 		words = append(words, g.because(d))
 	}
-	name := nameOfCycle(direct)
+	name := classifyCycle(direct)
 	// Without the needs suffix, a weaker level would forbid it.
-	return g.found(name+g.needs, strings.Join(words, ", ")+", and so before itself", txns...)
+	return g.newFinding(name+g.suffix, strings.Join(words, ", ")+", and so before itself", txns...)
 }
 
-// nameOfCycle returns the anomaly that a cycle is.
-func nameOfCycle(cycle []dependency) Anomaly {
+// classifyCycle returns the anomaly that a cycle is.
+func classifyCycle(cycle []dependency) Anomaly {
 	var kinds dependencyKind
 	anti, adjacent := 0, false
 	for i, d := range cycle {
@@ -207,24 +207,24 @@ func nameOfCycle(cycle []dependency) Anomaly {
 			adjacent = adjacent || cycle[(i+1)%len(cycle)].kind == rw
 		}
 	}
-	name := G2
+	name := g2Item
 	switch {
 	case anti == 0 && kinds&wr == 0:
-		name = G0
+		name = g0
 	case anti == 0:
-		name = G1c
+		name = g1c
 	case anti == 1 && len(cycle) == 2 && kinds == rw|ww && cycle[0].version.key == cycle[1].version.key:
-		name = LostUpdate
+		name = lostUpdate
 	case anti == 1:
-		name = GSingle
+		name = gSingle
 	case !adjacent:
-		name = GNonadjacent
+		name = gNonadjacent
 	}
 	return name
 }
 
 // because says why one transaction comes before another one.
-func (g *serialization) because(d dependency) string {
+func (g *dependencyGraph) because(d dependency) string {
 	a, b := g.who(d.from), g.who(d.to)
 	if d.kind == rt {
 		return fmt.Sprintf("%s comes before %s, which began %s, when it was over", a, b, g.clock.at(g.txns[d.to].Invoke))

@@ -24,14 +24,14 @@ func executed(n int, random *rand.Rand) History {
 		for step := range 1 + random.IntN(4) {
 			key := fmt.Sprint("k", i/300*5+random.IntN(5))
 			if random.IntN(2) == 0 {
-				s := Step{Key: key, Read: true}
+				s := MicroOp{Key: key, Read: true}
 				if op.Outcome == OK {
 					s.Out = state[key]
 				}
-				op.Steps = append(op.Steps, s)
+				op.MicroOps = append(op.MicroOps, s)
 			} else {
 				text := fmt.Sprint(i, ".", step)
-				op.Steps = append(op.Steps, Step{Key: key, In: text})
+				op.MicroOps = append(op.MicroOps, MicroOp{Key: key, In: text})
 				state[key] = []string{text}
 			}
 		}
@@ -46,10 +46,10 @@ func TestLargeRegisters(t *testing.T) {
 	n := effort.Of(500, 2000, 10_000)
 	good := executed(n, rand.New(rand.NewPCG(1, 1)))
 	half := int64(100 * n / 2)
-	wrong := func(steps ...[]Step) History {
+	wrong := func(steps ...[]MicroOp) History {
 		history := good[:n:n]
 		for i, s := range steps {
-			history = append(history, Operation{ID: n + i + 1, Session: uint64(30 + i), Kind: Txn, Outcome: OK, Invoke: half, Return: half + 50, Steps: s})
+			history = append(history, Operation{ID: n + i + 1, Session: uint64(30 + i), Kind: Txn, Outcome: OK, Invoke: half, Return: half + 50, MicroOps: s})
 		}
 		return history
 	}
@@ -59,8 +59,8 @@ func TestLargeRegisters(t *testing.T) {
 		weakest int // level that is violated
 	}{
 		{"sound", good, strictSerializable + 1},
-		{"write skew", wrong([]Step{reads("a"), writes("b", "1")}, []Step{reads("b"), writes("a", "1")}), serializable},
-		{"lost update", wrong([]Step{reads("a"), writes("a", "1")}, []Step{reads("a"), writes("a", "2")}), consistentView},
+		{"write skew", wrong([]MicroOp{reads("a"), writes("b", "1")}, []MicroOp{reads("b"), writes("a", "1")}), serializable},
+		{"lost update", wrong([]MicroOp{reads("a"), writes("a", "1")}, []MicroOp{reads("a"), writes("a", "2")}), consistentView},
 	} {
 		result, err := Check(context.Background(), test.history, RWRegister(), Options{})
 		if err != nil {
@@ -71,8 +71,8 @@ func TestLargeRegisters(t *testing.T) {
 			if i >= test.weakest {
 				want = verdict.Violated
 			}
-			if level.Verdict != want {
-				t.Errorf("%s: %s is %s: %s", test.name, level.Level, level.Verdict, level.Explanation)
+			if level.Status != want {
+				t.Errorf("%s: %s is %s: %s", test.name, level.Level, level.Status, level.Explanation)
 			}
 		}
 	}

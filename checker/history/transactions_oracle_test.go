@@ -63,7 +63,7 @@ func (o *isolationOracle) inOrder(done []bool, state map[string][]string, level 
 			after[key] = list
 		}
 		fits := true
-		for _, step := range t.Steps {
+		for _, step := range t.MicroOps {
 			switch {
 			case step.Read:
 				fits = fits && (t.Outcome != OK || slices.Equal(step.Out, after[step.Key]))
@@ -101,7 +101,7 @@ func (o *isolationOracle) keys() []string {
 	seen := map[string]bool{}
 	var keys []string
 	for i := range o.txns {
-		for _, step := range o.txns[i].Steps {
+		for _, step := range o.txns[i].MicroOps {
 			if !seen[step.Key] {
 				seen[step.Key] = true
 				keys = append(keys, step.Key)
@@ -113,7 +113,7 @@ func (o *isolationOracle) keys() []string {
 
 func (o *isolationOracle) writeOf(key, text string) (wrote, bool) {
 	for i := range o.txns {
-		for at, step := range o.txns[i].Steps {
+		for at, step := range o.txns[i].MicroOps {
 			if !step.Read && step.Key == key && step.In == text {
 				return wrote{i, at}, true
 			}
@@ -123,8 +123,8 @@ func (o *isolationOracle) writeOf(key, text string) (wrote, bool) {
 }
 
 func (o *isolationOracle) isFinal(w wrote) bool {
-	steps := o.txns[w.txn].Steps
-	return !slices.ContainsFunc(steps[w.step+1:], func(s Step) bool { return !s.Read && s.Key == steps[w.step].Key })
+	steps := o.txns[w.txn].MicroOps
+	return !slices.ContainsFunc(steps[w.step+1:], func(s MicroOp) bool { return !s.Read && s.Key == steps[w.step].Key })
 }
 
 // possible tells whether each read by itself can be in a history, and be in one that
@@ -135,13 +135,13 @@ func (o *isolationOracle) possible(level string) bool {
 		if o.txns[i].Outcome != OK {
 			continue
 		}
-		for at, step := range o.txns[i].Steps {
+		for at, step := range o.txns[i].MicroOps {
 			if !step.Read {
 				continue
 			}
 			own := wrote{-1, -1}
 			for before := range at {
-				if s := o.txns[i].Steps[before]; !s.Read && s.Key == step.Key {
+				if s := o.txns[i].MicroOps[before]; !s.Read && s.Key == step.Key {
 					own = wrote{i, before}
 				}
 			}
@@ -176,7 +176,7 @@ func (o *isolationOracle) versions(keys []string, orders map[string][]wrote, lev
 	key := keys[0]
 	var writes []wrote
 	for i := range o.txns {
-		for at, step := range o.txns[i].Steps {
+		for at, step := range o.txns[i].MicroOps {
 			if w := (wrote{i, at}); o.committed[i] && !step.Read && step.Key == key && (o.lists || o.isFinal(w)) {
 				writes = append(writes, w)
 			}
@@ -211,7 +211,7 @@ func (o *isolationOracle) versions(keys []string, orders map[string][]wrote, lev
 func (o *isolationOracle) committedLists(key string) [][]wrote {
 	var lists [][]wrote
 	for i := range o.txns {
-		for _, step := range o.txns[i].Steps {
+		for _, step := range o.txns[i].MicroOps {
 			if o.txns[i].Outcome != OK || !o.lists || !step.Read || step.Key != key {
 				continue
 			}
@@ -241,7 +241,7 @@ func (o *isolationOracle) graphKeeps(orders map[string][]wrote, level string) bo
 		}
 	}
 	for i := range o.txns {
-		for _, step := range o.txns[i].Steps {
+		for _, step := range o.txns[i].MicroOps {
 			if o.txns[i].Outcome != OK || !step.Read || level == "read-uncommitted" {
 				continue
 			}
@@ -325,8 +325,8 @@ func drawn(random *rand.Rand, lists bool) History {
 		}
 	}
 	for i := range e.txns {
-		for at := range e.txns[i].Steps {
-			step := &e.txns[i].Steps[at]
+		for at := range e.txns[i].MicroOps {
+			step := &e.txns[i].MicroOps[at]
 			if !step.Read {
 				continue
 			}
@@ -364,10 +364,10 @@ func (e *execution) step(i int, now int64, key string, stale int) {
 		if random.IntN(6) < stale && len(list) > 0 {
 			list = list[:random.IntN(len(list))]
 		}
-		t.Steps = append(t.Steps, Step{Key: key, Read: true, Out: slices.Clone(list)})
+		t.MicroOps = append(t.MicroOps, MicroOp{Key: key, Read: true, Out: slices.Clone(list)})
 	} else {
 		text := fmt.Sprint(i+1, "-", e.left[i])
-		t.Steps = append(t.Steps, Step{Key: key, In: text})
+		t.MicroOps = append(t.MicroOps, MicroOp{Key: key, In: text})
 		e.written[key] = append(e.written[key], text)
 		e.own[i][key] = append(e.own[i][key], text)
 		if !e.snapshots {
@@ -402,19 +402,19 @@ func drawnSet(random *rand.Rand) History {
 			op.Return = Never
 		}
 		if random.IntN(2) == 0 {
-			op.Steps = []Step{{Key: "s", In: fmt.Sprint(i)}}
+			op.MicroOps = []MicroOp{{Key: "s", In: fmt.Sprint(i)}}
 			if op.Outcome != Fail || random.IntN(4) == 0 {
 				added = append(added, fmt.Sprint(i))
 			}
 		} else {
-			step := Step{Key: "s", Read: true}
+			step := MicroOp{Key: "s", Read: true}
 			for _, text := range added {
 				if op.Outcome == OK && (good || random.IntN(3) > 0) {
 					step.Out = append(step.Out, text)
 				}
 			}
 			random.Shuffle(len(step.Out), func(i, j int) { step.Out[i], step.Out[j] = step.Out[j], step.Out[i] })
-			op.Steps = []Step{step}
+			op.MicroOps = []MicroOp{step}
 		}
 		history[i] = op
 	}
@@ -426,20 +426,20 @@ func asRegisters(history History) History {
 	history = slices.Clone(history)
 	var elements []string
 	for i := range history {
-		if step := history[i].Steps[0]; !step.Read {
+		if step := history[i].MicroOps[0]; !step.Read {
 			elements = append(elements, step.In)
-			history[i].Steps = []Step{{Key: step.In, In: "there"}}
+			history[i].MicroOps = []MicroOp{{Key: step.In, In: "there"}}
 		}
 	}
 	for i := range history {
-		if step := history[i].Steps[0]; step.Read {
-			history[i].Steps = nil
+		if step := history[i].MicroOps[0]; step.Read {
+			history[i].MicroOps = nil
 			for _, text := range elements {
-				register := Step{Key: text, Read: true}
+				register := MicroOp{Key: text, Read: true}
 				if slices.Contains(step.Out, text) {
 					register.Out = []string{"there"}
 				}
-				history[i].Steps = append(history[i].Steps, register)
+				history[i].MicroOps = append(history[i].MicroOps, register)
 			}
 		}
 	}
@@ -448,7 +448,7 @@ func asRegisters(history History) History {
 
 // TestIsolationAgainstDefinitions compares the judge with the definition of each level.
 func TestIsolationAgainstDefinitions(t *testing.T) {
-	for _, model := range []Model{ListAppend(), RWRegister(), named("set")} {
+	for _, model := range []Model{ListAppend(), RWRegister(), mustModel("set")} {
 		t.Run(model.Name, func(t *testing.T) {
 			kept, broken := map[string]int{}, map[string]int{}
 			for seed := range effort.Of(500, 4000, 100_000) {
@@ -457,8 +457,8 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 				if model.Name == "set" {
 					history = drawnSet(random)
 				}
-				result, err := Check(context.Background(), history, model, Options{Clock: Lines})
-				bySession, again := Check(context.Background(), history, model, Options{Clock: Lines, Sessions: true})
+				result, err := Check(context.Background(), history, model, Options{Clock: LineNumbers})
+				bySession, again := Check(context.Background(), history, model, Options{Clock: LineNumbers, SessionOrder: true})
 				if err := errors.Join(err, again); err != nil {
 					t.Fatal(err)
 				}
@@ -474,8 +474,8 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 					} else {
 						broken[level.Level]++
 					}
-					if level.Verdict != want {
-						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Verdict, want, level.Explanation, shown(history))
+					if level.Status != want {
+						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, level.Explanation, shown(history))
 					}
 				}
 			}

@@ -18,41 +18,41 @@ import (
 // writer has a path to another, or to a reader of the other's version, its own version
 // comes first.
 
-// judge reports whether the transactions satisfy a level under some order of all versions,
+// checkLevel reports whether the transactions satisfy a level under some order of all versions,
 // and if not, why.
 //
 // Most transactions of a real store follow each other in real time, and an order that also
 // respects real time is found quickly. So it is tried first, ignoring the times of
 // transactions known to contradict it (late); each round may add more.
-func (g *serialization) judge(level int, committed []bool, late History, b *budget) (verdict.Status, *FoundAnomaly) {
-	before, open := ww|wr|rw, G2 // what must not lead in a cycle
+func (g *dependencyGraph) checkLevel(level int, committed []bool, late History, b *budget) (verdict.Status, *FoundAnomaly) {
+	before, open := ww|wr|rw, g2Item // what must not lead in a cycle
 	switch level {
 	case strictSerializable:
-		if g.sessions {
-			return g.inSessions(committed).solve(before|rt, G2+process, b)
+		if g.sessionOrder {
+			return g.withSessionOrder(committed).solve(before|rt, g2Item+processSuffix, b)
 		}
-		return g.inTime(committed, nil).solve(before|rt, G2+realtime, b)
+		return g.withRealTime(committed, nil).solve(before|rt, g2Item+realtimeSuffix, b)
 	case consistentView: // likewise, and a single rw must not close one
-		before, open = ww|wr, GSingle
-		if found := g.lostUpdate(); found != nil {
+		before, open = ww|wr, gSingle
+		if found := g.findLostUpdate(); found != nil {
 			return verdict.Violated, found
 		}
 	}
 	timeless := map[int]bool{}
-	for range lateMax {
+	for range maxRealTimeRounds {
 		for i := range late {
 			timeless[late[i].ID] = true
 		}
-		judged, found := g.inTime(committed, timeless).solve(before|rt, open, b)
-		if judged == verdict.Holds {
+		status, found := g.withRealTime(committed, timeless).solve(before|rt, open, b)
+		if status == verdict.Holds {
 			return verdict.Holds, nil
 		}
-		if judged == verdict.Unknown {
+		if status == verdict.Unknown {
 			break
 		}
-		late = found.Witness
-		if part := g.places(late); g.puzzle(part, before).solve(b) == verdict.Violated {
-			return verdict.Violated, g.why(part, before, open, b) // without any time
+		late = found.Counterexample
+		if part := g.indicesOf(late); g.buildPolygraph(part, before).solve(b) == verdict.Violated {
+			return verdict.Violated, g.explainUnsolvable(part, before, open, b) // without any time
 		}
 		if !slices.ContainsFunc(late, func(op Operation) bool { return !timeless[op.ID] }) {
 			break
@@ -61,34 +61,34 @@ func (g *serialization) judge(level int, committed []bool, late History, b *budg
 	return g.solve(before, open, b)
 }
 
-// lateMax bounds the rounds of judge.
-const lateMax = 5
+// maxRealTimeRounds bounds the rounds of judge.
+const maxRealTimeRounds = 5
 
 // solve looks for an order of the versions, part by part.
-func (g *serialization) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Status, *FoundAnomaly) {
-	if found := g.cycle(before); found != nil {
+func (g *dependencyGraph) solve(before dependencyKind, open Anomaly, b *budget) (verdict.Status, *FoundAnomaly) {
+	if found := g.findCycle(before); found != nil {
 		return verdict.Violated, found
 	}
-	judged := verdict.Holds
-	for _, part := range g.parts() {
+	status := verdict.Holds
+	for _, part := range g.independentParts() {
 		// A stricter order is found sooner, because more of it follows from the rest.
-		if before&rw == 0 && g.puzzle(part, before|rw).solve(b) == verdict.Holds {
+		if before&rw == 0 && g.buildPolygraph(part, before|rw).solve(b) == verdict.Holds {
 			continue
 		}
-		switch g.puzzle(part, before).solve(b) {
+		switch g.buildPolygraph(part, before).solve(b) {
 		case verdict.Unknown:
-			judged = verdict.Unknown
+			status = verdict.Unknown
 		case verdict.Violated:
-			return verdict.Violated, g.why(part, before, open, b)
+			return verdict.Violated, g.explainUnsolvable(part, before, open, b)
 		}
 	}
-	return judged, nil
+	return status, nil
 }
 
-// places returns where transactions are in the graph, in order.
-func (g *serialization) places(witness History) []int {
+// indicesOf returns where transactions are in the graph, in order.
+func (g *dependencyGraph) indicesOf(counterexample History) []int {
 	var places []int
-	in := witness.ids()
+	in := counterexample.idSet()
 	for i := range g.txns {
 		if in[g.txns[i].ID] {
 			places = append(places, i)
@@ -97,37 +97,37 @@ func (g *serialization) places(witness History) []int {
 	return places
 }
 
-// why says why no order of versions explains a part of the transactions: by a cycle if
+// explainUnsolvable says why no order of versions explains a part of the transactions: by a cycle if
 // there is one in any order.
-func (g *serialization) why(part []int, before dependencyKind, open Anomaly, b *budget) *FoundAnomaly {
-	if found := g.cycle(before); found != nil {
+func (g *dependencyGraph) explainUnsolvable(part []int, before dependencyKind, open Anomaly, b *budget) *FoundAnomaly {
+	if found := g.findCycle(before); found != nil {
 		return found
 	}
-	if found := g.single(part, before); found != nil {
+	if found := g.findGSingle(part, before); found != nil {
 		return found
 	}
-	return g.unexplained(open, part, before, b)
+	return g.minimizeUnsolvable(open, part, before, b)
 }
 
-// lostUpdate looks for two transactions that read the same version and replaced it:
+// findLostUpdate looks for two transactions that read the same version and replaced it:
 // whichever was first, the other did not see it.
-func (g *serialization) lostUpdate() *FoundAnomaly {
+func (g *dependencyGraph) findLostUpdate() *FoundAnomaly {
 	for _, order := range g.orders {
 		for _, v := range slices.Concat(order...) {
-			first := initially
+			first := initialWriter
 			for _, reader := range v.readers {
-				if _, writes := lastWrite(g.txns[reader].Steps, v.key); !writes {
+				if _, writes := lastWrite(g.txns[reader].MicroOps, v.key); !writes {
 					continue
 				}
-				if first == initially {
+				if first == initialWriter {
 					first = reader
 					continue
 				}
 				saw := "nothing of " + g.model.nameOf(v.key)
-				if v.writer != initially {
+				if v.writer != initialWriter {
 					saw = fmt.Sprintf("%q as the last of %s", v.text, g.model.nameOf(v.key))
 				}
-				return g.found(LostUpdate, fmt.Sprintf("%s and %s both read %s and then wrote to it; whichever was first, the other did not see that",
+				return g.newFinding(lostUpdate, fmt.Sprintf("%s and %s both read %s and then wrote to it; whichever was first, the other did not see that",
 					g.who(first), g.who(reader), saw), first, reader)
 			}
 		}
@@ -135,9 +135,9 @@ func (g *serialization) lostUpdate() *FoundAnomaly {
 	return nil
 }
 
-// inTime returns the graph with real time, as links and as an order of versions, except for
+// withRealTime returns the graph with real time, as links and as an order of versions, except for
 // the transactions with the given IDs.
-func (g *serialization) inTime(committed []bool, timeless map[int]bool) *serialization {
+func (g *dependencyGraph) withRealTime(committed []bool, timeless map[int]bool) *dependencyGraph {
 	over := make([]int64, len(g.txns)) // by when a transaction had surely happened
 	for i := range g.txns {
 		if over[i] = Never; g.txns[i].Outcome == OK {
@@ -172,22 +172,22 @@ func (g *serialization) inTime(committed []bool, timeless map[int]bool) *seriali
 		}
 		orders = append(orders, timed)
 	}
-	timed := g.serialize(orders)
-	timed.needs = realtime
+	timed := g.buildGraph(orders)
+	timed.suffix = realtimeSuffix
 	var counted []int
 	for i := range g.txns {
 		if committed[i] && !timeless[g.txns[i].ID] {
 			counted = append(counted, i)
 		}
 	}
-	timed.inTurn(counted)
+	timed.addRealTimeEdges(counted)
 	return timed
 }
 
-// inSessions returns the graph with the order of each session.
-func (g *serialization) inSessions(committed []bool) *serialization {
-	ordered := g.serialize(g.orders)
-	ordered.needs = process
+// withSessionOrder returns the graph with the order of each session.
+func (g *dependencyGraph) withSessionOrder(committed []bool) *dependencyGraph {
+	ordered := g.buildGraph(g.orders)
+	ordered.suffix = processSuffix
 	sessions := map[uint64][]int{}
 	for i := range g.txns {
 		if committed[i] {
@@ -195,14 +195,14 @@ func (g *serialization) inSessions(committed []bool) *serialization {
 		}
 	}
 	for _, session := range slices.Sorted(maps.Keys(sessions)) {
-		ordered.inTurn(sessions[session])
+		ordered.addRealTimeEdges(sessions[session])
 	}
 	return ordered
 }
 
-// parts returns the sets of transactions within which there can be a cycle, whatever
+// independentParts returns the sets of transactions within which there can be a cycle, whatever
 // the order of the versions: each can be judged by itself.
-func (g *serialization) parts() [][]int {
+func (g *dependencyGraph) independentParts() [][]int {
 	out := slices.Clone(g.out)
 	for i := range out {
 		out[i] = slices.Clip(out[i])
@@ -234,20 +234,20 @@ func (g *serialization) parts() [][]int {
 	return parts
 }
 
-// puzzle asks for an order of versions. Its transactions are numbered from 0. Once it is
+// polygraph asks for an order of versions. Its transactions are numbered from 0. Once it is
 // solved, its links give the order.
-type puzzle struct {
-	links [][]link // what comes before what
-	// never holds links that must not close a cycle: the second transaction must not
+type polygraph struct {
+	edges [][]edge // what comes before what
+	// forbiddenBackPaths holds links that must not close a cycle: the second transaction must not
 	// lead to the first.
-	never [][2]int
-	open  [][2]*version // pairs of one key that can come in either order
-	// anti means that anti-dependencies are links; otherwise they are in never.
-	anti bool
+	forbiddenBackPaths [][2]int
+	choices            [][2]*version // pairs of one key that can come in either order
+	// antiDependenciesAreEdges means that anti-dependencies are links; otherwise they are in never.
+	antiDependenciesAreEdges bool
 }
 
-func (g *serialization) puzzle(part []int, before dependencyKind) *puzzle {
-	p := &puzzle{links: make([][]link, len(part)), anti: before&rw != 0}
+func (g *dependencyGraph) buildPolygraph(part []int, before dependencyKind) *polygraph {
+	p := &polygraph{edges: make([][]edge, len(part)), antiDependenciesAreEdges: before&rw != 0}
 	local := make(map[int]int, len(part))
 	for n, i := range part {
 		local[i] = n
@@ -255,9 +255,9 @@ func (g *serialization) puzzle(part []int, before dependencyKind) *puzzle {
 	for n, i := range part {
 		for _, d := range g.out[i] {
 			if to, inside := local[d.to]; inside && d.kind&before != 0 {
-				p.links[n] = append(p.links[n], link{from: n, to: to})
+				p.edges[n] = append(p.edges[n], edge{from: n, to: to})
 			} else if inside {
-				p.never = append(p.never, [2]int{n, to})
+				p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{n, to})
 			}
 		}
 	}
@@ -276,7 +276,7 @@ func (g *serialization) puzzle(part []int, before dependencyKind) *puzzle {
 					}
 				}
 				for _, other := range versions {
-					p.open = append(p.open, [2]*version{other, own})
+					p.choices = append(p.choices, [2]*version{other, own})
 				}
 				versions = append(versions, own)
 			}
@@ -285,171 +285,171 @@ func (g *serialization) puzzle(part []int, before dependencyKind) *puzzle {
 	return p
 }
 
-// decide puts one version before another one.
-func (p *puzzle) decide(a, b *version) {
-	add := func(from int) { p.links[from] = append(p.links[from], link{from: from, to: b.writer}) }
+// orderVersions puts one version before another one.
+func (p *polygraph) orderVersions(a, b *version) {
+	add := func(from int) { p.edges[from] = append(p.edges[from], edge{from: from, to: b.writer}) }
 	add(a.writer)
 	for _, reader := range a.readers {
 		switch {
 		case reader == b.writer:
-		case p.anti:
+		case p.antiDependenciesAreEdges:
 			add(reader)
 		default:
-			p.never = append(p.never, [2]int{reader, b.writer})
+			p.forbiddenBackPaths = append(p.forbiddenBackPaths, [2]int{reader, b.writer})
 		}
 	}
 }
 
-// known returns the puzzle without its open pairs. What is decided there does not change p.
-func (p *puzzle) known() *puzzle {
-	links := slices.Clone(p.links)
+// withoutChoices returns the puzzle without its open pairs. What is decided there does not change p.
+func (p *polygraph) withoutChoices() *polygraph {
+	links := slices.Clone(p.edges)
 	for i := range links {
 		links[i] = slices.Clip(links[i])
 	}
-	return &puzzle{links: links, never: slices.Clip(p.never), anti: p.anti}
+	return &polygraph{edges: links, forbiddenBackPaths: slices.Clip(p.forbiddenBackPaths), antiDependenciesAreEdges: p.antiDependenciesAreEdges}
 }
 
-// after returns the puzzle with one more pair decided.
-func (p *puzzle) after(a, b *version) *puzzle {
-	next := p.known()
-	for _, pair := range p.open {
+// withChoice returns the puzzle with one more pair decided.
+func (p *polygraph) withChoice(a, b *version) *polygraph {
+	next := p.withoutChoices()
+	for _, pair := range p.choices {
 		if pair != [2]*version{a, b} && pair != [2]*version{b, a} {
-			next.open = append(next.open, pair)
+			next.choices = append(next.choices, pair)
 		}
 	}
-	next.decide(a, b)
+	next.orderVersions(a, b)
 	return next
 }
 
-// first reports whether the known order forces one version before another: its writer has a
+// mustPrecede reports whether the known order forces one version before another: its writer has a
 // path to the other's writer, or to a reader of the other.
-func first(o *order, a, b *version) bool {
+func mustPrecede(o *partialOrder, a, b *version) bool {
 	return o.before(a.writer, b.writer) || slices.ContainsFunc(b.readers, func(reader int) bool { return o.before(a.writer, reader) })
 }
 
 // solve reports whether there is an order: Holds, if so.
-func (p *puzzle) solve(b *budget) verdict.Status {
-	var o *order
+func (p *polygraph) solve(b *budget) verdict.Status {
+	var o *partialOrder
 	for progress := true; progress; {
 		if !b.spend(p.cost()) {
 			return verdict.Unknown
 		}
-		if o = newOrder(p.links); o.circular() {
+		if o = newPartialOrder(p.edges); o.hasCycle() {
 			return verdict.Violated
 		}
-		o.close()
-		if slices.ContainsFunc(p.never, func(n [2]int) bool { return o.before(n[1], n[0]) }) {
+		o.computeClosure()
+		if slices.ContainsFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) }) {
 			return verdict.Violated
 		}
 		progress = false
 		var open [][2]*version
-		for i, pair := range p.open {
-			if i%pairsAtOnce == 0 && b.spent() {
+		for i, pair := range p.choices {
+			if i%choicesPerBudgetCheck == 0 && b.exhausted() {
 				return verdict.Unknown
 			}
-			ab, ba := first(o, pair[0], pair[1]), first(o, pair[1], pair[0])
+			ab, ba := mustPrecede(o, pair[0], pair[1]), mustPrecede(o, pair[1], pair[0])
 			switch {
 			case ab && ba:
 				return verdict.Violated
 			case ab:
-				p.decide(pair[0], pair[1])
+				p.orderVersions(pair[0], pair[1])
 			case ba:
-				p.decide(pair[1], pair[0])
+				p.orderVersions(pair[1], pair[0])
 			default:
 				open = append(open, pair)
 			}
 			progress = progress || ab || ba
 		}
-		p.open = open
+		p.choices = open
 	}
-	if len(p.open) == 0 {
+	if len(p.choices) == 0 {
 		return verdict.Holds
 	}
 	return p.guess(o, b)
 }
 
-// pairsAtOnce is how many pairs are decided between checks for remaining time.
-const pairsAtOnce = 1 << 10
+// choicesPerBudgetCheck is how many pairs are decided between checks for remaining time.
+const choicesPerBudgetCheck = 1 << 10
 
 // cost estimates the work of a round, in steps.
-func (p *puzzle) cost() int {
-	links := len(p.links)
-	for i := range p.links {
-		links += len(p.links[i])
+func (p *polygraph) cost() int {
+	links := len(p.edges)
+	for i := range p.edges {
+		links += len(p.edges[i])
 	}
-	return 1 + links*len(p.links)/(1<<12) + len(p.open)/(1<<4)
+	return 1 + links*len(p.edges)/(1<<12) + len(p.choices)/(1<<4)
 }
 
 // guess orders the still-open versions by some order that all links allow. If that leads to
 // a contradiction, it tries both orders of a pair involved in it.
-func (p *puzzle) guess(o *order, b *budget) verdict.Status {
-	place := make([]int, len(p.links))
-	for at, i := range o.sorts {
+func (p *polygraph) guess(o *partialOrder, b *budget) verdict.Status {
+	place := make([]int, len(p.edges))
+	for at, i := range o.topological {
 		place[i] = at
 	}
-	trial := p.known()
-	for i, pair := range p.open {
-		if i%pairsAtOnce == 0 && b.spent() {
+	trial := p.withoutChoices()
+	for i, pair := range p.choices {
+		if i%choicesPerBudgetCheck == 0 && b.exhausted() {
 			return verdict.Unknown
 		}
 		if place[pair[0].writer] > place[pair[1].writer] {
 			pair[0], pair[1] = pair[1], pair[0]
-			p.open[i] = pair
+			p.choices[i] = pair
 		}
-		trial.decide(pair[0], pair[1])
+		trial.orderVersions(pair[0], pair[1])
 	}
 	if !b.spend(trial.cost()) {
 		return verdict.Unknown
 	}
-	part := trial.wrong()
+	part := trial.findConflict()
 	if part == nil {
-		p.links = trial.links
+		p.edges = trial.edges
 		return verdict.Holds
 	}
-	at := slices.IndexFunc(p.open, func(pair [2]*version) bool { return part(pair[0], pair[1]) })
-	x, y := p.open[at][0], p.open[at][1]
-	judged := verdict.Violated
-	for _, next := range [...]*puzzle{p.after(y, x), p.after(x, y)} {
+	at := slices.IndexFunc(p.choices, func(pair [2]*version) bool { return part(pair[0], pair[1]) })
+	x, y := p.choices[at][0], p.choices[at][1]
+	status := verdict.Violated
+	for _, next := range [...]*polygraph{p.withChoice(y, x), p.withChoice(x, y)} {
 		switch next.solve(b) {
 		case verdict.Holds:
-			p.links = next.links
+			p.edges = next.edges
 			return verdict.Holds
 		case verdict.Unknown:
-			judged = verdict.Unknown
+			status = verdict.Unknown
 		}
 	}
-	return judged
+	return status
 }
 
-// wrong returns nil if a puzzle without open pairs is consistent; otherwise a function that
+// findConflict returns nil if a puzzle without open pairs is consistent; otherwise a function that
 // reports whether ordering one version before another contributes to the contradiction.
-func (p *puzzle) wrong() func(a, b *version) bool {
-	o := newOrder(p.links)
-	if o.circular() {
-		component := cycles.Components(p.links, link.end)
+func (p *polygraph) findConflict() func(a, b *version) bool {
+	o := newPartialOrder(p.edges)
+	if o.hasCycle() {
+		component := cycles.Components(p.edges, edge.target)
 		return func(a, b *version) bool {
 			in := func(i int) bool { return component[i] == component[b.writer] }
 			return in(a.writer) || slices.ContainsFunc(a.readers, func(r int) bool { return r != b.writer && in(r) })
 		}
 	}
-	o.close()
-	at := slices.IndexFunc(p.never, func(n [2]int) bool { return o.before(n[1], n[0]) })
+	o.computeClosure()
+	at := slices.IndexFunc(p.forbiddenBackPaths, func(n [2]int) bool { return o.before(n[1], n[0]) })
 	if at < 0 {
 		return nil
 	}
-	from, to := p.never[at][1], p.never[at][0]
+	from, to := p.forbiddenBackPaths[at][1], p.forbiddenBackPaths[at][0]
 	return func(a, b *version) bool {
 		return (from == a.writer || o.before(from, a.writer)) && (to == b.writer || o.before(b.writer, to))
 	}
 }
 
-// single returns a cycle with one anti-dependency that needs no open order.
-func (g *serialization) single(part []int, before dependencyKind) *FoundAnomaly {
+// findGSingle returns a cycle with one anti-dependency that needs no open order.
+func (g *dependencyGraph) findGSingle(part []int, before dependencyKind) *FoundAnomaly {
 	if before&rw != 0 {
 		return nil // would have been found already
 	}
-	o := newOrder(g.puzzle(part, before).links)
-	o.close()
+	o := newPartialOrder(g.buildPolygraph(part, before).edges)
+	o.computeClosure()
 	var closing []dependency
 	for n, i := range part {
 		for _, d := range g.out[i] {
@@ -458,31 +458,31 @@ func (g *serialization) single(part []int, before dependencyKind) *FoundAnomaly 
 			}
 		}
 	}
-	return g.shortest(closing, before, g.within(before|rw))
+	return g.shortestCycle(closing, before, g.components(before|rw))
 }
 
-// unexplainedTests bounds how often a part of the transactions is looked at.
-const unexplainedTests = 2000
+// maxIsolationShrinkTests bounds how often a part of the transactions is looked at.
+const maxIsolationShrinkTests = 2000
 
-// unexplained returns a small part of the transactions that no order of versions
+// minimizeUnsolvable returns a small part of the transactions that no order of versions
 // explains.
-func (g *serialization) unexplained(anomaly Anomaly, part []int, before dependencyKind, b *budget) *FoundAnomaly {
-	again := b.of(b.all)
+func (g *dependencyGraph) minimizeUnsolvable(anomaly Anomaly, part []int, before dependencyKind, b *budget) *FoundAnomaly {
+	again := b.withLimit(b.limit)
 	small := shrink.Minimize(part, func(part []int) bool {
-		return g.puzzle(part, before).solve(again) == verdict.Violated
-	}, shrink.Options{Budget: unexplainedTests}).Items
+		return g.buildPolygraph(part, before).solve(again) == verdict.Violated
+	}, shrink.Options{MaxTests: maxIsolationShrinkTests}).Items
 	small = slices.DeleteFunc(small, func(i int) bool { return i >= len(g.txns) })
 	words := make([]string, len(small))
 	for n, i := range small {
 		words[n] = fmt.Sprintf("%s (%s)", g.who(i), did(&g.txns[i]))
 	}
-	return g.found(anomaly, "whatever the order of the writes that no read tells, one of these comes before itself: "+strings.Join(words, ", "), small...)
+	return g.newFinding(anomaly, "whatever the order of the writes that no read tells, one of these comes before itself: "+strings.Join(words, ", "), small...)
 }
 
 // did says what a transaction read and wrote.
 func did(op *Operation) string {
-	words := make([]string, len(op.Steps))
-	for i, step := range op.Steps {
+	words := make([]string, len(op.MicroOps))
+	for i, step := range op.MicroOps {
 		if step.Read {
 			words[i] = "read " + Model{}.told(step.Key, step.Out)
 		} else {

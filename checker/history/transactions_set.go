@@ -11,15 +11,15 @@ import (
 // must contain the previous one; then it is enough to link an element with the last read
 // that does not show it and the first that does.
 
-// setOrders returns the versions of each element that committed transactions added.
-func (t *transactions) setOrders(committed []bool) []versionOrder {
-	reads := map[string][]observation{}
+// setVersionOrders returns the versions of each element that committed transactions added.
+func (t *isolationChecker) setVersionOrders(committed []bool) []versionOrder {
+	reads := map[string][]txnRead{}
 	for r := range t.reads() {
 		reads[r.Key] = append(reads[r.Key], r)
 	}
 	added := map[string]map[string]bool{} // by key: the elements that no read has shown yet
 	for i := range t.txns {
-		for _, step := range t.txns[i].Steps {
+		for _, step := range t.txns[i].MicroOps {
 			if added[step.Key] == nil {
 				added[step.Key] = map[string]bool{}
 			}
@@ -30,18 +30,18 @@ func (t *transactions) setOrders(committed []bool) []versionOrder {
 	}
 	var orders []versionOrder
 	for _, key := range slices.Sorted(maps.Keys(added)) {
-		slices.SortStableFunc(reads[key], func(a, b observation) int { return cmp.Compare(len(a.Out), len(b.Out)) })
-		orders = append(orders, t.elements(key, added[key], reads[key])...)
+		slices.SortStableFunc(reads[key], func(a, b txnRead) int { return cmp.Compare(len(a.Out), len(b.Out)) })
+		orders = append(orders, t.elementVersionOrders(key, added[key], reads[key])...)
 	}
 	return orders
 }
 
-// elements returns the versions of the elements of one set, given its reads by size.
-func (t *transactions) elements(key string, unseen map[string]bool, reads []observation) []versionOrder {
+// elementVersionOrders returns the versions of the elements of one set, given its reads by size.
+func (t *isolationChecker) elementVersionOrders(key string, unseen map[string]bool, reads []txnRead) []versionOrder {
 	var orders []versionOrder
 	link := func(text string, without, with []int) {
 		e := element{key, text}
-		first := &version{element: element{key: key}, writer: initially, readers: without}
+		first := &version{element: element{key: key}, writer: initialWriter, readers: without}
 		orders = append(orders, versionOrder{{first}, {{element: e, writer: t.writer[e], readers: with}}})
 	}
 	var before []int // the largest reads so far, which are equal
@@ -53,14 +53,14 @@ func (t *transactions) elements(key string, unseen map[string]bool, reads []obse
 		}
 		same, r := []int{}, reads[0]
 		for _, other := range reads[:n] {
-			if lost, more := apart(r.Out, other.Out); lost != "" {
+			if lost, more := findDifference(r.Out, other.Out); lost != "" {
 				link(lost, []int{other.txn}, []int{r.txn})
 				link(more, []int{r.txn}, []int{other.txn})
 				return orders
 			}
 			same = append(same, other.txn)
 		}
-		if lost, more := apart(shown, r.Out); lost != "" {
+		if lost, more := findDifference(shown, r.Out); lost != "" {
 			link(lost, []int{r.txn}, before)
 			link(more, before, []int{r.txn})
 			return orders
@@ -79,9 +79,9 @@ func (t *transactions) elements(key string, unseen map[string]bool, reads []obse
 	return orders
 }
 
-// apart returns an element that only the smaller of two sets has, and one that only the
+// findDifference returns an element that only the smaller of two sets has, and one that only the
 // other has; "" if there is none.
-func apart(smaller, other []string) (lost, more string) {
+func findDifference(smaller, other []string) (lost, more string) {
 	in := func(list []string) map[string]bool {
 		all := make(map[string]bool, len(list))
 		for _, text := range list {
@@ -101,8 +101,8 @@ func apart(smaller, other []string) (lost, more string) {
 // validateSet makes sure that each transaction is one add or one read.
 func validateSet(history History) error {
 	for i := range history {
-		if len(history[i].Steps) != 1 {
-			return fmt.Errorf("transaction %d: %d steps; the model set has single adds and reads: try the model append", history[i].ID, len(history[i].Steps))
+		if len(history[i].MicroOps) != 1 {
+			return fmt.Errorf("transaction %d: %d steps; the model set has single adds and reads: try the model append", history[i].ID, len(history[i].MicroOps))
 		}
 	}
 	return nil

@@ -12,18 +12,18 @@ import (
 
 // TestTransactionsInAHistory: they are told apart, written and read again.
 func TestTransactionsInAHistory(t *testing.T) {
-	lists := []Step{reads("x", "1"), writes("y", "2"), reads("y")}
+	lists := []MicroOp{reads("x", "1"), writes("y", "2"), reads("y")}
 	history := History{
 		{ID: 1, Session: 1, Key: "k", Kind: Read, Return: 1, Outcome: OK},
-		{ID: 2, Session: 2, Client: "b", Kind: Txn, Steps: lists, Invoke: 5, Return: 9, Outcome: OK},
-		{ID: 3, Session: 2, Kind: Txn, Steps: []Step{{Key: "x", Read: true}}, Invoke: 9, Return: Never, Outcome: Info, Error: "timeout"},
+		{ID: 2, Session: 2, Client: "b", Kind: Txn, MicroOps: lists, Invoke: 5, Return: 9, Outcome: OK},
+		{ID: 3, Session: 2, Kind: Txn, MicroOps: []MicroOp{{Key: "x", Read: true}}, Invoke: 9, Return: Never, Outcome: Info, Error: "timeout"},
 	}
-	single, transactions := history.Apart()
+	single, transactions := history.SplitTransactions()
 	if len(single) != 1 || len(transactions) != 2 || transactions[0].Client != "b" {
 		t.Fatalf("%+v, %+v", single, transactions)
 	}
 	roundTrip(t, history)
-	if wants, saw := history[1].Asks(), history[1].Answer(); wants != "read x; append 2 to y; read y" || saw != "x = [1], y = []" {
+	if wants, saw := history[1].DescribeRequest(), history[1].DescribeResponse(); wants != "read x; append 2 to y; read y" || saw != "x = [1], y = []" {
 		t.Errorf("%q, %q", wants, saw)
 	}
 	if _, err := Check(context.Background(), history, KV(), Options{}); err == nil || !strings.Contains(err.Error(), "transaction") {
@@ -31,10 +31,10 @@ func TestTransactionsInAHistory(t *testing.T) {
 	}
 }
 
-func writes(key, text string) Step          { return Step{Key: key, In: text} }
-func reads(key string, list ...string) Step { return Step{Key: key, Read: true, Out: list} }
-func txn(id int, at int64, ops ...Step) Operation {
-	return Operation{Kind: Txn, ID: id, Session: uint64(id), Steps: ops, Invoke: at, Return: at + 10, Outcome: OK}
+func writes(key, text string) MicroOp          { return MicroOp{Key: key, In: text} }
+func reads(key string, list ...string) MicroOp { return MicroOp{Key: key, Read: true, Out: list} }
+func txn(id int, at int64, ops ...MicroOp) Operation {
+	return Operation{Kind: Txn, ID: id, Session: uint64(id), MicroOps: ops, Invoke: at, Return: at + 10, Outcome: OK}
 }
 
 // TestAnomalies: each is found where it is, violates the level where it belongs and
@@ -51,69 +51,69 @@ func TestAnomalies(t *testing.T) {
 		history History
 	}{
 		{
-			"nobody wrote it", "read-uncommitted", Garbage,
+			"nobody wrote it", "read-uncommitted", garbageRead,
 			[]int{1},
 			`garbage-read: transaction 1 of client 1 read x = [7], and nobody wrote "7"`,
 			History{txn(1, 1, reads("x", "7"))},
 		},
-		{"twice", "read-uncommitted", Duplicate, []int{2}, "", History{txn(1, 1, writes("x", "1")), txn(2, 2, reads("x", "1", "1"))}},
-		{"two orders", "read-uncommitted", Incompatible, []int{3, 4}, "", History{
+		{"twice", "read-uncommitted", duplicateElements, []int{2}, "", History{txn(1, 1, writes("x", "1")), txn(2, 2, reads("x", "1", "1"))}},
+		{"two orders", "read-uncommitted", incompatibleOrder, []int{3, 4}, "", History{
 			txn(1, 1, writes("x", "1")), txn(2, 1, writes("x", "2")), txn(3, 2, reads("x", "1", "2")), txn(4, 2, reads("x", "2", "1")),
 		}},
-		{"not the order of its transaction", "read-uncommitted", Incompatible, []int{2, 1}, "", History{
+		{"not the order of its transaction", "read-uncommitted", incompatibleOrder, []int{2, 1}, "", History{
 			txn(1, 1, writes("x", "1"), writes("x", "2")), txn(2, 2, reads("x", "2", "1")),
 		}},
 		{
-			"own write not seen", "read-uncommitted", Internal,
+			"own write not seen", "read-uncommitted", internalInconsistency,
 			[]int{1},
 			`internal: transaction 1 of client 1 read x = [], though it had written "1" itself before`,
 			History{txn(1, 1, writes("x", "1"), reads("x"))},
 		},
-		{"dirty write", "read-uncommitted", G0, []int{1, 2}, "", History{
+		{"dirty write", "read-uncommitted", g0, []int{1, 2}, "", History{
 			txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, writes("x", "2"), writes("y", "2")),
 			txn(3, 2, reads("x", "1", "2"), reads("y", "2", "1")),
 		}},
-		{"dirty write, half unread", "read-uncommitted", G0, []int{1, 2}, "", History{
+		{"dirty write, half unread", "read-uncommitted", g0, []int{1, 2}, "", History{
 			txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, writes("x", "2"), writes("y", "2")), txn(3, 2, reads("x", "1"), reads("y", "2")),
 		}},
 		{
-			"aborted", "read-committed", G1a,
+			"aborted", "read-committed", g1a,
 			[]int{2, 1},
 			`G1a: transaction 2 of client 2 read x = [1], but transaction 1 of client 1, which wrote "1", was aborted`,
 			History{aborted, txn(2, 2, reads("x", "1"))},
 		},
-		{"intermediate", "read-committed", G1b, []int{2, 1}, "", History{txn(1, 1, writes("x", "1"), writes("x", "2")), txn(2, 2, reads("x", "1"))}},
-		{"own future", "read-committed", FutureRead, []int{1}, "", History{txn(1, 1, reads("x", "1"), writes("x", "1"))}},
-		{"circular flow", "read-committed", G1c, []int{1, 2}, "", History{
+		{"intermediate", "read-committed", g1b, []int{2, 1}, "", History{txn(1, 1, writes("x", "1"), writes("x", "2")), txn(2, 2, reads("x", "1"))}},
+		{"own future", "read-committed", futureRead, []int{1}, "", History{txn(1, 1, reads("x", "1"), writes("x", "1"))}},
+		{"circular flow", "read-committed", g1c, []int{1, 2}, "", History{
 			txn(1, 1, writes("x", "1"), reads("y", "2")), txn(2, 1, writes("y", "2"), reads("x", "1")),
 		}},
-		{"fuzzy read", "consistent-view", GSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
+		{"fuzzy read", "consistent-view", gSingle, []int{1, 2}, "", History{txn(1, 1, reads("x"), reads("x", "2")), txn(2, 1, writes("x", "2"))}},
 		{
-			"read skew", "consistent-view", GSingle,
+			"read skew", "consistent-view", gSingle,
 			[]int{2, 1},
 			`G-single: transaction 2 of client 2 comes before transaction 1 of client 1, whose "1" it did not see in x, ` +
 				`transaction 1 of client 1 comes before transaction 2 of client 2, which read its "1" of y, and so before itself`,
 			History{txn(1, 1, writes("x", "1"), writes("y", "1")), txn(2, 1, reads("x"), reads("y", "1")), txn(3, 20, reads("x", "1"))},
 		},
-		{"fractured read of an unknown outcome", "consistent-view", GSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
+		{"fractured read of an unknown outcome", "consistent-view", gSingle, []int{2, 1}, "", History{unknown, txn(2, 1, reads("x", "1"), reads("y"))}},
 		{
-			"lost update, nobody looked", "consistent-view", LostUpdate,
+			"lost update, nobody looked", "consistent-view", lostUpdate,
 			[]int{2, 3},
 			`lost-update: transaction 2 of client 2 and transaction 3 of client 3 both read "0" as the last of x and then wrote to it; ` +
 				`whichever was first, the other did not see that`,
 			History{txn(1, 1, writes("x", "0")), txn(2, 2, reads("x", "0"), writes("x", "1")), txn(3, 2, reads("x", "0"), writes("x", "2"))},
 		},
-		{"lost update, of which the result was read", "consistent-view", LostUpdate, []int{1, 2}, "", History{
+		{"lost update, of which the result was read", "consistent-view", lostUpdate, []int{1, 2}, "", History{
 			txn(1, 1, reads("x"), writes("x", "1")), txn(2, 1, reads("x"), writes("x", "2")), txn(3, 20, reads("x", "1", "2")),
 		}},
-		{"write skew", "serializable", G2, []int{1, 2}, "", History{
+		{"write skew", "serializable", g2Item, []int{1, 2}, "", History{
 			txn(1, 1, reads("x"), writes("y", "1")), txn(2, 1, reads("y"), writes("x", "2")),
 		}},
-		{"long fork", "serializable", GNonadjacent, []int{3, 2, 4, 1}, "", History{
+		{"long fork", "serializable", gNonadjacent, []int{3, 2, 4, 1}, "", History{
 			txn(1, 1, writes("x", "1")), txn(2, 1, writes("y", "2")), txn(3, 1, reads("x", "1"), reads("y")), txn(4, 1, reads("x"), reads("y", "2")),
 		}},
 		{
-			"stale read", "strict-serializable", GSingle + realtime,
+			"stale read", "strict-serializable", gSingle + realtimeSuffix,
 			[]int{2, 1},
 			`G-single-realtime: transaction 2 of client 2 comes before transaction 1 of client 1, whose "1" it did not see in x, ` +
 				`transaction 1 of client 1 comes before transaction 2 of client 2, which began in line 20, when it was over, and so before itself`,
@@ -122,19 +122,19 @@ func TestAnomalies(t *testing.T) {
 		{"perhaps it never happened", "", "", nil, "", History{unknown, txn(2, 20, reads("x"))}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			result, err := Check(context.Background(), test.history, ListAppend(), Options{Clock: Lines})
+			result, err := Check(context.Background(), test.history, ListAppend(), Options{Clock: LineNumbers})
 			if err != nil {
 				t.Fatal(err)
 			}
 			violated := false
 			for _, level := range result.Levels {
 				violated = violated || level.Level == test.weakest
-				if violated != (level.Verdict == verdict.Violated) {
-					t.Errorf("%s: %s (%s)", level.Level, level.Verdict, level.Explanation)
+				if violated != (level.Status == verdict.Violated) {
+					t.Errorf("%s: %s (%s)", level.Level, level.Status, level.Explanation)
 				}
 			}
 			var ids []int
-			for _, w := range result.Witness {
+			for _, w := range result.Counterexample {
 				ids = append(ids, w.ID)
 			}
 			strict := result.Levels[strictSerializable]
@@ -148,25 +148,25 @@ func TestAnomalies(t *testing.T) {
 // TestAnomalyAmongMany: the one that counts may come behind a thousand others.
 func TestAnomalyAmongMany(t *testing.T) {
 	var history History
-	add := func(at int64, ops ...Step) { history = append(history, txn(len(history)+1, at, ops...)) }
+	add := func(at int64, ops ...MicroOp) { history = append(history, txn(len(history)+1, at, ops...)) }
 	const pairs = 600 // of two rw links each
 	final := txn(0, 100*pairs)
 	for n := range pairs {
 		x, y, at := fmt.Sprint("x", n), fmt.Sprint("y", n), int64(100*n)
 		add(at, reads(x), writes(y, "1"))
 		add(at, reads(y), writes(x, "2"))
-		final.Steps = append(final.Steps, reads(x, "2"), reads(y, "1"))
+		final.MicroOps = append(final.MicroOps, reads(x, "2"), reads(y, "1"))
 	}
 	add(100*pairs, writes("x", "1"), writes("y", "1"))
 	skewed := len(history) + 1
 	add(100*pairs, reads("x"), reads("y", "1"))
-	final.Steps = append(final.Steps, reads("x", "1"))
+	final.MicroOps = append(final.MicroOps, reads("x", "1"))
 	result, err := Check(context.Background(), append(history, final), ListAppend(), Options{Level: "consistent-view"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	found := result.Levels[consistentView]
-	if result.Verdict != verdict.Violated || found.Anomaly != GSingle || found.Witness[0].ID != skewed {
+	if result.Status != verdict.Violated || found.Anomaly != gSingle || found.Counterexample[0].ID != skewed {
 		t.Errorf("found %+v", found)
 	}
 }

@@ -10,32 +10,32 @@ import (
 // This file analyses what transactions read and wrote: it finds what no execution explains,
 // and otherwise each key's versions with their writers and readers.
 
-// transactions is a history of transactions being judged.
-type transactions struct {
+// isolationChecker is a history of transactions being judged.
+type isolationChecker struct {
 	txns  History // by invocation
 	clock Clock
 	model Model
-	// sessions: session order counts rather than real time.
-	sessions bool
+	// sessionOrder: session order counts rather than real time.
+	sessionOrder bool
 	// writer holds each element's writer, final whether it was its transaction's last write
 	// to the key.
-	writer map[element]int
-	final  map[element]bool
-	links  int // how much orders two transactions
+	writer          map[element]int
+	isFinalWrite    map[element]bool
+	numDependencies int // how much orders two transactions
 }
 
-func newTransactions(history History, model Model, clock Clock) *transactions {
-	t := &transactions{
-		txns: byInvocation(slices.Clone(history)), clock: clock, model: model,
-		writer: map[element]int{}, final: map[element]bool{},
+func newIsolationChecker(history History, model Model, clock Clock) *isolationChecker {
+	t := &isolationChecker{
+		txns: sortByInvocation(slices.Clone(history)), clock: clock, model: model,
+		writer: map[element]int{}, isFinalWrite: map[element]bool{},
 	}
 	for i := range t.txns {
-		steps := t.txns[i].Steps
+		steps := t.txns[i].MicroOps
 		for at, step := range steps {
 			if !step.Read {
 				t.writer[element{step.Key, step.In}] = i
 				_, again := lastWrite(steps[at+1:], step.Key)
-				t.final[element{step.Key, step.In}] = !again
+				t.isFinalWrite[element{step.Key, step.In}] = !again
 			}
 		}
 	}
@@ -43,7 +43,7 @@ func newTransactions(history History, model Model, clock Clock) *transactions {
 }
 
 // lastWrite returns what steps wrote to a key last.
-func lastWrite(steps []Step, key string) (text string, wrote bool) {
+func lastWrite(steps []MicroOp, key string) (text string, wrote bool) {
 	for _, step := range slices.Backward(steps) {
 		if step.Key == key && !step.Read {
 			return step.In, true
@@ -52,14 +52,14 @@ func lastWrite(steps []Step, key string) (text string, wrote bool) {
 	return "", false
 }
 
-// observation is one read of a transaction whose answer is known.
-type observation struct {
-	txn, at int // the place of its step
-	Step
+// txnRead is one read of a transaction whose answer is known.
+type txnRead struct {
+	txn, index int // the place of its step
+	MicroOp
 }
 
-// last returns the last-written element that a read returned.
-func (r *observation) last() (e element, some bool) {
+// lastElement returns the last-written element that a read returned.
+func (r *txnRead) lastElement() (e element, some bool) {
 	if len(r.Out) == 0 {
 		return element{}, false
 	}
@@ -67,11 +67,11 @@ func (r *observation) last() (e element, some bool) {
 }
 
 // reads yields each read whose answer is known.
-func (t *transactions) reads() iter.Seq[observation] {
-	return func(yield func(observation) bool) {
+func (t *isolationChecker) reads() iter.Seq[txnRead] {
+	return func(yield func(txnRead) bool) {
 		for i := range t.txns {
-			for at, step := range t.txns[i].Steps {
-				if t.txns[i].Outcome == OK && step.Read && !yield(observation{i, at, step}) {
+			for at, step := range t.txns[i].MicroOps {
+				if t.txns[i].Outcome == OK && step.Read && !yield(txnRead{i, at, step}) {
 					return
 				}
 			}
@@ -79,21 +79,21 @@ func (t *transactions) reads() iter.Seq[observation] {
 	}
 }
 
-// found makes an anomaly of some transactions.
-func (t *transactions) found(anomaly Anomaly, explanation string, txns ...int) *FoundAnomaly {
+// newFinding makes an anomaly of some transactions.
+func (t *isolationChecker) newFinding(anomaly Anomaly, explanation string, txns ...int) *FoundAnomaly {
 	found := FoundAnomaly{Anomaly: anomaly, Explanation: string(anomaly) + ": " + explanation}
 	for _, i := range txns {
-		found.Witness = append(found.Witness, t.txns[i])
+		found.Counterexample = append(found.Counterexample, t.txns[i])
 	}
 	return &found
 }
 
-// impossible looks for reads that no execution explains at any level.
-func (t *transactions) impossible() *FoundAnomaly {
-	whole := map[string][]string{} // by key: the longest list of which all is known
+// findImpossibleRead looks for reads that no execution explains at any level.
+func (t *isolationChecker) findImpossibleRead() *FoundAnomaly {
+	longestValid := map[string][]string{} // by key: the longest list of which all is known
 	for r := range t.reads() {
 		who, saw := t.who(r.txn), t.model.told(r.Key, r.Out)
-		known := whole[r.Key]
+		known := longestValid[r.Key]
 		if shared := min(len(known), len(r.Out)); !slices.Equal(known[:shared], r.Out[:shared]) {
 			known = nil
 		}
@@ -101,43 +101,43 @@ func (t *transactions) impossible() *FoundAnomaly {
 			seen := make(map[string]bool, len(r.Out))
 			for _, text := range r.Out {
 				if _, written := t.writer[element{r.Key, text}]; !written {
-					return t.found(Garbage, fmt.Sprintf("%s read %s, and nobody wrote %q", who, saw, text), r.txn)
+					return t.newFinding(garbageRead, fmt.Sprintf("%s read %s, and nobody wrote %q", who, saw, text), r.txn)
 				}
 				if seen[text] {
-					return t.found(Duplicate, fmt.Sprintf("%s read %s, with %q twice", who, saw, text), r.txn)
+					return t.newFinding(duplicateElements, fmt.Sprintf("%s read %s, with %q twice", who, saw, text), r.txn)
 				}
 				seen[text] = true
 			}
-			if len(r.Out) > len(whole[r.Key]) {
-				whole[r.Key] = r.Out
+			if len(r.Out) > len(longestValid[r.Key]) {
+				longestValid[r.Key] = r.Out
 			}
 		}
-		own, wrote := lastWrite(t.txns[r.txn].Steps[:r.at], r.Key)
-		if last, some := r.last(); wrote && (!some || last.text != own) {
-			return t.found(Internal, fmt.Sprintf("%s read %s, though it had written %q itself before", who, saw, own), r.txn)
+		own, wrote := lastWrite(t.txns[r.txn].MicroOps[:r.index], r.Key)
+		if last, some := r.lastElement(); wrote && (!some || last.text != own) {
+			return t.newFinding(internalInconsistency, fmt.Sprintf("%s read %s, though it had written %q itself before", who, saw, own), r.txn)
 		}
 	}
 	return nil
 }
 
-// uncommitted looks for reads of aborted or not yet committed writes.
-func (t *transactions) uncommitted() *FoundAnomaly {
+// findDirtyRead looks for reads of aborted or not yet committed writes.
+func (t *isolationChecker) findDirtyRead() *FoundAnomaly {
 	for r := range t.reads() {
 		who, saw := t.who(r.txn), t.model.told(r.Key, r.Out)
 		for _, text := range r.Out {
 			if by := t.writer[element{r.Key, text}]; t.txns[by].Outcome == Fail {
-				return t.found(G1a, fmt.Sprintf("%s read %s, but %s, which wrote %q, was aborted", who, saw, t.who(by), text), r.txn, by)
+				return t.newFinding(g1a, fmt.Sprintf("%s read %s, but %s, which wrote %q, was aborted", who, saw, t.who(by), text), r.txn, by)
 			}
 		}
-		for _, later := range t.txns[r.txn].Steps[r.at:] {
+		for _, later := range t.txns[r.txn].MicroOps[r.index:] {
 			if !later.Read && later.Key == r.Key && slices.Contains(r.Out, later.In) {
-				return t.found(FutureRead, fmt.Sprintf("%s read %s, but wrote %q only later", who, saw, later.In), r.txn)
+				return t.newFinding(futureRead, fmt.Sprintf("%s read %s, but wrote %q only later", who, saw, later.In), r.txn)
 			}
 		}
-		last, some := r.last()
-		if by := t.writer[last]; some && by != r.txn && !t.final[last] {
-			final, _ := lastWrite(t.txns[by].Steps, r.Key)
-			return t.found(G1b, fmt.Sprintf("%s read %s, but %s, which wrote %q, went on to write %q",
+		last, some := r.lastElement()
+		if by := t.writer[last]; some && by != r.txn && !t.isFinalWrite[last] {
+			final, _ := lastWrite(t.txns[by].MicroOps, r.Key)
+			return t.newFinding(g1b, fmt.Sprintf("%s read %s, but %s, which wrote %q, went on to write %q",
 				who, saw, t.who(by), last.text, final), r.txn, by)
 		}
 	}
@@ -155,10 +155,10 @@ type version struct {
 // versions of the next group. No read reveals the order within a group.
 type versionOrder [][]*version
 
-// longest returns the longest list read for each key, or how reads contradict each other.
+// longestReads returns the longest list read for each key, or how reads contradict each other.
 // Uncommitted elements do not count: a transaction that may read them may see them vanish.
-func (t *transactions) longest(committed []bool) (map[string]observation, *FoundAnomaly) {
-	longest := map[string]observation{}
+func (t *isolationChecker) longestReads(committed []bool) (map[string]txnRead, *FoundAnomaly) {
+	longest := map[string]txnRead{}
 	if t.model.Name != "append" {
 		return longest, nil
 	}
@@ -169,7 +169,7 @@ func (t *transactions) longest(committed []bool) (map[string]observation, *Found
 		}
 		known := longest[r.Key]
 		if shared := min(len(known.Out), len(r.Out)); !slices.Equal(known.Out[:shared], r.Out[:shared]) {
-			return nil, t.found(Incompatible, fmt.Sprintf("%s read %s, but %s read %s",
+			return nil, t.newFinding(incompatibleOrder, fmt.Sprintf("%s read %s, but %s read %s",
 				t.who(known.txn), t.model.told(r.Key, known.Out), t.who(r.txn), t.model.told(r.Key, r.Out)), known.txn, r.txn)
 		}
 		if len(r.Out) > len(known.Out) {
@@ -177,26 +177,26 @@ func (t *transactions) longest(committed []bool) (map[string]observation, *Found
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(longest)) {
-		if found := t.outOfOrder(longest[key]); found != nil {
+		if found := t.findReorderedAppend(longest[key]); found != nil {
 			return nil, found
 		}
 	}
 	return longest, nil
 }
 
-// outOfOrder looks for list elements that are out of their transaction's append order, or
+// findReorderedAppend looks for list elements that are out of their transaction's append order, or
 // that skip one of its earlier appends.
-func (t *transactions) outOfOrder(r observation) *FoundAnomaly {
+func (t *isolationChecker) findReorderedAppend(r txnRead) *FoundAnomaly {
 	next := map[int]int{} // by transaction: its step that is still to come
 	for _, text := range r.Out {
 		by := t.writer[element{r.Key, text}]
-		steps := t.txns[by].Steps
+		steps := t.txns[by].MicroOps
 		at := next[by]
 		for steps[at].Read || steps[at].Key != r.Key {
 			at++
 		}
 		if steps[at].In != text {
-			return t.found(Incompatible, fmt.Sprintf("%s read %s, but %s appended %q before %q",
+			return t.newFinding(incompatibleOrder, fmt.Sprintf("%s read %s, but %s appended %q before %q",
 				t.who(r.txn), t.model.told(r.Key, r.Out), t.who(by), steps[at].In, text), r.txn, by)
 		}
 		next[by] = at + 1
@@ -204,15 +204,15 @@ func (t *transactions) outOfOrder(r observation) *FoundAnomaly {
 	return nil
 }
 
-// outcomes reports which transactions are committed: those that are OK and, if seen is set,
+// committedTxns reports which transactions are committed: those that are OK and, if seen is set,
 // those of unknown outcome that had any write read. Nobody can tell whether the others
 // happened, so they can be left out.
-func (t *transactions) outcomes(seen bool) []bool {
+func (t *isolationChecker) committedTxns(includeObserved bool) []bool {
 	committed := make([]bool, len(t.txns))
 	for i := range t.txns {
 		committed[i] = t.txns[i].Outcome == OK
 	}
-	if seen {
+	if includeObserved {
 		for r := range t.reads() {
 			for _, text := range r.Out {
 				committed[t.writer[element{r.Key, text}]] = true
@@ -222,12 +222,12 @@ func (t *transactions) outcomes(seen bool) []bool {
 	return committed
 }
 
-// orders returns the versions of each key that committed transactions left, by key.
-func (t *transactions) orders(committed []bool) ([]versionOrder, *FoundAnomaly) {
+// versionOrders returns the versions of each key that committed transactions left, by key.
+func (t *isolationChecker) versionOrders(committed []bool) ([]versionOrder, *FoundAnomaly) {
 	if t.model.Name == "set" {
-		return t.setOrders(committed), nil
+		return t.setVersionOrders(committed), nil
 	}
-	longest, found := t.longest(committed)
+	longest, found := t.longestReads(committed)
 	if found != nil {
 		return nil, found
 	}
@@ -235,7 +235,7 @@ func (t *transactions) orders(committed []bool) ([]versionOrder, *FoundAnomaly) 
 	open := map[string][]*version{}
 	key := func(name string) {
 		if orders[name] == nil {
-			orders[name] = versionOrder{{{element: element{key: name}, writer: initially}}}
+			orders[name] = versionOrder{{{element: element{key: name}, writer: initialWriter}}}
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(longest)) {
@@ -247,10 +247,10 @@ func (t *transactions) orders(committed []bool) ([]versionOrder, *FoundAnomaly) 
 		}
 	}
 	for i := range t.txns {
-		for _, step := range t.txns[i].Steps {
+		for _, step := range t.txns[i].MicroOps {
 			key(step.Key)
 			e := element{step.Key, step.In}
-			if !step.Read && t.final[e] && of[e] == nil && committed[i] {
+			if !step.Read && t.isFinalWrite[e] && of[e] == nil && committed[i] {
 				of[e] = &version{element: e, writer: i}
 				open[step.Key] = append(open[step.Key], of[e])
 			}
@@ -258,7 +258,7 @@ func (t *transactions) orders(committed []bool) ([]versionOrder, *FoundAnomaly) 
 	}
 	for r := range t.reads() {
 		v := orders[r.Key][0][0]
-		if last, some := r.last(); some {
+		if last, some := r.lastElement(); some {
 			v = of[last]
 		}
 		// A version that is not committed is not in the order.

@@ -19,15 +19,15 @@ import (
 // bytes. Failed operations, and those of unknown outcome that the verdict does
 // not depend on, are shown as annotations.
 func Visualize(w io.Writer, history History, result Result, faults []Fault) error {
-	return visualize(w, history, result, faults, StepsDefault)
+	return visualize(w, history, result, faults, DefaultMaxSteps)
 }
 
 // visualize searches no further than steps; the page then shows how far it got.
 func visualize(w io.Writer, history History, result Result, faults []Fault, steps int) error {
-	if result.Verdict != verdict.Violated {
+	if result.Status != verdict.Violated {
 		return errors.New("only a violated key can be shown")
 	}
-	ops := history.joined(result.Key)
+	ops := history.objectHistory(result.Key)
 	if len(ops) == 0 {
 		return fmt.Errorf("the history has no operation on %s", nameOfKey(result.Key))
 	}
@@ -45,24 +45,24 @@ func visualize(w io.Writer, history History, result Result, faults []Fault, step
 			searched[i].Invoke, searched[i].Return = own.Invoke, own.Return
 		}
 	}
-	byInvocation(searched)
-	rows := rowsOf(ops)
-	c := specify(searched)
+	sortByInvocation(searched)
+	rows := assignRows(ops)
+	c := newSpecification(searched)
 	operations := make([]porcupine.Operation, len(searched))
 	for i := range searched {
 		operations[i] = toPorcupine(c, &searched[i], byID[searched[i].ID], rows[searched[i].ID])
 	}
-	b := newBudget(context.Background(), Options{Steps: steps})
-	_, info := porcupine.CheckOperationsVerbose(b.within(c.searched()), operations, 0)
+	b := newBudget(context.Background(), Options{MaxSteps: steps})
+	_, info := porcupine.CheckOperationsVerbose(b.limitModel(c.searchModel()), operations, 0)
 	sortPartials(info)
 	info.AddAnnotations(annotations(ops, searched, rows, faults))
 	// Unbounded from here: the page replays the partial orders.
-	return porcupine.Visualize(c.replayed(), info, w)
+	return porcupine.Visualize(c.displayModel(), info, w)
 }
 
-// rowsOf assigns each operation a row: one per session, and a new one after each operation
+// assignRows assigns each operation a row: one per session, and a new one after each operation
 // of unknown outcome, which extends to the end of its row.
-func rowsOf(ops History) map[int]int {
+func assignRows(ops History) map[int]int {
 	sorted := slices.Clone(ops)
 	slices.SortFunc(sorted, func(a, b Operation) int {
 		return cmp.Or(cmp.Compare(a.Session, b.Session), cmp.Compare(a.Invoke, b.Invoke), cmp.Compare(a.ID, b.ID))
@@ -92,7 +92,7 @@ func sortPartials(info porcupine.LinearizationInfo) {
 
 // annotations shows what the search did not need, and the faults.
 func annotations(ops, searched History, rows map[int]int, faults []Fault) []porcupine.Annotation {
-	used := searched.ids()
+	used := searched.idSet()
 	end := ops[0].Invoke
 	for i := range searched {
 		end = max(end, searched[i].Return)
@@ -112,7 +112,7 @@ func annotations(ops, searched History, rows map[int]int, faults []Fault) []porc
 		})
 	}
 	for _, fault := range faults {
-		label := fault.Text
+		label := fault.Name
 		if utf8.RuneCountInString(fault.Details) < 40 {
 			label += " " + fault.Details
 		}

@@ -28,10 +28,10 @@ func badKey() History {
 func TestVisualize(t *testing.T) {
 	history := badKey()
 	result := mustCheck(t, history, KV())
-	if result.Verdict != verdict.Violated || result.Key != "bad" {
-		t.Fatalf("%s on %s", result.Verdict, result.Key)
+	if result.Status != verdict.Violated || result.Key != "bad" {
+		t.Fatalf("%s on %s", result.Status, result.Key)
 	}
-	faults := []Fault{{From: 5, To: 70, Text: "partition {N1} | {N2, N3}"}}
+	faults := []Fault{{From: 5, To: 70, Name: "partition {N1} | {N2, N3}"}}
 	var first bytes.Buffer
 	if err := Visualize(&first, history, result, faults); err != nil {
 		t.Fatal(err)
@@ -90,17 +90,17 @@ func TestVisualizeAppends(t *testing.T) {
 // TestVisualizeHard: a search that meets its bound still gives a page.
 func TestVisualizeHard(t *testing.T) {
 	history := onKey("x", hard()...)
-	result := Result{Verdict: verdict.Violated, Key: "x"}
+	result := Result{Status: verdict.Violated, Key: "x"}
 	if err := visualize(io.Discard, history, result, nil, 1000); err != nil {
 		t.Error(err)
 	}
 }
 
 func TestVisualizeRejects(t *testing.T) {
-	if err := Visualize(io.Discard, badKey(), Result{Verdict: verdict.Holds}, nil); err == nil {
+	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Holds}, nil); err == nil {
 		t.Error("a result that holds was shown")
 	}
-	if err := Visualize(io.Discard, badKey(), Result{Verdict: verdict.Violated, Key: "other"}, nil); err == nil {
+	if err := Visualize(io.Discard, badKey(), Result{Status: verdict.Violated, Key: "other"}, nil); err == nil {
 		t.Error("a key without operations was shown")
 	}
 }

@@ -15,27 +15,27 @@ type Clock int
 const (
 	// Nanoseconds since the run began.
 	Nanoseconds Clock = iota
-	// Lines: the history has no times, only an order; a time is the number
+	// LineNumbers: the history has no times, only an order; a time is the number
 	// of the event's line (or form) in its file.
-	Lines
-	// Steps: the history is of an explored run, which has steps but no time; an event of step n has
-	// a time from n*PerStep on.
-	Steps
+	LineNumbers
+	// StepNumbers: the history is of an explored run, which has steps but no time; an event of step n has
+	// a time from n*TicksPerStep on.
+	StepNumbers
 )
 
-// PerStep is the most events that a history on the clock Steps may have.
-const PerStep = 1 << 20
+// TicksPerStep is the most events that a history on the clock Steps may have.
+const TicksPerStep = 1 << 20
 
 // at formats an instant to follow a verb.
 func (c Clock) at(t int64) string {
 	switch c {
-	case Lines:
+	case LineNumbers:
 		return fmt.Sprintf("in line %d", t)
-	case Steps:
-		if t < PerStep {
+	case StepNumbers:
+		if t < TicksPerStep {
 			return "before step 1"
 		}
-		return fmt.Sprintf("in step %d", t/PerStep)
+		return fmt.Sprintf("in step %d", t/TicksPerStep)
 	}
 	return "at " + time.Duration(t).String()
 }
@@ -104,14 +104,16 @@ func clientOf(op *Operation) string {
 // wayOf names the keys between which a transfer moves its amount, and the key it looks at.
 func wayOf(op *Operation) string {
 	way := fmt.Sprintf(" from %s to %s", nameOfKey(op.Key), nameOfKey(op.To))
-	if op.Look != "" {
-		way += ", looking at " + nameOfKey(op.Look)
+	if op.ReadKey != "" {
+		way += ", looking at " + nameOfKey(op.ReadKey)
 	}
 	return way
 }
 
 // labelOf names an operation and its answer in one short line.
-func labelOf(op *Operation) string { return who(op) + ": " + op.Asks() + " → " + op.Answer() }
+func labelOf(op *Operation) string {
+	return who(op) + ": " + op.DescribeRequest() + " → " + op.DescribeResponse()
+}
 
 // plain shows a value that stands by itself: in quotes only where it needs them, and only
 // its beginning if it is very long.
@@ -128,8 +130,8 @@ func (v Value) plain() string {
 	return v.Text
 }
 
-// Asks says what the client asked for, worded as package narrate words commands.
-func (o *Operation) Asks() string {
+// DescribeRequest says what the client asked for, worded as package narrate words commands.
+func (o *Operation) DescribeRequest() string {
 	of, to, is := "", "", " " // of the one register, lock or queue that has no name
 	if o.Key != "" {
 		key := nameOfKey(o.Key)
@@ -150,8 +152,8 @@ func (o *Operation) Asks() string {
 	case Transfer:
 		return fmt.Sprintf("transfer %d%s", o.Amount, wayOf(o))
 	case Txn:
-		steps := make([]string, len(o.Steps))
-		for i, step := range o.Steps {
+		steps := make([]string, len(o.MicroOps))
+		for i, step := range o.MicroOps {
 			if steps[i] = "read " + step.Key; !step.Read {
 				steps[i] = "append " + step.In + " to " + step.Key
 			}
@@ -164,8 +166,8 @@ func (o *Operation) Asks() string {
 // replyMost is how many bytes of the reply to a Request are shown.
 const replyMost = 160
 
-// Answer says what the client learned of it.
-func (o *Operation) Answer() string {
+// DescribeResponse says what the client learned of it.
+func (o *Operation) DescribeResponse() string {
 	switch {
 	case o.Outcome == Fail:
 		return strings.TrimSuffix("refused: "+o.Error, ": ")
@@ -179,11 +181,11 @@ func (o *Operation) Answer() string {
 		return o.Out.plain()
 	case o.Kind == CAS && !o.Swapped || o.Kind == Transfer && !o.Swapped:
 		return "not done"
-	case o.looked():
+	case o.hasReadThirdKey():
 		return "ok; " + o.Out.plain()
 	}
 	var read []string
-	for _, step := range o.Steps {
+	for _, step := range o.MicroOps {
 		if step.Read {
 			read = append(read, Model{}.told(step.Key, step.Out))
 		}
@@ -193,8 +195,8 @@ func (o *Operation) Answer() string {
 
 // subject says who did what, when, and with what result.
 func subject(op *Operation, clock Clock) string {
-	what := op.Asks()
-	if op.answers() || op.Kind == Release {
+	what := op.DescribeRequest()
+	if op.returnsValue() || op.Kind == Release {
 		what = fmt.Sprintf("%s of %s", op.Kind, objectOf(op))
 	}
 	answer := "returned " + op.Out.String()
@@ -205,7 +207,7 @@ func subject(op *Operation, clock Clock) string {
 		answer = "returned the token " + op.Out.Text
 	case op.Kind == Dequeue && !op.Out.Present:
 		answer = "found nothing"
-	case op.looked():
+	case op.hasReadThirdKey():
 		answer = "was done and found " + op.Out.String()
 	case op.Kind == Transfer && op.Swapped:
 		answer = "was done"
@@ -221,34 +223,34 @@ func subject(op *Operation, clock Clock) string {
 
 // explain says in one sentence why the offender's answer is impossible. Everything it says
 // about other operations is a fact of the history.
-func explain(ops, witness History, offender Operation, clock Clock) string {
+func explain(ops, counterexample History, offender Operation, clock Clock) string {
 	why := ""
-	seen, observes := offender.observes()
+	seen, observes := offender.observedValue()
 	switch {
 	case offender.Kind == Dequeue && offender.Out.Present:
 		why = dequeueReason(ops, &offender, clock)
 	case offender.Kind == Acquire || offender.Kind == Release:
-		why = lockReason(ops, witness, &offender, clock)
-	case joint(ops) || !observes: // the reasons below are about one key, which only they write
-	case hasAppend(witness):
-		why = lostAppend(witness, &offender, clock)
+		why = lockReason(ops, counterexample, &offender, clock)
+	case spansKeys(ops) || !observes: // the reasons below are about one key, which only they write
+	case hasAppend(counterexample):
+		why = lostAppend(counterexample, &offender, clock)
 	default:
-		s := scene{ops: ops, witness: witness, offender: &offender, seen: seen, clock: clock}
+		s := scene{ops: ops, witness: counterexample, offender: &offender, seen: seen, clock: clock}
 		why = cmp.Or(s.unwritten(), s.tooEarly(), s.overwritten(), s.newerSeen(), s.wentBack())
 	}
-	if left := others(witness, &offender, clock); why == "" && left != "" {
+	if left := others(counterexample, &offender, clock); why == "" && left != "" {
 		why = "no order of it and the other operations allows that: " + left
 	}
 	return subject(&offender, clock) + ", but " + cmp.Or(why, "nothing before it allows that")
 }
 
 // others lists the last maxListed operations of the witness, without the offender.
-func others(witness History, offender *Operation, clock Clock) string {
+func others(counterexample History, offender *Operation, clock Clock) string {
 	const maxListed = 6
 	var list []string
-	for i := range witness {
-		if witness[i].ID != offender.ID {
-			list = append(list, labelOf(&witness[i])+" "+clock.span(&witness[i]))
+	for i := range counterexample {
+		if counterexample[i].ID != offender.ID {
+			list = append(list, labelOf(&counterexample[i])+" "+clock.span(&counterexample[i]))
 		}
 	}
 	if earlier := len(list) - maxListed; earlier > 0 {
@@ -269,7 +271,7 @@ type scene struct {
 func writersOf(ops History, v Value) History {
 	var writers History
 	for i := range ops {
-		if written, writes := ops[i].writes(); writes && written == v {
+		if written, writes := ops[i].writtenValue(); writes && written == v {
 			writers = append(writers, ops[i])
 		}
 	}
@@ -285,7 +287,7 @@ func (s *scene) unwritten() string {
 		op := &s.ops[i]
 		if op.Outcome == Fail && op.Kind != Read && op.In == s.seen {
 			return fmt.Sprintf("the only %s by %s %s had failed%s",
-				op.Asks(), who(op), s.clock.span(op), because(op))
+				op.DescribeRequest(), who(op), s.clock.span(op), because(op))
 		}
 	}
 	return "nobody wrote that"
@@ -315,7 +317,7 @@ func (s *scene) tooEarly() string {
 	if first == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s by %s was invoked only %s", first.Asks(), who(first), s.clock.at(first.Invoke))
+	return fmt.Sprintf("%s by %s was invoked only %s", first.DescribeRequest(), who(first), s.clock.at(first.Invoke))
 }
 
 // olderThan reports whether every write from which the offender could have seen v (or v
@@ -336,12 +338,12 @@ func (s *scene) olderThan(v Value, op *Operation) bool {
 func (s *scene) overwritten() string {
 	for i := range s.witness {
 		w := &s.witness[i]
-		v, writes := w.writes()
+		v, writes := w.writtenValue()
 		if writes && v != s.seen && w.Outcome == OK && w.Return < s.offender.Invoke && s.olderThan(s.seen, w) {
 			if w.ID < 0 { // the writes that Initial makes
 				return fmt.Sprintf("the initial value was %v", v)
 			}
-			return fmt.Sprintf("%s by %s had returned %s", w.Asks(), who(w), s.clock.at(w.Return))
+			return fmt.Sprintf("%s by %s had returned %s", w.DescribeRequest(), who(w), s.clock.at(w.Return))
 		}
 	}
 	return ""
@@ -351,7 +353,7 @@ func (s *scene) overwritten() string {
 func (s *scene) newerSeen() string {
 	for i := range s.witness {
 		r := &s.witness[i]
-		v, observes := r.observes()
+		v, observes := r.observedValue()
 		if !observes || r.Outcome != OK || v == s.seen || r.Return >= s.offender.Invoke || v == (Value{}) {
 			continue
 		}
@@ -375,15 +377,15 @@ func (s *scene) wentBack() string {
 	}
 	for i := range s.witness {
 		a := &s.witness[i]
-		if v, observes := a.observes(); !observes || v != s.seen || a.Outcome != OK || a.ID == s.offender.ID {
+		if v, observes := a.observedValue(); !observes || v != s.seen || a.Outcome != OK || a.ID == s.offender.ID {
 			continue
 		}
 		for j := range s.witness {
 			b := &s.witness[j]
-			v, observes := b.observes()
+			v, observes := b.observedValue()
 			if observes && b.Outcome == OK && v != s.seen && a.Return < b.Invoke && b.Return < s.offender.Invoke {
 				return fmt.Sprintf("after %s by %s had seen %v (returned %s), %s by %s had seen %v (returned %s)",
-					a.Asks(), who(a), s.seen, s.clock.instant(a.Return), b.Asks(), who(b), v, s.clock.instant(b.Return))
+					a.DescribeRequest(), who(a), s.seen, s.clock.instant(a.Return), b.DescribeRequest(), who(b), v, s.clock.instant(b.Return))
 			}
 		}
 	}
@@ -392,21 +394,21 @@ func (s *scene) wentBack() string {
 
 // lostAppend: the read does not show an element appended before it, although nothing could
 // have replaced the value since.
-func lostAppend(witness History, offender *Operation, clock Clock) string {
-	seen, _ := offender.observes()
-	for i := range witness {
-		a := &witness[i]
+func lostAppend(counterexample History, offender *Operation, clock Clock) string {
+	seen, _ := offender.observedValue()
+	for i := range counterexample {
+		a := &counterexample[i]
 		if a.Kind != Append || a.Outcome != OK || a.Return >= offender.Invoke || strings.Contains(seen.Text, a.In.Text) {
 			continue
 		}
 		replaced := false
-		for j := range witness {
-			w := &witness[j]
-			_, writes := w.writes()
+		for j := range counterexample {
+			w := &counterexample[j]
+			_, writes := w.writtenValue()
 			replaced = replaced || writes && (w.Outcome != OK || w.Return >= a.Invoke)
 		}
 		if !replaced {
-			return fmt.Sprintf("%s by %s had returned %s", a.Asks(), who(a), clock.at(a.Return))
+			return fmt.Sprintf("%s by %s had returned %s", a.DescribeRequest(), who(a), clock.at(a.Return))
 		}
 	}
 	return ""

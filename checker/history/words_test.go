@@ -67,11 +67,11 @@ func TestExplanation(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			result := mustCheck(t, c.history, KV())
-			if result.Verdict != verdict.Violated || !strings.Contains(result.Explanation, c.want) {
-				t.Errorf("%s: %s\nwant %s", result.Verdict, result.Explanation, c.want)
+			if result.Status != verdict.Violated || !strings.Contains(result.Explanation, c.want) {
+				t.Errorf("%s: %s\nwant %s", result.Status, result.Explanation, c.want)
 			}
-			if len(result.Witness) != c.witness {
-				t.Errorf("%d operations, want %d: %+v", len(result.Witness), c.witness, result.Witness)
+			if len(result.Counterexample) != c.witness {
+				t.Errorf("%d operations, want %d: %+v", len(result.Counterexample), c.witness, result.Counterexample)
 			}
 		})
 	}

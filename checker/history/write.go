@@ -57,12 +57,12 @@ func Encode(w io.Writer, history History, faults ...Fault) error {
 		return err
 	}
 	for i := range history {
-		if err := encoder.Encode(history[i].event()); err != nil {
+		if err := encoder.Encode(history[i].toEvent()); err != nil {
 			return err
 		}
 	}
 	for _, f := range faults {
-		event := eventJSON{Process: nemesis, Type: Info, F: Kind(f.Text), Invoke: f.From, Return: &f.To}
+		event := eventJSON{Process: nemesis, Type: Info, F: Kind(f.Name), Invoke: f.From, Return: &f.To}
 		if f.Details != "" {
 			event.Value = f.Details
 		}
@@ -73,7 +73,7 @@ func Encode(w io.Writer, history History, faults ...Fault) error {
 	return out.Flush()
 }
 
-func (o *Operation) event() eventJSON {
+func (o *Operation) toEvent() eventJSON {
 	event := eventJSON{
 		Process: o.Session, Client: o.Client, Node: o.Node, Side: o.Side, Type: o.Outcome, F: o.Kind, Key: &o.Key,
 		Invoke: o.Invoke, Error: o.Error,
@@ -86,9 +86,9 @@ func (o *Operation) event() eventJSON {
 	case CAS:
 		event.Value = [...]*string{textOrNil(o.Expected), textOrNil(o.In)}
 	case Transfer:
-		event.Key, event.Value = nil, transferJSON{o.Key, o.To, o.Amount, o.Look, textOrNil(o.Out)}
+		event.Key, event.Value = nil, transferJSON{o.Key, o.To, o.Amount, o.ReadKey, textOrNil(o.Out)}
 	case Txn:
-		event.Key, event.F, event.Value = nil, "txn", o.listed()
+		event.Key, event.F, event.Value = nil, "txn", o.microOpsJSON()
 	}
 	if (o.Kind == CAS || o.Kind == Transfer) && o.Outcome == OK && !o.Swapped {
 		event.Type, event.Refused = Fail, true
@@ -99,10 +99,10 @@ func (o *Operation) event() eventJSON {
 	return event
 }
 
-// listed returns the steps of a list transaction.
-func (o *Operation) listed() [][3]any {
-	steps := make([][3]any, 0, len(o.Steps))
-	for _, step := range o.Steps {
+// microOpsJSON returns the steps of a list transaction.
+func (o *Operation) microOpsJSON() [][3]any {
+	steps := make([][3]any, 0, len(o.MicroOps))
+	for _, step := range o.MicroOps {
 		switch {
 		case !step.Read:
 			steps = append(steps, [3]any{"append", step.Key, step.In})

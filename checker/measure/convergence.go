@@ -135,7 +135,7 @@ func LostWrites(ops history.History) (lost []int, of int) {
 			continue
 		}
 		of++
-		if !slices.Contains(read.Out.Values(), op.In) {
+		if !slices.Contains(read.Out.Siblings(), op.In) {
 			lost = append(lost, op.ID)
 		}
 	}

@@ -75,14 +75,14 @@ func (k *keyHistory) take(op *history.Operation) {
 	switch {
 	case op.Kind == history.Transfer || op.Kind == history.Append:
 		k.murky = true
-	case op.Writes():
+	case op.MayWrite():
 		k.writes[op.In]++
 		if op.Outcome == history.OK {
 			k.acked = append(k.acked, op)
 			k.tookEffect(op.In, op.Return)
 		}
 	case op.Kind == history.Read && op.Outcome == history.OK:
-		for _, v := range op.Out.Values() {
+		for _, v := range op.Out.Siblings() {
 			k.tookEffect(v, op.Return)
 		}
 	}
@@ -98,7 +98,7 @@ func (k *keyHistory) tookEffect(v history.Value, by int64) {
 // siblings, the latest. An unwritten value always had.
 func (k *keyHistory) settledOf(v history.Value) (int64, bool) {
 	latest := int64(math.MinInt64)
-	for _, v := range v.Values() {
+	for _, v := range v.Siblings() {
 		switch k.writes[v] {
 		case 0:
 		case 1:

@@ -59,7 +59,7 @@ func TestStalenessOfWhatWasReadBefore(t *testing.T) {
 		t.Errorf("staleness of the second read is %+v, want %+v", got[1], want)
 	}
 	siblings := history.History{
-		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+history.Siblings+"b", 40, 41),
+		write(1, "x", "a", 0, 10), write(2, "x", "b", 20, 30), read(3, "x", "a"+history.SiblingSeparator+"b", 40, 41),
 	}
 	if got := measure.Staleness(siblings); got[0].K != 0 || !got[0].SawLatest {
 		t.Errorf("a read of both siblings is stale: %+v", got[0])

@@ -7,9 +7,9 @@
 //
 // Invariants:
 //   - the result fails, and is a subsequence of the list given;
-//   - if Outcome.Minimal is true no single item can be left out so that the list
+//   - if Result.Minimal is true no single item can be left out so that the list
 //     still fails;
-//   - the predicate is called at most Options.Budget times, and never with the given
+//   - the predicate is called at most Options.MaxTests times, and never with the given
 //     list: the caller guarantees that it fails;
 //   - Minimize never calls it twice with the same list, and with the empty one only when
 //     a single item is left;

@@ -146,7 +146,7 @@ func TestMinimizeWithinABudget(t *testing.T) {
 		whole := Minimize(items, f.fails, Options{})
 		budget := rapid.IntRange(1, whole.Tests+2).Draw(t, "budget")
 		r := &recorder{}
-		outcome := Minimize(items, r.watch(f.fails), Options{Budget: budget})
+		outcome := Minimize(items, r.watch(f.fails), Options{MaxTests: budget})
 		if r.tests > budget || outcome.Tests != r.tests {
 			t.Fatalf("budget %d, %d tests, said to be %d", budget, r.tests, outcome.Tests)
 		}

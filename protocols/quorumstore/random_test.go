@@ -211,8 +211,8 @@ func TestModesKeepTheirPromises(t *testing.T) {
 				return
 			}
 			found, err := history.Check(context.Background(), r.history, history.KV(), history.Options{})
-			if err != nil || found.Verdict != verdict.Holds {
-				t.Fatal(found.Verdict, found.Explanation, err)
+			if err != nil || found.Status != verdict.Holds {
+				t.Fatal(found.Status, found.Explanation, err)
 			}
 		}))
 	}

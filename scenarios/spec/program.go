@@ -61,7 +61,7 @@ func (d *decoder) findProgram(t *tree) {
 // or early enough for a program's nodes to agree before the final requests.
 func (d *decoder) busyUntil() time.Duration {
 	p := d.run.Program
-	if p != nil && workloads.Named(p.Workload).Final != nil && d.run.Until > p.Settle+2*FinalFor {
+	if p != nil && workloads.ByName(p.Workload).FinalRequests != nil && d.run.Until > p.Settle+2*FinalFor {
 		return d.run.Until - p.Settle - 2*FinalFor
 	}
 	return d.run.Until

@@ -96,19 +96,19 @@ func (c *Checked) recordHistory(l *Line) {
 	initial, ops := c.nodes.History(l.path)
 	for _, op := range ops {
 		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
-		step := int(op.Invoke / history.PerStep)
+		step := int(op.Invoke / history.TicksPerStep)
 		moment := scenarios.Moment{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
-			moment.Return = uint64(max(1, l.ends[op.Return/history.PerStep]))
+			moment.Return = uint64(max(1, l.ends[op.Return/history.TicksPerStep]))
 		}
 		l.result.History, l.result.Moments = append(l.result.History, op), append(l.result.Moments, moment)
 	}
-	all, options := append(initial, ops...), history.Options{Steps: pointsSteps}
-	l.points, _ = history.Points(context.Background(), all, history.KV(), options) // there are none of transactions
+	all, options := append(initial, ops...), history.Options{MaxSteps: pointsSteps}
+	l.points, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // there are none of transactions
 	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
 		for i := range l.result.Verdicts {
 			if v := &l.result.Verdicts[i]; v.Property == scenarios.Linearizable {
-				v.Operation = found.Offender
+				v.Operation = found.OffendingID
 			}
 		}
 	}

@@ -89,8 +89,8 @@ func (l *Line) Judging() func(context.Context) (record func(), err error) {
 		var points map[int]int64
 		result, err := running.Judge(ctx)
 		if err == nil && len(result.History) <= pointsMax {
-			single, _ := result.History.Apart()
-			points, err = history.Points(ctx, append(initial, single...), history.KV(), history.Options{Steps: pointsSteps})
+			single, _ := result.History.SplitTransactions()
+			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: pointsSteps})
 		}
 		return func() { l.result, l.points, l.running = result, points, nil }, err
 	}

@@ -34,16 +34,16 @@ func (l *Line) Operations(step, most int) []Operation {
 	var all []Operation
 	for i := max(0, n-most); i < n; i++ {
 		op, m := &l.result.History[i], l.result.Moments[i]
-		o := Operation{Client: op.Client, Text: op.Asks(), Invoke: int(m.Invoke)}
+		o := Operation{Client: op.Client, Text: op.DescribeRequest(), Invoke: int(m.Invoke)}
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)
-			o.Outcome, o.Failed, o.Unknown = op.Answer(), op.Outcome == history.Fail, op.Outcome == history.Info
+			o.Outcome, o.Failed, o.Unknown = op.DescribeResponse(), op.Outcome == history.Fail, op.Outcome == history.Info
 			o.Offends = l.offends(op.ID)
 		}
 		if at, known := l.points[op.ID]; known {
 			point := l.StepAt(time.Duration(at) + 1)
 			if l.path != nil {
-				point = l.ends[at/history.PerStep]
+				point = l.ends[at/history.TicksPerStep]
 			}
 			if point = max(o.Invoke, point); o.Return > 0 {
 				point = min(point, o.Return)

@@ -127,7 +127,7 @@ func read[T any](name string, decode func(io.Reader) (T, error)) (value T, err e
 }
 
 // readHistory reads a history in any of the formats that linearize takes.
-func readHistory(name string, how history.Reading) (ops history.History, report history.Report, err error) {
+func readHistory(name string, how history.DecodeOptions) (ops history.History, report history.Report, err error) {
 	ops, err = read(name, func(r io.Reader) (ops history.History, err error) {
 		ops, report, err = history.Decode(r, how)
 		return ops, err

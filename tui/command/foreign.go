@@ -90,12 +90,12 @@ func (f *foreignFlags) document() string {
 	for i := range names {
 		names[i] = "n" + strconv.Itoa(i)
 	}
-	w := workloads.Named(f.workload)
+	w := workloads.ByName(f.workload)
 	clients, timeout, mix, until := 2*f.nodes, "5s", "read: 1, write: 1", f.limit+2*time.Second
 	if w.Name == workloads.Registers {
 		timeout, mix = "1s", "read: 2, write: 1, cas: 1"
 	}
-	if w.Final != nil {
+	if w.FinalRequests != nil {
 		until += 10 * time.Second
 	}
 	var b strings.Builder

@@ -43,18 +43,18 @@ type judgedFile struct {
 	Keys       int    `json:"keys"`
 	// Open, Faults, Shifted and Unused report the parts of the file that needed special
 	// handling: see linear.Report.
-	Open        int              `json:"open"`
-	Faults      int              `json:"faults"`
-	Shifted     int              `json:"shifted"`
-	Unused      []history.Unused `json:"unused"`
-	Verdict     verdict.Status   `json:"verdict"`
-	Key         string           `json:"key"`
-	Offender    int              `json:"offender,omitempty"`
-	Witness     []int            `json:"witness"` // ids of operations
-	Undecided   []string         `json:"undecided"`
-	Explanation string           `json:"explanation"`
-	Levels      []judgedLevel    `json:"levels,omitempty"` // of transactions
-	Seconds     float64          `json:"seconds"`
+	Open        int                   `json:"open"`
+	Faults      int                   `json:"faults"`
+	Shifted     int                   `json:"shifted"`
+	Unused      []history.UnusedField `json:"unused"`
+	Verdict     verdict.Status        `json:"verdict"`
+	Key         string                `json:"key"`
+	Offender    int                   `json:"offender,omitempty"`
+	Witness     []int                 `json:"witness"` // ids of operations
+	Undecided   []string              `json:"undecided"`
+	Explanation string                `json:"explanation"`
+	Levels      []judgedLevel         `json:"levels,omitempty"` // of transactions
+	Seconds     float64               `json:"seconds"`
 	// Error says why the file could not be judged; Verdict is then "".
 	Error string `json:"error,omitempty"`
 
@@ -102,7 +102,7 @@ func newLinearize(l *lab) *cobra.Command {
 	f.StringVar(&flags.initial, "initial", "", "the `value` that every key had at first, or KEY=VALUE,... for each its own")
 	f.StringVar(&flags.order, "order", orderRealTime, "which `order` to trust: real-time, or session if clocks were skewed")
 	f.StringVar(&flags.html, "html", "", "write porcupine's page for the violated key to a `file`")
-	countFlag(cmd, &flags.steps, "steps", history.StepsDefault, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
+	countFlag(cmd, &flags.steps, "steps", history.DefaultMaxSteps, 1, math.MaxInt, "limit of the search on each key, the same on every machine")
 	f.DurationVar(&flags.timeout, "timeout", 0, "time limit for each file; 0: none")
 	f.StringVar(&flags.level, "level", "", "the isolation `level` that transactions must have; default: the strictest")
 	choices(cmd, "model", "model", modelNames)
@@ -141,13 +141,13 @@ func (f *linearizeFlags) check(files []string) (history.Model, error) {
 	switch {
 	case f.html != "" && len(files) > 1:
 		return model, usage("judge them one by one", "--html is for one history, found %d", len(files))
-	case f.html != "" && (!model.Linearizable() || f.order == orderSession):
+	case f.html != "" && (!model.ChecksLinearizability() || f.order == orderSession):
 		return model, usage("", "--html shows one key in real time, so it cannot be combined with --model %s or --order session", f.model)
-	case f.order == orderSession && !model.Linearizable() && !model.Transactional():
+	case f.order == orderSession && !model.ChecksLinearizability() && !model.ChecksIsolation():
 		return model, usage("", "--order session does not apply to --model %s", f.model)
 	case f.level != "" && !slices.Contains(levels, f.level):
 		return model, usage("", "no level %q; %s", f.level, hint.For(f.level, levels))
-	case f.level != "" && !model.Transactional():
+	case f.level != "" && !model.ChecksIsolation():
 		return model, usage("", "--level applies to transactions, not to --model %s", f.model)
 	case f.timeout < 0:
 		return model, usage("", "--timeout %v: expected a time that is not negative", f.timeout)
@@ -180,15 +180,15 @@ func (l *lab) linearize(ctx context.Context, names []string, flags linearizeFlag
 
 // judgeFile reads a history and judges it.
 func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, flags linearizeFlags) (judgedFile, error) {
-	judged := judgedFile{File: name, Order: flags.order, Unused: []history.Unused{}, Witness: []int{}, Undecided: []string{}}
-	ops, report, err := readHistory(name, history.Reading{Model: model, Untimed: flags.order == orderSession})
+	judged := judgedFile{File: name, Order: flags.order, Unused: []history.UnusedField{}, Witness: []int{}, Undecided: []string{}}
+	ops, report, err := readHistory(name, history.DecodeOptions{Model: model, IgnoreTimes: flags.order == orderSession})
 	if err != nil {
 		return judged, err
 	}
 	judged.Operations, judged.Keys, judged.Format = len(ops), len(ops.Keys()), report.Format
 	judged.Open, judged.Faults, judged.Shifted = report.Open, len(report.Faults), report.Shifted
 	judged.Unused = append(judged.Unused, report.Unused...)
-	if judged.promise = cmp.Or(model.Promise, "linearizable"); flags.order == orderSession {
+	if judged.promise = cmp.Or(model.Property, "linearizable"); flags.order == orderSession {
 		judged.promise = "sequentially consistent"
 	}
 	initial := map[string]history.Value{}
@@ -203,28 +203,28 @@ func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, f
 		ctx = bounded
 	}
 	started := time.Now()
-	options := history.Options{Steps: flags.steps, Clock: report.Clock, Level: flags.level, Sessions: flags.order == orderSession}
+	options := history.Options{MaxSteps: flags.steps, Clock: report.Clock, Level: flags.level, SessionOrder: flags.order == orderSession}
 	var result history.Result
-	if flags.order == orderSession && !model.Transactional() {
+	if flags.order == orderSession && !model.ChecksIsolation() {
 		result, err = history.CheckSequential(ctx, ops, initial, options)
 	} else {
-		ops = append(history.Initial(initial, ops), ops...)
+		ops = append(history.InitialWrites(initial, ops), ops...)
 		result, err = history.Check(ctx, ops, model, options)
 	}
 	judged.Seconds = time.Since(started).Seconds()
 	if err != nil {
 		return judged, inFile(name, err)
 	}
-	if why := ops.Untested(model); why != "" && result.Verdict == verdict.Holds {
-		result.Verdict, result.Explanation = verdict.Unknown, why
+	if why := ops.WhyVacuous(model); why != "" && result.Status == verdict.Holds {
+		result.Status, result.Explanation = verdict.Unknown, why
 		for i := range result.Levels {
-			result.Levels[i].Verdict = verdict.Unknown
+			result.Levels[i].Status = verdict.Unknown
 		}
 	}
-	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Verdict, result.Key, result.Offender, result.Explanation
-	judged.Undecided, judged.Witness = append(judged.Undecided, result.Undecided...), result.Witness.IDs()
+	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Status, result.Key, result.OffendingID, result.Explanation
+	judged.Undecided, judged.Witness = append(judged.Undecided, result.Undecided...), result.Counterexample.IDs()
 	for _, level := range result.Levels {
-		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Verdict, string(level.Anomaly), level.Witness.IDs(), level.Explanation})
+		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Status, string(level.Anomaly), level.Counterexample.IDs(), level.Explanation})
 	}
 	if flags.initial == "" && strings.HasSuffix(result.Explanation, "nobody wrote that") {
 		l.hint("%s: if the value was there before the history began, give it with --initial", name)
@@ -232,7 +232,7 @@ func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, f
 	if flags.html == "" {
 		return judged, nil
 	}
-	if result.Verdict != verdict.Violated {
+	if result.Status != verdict.Violated {
 		l.hint("%s: no page is written, because no key is violated", name)
 		return judged, nil
 	}

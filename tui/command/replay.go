@@ -229,15 +229,15 @@ const historyName = "history.jsonl"
 // folders, one of which holds the trace: `torture` writes it there.
 func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	name := filepath.Join(filepath.Dir(filepath.Dir(trace)), historyName)
-	ops, _, err := readHistory(name, history.Reading{Model: history.KV()})
+	ops, _, err := readHistory(name, history.DecodeOptions{Model: history.KV()})
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	found, err := scenarios.Seen{History: ops, Search: history.Options{Steps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
+	found, err := scenarios.Seen{History: ops, Search: history.Options{MaxSteps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
 	judged := verdict.Verdict{
-		Property: scenarios.Linearizable, Status: found.Verdict, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Statements),
+		Property: scenarios.Linearizable, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
 	}
 	judged.Expect(string(verdict.Holds))
 	return []verdict.Verdict{judged}, err

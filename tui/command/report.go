@@ -164,7 +164,7 @@ func (l *lab) reportRows(flags reportFlags) ([]reports.Row, error) {
 
 // readRecording reads a history of operations, transactions or both.
 func readRecording(name, initial string) (reports.Recording, error) {
-	ops, report, err := readHistory(name, history.Reading{})
+	ops, report, err := readHistory(name, history.DecodeOptions{})
 	if err != nil {
 		return reports.Recording{}, err
 	}
@@ -173,8 +173,8 @@ func readRecording(name, initial string) (reports.Recording, error) {
 	}) {
 		return reports.Recording{}, usage("quorumlab linearize --model bank "+quoteArgument(name), "%s: its reads return all accounts, which a report cannot judge", name)
 	}
-	r := reports.Recording{Name: filepath.Base(name), Registers: report.Registers, Clock: report.Clock, Faults: report.Faults}
-	r.History, r.Transactions = ops.Apart()
+	r := reports.Recording{Name: filepath.Base(name), Registers: report.HasRegisterTxns, Clock: report.Clock, Faults: report.Faults}
+	r.History, r.Transactions = ops.SplitTransactions()
 	if initial != "" {
 		if r.Initial, err = history.ParseInitial(initial, history.KV(), ops); err != nil {
 			return r, usage("", "--initial: %w", err)

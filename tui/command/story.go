@@ -78,10 +78,10 @@ func withClients(result *scenarios.Result) []scenarios.Line {
 			client = result.Run.Clients[at].Name
 		}
 		if op.Return == history.Never || time.Duration(op.Return-op.Invoke) >= waitTold {
-			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, op.Asks())
+			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, op.DescribeRequest())
 		}
 		if op.Return != history.Never {
-			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.Asks(), op.Answer())
+			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.DescribeRequest(), op.DescribeResponse())
 		}
 	}
 	slices.SortStableFunc(story, func(a, b scenarios.Line) int { return cmp.Compare(a.At, b.At) })

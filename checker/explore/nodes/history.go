@@ -127,14 +127,14 @@ func (m *Model) History(path *explore.Path) (initial, ops history.History) {
 	for i := range ops {
 		op := &ops[i]
 		own := &steps[op.Session-1]
-		op.Invoke += (*own)[0] * history.PerStep
+		op.Invoke += (*own)[0] * history.TicksPerStep
 		if op.Return != history.Never {
-			op.Return, *own = op.Return+(*own)[1]*history.PerStep, (*own)[2:]
+			op.Return, *own = op.Return+(*own)[1]*history.TicksPerStep, (*own)[2:]
 		}
 	}
 	slices.SortFunc(ops, func(a, b history.Operation) int { return cmp.Compare(a.Invoke, b.Invoke) })
 	if m.config.Seen != nil {
-		initial = history.Initial(m.config.Seen.Initial, nil)
+		initial = history.InitialWrites(m.config.Seen.Initial, nil)
 	}
 	return initial, ops
 }

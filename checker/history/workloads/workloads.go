@@ -34,14 +34,14 @@ import (
 // Workload is one of Maelstrom's.
 type Workload struct {
 	Name string
-	// Draw returns the requests that a client makes in its turn; nil for Registers.
-	Draw func(Turn) []string
-	// Final returns the requests that each client makes at the end of a run, when all nodes
+	// Generate returns the requests that a client makes in its turn; nil for Registers.
+	Generate func(Turn) []string
+	// FinalRequests returns the requests that each client makes at the end of a run, when all nodes
 	// should agree; nil if there are none. There are so many keys.
-	Final func(keys int) []string
+	FinalRequests func(keys int) []string
 	// Model is that of its transactions, nil if it has none.
 	Model func() history.Model
-	judge func(*judging)
+	check func(*checker)
 }
 
 // The workloads that others have to tell apart.
@@ -54,14 +54,14 @@ const (
 type Turn struct {
 	// Number is different for each turn of a run, and grows with time.
 	Number int
-	// Reads: the client is to read, not to change something.
-	Reads bool
+	// IsRead: the client is to read, not to change something.
+	IsRead bool
 	// Keys is how many keys are in use at a time.
 	Keys   int
 	Random network.Source
 }
 
-func (t Turn) below(n int) int { return int(network.Below(t.Random, uint64(n))) }
+func (t Turn) randomBelow(n int) int { return int(network.Below(t.Random, uint64(n))) }
 
 // All returns the workloads, in the order of Maelstrom's tutorial and challenges.
 func All() []Workload {
@@ -69,7 +69,7 @@ func All() []Workload {
 	final := func(int) []string { return []string{read} }
 	orRead := func(format string, value func(Turn) int) func(Turn) []string {
 		return func(t Turn) []string {
-			if t.Reads {
+			if t.IsRead {
 				return []string{read}
 			}
 			return []string{fmt.Sprintf(format, value(t))}
@@ -78,18 +78,18 @@ func All() []Workload {
 	number := func(t Turn) int { return t.Number }
 	const add = `{"type":"add","delta":%d}`
 	return []Workload{
-		{Name: "echo", judge: echo, Draw: func(t Turn) []string {
+		{Name: "echo", check: checkEcho, Generate: func(t Turn) []string {
 			return []string{fmt.Sprintf(`{"type":"echo","echo":"Please echo %d"}`, t.Number)}
 		}},
-		{Name: "unique-ids", judge: uniqueIDs, Draw: func(Turn) []string { return []string{`{"type":"generate"}`} }},
-		{Name: Broadcast, judge: set("broadcast", "message", "messages"), Draw: orRead(`{"type":"broadcast","message":%d}`, number), Final: final},
-		{Name: "g-set", judge: set("add", "element", "value"), Draw: orRead(`{"type":"add","element":%d}`, number), Final: final},
-		{Name: "g-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(5) }), Final: final},
-		{Name: "pn-counter", judge: counter, Draw: orRead(add, func(t Turn) int { return t.below(10) - 5 }), Final: final},
-		{Name: Registers, judge: func(j *judging) { j.checked = j.succeeded }},
-		{Name: "txn-list-append", judge: transactions(true), Draw: drawTransaction("append"), Model: history.ListAppend},
-		{Name: "txn-rw-register", judge: transactions(false), Draw: drawTransaction("w"), Model: history.RWRegister},
-		{Name: "kafka", judge: kafka, Draw: drawKafka, Final: finalKafka},
+		{Name: "unique-ids", check: checkUniqueIDs, Generate: func(Turn) []string { return []string{`{"type":"generate"}`} }},
+		{Name: Broadcast, check: setChecker("broadcast", "message", "messages"), Generate: orRead(`{"type":"broadcast","message":%d}`, number), FinalRequests: final},
+		{Name: "g-set", check: setChecker("add", "element", "value"), Generate: orRead(`{"type":"add","element":%d}`, number), FinalRequests: final},
+		{Name: "g-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(5) }), FinalRequests: final},
+		{Name: "pn-counter", check: checkCounter, Generate: orRead(add, func(t Turn) int { return t.randomBelow(10) - 5 }), FinalRequests: final},
+		{Name: Registers, check: func(j *checker) { j.exercised = j.succeeded }},
+		{Name: "txn-list-append", check: transactionChecker(true), Generate: transactionGenerator("append"), Model: history.ListAppend},
+		{Name: "txn-rw-register", check: transactionChecker(false), Generate: transactionGenerator("w"), Model: history.RWRegister},
+		{Name: "kafka", check: checkKafka, Generate: generateKafka, FinalRequests: finalKafkaRequests},
 	}
 }
 
@@ -101,20 +101,20 @@ func Names() (names []string) {
 	return names
 }
 
-// Named returns the workload of one of the Names.
-func Named(name string) Workload { return All()[slices.Index(Names(), name)] }
+// ByName returns the workload of one of the Names.
+func ByName(name string) Workload { return All()[slices.Index(Names(), name)] }
 
-// Seen is what the clients of a run saw.
-type Seen struct {
+// Recording is what the clients of a run saw.
+type Recording struct {
 	History history.History // in the order of invocation
-	// Quiet is when the last fault ended. A read is final if it begins Settle after that, and must
-	// then reflect all that was known Settle before it began.
-	Quiet, Settle time.Duration
+	// FaultsEnd is when the last fault ended. A read is final if it begins SettleTime after that, and must
+	// then reflect all that was known SettleTime before it began.
+	FaultsEnd, SettleTime time.Duration
 }
 
-// Judge judges what clients saw. It also returns their transactions, for the judge of the Model.
-func (w Workload) Judge(seen Seen) (found history.Result, transactions history.History) {
-	j := &judging{Seen: seen}
+// Check judges what clients saw. It also returns their transactions, for the judge of the Model.
+func (w Workload) Check(seen Recording) (found history.Result, transactions history.History) {
+	j := &checker{Recording: seen}
 	var change *history.Operation // the first request for a change
 	changed := false
 	for i := range seen.History {
@@ -122,43 +122,43 @@ func (w Workload) Judge(seen Seen) (found history.Result, transactions history.H
 		if op.Outcome == history.OK {
 			j.succeeded++
 		}
-		if changes(op) {
+		if isUpdate(op) {
 			change = cmp.Or(change, op)
 			changed = changed || op.Outcome == history.OK && (op.Kind != history.CAS || op.Swapped)
 		}
 		if op.Kind == history.Request {
-			j.calls = append(j.calls, call{op, fieldsOf(op.In.Text)})
+			j.calls = append(j.calls, call{op, parseObject(op.In.Text)})
 		}
 	}
-	w.judge(j)
-	found = history.Result{Verdict: verdict.Holds, Statements: j.checked, Explanation: j.explanation}
+	w.check(j)
+	found = history.Result{Status: verdict.Holds, Exercised: j.exercised, Explanation: j.explanation}
 	switch {
 	case j.offender != nil:
-		found.Verdict, found.Offender, found.Statements = verdict.Violated, j.offender.ID, max(1, j.checked)
+		found.Status, found.OffendingID, found.Exercised = verdict.Violated, j.offender.ID, max(1, j.exercised)
 	case j.succeeded == 0 && len(seen.History) > 0:
 		first := &seen.History[0]
-		found.Verdict, found.Explanation = verdict.Unknown, "no request succeeded; the first was "+first.Asks()+" → "+first.Answer()
+		found.Status, found.Explanation = verdict.Unknown, "no request succeeded; the first was "+first.DescribeRequest()+" → "+first.DescribeResponse()
 	case change != nil && !changed:
-		found.Verdict, found.Explanation = verdict.Unknown, "no change succeeded; the first was "+change.Asks()+" → "+change.Answer()
+		found.Status, found.Explanation = verdict.Unknown, "no change succeeded; the first was "+change.DescribeRequest()+" → "+change.DescribeResponse()
 	case j.explanation != "":
-		found.Verdict = verdict.Unknown
+		found.Status = verdict.Unknown
 	}
 	return found, j.transactions
 }
 
-// changes reports whether an operation asks for a change. A node that refuses them all would
+// isUpdate reports whether an operation asks for a change. A node that refuses them all would
 // otherwise pass, with reads that rightly return nothing.
-func changes(op *history.Operation) bool {
+func isUpdate(op *history.Operation) bool {
 	marks := []string{`"type":"broadcast"`, `"type":"add"`, `"type":"send"`, `["append",`, `["w",`}
 	return op.Kind == history.Write || op.Kind == history.CAS ||
 		slices.ContainsFunc(marks, func(mark string) bool { return strings.Contains(op.In.Text, mark) })
 }
 
-// judging is the work of one Judge.
-type judging struct {
-	Seen
-	calls              []call
-	succeeded, checked int
+// checker is the work of one Judge.
+type checker struct {
+	Recording
+	calls                []call
+	succeeded, exercised int
 	// offender is the first operation to end that shows a violation. Without one, an
 	// explanation says why the verdict is unknown.
 	offender     *history.Operation
@@ -166,10 +166,10 @@ type judging struct {
 	transactions history.History
 }
 
-// fields are those of a JSON object.
-type fields map[string]json.RawMessage
+// jsonObject are those of a JSON object.
+type jsonObject map[string]json.RawMessage
 
-func fieldsOf(object string) (f fields) {
+func parseObject(object string) (f jsonObject) {
 	_ = json.Unmarshal([]byte(object), &f) // bodies are objects
 	return f
 }
@@ -177,68 +177,68 @@ func fieldsOf(object string) (f fields) {
 // call is an operation with the fields of its request.
 type call struct {
 	*history.Operation
-	asked fields
+	request jsonObject
 }
 
-func (c call) is(kind string) bool { return string(c.asked["type"]) == `"`+kind+`"` }
+func (c call) hasType(kind string) bool { return string(c.request["type"]) == `"`+kind+`"` }
 
 // String says who asked what, and when.
 func (c call) String() string {
-	return fmt.Sprintf("%s by %s at %s (invoked %v)", c.Asks(), c.Client, c.Node, time.Duration(c.Invoke))
+	return fmt.Sprintf("%s by %s at %s (invoked %v)", c.DescribeRequest(), c.Client, c.Node, time.Duration(c.Invoke))
 }
 
-// answered returns the calls of a type that succeeded.
-func (j *judging) answered(kind string) []call {
-	return slices.DeleteFunc(slices.Clone(j.calls), func(c call) bool { return !c.is(kind) || c.Outcome != history.OK })
+// successfulCalls returns the calls of a type that succeeded.
+func (j *checker) successfulCalls(kind string) []call {
+	return slices.DeleteFunc(slices.Clone(j.calls), func(c call) bool { return !c.hasType(kind) || c.Outcome != history.OK })
 }
 
-// violate reports what is wrong with a call; the text has the call as its subject.
-func (j *judging) violate(c call, format string, args ...any) {
+// reportViolation reports what is wrong with a call; the text has the call as its subject.
+func (j *checker) reportViolation(c call, format string, args ...any) {
 	if j.offender == nil || c.Return < j.offender.Return {
 		j.offender, j.explanation = c.Operation, c.String()+" "+fmt.Sprintf(format, args...)
 	}
 }
 
-// reply reads a field of the reply to a call, and reports a violation if it is not what it must be.
-func (j *judging) reply(c call, field string, into any, must string) bool {
-	if json.Unmarshal(fieldsOf(c.Out.Text)[field], into) != nil {
-		j.violate(c, "returned %s, but %q must be %s", c.Answer(), field, must)
+// decodeReply reads a field of the reply to a call, and reports a violation if it is not what it must be.
+func (j *checker) decodeReply(c call, field string, into any, must string) bool {
+	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
+		j.reportViolation(c, "returned %s, but %q must be %s", c.DescribeResponse(), field, must)
 		return false
 	}
 	return true
 }
 
-func echo(j *judging) {
-	for _, c := range j.answered("echo") {
-		j.checked++
-		if external.Canonical(fieldsOf(c.Out.Text)["echo"]) != external.Canonical(c.asked["echo"]) {
-			j.violate(c, "returned %s, which does not echo it", c.Answer())
+func checkEcho(j *checker) {
+	for _, c := range j.successfulCalls("echo") {
+		j.exercised++
+		if external.Canonical(parseObject(c.Out.Text)["echo"]) != external.Canonical(c.request["echo"]) {
+			j.reportViolation(c, "returned %s, which does not echo it", c.DescribeResponse())
 		}
 	}
 }
 
-func uniqueIDs(j *judging) {
+func checkUniqueIDs(j *checker) {
 	first := map[string]call{}
-	for _, c := range j.answered("generate") {
+	for _, c := range j.successfulCalls("generate") {
 		var raw json.RawMessage
-		if !j.reply(c, "id", &raw, "there") {
+		if !j.decodeReply(c, "id", &raw, "there") {
 			continue
 		}
 		id := external.Canonical(raw)
 		if other, taken := first[id]; taken {
-			j.violate(c, "returned the id %s, and so did %v", short(id), other)
+			j.reportViolation(c, "returned the id %s, and so did %v", abbreviate(id), other)
 		} else {
 			first[id] = c
 		}
 	}
-	j.checked = max(0, len(first)-1)
+	j.exercised = max(0, len(first)-1)
 }
 
-func short(value string) string { return external.Abridged(value, 60) }
+func abbreviate(value string) string { return external.Abridged(value, 60) }
 
-// OnRegister returns the request for a read, a write or a cas. Texts that are whole numbers are
+// RegisterRequest returns the request for a read, a write or a cas. Texts that are whole numbers are
 // sent as numbers, which is what Maelstrom sends.
-func OnRegister(kind history.Kind, key, expected, value string) external.Request {
+func RegisterRequest(kind history.Kind, key, expected, value string) external.Request {
 	body := `{"type":"` + string(kind) + `","key":` + toJSON(key)
 	switch kind {
 	case history.Write:
@@ -269,9 +269,9 @@ func fromJSON(raw json.RawMessage) history.Value {
 	return history.Some(value)
 }
 
-// Asked fills in what a client asks.
-func Asked(op *history.Operation, request external.Request) {
-	f := fieldsOf(string(request))
+// SetRequest fills in what a client asks.
+func SetRequest(op *history.Operation, request external.Request) {
+	f := parseObject(string(request))
 	op.Kind, op.Key = history.Kind(strings.Trim(string(f["type"]), `"`)), fromJSON(f["key"]).Text
 	switch {
 	case f["key"] != nil && op.Kind == history.Read:
@@ -284,13 +284,13 @@ func Asked(op *history.Operation, request external.Request) {
 	}
 }
 
-// Answered fills in what a client got.
-func Answered(op *history.Operation, answer external.Answer) {
+// SetResponse fills in what a client got.
+func SetResponse(op *history.Operation, answer external.Answer) {
 	switch op.Kind {
 	case history.Request:
 		op.In, op.Out = history.Some(answer.Asked), history.Some(answer.Body)
 	case history.Read, history.CAS:
-		f := fieldsOf(answer.Body)
+		f := parseObject(answer.Body)
 		failed := string(f["type"]) == `"error"`
 		if op.Swapped = op.Kind == history.CAS && !failed; op.Kind == history.Read && !failed {
 			op.Out = fromJSON(f["value"])

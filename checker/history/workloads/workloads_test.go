@@ -24,14 +24,14 @@ func recordedHistory(text string) (h history.History) {
 		kind, fields, _ := strings.Cut(strings.TrimSpace(asked), " ")
 		request := `{"type":"` + kind + `",` + cmp.Or(fields, `"":0`) + "}"
 		op := history.Operation{ID: len(h) + 1, Session: 1, Client: "c1", Node: "n1", Invoke: int64(now), Return: int64(now) + 1, Outcome: history.OK}
-		Asked(&op, external.Request(request))
+		SetRequest(&op, external.Request(request))
 		switch reply = strings.TrimSpace(reply); reply {
 		case "?":
 			op.Outcome = history.Info
 		case "!":
 			op.Outcome = history.Fail
 		default:
-			Answered(&op, external.Answer{Asked: request, Body: "{" + reply + "}"})
+			SetResponse(&op, external.Answer{Asked: request, Body: "{" + reply + "}"})
 		}
 		h = append(h, op)
 	}
@@ -88,22 +88,22 @@ func TestJudges(t *testing.T) {
 		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → ?; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "holds"},
 		{"txn-rw-register", `txn "txn":[["w",2,4]] → "txn":[["w",2,4]]; txn "txn":[["w",1,5]] → !; txn "txn":[["r",1,null]] → "txn":[["r",1,5]]`, "G1a"},
 	} {
-		w := Named(c.workload)
-		found, transactions := w.Judge(Seen{History: recordedHistory(c.history), Settle: 10 * time.Second})
+		w := ByName(c.workload)
+		found, transactions := w.Check(Recording{History: recordedHistory(c.history), SettleTime: 10 * time.Second})
 		if w.Model != nil && found.Explanation == "" {
 			var err error
 			if found, err = history.Check(context.Background(), transactions, w.Model(), history.Options{}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := string(found.Verdict) + ": " + found.Explanation; !strings.Contains(got, c.want) {
+		if got := string(found.Status) + ": " + found.Explanation; !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s\n%s\nwant %s", c.workload, c.history, got, c.want)
 		}
 	}
 }
 
 func TestRegistersKeepNumbersAndTextsApart(t *testing.T) {
-	if got := OnRegister(history.CAS, "1", "007", "-2"); got != `{"type":"cas","key":1,"from":"007","to":-2}` {
+	if got := RegisterRequest(history.CAS, "1", "007", "-2"); got != `{"type":"cas","key":1,"from":"007","to":-2}` {
 		t.Error(got)
 	}
 	h := recordedHistory(`read "key":1 → "value":5; read "key":1 → "value":"5"; read "key":1 → "type":"error"; cas "key":1,"from":1,"to":2 → "type":"error"`)

@@ -11,69 +11,69 @@ import "slices"
 
 // Components numbers the strongly connected components, from 1 (Gabow 2000, without
 // recursion): only within one can there be a cycle.
-func Components[E any](out [][]E, end func(E) int) []int {
-	number, looked, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
+func Components[E any](out [][]E, target func(E) int) []int {
+	preorder, nextEdge, component := make([]int, len(out)), make([]int, len(out)), make([]int, len(out))
 	count, found := 0, 0
 	// The path from the first vertex to the current one; the vertices not yet in a
 	// component; and those on the path that may be the root of one.
-	var way, open, firsts []int
+	var path, unassigned, roots []int
 	enter := func(at int) {
 		count++
-		number[at] = count
-		way, open, firsts = append(way, at), append(open, at), append(firsts, at)
+		preorder[at] = count
+		path, unassigned, roots = append(path, at), append(unassigned, at), append(roots, at)
 	}
 	for start := range out {
-		if number[start] == 0 {
+		if preorder[start] == 0 {
 			enter(start)
 		}
-		for len(way) > 0 {
-			at := way[len(way)-1]
-			if looked[at] < len(out[at]) {
-				next := end(out[at][looked[at]])
-				looked[at]++
-				if number[next] == 0 {
+		for len(path) > 0 {
+			at := path[len(path)-1]
+			if nextEdge[at] < len(out[at]) {
+				next := target(out[at][nextEdge[at]])
+				nextEdge[at]++
+				if preorder[next] == 0 {
 					enter(next)
 					continue
 				}
-				for component[next] == 0 && number[firsts[len(firsts)-1]] > number[next] {
-					firsts = firsts[:len(firsts)-1] // it is in a cycle with what came before it
+				for component[next] == 0 && preorder[roots[len(roots)-1]] > preorder[next] {
+					roots = roots[:len(roots)-1] // it is in a cycle with what came before it
 				}
 				continue
 			}
-			way = way[:len(way)-1]
-			if firsts[len(firsts)-1] != at {
+			path = path[:len(path)-1]
+			if roots[len(roots)-1] != at {
 				continue
 			}
-			firsts = firsts[:len(firsts)-1]
-			for found++; component[at] == 0; open = open[:len(open)-1] {
-				component[open[len(open)-1]] = found
+			roots = roots[:len(roots)-1]
+			for found++; component[at] == 0; unassigned = unassigned[:len(unassigned)-1] {
+				component[unassigned[len(unassigned)-1]] = found
 			}
 		}
 	}
 	return component
 }
 
-// Way returns the edges of a shortest path from a vertex that ends with a wanted edge, or
+// ShortestPath returns the edges of a shortest path from a vertex that ends with a wanted edge, or
 // nil if there is none. The path may lead back to the vertex, forming a cycle.
-func Way[E any](out [][]E, end func(E) int, from int, wanted func(E) bool) []E {
+func ShortestPath[E any](out [][]E, target func(E) int, from int, isLast func(E) bool) []E {
 	type arrival struct {
 		from int
 		by   E
 	}
-	came := map[int]arrival{}
+	arrivals := map[int]arrival{}
 	for queue := []int{from}; len(queue) > 0; queue = queue[1:] {
 		for _, edge := range out[queue[0]] {
-			if wanted(edge) {
-				way := []E{edge}
-				for at := queue[0]; at != from; at = came[at].from {
-					way = append(way, came[at].by)
+			if isLast(edge) {
+				path := []E{edge}
+				for at := queue[0]; at != from; at = arrivals[at].from {
+					path = append(path, arrivals[at].by)
 				}
-				slices.Reverse(way)
-				return way
+				slices.Reverse(path)
+				return path
 			}
-			next := end(edge)
-			if _, been := came[next]; !been {
-				came[next] = arrival{queue[0], edge}
+			next := target(edge)
+			if _, visited := arrivals[next]; !visited {
+				arrivals[next] = arrival{queue[0], edge}
 				queue = append(queue, next)
 			}
 		}

@@ -36,7 +36,7 @@ func TestCycles(t *testing.T) {
 				if together := from == to || max(there, back) < far; (component[from] == component[to]) != together {
 					t.Fatalf("%v: %d and %d: components %v", out, from, to, component)
 				}
-				way := Way(out, self, from, func(end int) bool { return end == to })
+				way := ShortestPath(out, self, from, func(target int) bool { return target == to })
 				if len(way) != there%far {
 					t.Fatalf("%v: from %d to %d by %v, want %d edges", out, from, to, way, there)
 				}
