@@ -19,6 +19,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // files are those of a report, in memory.
@@ -39,7 +40,7 @@ type made struct {
 
 func makeReport(t *testing.T, names []string, seeds ...uint64) made {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +204,7 @@ func TestTheSameSeedsGiveTheSameBytes(t *testing.T) {
 // and a line that opens it at a step which it has.
 func TestWitnessesCanBeStepped(t *testing.T) {
 	m := wholeContest(t)
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -299,7 +300,7 @@ func TestFilesAreWellFormed(t *testing.T) {
 // leader or the coordinator is on the smaller one and crashes, and so does another
 // node that holds data.
 func TestFaultsStrikeWhereItHurts(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -313,7 +314,7 @@ func TestFaultsStrikeWhereItHurts(t *testing.T) {
 			if run.Name != reports.PhasePartition && run.Name != reports.PhaseCrash && run.Name != reports.PhaseOwner {
 				continue
 			}
-			result, err := lab.Execute(context.Background(), row.Scenario, run, scenarios.Options{Seed: 4, Hashless: true, Truth: true})
+			result, err := lab.Execute(context.Background(), row.Scenario, run, runner.Options{Seed: 4, Hashless: true, Truth: true})
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -7,7 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // Model is a consistency model: a step of the ladder of verdicts.
@@ -26,7 +26,7 @@ type Model struct {
 }
 
 // linearizable is the name of the strongest model.
-const linearizable = scenarios.Linearizable
+const linearizable = runner.Linearizable
 
 // Models returns the ladder, the strongest first.
 func Models() []Model {
@@ -35,11 +35,11 @@ func Models() []Model {
 		sessions = append(sessions, string(g))
 	}
 	models := []Model{
-		{Name: linearizable, Implies: append([]string{scenarios.Sequential, scenarios.Causal, scenarios.Eventual}, sessions...)},
-		{Name: scenarios.Sequential, Implies: append([]string{scenarios.Causal}, sessions...)},
-		{Name: scenarios.Causal, Sticky: true, Implies: sessions},
+		{Name: linearizable, Implies: append([]string{runner.Sequential, runner.Causal, runner.Eventual}, sessions...)},
+		{Name: runner.Sequential, Implies: append([]string{runner.Causal}, sessions...)},
+		{Name: runner.Causal, Sticky: true, Implies: sessions},
 	}
-	for _, name := range append(sessions, scenarios.Eventual) {
+	for _, name := range append(sessions, runner.Eventual) {
 		models = append(models, Model{Name: name, Sticky: true})
 	}
 	return models
@@ -58,14 +58,14 @@ func ladderOf(transactions bool) []Model {
 		weaker = append(weaker, level.Name)
 	}
 	for i := range models {
-		models[i].Meaning = find(scenarios.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
+		models[i].Meaning = find(runner.Properties(), func(d *invariant.Description) bool { return d.Name == models[i].Name }).Statement
 	}
 	return models
 }
 
 // judged is a history to be judged.
 type judged struct {
-	scenarios.Seen
+	runner.Seen
 	// plain is the history without transfers or anything touching their keys.
 	plain history.History
 	// linearizable is the verdict on that, if it is known already.
@@ -99,7 +99,7 @@ const settle = int64(2e9)
 // newJudged prepares a history. Its transactions are judged by the model.
 func newJudged(ctx context.Context, single, transactions history.History, model history.Model, initial map[string]history.Value, clock history.Clock) *judged {
 	h := &judged{
-		Seen:  scenarios.Seen{History: single, Initial: initial, Search: history.Options{MaxSteps: linearSteps, Clock: clock}, Settle: settle},
+		Seen:  runner.Seen{History: single, Initial: initial, Search: history.Options{MaxSteps: linearSteps, Clock: clock}, Settle: settle},
 		plain: plainOf(single), transactions: transactions,
 	}
 	if len(transactions) > 0 {
@@ -119,11 +119,11 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 		return unknown("transactions on lists are judged by levels of isolation", true)
 	case m.Name == linearizable:
 		return h.inOrder(ctx)
-	case m.Name == scenarios.Sequential && h.linearizable != nil && h.linearizable.Status == verdict.Holds: // and so this, too
+	case m.Name == runner.Sequential && h.linearizable != nil && h.linearizable.Status == verdict.Holds: // and so this, too
 		return *h.linearizable
-	case m.Name == scenarios.Sequential:
+	case m.Name == runner.Sequential:
 		seen.Search.MaxSteps = sequentialSteps
-	case m.Name == scenarios.Eventual:
+	case m.Name == runner.Eventual:
 		if seen.Search.Clock == history.LineNumbers {
 			return unknown("the history has no times, and eventual is a matter of time", true)
 		}
@@ -135,7 +135,7 @@ func (h *judged) by(ctx context.Context, m *Model) judgement {
 	return judge(ctx, seen, m.Name)
 }
 
-func judge(ctx context.Context, seen scenarios.Seen, model string) judgement {
+func judge(ctx context.Context, seen runner.Seen, model string) judgement {
 	found, err := seen.Judge(ctx, model)
 	if err != nil {
 		return unknown(err.Error(), false)
@@ -221,5 +221,5 @@ func plainOf(ops history.History) history.History {
 
 // transacts reports whether a row's clients do transactions on lists.
 func (r Row) transacts() bool {
-	return slices.ContainsFunc(r.Phases, func(phase string) bool { return scenarios.Transacts(r.run(phase)) })
+	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.Transacts(r.run(phase)) })
 }

@@ -10,7 +10,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -48,7 +48,7 @@ type sample struct {
 	staleVersions, of int      // of reads, by the order of versions
 	diverged          *float64 // nil: there are no copies
 	lost              LostReport
-	inDoubt           *scenarios.InDoubt
+	inDoubt           *runner.InDoubt
 	decided, mixed    int
 	cost              *cost.Cost
 	verdicts          []judgement // of the models, in their order
@@ -57,7 +57,7 @@ type sample struct {
 	timeline          []measure.SideTimeline
 	// ops are kept for the plots, of one seed only.
 	ops    []measure.Operation
-	faults []scenarios.FaultSpan
+	faults []runner.FaultSpan
 }
 
 // class is one kind of operation on one side, scheduled to start in one part of the run.
@@ -73,7 +73,7 @@ const (
 )
 
 // measured computes the sample of a run.
-func measured(ctx context.Context, result *scenarios.Result, seed uint64, models []Model) sample {
+func measured(ctx context.Context, result *runner.Result, seed uint64, models []Model) sample {
 	s := sample{seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Virtual)}
 	ops := operationsOf(result)
 	s.windows(ops)
@@ -82,8 +82,8 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 	s.clientSide(ops, deadline)
 	s.onlooker(result, deadline)
 	single, transactions := result.History.SplitTransactions()
-	h := newJudged(ctx, single, transactions, history.ListAppend(), scenarios.Before(&result.Run), history.Nanoseconds)
-	h.Settle, h.Quiet = scenarios.Settle(&result.Run), result.Quiet()
+	h := newJudged(ctx, single, transactions, history.ListAppend(), runner.Before(&result.Run), history.Nanoseconds)
+	h.Settle, h.Quiet = runner.Settle(&result.Run), result.Quiet()
 	for _, v := range result.Verdicts {
 		if v.Property == linearizable && v.Status == verdict.Holds {
 			h.linearizable = &judgement{Result: history.Result{Status: verdict.Holds, Exercised: int(v.Exercised)}}
@@ -97,7 +97,7 @@ func measured(ctx context.Context, result *scenarios.Result, seed uint64, models
 }
 
 // operationsOf returns what the clients were to do, with their sides.
-func operationsOf(result *scenarios.Result) []measure.Operation {
+func operationsOf(result *runner.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
 	for op := range result.Due() {
 		op.Side = sideOf(result, int(op.Session), time.Duration(op.Intended))
@@ -111,13 +111,13 @@ func operationsOf(result *scenarios.Result) []measure.Operation {
 }
 
 // isCut reports whether a fault left the nodes in groups.
-func isCut(f scenarios.FaultSpan) bool { return f.Kind == spec.FaultPartition && len(f.Groups) > 1 }
+func isCut(f runner.FaultSpan) bool { return f.Kind == spec.FaultPartition && len(f.Groups) > 1 }
 
 // lastingOf returns the windows in which availability is measured. Cuts have their own: an
 // answer after the heal says nothing about a side, even if another fault is still active.
-func lastingOf(result *scenarios.Result) []measure.Window {
+func lastingOf(result *runner.Result) []measure.Window {
 	cuts := *result
-	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f scenarios.FaultSpan) bool { return !isCut(f) || f.To == f.From })
+	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f runner.FaultSpan) bool { return !isCut(f) || f.To == f.From })
 	if len(cuts.Faults) == 0 {
 		return result.Struck()
 	}
@@ -126,16 +126,16 @@ func lastingOf(result *scenarios.Result) []measure.Window {
 
 // sideOf returns a client's side at an instant, by the faults active then, or by the first
 // fault if none is.
-func sideOf(result *scenarios.Result, session int, at time.Duration) string {
+func sideOf(result *runner.Result, session int, at time.Duration) string {
 	run, client := &result.Run, &result.Run.Clients[session-1]
 	home := run.Cluster.Nodes[client.Nodes[0]-1].Name
-	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f scenarios.FaultSpan) bool { return at < f.From || at > f.To })
+	faults := slices.DeleteFunc(slices.Clone(result.Faults), func(f runner.FaultSpan) bool { return at < f.From || at > f.To })
 	if len(faults) == 0 {
 		faults = result.Faults[:min(1, len(result.Faults))]
 	}
 	cut := slices.IndexFunc(faults, isCut)
 	silences := []spec.FaultKind{spec.FaultCrash, spec.FaultPause, spec.FaultDisk}
-	struck := slices.ContainsFunc(faults, func(f scenarios.FaultSpan) bool {
+	struck := slices.ContainsFunc(faults, func(f runner.FaultSpan) bool {
 		return f.Node == home && (cut < 0 || slices.Contains(silences, f.Kind)) // no cut silenced it
 	})
 	switch {
@@ -150,7 +150,7 @@ func sideOf(result *scenarios.Result, session int, at time.Duration) string {
 		return client.Side
 	case struck:
 		return SideStruck
-	case slices.ContainsFunc(faults, func(f scenarios.FaultSpan) bool { return f.Node != "" }):
+	case slices.ContainsFunc(faults, func(f runner.FaultSpan) bool { return f.Node != "" }):
 		return SideOthers
 	}
 	return SideAll
@@ -208,7 +208,7 @@ func (s *sample) clientSide(ops []measure.Operation, deadline int64) {
 	stands := func(op *measure.Operation) bool {
 		return op.Kind != history.Read && op.Kind != history.Txn && op.Side != SideMinority && op.Side != SideStruck
 	}
-	s.broken = slices.ContainsFunc(s.faults, func(f scenarios.FaultSpan) bool {
+	s.broken = slices.ContainsFunc(s.faults, func(f runner.FaultSpan) bool {
 		return f.Kind == spec.FaultPartition || f.Kind == spec.FaultCrash
 	})
 	if s.broken {
@@ -232,7 +232,7 @@ func (s *sample) takeLatencies(ops []measure.Operation) {
 }
 
 // onlooker computes what only an observer of all nodes knows.
-func (s *sample) onlooker(result *scenarios.Result, deadline int64) {
+func (s *sample) onlooker(result *runner.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
 	truth := result.Truth
 	if truth == nil {

@@ -6,15 +6,15 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/reports"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // reportOf returns what a report says of the runs of a scenario, and what `run` says was given up.
 func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -28,7 +28,7 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 	}
 	var givenUp [][]string
 	for i := range scenario.Runs {
-		result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[i], scenarios.Options{Seed: 1, Hashless: true})
+		result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[i], runner.Options{Seed: 1, Hashless: true})
 		if err != nil {
 			t.Fatal(err)
 		}

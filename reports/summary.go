@@ -8,12 +8,12 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/measure"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // Summary summarizes the collected data; witnesses are not yet traced.
 func (c *Collected) Summary(command, lang string) *Report {
-	r := &Report{Schema: Version, Command: command, Code: scenarios.CodeVersion(), Lang: lang, Recorded: c.history, Models: c.models, Bugs: []string{}}
+	r := &Report{Schema: Version, Command: command, Code: runner.CodeVersion(), Lang: lang, Recorded: c.history, Models: c.models, Bugs: []string{}}
 	if len(c.seeds) > 0 {
 		r.Seeds = Seeds{c.seeds[0], c.seeds[len(c.seeds)-1], len(c.seeds)}
 	}

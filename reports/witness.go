@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -111,7 +112,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 			}
 		}
 	}
-	result, err := lab.Execute(ctx, row.Scenario, row.run(shown), scenarios.Options{Seed: first, Hashless: true})
+	result, err := lab.Execute(ctx, row.Scenario, row.run(shown), runner.Options{Seed: first, Hashless: true})
 	if err != nil {
 		return err
 	}
@@ -119,7 +120,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 }
 
 // locate finds the step by which the last operation of the witness was over.
-func (w *Witness) locate(result *scenarios.Result) {
+func (w *Witness) locate(result *runner.Result) {
 	for i := range result.History {
 		if slices.Contains(w.Operations, result.History[i].ID) {
 			w.Step = max(w.Step, result.Moments[i].Return)
@@ -143,9 +144,9 @@ func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create
 
 // pages writes porcupine's page for each non-linearizable key of a run, and returns the
 // page name for the given key.
-func pages(ctx context.Context, folder, run, key string, result *scenarios.Result, create Create) (string, error) {
+func pages(ctx context.Context, folder, run, key string, result *runner.Result, create Create) (string, error) {
 	single, _ := result.History.SplitTransactions()
-	left := append(scenarios.Initial(&result.Run), single...)
+	left := append(runner.Initial(&result.Run), single...)
 	wanted := ""
 	for ctx.Err() == nil {
 		found, err := history.Check(ctx, left, history.KV(), history.Options{MaxSteps: linearSteps})
@@ -166,7 +167,7 @@ func pages(ctx context.Context, folder, run, key string, result *scenarios.Resul
 }
 
 // faultsWords names all faults of a run.
-func faultsWords(faults []scenarios.FaultSpan) string {
+func faultsWords(faults []runner.FaultSpan) string {
 	var list []string
 	for _, f := range faults {
 		words := string(f.Kind)

@@ -6,7 +6,6 @@ import (
 	"log"
 
 	"quorumlab/checker/explore"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/skeleton"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/spec"
@@ -15,7 +14,7 @@ import (
 // A lab knows the protocols that it is given, with their scenarios and mutants. In a test,
 // package labtest does the same in one line.
 func ExampleLab_Sweep() {
-	lab, err := scenarios.NewLab(append(catalog.All(), skeleton.Protocol()))
+	lab, err := scenarios.NewLab(skeleton.Protocol())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -38,7 +37,7 @@ func ExampleLab_Sweep() {
 }
 
 func ExampleLab_Worlds() {
-	lab, err := scenarios.NewLab(catalog.Catalog{skeleton.Protocol()})
+	lab, err := scenarios.NewLab(skeleton.Protocol())
 	if err != nil {
 		log.Fatal(err)
 	}
@@ -46,7 +45,7 @@ func ExampleLab_Worlds() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	model, _, err := worlds[0].Make(map[string]string{"crashes": "1"})
+	model, _, err := worlds[len(worlds)-1].Make(map[string]string{"crashes": "1"})
 	if err != nil {
 		log.Fatal(err)
 	}

@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	"quorumlab/checker/effort"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -26,7 +26,7 @@ var update = flag.Bool("update", false, "rewrite golden files")
 
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -54,8 +54,8 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	return all
 }
 
-// sweep runs seeds on all cores.
-func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.SweepReport {
+// sweepAll runs seeds on all cores.
+func sweepAll(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.SweepReport {
 	t.Helper()
 	if s.Jobs == 0 {
 		s.Jobs = runtime.GOMAXPROCS(0)
@@ -75,7 +75,7 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 			some = append(some, scenario)
 		}
 	}
-	report := sweep(t, lab, scenarios.Sweep{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
+	report := sweepAll(t, lab, scenarios.Sweep{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
 	for _, f := range report.Failed {
 		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
@@ -100,7 +100,7 @@ func TestGoldenHashes(t *testing.T) {
 	var got strings.Builder
 	for _, scenario := range library(t, lab) {
 		for seed := uint64(1); seed <= 3; seed++ {
-			report, err := lab.Run(context.Background(), scenario, scenarios.Options{Seed: seed})
+			report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -154,7 +154,7 @@ func TestDeterminismOfSwarms(t *testing.T) {
 		run := lab.Swarm(*written, 1)
 		var hashes [2]string
 		for k := range hashes {
-			result, err := lab.Execute(context.Background(), scenario, &run, scenarios.Options{Seed: 1})
+			result, err := lab.Execute(context.Background(), scenario, &run, runner.Options{Seed: 1})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -175,7 +175,7 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	var reports [2]*scenarios.SweepReport
 	for i, jobs := range []int{1, 4} {
 		s.Jobs = jobs
-		reports[i] = sweep(t, lab, s)
+		reports[i] = sweepAll(t, lab, s)
 		reports[i].Seconds, reports[i].SeedsPerHour = 0, 0
 		for k := range reports[i].Failed {
 			reports[i].Failed[k].Document = nil
@@ -195,11 +195,11 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 		Scenarios: []*spec.Scenario{shipped(t, lab, "primarybackup-failover")},
 		From:      3, To: 19,
 	}
-	whole := sweep(t, lab, s)
+	whole := sweepAll(t, lab, s)
 	var shards []*scenarios.SweepReport
 	for i := 1; i <= 3; i++ {
 		s.Shard = scenarios.Shard{Index: i, Of: 3}
-		shards = append(shards, sweep(t, lab, s))
+		shards = append(shards, sweepAll(t, lab, s))
 	}
 	merged, err := scenarios.Merge(shards)
 	if err != nil {
@@ -229,7 +229,7 @@ func TestMutantIsCaughtAndShrunk(t *testing.T) {
 		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-partition"), shipped(t, lab, "zab-leader-crash")},
 		From:      1, To: 20, Mutant: "zab-ack-before-durable",
 	}
-	report := sweep(t, lab, s)
+	report := sweepAll(t, lab, s)
 	if len(report.Failed) == 0 {
 		t.Fatal("the mutant was not caught")
 	}
@@ -244,7 +244,7 @@ func TestMutantIsCaughtAndShrunk(t *testing.T) {
 		t.Error("the result is not minimal")
 	}
 	var file bytes.Buffer
-	options := scenarios.Options{Seed: shrunk.Failure.Seed, Mutant: shrunk.Failure.Mutant, Trace: &file}
+	options := runner.Options{Seed: shrunk.Failure.Seed, Mutant: shrunk.Failure.Mutant, Trace: &file}
 	first, err := lab.Run(context.Background(), shrunk.Failure.Document, options)
 	if err != nil {
 		t.Fatal(err)
@@ -256,7 +256,7 @@ func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	if first.Held() || !reflect.DeepEqual(first.Verdicts, again.Verdicts) || first.Hash != again.Hash {
 		t.Errorf("the run gave %+v, its replay %+v", first.Verdicts, again.Verdicts)
 	}
-	healthy, err := lab.Run(context.Background(), shrunk.Failure.Document, scenarios.Options{Seed: shrunk.Failure.Seed})
+	healthy, err := lab.Run(context.Background(), shrunk.Failure.Document, runner.Options{Seed: shrunk.Failure.Seed})
 	if err != nil {
 		t.Fatal(err)
 	}

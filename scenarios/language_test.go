@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // TestLanguageInAMinute: the scenario by which the language's doc.go teaches it
@@ -26,7 +26,7 @@ func TestLanguageInAMinute(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := lab.Run(context.Background(), scenario, scenarios.Options{Seed: 1})
+	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1})
 	if err != nil {
 		t.Fatal(err)
 	}

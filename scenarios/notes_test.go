@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
 
@@ -30,7 +30,7 @@ func (s *spoken) Observe(w *sim.World, step *sim.Step) {
 func TestNotesAreKnown(t *testing.T) {
 	lab := newLab(t)
 	for scenario, run := range someRuns(t, lab) {
-		running, err := lab.Begin(scenario, run, scenarios.Options{Seed: 1, Hashless: true})
+		running, err := lab.Begin(scenario, run, runner.Options{Seed: 1, Hashless: true})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -12,7 +12,7 @@ import (
 // TestWrongParametersHaveAPlace: what a protocol finds wrong with its parameters
 // is told before the run, at their place, and with what they are for.
 func TestWrongParametersHaveAPlace(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestWrongParametersHaveAPlace(t *testing.T) {
 // TestStreamsServeAll: a protocol for datagrams may have streams, and all may
 // have what they demand.
 func TestStreamsServeAll(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +79,7 @@ func TestStreamsServeAll(t *testing.T) {
 // TestWorldsOfStreams: nor does an exploration give datagrams to a protocol that
 // assumes streams; and what is wrong names the protocol once.
 func TestWorldsOfStreams(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

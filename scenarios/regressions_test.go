@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // headOf returns the `# key: value` lines at the top of a file.
@@ -53,7 +53,7 @@ func TestRegressions(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			report, err := lab.Run(context.Background(), scenario, scenarios.Options{Seed: seed})
+			report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -65,7 +65,7 @@ func TestRegressions(t *testing.T) {
 			if head["mutant"] == "" {
 				return
 			}
-			report, err = lab.Run(context.Background(), scenario, scenarios.Options{Seed: seed, Mutant: head["mutant"]})
+			report, err = lab.Run(context.Background(), scenario, runner.Options{Seed: seed, Mutant: head["mutant"]})
 			if err != nil {
 				t.Fatal(err)
 			}

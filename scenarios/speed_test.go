@@ -10,7 +10,7 @@ import (
 // TestAnswers makes sure that the worlds that are measured work: their clients are
 // answered again and again, whatever the protocol.
 func TestAnswers(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,7 +9,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -76,7 +76,7 @@ func newLibrary(m *Model) *chooser {
 					if err != nil {
 						return nil, err
 					}
-					return scenarios.Translate(scenario, lang)
+					return course.Translate(scenario, lang)
 				}
 				return background(m, "executing "+e.Name, read, func(scenario *spec.Scenario, err error) tea.Cmd {
 					if err != nil {
@@ -139,7 +139,7 @@ func (m *Model) next() tea.Cmd {
 		m.attend(panelDiagram) // which has the first page
 		return m.showRun(run)
 	}
-	if _, next := scenarios.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
+	if _, next := course.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
 		return m.openLesson(next.Scenario)
 	}
 	m.message = "this is the end: q leaves, g goes to the start"
@@ -155,7 +155,7 @@ func (m *Model) finish() {
 		return
 	}
 	name := m.t.Scenario.Name
-	if lesson, _ := scenarios.FindLesson(m.options.Course, name); lesson == nil || slices.Contains(m.options.Done, name) {
+	if lesson, _ := course.FindLesson(m.options.Course, name); lesson == nil || slices.Contains(m.options.Done, name) {
 		return
 	}
 	m.options.Done = append(m.options.Done, name)
@@ -250,7 +250,7 @@ func (m *Model) closing(width int) []string {
 	lines := folded(m.say(givenUp), width)
 	if run := m.run() + 1; run > 0 && run < len(m.t.Runs()) {
 		try = append(try, stepper.Suggestion{Key: "n", Text: "Next run: " + cmp.Or(m.t.Scenario.Runs[run].Title, m.t.Scenario.Runs[run].Name)})
-	} else if _, next := scenarios.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
+	} else if _, next := course.FindLesson(m.options.Course, m.t.Scenario.Name); next != nil {
 		try = append(try, stepper.Suggestion{Key: "n", Text: "Next lesson: " + next.Title})
 	}
 	for _, s := range try {

@@ -11,6 +11,7 @@ import (
 	tea "charm.land/bubbletea/v2"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -21,7 +22,7 @@ func TestDecisiveMoments(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	chapters, err := made.Course(scenarios.English)
+	chapters, err := course.Chapters(made, course.English)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -76,14 +77,14 @@ func TestCourse(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	course, err := made.Course(scenarios.English)
+	course, err := course.Chapters(made, course.English)
 	if err != nil {
 		t.Fatal(err)
 	}
 	first, second := course[0].Lessons[0], course[0].Lessons[1]
 	kept := []string(nil)
 	s := &screen{t, NewModel(t.Context(), Options{
-		Subject: &stepper.Subject{Lab: made, Seed: 1}, Course: course, Lang: scenarios.English,
+		Subject: &stepper.Subject{Lab: made, Seed: 1}, Course: course, Lang: "en",
 		Keep: func(done []string) error { kept = done; return nil },
 	})}
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
@@ -137,7 +138,7 @@ func TestChinese(t *testing.T) {
 			translated(t, b.foot)
 		}
 	}
-	scenario, err := scenarios.Translate(show(t, "cap-partition", 1, 80, 24).t.Scenario, "zh")
+	scenario, err := course.Translate(show(t, "cap-partition", 1, 80, 24).t.Scenario, "zh")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -197,17 +198,17 @@ func TestTerms(t *testing.T) {
 			words = append(words, name)
 		}
 	}
-	for _, lang := range scenarios.Languages() {
-		terms, err := s.t.Lab.Glossary(lang)
+	for _, lang := range course.Languages() {
+		terms, err := course.Glossary(s.t.Lab, lang)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, word := range words {
-			if !slices.ContainsFunc(terms, func(term scenarios.Term) bool { return term.In(word) }) {
+			if !slices.ContainsFunc(terms, func(term course.Term) bool { return term.In(word) }) {
 				t.Errorf("%s: %q is not explained", lang, word)
 			}
 		}
-		if at := slices.IndexFunc(terms, func(term scenarios.Term) bool { return term.In("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
+		if at := slices.IndexFunc(terms, func(term course.Term) bool { return term.In("client") }); lang == "zh" && terms[at].Names[0] != "客户端" {
 			t.Errorf("a Chinese entry is headed %q", terms[at].Names)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -22,7 +23,7 @@ type Model struct {
 	say     func(string) string // translates the program's own words
 	t       *stepper.Timeline   // nil while a lesson is being chosen, or executed
 	// glossary returns the terms, browsed says whether the user has been at the contents.
-	glossary func() ([]scenarios.Term, error)
+	glossary func() ([]course.Term, error)
 	browsed  bool
 	// predictions are what the user answered, by question; "" if the answer was only revealed.
 	predictions map[string]string
@@ -66,7 +67,7 @@ func NewModel(ctx context.Context, options Options) *Model {
 	return &Model{
 		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
 		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, stopWork: func() {},
-		glossary: sync.OnceValues(func() ([]scenarios.Term, error) { return options.Subject.Lab.Glossary(options.Lang) }),
+		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Subject.Lab, options.Lang) }),
 	}
 }
 

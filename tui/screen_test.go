@@ -13,15 +13,15 @@ import (
 	tea "charm.land/bubbletea/v2"
 	"pgregory.net/rapid"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden screens")
 
-var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab(catalog.All()) })
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
 
 // screen is a stepper without a terminal: commands are carried out at once.
 type screen struct {
@@ -50,7 +50,7 @@ func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
-		Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: scenarios.English,
+		Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: course.English,
 	})}
 	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})

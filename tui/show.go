@@ -8,7 +8,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -21,7 +21,7 @@ type Options struct {
 	At string
 	// Course is shown, in Lang, when the user leaves a lesson; without one, leaving quits.
 	// Done are the lessons that the user has finished, and Keep saves them.
-	Course []scenarios.Chapter
+	Course []course.Chapter
 	Lang   string
 	Done   []string
 	Keep   func(done []string) error

@@ -14,7 +14,6 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
 )
 
@@ -23,7 +22,7 @@ import (
 var gatesMax = flag.Uint64("gates", 2000, "most distinct states of a model that the soundness gates look at")
 
 var worlds = sync.OnceValues(func() ([]explore.Entry, error) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		return nil, err
 	}

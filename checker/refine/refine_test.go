@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -25,7 +26,7 @@ var zabScenarios = []string{
 
 func newLab(t testing.TB) *scenarios.Lab {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -162,7 +163,7 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 func corrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)) (verdict.Verdict, uint64) {
 	t.Helper()
 	scenario := shipped(t, lab, name)[0]
-	running, err := lab.Begin(scenario, &scenario.Runs[0], scenarios.Options{Seed: 1, Hashless: true})
+	running, err := lab.Begin(scenario, &scenario.Runs[0], runner.Options{Seed: 1, Hashless: true})
 	if err != nil {
 		t.Fatal(err)
 	}

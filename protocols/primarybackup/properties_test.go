@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"quorumlab/protocols/primarybackup"
-	"quorumlab/scenarios"
 	"quorumlab/scenarios/labtest"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -34,7 +34,7 @@ func TestPropertiesWithTakeover(t *testing.T) {
 		},
 		Nodes:  []int{2, 3, 4},
 		Faults: spec.FaultKinds(),
-		Expect: map[string]spec.Verdict{scenarios.Linearizable: spec.Any},
+		Expect: map[string]spec.Verdict{runner.Linearizable: spec.Any},
 	})
 }
 

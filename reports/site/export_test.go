@@ -14,7 +14,6 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
@@ -23,7 +22,7 @@ import (
 // judged executes a run of a shipped scenario.
 func judged(t *testing.T, name string, run int) *stepper.Timeline {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

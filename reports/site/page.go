@@ -6,7 +6,7 @@ import (
 	"html/template"
 	"io"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 )
 
 var (
@@ -52,7 +52,7 @@ const pageTemplate = `<!DOCTYPE html>
 
 // Write writes the page as HTML.
 func (p Page) Write(w io.Writer) error {
-	p.Lang, p.Style = cmp.Or(p.Lang, scenarios.English), template.CSS(baseStyle)+p.Style
+	p.Lang, p.Style = cmp.Or(p.Lang, course.English), template.CSS(baseStyle)+p.Style
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 

@@ -12,6 +12,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
@@ -42,17 +43,17 @@ type Session struct {
 	lab     *scenarios.Lab
 	lang    string
 	say     func(string) string
-	course  []scenarios.Chapter // in lang
-	whole   bool                // views have the whole state of the nodes
-	t       *stepper.Timeline   // nil until something is open
-	before  *View               // of the previous step, while a page is recorded
-	items   []stepper.Item      // the inbox that was shown last
+	course  []course.Chapter  // in lang
+	whole   bool              // views have the whole state of the nodes
+	t       *stepper.Timeline // nil until something is open
+	before  *View             // of the previous step, while a page is recorded
+	items   []stepper.Item    // the inbox that was shown last
 	message string
 }
 
 // NewSession returns a session in which nothing is open.
 func NewSession(lab *scenarios.Lab) *Session {
-	return &Session{lab: lab, say: scenarios.Phrases(scenarios.English).Say}
+	return &Session{lab: lab, say: scenarios.Phrases(course.English).Say}
 }
 
 // Answer executes a command, and returns JSON: Words for "words", which also selects the language;
@@ -74,7 +75,7 @@ func (s *Session) Answer(command []byte) []byte {
 
 func (s *Session) answer(c *Command) (_ any, err error) {
 	if c.Do == "words" || s.course == nil {
-		if s.course, err = s.lab.Course(cmp.Or(c.Link.Lang, scenarios.English)); err != nil {
+		if s.course, err = course.Chapters(s.lab, cmp.Or(c.Link.Lang, course.English)); err != nil {
 			return nil, err
 		}
 		s.lang, s.say = c.Link.Lang, scenarios.Phrases(c.Link.Lang).Say
@@ -127,7 +128,7 @@ func (s *Session) open(link *Link) error {
 	if err != nil {
 		return err
 	}
-	if lesson, _ := scenarios.FindLesson(s.course, link.Scenario); lesson != nil {
+	if lesson, _ := course.FindLesson(s.course, link.Scenario); lesson != nil {
 		scenario = lesson.Scenario // which may have fewer machines
 	}
 	run := slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == link.Run })

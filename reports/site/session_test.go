@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/stepper"
@@ -15,7 +14,7 @@ import (
 
 func newSession(t testing.TB) *site.Session {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -13,6 +13,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -40,7 +41,7 @@ type View struct {
 	Finished bool
 	GivenUp  string
 	Try      []stepper.Suggestion
-	Next     *scenarios.Lesson
+	Next     *course.Lesson
 
 	Nodes      []Node
 	Facts      []stepper.Fact
@@ -95,7 +96,7 @@ type Verdict struct {
 // Words is what the page needs once: translations of its own labels, the glossary, and the legend.
 type Words struct {
 	Labels map[string]string
-	Terms  []scenarios.Term
+	Terms  []course.Term
 	Legend []Sign
 }
 
@@ -104,7 +105,7 @@ const rowsBefore, rowsAfter, operationsMost, changesMost, itemsMost = 40, 30, 8,
 
 func (s *Session) words() Words {
 	var w Words
-	w.Terms, _ = s.lab.Glossary(cmp.Or(s.lang, scenarios.English)) // it is embedded for each language
+	w.Terms, _ = course.Glossary(s.lab, cmp.Or(s.lang, course.English)) // it is embedded for each language
 	if book := scenarios.Phrases(s.lang); book != nil {
 		w.Labels = maps.Clone(book.Exact)
 		maps.DeleteFunc(w.Labels, func(english, _ string) bool {
@@ -163,7 +164,7 @@ func (s *Session) view() *View {
 			v.Try[i].Text = s.say(v.Try[i].Text)
 		}
 		if v.Finished = t.Finished(); v.Finished {
-			_, v.Next = scenarios.FindLesson(s.course, t.Scenario.Name)
+			_, v.Next = course.FindLesson(s.course, t.Scenario.Name)
 		}
 	}
 	s.showNodes(v)

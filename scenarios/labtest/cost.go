@@ -9,8 +9,8 @@ import (
 
 	"quorumlab/checker/measure/cost"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -19,7 +19,7 @@ import (
 // parse reads a scenario of a built-in protocol.
 func parse(t testing.TB, document string, sets []string) (*scenarios.Lab, *spec.Scenario) {
 	t.Helper()
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	must(t, err)
 	scenario, err := lab.Parse(t.Name()+".yaml", strings.NewReader(document), sets...)
 	must(t, err)
@@ -28,10 +28,10 @@ func parse(t testing.TB, document string, sets []string) (*scenarios.Lab, *spec.
 
 // Run runs a scenario that is given as its document, with seed 1. Each of sets
 // is a `path=value` that overrides a place of it.
-func Run(t testing.TB, document string, sets ...string) *scenarios.Report {
+func Run(t testing.TB, document string, sets ...string) *runner.Report {
 	t.Helper()
 	lab, scenario := parse(t, document, sets)
-	report, err := lab.Run(context.Background(), scenario, scenarios.Options{Seed: 1, Cost: true})
+	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1, Cost: true})
 	must(t, err)
 	for _, v := range report.Verdicts {
 		if !v.AsExpected {

@@ -12,6 +12,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -29,9 +30,9 @@ func must(t rapid.TB, err error) {
 func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 	t.Helper()
 	others := slices.DeleteFunc(catalog.All(), func(p protocols.Protocol) bool { return p.Name == protocol.Name })
-	lab, err := scenarios.NewLab(append(others, protocol))
+	lab, err := runner.New(append(others, protocol))
 	must(t, err)
-	return lab
+	return &scenarios.Lab{Runner: lab}
 }
 
 // Sweep runs a scenario of the library, or one of the protocol's own, with the seeds from 1

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim/render"
 )
 
@@ -53,7 +53,7 @@ func (c *checks) save(test string) error {
 	if err := os.WriteFile(c.scenarioFile(), head.Bytes(), 0o644); err != nil {
 		return err
 	}
-	options := scenarios.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace}
+	options := runner.Options{Seed: f.Seed, Mutant: f.Mutant, Trace: &trace}
 	if _, err := c.lab.Run(context.Background(), f.Document, options); err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -97,7 +98,7 @@ func checksWanted() int {
 func patience() (steps, undecided int) {
 	wanted := checksWanted()
 	if wanted >= 100 {
-		return scenarios.LinearSteps, wanted / 10
+		return runner.LinearSteps, wanted / 10
 	}
 	return 500_000, wanted/4 + 2
 }
@@ -120,7 +121,7 @@ func (c *checks) one(t *rapid.T) {
 	if err != nil {
 		t.Fatalf("a run that was drawn is no scenario: %v", err)
 	}
-	options := scenarios.Options{Seed: seed, Mutant: c.space.Mutant, Hashless: true}
+	options := runner.Options{Seed: seed, Mutant: c.space.Mutant, Hashless: true}
 	if c.space.Bank {
 		options.SearchSteps, _ = patience()
 	}
@@ -151,5 +152,5 @@ func (c *checks) one(t *rapid.T) {
 // wrong reports whether a verdict fails a check. An unknown verdict on progress does not, nor
 // one for want of answers: the drawn faults may have left no quorum.
 func wrong(v verdict.Verdict) bool {
-	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != scenarios.Termination && v.Property != scenarios.Happens)
+	return !v.AsExpected && (v.Status == verdict.Violated || v.Property != runner.Termination && v.Property != runner.Happens)
 }

@@ -13,10 +13,10 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/paxos"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -95,7 +95,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 			}
 		}
 	}
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +107,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 	if len(run.Script) > 3 || len(run.Timeline) > 12 {
 		t.Errorf("it is still large: %d operations, %d faults\n%s", len(run.Script), len(run.Timeline), text)
 	}
-	report, err := lab.Run(context.Background(), scenario, scenarios.Options{Seed: seed, Mutant: "zab-ack-before-durable"})
+	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: seed, Mutant: "zab-ack-before-durable"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +132,7 @@ func TestMutantIsFoundAndMadeSmall(t *testing.T) {
 func TestEmptyChecksFail(t *testing.T) {
 	made := try(t, 20, Space{
 		Protocol: zab.Protocol(), Nodes: []int{2}, Mutant: "canary-1-percent",
-		Expect: map[string]spec.Verdict{scenarios.Linearizable: spec.Any},
+		Expect: map[string]spec.Verdict{runner.Linearizable: spec.Any},
 		Faults: []spec.FaultKind{},
 	})
 	if made.failed {
@@ -163,8 +163,8 @@ func TestWrong(t *testing.T) {
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated, AsExpected: true}, false},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Violated}, true},
 		{verdict.Verdict{Property: "prefix", Status: verdict.Unknown}, true},
-		{verdict.Verdict{Property: scenarios.Termination, Status: verdict.Unknown}, false},
-		{verdict.Verdict{Property: scenarios.Termination, Status: verdict.Violated}, true},
+		{verdict.Verdict{Property: runner.Termination, Status: verdict.Unknown}, false},
+		{verdict.Verdict{Property: runner.Termination, Status: verdict.Violated}, true},
 	} {
 		if got := wrong(test.verdict); got != test.wrong {
 			t.Errorf("%+v: %v", test.verdict, got)

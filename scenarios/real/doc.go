@@ -1,7 +1,7 @@
 // Package real plays scenarios on real processes: the same file that the simulator runs,
 // with its cluster, links, clients and faults.
 //
-// A Stage is a scenarios.Stage. Package scenarios decides which fault comes when, as in a
+// A Stage is a runner.Stage. Package scenarios decides which fault comes when, as in a
 // simulation; here they are injected into the processes of a cluster.Supervisor, and
 // clients send their requests at the scenario's times. Time is wall-clock time, so no two
 // runs are alike: a seed determines what is tried, not the outcome.

@@ -26,7 +26,7 @@ type leader struct {
 	asked time.Time
 }
 
-// Operate implements scenarios.Stage: it asks at the operators' addresses.
+// Operate implements runner.Stage: it asks at the operators' addresses.
 func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := s.cluster.Layout()
 	var admins []string
@@ -60,7 +60,7 @@ func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, 
 	}()
 }
 
-// Leader implements scenarios.Stage: it asks the nodes. A former leader that is up and
+// Leader implements runner.Stage: it asks the nodes. A former leader that is up and
 // knows of no successor still counts as the leader, as in a simulation.
 func (s *stage) Leader() protocols.NodeID {
 	const fresh, patience = 50 * time.Millisecond, 200 * time.Millisecond

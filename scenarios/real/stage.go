@@ -20,7 +20,7 @@ import (
 	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -47,9 +47,9 @@ type Options struct {
 	Written []spec.Run
 }
 
-// Stage returns a stage factory for scenarios.Options. The stages end with the context.
-func (o Options) Stage(ctx context.Context) func(scenarios.Play) (scenarios.Stage, error) {
-	return func(play scenarios.Play) (scenarios.Stage, error) {
+// Stage returns a stage factory for runner.Options. The stages end with the context.
+func (o Options) Stage(ctx context.Context) func(runner.Play) (runner.Stage, error) {
+	return func(play runner.Play) (runner.Stage, error) {
 		return &stage{
 			options: o, play: play, ctx: ctx, dir: filepath.Join(o.Dir, play.Run.Name), doomed: map[protocols.NodeID]sim.FaultKind{}, spared: map[protocols.NodeID]time.Time{},
 			answers: make(chan sim.ClientStep), replaced: map[protocols.NodeID]int{},
@@ -60,7 +60,7 @@ func (o Options) Stage(ctx context.Context) func(scenarios.Play) (scenarios.Stag
 // stage is one run of real processes.
 type stage struct {
 	options Options
-	play    scenarios.Play
+	play    runner.Play
 	ctx     context.Context
 	dir     string
 	// cluster is nil until the run begins, at began; links sits between clients and nodes.
@@ -130,7 +130,7 @@ const attemptsMost = 3
 // startNodes starts a cluster in a new folder, and waits until all nodes serve.
 func (s *stage) startNodes(ctx context.Context) error {
 	run := s.play.Run
-	if slices.ContainsFunc(run.Timeline, scenarios.Awaits) {
+	if slices.ContainsFunc(run.Timeline, runner.Awaits) {
 		s.lack("cuts after a message: single messages are seen only afterwards")
 	}
 	nodes, err := cluster.Start(cluster.Options{
@@ -186,7 +186,7 @@ func (s *stage) initialize(ctx context.Context, doors []string) error {
 	if err != nil {
 		return err
 	}
-	for _, write := range scenarios.Initial(run) {
+	for _, write := range runner.Initial(run) {
 		if _, err := client.Do(ctx, kv.Command{Op: kv.Put, Key: write.Key, Value: write.In.Text}); err != nil {
 			return fmt.Errorf("%s cannot be written before the run: %w", write.Key, err)
 		}
@@ -197,7 +197,7 @@ func (s *stage) initialize(ctx context.Context, doors []string) error {
 // now is the time since the run began.
 func (s *stage) now() time.Duration { return time.Since(s.began) }
 
-// InjectFault implements scenarios.Stage.
+// InjectFault implements runner.Stage.
 func (s *stage) InjectFault(f sim.Fault) error {
 	if s.cluster == nil {
 		if err := s.start(); err != nil {
@@ -339,7 +339,7 @@ func (s *stage) lack(format string, args ...any) {
 	}
 }
 
-// RunUntil implements scenarios.Stage.
+// RunUntil implements runner.Stage.
 func (s *stage) RunUntil(until time.Duration, stop func() bool) (stopped bool, err error) {
 	const glance = 10 * time.Millisecond
 	for s.ctx.Err() == nil {
@@ -402,9 +402,9 @@ func (s *stage) ended() error {
 // hearsWithin is how long a node may take to hear that a fault is called off.
 const hearsWithin = 10 * time.Second
 
-// Conclude implements scenarios.Stage.
-func (s *stage) Conclude(ctx context.Context) (scenarios.Conclusion, error) {
-	c := scenarios.Conclusion{Unplayed: s.unplayed, Maintenance: s.jobs.String()}
+// Conclude implements runner.Stage.
+func (s *stage) Conclude(ctx context.Context) (runner.Conclusion, error) {
+	c := runner.Conclusion{Unplayed: s.unplayed, Maintenance: s.jobs.String()}
 	if s.cluster == nil {
 		return c, nil
 	}

@@ -16,6 +16,7 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -97,7 +98,7 @@ func (c *Checked) recordHistory(l *Line) {
 	for _, op := range ops {
 		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := scenarios.Moment{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
+		moment := runner.Moment{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
 			moment.Return = uint64(max(1, l.ends[op.Return/history.TicksPerStep]))
 		}
@@ -107,7 +108,7 @@ func (c *Checked) recordHistory(l *Line) {
 	l.points, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // there are none of transactions
 	if found, err := history.Check(context.Background(), all, history.KV(), options); err == nil {
 		for i := range l.result.Verdicts {
-			if v := &l.result.Verdicts[i]; v.Property == scenarios.Linearizable {
+			if v := &l.result.Verdicts[i]; v.Property == runner.Linearizable {
 				v.Operation = found.OffendingID
 			}
 		}
@@ -178,8 +179,8 @@ func samePairs(a, b []network.Pair) bool {
 }
 
 // judge reports which of the model's properties a run violates, and at which step.
-func (c *Checked) judge(l *Line) *scenarios.Result {
-	result := &scenarios.Result{Steps: uint64(l.ends[len(l.path.Steps)])}
+func (c *Checked) judge(l *Line) *runner.Result {
+	result := &runner.Result{Steps: uint64(l.ends[len(l.path.Steps)])}
 	expander, expected := c.model.Expander(), string(spec.Holds)
 	if c.trace.Parameters["scenario"] != "" {
 		expected = "" // that is for the scenario to say

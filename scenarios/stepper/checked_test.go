@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -126,7 +126,7 @@ func testChecked(t *testing.T, prompt string) {
 	if err != nil || len(path.Steps) > made.Line().Len() || prompt == "any" && len(path.Steps) < made.Line().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}
-	if p := made.Line().Properties(made.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != scenarios.Linearizable {
+	if p := made.Line().Properties(made.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
 		t.Errorf("found %+v", p)
 	}
 }
@@ -142,7 +142,7 @@ func checkCalls(t *testing.T, line *stepper.Line, prompt string) {
 		}
 		if c.Offends != "" {
 			offending++
-			if c.Offends != scenarios.Linearizable || c.Return != line.Len() || c.Point != 0 {
+			if c.Offends != runner.Linearizable || c.Return != line.Len() || c.Point != 0 {
 				t.Errorf("%s: the answer that does not fit: %+v, of %d steps", prompt, c, line.Len())
 			}
 		} else if c.Return > 0 && (c.Point < c.Invoke || c.Point > c.Return) {

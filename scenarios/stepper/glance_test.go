@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 )
 
@@ -20,7 +20,7 @@ func TestGlance(t *testing.T) {
 		}
 		return facts[at]
 	}
-	if made.Go(v.First); v.Property != scenarios.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
+	if made.Go(v.First); v.Property != runner.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
 		t.Errorf("at the violation of %s V is %v", v.Property, fact("V").Values)
 	}
 	for made.Go(1); !fact("V").Changed[0]; made.Go(made.Step() + 1) {

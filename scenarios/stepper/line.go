@@ -9,7 +9,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -44,9 +44,9 @@ type Line struct {
 	// frontier is the step of the user's last action; seen is the last step that the user
 	// looked at.
 	frontier, seen int
-	running        *scenarios.Running // until it is judged
-	result         *scenarios.Result  // nil until it is judged
-	points         map[int]int64      // linearization points of the clients' operations, by number
+	running        *runner.Running // until it is judged
+	result         *runner.Result  // nil until it is judged
+	points         map[int]int64   // linearization points of the clients' operations, by number
 }
 
 // Len returns the number of steps.
@@ -84,7 +84,7 @@ func (l *Line) Judge(ctx context.Context) error {
 // Judging returns a function that judges a line which is not judged yet, for another goroutine.
 // The line's own goroutine then calls record.
 func (l *Line) Judging() func(context.Context) (record func(), err error) {
-	running, initial := l.running, scenarios.Initial(l.Run)
+	running, initial := l.running, runner.Initial(l.Run)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
 		result, err := running.Judge(ctx)
@@ -103,12 +103,12 @@ const (
 )
 
 // Result returns what the run showed; nil until it is judged.
-func (l *Line) Result() *scenarios.Result { return l.result }
+func (l *Line) Result() *runner.Result { return l.result }
 
 // recording is the observer that writes a line down.
 type recording struct {
 	line    *Line
-	leaders scenarios.Leaders
+	leaders runner.Leaders
 }
 
 // Observe implements sim.Observer.

@@ -11,6 +11,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -88,7 +89,7 @@ func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 	if err = errors.Join(err, broken); err != nil {
 		return nil, err
 	}
-	l.result = &scenarios.Result{Verdicts: report.Verdicts, Steps: uint64(l.Len())}
+	l.result = &runner.Result{Verdicts: report.Verdicts, Steps: uint64(l.Len())}
 	return l, nil
 }
 

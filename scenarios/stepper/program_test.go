@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/history/workloads"
 	"quorumlab/protocols/external"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 )
@@ -86,7 +87,7 @@ func TestDrawnWorkloadsReplay(t *testing.T) {
 	for seed, workload := range workloads.Names() {
 		l, scenario := withTeller(t, workload)
 		var trace bytes.Buffer
-		report, err := l.Run(context.Background(), l.Drawn(scenario, uint64(seed)), scenarios.Options{Seed: uint64(seed), Trace: &trace})
+		report, err := l.Run(context.Background(), l.Drawn(scenario, uint64(seed)), runner.Options{Seed: uint64(seed), Trace: &trace})
 		if err == nil {
 			_, err = l.Replay(context.Background(), &trace)
 		}

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
 )
@@ -19,7 +20,7 @@ type Subject struct {
 	Scenario *spec.Scenario
 	Seed     uint64
 	Mutant   string
-	// Refine is as in scenarios.Options.
+	// Refine is as in runner.Options.
 	Refine bool
 	// Interventions are the interventions, from a trace, that each run begins with, by run name.
 	Interventions map[string][]trace.Intervention
@@ -76,12 +77,12 @@ func (l *Line) Execute(ctx context.Context) (*Line, error) {
 	return l, l.settle(running.Interventions())
 }
 
-func (s *Subject) options(interventions []trace.Intervention) scenarios.Options {
-	return scenarios.Options{Seed: s.Seed, Mutant: s.Mutant, Hashless: true, Interventions: interventions, Refine: s.Refine}
+func (s *Subject) options(interventions []trace.Intervention) runner.Options {
+	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, Hashless: true, Interventions: interventions, Refine: s.Refine}
 }
 
 // settle records what became of the interventions: the last one must have been done.
-func (l *Line) settle(done []scenarios.Done) error {
+func (l *Line) settle(done []runner.Done) error {
 	switch {
 	case l.Parent == nil: // a trace may tell of what came to nothing
 		return nil

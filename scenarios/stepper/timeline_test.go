@@ -12,15 +12,15 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/network"
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
 
 // lab is made once: it takes a while, and nothing changes it.
-var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab(catalog.All()) })
+var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
 
 // began returns a timeline at the start of a run of a shipped scenario.
 func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Timeline {
@@ -88,15 +88,15 @@ func state(t testing.TB, made *stepper.Timeline, property string) stepper.Proper
 func TestLesson(t *testing.T) {
 	made := open(t, "cap-partition", 1)
 	v := made.Violations()[0]
-	if v.Property != scenarios.Linearizable {
+	if v.Property != runner.Linearizable {
 		t.Fatalf("found %+v", v)
 	}
 	made.Go(v.First - 1)
-	if p := state(t, made, scenarios.Linearizable); p.State != stepper.Holds {
+	if p := state(t, made, runner.Linearizable); p.State != stepper.Holds {
 		t.Errorf("a step before it is %s", p.State)
 	}
 	made.Go(made.Step() + 1)
-	if p := state(t, made, scenarios.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
+	if p := state(t, made, runner.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
 		t.Errorf("then it is %+v", p)
 	}
 	ops := made.Line().Operations(made.Step(), 9)
@@ -115,7 +115,7 @@ func TestLesson(t *testing.T) {
 	}
 	act(t, made, intervention)
 	made.Go(made.Line().Len())
-	if p := state(t, made, scenarios.Linearizable); p.State != stepper.Holds || made.Line().Name != "branch 1" {
+	if p := state(t, made, runner.Linearizable); p.State != stepper.Holds || made.Line().Name != "branch 1" {
 		t.Errorf("without the cut it is %+v, on %s", p, made.Line().Name)
 	}
 	if made.Undo(); made.Line().Parent != nil || made.Step() != cut-1 {
@@ -243,7 +243,7 @@ func TestRefinedTrace(t *testing.T) {
 		t.Fatal(err)
 	}
 	var file bytes.Buffer
-	options := scenarios.Options{Seed: 1, Mutant: "zab-commit-too-far", Refine: true, Trace: &file}
+	options := runner.Options{Seed: 1, Mutant: "zab-commit-too-far", Refine: true, Trace: &file}
 	if _, err := lab.Run(context.Background(), scenario, options); err != nil {
 		t.Fatal(err)
 	}

@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -163,7 +164,7 @@ func (b *bench) virtualTime(scenario *spec.Scenario) {
 	b.measure(func(int) ([]float64, error) {
 		virtual, steps, started := 0.0, uint64(0), time.Now()
 		for seed := range uint64(b.seeds) {
-			result, err := b.Execute(b.ctx, scenario, &run, scenarios.Options{Seed: seed + 1, Hashless: true})
+			result, err := b.Execute(b.ctx, scenario, &run, runner.Options{Seed: seed + 1, Hashless: true})
 			if err != nil {
 				return nil, err
 			}

@@ -19,7 +19,7 @@ import (
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -158,7 +158,7 @@ func (l *lab) check(ctx context.Context, name string, flags checkFlags) error {
 	case err != nil:
 		return usage("", "%s: %v", name, err)
 	}
-	if err := scenarios.Remake(c.model, result); err != nil {
+	if err := runner.Remake(c.model, result); err != nil {
 		return internal(err)
 	}
 	c.warnUnset(l)
@@ -203,8 +203,8 @@ func (c *checking) warnUnset(l *lab) {
 // code returns the code to exit with.
 func (c *checking) code(r *explore.Result) int {
 	if c.run != nil {
-		code := reportCode(&scenarios.Report{Verdicts: c.judge(r)})
-		if code == exitHeld && scenarios.Unplayed(c.run, c.values["from"]) != nil {
+		code := reportCode(&runner.Report{Verdicts: c.judge(r)})
+		if code == exitHeld && runner.Unplayed(c.run, c.values["from"]) != nil {
 			return exitInconclusive
 		}
 		return code

@@ -16,7 +16,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/reference"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -110,7 +110,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 	}
 	var paths played
 	for _, argument := range f.sets {
-		if parameter, _, _ := strings.Cut(argument, "="); !scenarios.IsBound(parameter) {
+		if parameter, _, _ := strings.Cut(argument, "="); !runner.IsBound(parameter) {
 			paths.sets = append(paths.sets, argument)
 			delete(set, parameter)
 		}
@@ -130,7 +130,7 @@ func (c *checking) subject(name string, set map[string]string) (*explore.Entry, 
 	if err := refuseUnplayedExpectations(scenario.Runs, []spec.Run{*c.run}); err != nil {
 		return nil, err
 	}
-	for _, unchecked := range scenarios.UncheckedByExploration(*c.run) {
+	for _, unchecked := range runner.UncheckedByExploration(*c.run) {
 		if slices.Contains(c.run.Required, unchecked.Expectation) {
 			return nil, usage(unchecked.Reason, "--set expects %q, which check cannot demand", unchecked.Expectation)
 		}

@@ -10,7 +10,7 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/explore/nodes"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 	"quorumlab/tui"
@@ -94,8 +94,8 @@ func (c *checking) report(r *explore.Result) *checkReport {
 		report.PORNothing = model.Inseparable()
 	}
 	if c.run != nil {
-		report.Unplayed = scenarios.Unplayed(c.run, c.values["from"])
-		report.Unchecked = scenarios.UncheckedByExploration(*c.run)
+		report.Unplayed = runner.Unplayed(c.run, c.values["from"])
+		report.Unchecked = runner.UncheckedByExploration(*c.run)
 	}
 	judged := c.judge(r)
 	for i, f := range r.Findings {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"quorumlab/protocols"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // Main runs the command line of the process and exits with its code. Every verb knows the
@@ -106,8 +106,8 @@ func tellError(s streams, err error) {
 // guard turns a panic into the code of an internal error, unless a protocol is to blame.
 func guard(s streams, args []string, work func() int) (code int) {
 	defer func() {
-		if r := recover(); scenarios.Breached(r) != nil {
-			tellError(s, scenarios.Breached(r))
+		if r := recover(); runner.Breached(r) != nil {
+			tellError(s, runner.Breached(r))
 			code = exitUsage
 		} else if r != nil {
 			fmt.Fprintf(s.err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",

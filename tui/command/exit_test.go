@@ -16,7 +16,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/skeleton"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -88,7 +88,7 @@ func TestReportCode(t *testing.T) {
 		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{judged(verdict.Violated, false)}, exitViolated},
 		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, exitInternal},
 	} {
-		report := &scenarios.Report{Verdicts: test.verdicts, Runs: []scenarios.Result{{Failure: test.failure}}}
+		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Failure: test.failure}}}
 		if got := reportCode(report); got != test.want {
 			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
 		}

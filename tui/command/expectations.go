@@ -4,18 +4,18 @@ import (
 	"slices"
 	"strings"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
 // requireExpectations marks the expectations of a scenario that come from --set.
 func (l *lab) requireExpectations(scenario *spec.Scenario, p *played) {
-	if !slices.ContainsFunc(p.sets, scenarios.SetsExpectation) {
+	if !slices.ContainsFunc(p.sets, runner.SetsExpectation) {
 		return
 	}
-	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(p.sets), scenarios.SetsExpectation)
+	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(p.sets), runner.SetsExpectation)
 	original, _ := l.Parse(scenario.Name, strings.NewReader(text), others...) // It may be invalid without them, and is nil then.
-	scenarios.Require(scenario, original, p.sets)
+	runner.Require(scenario, original, p.sets)
 }
 
 // refuseUnplayedExpectations returns a usage error if --set gave an expectation only to runs that
@@ -62,7 +62,7 @@ func (l *lab) uncheckedByReport(flags reportFlags) (unchecked []spec.Unchecked, 
 		return nil, err
 	}
 	for _, run := range scenario.Runs {
-		unchecked = append(unchecked, scenarios.AllUnchecked(run, "a report only measures; `quorumlab sweep` checks expectations")...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, "a report only measures; `quorumlab sweep` checks expectations")...)
 	}
 	return unchecked, nil
 }

@@ -15,7 +15,7 @@ import (
 
 	"quorumlab/checker/history/workloads"
 	"quorumlab/network/wasi"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 )
 
@@ -59,7 +59,7 @@ func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
 	countFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
 	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
 	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
-	set.StringVar(&f.consistency, "consistency", scenarios.Strictest(), "with --node: the isolation `level` that transactions must keep")
+	set.StringVar(&f.consistency, "consistency", runner.Strictest(), "with --node: the isolation `level` that transactions must keep")
 	choices(cmd, "workload", "workload", workloads.Names)
 	choices(cmd, "faults", "kind", faultNames)
 	choices(cmd, "consistency", "isolation level", levelNames)
@@ -106,8 +106,8 @@ func (f *foreignFlags) document() string {
 	if kinds := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.faults))), func(kind string) bool { return kind == noFaults }); len(kinds) > 0 {
 		fmt.Fprintf(&b, "swarm: {faults: [%s], until: %v}\n", strings.Join(kinds, ", "), f.limit)
 	}
-	if w.Model != nil && f.consistency != scenarios.Strictest() {
-		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, scenarios.Strictest())
+	if w.Model != nil && f.consistency != runner.Strictest() {
+		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, runner.Strictest())
 	}
 	return b.String()
 }

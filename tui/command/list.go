@@ -19,7 +19,8 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/recipes"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
 )
 
 // listed is an entry of a list: its line for people, and its JSON form.
@@ -105,7 +106,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		}), nil
 	case "scenarios":
 		library, err := l.Library()
-		return mapped(library, func(e scenarios.Entry) listed { return listed{e.Name, e.Title, e} }), err
+		return mapped(library, func(e runner.Entry) listed { return listed{e.Name, e.Title, e} }), err
 	case "models":
 		checked, err := l.checked()
 		return append(mapped(history.Models(), func(m history.Model) listed {
@@ -121,7 +122,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			return listed{m.Name, text, form}
 		}), nil
 	case "invariants":
-		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, scenarios.Properties())
+		all := slices.Concat(invariant.All(l.promising()...), []invariant.Description{refine.Description()}, runner.Properties())
 		return mapped(all, func(d invariant.Description) listed {
 			form := object{"name": d.Name, "sentence": d.Statement, "source": d.Source}
 			if stages := l.stages(d.Name); stages != nil { // else it is a property of whole runs
@@ -130,8 +131,8 @@ func (l *lab) entries(kind string) ([]listed, error) {
 			return listed{d.Name, d.Statement, form}
 		}), nil
 	}
-	rows, err := l.Rows()
-	return mapped(rows, func(r scenarios.Row) listed { return listed{r.Row, l.rowText(r), r} }), err
+	rows, err := course.Rows(l.Lab)
+	return mapped(rows, func(r course.Row) listed { return listed{r.Row, l.rowText(r), r} }), err
 }
 
 func listChecked(entry explore.Entry) listed {
@@ -147,7 +148,7 @@ func listChecked(entry explore.Entry) listed {
 }
 
 // rowText shows a run of a row: its command, its lesson, and the verdicts that it expects.
-func (l *lab) rowText(r scenarios.Row) string {
+func (l *lab) rowText(r course.Row) string {
 	var w strings.Builder
 	fmt.Fprintln(&w, "  "+commandLine("run", r.Scenario, "--run", r.Run))
 	paragraph(&w, "      ", "      ", r.Lesson)

@@ -13,6 +13,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // This file has the two searches for all mutants: `sweep --mutants` and `check --mutant all`.
@@ -78,8 +79,8 @@ const zooAll = "all"
 
 // zooReport is the JSON form of `check --mutant all`.
 type zooReport struct {
-	Schema  int                  `json:"schema"`
-	Mutants []*scenarios.Exhibit `json:"mutants"`
+	Schema  int               `json:"schema"`
+	Mutants []*runner.Exhibit `json:"mutants"`
 	// Found counts those that were found, and whose twins are sound.
 	Found int `json:"found"`
 }
@@ -100,8 +101,8 @@ func (l *lab) zoo(ctx context.Context, names []string, flags checkFlags) error {
 	if err := flags.limitMemory(); err != nil {
 		return err
 	}
-	twins := map[string]*scenarios.Twin{}
-	report := zooReport{Schema: 1, Mutants: []*scenarios.Exhibit{}}
+	twins := map[string]*runner.Twin{}
+	report := zooReport{Schema: 1, Mutants: []*runner.Exhibit{}}
 	var judged []verdict.Status
 	for i := range wanted {
 		l.line.show("%s, %d of %d", wanted[i].Name, i+1, len(wanted))
@@ -158,7 +159,7 @@ func brief(s float64) string {
 }
 
 // twinInWords describes a twin's outcome.
-func twinInWords(t *scenarios.Twin) string {
+func twinInWords(t *runner.Twin) string {
 	how := "sound in all " + grouped(t.Distinct) + " states"
 	if !t.Complete {
 		how = fmt.Sprintf("sound in the first %s states (depth %d)", grouped(t.Distinct), t.Depth)

@@ -23,7 +23,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
 	"quorumlab/protocols/i18n"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
 )
@@ -235,9 +235,9 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	} else if err != nil {
 		return nil, err
 	}
-	found, err := scenarios.Seen{History: ops, Search: history.Options{MaxSteps: scenarios.LinearSteps}}.Judge(ctx, scenarios.Linearizable)
+	found, err := runner.Seen{History: ops, Search: history.Options{MaxSteps: runner.LinearSteps}}.Judge(ctx, runner.Linearizable)
 	judged := verdict.Verdict{
-		Property: scenarios.Linearizable, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
+		Property: runner.Linearizable, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
 	}
 	judged.Expect(string(verdict.Holds))
 	return []verdict.Verdict{judged}, err
@@ -265,7 +265,7 @@ func (l *lab) replayLives(ctx context.Context, names []string) error {
 	if seen != nil {
 		l.hint("not judged here: the scenario's other expectations, such as availability and `happens`; `quorumlab torture` judged them at the end")
 	}
-	return finished(reportCode(&scenarios.Report{Verdicts: report.Verdicts}))
+	return finished(reportCode(&runner.Report{Verdicts: report.Verdicts}))
 }
 
 func (l *lab) printLives(report *liveReplay, found *recorded.Report) {

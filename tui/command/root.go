@@ -16,9 +16,10 @@ import (
 
 	"quorumlab/network/wasi"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/hint"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
 )
 
 // lab is what all verbs work with.
@@ -36,19 +37,19 @@ type lab struct {
 
 // newRoot builds the tree of verbs.
 func newRoot(s streams, own ...protocols.Protocol) (*cobra.Command, error) {
-	made, err := scenarios.NewLab(append(catalog.All(), own...))
+	made, err := scenarios.NewLab(own...)
 	if err != nil {
 		return nil, usage("see `go doc quorumlab/protocols.Protocol`", "%w", err)
 	}
 	host := newHost()
-	l := &lab{streams: s, Lab: made.WithPrograms(host.Open), programs: host, lang: scenarios.English}
+	l := &lab{streams: s, Lab: made.WithPrograms(host.Open), programs: host, lang: course.English}
 	root := &cobra.Command{
 		Use:   programName,
 		Short: "A lab for consensus protocols",
 		Long: "Quorumlab runs consensus protocols in a simulated world of nodes, disks, links and\n" +
 			"clocks, injects faults, and judges what their clients saw. The same seed gives the same\n" +
 			"run on every machine.\n\n" + exitCodes,
-		Version:       scenarios.CodeVersion(),
+		Version:       runner.CodeVersion(),
 		SilenceErrors: true, SilenceUsage: true, DisableAutoGenTag: true,
 		PersistentPreRun: func(cmd *cobra.Command, _ []string) { l.verb = cmd },
 	}
@@ -158,9 +159,9 @@ func (l *lab) withJSON(cmd *cobra.Command) *cobra.Command {
 
 // languageFlag adds the flag that says in which language a scenario tells its story.
 func (l *lab) languageFlag(cmd *cobra.Command) {
-	cmd.Flags().StringVar(&l.lang, "lang", scenarios.English,
-		"the `language` of narration, titles, verdicts and keys: "+strings.Join(scenarios.Languages(), " or ")+"; what is not translated appears in English")
-	choices(cmd, "lang", "language", scenarios.Languages)
+	cmd.Flags().StringVar(&l.lang, "lang", course.English,
+		"the `language` of narration, titles, verdicts and keys: "+strings.Join(course.Languages(), " or ")+"; what is not translated appears in English")
+	choices(cmd, "lang", "language", course.Languages)
 }
 
 // say translates the program's own words into that language.

@@ -15,7 +15,7 @@ import (
 
 	"quorumlab/checker/history/workloads"
 	"quorumlab/reports"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -78,7 +78,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		scenario, last = &one, last+" --run "+flags.run
 	}
 	if flags.refine {
-		if err := scenarios.Refinable(scenario); err != nil {
+		if err := runner.Refinable(scenario); err != nil {
 			return err
 		}
 	}
@@ -90,7 +90,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		flags.trace = cmp.Or(flags.trace, filepath.Join(folder, "run"+traceExtension))
 		flags.history = cmp.Or(flags.history, filepath.Join(folder, historyName))
 	}
-	report, err := l.record(ctx, scenario, scenarios.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
+	report, err := l.record(ctx, scenario, runner.Options{Seed: flags.seed, Mutant: flags.mutant, Cost: true, Refine: flags.refine}, flags.trace)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
@@ -119,7 +119,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 }
 
 // record runs a scenario and writes its trace to a file, if one is named.
-func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options scenarios.Options, file string) (report *scenarios.Report, err error) {
+func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options runner.Options, file string) (report *runner.Report, err error) {
 	if file == "" {
 		return l.Run(ctx, scenario, options)
 	}
@@ -132,7 +132,7 @@ func (l *lab) record(ctx context.Context, scenario *spec.Scenario, options scena
 }
 
 // reportCode returns the code to exit with after a report.
-func reportCode(report *scenarios.Report) int {
+func reportCode(report *runner.Report) int {
 	for _, result := range report.Runs {
 		if failure, ok := errors.AsType[*sim.Failure](result.Failure); ok && !failure.Deterministic {
 			return exitInternal
@@ -149,7 +149,7 @@ func reportCode(report *scenarios.Report) int {
 
 // writeHistories writes the history of each run: to the file itself if there is only one,
 // else to one file per run, with its name before the extension.
-func writeHistories(file string, report *scenarios.Report) error {
+func writeHistories(file string, report *runner.Report) error {
 	for i := range report.Runs {
 		name := file
 		if len(report.Runs) > 1 {
@@ -162,13 +162,13 @@ func writeHistories(file string, report *scenarios.Report) error {
 	return nil
 }
 
-func writeHistory(name string, result *scenarios.Result) error {
+func writeHistory(name string, result *runner.Result) error {
 	return result.WriteHistory(create, name, beside(name, ".transactions"))
 }
 
 // saveReport writes the report of --save next to the trace and the history, and points the link
 // `latest` at their folder.
-func saveReport(folder string, report *scenarios.Report) error {
+func saveReport(folder string, report *runner.Report) error {
 	if err := create(filepath.Join(folder, "report.json"), func(w io.Writer) error { return reports.WriteJSON(w, report) }); err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 )
 
@@ -64,7 +64,7 @@ func (l *lab) scenario(argument string, p *played) (*spec.Scenario, error) {
 	if p.foreign.node != "" && l.verb.Flag("seed") != nil && scenario.Swarms() {
 		scenario = l.Drawn(scenario, p.seed) // the faults of --faults; a sweep draws them for each seed
 	}
-	return scenarios.Translate(scenario, l.lang)
+	return course.Translate(scenario, l.lang)
 }
 
 // readScenario reads a file if the argument looks like a path, else a scenario that is shipped.

@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -135,8 +136,8 @@ func chosen(failed []scenarios.Failure, most int) []int {
 
 // saveFailure reruns a failure's document, writes the trace to a file, and checks that it
 // still shows the same failure.
-func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*scenarios.Report, error) {
-	report, err := l.record(ctx, document, scenarios.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.Refines()}, name)
+func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *spec.Scenario, name string) (*runner.Report, error) {
+	report, err := l.record(ctx, document, runner.Options{Seed: f.Seed, Mutant: f.Mutant, Refine: f.Refines()}, name)
 	if err != nil {
 		return nil, err
 	}

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 )
@@ -144,7 +143,7 @@ func firstLesson(b *browser, page string) {
 // sameAsHere: what the browser shows at the end of a lesson of each chapter, its hash included,
 // is what this machine makes of it.
 func sameAsHere(t *testing.T, b *browser) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/trace"
 	"quorumlab/tui"
@@ -100,7 +101,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 	}
 	options.In, options.Out, options.At, options.Lang = l.in, os.Stdout, flags.at, l.lang
 	if options.Subject.Scenario == nil || slices.Contains(l.Names(), argument) {
-		if options.Course, err = l.Course(l.lang); err != nil {
+		if options.Course, err = course.Chapters(l.Lab, l.lang); err != nil {
 			return err
 		}
 		options.Done, options.Keep = lessonsDone()
@@ -109,7 +110,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 		name, line, step := argument, t.Line(), t.Step()
 		if t.Scenario != options.Subject.Scenario { // it was chosen on the screen
 			name, flags.sets = t.Scenario.Name, nil
-			if lesson, _ := scenarios.FindLesson(options.Course, name); lesson != nil {
+			if lesson, _ := course.FindLesson(options.Course, name); lesson != nil {
 				flags.sets = lesson.Sets
 			}
 		}
@@ -143,7 +144,7 @@ func lessonsDone() (done []string, keep func([]string) error) {
 
 // printCourse prints the contents of the course.
 func (l *lab) printCourse() error {
-	course, err := l.Course(l.lang)
+	course, err := course.Chapters(l.Lab, l.lang)
 	if err != nil {
 		return err
 	}
@@ -164,7 +165,7 @@ func branched(s *stepper.Subject, run int, branch string) error {
 	var acts []trace.Intervention
 	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &acts)
 	for i := range acts {
-		err = cmp.Or(err, acts[i].Check(len(scenarios.NodeNames(r)), len(r.Clients), len(r.Timeline)))
+		err = cmp.Or(err, acts[i].Check(len(runner.NodeNames(r)), len(r.Clients), len(r.Timeline)))
 	}
 	if err != nil {
 		return usage("step prints it when a branch is left", "--branch: %w", err)
@@ -176,7 +177,7 @@ func branched(s *stepper.Subject, run int, branch string) error {
 // stepPrint prints runs, one line per event.
 func (l *lab) stepPrint(ctx context.Context, subject *stepper.Subject, runs []int) error {
 	printed := stepJSON{Schema: 1, Scenario: subject.Scenario.Name, Seed: subject.Seed, Mutant: subject.Mutant}
-	report := &scenarios.Report{}
+	report := &runner.Report{}
 	for _, run := range runs {
 		t, err := stepper.Judged(ctx, subject, run)
 		if err != nil {

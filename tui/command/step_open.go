@@ -12,7 +12,7 @@ import (
 
 	"quorumlab/checker/explore"
 	"quorumlab/protocols/hint"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/tui"
@@ -78,7 +78,7 @@ func (l *lab) stepTrace(file *traceFile) (s stepped, err error) {
 		_, err := l.Replay(ctx, bytes.NewReader(data))
 		return err
 	}
-	s.Scenario, err = scenarios.Translate(s.Scenario, l.lang)
+	s.Scenario, err = course.Translate(s.Scenario, l.lang)
 	return s, err
 }
 

@@ -11,7 +11,8 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
-	"quorumlab/scenarios"
+	"quorumlab/scenarios/course"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/render"
@@ -26,7 +27,7 @@ const storyIndent = "                    "
 
 // printStory prints what happened, a line each, by virtual time. Lines of the steps that
 // verdicts cite show their numbers.
-func (l *lab) printStory(story []scenarios.Line, cited []uint64) {
+func (l *lab) printStory(story []runner.Line, cited []uint64) {
 	tell := func(at time.Duration, kind, text string) {
 		word := l.say(kind)
 		word += strings.Repeat(" ", max(0, 7-tui.Columns(word)))
@@ -40,13 +41,13 @@ func (l *lab) printStory(story []scenarios.Line, cited []uint64) {
 	}
 	for _, line := range story {
 		kind := string(line.Kind)
-		if line.Kind == scenarios.Says {
+		if line.Kind == runner.Says {
 			kind = ""
 		}
 		if slices.Contains(cited, line.Step) {
 			line.Text += fmt.Sprintf(" (step %d)", line.Step)
 		}
-		if line.Kind != scenarios.Says && line.Kind != scenarios.Asks { // narration is translated with its scenario
+		if line.Kind != runner.Says && line.Kind != runner.Asks { // narration is translated with its scenario
 			line.Text = l.say(line.Text)
 		}
 		tell(line.At, kind, line.Text)
@@ -64,11 +65,11 @@ const clientsToldMax = 24
 const waitTold = 100 * time.Millisecond
 
 // withClients returns a run's story together with what its clients did.
-func withClients(result *scenarios.Result) []scenarios.Line {
+func withClients(result *runner.Result) []runner.Line {
 	story := slices.Clone(result.Story)
 	tell := func(at int64, step uint64, format string, args ...any) {
-		story = append(story, scenarios.Line{
-			At: time.Duration(at), Step: step, Kind: scenarios.Client, Text: fmt.Sprintf(format, args...),
+		story = append(story, runner.Line{
+			At: time.Duration(at), Step: step, Kind: runner.Client, Text: fmt.Sprintf(format, args...),
 		})
 	}
 	for i := range result.History {
@@ -84,7 +85,7 @@ func withClients(result *scenarios.Result) []scenarios.Line {
 			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.DescribeRequest(), op.DescribeResponse())
 		}
 	}
-	slices.SortStableFunc(story, func(a, b scenarios.Line) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(story, func(a, b runner.Line) int { return cmp.Compare(a.At, b.At) })
 	return story
 }
 
@@ -102,7 +103,7 @@ func paragraph(w io.Writer, lead, indent, text string) {
 
 // printReport shows a report to people: for each run the story, the verdicts, what was
 // answered and what was given up; then the overall figures.
-func (l *lab) printReport(scenario *spec.Scenario, report *scenarios.Report) {
+func (l *lab) printReport(scenario *spec.Scenario, report *runner.Report) {
 	fmt.Fprintf(l.out, "%s: %s\n", l.paint.strong(scenario.Name), scenario.Title)
 	if scenario.Source != "" {
 		fmt.Fprintln(l.out, l.paint.faint(scenario.Source))
@@ -112,14 +113,14 @@ func (l *lab) printReport(scenario *spec.Scenario, report *scenarios.Report) {
 
 // printRuns prints all runs and their summary. The story of a run with at most the given number
 // of operations includes what its clients did.
-func (l *lab) printRuns(report *scenarios.Report, operations int) {
+func (l *lab) printRuns(report *runner.Report, operations int) {
 	for i := range report.Runs {
 		l.printRun(&report.Runs[i], operations)
 	}
 	l.printSummary(report)
 }
 
-func (l *lab) printRun(result *scenarios.Result, operations int) {
+func (l *lab) printRun(result *runner.Result, operations int) {
 	story := result.Story
 	if len(result.History) <= operations {
 		story = withClients(result)
@@ -179,7 +180,7 @@ func (l *lab) ofApplications(run *spec.Run, verdicts []verdict.Verdict) []verdic
 	count := map[verdict.Status]int{}
 	rest := slices.DeleteFunc(slices.Clone(verdicts), func(v verdict.Verdict) bool {
 		_, named := run.Expect.Properties[v.Property]
-		plain := service.HasInvariant(v.Property) && !named && v.AsExpected || v.Property == scenarios.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
+		plain := service.HasInvariant(v.Property) && !named && v.AsExpected || v.Property == runner.Linearizable && v.Status == verdict.Vacuous && v.AsExpected
 		if plain {
 			count[v.Status]++
 		}
@@ -202,7 +203,7 @@ func (l *lab) printVerdicts(verdicts []verdict.Verdict) {
 			untested = append(untested, v.Property)
 		case v.Status == verdict.Unknown && v.Detail.IsZero() && v.Measured.IsZero():
 			unknown = append(unknown, v.Property)
-		case same && v.Symbol() == verdict.SymbolHolds && v.Property != scenarios.Linearizable:
+		case same && v.Symbol() == verdict.SymbolHolds && v.Property != runner.Linearizable:
 			plain = append(plain, v.Property)
 		default:
 			l.printVerdict(v)
@@ -225,14 +226,14 @@ func (l *lab) printVerdict(v verdict.Verdict) {
 		lead += " " + v.Property + ":"
 	}
 	words := render.English(v.Describe())
-	if l.lang != scenarios.English { // the name and the judgement are translated together
+	if l.lang != course.English { // the name and the judgement are translated together
 		lead, words, _ = strings.Cut(l.say(render.English(v.Line())), " ")
 	}
 	paragraph(l.out, "  "+l.paint.glyph(v.Symbol(), lead)+" ", "      ", words)
 }
 
 // printAvailability prints what was answered, one line per side.
-func (l *lab) printAvailability(result *scenarios.Result) {
+func (l *lab) printAvailability(result *runner.Result) {
 	sides := result.Sides()
 	if len(sides) == 0 {
 		return
@@ -258,7 +259,7 @@ func (l *lab) printAvailability(result *scenarios.Result) {
 }
 
 // printSummary prints the overall figures and verdict.
-func (l *lab) printSummary(report *scenarios.Report) {
+func (l *lab) printSummary(report *runner.Report) {
 	hash, virtual := ", hash "+report.Hash, " of virtual time"
 	if report.Hash == "" { // real nodes
 		hash, virtual = "", ""
@@ -269,7 +270,7 @@ func (l *lab) printSummary(report *scenarios.Report) {
 		fmt.Fprintf(l.out, "mutant %s in every node\n", report.Mutant)
 	}
 	l.printUnchecked(slices.DeleteFunc(slices.Clone(report.Unchecked), func(u spec.Unchecked) bool { // The others stand with their runs.
-		return slices.ContainsFunc(report.Runs, func(r scenarios.Result) bool { return r.Run.Name == u.Run })
+		return slices.ContainsFunc(report.Runs, func(r runner.Result) bool { return r.Run.Name == u.Run })
 	}), true)
 	l.printOutcome(report.Verdicts)
 }

@@ -13,6 +13,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // listedMax is how many failures are listed individually, besides those whose traces are
@@ -186,8 +187,8 @@ func readShard(r io.Reader) (*scenarios.SweepReport, error) {
 		return nil, usage("give each shard a file of its own", "at byte %d: found more than one object", decoder.InputOffset())
 	}
 	switch {
-	case report.Schema != scenarios.ReportVersion:
-		return nil, usage("merge takes the output of sweep --json of this version", "found schema %d, expected %d", report.Schema, scenarios.ReportVersion)
+	case report.Schema != runner.ReportVersion:
+		return nil, usage("merge takes the output of sweep --json of this version", "found schema %d, expected %d", report.Schema, runner.ReportVersion)
 	case report.Shard.Of < 1 || report.Shard.Of > shardsMax:
 		return nil, usage("", "found a shard of %d, expected 1 to %d", report.Shard.Of, shardsMax)
 	}

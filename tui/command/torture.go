@@ -18,6 +18,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/real"
+	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -112,7 +113,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 		l.hint("--netns is ignored: %s; a proxy is used", why)
 	}
 	play := l.realOptions(&flags, program, written).Stage(ctx)
-	report, ended := l.Run(ctx, scenario, scenarios.Options{Seed: flags.seed, Stage: func(p scenarios.Play) (scenarios.Stage, error) {
+	report, ended := l.Run(ctx, scenario, runner.Options{Seed: flags.seed, Stage: func(p runner.Play) (runner.Stage, error) {
 		l.hint("%s is played for %v", p.Run.Name, p.Run.Until)
 		return play(p)
 	}})
@@ -178,13 +179,13 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 			continue
 		}
 		if f.duration > 0 {
-			run = scenarios.Lasting(run, f.duration)
+			run = runner.Lasting(run, f.duration)
 		}
 		switch drawn := f.mode == string(scenarios.Swarming); {
 		case drawn && !run.Swarms():
 			swarmless = true
 			continue
-		case drawn || f.mode == "" && run.Swarms() && !scenarios.HasFaults(&run):
+		case drawn || f.mode == "" && run.Swarms() && !runner.HasFaults(&run):
 			written := run.Parameters
 			run = l.SwarmInEpisodes(run, f.seed)
 			for _, name := range slices.Sorted(maps.Keys(run.Parameters)) {
@@ -197,7 +198,7 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 			// supervisor edit configurations, or see single messages.
 			run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
 				disk, _ := e.Action.(spec.DiskFault)
-				return disk.Exchanged != spec.Target{} || scenarios.Awaits(e) || e.Action.Kind() == spec.FaultEdit
+				return disk.Exchanged != spec.Target{} || runner.Awaits(e) || e.Action.Kind() == spec.FaultEdit
 			})
 		}
 		runs = append(runs, run)
@@ -206,7 +207,7 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 	case len(runs) > 0:
 		return runs, nil
 	case swarmless:
-		return nil, &exit{code: exitInconclusive, err: scenarios.ErrSwarmless}
+		return nil, &exit{code: exitInconclusive, err: runner.ErrSwarmless}
 	case len(playable) == 0:
 		return nil, usage("", "the mutant %s belongs to a protocol that cannot be served; there are: %s", f.mutant, strings.Join(l.served(), ", "))
 	}
@@ -226,7 +227,7 @@ func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (u
 		} else if f.mode == string(scenarios.Swarming) && !run.Swarms() {
 			reason = "the run was not played: it has no `swarm`"
 		}
-		unchecked = append(unchecked, scenarios.AllUnchecked(run, reason)...)
+		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)
 	}
 	return unchecked
 }

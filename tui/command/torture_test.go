@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 )
 
 // TestTorture plays a scenario on real processes, with what can strike there. What comes of
@@ -27,7 +27,7 @@ func testTorture(t *testing.T, protocol string) {
 	var said strings.Builder
 	command.Stderr = &said
 	out, err := command.Output()
-	var r scenarios.Report
+	var r runner.Report
 	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
 		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, said.String())
 	}
@@ -61,7 +61,7 @@ func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 	}
 	command := exec.Command(programName, "torture", file, "--dir", filepath.Join(dir, "torture"), "--json")
 	out, _ := command.Output()
-	var r scenarios.Report
+	var r runner.Report
 	if err := json.Unmarshal(out, &r); err != nil || len(r.Work) != 1 {
 		t.Fatalf("%v: %s", err, out)
 	}
@@ -73,7 +73,7 @@ func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
 // TestTortureWithoutSwarm: what has neither faults nor a swarm is played as it is, and held
 // against all that it expects.
 func TestTortureWithoutSwarm(t *testing.T) {
-	made, err := scenarios.NewLab(catalog.All())
+	made, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

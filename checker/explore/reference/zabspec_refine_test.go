@@ -11,9 +11,9 @@ import (
 	"quorumlab/checker/explore"
 	"quorumlab/checker/refine"
 	"quorumlab/protocols"
-	"quorumlab/protocols/catalog"
 	real "quorumlab/protocols/zab"
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 )
 
@@ -393,7 +393,7 @@ func played(
 	if len(run.Swarm.Faults) > 0 {
 		run = lab.Swarm(run, seed)
 	}
-	running, err := lab.Begin(scenario, &run, scenarios.Options{Seed: seed, Hashless: true})
+	running, err := lab.Begin(scenario, &run, runner.Options{Seed: seed, Hashless: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -429,7 +429,7 @@ func played(
 // as those with a late learner whose acknowledgement of NEWLEADER commits: of the 40 seeds
 // of the swarm there were 6.
 func TestRunsOfZabAreThose(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -472,7 +472,7 @@ func TestRunsOfZabAreThose(t *testing.T) {
 // TestRunsOfZabWithoutOneAction: if a single action is taken out of a run, it is none
 // of zab-spec any more.
 func TestRunsOfZabWithoutOneAction(t *testing.T) {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,13 +7,12 @@ package main
 import (
 	"syscall/js"
 
-	"quorumlab/protocols/catalog"
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
 )
 
 func main() {
-	lab, err := scenarios.NewLab(catalog.All())
+	lab, err := scenarios.NewLab()
 	if err != nil {
 		panic(err)
 	}

@@ -1,0 +1,105 @@
+package course
+
+import (
+	"maps"
+	"slices"
+	"testing"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
+)
+
+// TestRows checks that every row of the source is shown by a run that some verdict is expected of, in the order
+// of the source.
+func TestRows(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := Rows(lab)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var shown []string
+	for _, r := range rows {
+		if shown = append(shown, r.Row); r.Lesson == "" || len(r.Expected) == 0 {
+			t.Errorf("%s, run %s, teaches %q of %s and expects %v", r.Scenario, r.Run, r.Lesson, r.Row, r.Expected)
+		}
+	}
+	if shown = slices.Compact(shown); !slices.Equal(shown, spec.Rows()) {
+		t.Errorf("the library shows\n%q of\n%q", shown, spec.Rows())
+	}
+}
+
+// TestRowsExplored: what a run of the source's rows violates `check` finds too, or it says why nothing put it to
+// the test. The usual run explores few states: it sees to it that nothing is said to hold.
+func TestRowsExplored(t *testing.T) {
+	lab, err := scenarios.NewLab()
+	if err != nil {
+		t.Fatal(err)
+	}
+	rows, err := Rows(lab)
+	if err != nil {
+		t.Fatal(err)
+	}
+	explored := map[[2]string]bool{}
+	for _, row := range rows {
+		scenario, err := lab.Shipped(row.Scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := &scenario.Runs[slices.IndexFunc(scenario.Runs, func(r spec.Run) bool { return r.Name == row.Run })]
+		violated := slices.DeleteFunc(slices.Sorted(maps.Keys(run.Expect.Properties)), func(property string) bool {
+			return run.Expect.Properties[property] != spec.Violated
+		})
+		if explored[[2]string{row.Scenario, row.Run}] || len(violated) == 0 {
+			continue
+		}
+		explored[[2]string{row.Scenario, row.Run}] = true
+		entry, err := lab.Around(scenario, run, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		// Small bounds come first: a search goes on long after it has found the violations.
+		var missed []string
+		complete := false
+		for _, states := range []int{1_000, 2_000, 20_000, 200_000, 1_000_000, 5_000_000}[:effort.Of(1, 2, 6)] {
+			if missed, complete = missedAround(t, lab, entry, run, violated, states); missed == nil || complete {
+				break
+			}
+		}
+		if missed != nil && (complete || effort.Long()) {
+			t.Errorf("%s, run %s: not violated are %v", row.Scenario, row.Run, missed)
+		}
+	}
+}
+
+// missedAround explores up to so many states. It returns those of the properties that it neither finds
+// violated nor explains why not, and whether it has reached every state.
+func missedAround(t *testing.T, lab *scenarios.Lab, entry *explore.Entry, run *spec.Run, properties []string, states int) (missed []string, complete bool) {
+	model, _, err := entry.Make(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := explore.Run(t.Context(), model, explore.Options{Workers: 2, StatesMax: uint64(states)})
+	if err != nil {
+		t.Fatal(err)
+	}
+	judged := lab.JudgeExplored(run, r.Findings)
+	for _, property := range properties {
+		at := slices.IndexFunc(judged, func(v verdict.Verdict) bool { return v.Property == property })
+		why := render.English(judged[at].Detail)
+		if at < len(r.Findings) && r.Findings[at].Verdict == verdict.Vacuous {
+			why = model.(*nodes.Model).Waits(property)
+		}
+		if judged[at].Status != verdict.Violated && why == "" {
+			missed = append(missed, property)
+		}
+	}
+	return missed, r.Complete()
+}

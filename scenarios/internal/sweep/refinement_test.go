@@ -1,0 +1,111 @@
+package sweep
+
+import (
+	"bytes"
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
+)
+
+func refined(t *testing.T, report *runner.Report) verdict.Status {
+	t.Helper()
+	at := slices.IndexFunc(report.Verdicts, func(v verdict.Verdict) bool { return v.Property == refine.Property })
+	if at < 0 {
+		return ""
+	}
+	return report.Verdicts[at].Status
+}
+
+// TestRefineOnlyLooks: a run that is followed is the same run, and its trace says
+// that it was; without, nothing is said of it.
+func TestRefineOnlyLooks(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.Shipped("zab-leader-crash")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var plain, followed bytes.Buffer
+	without, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 3, Trace: &plain})
+	if err != nil {
+		t.Fatal(err)
+	}
+	with, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 3, Trace: &followed, Refine: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if without.Hash != with.Hash || refined(t, without) != "" || refined(t, with) != verdict.Holds {
+		t.Errorf("hashes %s and %s, verdicts %q and %q", without.Hash, with.Hash, refined(t, without), refined(t, with))
+	}
+	for file, want := range map[*bytes.Buffer]verdict.Status{&plain: "", &followed: verdict.Holds} {
+		again, err := lab.Replay(context.Background(), file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := refined(t, again); got != want {
+			t.Errorf("replayed: %q, want %q", got, want)
+		}
+	}
+}
+
+// TestRefineFailureIsKept: a failure of the refinement is shrunk and kept like
+// others, and its trace shows it again.
+func TestRefineFailureIsKept(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.Shipped("zab-leader-crash")
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := Run(context.Background(), lab, Sweep{
+		Scenarios: parsed(t, lab, string(scenario.Canonical)), From: 1, To: 1, Mode: Scripted, Mutant: "zab-ring-with-hole", Refine: true,
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(report.Failed) != 1 || !report.Failed[0].Refines() {
+		t.Fatalf("failed: %+v", report.Failed)
+	}
+	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if shrunk.Operations >= shrunk.OperationsBefore || !strings.Contains(render.English(shrunk.Failure.Detail), "sends NEWLEADER(") {
+		t.Errorf("%d of %d operations are left: %s", shrunk.Operations, shrunk.OperationsBefore, render.English(shrunk.Failure.Detail))
+	}
+	var file bytes.Buffer
+	options := runner.Options{Seed: 1, Mutant: "zab-ring-with-hole", Refine: true, Trace: &file}
+	if _, err := lab.Run(context.Background(), shrunk.Failure.Document, options); err != nil {
+		t.Fatal(err)
+	}
+	again, err := FailureOf(context.Background(), lab, bytes.NewReader(file.Bytes()))
+	if err != nil || !again.Refines() {
+		t.Errorf("from its trace: %+v, %v", again, err)
+	}
+}
+
+// TestRefineNeedsASpecification: of other protocols it is refused, with a word on
+// where it can be had.
+func TestRefineNeedsASpecification(t *testing.T) {
+	lab := newTestLab(t)
+	_, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
+	if err == nil || !strings.Contains(err.Error(), "rare has runs of primarybackup alone") || !strings.Contains(err.Error(), "hint: zab-leader-crash") {
+		t.Errorf("%v", err)
+	}
+	// Of runs that differ, those of Zab are followed.
+	mixed := `{name: mixed, title: mixed, cluster: {nodes: 3}, until: 1s, runs: {a: {protocol: zab}, b: {protocol: paxos}}}`
+	report, err := lab.Run(context.Background(), parsed(t, lab, mixed)[0], runner.Options{Seed: 1, Refine: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, result := range report.Runs {
+		followed := slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == refine.Property })
+		if followed != (result.Run.Protocol == "zab") {
+			t.Errorf("run %s is followed: %t", result.Run.Name, followed)
+		}
+	}
+}

@@ -1,0 +1,266 @@
+package sweep
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/render"
+	"quorumlab/sim/trace"
+)
+
+// lossy is a failure of asynchronous replication: of all that is in it only a
+// few things are needed to lose an acknowledged write.
+const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: {replication: async, takeover: timeout, takeover_after: 5},
+	cluster: {nodes: 3, tick: 100ms}, links: {delay: 50ms, stream-timeout: 500ms}, until: 20s,
+	clients: [{name: w, at: n1}, {name: r, at: n2, retry: [n3]}],
+	workload: {script: [{at: 1s, client: w, write: x, value: 1}, {at: 2s, client: r, read: x}, {at: 3s, client: w, write: y, value: 1},
+		{at: 5s, client: w, write: x, value: 2}, {at: 9s, client: r, read: x}, {at: 9s, client: w, read: y}, {at: 11s, client: r, read: y}]},
+	timeline: [{at: 1s, say: hello}, {at: 2s, pause: n3, for: 100ms}, {at: 4s, disk: n2, slow: 1ms, for: 9s}, {at: 5s, partition: {isolate: n1}},
+		{at: 5100ms, crash: n1, keep: all}, {at: 6s, clock: n3, jump: 1s}, {at: 7s, restart: n2}]}`
+
+// TestShrinkIsMinimal: leave out any single thing, and it does not fail.
+func TestShrinkIsMinimal(t *testing.T) {
+	lab := newTestLab(t)
+	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, lossy), From: 1, To: 1, Mode: Scripted})
+	if err != nil || len(report.Failed) != 1 {
+		t.Fatalf("%+v, %v", report, err)
+	}
+	var progress []string
+	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], func(text string) { progress = append(progress, text) })
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Logf("%d faults, %d operations, %d tests: %s", shrunk.Faults, shrunk.Operations, shrunk.Tests, render.English(shrunk.Failure.Detail))
+	if !shrunk.Minimal || len(progress) == 0 || shrunk.FaultsBefore != 6 || shrunk.OperationsBefore != 7 {
+		t.Errorf("%+v, %q", shrunk, progress)
+	}
+	run := shrunk.Failure.Document.Runs[0]
+	if len(run.Timeline) != shrunk.Faults || len(run.Script) != shrunk.Operations || shrunk.Faults == 0 || shrunk.Operations < 2 {
+		t.Errorf("%d faults and %d operations, said to be %d and %d", len(run.Timeline), len(run.Script), shrunk.Faults, shrunk.Operations)
+	}
+	if run.Until >= 20*time.Second {
+		t.Errorf("it still ends at %v", run.Until)
+	}
+	items := plan(run)
+	s := &shrinking{lab: lab, ctx: context.Background(), failure: &shrunk.Failure, run: run}
+	if !s.fails(items) {
+		t.Fatal("what is left does not fail")
+	}
+	for i := range items {
+		if s.fails(slices.Delete(slices.Clone(items), i, i+1)) {
+			t.Errorf("without item %d (%+v) it still fails", i, items[i])
+		}
+	}
+	replaysAlike(t, lab, shrunk.Failure, render.English(shrunk.Failure.Detail))
+}
+
+// replaysAlike runs a failure's document, and replays the trace: both must show
+// the failure, and the same.
+func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness string) []byte {
+	t.Helper()
+	var file bytes.Buffer
+	options := runner.Options{Seed: failure.Seed, Mutant: failure.Mutant, Trace: &file}
+	report, err := lab.Run(context.Background(), failure.Document, options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	again, err := lab.Replay(context.Background(), bytes.NewReader(file.Bytes()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
+		t.Errorf("the replay showed %+v", again)
+	}
+	found, err := FailureOf(context.Background(), lab, bytes.NewReader(file.Bytes()))
+	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || render.English(found.Detail) != witness {
+		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, witness)
+	}
+	return file.Bytes()
+}
+
+// TestFailuresOfSweepsReplay: a seed's document shows just what the sweep saw,
+// with the faults of a script and with those of a swarm.
+func TestFailuresOfSweepsReplay(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.Shipped("zab-leader-crash")
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := Run(context.Background(), lab, Sweep{
+		Scenarios: []*spec.Scenario{scenario}, From: 1, To: 4, Mutant: "zab-ack-before-durable",
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	modes := map[Mode]int{}
+	for _, failure := range report.Failed {
+		modes[failure.Mode]++
+		replaysAlike(t, lab, failure, render.English(failure.Detail))
+	}
+	if modes[Scripted] == 0 || modes[Swarming] == 0 {
+		t.Errorf("failures by mode: %v: this shows little", modes)
+	}
+}
+
+func TestShrinkOfWhatDoesNotFail(t *testing.T) {
+	lab := newTestLab(t)
+	scenario := parsed(t, lab, rare)[0]
+	failure := Failure{Scenario: "rare", Verdict: verdict.Verdict{Run: "main", Property: runner.Linearizable}, Seed: 1, Document: scenario}
+	if _, err := Shrink(context.Background(), lab, failure, nil); err == nil || !strings.Contains(err.Error(), "does not fail in linearizable") {
+		t.Errorf("%v", err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	cancel()
+	if _, err := Shrink(ctx, lab, failure, nil); !errors.Is(err, context.Canceled) {
+		t.Errorf("%v", err)
+	}
+}
+
+// TestReplayOfDamage: a trace that was cut, changed or made up gives a problem
+// with its place, never a report.
+func TestReplayOfDamage(t *testing.T) {
+	lab := newTestLab(t)
+	var file bytes.Buffer
+	if _, err := lab.Run(context.Background(), parsed(t, lab, lossy)[0], runner.Options{Seed: 1, Trace: &file}); err != nil {
+		t.Fatal(err)
+	}
+	sound := file.String()
+	swap := func(old, new string) string {
+		if !strings.Contains(sound, old) {
+			t.Fatalf("the trace has no %s", old)
+		}
+		return strings.Replace(sound, old, new, 1)
+	}
+	lines := strings.SplitAfter(sound, "\n")
+	traces := map[string]string{
+		"empty":              "",
+		"no trace":           "name: x\n",
+		"half a trace":       sound[:len(sound)/2],
+		"no end":             strings.Join(lines[:len(lines)-2], ""),
+		"a line is missing":  strings.Join(slices.Delete(slices.Clone(lines), 9, 10), ""),
+		"a line twice":       strings.Join(slices.Insert(slices.Clone(lines), 9, lines[9]), ""),
+		"more behind":        sound + "more\n",
+		"another version":    swap(`{"trace":1`, `{"trace":2`),
+		"another seed":       swap(`"seed":1`, `"seed":2`),
+		"no such run":        swap(`"run":"main"`, `"run":"other"`),
+		"no such mutant":     swap(`"seed":1`, `"seed":1,"mutant":"none-such"`),
+		"a wrong mutant":     swap(`"seed":1`, `"seed":1,"mutant":"zab-ack-before-durable"`),
+		"no scenario":        swap(`"document":{"name"`, `"document":{"nome"`),
+		"another protocol":   swap(`"primarybackup"`, `"secondarybackup"`),
+		"another verdict":    swap(`"verdict":"violated"`, `"verdict":"holds"`),
+		"another end":        swap(`{"end":{"steps":`, `{"end":{"steps":1`),
+		"another hash":       swap(`"hash":"`, `"hash":"f`),
+		"another scenario":   swap(`"50ms"`, `"51ms"`),
+		"another node there": swap(`"nodes":["n1"`, `"nodes":["nX"`),
+	}
+	for name, text := range traces {
+		t.Run(name, func(t *testing.T) {
+			report, err := lab.Replay(context.Background(), strings.NewReader(text))
+			problem, ok := errors.AsType[*trace.Problem](err)
+			if !ok || problem.Line < 1 || report != nil {
+				t.Fatalf("%+v, %v", report, err)
+			}
+			if _, err := FailureOf(context.Background(), lab, strings.NewReader(text)); err == nil {
+				t.Error("it passes for a failure")
+			}
+		})
+	}
+	if _, err := lab.Replay(context.Background(), strings.NewReader(sound)); err != nil {
+		t.Errorf("the sound trace: %v", err)
+	}
+}
+
+// TestShrinkKeepsTheFault: a side that is not served while it is cut off is not the same
+// failure as one that is not served before there is a leader.
+func TestShrinkKeepsTheFault(t *testing.T) {
+	lab := newTestLab(t)
+	const text = `{name: cut, protocol: zab, clients: [{name: a, at: n1}], until: 12s, expect: {all: {availability: {n1: 100%}}},
+		workload: {script: [{at: 10ms, client: a, read: x}, {at: 6s, client: a, write: x, value: 1}]},
+		timeline: [{at: 5s, partition: {isolate: n1}, for: 4s}]}`
+	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, text), From: 1, To: 1, Mode: Scripted})
+	if err != nil || len(report.Failed) != 1 {
+		t.Fatalf("%+v, %v", report, err)
+	}
+	shrunk, err := Shrink(context.Background(), lab, report.Failed[0], nil)
+	if err != nil || shrunk.Faults != 1 || shrunk.Operations != 1 {
+		t.Errorf("%+v, %v", shrunk, err)
+	}
+}
+
+// bomb is a node that panics at some event.
+type bomb struct {
+	protocols.Node
+	left int
+}
+
+func (b *bomb) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	if b.left--; b.left < 0 {
+		panic("boom")
+	}
+	b.Node.Step(now, event, out)
+}
+
+// TestFailureOfANode: a run whose node panics is judged by what it showed until
+// then, is recorded, and replays to the same failure.
+func TestFailureOfANode(t *testing.T) {
+	const text = `liveness: {within: 1s}, workload: {random: {from: 1s, rate: 5/s}}, expect: {all: {convergence: holds,
+		availability: {n1: 100%}, waits: [{longest: "< 9s"}], happens: [{note: leading}]}}}`
+	lab := runnerWithZab(t, func(p *protocols.Protocol) {
+		m := p.Lab.Mutants[0]
+		m.Name, m.Wrap = "bomb", func(n protocols.Node) protocols.Node { return &bomb{Node: n, left: 400} }
+		p.Lab.Mutants = []protocols.Mutant{m}
+	})
+	scenario := parsed(t, lab, head("zab", 3)+text)[0]
+	var file strings.Builder
+	report, err := lab.Run(context.Background(), scenario, runner.Options{Seed: 1, Mutant: "bomb", Trace: &file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	result := &report.Runs[0]
+	v := report.Verdicts[0]
+	failure, ok := result.Failure.(*sim.Failure)
+	if !ok || v.Property != runner.NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(render.English(v.Detail), "boom") {
+		t.Fatalf("%+v, failure %v", v, result.Failure)
+	}
+	if report.Held() || result.Steps != failure.Step-1 || result.Virtual >= scenario.Runs[0].Until {
+		t.Errorf("held %t, %d steps, %v", report.Held(), result.Steps, result.Virtual)
+	}
+	for _, v := range report.Verdicts[1:] {
+		want := verdict.Holds
+		switch {
+		case slices.Contains([]string{runner.Termination, runner.Convergence, runner.AvailableAs, runner.WaitsAs, runner.Happens}, v.Property):
+			want = verdict.Unknown
+		case v.IsVacuous():
+			want = verdict.Vacuous
+		}
+		if v.Status != want {
+			t.Errorf("%+v, want %s", v, want)
+		}
+	}
+	again, err := lab.Replay(context.Background(), strings.NewReader(file.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
+		t.Errorf("the replay gave %+v", again)
+	}
+	found, err := FailureOf(context.Background(), lab, strings.NewReader(file.String()))
+	if err != nil || found.Property != runner.NoFailure {
+		t.Fatalf("%+v, %v", found, err)
+	}
+	shrunk, err := Shrink(context.Background(), lab, found, nil)
+	if err != nil || shrunk.Operations != 0 || !shrunk.Minimal {
+		t.Errorf("%+v, %v", shrunk, err)
+	}
+}

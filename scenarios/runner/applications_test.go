@@ -1,0 +1,73 @@
+package runner
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/scenarios/spec"
+)
+
+// TestApplicationsAsWritten runs scenarios as a newcomer writes them, with nothing expected: the verdicts are
+// those of the applications, and an application that cannot work says why.
+func TestApplicationsAsWritten(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		document     string
+		inconclusive bool
+		says         string
+	}{
+		{document: "protocol: zab\napplications: {lock: 2, resource: 1}"},
+		{document: "protocol: quorumstore\napplications: {lock: 2}", inconclusive: true, says: "does not support"},
+		{document: "protocol: zab\napplications: {job: 2, outside: world}\nparameters: {once: on}\ntimeline: [{at: 3s, crash: world}, {at: 4s, restart: world}]", inconclusive: true, says: "cannot survive"},
+		{document: `
+protocol: none
+applications: {teller: shop, bank: 1} # the outbox leads to the same bank
+parameters: {transfers: outbox}
+initial: {a: 5, b: 5}
+clients: [{at: shop}]
+workload: {script: [{at: 1s, transfer: {from: a, to: b, amount: 3}}, {at: 1s, transfer: {from: b, to: a, amount: 1}}]}
+expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node: bank1, count: 4}]}}`},
+	} {
+		report, err := lab.Run(t.Context(), parsed(t, lab, "name: test\nuntil: 15s\n"+test.document)[0], Options{Seed: 1})
+		if err != nil {
+			t.Fatal(err)
+		}
+		said := slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, test.says) })
+		if !report.Held() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
+			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Story)
+		}
+	}
+}
+
+// TestStoriesOfApplications: with every seed, the story of a run shows what its narration speaks of.
+func TestStoriesOfApplications(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		scenario, run string
+		tells         []string
+	}{
+		{"scheduled-jobs", "repeatable", []string{"ann finishes job 1, due at 3s, which bob has already run", "overlap: for 3"}},
+		{"locks", "mutex", []string{"at once for 8"}}, // half of half of 32 s
+		{"audit", "main", []string{"half of transfer 1.3 is missing", "came up to 3."}},
+		{"configuration", "disconf", []string{"subscribers skipped"}},
+		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},
+	} {
+		scenario, err := lab.Shipped(test.scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		scenario.Runs = slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return r.Name != test.run })
+		for seed := range uint64(10) {
+			report, err := lab.Run(t.Context(), scenario, Options{Seed: seed + 1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			for _, text := range test.tells {
+				if !slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, text) }) {
+					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Story)
+				}
+			}
+		}
+	}
+}

@@ -1,0 +1,289 @@
+package runner
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/spec"
+)
+
+// around returns what is explored around the only run of a document.
+func around(t *testing.T, document string, set map[string]string) (*nodes.Model, error) {
+	t.Helper()
+	lab := newTestLab(t)
+	scenario, err := lab.Parse("test.yaml", strings.NewReader("name: test\n"+document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	entry, err := lab.Around(scenario, &scenario.Runs[0], "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, _, err := entry.Make(set)
+	if err != nil {
+		return nil, err
+	}
+	return model.(*nodes.Model), nil
+}
+
+// exploreAround explores the world around a run, and returns it with what was found.
+func exploreAround(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run) (explore.Model, *explore.Result) {
+	t.Helper()
+	entry, err := lab.Around(scenario, run, "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, _, err := entry.Make(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 200_000})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return model, r
+}
+
+// TestAround explores around shipped scenarios. What is violated is shown by a run that
+// the simulator makes too, from the same course on.
+func TestAround(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		scenario, run string
+		violated      string // "": all holds
+		steps         int
+	}{
+		{"zab-partition", "three-nodes", "", 0},
+		{"cap-partition", "figure-3-answer", "linearizable", 2},
+		{"cap-partition", "figure-3-block", "", 0},
+		{"2pc-coordinator-crash", "undecided", "", 0},
+		{"mysql-ab", "weak", "linearizable", 2},
+		{"paxos-late-ballots", "main", "", 0},
+	} {
+		scenario, err := lab.Shipped(test.scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := runNamed(scenario, test.run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		model, r := exploreAround(t, lab, scenario, run)
+		if !r.Complete() {
+			t.Errorf("%s %s: not all was explored", test.scenario, test.run)
+		}
+		for i, judged := range lab.JudgeExplored(run, r.Findings)[:len(r.Findings)] {
+			f := &r.Findings[i]
+			if f.Property.AtEnd && judged.AsExpected {
+				continue // TestEndings
+			}
+			if !judged.AsExpected || (f.Verdict == verdict.Violated) != (f.Property.Name == test.violated) {
+				t.Errorf("%s %s: %+v", test.scenario, test.run, judged)
+			}
+			if f.Verdict != verdict.Violated {
+				continue
+			}
+			if len(f.Path.Steps) != test.steps {
+				t.Errorf("%s %s: %s in %d steps, want %d", test.scenario, test.run, f.Property.Name, len(f.Path.Steps), test.steps)
+			}
+			if err := model.(*nodes.Model).Replay(f.Path); err != nil {
+				t.Errorf("%s %s: %v", test.scenario, test.run, err)
+			}
+		}
+	}
+}
+
+// TestConservedWithoutAccounts: the sum of all balances is judged although not every node has accounts.
+func TestConservedWithoutAccounts(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.Shipped("tcc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, want := range []verdict.Status{verdict.Violated, verdict.Holds} {
+		_, r := exploreAround(t, lab, scenario, &scenario.Runs[i])
+		found := func(f explore.Finding) bool { return f.Property.Name == "conservation" && f.Verdict == want }
+		if !slices.ContainsFunc(r.Findings, found) {
+			t.Errorf("%s: conservation is not %s: %+v", scenario.Runs[i].Name, want, r.Findings)
+		}
+	}
+}
+
+// TestExploredExpectations: what clients see is held against all that a run expects of it,
+// and what exploration cannot tell is unknown, and not left out.
+func TestExploredExpectations(t *testing.T) {
+	const document = `
+name: test
+protocol: primarybackup
+parameters: {replication: async, takeover: timeout, takeover_after: 5}
+cluster: {nodes: 2}
+clients: [{name: left, at: n1}, {name: right, at: n2}]
+workload:
+  script:
+    - {at: 6s, client: left, transaction: [{append: x, element: left}, {read: x}]}
+    - {at: 9s, client: right, transaction: [{append: x, element: right}, {read: x}]}
+timeline: [{at: 5s, partition: {isolate: n1}}]
+expect: {all: {read-uncommitted: violated, sequential: holds}}
+`
+	lab := newTestLab(t)
+	scenario, err := lab.Parse("test.yaml", strings.NewReader(document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, r := exploreAround(t, lab, scenario, &scenario.Runs[0])
+	want := map[string]verdict.Status{"read-uncommitted": verdict.Violated, "sequential": verdict.Unknown}
+	for _, v := range lab.JudgeExplored(&scenario.Runs[0], r.Findings) {
+		if v.Property == Linearizable {
+			t.Error("nobody asks anything but transactions on lists, and what was seen is called linearizable")
+		}
+		if judgement, asked := want[v.Property]; asked && judgement == v.Status && v.AsExpected == (judgement != verdict.Unknown) {
+			delete(want, v.Property)
+		}
+	}
+	for property, judgement := range want {
+		t.Errorf("%s is not %s", property, judgement)
+	}
+}
+
+// TestCourse: what is due up to an instant happens before exploration begins; what comes
+// later is a bound.
+func TestCourse(t *testing.T) {
+	const document = `
+protocol: zab
+clients: [{retry: all}]
+workload: {script: [{at: 6s, write: x, value: a}, {at: 20s, write: x, value: b}]}
+timeline:
+  - {at: 5s, partition: {isolate: leader}, for: 5s}
+  - {at: 7s, fire: n1, timer: tick}
+  - {at: 12s, crash: leader}
+  - {at: 12s, restart: n1}
+  - {at: 14s, slow: n2, by: 10ms}
+  - {at: 15s, partition: [[n1], [n2, n3]]}
+`
+	for from, want := range map[string]string{
+		"":    "then a leader is elected",
+		"0s":  "every order of booting",
+		"6s":  "then a leader is elected, the leader is cut off, c1 asks",
+		"10s": "then a leader is elected, the leader is cut off, c1 asks, timer tick of n1 runs out, a leader is elected, the cut heals",
+		"14s": "then a leader is elected, the leader is cut off, c1 asks, timer tick of n1 runs out, a leader is elected, the cut heals, a leader is elected, the leader crashes, n1 restarts, a leader is elected",
+	} {
+		set := map[string]string{"from": from}
+		if from == "" {
+			set = nil
+		}
+		model, err := around(t, document, set)
+		if err != nil {
+			t.Errorf("from %s: %v", from, err)
+			continue
+		}
+		if bounds := model.Bounds(); !slices.Contains(bounds, want) {
+			t.Errorf("from %s: want %q, got %q", from, want, bounds)
+		}
+	}
+}
+
+// TestImpossibleCourses: what no exploration can play is refused, and it is said why.
+func TestImpossibleCourses(t *testing.T) {
+	for timeline, want := range map[string]string{
+		"{at: 5s, deliver: n1 -> n2}":                                            "a message of n1 arrives at n2: that cannot happen here",
+		"{at: 5s, fire: n1, timer: tock}":                                        "timer tock of n1 runs out: that cannot happen here",
+		"{at: 5s, partition: {cut: [n1 -> n2]}}":                                 "at 5s more than one node is cut off",
+		"{at: 5s, partition: {isolate: n1}}, {at: 6s, partition: {isolate: n2}}": "n2 is cut off: that cannot happen here",
+		"{at: 5s, disk: n1, lost: true}":                                         "at 5s there is `disk: n1 lost: true`",
+		"{at: 5s, clock: n3, jump: 200ms}":                                       "at 5s only one node's clock jumps",
+	} {
+		_, err := around(t, "protocol: zab\ntimeline: ["+timeline+"]", map[string]string{"from": "7s"})
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", timeline, err, want)
+		}
+	}
+	if _, err := around(t, "protocol: zab", map[string]string{"from": "1h"}); err == nil || !strings.Contains(err.Error(), "an instant of the run, from 0s to 30s") {
+		t.Errorf("from an hour: %v", err)
+	}
+}
+
+// TestStartsAfterFaults: a node that is down when exploration begins may restart, a cut
+// may heal, and ac4 is not asked where something has been wrong already.
+func TestStartsAfterFaults(t *testing.T) {
+	for _, test := range []struct{ document, kind string }{
+		{"protocol: quorumstore\ntimeline: [{at: 1s, crash: n1}]\ncheck: {from: 1s}", "restart"},
+		{"protocol: quorumstore\ntimeline: [{at: 1s, partition: {isolate: n1}}]\ncheck: {from: 1s}", "heal"},
+		{"protocol: twopc\ntimeline: [{at: 1s, crash: n2}]\ncheck: {from: 1s}", "restart"},
+	} {
+		model, err := around(t, test.document, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1, StatesMax: 1000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if at := slices.Index(model.Kinds(), test.kind); r.Kinds[at] == 0 {
+			t.Errorf("%s: %d times %s", test.document, r.Kinds[at], test.kind)
+		}
+		if explore.PropertyNamed(model, "ac4") >= 0 {
+			t.Errorf("%s: ac4 is asked", test.document)
+		}
+	}
+}
+
+// TestStartsWithDisksAtWork: where no crash can come any more, what the course left to the
+// disks is done when exploration begins, as the simulator has it.
+func TestStartsWithDisksAtWork(t *testing.T) {
+	model, err := around(t, `
+protocol: zab
+clients: [{at: n3, retry: all}]
+workload: {script: [{at: 5s, write: x, value: a}]}
+check: {from: 5s}
+`, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := slices.IndexFunc(r.Findings, func(f explore.Finding) bool { return f.Verdict == verdict.Reachable })
+	if at < 0 {
+		t.Fatal("no client is answered")
+	}
+	if err := model.Replay(r.Findings[at].Path); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestChoices: on links that take half a minute a write is done in time if its messages
+// are delivered, and the disks are.
+func TestChoices(t *testing.T) {
+	lab := newTestLab(t)
+	scenario, err := lab.Parse("test.yaml", strings.NewReader(`
+name: test
+protocol: primarybackup
+cluster: {nodes: 2, tick: 30s}
+links: {delay: 30s}
+clients: [{at: n1, timeout: 20s}]
+workload: {script: [{at: 1s, write: x, value: a}]}
+timeline:
+  - {at: 500ms, disk: all, slow: 30s}
+  - {at: 2s, deliver: [n2 -> n1, n1 -> n2, n1 -> n2, n1 -> n2]}
+  - {at: 3s, fsync: [n1, n2]}
+  - {at: 4s, deliver: [n2 -> n1, n2 -> n1]}
+until: 10s
+expect: {main: {happens: [{operation: write, outcome: ok}]}}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	report, err := lab.Run(context.Background(), scenario, Options{Seed: 1})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !report.Held() {
+		t.Errorf("%+v", report.Verdicts)
+	}
+}

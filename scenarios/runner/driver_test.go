@@ -1,0 +1,118 @@
+package runner
+
+import (
+	"strings"
+	"testing"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// These tests show why drivers do what they do: what would be without it.
+
+// driven plays a run by a driver that is changed before, and judges it.
+func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Running)) *Result {
+	t.Helper()
+	running, err := lab.Begin(scenario, run, Options{Seed: seed})
+	if err != nil {
+		t.Fatal(err)
+	}
+	change(running)
+	if err := running.CarryOut(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	result, err := running.Judge(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	return result
+}
+
+// TestExchangedDisks: no node starts with the disk of another one, and a cluster whose disks
+// are exchanged back lacks nothing. With a driver that did not compare, nodes would answer for
+// data that others keep.
+func TestExchangedDisks(t *testing.T) {
+	s := newScene(t, head("twopc", 3)+"liveness: {within: 2s}, workload: {script: ["+
+		"{at: 1s, client: c1, write: x, value: a}, {at: 5s, client: c1, read: x}, {at: 8s, client: c1, read: x}]}, timeline: ["+
+		"{at: 3s, disk: [n1, n2], exchanged: n3}, {at: 4s, restart: all}, "+
+		"{at: 6s, disk: [n2, n1], exchanged: n3}, {at: 7s, restart: all}]}", Options{})
+	for compares, want := range map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated} {
+		refused := 0
+		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
+			r.Watch(steps(func(w *sim.World, step *sim.Step) {
+				if step.Choice.Kind == sim.Restart && step.Stopped != 0 {
+					refused++
+				}
+				for i := range w.Nodes {
+					if !compares {
+						w.Nodes[i].DiskOf = protocols.NodeID(i + 1)
+					}
+				}
+			}))
+		})
+		if got := judgedAs(t, result, Linearizable, ""); got.Status != want || compares != (refused == 3) {
+			t.Errorf("compares %t: %+v, %d nodes do not start", compares, got, refused)
+		}
+		if got := judgedAs(t, result, Termination, ""); got.Status != verdict.Holds {
+			t.Errorf("compares %t: %+v", compares, got)
+		}
+	}
+}
+
+// TestEditedTerms: a node does not start with quorums of its own. If it did, it would confirm
+// reads alone, and answer with a value that the others have long replaced.
+func TestEditedTerms(t *testing.T) {
+	s := newScene(t, "{name: tiny, title: tiny, protocol: paxos, cluster: {nodes: 3, tick: 100ms}, until: 12s, "+
+		"clients: [{at: n1}, {at: n3}], workload: {script: [{at: 8s, client: c1, write: x, value: a}, {at: 10s, client: c2, read: x}]}, "+
+		"timeline: [{at: 1s, edit: n3, parameters: {q1: 3, q2: 1, electionTimeout: 1}}, {at: 1s, crash: all}, {at: 2s, restart: all}, "+
+		"{at: 5s, partition: [[n3], [rest]]}]}", Options{})
+	for _, compares := range []bool{true, false} {
+		refusal := ""
+		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
+			r.World().Setup().Trusting = !compares
+			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
+		})
+		got := judgedAs(t, result, Linearizable, "")
+		if (got.Status == verdict.Violated) == compares || strings.Contains(refusal, "q1=3 q2=1") != compares {
+			t.Errorf("compares %t: %+v, %q", compares, got, refusal)
+		}
+	}
+}
+
+// TestMessagesOfOtherVersions: an additional field in every message changes nothing in a run.
+func TestMessagesOfOtherVersions(t *testing.T) {
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"cap-partition", "zab-observer", "paxos-lost-disk", "primarybackup-failover", "2pc-readers", "zookeeper-lock"} {
+		scenario, err := lab.Shipped(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range scenario.Runs {
+			run := lab.Swarm(scenario.Runs[i], 1)
+			renewed := 0
+			usual := driven(t, lab, scenario, &run, 1, func(*Running) {})
+			mixed := driven(t, lab, scenario, &run, 1, func(r *Running) {
+				r.Watch(steps(func(w *sim.World, step *sim.Step) {
+					for _, f := range step.Sent {
+						link := w.Network.Link(f.From, f.To)
+						if at, found := link.Index(f.ID); found && !f.Marker {
+							if link.Queue[at].Message, err = lab.codec.FromNewer(link.Queue[at].Message); err != nil {
+								t.Fatal(err)
+							}
+							renewed++
+						}
+					}
+				}))
+			})
+			if mixed.Hash != usual.Hash || renewed == 0 {
+				t.Errorf("%s/%s: of %d messages some are understood otherwise", name, run.Name, renewed)
+			}
+		}
+	}
+}

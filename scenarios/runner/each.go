@@ -1,0 +1,48 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+
+	"quorumlab/protocols"
+)
+
+// Breached returns the protocols.ContractError that a panic is about, nil if it is about something else.
+func Breached(recovered any) error {
+	err, _ := recovered.(error)
+	if breach, is := errors.AsType[protocols.ContractError](err); is {
+		return breach
+	}
+	return nil
+}
+
+// Each runs n tasks, numbered from 0, in jobs goroutines, at least one. The first error
+// stops everything: tasks not yet begun are skipped. Each returns that error, or the
+// context's if it ended first.
+func Each(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var begun atomic.Uint64
+	var workers sync.WaitGroup
+	for range max(1, jobs) {
+		workers.Go(func() {
+			defer func() {
+				switch r := recover(); {
+				case Breached(r) != nil:
+					cancel(Breached(r))
+				case r != nil:
+					panic(r)
+				}
+			}()
+			for i := begun.Add(1) - 1; i < n && ctx.Err() == nil; i = begun.Add(1) - 1 {
+				if err := do(ctx, i); err != nil {
+					cancel(err)
+				}
+			}
+		})
+	}
+	workers.Wait()
+	return context.Cause(ctx)
+}

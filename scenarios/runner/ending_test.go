@@ -1,0 +1,115 @@
+package runner
+
+import (
+	"cmp"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
+)
+
+// TestEndings: what needs time or the end of a run is judged by exploration too, and a
+// violation comes with the fewest explored steps that lead to it.
+func TestEndings(t *testing.T) {
+	const pair = `
+name: pair
+cluster: {nodes: 2}
+clients: [{name: left, at: n1}, {name: right, at: n2}]
+workload: {script: [{at: 6s, client: left, write: x, value: a}, {at: 6s, client: right, write: y, value: b}]}
+timeline: [{at: 5s, crash: n1}, {at: 7s, restart: n1}]
+until: 15s
+expect: {all: {linearizable: any, convergence: holds}}
+`
+	const sessions = "protocol: primarybackup\nparameters: {sessions: replicated}\napplications: {web: 2}"
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		scenario, run, property string
+		set                     map[string]string
+		want                    verdict.Status
+		steps                   int
+		reason                  string
+	}{
+		{pair + "protocol: quorumstore\nparameters: {n: 2, r: 1, w: 1}", "", Convergence, map[string]string{"idle": "0", "clients": "1"}, verdict.Holds, 0, ""},
+		{strings.NewReplacer("at: n", "at: web", "crash: n", "crash: web", "restart: n", "restart: web").Replace(pair) + sessions, "", Convergence, nil, verdict.Violated, 0, "at the end"},
+		{"web-sessions", "sticky", Lost, nil, verdict.Violated, 1, "acknowledged writes that are gone at the end: 2"},
+		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0"}, verdict.Holds, 0, ""},
+		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "3"}, verdict.Unknown, 0, ""},
+		{"web-sessions", "synchronous", Lost, map[string]string{"idle": "0", "endings": "0"}, "", 0, ""},
+		{"primarybackup-failover", "sync", Lost, map[string]string{"idle": "0", "cuts": "0", "clients": "1"}, verdict.Holds, 0, ""}, // not applied is not lost
+		{"scheduled-jobs", "crontab", "job", nil, verdict.Violated, 1, "had not taken effect"},
+		{"configuration", "cut", "versions-fresh", map[string]string{"endings": "5"}, verdict.Violated, 0, "still used version"},
+		{"configuration", "diamond", "versions-fresh", map[string]string{"idle": "1"}, verdict.Holds, 0, ""},
+		{"configuration", "long-poll", "waits of learned after published", map[string]string{"idle": "0", "endings": "8"}, verdict.Violated, 1, "it took"},
+		{"overload", "wait", "availability of side users", nil, verdict.Violated, 0, "got answers to"},
+		{"overload", "plain", "availability of side users, writes", map[string]string{"clients": "1"}, verdict.Holds, 0, ""},
+		{"locks", "row", LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 8, "nobody got the lock"},
+	} {
+		scenario, err := lab.Shipped(test.scenario)
+		if test.run == "" {
+			scenario, err = lab.Parse("pair.yaml", strings.NewReader(test.scenario))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := runNamed(scenario, cmp.Or(test.run, "main"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		entry, err := lab.Around(scenario, run, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		model, _, err := entry.Make(test.set)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := explore.Run(t.Context(), model, explore.Options{Workers: 1, StatesMax: 50_000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		name := scenario.Name + " " + run.Name + ", " + test.property
+		at := explore.PropertyNamed(model, test.property)
+		if at < 0 {
+			if judged := lab.JudgeExplored(run, r.Findings)[len(r.Findings):]; test.want != "" || !strings.Contains(render.English(judged[0].Detail), "endings=0") {
+				t.Errorf("%s is not judged: %+v", name, judged)
+			}
+			continue
+		}
+		f := r.Findings[at]
+		if f.Verdict != test.want {
+			t.Errorf("%s: %s after %d endings, want %s", name, f.Verdict, r.Endings, test.want)
+		}
+		if f.Path == nil {
+			continue
+		}
+		reason := model.(*nodes.Model).Reason(f.Path, test.property)
+		if len(f.Path.Steps) != test.steps || !strings.Contains(reason, test.reason) || !explore.Breaks(model, f.Path, at) {
+			t.Errorf("%s: violated in %d steps, want %d: %s", name, len(f.Path.Steps), test.steps, reason)
+		}
+	}
+}
+
+// TestWhatExplorationLeavesToRun: a pause may outlast a lease, which no state shows; and an
+// ending does not bring back a node that the scenario leaves down.
+func TestWhatExplorationLeavesToRun(t *testing.T) {
+	scenario, err := newTestLab(t).Parse("pause.yaml", strings.NewReader(`
+{name: pause, protocol: primarybackup, applications: {lock: [ann]}, cluster: {nodes: [db]}, until: 9s,
+ timeline: [{at: 1s, pause: ann, for: 5s}, {at: 2s, crash: [db, ann]}, {at: 3s, restart: ann}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := &scenario.Runs[0]
+	if left := Unplayed(run, "0s"); len(left) != 1 || !strings.Contains(left[0], "pause") {
+		t.Errorf("not explored: %q", left)
+	}
+	for _, entry := range newCourse(run, protocols.Protocol{}).ending(0, map[protocols.ClientID]int{}).Timeline {
+		if restart, ok := entry.Action.(spec.Restart); ok && restart.Node.Node == 1 {
+			t.Error("the database is restarted")
+		}
+	}
+}

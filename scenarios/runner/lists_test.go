@@ -1,0 +1,89 @@
+package runner
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/spec"
+)
+
+const listed = `
+name: listed
+protocol: primarybackup
+parameters: {replication: REPLICATION, takeover: timeout, takeover_after: 5}
+cluster: {tick: 100ms}
+workload:
+  script:
+    - {at: 12s, client: c2, transaction: [{read: k1}, {read: k2}, {append: k1, element: mine}, {read: k1}]}
+  random: {from: 1s, until: 9s, rate: 5/s, keys: 2, mix: {transaction: 1}}
+timeline:
+  - {at: 3s, partition: {isolate: n1}, for: 4s}
+until: 15s
+expect:
+  all:
+    read-committed: any
+    happens: [{operation: transaction, outcome: ok, count: "> 40"}]
+`
+
+// Transactions on lists are drawn, executed, recorded with what they read, and
+// judged: by the strictest level wherever there are some, by others if asked.
+func TestTransactionsOnLists(t *testing.T) {
+	lab := newTestLab(t)
+	for replication, want := range map[string]verdict.Status{"sync": verdict.Holds, "async": verdict.Violated} {
+		scenario := parsed(t, lab, strings.ReplaceAll(listed, "REPLICATION", replication))[0]
+		report, err := lab.Run(context.Background(), scenario, Options{Seed: 3})
+		if err != nil {
+			t.Fatal(err)
+		}
+		judged := map[string]verdict.Verdict{}
+		for _, v := range report.Verdicts {
+			judged[v.Property] = v
+		}
+		strict := judged["strict-serializable"]
+		if strict.Status != want || strict.IsVacuous() || judged["read-committed"].Status == "" || judged["serializable"].Status != "" {
+			t.Errorf("%s: %+v, %+v", replication, strict, judged["read-committed"])
+		}
+		if !judged[Linearizable].IsVacuous() || judged[Happens].Status != verdict.Holds {
+			t.Errorf("%s: %+v, %+v", replication, judged[Linearizable], judged[Happens])
+		}
+		ops, moments := report.Runs[0].History, report.Runs[0].Moments
+		over := map[uint64]bool{}
+		for i := range ops {
+			over[moments[i].Return] = true
+		}
+		if strict.Status == verdict.Violated && (!over[strict.Step] || strict.Operation == 0) {
+			t.Errorf("%s is violated at %d, with operation %d", strict.Property, strict.Step, strict.Operation)
+		}
+		last := ops[len(ops)-1]
+		if last.Kind != history.Txn || len(last.MicroOps) != 4 || len(last.MicroOps[3].Out) != len(last.MicroOps[0].Out)+1 {
+			t.Errorf("the last is %+v", last)
+		}
+	}
+}
+
+// What is drawn is a scenario like any other, and each element comes once.
+func TestTransactionsAreDrawn(t *testing.T) {
+	scenario := parsed(t, newTestLab(t), strings.ReplaceAll(listed, "REPLICATION", "sync"))[0]
+	run := Concrete(scenario.Runs[0], 7)
+	seen, reads, longest := map[spec.ListStep]bool{}, 0, 0
+	for _, o := range run.Script {
+		if o.Kind != spec.Transaction || o.Key != "" || len(o.Lists) == 0 {
+			t.Fatalf("drawn: %+v", o)
+		}
+		longest = max(longest, len(o.Lists))
+		for _, step := range o.Lists {
+			if step.Element == "" {
+				reads++
+			} else if seen[step] {
+				t.Errorf("%+v is drawn twice", step)
+			}
+			seen[step] = true
+		}
+	}
+	if reads == 0 || longest != listStepsMax {
+		t.Errorf("%d reads, %d steps at most", reads, longest)
+	}
+}

@@ -1,0 +1,102 @@
+package runner
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/history"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/spec"
+)
+
+// longTorture returns the scenario whose swarms last as long as anybody likes.
+func longTorture(t *testing.T) (*Runner, *spec.Scenario) {
+	t.Helper()
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	torture, err := lab.Shipped("torture")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return lab, torture
+}
+
+// TestLongSwarmsMaintain: whatever its seed, ten minutes of torture have at least ten of each
+// job of an operator, and one disk at a time is lost.
+func TestLongSwarmsMaintain(t *testing.T) {
+	lab, torture := longTorture(t)
+	for seed := range uint64(effort.Of(2, 8, 40)) {
+		run := lab.Swarm(Lasting(torture.Runs[0], 10*time.Minute), seed)
+		jobs := map[string]int{}
+		var restarted, order []protocols.NodeID
+		lost, lostAt := protocols.NodeID(0), time.Duration(0)
+		for _, entry := range run.Timeline {
+			switch a := entry.Action.(type) {
+			case spec.DiskFault:
+				if a.Exchanged.Node != 0 {
+					jobs["exchanged disks"]++
+				}
+				if !a.Replaces() {
+					break
+				}
+				jobs[map[bool]string{true: "older disk", false: "empty disk"}[a.Older > 0]]++
+				if a.Spared {
+					break // it waits until the nodes can do without
+				}
+				if a.Node.Node != lost && lost != 0 && entry.At-lostAt < 5*time.Second {
+					t.Errorf("seed %d: at %v the disk of n%d is lost, and that of n%d was %v before", seed, entry.At, a.Node.Node, lost, entry.At-lostAt)
+				}
+				lost, lostAt = a.Node.Node, entry.At
+			case spec.Reconfigure:
+				jobs["other members"]++
+			case spec.Crash:
+				restarted = append(restarted, a.Node.Node)
+			case spec.Restart:
+				if len(restarted) > 0 && restarted[len(restarted)-1] == a.Node.Node {
+					order = append(order, a.Node.Node)
+				} else {
+					order = nil
+				}
+				if restarted = nil; len(order) == len(run.Cluster.Nodes) {
+					jobs["rolling restart"]++
+					order = nil
+				}
+			}
+		}
+		for _, job := range []string{"older disk", "empty disk", "exchanged disks", "other members", "rolling restart"} {
+			if jobs[job] < 10 {
+				t.Errorf("seed %d: in ten minutes %s: %d times", seed, job, jobs[job])
+			}
+		}
+		t.Log(seed, len(run.Timeline), jobs)
+	}
+}
+
+// TestLongSwarmsServe: what strikes in one part of a long swarm does not keep the clients of
+// the next ones from being served, so that each has something to lose.
+func TestLongSwarmsServe(t *testing.T) {
+	lab, torture := longTorture(t)
+	for seed := range uint64(effort.Of(1, 3, 10)) {
+		run := lab.Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
+		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, Hashless: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		served := make([]int, run.Until/partLeast+1)
+		for _, op := range result.History {
+			if op.Outcome == history.OK {
+				served[op.Return/int64(partLeast)]++
+			}
+		}
+		for part, count := range served[:run.Until/partLeast] {
+			if count == 0 {
+				t.Errorf("seed %d: from %v to %v nothing was answered", seed, time.Duration(part)*partLeast, time.Duration(part+1)*partLeast)
+			}
+		}
+	}
+}

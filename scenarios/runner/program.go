@@ -1,0 +1,161 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"quorumlab/checker/history"
+	"quorumlab/checker/history/workloads"
+	"quorumlab/checker/verdict"
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// This file handles runs whose nodes are an external program: see package
+// protocols/external. Their world has one extra node, for the services; the scenario does
+// not include it, so no timeline fault strikes it.
+
+// Workload is the property that clients see what the workload of a program requires.
+const Workload = "workload"
+
+// WithPrograms returns a lab that can run programs; open opens them by path.
+func (l *Runner) WithPrograms(open func(path string) (external.Program, error)) *Runner {
+	with := *l
+	with.open = open
+	return &with
+}
+
+// errProgram is why a run with a program is neither explored nor played on real processes.
+var errProgram = errors.New("the nodes are a program, which only the simulator can run\n  hint: use run, sweep or step")
+
+// program opens the program of a run; nil if it has none.
+func (l *Runner) program(run *spec.Run) (external.Program, error) {
+	switch {
+	case run.Program == nil:
+		return nil, nil
+	case l.open == nil:
+		return nil, fmt.Errorf("the program %s cannot be run here\n  hint: `quorumlab run` can", run.Program.Path)
+	}
+	return l.open(run.Program.Path)
+}
+
+// host makes the nodes of a setup execute the run's program, and adds the services. It
+// returns nil if the run has no program.
+func (l *Runner) host(run *spec.Run, setup *sim.Setup, options Options) (*external.Cluster, error) {
+	program, err := l.program(run)
+	if program == nil {
+		return nil, err
+	}
+	if options.Stage != nil {
+		return nil, errProgram
+	}
+	c := &external.Cluster{Program: program, Names: setup.Names, Logs: run.Program.Log, Seed: options.Seed}
+	if run.Program.Workload == workloads.Broadcast {
+		c.Topology = run.Program.Topology
+	}
+	for _, client := range run.Clients {
+		c.Homes = append(c.Homes, client.Nodes[0])
+	}
+	setup.Protocol, setup.Names = c.Protocol(), NodeNames(run)
+	return c, nil
+}
+
+// NodeNames returns the names of the nodes in the world of a run.
+func NodeNames(run *spec.Run) []string {
+	if run.Program != nil {
+		return append(run.Cluster.Names(), external.ServicesName)
+	}
+	return run.Cluster.Names()
+}
+
+// conditions returns the initial conditions of a run's links. Links to the services only add delay.
+func conditions(run *spec.Run) func(from, to protocols.NodeID) network.Conditions {
+	return func(from, to protocols.NodeID) network.Conditions {
+		if int(max(from, to)) > len(run.Cluster.Nodes) {
+			return network.Conditions{Delay: run.Links.Default.Delay}
+		}
+		return run.Links.Of(from, to)
+	}
+}
+
+// request returns what a client asks of a program.
+func request(o *spec.Operation) protocols.Command {
+	if o.Kind == spec.Request {
+		return external.Request(o.Body)
+	}
+	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
+}
+
+// requested turns the operations that were drawn for a run into those of its program's workload,
+// and adds the final requests. Values are small numbers, as in Maelstrom.
+func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
+	w, random := workloads.ByName(run.Program.Workload), sim.Stream(seed, "requests", 0)
+	turn := workloads.Turn{Random: &random}
+	if len(run.Script) > 0 {
+		turn.Number = 1000 // leaves the numbers below to the script
+	}
+	for i := range run.Random {
+		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
+	}
+	ask := func(at time.Duration, client protocols.ClientID, bodies []string) {
+		for _, body := range bodies {
+			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
+		}
+	}
+	written := map[string][]string{}
+	for _, o := range byStart(drawn) {
+		turn.Number, turn.IsRead = turn.Number+1, o.Kind == spec.Read
+		if w.Generate != nil {
+			ask(o.At, o.Client, w.Generate(turn))
+			continue
+		}
+		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
+		switch {
+		case o.Kind != spec.CAS:
+		case len(values) == 0 || turn.Number%8 == 0: // a cas must not create a key
+			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
+			script = append(script, op)
+			continue
+		default: // one of the last values, so that it often succeeds
+			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
+		}
+		if !turn.IsRead {
+			op.Value = fmt.Sprint(turn.Number)
+			written[o.Key] = append(values, op.Value)
+		}
+		script = append(script, op)
+	}
+	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
+		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.FinalRequests(turn.Keys))
+	}
+	return script
+}
+
+// workload judges what the clients of a program saw.
+func (j *judgement) workload(ctx context.Context) {
+	p := j.x.run.Program
+	if p == nil {
+		return
+	}
+	w := workloads.ByName(p.Workload)
+	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.Quiet()), SettleTime: p.Settle})
+	j.add(verdict.Verdict{
+		Property: Workload, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
+		Operation: found.OffendingID, Step: j.over(found.OffendingID),
+	})
+	if w.Model != nil {
+		j.isolation(ctx, transactions, w.Model())
+	}
+}
+
+// Drawn returns a scenario of one run with the faults that a seed draws for it: what a sweep
+// runs as a swarm.
+func (l *Runner) Drawn(scenario *spec.Scenario, seed uint64) *spec.Scenario {
+	return SingleRun(scenario, l.Swarm(scenario.Runs[0], seed))
+}

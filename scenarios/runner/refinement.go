@@ -1,0 +1,43 @@
+package runner
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"quorumlab/checker/refine"
+	"quorumlab/scenarios/spec"
+)
+
+// This file checks runs against a specification of their protocol (package checker/refine),
+// on request.
+
+// Refinable returns an error if no run of a scenario can be checked against a
+// specification.
+func Refinable(s *spec.Scenario) error {
+	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) && len(r.Applications) == 0 }) {
+		return nil
+	}
+	protocols := map[string]bool{}
+	for i := range s.Runs {
+		protocols[s.Runs[i].Protocol] = true
+	}
+	return fmt.Errorf("%s has runs of %s alone, and there is a specification (zab-spec) of zab only\n  hint: zab-leader-crash is a scenario of zab",
+		s.Name, strings.Join(slices.Sorted(maps.Keys(protocols)), ", "))
+}
+
+// refinement adds the refinement verdict. It comes first: the run's other findings are
+// consequences of the step that the specification does not allow.
+func (j *judgement) refinement() {
+	w := j.x.refinement
+	if w == nil {
+		return
+	}
+	finding := w.Verdict()
+	finding.Invariant = true
+	j.add(finding)
+	for _, action := range refine.Actions() {
+		j.result.Milestones["zab-spec's "+action.String()] = int64(min(1, w.Count(action)))
+	}
+}

@@ -1,0 +1,84 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Begin prepares the run that Execute would execute. The error is a usage error or comes
+// from the Trace's writer.
+func (l *Runner) Begin(scenario *spec.Scenario, run *spec.Run, options Options) (*Running, error) {
+	return l.prepare(scenario, new(Concrete(*run, options.Seed)), options)
+}
+
+// Run returns the run, its random operations drawn.
+func (x *Running) Run() *spec.Run { return x.run }
+
+// World returns the current world. It belongs to the run: clone it to keep or change it.
+func (x *Running) World() *sim.World { return x.sim.World }
+
+// Watch adds an observer.
+func (x *Running) Watch(o sim.Observer) { x.sim.Watch(o) }
+
+// CarryOut executes the run to its end. A node failure ends it early but is not an error:
+// Judge reports it.
+func (x *Running) CarryOut(ctx context.Context) error {
+	err := x.agenda.carryOut(ctx, x.run.Until)
+	if _, failed := errors.AsType[*sim.Failure](err); failed {
+		x.failure, err = err, nil
+	}
+	if x.programs != nil {
+		x.programs.Stop()
+	}
+	var ended error
+	x.conclusion, ended = x.stage.Conclude(ctx)
+	return errors.Join(err, ended)
+}
+
+// Unseen returns the changes to the world that no step records, in order.
+func (x *Running) Unseen() []sim.Unseen { return x.sim.Unseen() }
+
+// Interventions returns the outcome of each intervention that was reached, in order.
+func (x *Running) Interventions() []Done { return x.agenda.interventionsDone }
+
+// Done is what became of an intervention.
+type Done struct {
+	// After is the number of steps that preceded it.
+	After uint64
+	// Done is false if there was nothing (any more) to be done.
+	Done bool
+}
+
+// Judge judges what was carried out.
+func (x *Running) Judge(ctx context.Context) (*Result, error) {
+	result := &Result{
+		Run: *x.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: x.failure,
+		History: x.clients.history, Moments: x.clients.moments, Milestones: x.tally.reached(),
+		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
+		Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked),
+	}
+	if x.truth != nil {
+		result.Truth = x.truth.concluded(x)
+	}
+	if x.cost != nil {
+		cost := x.cost.Cost()
+		result.Cost = &cost
+	}
+	x.judge(ctx, result)
+	result.Story = x.story(result.Cited())
+	if err := ctx.Err(); err != nil {
+		return nil, err // some verdict may be unknown on that account
+	}
+	if x.trace == nil {
+		return result, nil
+	}
+	result.Hash = x.trace.Hash()
+	for _, v := range result.Verdicts {
+		x.trace.Verdict(v)
+	}
+	return result, x.trace.Close()
+}

@@ -1,0 +1,93 @@
+package runner
+
+import (
+	"fmt"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// auditEvery is the interval at which a step is executed twice, to detect nondeterministic
+// nodes.
+const auditEvery = 4999
+
+// setup makes what a run's worlds share.
+func (l *Runner) setup(run *spec.Run, wrap func(protocols.Node) protocols.Node) (*sim.Setup, error) {
+	protocol, known := l.vocabulary.Protocol(run)
+	if !known {
+		return nil, fmt.Errorf("scenarios: there is no protocol %q", run.Protocol)
+	}
+	parameters, err := catalog.Parameters(protocol, run.Parameters)
+	if err != nil {
+		return nil, err
+	}
+	return &sim.Setup{
+		Protocol: protocol, Tick: run.Cluster.Tick, Parameters: parameters, Members: run.Cluster.Members,
+		Wrap: wrap, Links: run.Links.Kind, Codec: l.codec, Clients: clients(run),
+		Machine: kv.For(protocol, run.Initial), Names: run.Cluster.Names(),
+	}, nil
+}
+
+// clients creates the sessions with all their requests. The run must be concrete: its
+// random operations already drawn.
+func clients(run *spec.Run) []sim.Client {
+	made := make([]sim.Client, 0, len(run.Clients))
+	for _, c := range run.Clients {
+		client := sim.Client{ID: c.ID, Name: c.Name, Side: c.Side, Place: c.Nodes[0], Contacts: c.Nodes, Timeout: c.Timeout}
+		if c.Outside {
+			client.Place = 0
+		}
+		made = append(made, client)
+	}
+	for range operatorSessions(run) {
+		made = append(made, operatorClient(run, protocols.ClientID(len(made)+1)))
+	}
+	command := command
+	if run.Program != nil {
+		command = request
+	}
+	for i := range run.Script {
+		operation := &run.Script[i]
+		client := &made[operation.Client-1]
+		client.Script = append(client.Script, sim.Operation{
+			Number: i + 1, At: operation.At, Command: command(operation),
+		})
+	}
+	return made
+}
+
+func command(o *spec.Operation) protocols.Command {
+	switch o.Kind {
+	case spec.Read:
+		return kv.Command{Op: kv.Get, Key: o.Key}
+	case spec.Write:
+		return kv.Command{Op: kv.Put, Key: o.Key, Value: o.Value}
+	case spec.CAS:
+		return kv.Command{Op: kv.CAS, Key: o.Key, Value: o.Value, Expect: o.Expect, Absent: o.Absent}
+	case spec.Delete:
+		return kv.Command{Op: kv.Delete, Key: o.Key}
+	case spec.Transfer:
+		if o.Look != "" {
+			return kv.Transfer(o.Key, o.To, o.Amount).Looking(o.Look)
+		}
+		return kv.Transfer(o.Key, o.To, o.Amount)
+	case spec.Transaction:
+		return transaction(o.Lists)
+	}
+	panic(fmt.Sprintf("scenarios: no operation %q", o.Kind))
+}
+
+// config makes what the simulator draws from.
+func config(run *spec.Run, seed uint64) sim.Config {
+	return sim.Config{
+		Seed:        seed,
+		Conditions:  conditions(run),
+		DiskLatency: func(protocols.NodeID) network.Distribution { return run.Cluster.Disk.Latency },
+		ClientDelay: run.Links.ClientDelay, ClientLoss: run.Links.ClientLoss,
+		StreamTimeout: run.Links.StreamTimeout, DialTimeout: run.Links.DialTimeout, AuditEvery: auditEvery,
+	}
+}

@@ -1,0 +1,62 @@
+package runner
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/spec"
+)
+
+// TestSwarmsKeepClientsAtWork: clients that a script has ask now and then ask more of the
+// same as long as there may be faults, and nothing that is not like it but deletes.
+func TestSwarmsKeepClientsAtWork(t *testing.T) {
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("script.yaml", strings.NewReader(`name: script
+protocol: zab
+until: 30s
+clients: [{name: teller, at: n1}, {name: clerk, at: n2}]
+initial: {ann: 9, kim: 9}
+workload:
+  script:
+    - {at: 1s, client: teller, transfer: {from: ann, to: kim, amount: 1}}
+    - {at: 2s, client: clerk, read: ann}
+    - {at: 2s, client: clerk, write: note, value: v}
+swarm: {faults: [crash], from: 4s, until: 12s}
+`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	deletes := 0
+	for seed := range uint64(20) {
+		asked := map[spec.OperationKind]int{}
+		for _, o := range lab.Swarm(scenario.Runs[0], seed).Script[3:] {
+			if o.At < 4*time.Second || o.At >= 12*time.Second {
+				t.Errorf("seed %d: an operation at %v, where there are no faults", seed, o.At)
+			}
+			teller, transfer := o.Client == 1, o.Kind == spec.Transfer
+			note := o.Kind == spec.Write || o.Kind == spec.Delete
+			if teller != transfer || note != (o.Key == "note") {
+				t.Errorf("seed %d: %+v is like nothing in the script", seed, o)
+			}
+			asked[o.Kind]++
+		}
+		deletes += asked[spec.Delete]
+		asked[spec.Write] += asked[spec.Delete]
+		for _, kind := range []spec.OperationKind{spec.Transfer, spec.Read, spec.Write} {
+			if asked[kind] < 5 {
+				t.Errorf("seed %d: %d %s", seed, asked[kind], kind.Plural())
+			}
+		}
+	}
+	if deletes == 0 {
+		t.Error("nobody deletes")
+	}
+	if len(scenario.Runs[0].Random) > 0 {
+		t.Error("the scenario itself has changed")
+	}
+}

@@ -1,0 +1,53 @@
+package runner
+
+import (
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+)
+
+// directions draws which links change: all (nil), those from or to one node, or a single link.
+func (s *swarm) directions() []spec.TargetPair {
+	order, shape := known(s.shuffled()), s.below(4)
+	if shape == 0 || s.nodes < 2 {
+		return nil
+	}
+	var pairs []spec.TargetPair
+	for _, peer := range order[1:] {
+		pair := spec.TargetPair{From: order[0], To: peer}
+		if shape == 1 {
+			pair = spec.TargetPair{From: peer, To: order[0]}
+		}
+		pairs = append(pairs, pair)
+	}
+	if shape == 2 {
+		return pairs[:1]
+	}
+	return pairs
+}
+
+// conditions draws a temporary change to the links: message delay ranges from a fraction of
+// a round trip to the maximum allowed, which can span several leader terms.
+func (s *swarm) conditions(longest time.Duration) spec.ConditionsChange {
+	share := func(most int) *network.Probability { return new(network.Probability(s.below(most + 1))) }
+	var c spec.ConditionsChange
+	datagram := s.run.Links.Kind == protocols.Datagram
+	switch s.below(4) {
+	case 0:
+		least := s.span(100*time.Microsecond, longest)
+		c.Delay = new(network.UniformDelay(least, max(least, min(2*least, longest))))
+	case 1:
+		c.Corrupt = share(20_000)
+	case 2:
+		c.Bandwidth = new(uint64(10_000 + s.below(1_000_000)))
+	default:
+		if datagram {
+			c.Loss, c.Duplicate, c.Reorder.Chance = share(300_000), share(200_000), share(300_000)
+			return c
+		}
+		c.Delay = new(network.LogNormalDelay(s.between(time.Millisecond, 50*time.Millisecond), 1000))
+	}
+	return c
+}

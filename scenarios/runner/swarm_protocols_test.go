@@ -1,0 +1,82 @@
+package runner
+
+import (
+	"slices"
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/spec"
+)
+
+// TestSwarmsStrikeEveryProtocol: the swarms of the library, those of each protocol
+// together, draw every shape of partition, crashes before and after a force, torn
+// writes, clocks that are wrong, what disks do, disks that are lost or replaced by older
+// copies, and changes of the members where the protocol has them.
+func TestSwarmsStrikeEveryProtocol(t *testing.T) {
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, err := lab.Library()
+	if err != nil {
+		t.Fatal(err)
+	}
+	drawn := map[string]map[string]bool{}
+	missing := map[string][]string{} // those of each protocol that were not drawn yet
+	for _, protocol := range catalog.All() {
+		drawn[protocol.Name], missing[protocol.Name] = map[string]bool{}, strikes(protocol)
+	}
+	delete(missing, "zookeeper-primarybackup") // it shows what a lock is worth there; what strikes the two parts of it is drawn for each
+	for _, entry := range entries {
+		scenario, err := lab.Shipped(entry.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range scenario.Runs {
+			run := scenario.Runs[i]
+			if !run.Swarms() {
+				continue
+			}
+			run.Script, run.Random = nil, nil // drawing them takes most of the time
+			for seed := uint64(0); seed < 100 && len(missing[run.Protocol]) > 0; seed++ {
+				for _, e := range lab.Swarm(run, seed).Timeline {
+					drawn[run.Protocol][kindOfShape(e.Action)] = true
+				}
+				missing[run.Protocol] = slices.DeleteFunc(missing[run.Protocol], func(kind string) bool { return drawn[run.Protocol][kind] })
+			}
+		}
+	}
+	for protocol, kinds := range missing {
+		if len(kinds) > 0 {
+			t.Errorf("%s: never drawn are %q", protocol, kinds)
+		}
+	}
+}
+
+// strikes returns what a swarm does to a protocol.
+func strikes(protocol protocols.Protocol) []string {
+	kinds := []string{
+		"bridge", "groups", "cut one way", "cut both ways", "flap", "crash before fsync", "crash after fsync", "crash torn",
+		"crash torn by a power loss", "pause", "slow", "clock back", "clock forward", "drift back", "drift forward",
+		"disk slow", "disk full", "disk fsync fails", "disk rot", "disk lost", "disk older", "disks exchanged", "bandwidth", "corrupt",
+		"edit", "edited peers", "newer version",
+	}
+	if protocol.SupportsReconfigure {
+		kinds = append(kinds, "membership", "muted leader", "ring") // of three nodes each reaches the others: no ring
+	}
+	return kinds
+}
+
+// kindOfShape is shape without the size of groups.
+func kindOfShape(action spec.Action) string {
+	switch a := action.(type) {
+	case spec.Reconfigure:
+		return "membership"
+	case spec.Partition:
+		if a.Form == spec.FormGroups && a.Every == 0 {
+			return "groups"
+		}
+	}
+	return shape(action)
+}

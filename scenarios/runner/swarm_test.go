@@ -1,0 +1,392 @@
+package runner
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"pgregory.net/rapid"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/spec"
+)
+
+// swarmRuns returns all runs of the library, and some whose clusters and limits
+// are at the edge.
+func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
+	t.Helper()
+	var runs []spec.Run
+	entries, err := lab.Library()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range entries {
+		scenario, err := lab.Shipped(entry.Name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		runs = append(runs, scenario.Runs...)
+	}
+	for _, nodes := range []int{1, 2, 3, 4, 5, 7} {
+		for down := range nodes + 1 {
+			text := fmt.Sprintf("liveness: {within: 3s}, swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 8s, down: %d}}", down)
+			scenario, err := lab.Parse("edge.yaml", strings.NewReader(head("zab", nodes)+text))
+			if err != nil {
+				t.Fatal(err)
+			}
+			runs = append(runs, scenario.Runs...)
+		}
+	}
+	for _, kind := range spec.FaultKinds() {
+		if kind == spec.FaultMembership {
+			continue // not with Zab: see TestSwarmsChangeMembers
+		}
+		scenario, err := lab.Parse("one.yaml", strings.NewReader(head("zab", 5)+"swarm: {faults: ["+string(kind)+"]}}"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		runs = append(runs, scenario.Runs...)
+	}
+	return runs
+}
+
+// TestSwarmsRender: what a swarm draws is a scenario like any other: written
+// out and read again it is the same. And it keeps to its limits.
+func TestSwarmsRender(t *testing.T) {
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	runs := swarmRuns(t, lab)
+	rapid.Check(t, func(t *rapid.T) {
+		limits := rapid.SampledFrom(runs).Draw(t, "run")
+		run := lab.Swarm(limits, rapid.Uint64().Draw(t, "seed"))
+		if len(run.Random) > 0 {
+			t.Fatal("random operations are left")
+		}
+		document := SingleRun(&spec.Scenario{Heading: spec.Heading{Name: "drawn", Title: "drawn"}}, run)
+		again, err := lab.Parse("drawn.yaml", strings.NewReader(document.Canonical))
+		if err != nil {
+			t.Fatalf("%v\n%s", err, document.Canonical)
+		}
+		if got, want := plain(again.Runs[0]), plain(run); !reflect.DeepEqual(got, want) {
+			t.Fatalf("read again it is\n%+v\nnot\n%+v", got, want)
+		}
+		keepsItsLimits(t, limits, run)
+	})
+}
+
+// plain makes runs comparable that differ only in how nothing is written.
+func plain(run spec.Run) spec.Run {
+	run.Sometimes, run.Unchecked = nil, nil // no file has them
+	if len(run.Script) == 0 {
+		run.Script = nil
+	}
+	if len(run.Timeline) == 0 {
+		run.Timeline = nil
+	}
+	if len(run.Links.Between) == 0 {
+		run.Links.Between = nil
+	}
+	if len(run.Expect.Properties) == 0 {
+		run.Expect.Properties = nil
+	}
+	return run
+}
+
+// keepsItsLimits follows a timeline: not too many nodes may be down at a time,
+// nothing is drawn that was not allowed, and at the end a majority is whole, of
+// nodes whose records did not rot.
+func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
+	s := limits.Swarm
+	nodes := len(run.Cluster.Nodes)
+	if nodes > len(limits.Cluster.Nodes) && run.Cluster.Members == nil {
+		s.Down = max(s.Down, (nodes-1)/2)
+	}
+	down := make([]time.Duration, nodes+1) // until when; 0: it runs
+	rotten := map[protocols.NodeID]bool{}
+	disks := make([]protocols.NodeID, nodes+1) // whose each node has
+	for id := range disks {
+		disks[id] = protocols.NodeID(id)
+	}
+	var parts [][]spec.Target // at the end
+	// Rot and edits show when a node boots.
+	restarts := slices.Contains(s.Faults, spec.FaultDisk) || slices.Contains(s.Faults, spec.FaultEdit)
+	for _, entry := range run.Timeline {
+		if gray, lasts, is := asGrayFailure(entry.Action); is { // It stops no node, and may last to the end.
+			if !slices.Contains(s.Gray, gray) || entry.At > s.Until || lasts > 0 && entry.At+lasts >= s.Until {
+				t.Fatalf("%+v is not allowed, or is too late", entry)
+			}
+			continue
+		}
+		if kind := entry.Action.Kind(); kind != "" && !slices.Contains(s.Faults, kind) &&
+			!(kind == spec.FaultCrash && restarts) && !((kind == spec.FaultEdit || kind == spec.FaultHandover) && slices.Contains(s.Faults, spec.FaultCrash)) {
+			t.Fatalf("%+v is not allowed", entry)
+		}
+		if entry.Action.Kind() == spec.FaultHandover && entry.At <= s.Until+handoverTicksMax*run.Cluster.Tick {
+			continue
+		}
+		if entry.At > s.Until {
+			t.Fatalf("%+v: faults are to end at %v", entry, s.Until)
+		}
+		forGood := entry.At == s.Until
+		lasts := time.Duration(0)
+		switch a := entry.Action.(type) {
+		case spec.Crash:
+			down[a.Node.Node] = 1 << 62
+		case spec.DiskFault:
+			node, other := a.Node.Node, a.Exchanged.Node
+			if lasts = a.For; a.Slow == nil && !a.Rots() {
+				down[node] = 1 << 62
+			}
+			if (a.Rots() || a.Replaces()) && !a.Spared {
+				rotten[node] = true
+			}
+			if other != 0 {
+				down[other] = 1 << 62
+				disks[node], disks[other] = disks[other], disks[node]
+			}
+		case spec.Pause:
+			down[a.Node.Node], lasts = entry.At+a.For, a.For
+		case spec.Restart:
+			if disks[a.Node.Node] == a.Node.Node {
+				down[a.Node.Node] = 0
+			}
+		case spec.Slow:
+			lasts = a.For
+		case spec.LinksChange:
+			lasts = a.For
+		case spec.Partition:
+			lasts = a.For
+		case spec.Core:
+			if !forGood {
+				t.Fatalf("%+v before the end", entry)
+			}
+			parts = [][]spec.Target{a.Order[:a.Size], a.Order[a.Size:]}
+			for _, out := range parts[1] {
+				if a.Crash {
+					down[out.Node] = 1 << 62
+				}
+			}
+		}
+		if until := entry.At + lasts; lasts > 0 && (lasts < time.Millisecond-time.Microsecond || lasts > 2*s.Last.Max || until >= s.Until) {
+			t.Fatalf("%+v lasts too long or too short", entry)
+		}
+		if n := countDown(down, entry.At); n > s.Down {
+			t.Fatalf("at %v %d nodes are down, want at most %d:\n%+v", entry.At, n, s.Down, run.Timeline)
+		}
+	}
+	if len(rotten) > 1 || nodes < 3 && len(rotten) > 0 && run.Liveness > 0 {
+		t.Fatalf("of %d nodes %v rot", nodes, rotten)
+	}
+	if parts == nil {
+		parts = [][]spec.Target{{}}
+		for id := range run.Cluster.Nodes {
+			parts[0] = append(parts[0], spec.Target{Node: protocols.NodeID(id + 1)})
+		}
+	}
+	whole := 0
+	for _, node := range parts[0] {
+		if down[node.Node] == 0 || down[node.Node] <= run.Until && down[node.Node] < 1<<62 {
+			whole++
+		}
+	}
+	for node := range rotten {
+		if nodes > 2 && slices.Contains(parts[0], spec.Target{Node: node}) && down[node] == 0 {
+			whole--
+		}
+	}
+	if whole <= nodes/2 {
+		t.Fatalf("at the end only %d of %d nodes are whole:\n%+v", whole, nodes, run.Timeline)
+	}
+}
+
+// asGrayFailure returns the kind and the duration of an action, if it is a gray failure.
+func asGrayFailure(action spec.Action) (kind spec.GrayFailure, lasts time.Duration, is bool) {
+	switch a := action.(type) {
+	case spec.DiskFault:
+		return spec.GrayHungDisk, a.For, a.Hung
+	case spec.LinksChange:
+		return spec.GrayMTU, a.For, a.Change.MTU != nil
+	}
+	return "", 0, false
+}
+
+func countDown(down []time.Duration, at time.Duration) int {
+	n := 0
+	for _, until := range down {
+		if until > at {
+			n++
+		}
+	}
+	return n
+}
+
+// TestSwarmsDrawEverything: within some hundred seeds each kind of fault and
+// each shape is drawn, with and without the things that it may have.
+func TestSwarmsDrawEverything(t *testing.T) {
+	lab, err := New(catalog.All())
+	if err != nil {
+		t.Fatal(err)
+	}
+	scenario, err := lab.Parse("all.yaml", strings.NewReader(head("zab", 5)+
+		"swarm: {faults: [partition, crash, pause, slow, clock, disk, links], from: 1s, until: 11s, nodes: 7}}"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	seen := map[string]int{}
+	for seed := range uint64(300) {
+		run := lab.Swarm(scenario.Runs[0], seed)
+		if run.Links.Default == scenario.Runs[0].Links.Default {
+			seen["usual links"]++
+		} else {
+			seen["other links "+string(run.Links.Default.Delay.Kind)]++
+		}
+		if run.Links.ClientLoss > 0 {
+			seen["clients lose"]++
+		}
+		if len(run.Cluster.Nodes) > len(scenario.Runs[0].Cluster.Nodes) {
+			seen["learners"]++
+		}
+		if len(run.Parameters) > 0 {
+			seen["other parameters"]++
+		}
+		returned := 0
+		for i, entry := range run.Timeline {
+			seen[shape(entry.Action)]++
+			if i > 0 && entry.At > run.Timeline[i-1].At && entry.At < run.Timeline[i-1].At+time.Millisecond {
+				seen["right after another"]++
+			}
+			if entry.At == 0 {
+				seen["at the first instant"]++
+			}
+			if a, is := entry.Action.(spec.LinksChange); is {
+				seen[fmt.Sprintf("%d links change", len(a.Pairs))]++
+				if delay := a.Change.Delay; delay != nil && delay.Max > 0 {
+					seen[fmt.Sprintf("delay of %d digits", len(fmt.Sprint(delay.Max.Microseconds())))]++
+				}
+			}
+			if entry.At == 11*time.Second {
+				seen["in the end "+shape(entry.Action)]++
+				returned += map[bool]int{true: 1}[shape(entry.Action) == "restart"]
+			}
+		}
+		seen[fmt.Sprintf("%d nodes return", returned)]++
+	}
+	want := []string{
+		"bandwidth", "clock back", "clock forward", "corrupt", "crash keeps 0", "crash keeps 1", "crash keeps 2",
+		"crash keeps 3", "crash keeps all", "crash torn", "crash torn by a power loss", "disk rot meta", "disk rot snapshot", "disk lost", "disk older", "disks exchanged", "clients lose",
+		"crash after fsync", "crash before fsync", "cut both ways", "cut one way",
+		"delay uniform", "delay log-normal", "disk fsync fails", "disk full", "disk rot", "disk slow", "drift back", "drift forward",
+		"flap", "cut after a message", "groups 1", "groups 2", "groups 3", "groups 4", "bridge", "ring", "heal", "pause", "restart", "slow",
+		"usual links", "other parameters", "learners", "at the first instant", "right after another", "4 nodes return", "0 links change", "1 links change", "4 links change",
+		"delay of 3 digits", "delay of 4 digits", "delay of 7 digits", "other links uniform", "other links log-normal", "in the end heal", "in the end restart",
+		"in the end core of 3, cut", "in the end core of 4, cut", "in the end core of 3, crash",
+	}
+	for _, shape := range want {
+		if seen[shape] == 0 {
+			t.Errorf("%s is never drawn", shape)
+		}
+	}
+	if t.Failed() {
+		t.Log(seen)
+	}
+}
+
+// shape names what an action does.
+func shape(action spec.Action) string {
+	sign := func(n int64) string { return map[bool]string{true: " back", false: " forward"}[n < 0] }
+	switch a := action.(type) {
+	case spec.Partition:
+		switch {
+		case a.After != "":
+			return "cut after a message"
+		case a.Every > 0:
+			return "flap"
+		case a.Form == spec.FormGroups:
+			return fmt.Sprint("groups ", len(a.Groups[0]))
+		case a.Form == spec.FormCut && a.Pairs[0].From.Role == spec.Leader:
+			return "muted leader"
+		case a.Form == spec.FormCut:
+			return []string{"cut one way", "cut both ways"}[len(a.Pairs)-1]
+		}
+		return string(a.Form)
+	case spec.Edit:
+		switch {
+		case a.Peers != nil:
+			return "edited peers"
+		case a.Newer:
+			return "newer version"
+		}
+		return "edit"
+	case spec.Crash:
+		switch {
+		case a.OnFsync > 0 && !a.AfterFsync:
+			return "crash before fsync"
+		case a.OnFsync > 0:
+			return "crash after fsync"
+		case a.Power && a.Torn:
+			return "crash torn by a power loss"
+		case a.Torn:
+			return "crash torn"
+		case a.Keep == spec.KeepAll:
+			return "crash keeps all"
+		}
+		return fmt.Sprint("crash keeps ", int(a.Keep))
+	case spec.DiskFault:
+		switch {
+		case a.Slow != nil:
+			return "disk slow"
+		case a.Full:
+			return "disk full"
+		case a.FailFsync:
+			return "disk fsync fails"
+		case a.Rots():
+			return strings.TrimSpace("disk rot " + a.Rot.Part)
+		case a.Older > 0:
+			return "disk older"
+		case a.Lost:
+			return "disk lost"
+		}
+		return "disks exchanged"
+	case spec.Core:
+		return fmt.Sprintf("core of %d, %s", a.Size, map[bool]string{false: "cut", true: "crash"}[a.Crash])
+	case spec.ClockFault:
+		if a.Jump != nil {
+			return "clock" + sign(int64(*a.Jump))
+		}
+		return "drift" + sign(*a.Drift)
+	case spec.LinksChange:
+		switch {
+		case a.Change.Delay != nil:
+			return "delay " + string(a.Change.Delay.Kind)
+		case a.Change.Corrupt != nil:
+			return "corrupt"
+		}
+		return "bandwidth"
+	}
+	names := map[string]string{
+		"Heal": "heal", "Restart": "restart", "Pause": "pause", "Slow": "slow",
+	}
+	return names[reflect.TypeOf(action).Name()]
+}
+
+// TestSwarmForgives: what was expected to fail may hold under other faults; all
+// else is demanded as before.
+func TestSwarmForgives(t *testing.T) {
+	s := newScene(t, head("zab", 3)+"swarm: {faults: [crash]}, expect: {all: {linearizable: violated, durability: holds, prefix: any, "+
+		"happens: [{note: leading}], availability: {n1: 100%}}}}", Options{})
+	before := s.scenario.Runs[0].Expect.Properties[Linearizable]
+	expect := s.lab.Swarm(s.scenario.Runs[0], 1).Expect
+	want := map[string]spec.Verdict{Linearizable: spec.Any, "durability": spec.Holds, "prefix": spec.Any}
+	if !reflect.DeepEqual(expect, spec.Expectation{Properties: want}) {
+		t.Errorf("%+v", expect)
+	}
+	if s.scenario.Runs[0].Expect.Properties[Linearizable] != before {
+		t.Error("the scenario itself was changed")
+	}
+}

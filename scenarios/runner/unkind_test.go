@@ -1,0 +1,136 @@
+package runner
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// TestRotIsCarriedOut: of what the scenario says, and the node that it struck
+// counts no more for who could have answered.
+func TestRotIsCarriedOut(t *testing.T) {
+	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
+		"{at: 3s, crash: n1}, {at: 4s, disk: n1, rot: meta}, {at: 5s, restart: n1}, "+
+		"{at: 6s, crash: n2, power: true}, {at: 7s, disk: n2, rot: snapshot}, {at: 7s, restart: n2}]}", Options{})
+	var faults []string
+	s.sim.Watch(steps(func(_ *sim.World, step *sim.Step) {
+		if step.Fault != nil {
+			faults = append(faults, string(step.Fault.Kind))
+		}
+		for _, effect := range step.Effects {
+			if note, is := effect.(protocols.Note); is && note.Kind == protocols.Halted {
+				faults = append(faults, note.Text)
+			}
+		}
+	}))
+	s.play()
+	// There is no snapshot yet that could rot.
+	if got := strings.Join(faults, ", "); got != "disk-rot-meta, the metadata is damaged" {
+		t.Errorf("what struck: %s", got)
+	}
+	if s.phases.count(spec.FaultDisk) != 1 || !s.phases.lacks(1, s.run.Until) || s.phases.lacks(2, 0) {
+		t.Errorf("%+v", s.phases)
+	}
+	if core := s.core(s.phases.settled()); len(core) != 2 || core[0] == 1 || core[1] == 1 {
+		t.Errorf("the core is %v", core)
+	}
+}
+
+// TestClientsLoseCalls: the scenario's chance is the simulator's.
+func TestClientsLoseCalls(t *testing.T) {
+	result := judged(t, head("zab", 3)+"links: {client-loss: 30%}, workload: {random: {from: 2s, rate: 20/s}}}", Options{Seed: 1})
+	lost := 0
+	for i := range result.History {
+		if result.History[i].Error == sim.TimedOut {
+			lost++
+		}
+	}
+	if judgedAs(t, result, Linearizable, "").Status != verdict.Holds || lost == 0 || lost == len(result.History) {
+		t.Errorf("%d of %d operations are lost; %+v", lost, len(result.History), result.Verdicts)
+	}
+}
+
+// TestALostDiskIsEmpty: the node stops, if it runs, and boots with nothing; and it
+// counts again for who could have answered when it has got its log and its vote back.
+func TestALostDiskIsEmpty(t *testing.T) {
+	s := newScene(t, head("zab", 3)+"liveness: {within: 3s}, timeline: ["+
+		"{at: 3s, disk: n1, lost: true}, {at: 4s, restart: n1}, {at: 5s, crash: n2}, {at: 6s, disk: n2, lost: true}]}", Options{})
+	empty := 0
+	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 && boot.Disk.NextIndex() == 1 && boot.Disk.Meta == nil {
+			empty++
+		}
+	}))
+	s.play()
+	if empty != 1 || s.sim.World.Nodes[1].Up || s.sim.World.Nodes[1].Disk.Durable.Meta != nil {
+		t.Errorf("%d boots with an empty disk; n2: %+v", empty, s.sim.World.Nodes[1].Disk.Durable)
+	}
+	if s.phases.lacks(1, s.run.Until) || !s.phases.lacks(2, s.run.Until) || s.phases.lacks(3, 0) {
+		t.Errorf("%+v", s.phases)
+	}
+}
+
+// TestRepairedNodesCount: who has got back what its disk lost is as good as any, whether the
+// others may lose theirs or progress is demanded; and it must get it back.
+func TestRepairedNodesCount(t *testing.T) {
+	for protocol, also := range map[string]string{
+		"zab": "{at: 2s, disk: n2, lost: true, spared: true}, ", "paxos": "{at: 2s, disk: n2, lost: true, spared: true}, ",
+		"quorumstore": "", // where all others have to be up
+	} {
+		s := newScene(t, head(protocol, 3)+"liveness: {within: 3s}, workload: {random: {from: 1s, rate: 20/s}}, timeline: ["+
+			"{at: 2s, disk: n1, lost: true, spared: true}, "+also+"{at: 3s, restart: n1}, "+
+			"{at: 6s, disk: n2, lost: true, spared: true}, {at: 6s, disk: n3, rot: 1, spared: true}]}", Options{})
+		s.play()
+		if s.phases.lacks(1, 6*time.Second) || !s.phases.lacks(2, s.run.Until) || s.phases.count(spec.FaultDisk) != 2 {
+			t.Errorf("%s: %+v", protocol, s.phases)
+		}
+		if core := s.core(s.phases.settled()); len(core) != 2 {
+			t.Errorf("%s: the core is %v", protocol, core)
+		}
+		j := judgement{x: s.Running, result: &Result{History: s.clients.history}}
+		if judged, why := j.termination(); judged != verdict.Holds {
+			t.Errorf("%s: %v, %s", protocol, judged, why)
+		}
+		s.sim.World.Nodes[1].Up = true
+		s.phases.end(place{fault: sim.CrashNode, node: 2}, 6*time.Second)
+		if judged, why := j.termination(); judged != verdict.Violated || !strings.Contains(why, "n2 did not get back by 9s") {
+			t.Errorf("%s: with n2 up: %v, %s", protocol, judged, why)
+		}
+	}
+}
+
+// TestAnOlderDisk: what was written since the copy was made is gone, and the disk is
+// another one.
+func TestAnOlderDisk(t *testing.T) {
+	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 20/s, keys: 1}}, timeline: ["+
+		"{at: 6s, disk: leader, older: 2s}, {at: 7s, restart: all}, {at: 8s, disk: n1, older: 1h}]}", Options{})
+	held := map[time.Duration][]protocols.Disk{}
+	var booted protocols.Disk
+	node := protocols.NodeID(0)
+	s.sim.Watch(steps(func(w *sim.World, step *sim.Step) {
+		if at := w.Now.Truncate(time.Second); held[at] == nil {
+			for i := range w.Nodes {
+				held[at] = append(held[at], w.Nodes[i].Disk.Copy())
+			}
+		}
+		if boot, is := step.Event.(protocols.Recovered); is && w.Now > 0 {
+			booted, node = boot.Disk, step.Node
+		}
+	}))
+	s.play()
+	if node == 0 {
+		t.Fatal("nobody lost its disk")
+	}
+	before, after := held[4*time.Second][node-1], held[6*time.Second][node-1]
+	if booted.Serial != 1 || booted.NextIndex() != before.NextIndex() || booted.NextIndex() >= after.NextIndex() || booted.NextIndex() == 1 {
+		t.Errorf("n%d has disk %d and goes on at record %d; at 4s that was %d, at 6s %d", node, booted.Serial, booted.NextIndex(), before.NextIndex(), after.NextIndex())
+	}
+	if disk := &s.sim.World.Nodes[0].Disk.Durable; !disk.IsEmpty() || disk.Serial == 0 {
+		t.Errorf("a copy from before the run is no empty disk: %+v", disk)
+	}
+}

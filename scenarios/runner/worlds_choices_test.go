@@ -1,0 +1,102 @@
+package runner
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/verdict"
+)
+
+// leases is a world in which c2 reads at a leader that holds a lease, while c1 has
+// another node lead and write.
+func leases(more map[string]string) map[string]string {
+	set := map[string]string{
+		"reads": "lease", "start": "leader", "asks": "parts", "contacts": "back", "crashes": "0", "ticks": "2",
+	}
+	for name, value := range more {
+		set[name] = value
+	}
+	return set
+}
+
+// TestChosenClocks: a lease is broken by clocks that are worse than it allows for, and by
+// no others; whoever asks before he reads needs no clocks. Who changes the members
+// breaks nothing.
+func TestChosenClocks(t *testing.T) {
+	type set = map[string]string
+	for _, test := range []struct {
+		protocol string
+		set      set
+		steps    int // to what is not linearizable, 0 if all holds
+	}{
+		{"paxos", leases(set{"skew": "0%"}), 0},
+		{"paxos", leases(set{"skew": "1%"}), 0},
+		{"paxos", leases(set{"skew": "1.1%"}), 10},
+		{"paxos", leases(set{"skew": "20%", "drift": "20%"}), 0},
+		{"paxos", leases(set{"skew": "21%", "drift": "20%"}), 10},
+		{"paxos", leases(set{"skew": "100%", "reads": "index"}), 0},
+		{"paxos", set{"crashes": "0", "clients": "1", "members": "2", "changes": "2", "alpha": "1"}, 0},
+		{"zab", set{"crashes": "0", "breaks": "0", "operations": "1", "start": "leader", "members": "2", "changes": "1"}, 0},
+	} {
+		model := limitedWorld(t, test.protocol, test.set)
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, Stop: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, f := range r.Findings {
+			switch {
+			case f.Property.Name == "linearizable" && test.steps > 0:
+				if f.Verdict != verdict.Violated || len(f.Path.Steps) != test.steps {
+					t.Errorf("%s %v: %s, want a violation in %d steps", test.protocol, test.set, f.Verdict, test.steps)
+				} else if err := model.Replay(f.Path); err != nil {
+					t.Errorf("%s %v: %v", test.protocol, test.set, err)
+				}
+			case f.Verdict == verdict.Violated || test.steps == 0 && f.Verdict == verdict.Unreachable:
+				t.Errorf("%s %v: %s %s", test.protocol, test.set, f.Property.Name, f.Verdict)
+			}
+		}
+	}
+}
+
+// limitedWorld is a world as `check` has it.
+func limitedWorld(t *testing.T, protocol string, set map[string]string) *nodes.Model {
+	t.Helper()
+	entries, err := newTestLab(t).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
+	model, _, err := entries[at].Make(set)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return model.(*nodes.Model)
+}
+
+// TestWrongChoices: what a world cannot do is refused with the reason.
+func TestWrongChoices(t *testing.T) {
+	entries, err := newTestLab(t).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, test := range []struct {
+		protocol string
+		set      map[string]string
+		want     string
+	}{
+		{"paxos", map[string]string{"skew": "101%"}, `skew=101%: found "101%", expected a share from 0% to 100%`},
+		{"paxos", map[string]string{"skew": "3"}, `skew=3: found "3", expected a share`},
+		{"paxos", map[string]string{"members": "4"}, `members=4: found "4", expected no more than the nodes`},
+		{"zab", map[string]string{"changes": "1", "eventually": "on"}, "eventually goes with changes=0"},
+		{"twopc", map[string]string{"changes": "1"}, `found the unknown parameter "changes"`},
+	} {
+		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })
+		if _, _, err := entries[at].Make(test.set); err == nil || !strings.Contains(err.Error(), test.want) {
+			t.Errorf("%s %v: %v, want %q", test.protocol, test.set, err, test.want)
+		}
+	}
+}

@@ -1,0 +1,191 @@
+package runner
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/effort"
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// TestWorldsLiveness asks what comes at last: two-phase commit blocks when its
+// coordinator stays down or has lost its disk, three-phase commit and Paxos Commit do not; clients of a
+// protocol that chooses a new leader are served, of one that does not they are not.
+func TestWorldsLiveness(t *testing.T) {
+	for _, test := range []struct {
+		protocol string
+		set      map[string]string
+		property string
+		verdict  verdict.Status
+	}{
+		{"twopc", map[string]string{"contacts": "own", "restarts": "never"}, "ac5", verdict.Violated},
+		{"twopc", map[string]string{"contacts": "own", "restarts": "never", "eventually": "turns"}, "ac5", verdict.Violated},
+		{"twopc", map[string]string{"contacts": "own"}, "ac5", verdict.Violated}, // its disk is lost
+		{"twopc", map[string]string{"contacts": "own", "losses": "0"}, "ac5", verdict.Holds},
+		{"twopc", map[string]string{"nodes": "2", "crashes": "0", "drops": "2"}, "ac5", verdict.Holds},
+		{"twopc", map[string]string{"nodes": "2", "crashes": "0", "cuts": "1"}, "ac5", verdict.Holds},
+		{"threepc", map[string]string{"cuts": "0", "crashes": "1", "restarts": "never", "eventually": "turns"}, "ac5", verdict.Holds},
+		{"threepc", map[string]string{"cuts": "0", "crashes": "1", "eventually": "turns"}, "ac5", verdict.Holds},
+		{"paxoscommit", map[string]string{"contacts": "own", "restarts": "never"}, "ac5", verdict.Holds},
+		{"paxos", map[string]string{"clients": "1", "contacts": "all", "proposers": "leader", "eventually": "turns"}, "served", verdict.Holds},
+		{"zab", map[string]string{"breaks": "0", "operations": "1", "eventually": "turns"}, "served", verdict.Holds},
+		{"primarybackup", map[string]string{"clients": "1", "operations": "1", "breaks": "0", "restarts": "never", "eventually": "turns"}, "served", verdict.Violated},
+	} {
+		set := map[string]string{"eventually": "on"}
+		maps.Copy(set, test.set)
+		entries, err := newTestLab(t).Worlds("")
+		if err != nil {
+			t.Fatal(err)
+		}
+		at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == test.protocol })
+		model, values, err := entries[at].Make(set)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2, StatesMax: 300_000})
+		if err != nil {
+			t.Fatal(err)
+		}
+		f := r.Findings[explore.PropertyNamed(model, test.property)]
+		t.Logf("%s %v: %s %s, %d states, %v", test.protocol, set, test.property, f.Verdict, r.Distinct, r.Elapsed)
+		if f.Verdict != test.verdict {
+			t.Errorf("%s %v: %s %s, want %s", test.protocol, set, test.property, f.Verdict, test.verdict)
+		}
+		if f.Path != nil {
+			replayLiveness(t, test.protocol, model, values, f)
+		}
+		for _, other := range r.Findings {
+			if other.Property.Expectation == explore.Never && !sound(other) {
+				t.Errorf("%s %v: %s %s", test.protocol, set, other.Property.Name, other.Verdict)
+			}
+		}
+	}
+}
+
+// replayLiveness has the simulator make a run with a loop, and its trace be read again.
+func replayLiveness(t *testing.T, protocol string, model explore.Model, values explore.Values, f explore.Finding) {
+	t.Helper()
+	if f.Path.Loop == 0 {
+		t.Errorf("%s: the run has no loop", protocol)
+	}
+	if err := model.(interface{ Replay(*explore.Path) error }).Replay(f.Path); err != nil {
+		t.Errorf("%s: %v", protocol, err)
+	}
+	var file bytes.Buffer
+	if err := explore.NewTrace(protocol, model, values, "", f.Property.Name, f.Path).Write(&file); err != nil {
+		t.Fatal(err)
+	}
+	kept, err := explore.ReadTrace(&file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	path, err := explore.Retrace(model, kept)
+	if err != nil {
+		t.Fatalf("%s: %v", protocol, err)
+	}
+	number := explore.PropertyNamed(model, f.Property.Name)
+	if !explore.Breaks(model, path, number) {
+		t.Errorf("%s: the run that was kept does not break %s", protocol, f.Property.Name)
+	}
+	path.Loop = 0
+	if explore.Breaks(model, path, number) {
+		t.Errorf("%s: the run without its loop breaks %s", protocol, f.Property.Name)
+	}
+}
+
+// Turncoat says that it aborts what it commits.
+type Turncoat struct{ Inner protocols.Node }
+
+// Step implements protocols.Node.
+func (n *Turncoat) Step(now time.Duration, event protocols.Event, out *protocols.Effects) {
+	n.Inner.Step(now, event, out)
+	for i, effect := range *out {
+		if note, ok := effect.(protocols.Note); ok && note.Kind == notes.Decided && note.Text == notes.Commit {
+			note.Text = notes.Abort
+			(*out)[i] = note
+		}
+	}
+}
+
+// Unwrap returns the node that would commit.
+func (n *Turncoat) Unwrap() protocols.Node { return n.Inner }
+
+// TestWorldsAskReasons: who aborts what all have voted for needs a fault or a time-out
+// (ac4).
+func TestWorldsAskReasons(t *testing.T) {
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Turncoat{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, err := newTestLab(t).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	wrap := func(n protocols.Node) protocols.Node { return &Turncoat{n} }
+	for _, test := range []struct {
+		wrap    func(protocols.Node) protocols.Node
+		set     map[string]string
+		verdict verdict.Status
+	}{
+		{wrap, map[string]string{"crashes": "0", "idle": "0"}, verdict.Violated},
+		{nil, map[string]string{"contacts": "own"}, verdict.Holds}, // with a crash and time-outs
+		{nil, map[string]string{"nodes": "2", "crashes": "0", "drops": "1"}, verdict.Holds},
+	} {
+		for _, protocol := range []string{"twopc", "paxoscommit", "threepc"} {
+			if _, drops := test.set["drops"]; protocol != "twopc" && (drops || !effort.Long()) || drops && testing.Short() {
+				continue
+			}
+			p, err := catalog.All().Lookup(protocol)
+			if err != nil {
+				t.Fatal(err)
+			}
+			at := slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == protocol })
+			_, values, err := entries[at].Make(test.set)
+			if err != nil {
+				t.Fatal(err)
+			}
+			model, err := newWorld(nodes.Config{Protocol: p, Codec: codec, Wrap: test.wrap}, values)
+			if err != nil {
+				t.Fatal(err)
+			}
+			number := explore.PropertyNamed(model, "ac4")
+			if number < 0 {
+				t.Fatalf("%s %v: it is not asked", protocol, test.set)
+			}
+			r, err := explore.Run(context.Background(), model, explore.Options{Workers: 1})
+			if err != nil {
+				t.Fatal(err)
+			}
+			if f := r.Findings[number]; f.Verdict != test.verdict {
+				t.Errorf("%s %v: ac4 %s, want %s", protocol, test.set, f.Verdict, test.verdict)
+			}
+		}
+	}
+}
+
+// TestWorldsLivenessNeedClients: without clients nothing is to come.
+func TestWorldsLivenessNeedClients(t *testing.T) {
+	entries, err := newTestLab(t).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, entry := range entries {
+		_, _, err := entry.Make(map[string]string{"eventually": "on", "clients": "0"})
+		if err == nil || !strings.Contains(err.Error(), "eventually goes with a client or more") {
+			t.Errorf("%s: %v", entry.Name, err)
+		}
+	}
+}

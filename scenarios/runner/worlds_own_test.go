@@ -1,0 +1,147 @@
+package runner
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"testing"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/explore/nodes"
+	"quorumlab/checker/refine"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// Safety is a watcher such as Raft's for its elections, its log and its state machines: in
+// one place there is one thing.
+type Safety struct {
+	Known map[uint64]protocols.NoteEvent
+	Never string // what nobody may say, "" for nothing
+}
+
+// Observe implements protocols.Watcher.
+func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.Message) {
+	before, known := w.Known[said.Slot]
+	switch {
+	case said.Text == w.Never:
+		return true, i18n.Plain(fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.SlotText(said.Slot), said.Step))
+	case !known:
+		w.Known[said.Slot] = said
+	case before.Text != said.Text:
+		return true, i18n.Plain(fmt.Sprintf("%s says %s, %s said %s", said.Name, said.Text, before.Name, before.Text))
+	}
+	return known, i18n.Message{}
+}
+
+// TestWorldsJudgeOwnInvariants: what stands in a protocol's folder is explored as what the
+// checker knows is.
+func TestWorldsJudgeOwnInvariants(t *testing.T) {
+	p, err := catalog.All().Lookup("twopc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, never := range []string{"", notes.Commit} {
+		p.Lab.Invariants = append(p.Lab.Invariants, protocols.Invariant{
+			Name: "never " + never, Statement: "In one place there is one thing.", Notes: []protocols.NoteKind{notes.Decided},
+			NewWatcher: func() protocols.Watcher { return &Safety{map[uint64]protocols.NoteEvent{}, never} },
+		})
+	}
+	codec, err := codec.NewCodec(catalog.All().Types(), sim.Types(), nodes.Types(), refine.Types(), codec.ByGoName(&Safety{}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	entries, err := newTestLab(t).Worlds("")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, values, err := entries[slices.IndexFunc(entries, func(e explore.Entry) bool { return e.Name == "twopc" })].Make(map[string]string{"nodes": "2"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, err := newWorld(nodes.Config{Protocol: p, Codec: codec}, values)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, err := explore.Run(context.Background(), model, explore.Options{Workers: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if f := r.Findings[explore.PropertyNamed(model, "never ")]; f.Verdict != verdict.Holds {
+		t.Errorf("%+v", f)
+	}
+	f := r.Findings[explore.PropertyNamed(model, "never commit")]
+	if f.Verdict != verdict.Violated {
+		t.Fatalf("%+v", f)
+	}
+	if why := model.(*nodes.Model).Reason(f.Path, "never commit"); !strings.Contains(why, " says commit of ") || strings.HasSuffix(why, " 0") {
+		t.Error(why)
+	}
+}
+
+// TestWorldsAskAtRest: what is owed once all is well is asked where nothing more happens by itself.
+// Without such a state it was not put to the test, however the search is made.
+func TestWorldsAskAtRest(t *testing.T) {
+	lab := newTestLab(t)
+	for _, test := range []struct {
+		scenario, run string
+		want          verdict.Status
+	}{
+		{"outbox", "once", verdict.Holds},
+		{"outbox", "lost", verdict.Violated},
+		{"audit", "main", verdict.Vacuous}, // the auditor compares the books for ever
+	} {
+		scenario, err := lab.Shipped(test.scenario)
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := runNamed(scenario, test.run)
+		if err != nil {
+			t.Fatal(err)
+		}
+		entry, err := lab.Around(scenario, run, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		search := func(o explore.Options, from io.Reader) (depth int) {
+			model, _, err := entry.Make(map[string]string{"endings": "0"}) // which would put it to the test in any case
+			if err != nil {
+				t.Fatal(err)
+			}
+			var r *explore.Result
+			if from == nil {
+				r, err = explore.Run(t.Context(), model, o)
+			} else {
+				r, err = explore.Continue(t.Context(), model, o, from)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			f := r.Findings[explore.PropertyNamed(model, "settled")]
+			if r.Complete() && f.Verdict != test.want {
+				t.Errorf("%s, %s, %+v: settled is %s, want %s", test.scenario, test.run, o, f.Verdict, test.want)
+			}
+			if told := model.(*nodes.Model).Waits("settled"); told == "" {
+				t.Error("nothing says what puts it to the test")
+			}
+			return r.Depth
+		}
+		depth := search(explore.Options{Workers: 1}, nil)
+		search(explore.Options{Workers: 2}, nil)
+		search(explore.Options{Workers: 2, PartialOrder: true}, nil)
+		var kept bytes.Buffer
+		search(explore.Options{Workers: 1, DepthMax: depth - 1, Checkpoint: &explore.Checkpointing{
+			Due: func() bool { return false }, Write: func(write func(io.Writer) error) error { return write(&kept) },
+		}}, nil)
+		search(explore.Options{Workers: 2, Checkpoint: &explore.Checkpointing{Due: func() bool { return false }}}, &kept)
+	}
+}
