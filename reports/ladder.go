@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 )
 
@@ -83,7 +84,7 @@ type judgement struct {
 }
 
 func unknown(words string, vacuous bool) judgement {
-	return judgement{history.Result{Status: verdict.Unknown, Explanation: words}, vacuous}
+	return judgement{history.Result{Status: verdict.Unknown, Explanation: i18n.Plain(words)}, vacuous}
 }
 
 // The bounds of the searches; beyond them a verdict is unknown.

@@ -7,6 +7,7 @@ import (
 	"quorumlab/checker/measure"
 	"quorumlab/checker/measure/cost"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // steady sums up the latencies without faults, by kind and delay.
@@ -75,7 +76,7 @@ func verdictOn(m int, model string, phases []string, samples [][]sample) Verdict
 		for _, s := range samples[p] {
 			j := s.verdicts[m]
 			if j.vacuous {
-				untested = j.Explanation
+				untested = render.English(j.Explanation)
 				continue
 			}
 			phase := phases[p]
@@ -88,10 +89,10 @@ func verdictOn(m int, model string, phases []string, samples [][]sample) Verdict
 			case verdict.Violated:
 				v.Violated, count.Shown = v.Violated+1, count.Shown+1
 				if v.Witness == nil || v.Witness.Phase == phases[p] && len(j.Counterexample) < len(v.Witness.Operations) {
-					v.Witness = &Witness{Phase: phases[p], Seed: s.seed, Words: j.Explanation, Key: j.Key, Operations: j.Counterexample.IDs()}
+					v.Witness = &Witness{Phase: phases[p], Seed: s.seed, Words: render.English(j.Explanation), Key: j.Key, Operations: j.Counterexample.IDs()}
 				}
 			case verdict.Unknown:
-				v.Unknown, v.Why = v.Unknown+1, j.Explanation
+				v.Unknown, v.Why = v.Unknown+1, render.English(j.Explanation)
 			}
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // load describes a synthetic history of a true register for each key: every
@@ -101,7 +102,7 @@ func benchmarkCheck(b *testing.B, history History, want verdict.Status) {
 	for b.Loop() {
 		result, err := Check(context.Background(), history, KV(), Options{})
 		if err != nil || result.Status != want {
-			b.Fatalf("%v %s: %s", err, result.Status, result.Explanation)
+			b.Fatalf("%v %s: %s", err, result.Status, render.English(result.Explanation))
 		}
 	}
 	b.ReportMetric(float64(len(history)*b.N)/b.Elapsed().Seconds(), "operations/s")
@@ -114,7 +115,7 @@ func TestSteps(t *testing.T) {
 		history := load{10_000, 10, 10, 0, lost, false}.history()
 		result, err := Check(context.Background(), history, KV(), Options{MaxSteps: 20_000})
 		if err != nil || result.Status != verdict.Holds {
-			t.Errorf("lost %d%%: %v %s: %s", lost, err, result.Status, result.Explanation)
+			t.Errorf("lost %d%%: %v %s: %s", lost, err, result.Status, render.English(result.Explanation))
 		}
 	}
 }

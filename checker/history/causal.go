@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // Causal memory (Ahamad, Neiger, Burns, Kohli and Hutto: Causal memory: definitions,
@@ -26,22 +27,22 @@ const maxCausalOps = 20_000
 // transfers is not judged. An error means that the history is invalid.
 func CheckCausal(history History, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
-		return Result{Status: verdict.Unknown, Explanation: fmt.Sprintf("causal: operations of kind %s are not judged", other)}, err
+		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(fmt.Sprintf("causal: operations of kind %s are not judged", other))}, err
 	}
 	c := newCausalChecker(history, initial, clock)
 	result := Result{Status: verdict.Holds, Exercised: len(c.reads)}
 	if len(c.ops) > maxCausalOps {
 		result.Status = verdict.Unknown
-		result.Explanation = fmt.Sprintf("causal: %d operations, of at most %d that are judged", len(c.ops), maxCausalOps)
+		result.Explanation = i18n.Plain(fmt.Sprintf("causal: %d operations, of at most %d that are judged", len(c.ops), maxCausalOps))
 		return result, nil
 	}
 	if i := slices.IndexFunc(c.ops, c.readsUnwrittenValue); i >= 0 {
 		result.Status, result.Counterexample = verdict.Violated, History{c.ops[i]}
-		result.Explanation = fmt.Sprintf("causal: %s, which nobody wrote", c.tell(i))
+		result.Explanation = i18n.Plain(fmt.Sprintf("causal: %s, which nobody wrote", c.tell(i)))
 		return result, nil
 	}
 	if wrong := c.findContradiction(); wrong != nil {
-		result.Status, result.Counterexample, result.Explanation = verdict.Violated, wrong.counterexample(c), wrong.explain(c)
+		result.Status, result.Counterexample, result.Explanation = verdict.Violated, wrong.counterexample(c), i18n.Plain(wrong.explain(c))
 	}
 	return result, nil
 }

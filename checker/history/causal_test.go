@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // causalOracle knows the definition: it computes what depends on what by trying
@@ -131,7 +132,7 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 			}
 			expected := newCausalOracle(history).violated()
 			if expected != (result.Status == verdict.Violated) {
-				t.Fatalf("%s (%s), the oracle says violated: %v; of %+v", result.Status, result.Explanation, expected, history)
+				t.Fatalf("%s (%s), the oracle says violated: %v; of %+v", result.Status, render.English(result.Explanation), expected, history)
 			}
 			if !expected {
 				held++
@@ -139,8 +140,8 @@ func TestCausalAgainstAllOrders(t *testing.T) {
 			}
 			violated++
 			again, err := CheckCausal(result.Counterexample, nil, Nanoseconds)
-			if err != nil || again.Status != verdict.Violated || !strings.HasPrefix(result.Explanation, "causal: ") {
-				t.Fatalf("the witness %+v by itself: %s, %v; %q", result.Counterexample, again.Status, err, result.Explanation)
+			if err != nil || again.Status != verdict.Violated || !strings.HasPrefix(render.English(result.Explanation), "causal: ") {
+				t.Fatalf("the witness %+v by itself: %s, %v; %q", result.Counterexample, again.Status, err, render.English(result.Explanation))
 			}
 		}
 	})
@@ -167,7 +168,7 @@ func TestCausalImpliesSessionGuarantees(t *testing.T) {
 				if result.Status == verdict.Violated {
 					broken++
 					if causal.Status != verdict.Violated {
-						t.Fatalf("%s is violated (%s), causal %s; %+v", g, result.Explanation, causal.Status, history)
+						t.Fatalf("%s is violated (%s), causal %s; %+v", g, render.English(result.Explanation), causal.Status, history)
 					}
 				}
 			}
@@ -230,10 +231,10 @@ func TestCausalWitnesses(t *testing.T) {
 			slices.Sort(ids)
 			slices.Sort(test.ids)
 			if !slices.Equal(ids, test.ids) {
-				t.Errorf("the witness is %v, expected %v: %s", ids, test.ids, result.Explanation)
+				t.Errorf("the witness is %v, expected %v: %s", ids, test.ids, render.English(result.Explanation))
 			}
-			if test.words != "" && result.Explanation != test.words {
-				t.Errorf("found    %s\nexpected %s", result.Explanation, test.words)
+			if test.words != "" && render.English(result.Explanation) != test.words {
+				t.Errorf("found    %s\nexpected %s", render.English(result.Explanation), test.words)
 			}
 		})
 	}
@@ -245,7 +246,7 @@ func TestCausalBounds(t *testing.T) {
 		history[i] = row(1, int64(i), Write, fmt.Sprint(i))
 	}
 	result, err := CheckCausal(history, nil, Nanoseconds)
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "20001 operations") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "20001 operations") {
 		t.Errorf("%+v, %v", result, err)
 	}
 	history = History{{ID: 1, Session: 1, Key: "x", Kind: Append, In: Some("a"), Outcome: OK}}

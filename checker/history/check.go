@@ -10,6 +10,7 @@ import (
 	"github.com/anishathalye/porcupine"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // DefaultMaxSteps is the default bound of a check: a few seconds and a gigabyte for one key in
@@ -56,7 +57,7 @@ type Result struct {
 	// context left no time for.
 	Undecided []string
 	// Explanation says it in words, one sentence, "" if the verdict is Holds.
-	Explanation string
+	Explanation i18n.Message
 	// Levels holds, for transactions, the verdict on each level, in the order of Levels.
 	Levels []LevelResult
 	// Exercised counts the evidence behind a check other than linearizability. If it is 0,
@@ -101,7 +102,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 				offender, counterexample := findCounterexample(part, total)
 				result.Status, result.Key = verdict.Violated, offender.Key
 				result.OffendingID, result.Counterexample = offender.ID, counterexample
-				result.Explanation = explain(part, counterexample, offender, options.Clock)
+				result.Explanation = i18n.Plain(explain(part, counterexample, offender, options.Clock))
 				return result, nil
 			case verdict.Unknown:
 				undecided = append(undecided, part)
@@ -114,7 +115,7 @@ func Check(ctx context.Context, history History, model Model, options Options) (
 	}
 	if len(result.Undecided) > 0 {
 		result.Status, result.Key = verdict.Unknown, result.Undecided[0]
-		result.Explanation = explainUnknown(result.Undecided, total)
+		result.Explanation = i18n.Plain(explainUnknown(result.Undecided, total))
 	}
 	return result, nil
 }

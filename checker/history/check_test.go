@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 func op(id int, session uint64, kind Kind, invoke, returned int64) Operation {
@@ -134,13 +135,13 @@ func TestTraps(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			result := mustCheck(t, c.history, c.model)
 			if result.Status != c.want {
-				t.Errorf("%s, want %s: %s", result.Status, c.want, result.Explanation)
+				t.Errorf("%s, want %s: %s", result.Status, c.want, render.English(result.Explanation))
 			}
 			if holds := bruteForce(c.history); holds != (c.want == verdict.Holds) {
 				t.Errorf("the oracle says %v", holds)
 			}
-			if (result.Status == verdict.Violated) != (len(result.Counterexample) > 0 && result.Explanation != "") {
-				t.Errorf("witness %v, explanation %q", result.Counterexample, result.Explanation)
+			if (result.Status == verdict.Violated) != (len(result.Counterexample) > 0 && !result.Explanation.IsZero()) {
+				t.Errorf("witness %v, explanation %q", result.Counterexample, render.English(result.Explanation))
 			}
 		})
 	}
@@ -188,13 +189,13 @@ func hard() History {
 
 func TestUnknown(t *testing.T) {
 	result, err := Check(context.Background(), hard(), mustModel("cas"), Options{MaxSteps: 1000})
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "within 1000 steps") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "within 1000 steps") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	result, err = Check(ended, hard(), mustModel("cas"), Options{})
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "canceled") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "canceled") {
 		t.Errorf("%+v %v, want unknown", result, err)
 	}
 	// A key that cannot be decided does not hide one that is violated.
@@ -294,8 +295,8 @@ func TestCheckAgainstBruteForce(t *testing.T) {
 					t.Fatalf("%s, but the oracle says otherwise, of %+v", result.Status, history)
 				}
 				shuffled := rapid.Permutation(history).Draw(t, "shuffled")
-				if again := mustCheckRapid(t, shuffled, model); again.Explanation != result.Explanation {
-					t.Fatalf("the order of recording matters: %q, %q", result.Explanation, again.Explanation)
+				if again := mustCheckRapid(t, shuffled, model); render.English(again.Explanation) != render.English(result.Explanation) {
+					t.Fatalf("the order of recording matters: %q, %q", render.English(result.Explanation), render.English(again.Explanation))
 				}
 				if result.Status == verdict.Violated {
 					checkWitness(t, history, result)
@@ -393,7 +394,7 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 		history = append(history, write(300+int(i), 1, "a", at, at+1), swap(400+int(i), 2, "a", "b", false, at+2, at+3))
 	}
 	if result := mustCheck(t, history, mustModel("cas")); result.Status != verdict.Holds {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	// 120 can hide an a; for the 121st comparison none is left.
 	for i := range int64(91) {
@@ -402,10 +403,10 @@ func TestOpenOperationsThatDoTheSame(t *testing.T) {
 	}
 	result := mustCheck(t, history, mustModel("cas"))
 	if result.Status != verdict.Violated || result.OffendingID != 690 {
-		t.Errorf("%s: offender %d: %s", result.Status, result.OffendingID, result.Explanation)
+		t.Errorf("%s: offender %d: %s", result.Status, result.OffendingID, render.English(result.Explanation))
 	}
 	if result := mustCheck(t, dropLast(history, 2), mustModel("cas")); result.Status != verdict.Holds {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 }
 
@@ -432,10 +433,10 @@ func TestPrepareForgets(t *testing.T) {
 		history = append(history, read(200+i, 2, fmt.Sprint("lost", (i+8)%60), int64(10+2*i), int64(11+2*i)))
 	}
 	if result := mustCheck(t, history, mustModel("register")); result.Status != verdict.Holds {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	history = append(history, read(300, 2, "lost7", 200, 201))
 	if result := mustCheck(t, history, mustModel("register")); result.Status != verdict.Violated || len(result.Counterexample) != 5 {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // Eventual consistency (Vogels: Eventually consistent, 2009): once writes have stopped and
@@ -40,9 +41,9 @@ func CheckEventual(history History, options EventualOptions) (Result, error) {
 			return result, nil
 		}
 	}
-	if result.Exercised == 0 && result.Explanation == "" {
+	if result.Exercised == 0 && result.Explanation.IsZero() {
 		result.Status = verdict.Unknown
-		result.Explanation = "eventual: nothing was read late enough, when all had been quiet for a while"
+		result.Explanation = i18n.Plain("eventual: nothing was read late enough, when all had been quiet for a while")
 	}
 	return result, nil
 }
@@ -63,7 +64,7 @@ func (o *EventualOptions) checkObject(ops History, result *Result) {
 		}
 		if mayReadIndeterminateWrite(ops, read) {
 			result.Status = verdict.Unknown
-			result.Explanation = fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read))
+			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, of which it is not known when it was written", o.Clock.tell(read)))
 			return
 		}
 		result.Exercised++
@@ -71,12 +72,12 @@ func (o *EventualOptions) checkObject(ops History, result *Result) {
 		switch before := first[read.Key]; {
 		case o.Initial[read.Key] != read.Out && !wasWritten(ops, read):
 			result.Status, result.Counterexample = verdict.Violated, History{*read}
-			result.Explanation = fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read))
+			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, which nobody wrote", o.Clock.tell(read)))
 			return
 		case before.Out != read.Out:
 			result.Status, result.Counterexample = verdict.Violated, History{*before, *read}
-			result.Explanation = fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
-				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet))
+			result.Explanation = i18n.Plain(fmt.Sprintf("eventual: %s, but %s, though all had been quiet since %s",
+				o.Clock.tell(before), o.Clock.tell(read), o.Clock.instant(quiet)))
 			return
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 const settle = 5
@@ -90,10 +91,10 @@ func TestEventualAgainstTheDefinition(t *testing.T) {
 			}
 			expected := eventualOracle(history)
 			if result.Status != expected {
-				t.Fatalf("%s (%s), by the definition %s; %+v", result.Status, result.Explanation, expected, history)
+				t.Fatalf("%s (%s), by the definition %s; %+v", result.Status, render.English(result.Explanation), expected, history)
 			}
 			found[expected]++
-			if expected == verdict.Violated && (len(result.Counterexample) == 0 || result.Explanation == "") {
+			if expected == verdict.Violated && (len(result.Counterexample) == 0 || result.Explanation.IsZero()) {
 				t.Fatalf("no witness: %+v", result)
 			}
 		}
@@ -127,7 +128,7 @@ func TestEventualWitnesses(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			result, err := CheckEventual(test.history, EventualOptions{SettleTime: 10_000})
-			if err != nil || result.Status != test.verdict || !strings.Contains(result.Explanation, test.words) {
+			if err != nil || result.Status != test.verdict || !strings.Contains(render.English(result.Explanation), test.words) {
 				t.Errorf("%+v, %v", result, err)
 			}
 		})

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"quorumlab/protocols/i18n"
 )
 
 // InitialWrites returns writes of the keys' initial values, to be prepended to a history. Their
@@ -53,7 +55,9 @@ func ParseInitial(text string, model Model, history History) (map[string]Value, 
 
 // WhyVacuous explains why no answer in a history could be wrong, or returns "" if one could.
 // Such a history satisfies every guarantee and shows nothing.
-func (h History) WhyVacuous(model Model) string {
+func (h History) WhyVacuous(model Model) i18n.Message { return i18n.Plain(h.whyVacuous(model)) }
+
+func (h History) whyVacuous(model Model) string {
 	answered, told := false, 0
 	for i := range h {
 		op := &h[i]

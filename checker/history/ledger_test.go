@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 func transfer(id int, session uint64, from, to string, amount int64, moved bool, invoke, ret int64) Operation {
@@ -38,9 +39,9 @@ func TestTransfersJoinKeys(t *testing.T) {
 	torn := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "10", 13, 14))
 	result := mustCheck(t, torn, KV())
 	if result.Status != verdict.Violated || result.Key != "a" ||
-		!strings.Contains(result.Explanation, `read of a by client 9 (invoked 13ns, returned 14ns) returned "10", but no order`) ||
-		!strings.Contains(result.Explanation, "client 1: transfer 4 from a to b → ok") {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		!strings.Contains(render.English(result.Explanation), `read of a by client 9 (invoked 13ns, returned 14ns) returned "10", but no order`) ||
+		!strings.Contains(render.English(result.Explanation), "client 1: transfer 4 from a to b → ok") {
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	for _, op := range result.Counterexample {
 		if op.Key == "c" {
@@ -53,7 +54,7 @@ func TestTransfersJoinKeys(t *testing.T) {
 	}
 	whole := bank(transfer(10, 1, "a", "b", 4, true, 10, 20), readOf(11, "b", "14", 11, 12), readOf(12, "a", "6", 13, 14))
 	if result := mustCheck(t, whole, KV()); result.Status != verdict.Holds {
-		t.Errorf("%s", result.Explanation)
+		t.Errorf("%s", render.English(result.Explanation))
 	}
 	roundTrip(t, whole)
 }
@@ -71,7 +72,7 @@ func TestManyOpenTransfers(t *testing.T) {
 			readOf(300+i, account, []string{"1", "0", "0"}[i%3], at, at+1))
 	}
 	if result := mustCheck(t, append(history, readOf(2, "a", "86", 2000, 2001)), KV()); result.Status != verdict.Holds {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 }
 
@@ -132,16 +133,16 @@ func TestTransfersLook(t *testing.T) {
 		), readOf(12, "a", "6", 30, 31), readOf(13, "b", "7", 30, 31))
 	}
 	if result := mustCheck(t, crossed("6"), KV()); result.Status != verdict.Holds {
-		t.Errorf("%s", result.Explanation)
+		t.Errorf("%s", render.English(result.Explanation))
 	}
 	result := mustCheck(t, crossed("10"), KV())
-	if result.Status != verdict.Violated || !strings.Contains(result.Explanation, "transfer 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
-		!strings.Contains(result.Explanation, "client 2: transfer 3 from b to e, looking at a → ok; 10") {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+	if result.Status != verdict.Violated || !strings.Contains(render.English(result.Explanation), "transfer 4 from a to d, looking at b by client 1 (invoked 10ns, returned 20ns) was done and found \"10\", but") ||
+		!strings.Contains(render.English(result.Explanation), "client 2: transfer 3 from b to e, looking at a → ok; 10") {
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	nothing := looking(transfer(14, 1, "a", "b", 4, true, 10, 20), "d", Value{})
 	if result := mustCheck(t, bank(nothing), KV()); result.Status != verdict.Holds {
-		t.Errorf("%s", result.Explanation)
+		t.Errorf("%s", render.English(result.Explanation))
 	}
 	refused := looking(transfer(15, 1, "a", "b", 400, false, 21, 22), "d", Value{})
 	roundTrip(t, append(crossed("6"), nothing, refused)[3:])

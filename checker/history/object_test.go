@@ -12,6 +12,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // orders is the oracle for one queue or lock: it tries every order of everything
@@ -144,8 +145,8 @@ func TestObjectsAgainstOracle(t *testing.T) {
 					t.Fatalf("witness has %+v, which the history has not", op)
 				}
 			}
-			if !offends || result.Explanation == "" {
-				t.Fatalf("offender %d is not in %+v: %q", result.OffendingID, result.Counterexample, result.Explanation)
+			if !offends || result.Explanation.IsZero() {
+				t.Fatalf("offender %d is not in %+v: %q", result.OffendingID, result.Counterexample, render.English(result.Explanation))
 			}
 		})
 		if total := seen[verdict.Holds] + seen[verdict.Violated]; seen[verdict.Holds]*6 < total || seen[verdict.Violated]*6 < total {
@@ -252,8 +253,8 @@ func TestObjectsInEveryFormat(t *testing.T) {
 		}
 		roundTrip(t, history)
 		result, err := Check(context.Background(), history, c.model, Options{Clock: report.Clock})
-		if err != nil || (result.Status == verdict.Violated) != (c.why != "") || !strings.Contains(result.Explanation, c.why) {
-			t.Errorf("%s: %v %s: %s, want %q", name, err, result.Status, result.Explanation, c.why)
+		if err != nil || (result.Status == verdict.Violated) != (c.why != "") || !strings.Contains(render.English(result.Explanation), c.why) {
+			t.Errorf("%s: %v %s: %s, want %q", name, err, result.Status, render.English(result.Explanation), c.why)
 		}
 	}
 }
@@ -295,10 +296,10 @@ func TestLongQueue(t *testing.T) {
 		history = append(history, Operation{ID: n + i + 1, Session: 9, Kind: Dequeue, Out: Some(fmt.Sprint(element)), Invoke: at, Return: at + 1, Outcome: OK})
 	}
 	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Holds {
-		t.Errorf("%s: %s", result.Status, result.Explanation)
+		t.Errorf("%s: %s", result.Status, render.English(result.Explanation))
 	}
 	history[2*n-1].Out = Some("3")
 	if result := mustCheck(t, history, mustModel("queue")); result.Status != verdict.Violated || len(result.Counterexample) != 3 {
-		t.Errorf("%s: %d operations: %s", result.Status, len(result.Counterexample), result.Explanation)
+		t.Errorf("%s: %d operations: %s", result.Status, len(result.Counterexample), render.English(result.Explanation))
 	}
 }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+
+	"quorumlab/sim/render"
 )
 
 // queueOrLockGroups groups the queue or lock operations that can be removed together: all on one
@@ -118,7 +120,7 @@ func dequeueReason(ops History, offender *Operation, clock Clock) string {
 	case len(enqueues) == 0:
 		return "nobody enqueued that"
 	case len(enqueues) == 1 && enqueues[0].Invoke > offender.Return:
-		return fmt.Sprintf("%s by %s was invoked only %s", enqueues[0].DescribeRequest(), who(enqueues[0]), clock.at(enqueues[0].Invoke))
+		return fmt.Sprintf("%s by %s was invoked only %s", render.English(enqueues[0].DescribeRequest()), who(enqueues[0]), clock.at(enqueues[0].Invoke))
 	case len(enqueues) == 1 && len(others) > 0:
 		return fmt.Sprintf("it was enqueued once, and dequeue by %s %s had returned it", who(others[0]), clock.span(others[0]))
 	}

@@ -15,6 +15,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // TestFiles reads files of each form, good and bad.
@@ -89,8 +90,8 @@ func TestFiles(t *testing.T) {
 				t.Errorf("%+v, %d operations, want %+v, %d", report, len(history), c.report, c.count)
 			}
 			result, err := Check(context.Background(), history, c.model, Options{Clock: report.Clock})
-			if err != nil || result.Status != c.want || !strings.Contains(result.Explanation, c.why) {
-				t.Errorf("%v %s: %s\nwant %s: %s", err, result.Status, result.Explanation, c.want, c.why)
+			if err != nil || result.Status != c.want || !strings.Contains(render.English(result.Explanation), c.why) {
+				t.Errorf("%v %s: %s\nwant %s: %s", err, result.Status, render.English(result.Explanation), c.want, c.why)
 			}
 			roundTrip(t, history)
 		})

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // recorded is where porcupine keeps the histories that it tests with. They are
@@ -68,7 +69,7 @@ func TestRecordedEtcd(t *testing.T) {
 			t.Errorf("run %d: %s, want %s", run, result.Status, want)
 		}
 		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("run %d: %d operations: %s", run, len(result.Counterexample), result.Explanation)
+			t.Logf("run %d: %d operations: %s", run, len(result.Counterexample), render.English(result.Explanation))
 		}
 	}
 }
@@ -89,10 +90,10 @@ func TestRecordedKV(t *testing.T) {
 			want = verdict.Violated
 		}
 		if result.Status != want {
-			t.Errorf("%s: %s, want %s: %s", name, result.Status, want, result.Explanation)
+			t.Errorf("%s: %s, want %s: %s", name, result.Status, want, render.English(result.Explanation))
 		}
 		if testing.Verbose() && want == verdict.Violated {
-			t.Logf("%s: %d operations: %s", name, len(result.Counterexample), result.Explanation)
+			t.Logf("%s: %d operations: %s", name, len(result.Counterexample), render.English(result.Explanation))
 		}
 	}
 }

@@ -9,6 +9,8 @@ import (
 
 	"quorumlab/checker/shrink"
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // A history is sequentially consistent (Lamport: How to Make a Multiprocessor Computer That
@@ -23,7 +25,7 @@ import (
 // An error means that the history is invalid.
 func CheckSequential(ctx context.Context, history History, initial map[string]Value, options Options) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
-		return Result{Status: verdict.Unknown, Explanation: fmt.Sprintf("operations of kind %s are not judged", other)}, err
+		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(fmt.Sprintf("operations of kind %s are not judged", other))}, err
 	}
 	b := newBudget(ctx, options)
 	ops := sortByInvocation(slices.Clone(history))
@@ -32,13 +34,13 @@ func CheckSequential(ctx context.Context, history History, initial map[string]Va
 	case verdict.Holds:
 		return Result{Status: verdict.Holds}, nil
 	case verdict.Unknown:
-		return Result{Status: verdict.Unknown, Explanation: "not decided" + b.why()}, nil
+		return Result{Status: verdict.Unknown, Explanation: i18n.Plain("not decided" + b.why())}, nil
 	}
 	smallest := shrink.Minimize(ops, func(part []Operation) bool {
 		return containsAllWriters(part, ops) && findSequentialOrder(part, initial, b.withLimit(b.limit/firstPassDivisor)) == verdict.Violated
 	}, shrink.Options{MaxTests: maxSequentialShrinkTests})
 	counterexample := History(smallest.Items)
-	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: explainSequential(counterexample)}, nil
+	return Result{Status: verdict.Violated, Counterexample: counterexample, Explanation: i18n.Plain(explainSequential(counterexample))}, nil
 }
 
 // maxSequentialShrinkTests bounds the search for a small witness.
@@ -256,7 +258,7 @@ func explainSequential(counterexample History) string {
 		if lines[op.Session] == nil {
 			sessions = append(sessions, op.Session)
 		}
-		lines[op.Session] = append(lines[op.Session], strings.TrimSuffix(op.DescribeRequest()+" → "+op.DescribeResponse(), " → ok"))
+		lines[op.Session] = append(lines[op.Session], strings.TrimSuffix(render.English(op.DescribeRequest())+" → "+render.English(op.DescribeResponse()), " → ok"))
 	}
 	var words []string
 	for _, session := range sessions {

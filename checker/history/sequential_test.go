@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // drawSessions draws a tiny history of two keys; the operations of a session
@@ -100,13 +101,13 @@ func TestSequentialAgainstAllOrders(t *testing.T) {
 			t.Fatal(err)
 		}
 		if linearizable.Status == verdict.Holds && result.Status != verdict.Holds {
-			t.Fatalf("linearizable, but: %s", result.Explanation)
+			t.Fatalf("linearizable, but: %s", render.English(result.Explanation))
 		}
 		if result.Status != verdict.Violated {
 			return
 		}
-		if inSomeOrder(result.Counterexample, map[string]Value{}) || !containsAllWriters(result.Counterexample, history) || result.Explanation == "" {
-			t.Fatalf("the witness proves nothing: %+v (%s)", result.Counterexample, result.Explanation)
+		if inSomeOrder(result.Counterexample, map[string]Value{}) || !containsAllWriters(result.Counterexample, history) || result.Explanation.IsZero() {
+			t.Fatalf("the witness proves nothing: %+v (%s)", result.Counterexample, render.English(result.Explanation))
 		}
 	})
 	if !testing.Short() && (seen[verdict.Holds] < 5 || seen[verdict.Violated] < 5) {
@@ -127,7 +128,7 @@ func TestSequentialIsNotByKey(t *testing.T) {
 	result := sequential(t, history)
 	const want = `no one order of these shows what was read: client 1: write x=1, then read y → nothing; ` +
 		`client 2: write y=1, then read x → nothing`
-	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || result.Explanation != want {
+	if result.Status != verdict.Violated || len(result.Counterexample) != 4 || render.English(result.Explanation) != want {
 		t.Errorf("%+v", result)
 	}
 	history[3].Out = Some("1")
@@ -155,7 +156,7 @@ func TestSequentialBounds(t *testing.T) {
 	}
 	hard = append(hard, read(100, 100, "nobody wrote this", 0, 1))
 	result, err := CheckSequential(context.Background(), hard, nil, Options{MaxSteps: 1000})
-	if err != nil || result.Status != verdict.Unknown || result.Explanation != "not decided within 1000 steps; allow more steps" {
+	if err != nil || result.Status != verdict.Unknown || render.English(result.Explanation) != "not decided within 1000 steps; allow more steps" {
 		t.Errorf("%+v, %v", result, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // The session guarantees of Terry et al. ("Session Guarantees for Weakly
@@ -69,7 +70,7 @@ func (v Value) Siblings() []Value {
 func CheckSessions(history History, guarantee Guarantee, initial map[string]Value, clock Clock) (Result, error) {
 	if other, err := history.firstNonRegisterKind(); err != nil || other != "" {
 		why := fmt.Sprintf("%s: values that come from an operation of kind %s are not told apart", guarantee, other)
-		return Result{Status: verdict.Unknown, Explanation: why}, err
+		return Result{Status: verdict.Unknown, Explanation: i18n.Plain(why)}, err
 	}
 	s := &sessionChecker{
 		valueIndex: newValueIndex(history, initial), clock: clock, guarantee: guarantee,
@@ -81,7 +82,7 @@ func CheckSessions(history History, guarantee Guarantee, initial map[string]Valu
 	result := Result{Status: verdict.Holds, Exercised: s.exercised}
 	if cycle := s.findCycle(); cycle != nil {
 		result.Status = verdict.Violated
-		result.Counterexample, result.Explanation = s.counterexample(cycle), s.explain(cycle)
+		result.Counterexample, result.Explanation = s.counterexample(cycle), i18n.Plain(s.explain(cycle))
 	}
 	return result, nil
 }

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // The oracle: it looks at every sequence of values that could be a cycle, and at
@@ -263,7 +264,7 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 	oracle := sessionOracle{ops: history, initial: map[string]Value{}}
 	violated = oracle.violated(g)
 	if violated != (result.Status == verdict.Violated) {
-		t.Fatalf("%s: %s (%s), the oracle says violated: %v; of %+v", g, result.Status, result.Explanation, violated, history)
+		t.Fatalf("%s: %s (%s), the oracle says violated: %v; of %+v", g, result.Status, render.English(result.Explanation), violated, history)
 	}
 	if violated {
 		checkSessionWitness(t, g, result)
@@ -274,12 +275,12 @@ func compareWithOracle(t *rapid.T, history History, g Guarantee) (violated bool)
 // checkSessionWitness: with the writes of what it read the witness is violated by
 // itself.
 func checkSessionWitness(t *rapid.T, g Guarantee, result Result) {
-	if len(result.Counterexample) < 2 || result.Exercised == 0 || result.Explanation == "" {
+	if len(result.Counterexample) < 2 || result.Exercised == 0 || result.Explanation.IsZero() {
 		t.Fatalf("%s: %+v", g, result)
 	}
 	for _, op := range result.Counterexample {
-		if !strings.Contains(result.Explanation, op.Out.String()) && op.Kind == Read {
-			t.Fatalf("%s: %v is not explained: %s", g, op, result.Explanation)
+		if !strings.Contains(render.English(result.Explanation), op.Out.String()) && op.Kind == Read {
+			t.Fatalf("%s: %v is not explained: %s", g, op, render.English(result.Explanation))
 		}
 	}
 }
@@ -374,8 +375,8 @@ func TestSessionWitnesses(t *testing.T) {
 				continue
 			}
 			violated = append(violated, g)
-			if g == test.guarantee && (len(result.Counterexample) != len(test.witness) || !strings.Contains(result.Explanation, test.says)) {
-				t.Errorf("%s: %s\n%v", test.name, result.Explanation, result.Counterexample)
+			if g == test.guarantee && (len(result.Counterexample) != len(test.witness) || !strings.Contains(render.English(result.Explanation), test.says)) {
+				t.Errorf("%s: %s\n%v", test.name, render.English(result.Explanation), result.Counterexample)
 			}
 		}
 		want := []Guarantee{test.guarantee}
@@ -412,7 +413,7 @@ func TestSeenTwice(t *testing.T) {
 func TestSessionsDoNotJudgeWhatTheyCannotTell(t *testing.T) {
 	history := History{{ID: 1, Kind: Append, In: Some("a"), Outcome: OK}}
 	result, err := CheckSessions(history, MonotonicReads, nil, Nanoseconds)
-	if err != nil || result.Status != verdict.Unknown || !strings.Contains(result.Explanation, "kind append") {
+	if err != nil || result.Status != verdict.Unknown || !strings.Contains(render.English(result.Explanation), "kind append") {
 		t.Error(result, err)
 	}
 	history[0].ID, history = 2, append(history, history[0])

@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // Counters and banks are judged by sums, as in Jepsen: a counter lies between what was
@@ -46,10 +47,10 @@ func checkTotals(ctx context.Context, history History, model Model, options Opti
 	result.Exercised = t.checkedReads
 	switch {
 	case err != nil:
-	case result.Explanation != "":
+	case !result.Explanation.IsZero():
 		result.Status = verdict.Violated
 	case t.budget.exhausted():
-		result.Status, result.Explanation = verdict.Unknown, model.Name+": not decided"+t.budget.why()
+		result.Status, result.Explanation = verdict.Unknown, i18n.Plain(model.Name+": not decided"+t.budget.why())
 	default:
 		result.Status = verdict.Holds
 	}
@@ -119,8 +120,8 @@ func (t *totalsChecker) checkCounters() (Result, error) {
 		if value < least || value > most {
 			return Result{
 				Key: op.MicroOps[0].Key, OffendingID: op.ID, Counterexample: t.counterCounterexample(op, value, value < least),
-				Explanation: fmt.Sprintf("%s read %d of %s %s, but by what was added it was between %d and %d",
-					who(op), value, t.model.nameOf(op.MicroOps[0].Key), t.clock.span(op), least, most),
+				Explanation: i18n.Plain(fmt.Sprintf("%s read %d of %s %s, but by what was added it was between %d and %d",
+					who(op), value, t.model.nameOf(op.MicroOps[0].Key), t.clock.span(op), least, most)),
 			}, nil
 		}
 	}
@@ -180,7 +181,7 @@ func (t *totalsChecker) checkBank() (Result, error) {
 }
 
 func (t *totalsChecker) violation(explanation string, ops ...*Operation) Result {
-	result := Result{Explanation: explanation, OffendingID: ops[len(ops)-1].ID}
+	result := Result{Explanation: i18n.Plain(explanation), OffendingID: ops[len(ops)-1].ID}
 	for _, op := range ops {
 		result.Counterexample = append(result.Counterexample, *op)
 	}

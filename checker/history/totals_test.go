@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // possibleSum tells whether a read of a counter lies between the least and the most that
@@ -58,7 +59,7 @@ func TestCounterAgainstAllSums(t *testing.T) {
 		}
 		result, err := Check(context.Background(), history, mustModel("counter"), Options{})
 		if err != nil || result.Status != want {
-			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Status, err, want, result.Explanation, shown(history))
+			t.Fatalf("seed %d: %s, %v, expected %s: %s\n%s", seed, result.Status, err, want, render.English(result.Explanation), shown(history))
 		}
 		if found[want]++; want == verdict.Violated {
 			small, err := Check(context.Background(), result.Counterexample, mustModel("counter"), Options{})
@@ -97,8 +98,8 @@ func TestBank(t *testing.T) {
 		"account gone": {History{balances(1, "10", "0"), balances(2, "10")}, verdict.Violated, "client 2 found 10 in 1 accounts (invoked 2ns, returned 12ns), but client 1 10 in 2 (invoked 1ns, returned 11ns)"},
 	} {
 		result, err := Check(context.Background(), test.history, mustModel("bank"), Options{})
-		if err != nil || result.Status != test.want || result.Explanation != test.words {
-			t.Errorf("%s: %s, %v: %s", name, result.Status, err, result.Explanation)
+		if err != nil || result.Status != test.want || render.English(result.Explanation) != test.words {
+			t.Errorf("%s: %s, %v: %s", name, result.Status, err, render.English(result.Explanation))
 		}
 	}
 }
@@ -121,8 +122,8 @@ func TestBoundsOfTransactions(t *testing.T) {
 			want  verdict.Status
 		}{{context.Background(), 0, verdict.Holds}, {context.Background(), 1, verdict.Unknown}, {over, 0, verdict.Unknown}} {
 			result, err := Check(bound.ctx, test.history, test.model, Options{MaxSteps: bound.steps})
-			if err != nil || result.Status != bound.want || (result.Explanation == "") != (bound.want == verdict.Holds) {
-				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Status, err, result.Explanation)
+			if err != nil || result.Status != bound.want || (result.Explanation.IsZero()) != (bound.want == verdict.Holds) {
+				t.Errorf("%s with %d steps: %s, %v: %s", test.model.Name, bound.steps, result.Status, err, render.English(result.Explanation))
 			}
 		}
 	}

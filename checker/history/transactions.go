@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/protocols/i18n"
 )
 
 // Isolation is judged as Adya defines it (Weak consistency, 1999) and Elle infers it from
@@ -118,7 +119,7 @@ type FoundAnomaly struct {
 	Anomaly Anomaly
 	// Counterexample holds the transactions involved, in cycle order for a cycle.
 	Counterexample History
-	Explanation    string
+	Explanation    i18n.Message
 }
 
 // checkTransactions is Check for the models append, rw-register and set.
@@ -197,7 +198,7 @@ func (t *isolationChecker) checkLevels(b *budget) []LevelResult {
 		b.remaining = b.limit
 		status, found := g.checkLevel(level, committed, verdicts[strictSerializable].Counterexample, b)
 		if status == verdict.Unknown {
-			verdicts[level].Status, verdicts[level].Explanation = verdict.Unknown, verdicts[level].Level+": not decided"+b.why()
+			verdicts[level].Status, verdicts[level].Explanation = verdict.Unknown, i18n.Plain(verdicts[level].Level+": not decided"+b.why())
 			continue
 		}
 		settle(level, found)

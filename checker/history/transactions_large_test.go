@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // executed is a long history of a store that executes each transaction at one instant
@@ -72,7 +73,7 @@ func TestLargeRegisters(t *testing.T) {
 				want = verdict.Violated
 			}
 			if level.Status != want {
-				t.Errorf("%s: %s is %s: %s", test.name, level.Level, level.Status, level.Explanation)
+				t.Errorf("%s: %s is %s: %s", test.name, level.Level, level.Status, render.English(level.Explanation))
 			}
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"quorumlab/checker/effort"
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // isolationOracle knows the definitions: it tries every fate of the transactions of
@@ -475,7 +476,7 @@ func TestIsolationAgainstDefinitions(t *testing.T) {
 						broken[level.Level]++
 					}
 					if level.Status != want {
-						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, level.Explanation, shown(history))
+						t.Fatalf("seed %d: %s is %s, by definition %s: %s\n%s", seed, level.Level, level.Status, want, render.English(level.Explanation), shown(history))
 					}
 				}
 			}

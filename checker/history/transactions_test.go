@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 // TestTransactionsInAHistory: they are told apart, written and read again.
@@ -23,7 +24,7 @@ func TestTransactionsInAHistory(t *testing.T) {
 		t.Fatalf("%+v, %+v", single, transactions)
 	}
 	roundTrip(t, history)
-	if wants, saw := history[1].DescribeRequest(), history[1].DescribeResponse(); wants != "read x; append 2 to y; read y" || saw != "x = [1], y = []" {
+	if wants, saw := render.English(history[1].DescribeRequest()), render.English(history[1].DescribeResponse()); wants != "read x; append 2 to y; read y" || saw != "x = [1], y = []" {
 		t.Errorf("%q, %q", wants, saw)
 	}
 	if _, err := Check(context.Background(), history, KV(), Options{}); err == nil || !strings.Contains(err.Error(), "transaction") {
@@ -130,7 +131,7 @@ func TestAnomalies(t *testing.T) {
 			for _, level := range result.Levels {
 				violated = violated || level.Level == test.weakest
 				if violated != (level.Status == verdict.Violated) {
-					t.Errorf("%s: %s (%s)", level.Level, level.Status, level.Explanation)
+					t.Errorf("%s: %s (%s)", level.Level, level.Status, render.English(level.Explanation))
 				}
 			}
 			var ids []int
@@ -138,8 +139,8 @@ func TestAnomalies(t *testing.T) {
 				ids = append(ids, w.ID)
 			}
 			strict := result.Levels[strictSerializable]
-			if strict.Anomaly != test.anomaly || !slices.Equal(ids, test.ids) || test.words != "" && strict.Explanation != test.words {
-				t.Errorf("found %s by %v: %s", strict.Anomaly, ids, strict.Explanation)
+			if strict.Anomaly != test.anomaly || !slices.Equal(ids, test.ids) || test.words != "" && render.English(strict.Explanation) != test.words {
+				t.Errorf("found %s by %v: %s", strict.Anomaly, ids, render.English(strict.Explanation))
 			}
 		})
 	}

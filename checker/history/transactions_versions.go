@@ -5,6 +5,8 @@ import (
 	"iter"
 	"maps"
 	"slices"
+
+	"quorumlab/protocols/i18n"
 )
 
 // This file analyses what transactions read and wrote: it finds what no execution explains,
@@ -81,7 +83,7 @@ func (t *isolationChecker) reads() iter.Seq[txnRead] {
 
 // newFinding makes an anomaly of some transactions.
 func (t *isolationChecker) newFinding(anomaly Anomaly, explanation string, txns ...int) *FoundAnomaly {
-	found := FoundAnomaly{Anomaly: anomaly, Explanation: string(anomaly) + ": " + explanation}
+	found := FoundAnomaly{Anomaly: anomaly, Explanation: i18n.Plain(string(anomaly) + ": " + explanation)}
 	for _, i := range txns {
 		found.Counterexample = append(found.Counterexample, t.txns[i])
 	}

@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // Clock says what the times of a history are.
@@ -112,7 +115,7 @@ func wayOf(op *Operation) string {
 
 // labelOf names an operation and its answer in one short line.
 func labelOf(op *Operation) string {
-	return who(op) + ": " + op.DescribeRequest() + " → " + op.DescribeResponse()
+	return who(op) + ": " + render.English(op.DescribeRequest()) + " → " + render.English(op.DescribeResponse())
 }
 
 // plain shows a value that stands by itself: in quotes only where it needs them, and only
@@ -131,7 +134,9 @@ func (v Value) plain() string {
 }
 
 // DescribeRequest says what the client asked for, worded as package narrate words commands.
-func (o *Operation) DescribeRequest() string {
+func (o *Operation) DescribeRequest() i18n.Message { return i18n.Plain(o.tmpDescribeRequest()) }
+
+func (o *Operation) tmpDescribeRequest() string {
 	of, to, is := "", "", " " // of the one register, lock or queue that has no name
 	if o.Key != "" {
 		key := nameOfKey(o.Key)
@@ -167,7 +172,9 @@ func (o *Operation) DescribeRequest() string {
 const replyMost = 160
 
 // DescribeResponse says what the client learned of it.
-func (o *Operation) DescribeResponse() string {
+func (o *Operation) DescribeResponse() i18n.Message { return i18n.Plain(o.tmpDescribeResponse()) }
+
+func (o *Operation) tmpDescribeResponse() string {
 	switch {
 	case o.Outcome == Fail:
 		return strings.TrimSuffix("refused: "+o.Error, ": ")
@@ -195,7 +202,7 @@ func (o *Operation) DescribeResponse() string {
 
 // subject says who did what, when, and with what result.
 func subject(op *Operation, clock Clock) string {
-	what := op.DescribeRequest()
+	what := render.English(op.DescribeRequest())
 	if op.returnsValue() || op.Kind == Release {
 		what = fmt.Sprintf("%s of %s", op.Kind, objectOf(op))
 	}
@@ -287,7 +294,7 @@ func (s *scene) unwritten() string {
 		op := &s.ops[i]
 		if op.Outcome == Fail && op.Kind != Read && op.In == s.seen {
 			return fmt.Sprintf("the only %s by %s %s had failed%s",
-				op.DescribeRequest(), who(op), s.clock.span(op), because(op))
+				render.English(op.DescribeRequest()), who(op), s.clock.span(op), because(op))
 		}
 	}
 	return "nobody wrote that"
@@ -317,7 +324,7 @@ func (s *scene) tooEarly() string {
 	if first == nil {
 		return ""
 	}
-	return fmt.Sprintf("%s by %s was invoked only %s", first.DescribeRequest(), who(first), s.clock.at(first.Invoke))
+	return fmt.Sprintf("%s by %s was invoked only %s", render.English(first.DescribeRequest()), who(first), s.clock.at(first.Invoke))
 }
 
 // olderThan reports whether every write from which the offender could have seen v (or v
@@ -343,7 +350,7 @@ func (s *scene) overwritten() string {
 			if w.ID < 0 { // the writes that Initial makes
 				return fmt.Sprintf("the initial value was %v", v)
 			}
-			return fmt.Sprintf("%s by %s had returned %s", w.DescribeRequest(), who(w), s.clock.at(w.Return))
+			return fmt.Sprintf("%s by %s had returned %s", render.English(w.DescribeRequest()), who(w), s.clock.at(w.Return))
 		}
 	}
 	return ""
@@ -385,7 +392,7 @@ func (s *scene) wentBack() string {
 			v, observes := b.observedValue()
 			if observes && b.Outcome == OK && v != s.seen && a.Return < b.Invoke && b.Return < s.offender.Invoke {
 				return fmt.Sprintf("after %s by %s had seen %v (returned %s), %s by %s had seen %v (returned %s)",
-					a.DescribeRequest(), who(a), s.seen, s.clock.instant(a.Return), b.DescribeRequest(), who(b), v, s.clock.instant(b.Return))
+					render.English(a.DescribeRequest()), who(a), s.seen, s.clock.instant(a.Return), render.English(b.DescribeRequest()), who(b), v, s.clock.instant(b.Return))
 			}
 		}
 	}
@@ -408,7 +415,7 @@ func lostAppend(counterexample History, offender *Operation, clock Clock) string
 			replaced = replaced || writes && (w.Outcome != OK || w.Return >= a.Invoke)
 		}
 		if !replaced {
-			return fmt.Sprintf("%s by %s had returned %s", a.DescribeRequest(), who(a), clock.at(a.Return))
+			return fmt.Sprintf("%s by %s had returned %s", render.English(a.DescribeRequest()), who(a), clock.at(a.Return))
 		}
 	}
 	return ""

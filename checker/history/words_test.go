@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/sim/render"
 )
 
 const ms = 1_000_000
@@ -67,8 +68,8 @@ func TestExplanation(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			result := mustCheck(t, c.history, KV())
-			if result.Status != verdict.Violated || !strings.Contains(result.Explanation, c.want) {
-				t.Errorf("%s: %s\nwant %s", result.Status, result.Explanation, c.want)
+			if result.Status != verdict.Violated || !strings.Contains(render.English(result.Explanation), c.want) {
+				t.Errorf("%s: %s\nwant %s", result.Status, render.English(result.Explanation), c.want)
 			}
 			if len(result.Counterexample) != c.witness {
 				t.Errorf("%d operations, want %d: %+v", len(result.Counterexample), c.witness, result.Counterexample)
@@ -83,8 +84,8 @@ func TestExplanationWithoutReason(t *testing.T) {
 	history := History{by(write(1, 1, "V0", 0, 1), "N1"), by(swap(2, 2, "V0", "V2", false, 12, 14), "N2")}
 	const want = `cas V from V0 to V2 by client 2 at N2 (invoked 12ms, returned 14ms) did not find "V0", ` +
 		`but no order of it and the other operations allows that: client 1 at N1: write V=V0 → ok (invoked 0s, returned 1ms)`
-	if result := mustCheck(t, history, KV()); result.Explanation != want {
-		t.Errorf("%s\nwant %s", result.Explanation, want)
+	if result := mustCheck(t, history, KV()); render.English(result.Explanation) != want {
+		t.Errorf("%s\nwant %s", render.English(result.Explanation), want)
 	}
 }
 
@@ -92,7 +93,7 @@ func TestExplanationOfAppends(t *testing.T) {
 	history := onKey("a key", appendOf(1, 1, "one ", 0, 1), appendOf(2, 1, "two ", 2, 3), appendOf(3, 1, "three ", 4, 5),
 		read(4, 2, "one three ", 6, 7))
 	result, want := mustCheck(t, history, KV()), `read of "a key" by client 2 (invoked 6ns, returned 7ns) returned "one three ", but append "two " to "a key" by client 1 had returned at 3ns`
-	if result.Explanation != want {
-		t.Errorf("%s\nwant %s", result.Explanation, want)
+	if render.English(result.Explanation) != want {
+		t.Errorf("%s\nwant %s", render.English(result.Explanation), want)
 	}
 }

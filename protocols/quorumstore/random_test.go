@@ -212,7 +212,7 @@ func TestModesKeepTheirPromises(t *testing.T) {
 			}
 			found, err := history.Check(context.Background(), r.history, history.KV(), history.Options{})
 			if err != nil || found.Status != verdict.Holds {
-				t.Fatal(found.Status, found.Explanation, err)
+				t.Fatal(found.Status, render.English(found.Explanation), err)
 			}
 		}))
 	}

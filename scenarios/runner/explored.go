@@ -16,6 +16,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
+	"quorumlab/sim/render"
 )
 
 // This file judges explorations the same way as runs: what clients saw by the same models,
@@ -55,13 +56,13 @@ func watched(run *spec.Run) *nodes.Seen {
 		}
 		for _, model := range models {
 			result, err := judged.Judge(context.Background(), model)
-			add(result.Status, result.Explanation, result.Exercised > 0, err)
+			add(result.Status, render.English(result.Explanation), result.Exercised > 0, err)
 		}
 		if len(levels) > 0 {
 			result, err := history.Check(context.Background(), transactions, history.ListAppend(), judged.Search)
 			for _, level := range result.Levels {
 				if slices.Contains(levels, level.Level) {
-					add(level.Status, level.Explanation, result.Exercised > 0, err)
+					add(level.Status, render.English(level.Explanation), result.Exercised > 0, err)
 				}
 			}
 		}

@@ -176,7 +176,7 @@ func (j *judgement) history(ctx context.Context, model string) {
 	} else if j.linearizable && model != Eventual && found.Status == verdict.Unknown { // what is weaker follows
 		found = history.Result{Status: verdict.Holds, Exercised: j.seen.observed()}
 	}
-	v := verdict.Verdict{Property: model, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised)}
+	v := verdict.Verdict{Property: model, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised)}
 	if v.Operation = found.OffendingID; v.Operation != 0 {
 		v.Step = j.over(v.Operation)
 	} else {

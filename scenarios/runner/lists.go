@@ -123,7 +123,7 @@ func (j *judgement) isolation(ctx context.Context, transactions history.History,
 		if !slices.Contains(isolationLevels(j.x.run), level.Level) {
 			continue
 		}
-		v := verdict.Verdict{Property: level.Level, Status: level.Status, Detail: i18n.Plain(level.Explanation), Exercised: uint64(result.Exercised)}
+		v := verdict.Verdict{Property: level.Level, Status: level.Status, Detail: level.Explanation, Exercised: uint64(result.Exercised)}
 		j.add(j.evident(v, level.Counterexample))
 	}
 }

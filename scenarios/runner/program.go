@@ -12,7 +12,6 @@ import (
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/protocols/external"
-	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -146,7 +145,7 @@ func (j *judgement) workload(ctx context.Context) {
 	w := workloads.ByName(p.Workload)
 	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.Quiet()), SettleTime: p.Settle})
 	j.add(verdict.Verdict{
-		Property: Workload, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
+		Property: Workload, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised),
 		Operation: found.OffendingID, Step: j.over(found.OffendingID),
 	})
 	if w.Model != nil {

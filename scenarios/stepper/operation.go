@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"quorumlab/checker/history"
+	"quorumlab/sim/render"
 )
 
 // Operation is a client's request, as a bar from its beginning to its end.
@@ -34,10 +35,10 @@ func (l *Line) Operations(step, most int) []Operation {
 	var all []Operation
 	for i := max(0, n-most); i < n; i++ {
 		op, m := &l.result.History[i], l.result.Moments[i]
-		o := Operation{Client: op.Client, Text: op.DescribeRequest(), Invoke: int(m.Invoke)}
+		o := Operation{Client: op.Client, Text: render.English(op.DescribeRequest()), Invoke: int(m.Invoke)}
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)
-			o.Outcome, o.Failed, o.Unknown = op.DescribeResponse(), op.Outcome == history.Fail, op.Outcome == history.Info
+			o.Outcome, o.Failed, o.Unknown = render.English(op.DescribeResponse()), op.Outcome == history.Fail, op.Outcome == history.Info
 			o.Offends = l.offends(op.ID)
 		}
 		if at, known := l.points[op.ID]; known {

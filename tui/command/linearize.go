@@ -15,6 +15,8 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // linearizeFlags are the flags of `linearize`.
@@ -215,18 +217,18 @@ func (l *lab) judgeFile(ctx context.Context, name string, model history.Model, f
 	if err != nil {
 		return judged, inFile(name, err)
 	}
-	if why := ops.WhyVacuous(model); why != "" && result.Status == verdict.Holds {
-		result.Status, result.Explanation = verdict.Unknown, why
+	if why := render.English(ops.WhyVacuous(model)); why != "" && result.Status == verdict.Holds {
+		result.Status, result.Explanation = verdict.Unknown, i18n.Plain(why)
 		for i := range result.Levels {
 			result.Levels[i].Status = verdict.Unknown
 		}
 	}
-	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Status, result.Key, result.OffendingID, result.Explanation
+	judged.Verdict, judged.Key, judged.Offender, judged.Explanation = result.Status, result.Key, result.OffendingID, render.English(result.Explanation)
 	judged.Undecided, judged.Witness = append(judged.Undecided, result.Undecided...), result.Counterexample.IDs()
 	for _, level := range result.Levels {
-		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Status, string(level.Anomaly), level.Counterexample.IDs(), level.Explanation})
+		judged.Levels = append(judged.Levels, judgedLevel{level.Level, level.Status, string(level.Anomaly), level.Counterexample.IDs(), render.English(level.Explanation)})
 	}
-	if flags.initial == "" && strings.HasSuffix(result.Explanation, "nobody wrote that") {
+	if flags.initial == "" && strings.HasSuffix(render.English(result.Explanation), "nobody wrote that") {
 		l.hint("%s: if the value was there before the history began, give it with --initial", name)
 	}
 	if flags.html == "" {

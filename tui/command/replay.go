@@ -22,7 +22,6 @@ import (
 	"quorumlab/checker/recorded"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/hint"
-	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -237,7 +236,7 @@ func clientsOf(ctx context.Context, trace string) ([]verdict.Verdict, error) {
 	}
 	found, err := runner.Seen{History: ops, Search: history.Options{MaxSteps: runner.LinearSteps}}.Judge(ctx, runner.Linearizable)
 	judged := verdict.Verdict{
-		Property: runner.Linearizable, Status: found.Status, Detail: i18n.Plain(found.Explanation), Exercised: uint64(found.Exercised),
+		Property: runner.Linearizable, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised),
 	}
 	judged.Expect(string(verdict.Holds))
 	return []verdict.Verdict{judged}, err

@@ -79,10 +79,10 @@ func withClients(result *runner.Result) []runner.Line {
 			client = result.Run.Clients[at].Name
 		}
 		if op.Return == history.Never || time.Duration(op.Return-op.Invoke) >= waitTold {
-			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, op.DescribeRequest())
+			tell(op.Invoke, moment.Invoke, "%s asks %s: %s", client, op.Node, render.English(op.DescribeRequest()))
 		}
 		if op.Return != history.Never {
-			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, op.DescribeRequest(), op.DescribeResponse())
+			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, render.English(op.DescribeRequest()), render.English(op.DescribeResponse()))
 		}
 	}
 	slices.SortStableFunc(story, func(a, b runner.Line) int { return cmp.Compare(a.At, b.At) })

@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
+	"quorumlab/sim/render"
 )
 
 // requestForKeys returns a request about the keys "1" to "keys".
@@ -161,7 +162,7 @@ func (l kafkaChecker) checkPolls() (runs []pollBatch) {
 			for _, pair := range polled[key] {
 				e := entry{message: external.Canonical(pair[1]), source: c}
 				if json.Unmarshal(pair[0], &e.offset) != nil {
-					l.reportViolation(c, "returned %s, in which an offset is not a whole number", c.DescribeResponse())
+					l.reportViolation(c, "returned %s, in which an offset is not a whole number", render.English(c.DescribeResponse()))
 					break
 				}
 				l.recordEntry(key, e)

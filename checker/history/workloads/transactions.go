@@ -8,6 +8,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
+	"quorumlab/sim/render"
 )
 
 const (
@@ -62,10 +63,10 @@ func transactionChecker(lists bool) func(*checker) {
 				j.exercised++
 				switch {
 				case !j.decodeReply(c, "txn", &done, "a list of micro-operations") || !slices.EqualFunc(done, steps, microOperation.matchesRequest):
-					j.reportViolation(c, "returned %s, which is another transaction", c.DescribeResponse())
+					j.reportViolation(c, "returned %s, which is another transaction", render.English(c.DescribeResponse()))
 					t.Outcome = history.Info
 				case slices.ContainsFunc(done, misshapen):
-					j.reportViolation(c, "returned %s, but a key holds a list in txn-list-append, and a single value in txn-rw-register", c.DescribeResponse())
+					j.reportViolation(c, "returned %s, but a key holds a list in txn-list-append, and a single value in txn-rw-register", render.English(c.DescribeResponse()))
 					t.Outcome = history.Info
 				default:
 					steps = done

@@ -29,6 +29,8 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols/external"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
 )
 
 // Workload is one of Maelstrom's.
@@ -131,15 +133,15 @@ func (w Workload) Check(seen Recording) (found history.Result, transactions hist
 		}
 	}
 	w.check(j)
-	found = history.Result{Status: verdict.Holds, Exercised: j.exercised, Explanation: j.explanation}
+	found = history.Result{Status: verdict.Holds, Exercised: j.exercised, Explanation: i18n.Plain(j.explanation)}
 	switch {
 	case j.offender != nil:
 		found.Status, found.OffendingID, found.Exercised = verdict.Violated, j.offender.ID, max(1, j.exercised)
 	case j.succeeded == 0 && len(seen.History) > 0:
 		first := &seen.History[0]
-		found.Status, found.Explanation = verdict.Unknown, "no request succeeded; the first was "+first.DescribeRequest()+" → "+first.DescribeResponse()
+		found.Status, found.Explanation = verdict.Unknown, i18n.Plain("no request succeeded; the first was "+render.English(first.DescribeRequest())+" → "+render.English(first.DescribeResponse()))
 	case change != nil && !changed:
-		found.Status, found.Explanation = verdict.Unknown, "no change succeeded; the first was "+change.DescribeRequest()+" → "+change.DescribeResponse()
+		found.Status, found.Explanation = verdict.Unknown, i18n.Plain("no change succeeded; the first was "+render.English(change.DescribeRequest())+" → "+render.English(change.DescribeResponse()))
 	case j.explanation != "":
 		found.Status = verdict.Unknown
 	}
@@ -184,7 +186,7 @@ func (c call) hasType(kind string) bool { return string(c.request["type"]) == `"
 
 // String says who asked what, and when.
 func (c call) String() string {
-	return fmt.Sprintf("%s by %s at %s (invoked %v)", c.DescribeRequest(), c.Client, c.Node, time.Duration(c.Invoke))
+	return fmt.Sprintf("%s by %s at %s (invoked %v)", render.English(c.DescribeRequest()), c.Client, c.Node, time.Duration(c.Invoke))
 }
 
 // successfulCalls returns the calls of a type that succeeded.
@@ -202,7 +204,7 @@ func (j *checker) reportViolation(c call, format string, args ...any) {
 // decodeReply reads a field of the reply to a call, and reports a violation if it is not what it must be.
 func (j *checker) decodeReply(c call, field string, into any, must string) bool {
 	if json.Unmarshal(parseObject(c.Out.Text)[field], into) != nil {
-		j.reportViolation(c, "returned %s, but %q must be %s", c.DescribeResponse(), field, must)
+		j.reportViolation(c, "returned %s, but %q must be %s", render.English(c.DescribeResponse()), field, must)
 		return false
 	}
 	return true
@@ -212,7 +214,7 @@ func checkEcho(j *checker) {
 	for _, c := range j.successfulCalls("echo") {
 		j.exercised++
 		if external.Canonical(parseObject(c.Out.Text)["echo"]) != external.Canonical(c.request["echo"]) {
-			j.reportViolation(c, "returned %s, which does not echo it", c.DescribeResponse())
+			j.reportViolation(c, "returned %s, which does not echo it", render.English(c.DescribeResponse()))
 		}
 	}
 }

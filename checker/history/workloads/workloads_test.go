@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/protocols/external"
+	"quorumlab/sim/render"
 )
 
 // recordedHistory reads lines "TYPE FIELDS → FIELDS", one operation a second. In place of the reply's
@@ -90,13 +91,13 @@ func TestJudges(t *testing.T) {
 	} {
 		w := ByName(c.workload)
 		found, transactions := w.Check(Recording{History: recordedHistory(c.history), SettleTime: 10 * time.Second})
-		if w.Model != nil && found.Explanation == "" {
+		if w.Model != nil && found.Explanation.IsZero() {
 			var err error
 			if found, err = history.Check(context.Background(), transactions, w.Model(), history.Options{}); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if got := string(found.Status) + ": " + found.Explanation; !strings.Contains(got, c.want) {
+		if got := string(found.Status) + ": " + render.English(found.Explanation); !strings.Contains(got, c.want) {
 			t.Errorf("%s: %s\n%s\nwant %s", c.workload, c.history, got, c.want)
 		}
 	}
