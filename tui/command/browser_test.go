@@ -10,13 +10,14 @@ import (
 	"testing"
 
 	"quorumlab/sim"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // command runs a command line, which must end with a code.
 func mustExit(t *testing.T, code int, args ...string) {
 	t.Helper()
 	var out, err bytes.Buffer
-	if got := execute(context.Background(), args, streams{in: strings.NewReader(""), out: &out, err: &err}); got != code {
+	if got := execute(context.Background(), args, cli.Streams{In: strings.NewReader(""), Out: &out, Err: &err}); got != code {
 		t.Fatalf("quorumlab %s: exit code %d, want %d\n%s%s", strings.Join(args, " "), got, code, out.String(), err.String())
 	}
 }
@@ -99,11 +100,11 @@ func TestExportedPagesInABrowser(t *testing.T) {
 		if args != nil {
 			mustExit(t, code, append(args, "--trace", trace)...)
 		}
-		mustExit(t, exitHeld, "export", trace, "--out", page)
+		mustExit(t, cli.ExitOK, "export", trace, "--out", page)
 		b.open("file://" + page)
 	}
 	b.screen(1280, 800, false, "screen")
-	export("cap", exitHeld, "run", "cap-partition")
+	export("cap", cli.ExitOK, "run", "cap-partition")
 	b.shows("#where", "23/")
 	b.shows("#told", "✗ linearizable: violated")
 	b.shows("#facts", "V1\tV0")
@@ -117,14 +118,14 @@ func TestExportedPagesInABrowser(t *testing.T) {
 	b.press("s")
 	b.shows("#state", "N1 Role: primary")
 
-	export("zab", exitHeld, "run", "zab-partition")
+	export("zab", cli.ExitOK, "run", "zab-partition")
 	b.shows("#picture", "✕") // it opens during the partition, thousands of steps into the run
 
 	// Runs of reference models, of explored worlds and of real nodes are pages like any other.
-	export("model", exitViolated, "check", "register-single", "--set", "servers=2")
+	export("model", cli.ExitViolated, "check", "register-single", "--set", "servers=2")
 	b.shows("#told", "GetOk(4, nothing)")
 	sound(t, b, "model")
-	export("world", exitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
+	export("world", cli.ExitViolated, "check", "primarybackup", "--set", "nodes=2", "--set", "reads=local", "--set", "replication=async")
 	b.shows("#told", "linearizable: violated")
 	recordLife(t, filepath.Join(folder, "life.jsonl"), "", &sim.Disk{}, 1)
 	export("life", 0)
@@ -136,7 +137,7 @@ func TestExportedPagesInABrowser(t *testing.T) {
 func TestReportPageInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	folder := t.TempDir()
-	mustExit(t, exitHeld, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
+	mustExit(t, cli.ExitOK, "report", "--protocols", "async-primary-backup,zab", "--seeds", "1", "--out", folder)
 	b.screen(1280, 800, false, "screen")
 	b.open("file://" + filepath.Join(folder, "report.html"))
 	b.shows("tbody td:nth-child(2)", "✗ violated")

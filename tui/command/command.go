@@ -2,12 +2,10 @@ package command
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
-	"regexp"
 	"runtime/debug"
 	"strings"
 	"syscall"
@@ -15,6 +13,7 @@ import (
 
 	"quorumlab/protocols"
 	"quorumlab/scenarios/runner"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // Main runs the command line of the process and exits with its code. Every verb knows the
@@ -25,12 +24,12 @@ func Main(own ...protocols.Protocol) {
 		debug.SetMemoryLimit(memoryBytes)
 	}
 	if len(own) > 0 {
-		calledAs = quoteArgument(os.Args[0])
-		if strings.Contains(calledAs, "go-build") {
-			calledAs = "go run ."
+		cli.CalledAs = cli.QuoteArgument(os.Args[0])
+		if strings.Contains(cli.CalledAs, "go-build") {
+			cli.CalledAs = "go run ."
 		}
 	}
-	os.Exit(execute(context.Background(), os.Args[1:], processStreams(), own...))
+	os.Exit(execute(context.Background(), os.Args[1:], cli.ProcessStreams(), own...))
 }
 
 // garbagePercent lets the heap grow to 17 times the live data before it is collected: a run
@@ -44,37 +43,37 @@ const (
 )
 
 // execute runs one command line and returns the code to exit with.
-func execute(ctx context.Context, args []string, s streams, own ...protocols.Protocol) int {
-	s.line = newProgress(s.err, s.live)
+func execute(ctx context.Context, args []string, s cli.Streams, own ...protocols.Protocol) int {
+	s.Progress = cli.NewProgress(s.Err, s.ErrIsTerminal)
 	told := s
 	if len(args) > 0 && args[0] == "serve" {
-		told.err = io.Discard // its log says that it stops
+		told.Err = io.Discard // its log says that it stops
 	}
 	ctx, stop := interruptible(ctx, told)
 	defer stop()
-	out := &sink{w: s.out}
-	s.out = out
+	out := &cli.ErrorTrackingWriter{W: s.Out}
+	s.Out = out
 	return guard(s, args, func() int {
 		root, err := newRoot(s, own...)
 		if err == nil {
 			root.SetArgs(args)
 			err = root.ExecuteContext(ctx)
 		}
-		s.line.clear()
-		if out.err != nil {
-			err = internal(fmt.Errorf("the result could not be written: %w", out.err))
+		s.Progress.Clear()
+		if out.Err != nil {
+			err = cli.InternalError(fmt.Errorf("the result could not be written: %w", out.Err))
 		}
 		if err != nil {
-			tellError(s, err)
+			cli.PrintError(s, err)
 		}
-		return codeOf(err)
+		return cli.ExitCode(err)
 	})
 }
 
 // interruptible returns a context that the first signal cancels; once that is announced,
 // the next signal kills the process as usual. timeout(1) and similar launchers signal both
 // a process and its group, so it gets the same signal twice.
-func interruptible(ctx context.Context, s streams) (context.Context, context.CancelFunc) {
+func interruptible(ctx context.Context, s cli.Streams) (context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithCancel(ctx)
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -84,7 +83,7 @@ func interruptible(ctx context.Context, s streams) (context.Context, context.Can
 			cancel()
 			time.Sleep(signalledTwice)
 			signal.Stop(signals)
-			s.hint("\ninterrupted: printing what is known; interrupt again to kill")
+			s.Hint("\ninterrupted: printing what is known; interrupt again to kill")
 		case <-ctx.Done():
 			signal.Stop(signals)
 		}
@@ -95,46 +94,17 @@ func interruptible(ctx context.Context, s streams) (context.Context, context.Can
 // signalledTwice is how long after the first signal another counts as the same.
 const signalledTwice = 500 * time.Millisecond
 
-// tellError prints an error, unless it was already reported.
-func tellError(s streams, err error) {
-	if e, ok := errors.AsType[*exit](err); ok && e.err == nil || codeOf(err) == exitInterrupted {
-		return
-	}
-	s.hint("%s %v", s.errPaint.violated("error:"), err)
-}
-
 // guard turns a panic into the code of an internal error, unless a protocol is to blame.
-func guard(s streams, args []string, work func() int) (code int) {
+func guard(s cli.Streams, args []string, work func() int) (code int) {
 	defer func() {
 		if r := recover(); runner.Breached(r) != nil {
-			tellError(s, runner.Breached(r))
-			code = exitUsage
+			cli.PrintError(s, runner.Breached(r))
+			code = cli.ExitUsage
 		} else if r != nil {
-			fmt.Fprintf(s.err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",
-				r, debug.Stack(), commandLine(args...))
-			code = exitInternal
+			fmt.Fprintf(s.Err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",
+				r, debug.Stack(), cli.CommandLine(args...))
+			code = cli.ExitInternal
 		}
 	}()
 	return work()
-}
-
-// commandLine returns a command of this program that can be copied into a
-// POSIX shell.
-func commandLine(args ...string) string {
-	return calledAs + " " + strings.Join(mapped(args, quoteArgument), " ")
-}
-
-const programName = "quorumlab"
-
-// calledAs begins the commands that repeat a run. A program with protocols of its own must name itself.
-var calledAs = programName
-
-var plainArgument = regexp.MustCompile(`^[-\w./:=,@%+]+$`)
-
-// quoteArgument quotes an argument that a shell would split.
-func quoteArgument(arg string) string {
-	if plainArgument.MatchString(arg) {
-		return arg
-	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }

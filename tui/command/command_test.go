@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"quorumlab/tui/command/internal/cli"
 )
 
 var update = flag.Bool("update", false, "rewrite the README's transcript")
@@ -20,7 +22,7 @@ var update = flag.Bool("update", false, "rewrite the README's transcript")
 // TestMain makes the test binary stand for the program, too: scripts and tests
 // run it as a process of its own.
 func TestMain(m *testing.M) {
-	testscript.Main(m, map[string]func(){programName: func() { Main() }, "terminal": onTerminal})
+	testscript.Main(m, map[string]func(){cli.ProgramName: func() { Main() }, "terminal": onTerminal})
 }
 
 func TestScripts(t *testing.T) {
@@ -50,7 +52,7 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	want, err := strconv.Atoi(args[0])
 	ts.Check(err)
 	code := 0
-	if err := ts.Exec(programName, args[1:]...); err != nil {
+	if err := ts.Exec(cli.ProgramName, args[1:]...); err != nil {
 		exit, ok := errors.AsType[*exec.ExitError](err)
 		if !ok {
 			ts.Fatalf("%v", err)
@@ -164,7 +166,7 @@ func sparse(ts *testscript.TestScript, neg bool, args []string) {
 // quorumlab runs the program and returns what it printed and its exit code.
 func quorumlab(t testing.TB, args ...string) (stdout, stderr string, code int) {
 	t.Helper()
-	cmd := exec.Command(programName, args...)
+	cmd := exec.Command(cli.ProgramName, args...)
 	var out, err bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &err
 	if failed := cmd.Run(); failed != nil {

@@ -4,28 +4,26 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/skeleton"
-	"quorumlab/scenarios/runner"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
+	"quorumlab/tui/command/internal/cli"
 )
 
 func TestGuard(t *testing.T) {
 	var stderr bytes.Buffer
-	code := guard(streams{err: &stderr}, []string{"run", "it's mine"}, func() int { panic("no such state") })
-	if code != exitInternal {
-		t.Errorf("exit code %d, want %d", code, exitInternal)
+	code := guard(cli.Streams{Err: &stderr}, []string{"run", "it's mine"}, func() int { panic("no such state") })
+	if code != cli.ExitInternal {
+		t.Errorf("exit code %d, want %d", code, cli.ExitInternal)
 	}
 	for _, want := range []string{"internal error: no such state", "exit_test.go", `quorumlab run 'it'\''s mine'`} {
 		if !strings.Contains(stderr.String(), want) {
@@ -37,9 +35,9 @@ func TestGuard(t *testing.T) {
 // TestLostResult writes the result to a device that is full.
 func TestLostResult(t *testing.T) {
 	var stderr bytes.Buffer
-	s := streams{in: strings.NewReader(""), out: fullWriter{}, err: &stderr}
-	if code := execute(context.Background(), []string{"list"}, s); code != exitInternal {
-		t.Errorf("exit code %d, want %d", code, exitInternal)
+	s := cli.Streams{In: strings.NewReader(""), Out: fullWriter{}, Err: &stderr}
+	if code := execute(context.Background(), []string{"list"}, s); code != cli.ExitInternal {
+		t.Errorf("exit code %d, want %d", code, cli.ExitInternal)
 	}
 	if want := "the result could not be written: the device is full"; !strings.Contains(stderr.String(), want) {
 		t.Errorf("%q is not in %s", want, stderr.String())
@@ -50,65 +48,20 @@ type fullWriter struct{}
 
 func (fullWriter) Write([]byte) (int, error) { return 0, errors.New("the device is full") }
 
-func TestCodeOf(t *testing.T) {
-	for _, test := range []struct {
-		err  error
-		want int
-	}{
-		{nil, exitHeld},
-		{finished(exitViolated), exitViolated},
-		{usage("", "nothing given"), exitUsage},
-		{errors.New("a scenario is wrong"), exitUsage},
-		{context.DeadlineExceeded, exitInconclusive},
-		{internal(errors.New("impossible")), exitInternal},
-		{fmt.Errorf("file: %w", &trace.Problem{Diverged: true}), exitInternal},
-		{fmt.Errorf("file: %w", &trace.Problem{}), exitUsage},
-		{context.Canceled, exitInterrupted},
-	} {
-		if got := codeOf(test.err); got != test.want {
-			t.Errorf("%v: exit code %d, want %d", test.err, got, test.want)
-		}
-	}
-}
-
-func TestReportCode(t *testing.T) {
-	judged := func(j verdict.Status, asExpected bool) verdict.Verdict {
-		return verdict.Verdict{Status: j, AsExpected: asExpected}
-	}
-	for _, test := range []struct {
-		name     string
-		failure  error
-		verdicts []verdict.Verdict
-		want     int
-	}{
-		{"nothing", nil, nil, exitHeld},
-		{"held", nil, []verdict.Verdict{judged(verdict.Violated, true)}, exitHeld},
-		{"unknown", nil, []verdict.Verdict{judged(verdict.Unknown, false)}, exitInconclusive},
-		{"worse", nil, []verdict.Verdict{judged(verdict.Unknown, false), judged(verdict.Holds, false)}, exitViolated},
-		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{judged(verdict.Violated, false)}, exitViolated},
-		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, exitInternal},
-	} {
-		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Failure: test.failure}}}
-		if got := reportCode(report); got != test.want {
-			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
-		}
-	}
-}
-
 // TestReplayDiverges replays a trace that is sound in itself, but that this
 // program does not write.
 func TestReplayDiverges(t *testing.T) {
 	folder := t.TempDir()
 	sound, forged := filepath.Join(folder, "sound.jsonl"), filepath.Join(folder, "forged.jsonl")
-	if _, stderr, code := quorumlab(t, "run", "mysql-ab", "--trace", sound); code != exitHeld {
+	if _, stderr, code := quorumlab(t, "run", "mysql-ab", "--trace", sound); code != cli.ExitOK {
 		t.Fatal(stderr)
 	}
 	if err := os.WriteFile(forged, forge(t, sound), 0o666); err != nil {
 		t.Fatal(err)
 	}
 	stdout, stderr, code := quorumlab(t, "replay", forged)
-	if code != exitInternal {
-		t.Errorf("exit code %d, want %d", code, exitInternal)
+	if code != cli.ExitInternal {
+		t.Errorf("exit code %d, want %d", code, cli.ExitInternal)
 	}
 	if want := forged + ": line 2, column "; !strings.Contains(stderr, want) || stdout != "" {
 		t.Errorf("%q is not in %s, or something is in %s", want, stderr, stdout)
@@ -150,13 +103,13 @@ func TestCheckSays(t *testing.T) {
 		args, want string
 		code       int
 	}{
-		{"twophase --set rms=0", "--set rms=0: found \"0\", expected a whole number from 1 to 10\n  hint: rms: resource managers; default \"3\"", exitUsage},
-		{"zab-spec --set servers=2,txns=1", "hint: each parameter has a --set of its own", exitUsage},
-		{"register-abd --set network=fifo", "expected one of nondup, dup, ordered\n  hint: network: ", exitUsage},
-		{"register-single --symmetry", "register-single has no equivalent parts to swap\n  hint: ", exitUsage},
+		{"twophase --set rms=0", "--set rms=0: found \"0\", expected a whole number from 1 to 10\n  hint: rms: resource managers; default \"3\"", cli.ExitUsage},
+		{"zab-spec --set servers=2,txns=1", "hint: each parameter has a --set of its own", cli.ExitUsage},
+		{"register-abd --set network=fifo", "expected one of nondup, dup, ordered\n  hint: network: ", cli.ExitUsage},
+		{"register-single --symmetry", "register-single has no equivalent parts to swap\n  hint: ", cli.ExitUsage},
 	} {
 		var stderr bytes.Buffer
-		s := streams{in: strings.NewReader(""), out: &bytes.Buffer{}, err: &stderr}
+		s := cli.Streams{In: strings.NewReader(""), Out: &bytes.Buffer{}, Err: &stderr}
 		if code := execute(context.Background(), append([]string{"check"}, strings.Fields(test.args)...), s); code != test.code {
 			t.Errorf("%s: exit code %d, want %d", test.args, code, test.code)
 		}
@@ -194,12 +147,12 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 		code          int
 		want          string
 	}{
-		{"type", "run skeleton", exitUsage, "add a value of it to the Types"},
-		{"type", "check skeleton", exitUsage, "add a value of it to the Types"},
-		{"result", "run skeleton", exitUsage, "reply with what the state machine returns"},
-		{"result", "sweep skeleton", exitUsage, "reply with what the state machine returns"},
-		{"address", "check skeleton", exitViolated, "sends a message to node 9"},
-		{"crashs=1", "check skeleton", exitUsage, `did you mean "crashes"`},
+		{"type", "run skeleton", cli.ExitUsage, "add a value of it to the Types"},
+		{"type", "check skeleton", cli.ExitUsage, "add a value of it to the Types"},
+		{"result", "run skeleton", cli.ExitUsage, "reply with what the state machine returns"},
+		{"result", "sweep skeleton", cli.ExitUsage, "reply with what the state machine returns"},
+		{"address", "check skeleton", cli.ExitViolated, "sends a message to node 9"},
+		{"crashs=1", "check skeleton", cli.ExitUsage, `did you mean "crashes"`},
 	} {
 		own := skeleton.Protocol()
 		own.Types = own.Types.With(codec.ByGoName((*careless)(nil)))
@@ -211,7 +164,7 @@ func TestMistakesInAProtocolAreExplained(t *testing.T) {
 			own.Lab.CheckBounds = protocols.ParseSettings(test.mistake)
 		}
 		var said strings.Builder
-		code := execute(t.Context(), strings.Fields(test.args), streams{out: &said, err: &said}, own)
+		code := execute(t.Context(), strings.Fields(test.args), cli.Streams{Out: &said, Err: &said}, own)
 		if code != test.code || !strings.Contains(said.String(), test.want) {
 			t.Errorf("%s, %s: code %d\n%s", test.mistake, test.args, code, &said)
 		}

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"quorumlab/scenarios"
+	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcmd"
 )
 
 // started is a process of the program, and what it says on its error stream.
@@ -26,7 +28,7 @@ type started struct {
 
 func start(t *testing.T, stdin io.Reader, args ...string) *started {
 	t.Helper()
-	p := &started{Cmd: exec.Command(programName, args...)}
+	p := &started{Cmd: exec.Command(cli.ProgramName, args...)}
 	p.Stdin, p.Stdout = stdin, &p.out
 	stderr, err := p.StderrPipe()
 	if err != nil {
@@ -76,8 +78,8 @@ func TestInterrupt(t *testing.T) {
 	p := start(t, nil, "sweep", "zab-partition", "--seeds", "1..1000000000", "--json")
 	p.await(t, "sweep of zab-partition")
 	p.interrupt(t)
-	if status := p.finish(t); status.ExitStatus() != exitInterrupted {
-		t.Errorf("exit code %d, want %d", status.ExitStatus(), exitInterrupted)
+	if status := p.finish(t); status.ExitStatus() != cli.ExitInterrupted {
+		t.Errorf("exit code %d, want %d", status.ExitStatus(), cli.ExitInterrupted)
 	}
 	var report scenarios.SweepReport
 	if err := json.Unmarshal(p.out.Bytes(), &report); err != nil {
@@ -96,7 +98,7 @@ func TestInterruptInOneGo(t *testing.T) {
 	for range 200 {
 		p.interrupt(t)
 	}
-	if status := p.finish(t); status.ExitStatus() != exitInterrupted || p.out.Len() == 0 {
+	if status := p.finish(t); status.ExitStatus() != cli.ExitInterrupted || p.out.Len() == 0 {
 		t.Errorf("the process ended with %v, and printed %d bytes", status, p.out.Len())
 	}
 }
@@ -148,11 +150,11 @@ func TestCheckKilled(t *testing.T) {
 	}
 	q.interrupt(t)
 	status := q.finish(t)
-	var report checkReport
+	var report labcmd.CheckReport
 	if err := json.Unmarshal(q.out.Bytes(), &report); err != nil {
 		t.Fatalf("%v in %s", err, q.out.String())
 	}
-	if status.ExitStatus() == exitInterrupted && (report.Complete || report.Bound != "interrupted" || report.Distinct == 0) {
+	if status.ExitStatus() == cli.ExitInterrupted && (report.Complete || report.Bound != "interrupted" || report.Distinct == 0) {
 		t.Errorf("interrupted: %+v", report)
 	}
 	r := start(t, nil, append(model, "--continue", again)...)
@@ -182,7 +184,7 @@ func TestTraceForALeavingReader(t *testing.T) {
 		t.Fatal(err)
 	}
 	reader.Close()
-	p := exec.Command(programName, "check", "quorumstore", "--mutant", "quorumstore-no-write-back", "--stop", "--trace", file)
+	p := exec.Command(cli.ProgramName, "check", "quorumstore", "--mutant", "quorumstore-no-write-back", "--stop", "--trace", file)
 	p.Stdout = writer
 	if err := p.Run(); err == nil {
 		t.Error("the check succeeds")

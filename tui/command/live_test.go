@@ -15,6 +15,8 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
+	"quorumlab/tui/command/internal/cli"
+	"quorumlab/tui/command/internal/labcmd"
 )
 
 // liveOne is a node that is a cluster by itself.
@@ -80,7 +82,7 @@ func recordLife(t *testing.T, name, mutant string, disk *sim.Disk, request uint6
 func replayFile(t *testing.T, name string, flags ...string) (code int, out, hints string) {
 	t.Helper()
 	var stdout, stderr bytes.Buffer
-	code = execute(context.Background(), append([]string{"replay", name}, flags...), streams{in: strings.NewReader(""), out: &stdout, err: &stderr})
+	code = execute(context.Background(), append([]string{"replay", name}, flags...), cli.Streams{In: strings.NewReader(""), Out: &stdout, Err: &stderr})
 	return code, stdout.String(), stderr.String()
 }
 
@@ -103,7 +105,7 @@ func TestLivesReplay(t *testing.T) {
 		}
 	}
 	code, out, hints := replayFile(t, name)
-	if code != exitHeld || !strings.Contains(out, "of 3 lives with the same effects") {
+	if code != cli.ExitOK || !strings.Contains(out, "of 3 lives with the same effects") {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
 	if !strings.Contains(out, "✓ hold, as expected: refines-zab-spec, zab-integrity") {
@@ -117,10 +119,10 @@ func TestAMutantsLifeIsAccused(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "node.trace.jsonl")
 	recordLife(t, name, "zab-accepted-epoch-forgotten", &sim.Disk{}, 1)
 	code, out, hints := replayFile(t, name)
-	if code != exitViolated || !strings.Contains(out, "✗ refines-zab-spec: violated") {
+	if code != cli.ExitViolated || !strings.Contains(out, "✗ refines-zab-spec: violated") {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
-	if code, out, hints = replayFile(t, name, "--json"); code != exitViolated || !strings.Contains(out, `"verdict": "violated"`) {
+	if code, out, hints = replayFile(t, name, "--json"); code != cli.ExitViolated || !strings.Contains(out, `"verdict": "violated"`) {
 		t.Errorf("code %d: %s%s", code, out, hints)
 	}
 }
@@ -132,17 +134,17 @@ func stepLives(t *testing.T, name string) {
 	for _, want := range []string{
 		"what node 1 of test did from 2", "n1 receives from client 1: write a=<1>; ", "client 1 receives from n1: ok", "n1 crashes",
 	} {
-		if code != exitHeld || !strings.Contains(stdout, want) {
+		if code != cli.ExitOK || !strings.Contains(stdout, want) {
 			t.Errorf("code %d: no %q: %s%s", code, want, stdout, stderr)
 		}
 	}
-	for _, format := range formatNames() {
+	for _, format := range labcmd.FormatNames() {
 		stdout, stderr, code := quorumlab(t, "export", name, "--format", format)
-		if code != exitHeld || !strings.Contains(stdout, "receives from client 1") {
+		if code != cli.ExitOK || !strings.Contains(stdout, "receives from client 1") {
 			t.Errorf("%s: code %d: %s", format, code, stderr)
 		}
 	}
-	if _, stderr, code := quorumlab(t, "export", name, "--run", "life 4"); code != exitUsage || !strings.Contains(stderr, "has no run") {
+	if _, stderr, code := quorumlab(t, "export", name, "--run", "life 4"); code != cli.ExitUsage || !strings.Contains(stderr, "has no run") {
 		t.Errorf("code %d: %s", code, stderr)
 	}
 }
@@ -156,7 +158,7 @@ func TestLifeOfAnotherNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	for change, want := range map[string]int{
-		`"machine":"kv"`: exitHeld, `"machine":"vk"`: exitUsage, `"protocol":"zba"`: exitUsage,
+		`"machine":"kv"`: cli.ExitOK, `"machine":"vk"`: cli.ExitUsage, `"protocol":"zba"`: cli.ExitUsage,
 	} {
 		key, _, _ := strings.Cut(change, ":")
 		line := string(content)
@@ -165,7 +167,7 @@ func TestLifeOfAnotherNode(t *testing.T) {
 		if err := os.WriteFile(name, []byte(line[:from]+change+line[to:]), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if code, out, hints := replayFile(t, name); code != want || want == exitUsage && !strings.Contains(hints, "did you mean") {
+		if code, out, hints := replayFile(t, name); code != want || want == cli.ExitUsage && !strings.Contains(hints, "did you mean") {
 			t.Errorf("%s: code %d, want %d: %s%s", change, code, want, out, hints)
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"github.com/spf13/cobra"
+
+	"quorumlab/tui/command/internal/cli"
 )
 
 const (
@@ -41,7 +43,7 @@ func TestReadme(t *testing.T) {
 	for _, part := range []generated{
 		{"$ go run . " + transcribed + "\n", "```\n", transcript(t)},
 		{"<!-- verbs -->\n", "<!-- end -->\n", verbTable(t)},
-		{"<!-- codes -->\n", "<!-- end -->\n", "```\n" + exitCodes + "\n```\n"},
+		{"<!-- codes -->\n", "<!-- end -->\n", "```\n" + cli.ExitCodesHelp + "\n```\n"},
 	} {
 		before, rest, ok := strings.Cut(text, part.begin)
 		found, after, closed := strings.Cut(rest, part.end)
@@ -68,7 +70,7 @@ func TestReadme(t *testing.T) {
 func transcript(t *testing.T) string {
 	t.Helper()
 	stdout, stderr, code := quorumlab(t, strings.Fields(transcribed)...)
-	if code != exitHeld {
+	if code != cli.ExitOK {
 		t.Fatalf("exit code %d: %s", code, stderr)
 	}
 	shown := regexp.MustCompile(`(?m)^(figure-3.*\n|  ✗ .*\n(      .*\n)*|  given up: [ac].*\n|✓ all .*\n)`).FindAllString(stdout, -1)
@@ -96,7 +98,7 @@ func TestReadmePictures(t *testing.T) {
 			args = append(args, "--out", folder)
 		}
 		made, stderr, code := quorumlab(t, args...)
-		if code != exitHeld {
+		if code != cli.ExitOK {
 			t.Fatalf("%s: exit code %d: %s", picture[2], code, stderr)
 		}
 		if written, err := os.ReadFile(filepath.Join(folder, filepath.Base(file))); err == nil {
@@ -117,7 +119,7 @@ func TestReadmePictures(t *testing.T) {
 // verbTable lists the verbs with what their help says of them.
 func verbTable(t *testing.T) string {
 	t.Helper()
-	root, err := newRoot(processStreams())
+	root, err := newRoot(cli.ProcessStreams())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"testing"
+
+	"quorumlab/tui/command/internal/cli"
 )
 
 // stepLinesOpen checks that the commands under the violations of a report open where they say.
@@ -25,7 +27,7 @@ func stepLinesOpen(t *testing.T, folder string) {
 		seen[line[0]] = true
 		trace := filepath.Join(folder, filepath.FromSlash(line[2]))
 		stdout, stderr, code := quorumlab(t, "step", trace, "--at", line[3])
-		if code != exitHeld && code != exitViolated {
+		if code != cli.ExitOK && code != cli.ExitViolated {
 			t.Errorf("%s: exit code %d: %s", line[1], code, stderr)
 		}
 		if !regexp.MustCompile(`(?m)^\D*` + line[3] + `\b`).MatchString(stdout) {
@@ -37,7 +39,7 @@ func stepLinesOpen(t *testing.T, folder string) {
 		}
 		seen[line[2]] = true
 		page := filepath.Join(folder, "page.html")
-		if _, stderr, code := quorumlab(t, "export", trace, "--at", line[3], "--out", page); code != exitHeld {
+		if _, stderr, code := quorumlab(t, "export", trace, "--at", line[3], "--out", page); code != cli.ExitOK {
 			t.Errorf("export of %s: exit code %d: %s", line[2], code, stderr)
 		}
 	}

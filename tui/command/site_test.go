@@ -9,6 +9,7 @@ import (
 
 	"quorumlab/reports/site"
 	"quorumlab/scenarios"
+	"quorumlab/tui/command/internal/cli"
 )
 
 // click clicks what a selector finds as a person would: it must be there to be seen, and
@@ -37,7 +38,7 @@ func simulating(b *browser, url string) {
 func TestSiteInABrowser(t *testing.T) {
 	b := newBrowser(t)
 	folder := t.TempDir()
-	mustExit(t, exitHeld, "site", folder)
+	mustExit(t, cli.ExitOK, "site", folder)
 	page := "file://" + filepath.Join(folder, "index.html")
 	for _, screen := range []struct {
 		name          string

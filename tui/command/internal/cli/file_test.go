@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// TestReplace: what a search is kept in is written behind a link, as a whole or not at
+// all; a device is nothing to keep it in.
+func TestReplace(t *testing.T) {
+	if IsRegularFile(os.DevNull) || !IsRegularFile(filepath.Join(t.TempDir(), "none")) {
+		t.Error("a device can be replaced, or a new file cannot be made")
+	}
+	folder := t.TempDir()
+	name, link := filepath.Join(folder, "kept"), filepath.Join(folder, "link")
+	if err := errors.Join(os.WriteFile(name, []byte("old"), 0o600), os.Symlink(name, link)); err != nil {
+		t.Fatal(err)
+	}
+	full := errors.New("the disk is full")
+	for _, test := range []struct {
+		fails error
+		want  string
+	}{{full, "old"}, {nil, "new"}} {
+		err := ReplaceFile(link, func(w io.Writer) error {
+			_, err := io.WriteString(w, "new")
+			return errors.Join(err, test.fails)
+		})
+		if !errors.Is(err, test.fails) {
+			t.Errorf("%v, want %v", err, test.fails)
+		}
+		if kept, err := os.ReadFile(name); err != nil || string(kept) != test.want {
+			t.Errorf("%q, %v; want %q", kept, err, test.want)
+		}
+	}
+	if info, err := os.Stat(name); err != nil || info.Mode().Perm() != 0o600 {
+		t.Errorf("who may read it has changed: %v, %v", info, err)
+	}
+	if info, err := os.Lstat(link); err != nil || info.Mode()&os.ModeSymlink == 0 {
+		t.Errorf("the link is one no more: %v", err)
+	}
+	if entries, err := os.ReadDir(folder); err != nil || len(entries) != 2 {
+		t.Errorf("%d files, %v", len(entries), err)
+	}
+}

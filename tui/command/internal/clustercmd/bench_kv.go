@@ -1,0 +1,229 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/zkport"
+	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/tcp/load"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// kvBench is a run of `bench kv`. Its flags fill in the cluster, the load, and the head of the report.
+type kvBench struct {
+	cluster kvFlags
+	load    load.Options
+	report  kvReport
+	value   string
+	made    []atomic.Bool // the keys that are there
+}
+
+// kvReport is the JSON form of `bench kv --json`.
+type kvReport struct {
+	cli.Machine
+	Servers int `json:"servers"`
+	Clients int `json:"clients"`
+	// Ahead is how many requests of each client are under way at once.
+	Ahead int     `json:"ahead"`
+	Keys  int     `json:"keys"`
+	Bytes int     `json:"value_bytes"`
+	Reads int     `json:"reads_percent"`
+	Runs  []kvRun `json:"runs"`
+}
+
+// kvRun is the result of one way of applying the load. Times are in milliseconds.
+type kvRun struct {
+	Loop string `json:"loop"` // closed or open
+	// Rate is how many requests a second were due in an open loop.
+	Rate    float64 `json:"rate,omitempty"`
+	Seconds float64 `json:"seconds"`
+	Done    uint64  `json:"done"`
+	Failed  uint64  `json:"failed"`
+	// Late is how many were due and not sent when the time was up.
+	Late      uint64  `json:"late"`
+	PerSecond float64 `json:"per_second"`
+	// WritesPerSecond is the part of it that is writes.
+	WritesPerSecond float64 `json:"writes_per_second"`
+	P50             float64 `json:"p50_ms"`
+	P90             float64 `json:"p90_ms"`
+	P99             float64 `json:"p99_ms"`
+	P999            float64 `json:"p999_ms"`
+	Max             float64 `json:"max_ms"`
+	// ProcessorNodes and ProcessorLoad are the processor time per request, in microseconds,
+	// used by all nodes on this machine and by this program; 0 if unknown.
+	ProcessorNodes float64 `json:"nodes_processor_us"`
+	ProcessorLoad  float64 `json:"load_processor_us"`
+	// Resident is the largest resident memory of a node afterwards, in bytes; 0 if
+	// it is not known.
+	Resident int64 `json:"resident_bytes_most"`
+}
+
+// newBenchKV makes `bench kv`: the speed of a real cluster.
+func NewBenchKV(e *cli.Env) *cobra.Command {
+	l := &app{e}
+	var b kvBench
+	cmd := &cobra.Command{
+		Use:   "kv",
+		Short: "Measure a real cluster: durable writes per second, and latency",
+		Long: "Bench kv puts load on a running cluster, or on any servers that speak ZooKeeper's protocol. Each\n" +
+			"client has its own session. Without --rate it is a closed loop: each client asks, waits and asks\n" +
+			"again, which finds the maximum throughput. With --rate it is an open loop: requests are due at that\n" +
+			"rate whether or not earlier ones have been answered, and latency counts from the time a request was\n" +
+			"due. So if the cluster stalls for a second, the percentiles show it. A request whose connection\n" +
+			"breaks is repeated at the next server, so the longest latency shows a fail-over. A write is answered\n" +
+			"once it is on the disks of a majority. The keys are written below /bench, and stay there.",
+		Example: "  quorumlab cluster up --dir /tmp/q\n  quorumlab bench kv --clients 64\n  quorumlab bench kv --rate 1000 --json\n" +
+			"  quorumlab bench kv --servers 10.0.0.1:2181,10.0.0.2:2181",
+		Args: cli.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			switch {
+			case b.load.Rate < 0:
+				return cli.UsageError("", "--rate %v: expected a number that is not negative", b.load.Rate)
+			case b.load.Duration <= 0 || b.load.Warmup < 0:
+				return cli.UsageError("", "--duration %v, --warmup %v: expected times that are not negative", b.load.Duration, b.load.Warmup)
+			}
+			if err := b.measure(cmd.Context()); err != nil {
+				return err
+			}
+			l.PrintResult(b.report, func() { l.printKV(&b.report) })
+			return cmd.Context().Err()
+		},
+	}
+	f := b.cluster.locating(cmd)
+	cli.CountFlag(cmd, &b.report.Clients, "clients", 64, 1, 10_000, "number of sessions")
+	cli.CountFlag(cmd, &b.report.Ahead, "ahead", 1, 1, 1000, "requests that each session may have in progress at once")
+	f.Float64Var(&b.load.Rate, "rate", 0, "open loop: requests due per second")
+	cli.CountFlag(cmd, &b.report.Keys, "keys", 640, 1, math.MaxInt, "how many `keys` are used")
+	cli.CountFlag(cmd, &b.report.Bytes, "bytes", 100, 0, valueMost-4096, "size of a value in `bytes`")
+	cli.CountFlag(cmd, &b.report.Reads, "reads", 0, 0, 100, "`percent` of requests that are reads")
+	f.Uint64Var(&b.load.Requests, "requests", 0, "end after so many requests; 0: when the time is up")
+	f.DurationVar(&b.load.Warmup, "warmup", 3*time.Second, "how long to run before measuring")
+	f.DurationVar(&b.load.Duration, "duration", 10*time.Second, "how long to measure")
+	return l.WithJSONFlag(cmd)
+}
+
+// measure puts the load on, and completes the report.
+func (b *kvBench) measure(ctx context.Context) error {
+	servers, err := b.cluster.addresses(ctx)
+	if err == nil {
+		err = notZooKeeper(ctx, servers)
+	}
+	if err != nil {
+		return err
+	}
+	current := func() []string { return servers }
+	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
+		current = func() []string { // nodes may be added and removed meanwhile
+			if layout, err := cluster.ReadLayout(c.dir); err == nil {
+				return layout.Doors()
+			}
+			return servers
+		}
+		supervised, _ := cluster.Send(ctx, c.dir, cluster.Order{}) // without an answer, their use of the machine is unknown
+		for _, node := range supervised.Nodes {
+			b.load.Processes = append(b.load.Processes, node.PID)
+		}
+	}
+	calling, end := context.WithCancel(ctx)
+	defer end()
+	callers, errs := make([]*zkport.Caller, b.report.Clients), make([]error, b.report.Clients)
+	var all sync.WaitGroup
+	for i := range callers {
+		callers[i] = zkport.NewCaller(calling, current, i)
+		all.Go(func() {
+			_, errs[i] = callers[i].Do(tree.Operation{Op: tree.Create, Path: benchBelow, ACL: tree.Open()})
+		})
+	}
+	all.Wait()
+	if err := cmp.Or(errs...); err != nil {
+		return unanswered(servers, err)
+	}
+	defer time.AfterFunc(b.load.Warmup+b.load.Duration, end).Stop()
+	b.value, b.made = strings.Repeat("x", b.report.Bytes), make([]atomic.Bool, b.report.Keys)
+	b.load.Clients = len(callers) * b.report.Ahead
+	b.load.Do = func(_ context.Context, client int, n uint64) error {
+		return b.ask(callers[client%len(callers)], int(n%uint64(len(b.made))), n*61%100 < uint64(b.report.Reads))
+	}
+	result := load.Run(ctx, b.load)
+	if result.Done == 0 {
+		if why := errors.Join(result.FirstError, ctx.Err()); why != nil {
+			return failure(fmt.Errorf("nothing was answered: %w", why))
+		}
+		return failure(fmt.Errorf("nothing was answered in %v\n  hint: measure for longer; quorumlab cluster status shows whether there is a leader", b.load.Duration))
+	}
+	b.report.Machine, b.report.Servers, b.report.Runs = cli.ThisMachine(), len(servers), []kvRun{b.run(result)}
+	return nil
+}
+
+// benchBelow is the parent key of all the keys.
+const benchBelow = "/bench"
+
+// ask reads or writes a key. The first write creates it.
+func (b *kvBench) ask(caller *zkport.Caller, number int, reads bool) error {
+	o := tree.Operation{Op: tree.SetData, Path: benchBelow + "/" + strconv.Itoa(number), Data: b.value, Version: -1}
+	if !b.made[number].Load() {
+		o.Op, o.ACL = tree.Create, tree.Open()
+	} else if reads {
+		o.Op = tree.GetData
+	}
+	result, err := caller.Do(o)
+	switch {
+	case err != nil:
+		return err
+	case result.Code == tree.NodeExists:
+		b.made[number].Store(true)
+		return b.ask(caller, number, reads)
+	case result.Code != tree.OK:
+		return fmt.Errorf("%s: ZooKeeper's error %d", o.Path, result.Code)
+	case o.Op == tree.Create:
+		b.made[number].Store(true)
+	}
+	return nil
+}
+
+// run returns the figures of a result.
+func (b *kvBench) run(r *load.Result) kvRun {
+	milliseconds := func(percent float64) float64 { return float64(r.Percentile(percent)) / float64(time.Millisecond) }
+	microseconds := func(d time.Duration) float64 { return float64(d) / float64(time.Microsecond) }
+	run := kvRun{
+		Loop: "closed", Rate: b.load.Rate, Seconds: r.Elapsed.Seconds(), Done: r.Done, Failed: r.Failed, Late: r.Late,
+		PerSecond: r.PerSecond(), P50: milliseconds(50), P90: milliseconds(90), P99: milliseconds(99), P999: milliseconds(99.9), Max: milliseconds(100),
+		ProcessorNodes: microseconds(r.Each(r.Service)), ProcessorLoad: microseconds(r.Each(r.Own)), Resident: r.Resident,
+	}
+	if b.load.Rate > 0 {
+		run.Loop = "open"
+	}
+	run.WritesPerSecond = run.PerSecond * float64(100-b.report.Reads) / 100
+	return run
+}
+
+func (l *app) printKV(report *kvReport) {
+	fmt.Fprintf(l.Out, "%d servers, %d clients with %d requests in progress each, %d keys, values of %d bytes, %d%% reads\n", report.Servers, report.Clients,
+		report.Ahead, report.Keys, report.Bytes, report.Reads)
+	run := &report.Runs[0]
+	loop := "closed loop"
+	if run.Rate > 0 {
+		loop = fmt.Sprintf("open loop at %.0f/s", run.Rate)
+	}
+	fmt.Fprintf(l.Out, "%s: %.0f requests/s, %.0f durable writes/s, for %.1f s; %d failed, %d late\n", loop, run.PerSecond,
+		run.WritesPerSecond, run.Seconds, run.Failed, run.Late)
+	fmt.Fprintf(l.Out, "latency in ms: p50 %.2f, p90 %.2f, p99 %.2f, p99.9 %.2f, max %.2f\n", run.P50, run.P90, run.P99, run.P999, run.Max)
+	if run.ProcessorNodes > 0 {
+		fmt.Fprintf(l.Out, "processor time per request in µs: %.0f in all nodes, %.0f here\n", run.ProcessorNodes, run.ProcessorLoad)
+	}
+	if run.Resident > 0 {
+		fmt.Fprintf(l.Out, "resident memory of the largest node: %.1f MB\n", float64(run.Resident)/1e6)
+	}
+}

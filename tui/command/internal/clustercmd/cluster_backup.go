@@ -1,0 +1,168 @@
+package clustercmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/tcp/cluster"
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// newClusterBackup makes `cluster backup`.
+func newClusterBackup(l *app) *cobra.Command {
+	var local int
+	var force bool
+	cmd := &cobra.Command{
+		Use: "backup FILE", Short: "Write all keys or znodes to a file while the cluster runs", Args: cli.OneArg("a file"),
+		Long: "Backup writes the data of the cluster as of one instant, including everything acknowledged before it\n" +
+			"began. The file is text, one JSON object per line, and a reader can check that it is complete. For a\n" +
+			"cluster with --protocol zookeeper it contains everything that clients can see of the znodes, except\n" +
+			"ephemeral ones: they end with their sessions, which are not saved.\n\n" +
+			"If most nodes are gone for good, no node can tell what was acknowledged. With --local the file has\n" +
+			"what one node has, including the end of its log. Writes that only the other nodes had are lost, and\n" +
+			"writes that were still in progress may be included although no client was told that they are done.\n" +
+			"Take the node with the highest epoch, and among several the one with the highest revision: both are\n" +
+			"printed. Then restore the file into a new cluster, and never start the old nodes again. The exit\n" +
+			"code is 3 if the chosen node's own disk was replaced or damaged.\n\n" +
+			"For a cluster that `cluster up` did not start, use --admin; --local then counts the given addresses\n" +
+			"from 1. The admin address serves the same as GET /backup, or /backup?local=yes.",
+		Example: "  quorumlab cluster backup monday.jsonl\n  quorumlab cluster backup rescued.jsonl --local 3\n" +
+			"  curl -f --user ops:secret http://10.0.0.1:4301/backup > monday.jsonl",
+	}
+	cmd.Flags().IntVar(&local, "local", 0, "write what this `node` has, even if it is incomplete")
+	cmd.Flags().BoolVar(&force, "force", false, "replace the file if it exists")
+	return runningVerb(cmd, func(ctx context.Context, c located, args []string) error {
+		if old, err := os.Stat(args[0]); err == nil && old.Mode().IsRegular() && old.Size() > 0 && !force {
+			return cli.UsageError("name another file, or replace this one with --force", "%s exists", args[0])
+		}
+		admins := c.Admins()
+		asked, path := admins, "/backup?timeout=5s"
+		if cmd.Flags().Changed("local") {
+			if local < 1 || local > len(admins) {
+				return cli.UsageError("", "no node %d: there are 1 to %d", local, len(admins))
+			}
+			asked, path = admins[local-1:local], "/backup?local=yes"
+		}
+		var body io.ReadCloser
+		err := admin.Ask(ctx, http.MethodGet, asked, path, nil, &body)
+		if fault, told := errors.AsType[*admin.Fault](err); told && slices.Contains([]string{protocols.Unsupported, "unauthorized", "forbidden"}, fault.Kind) {
+			return cli.UsageError(fault.Hint, "%s", fault.Message)
+		}
+		if err != nil || local != 0 {
+			l.tellCopies(ctx, admins)
+		}
+		if err != nil {
+			return &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("there is no backup: %w", err)}
+		}
+		defer body.Close()
+		return l.keepBackup(body, args[0])
+	})
+}
+
+// keepBackup writes a backup to a file.
+func (l *app) keepBackup(from io.Reader, name string) error {
+	var first admin.Backup
+	var count int
+	if err := cli.ReplaceFile(name, func(w io.Writer) (err error) {
+		first, count, err = admin.ReadBackup(io.TeeReader(from, w), nil)
+		return err
+	}); err != nil {
+		return err
+	}
+	if cluster.Znodes(first.Protocol) {
+		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
+	} else {
+		l.Hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)
+	}
+	if why := incomplete(first); why != "" {
+		return &cli.ExitError{Code: cli.ExitInconclusive, Err: errors.New(why + "\n  hint: take it from a node with an intact disk, if there is one")}
+	}
+	return nil
+}
+
+// incomplete says why a backup may lack what its node once had; "" if it has all of that.
+func incomplete(b admin.Backup) string {
+	if !b.Damaged && b.Missing == 0 {
+		return ""
+	}
+	why := fmt.Sprintf("the backup may lack much of the data: the disk of node %d was replaced or damaged", b.Node)
+	if b.Missing > 0 {
+		why += fmt.Sprintf(", and at least %s cannot be read", cli.Plural(b.Missing, "record"))
+	}
+	return why
+}
+
+// copyWithin is how long nodes may take to report their copies' progress.
+const copyWithin = 2 * time.Second
+
+// tellCopies prints the progress of each node's copy.
+func (l *app) tellCopies(ctx context.Context, admins []string) {
+	ctx, cancel := context.WithTimeout(ctx, copyWithin)
+	defer cancel()
+	copies, errs := admin.AskEach[admin.Backup](ctx, admins, "/backup?local=yes")
+	for i, own := range copies {
+		switch {
+		case errs[i] != nil:
+			l.Hint("n%d  does not answer", i+1)
+		case incomplete(own) != "":
+			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.TermText(own.Epoch), own.Revision)
+		default:
+			l.Hint("n%d  epoch %s  revision %d", i+1, display.TermText(own.Epoch), own.Revision)
+		}
+	}
+	l.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")
+}
+
+// newClusterRestore makes `cluster restore`.
+func newClusterRestore(l *app) *cobra.Command {
+	return runningVerb(&cobra.Command{
+		Use: "restore FILE", Short: "Write a backup into a new cluster", Args: cli.OneArg("a file"),
+		Long: "Restore writes a backup into a running cluster that has no keys, through its log, some keys at a\n" +
+			"time. If it is interrupted, run it again with the same file: it continues after the keys that are\n" +
+			"already there. Let clients in only when it is done, and with new sessions: the new cluster does not\n" +
+			"know how the old one answered them, and revisions start again.\n\n" +
+			"Znodes are restored into a cluster with --protocol zookeeper that has none. It accepts no clients\n" +
+			"until all are there. Then the clients of the old cluster can continue with it: they are told that\n" +
+			"their sessions have expired, and see the znodes with the same versions and zxids. New zxids start\n" +
+			"above all that the old cluster assigned.\n\n" +
+			"For a cluster that `cluster up` did not start, use --admin, or PUT /backup at an admin address.",
+		Example: "  quorumlab cluster up --dir /tmp/new\n  quorumlab cluster restore monday.jsonl --dir /tmp/new\n" +
+			"  curl -f --user ops:secret -T monday.jsonl http://10.0.1.1:4301/backup",
+	}, func(ctx context.Context, c located, args []string) error {
+		file, err := os.Open(args[0])
+		if err != nil {
+			return cli.FileError(args[0], err)
+		}
+		defer file.Close()
+		if _, err := file.Seek(0, io.SeekCurrent); err != nil {
+			return cli.UsageError("save the backup to a file first", "%s is a pipe, and restore reads a backup twice: it checks all of it before it writes", args[0])
+		}
+		first, _, err := admin.ReadBackup(file, nil) // before anything is written
+		if err != nil {
+			return cli.FileError(args[0], err)
+		}
+		if why := incomplete(first); why != "" {
+			l.Hint("%s", why)
+		}
+		var restored admin.Restored
+		if err := admin.Ask(ctx, http.MethodPut, c.Admins(), "/backup?timeout=1m", file, &restored); err != nil {
+			return failure(err)
+		}
+		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
+		if cluster.Znodes(first.Protocol) {
+			l.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
+		}
+		return nil
+	})
+}

@@ -1,0 +1,125 @@
+package clustercmd
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/protocols/zookeeper/datadir"
+	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// newClusterImport makes `cluster import`.
+func newClusterImport(l *app) *cobra.Command {
+	var logs string
+	cmd := &cobra.Command{
+		Use: "import FOLDER FILE", Short: "Convert the data of a ZooKeeper server into a backup, for restore",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs the dataDir of a server and the file to write, found %d arguments", cmd.CommandPath(), len(args))
+			}
+			return nil
+		},
+		Long: "Import reads the dataDir of a server of ZooKeeper 3.5 to 3.9, and writes a backup that `cluster\n" +
+			"restore` accepts. It contains everything that clients can see: data, ACLs, versions, times, zxids,\n" +
+			"containers, times to live and quotas, and sequential nodes continue their numbers. Sessions, their\n" +
+			"ephemeral nodes and the configuration of the ensemble are not imported.\n\n" +
+			"Stop the servers first, and take the folder of the one that was the leader, or of any other whose\n" +
+			"log goes as far: the zxid is printed. The folder is only read. A damaged snapshot is skipped if the\n" +
+			"logs still have everything since the previous one.\n\n" +
+			"To replace ZooKeeper in place, add quorumlab.awaitRestore=true and an admin.serverPort to the zoo.cfg\n" +
+			"of each server, and start them all. They accept no clients until you have run `cluster restore FILE\n" +
+			"--admin ADDRESS` once. ZooKeeper's folder version-2 stays as it is.",
+		Example: "  quorumlab cluster import /var/lib/zookeeper old.jsonl\n" +
+			"  quorumlab cluster import /data/zookeeper old.jsonl --logs /log/zookeeper\n" +
+			"  quorumlab cluster up --dir /tmp/new --protocol zookeeper\n  quorumlab cluster restore old.jsonl --dir /tmp/new",
+		RunE: func(_ *cobra.Command, args []string) error {
+			data, err := readDataDir(args[0], cmp.Or(logs, args[0]))
+			if err != nil {
+				return err
+			}
+			return l.keepImport(data, args[1])
+		},
+	}
+	cmd.Flags().StringVar(&logs, "logs", "", "the server's dataLogDir, if it has one")
+	return cmd
+}
+
+// dataFolder returns the folder in which a server keeps its files.
+func dataFolder(dir string) (fs.FS, error) {
+	where := filepath.Join(dir, "version-2")
+	if _, err := os.Stat(where); errors.Is(err, os.ErrNotExist) {
+		where = dir
+	}
+	if _, err := os.ReadDir(where); err != nil {
+		return nil, cli.FileError(where, err)
+	}
+	return os.DirFS(where), nil
+}
+
+// readDataDir reads what a server held.
+func readDataDir(snapshots, logs string) (*datadir.Data, error) {
+	here, err := dataFolder(snapshots)
+	if err != nil {
+		return nil, err
+	}
+	there, err := dataFolder(logs)
+	if err != nil {
+		return nil, err
+	}
+	data, err := datadir.Read(here, there)
+	_, damaged := errors.AsType[*datadir.Damage](err)
+	switch {
+	case err == nil:
+	case errors.Is(err, datadir.ErrNoSnapshot) && !damaged:
+		err = cli.UsageError("name the dataDir of a server: the folder that contains version-2", "%s: %w", snapshots, err)
+	case errors.Is(err, datadir.ErrNoLog):
+		err = cli.UsageError("name the server's dataLogDir with --logs", "%s: %w", logs, err)
+	default:
+		err = cli.UsageError(otherServer+"; or start this one and stop it again, and it will have a new snapshot", "%s: %w", snapshots, err)
+	}
+	return data, err
+}
+
+const otherServer = "take the folder of another server of the ensemble"
+
+// keepImport writes a server's data as a backup, and reports what the backup omits.
+func (l *app) keepImport(data *datadir.Data, name string) error {
+	load, ephemerals, err := data.Load()
+	if err != nil {
+		return cli.UsageError(otherServer, "%w", err)
+	}
+	whole := tree.New()
+	if done := whole.Apply(load).(tree.Loaded); done.Error != "" {
+		return cli.UsageError(otherServer, "%s", done.Error)
+	}
+	whole.CountQuotas()
+	first := admin.Backup{
+		Schema: 1, Cluster: "import", Protocol: "zookeeper", Epoch: uint64(load.Zxid) >> 32, Revision: uint64(load.Zxid), Time: time.Now().UTC(),
+	}
+	if err := cli.ReplaceFile(name, func(w io.Writer) error { return admin.WriteBackup(w, first, whole) }); err != nil {
+		return err
+	}
+	l.Hint("%s: %s, as of transaction 0x%x", name, cli.Plural(whole.Nodes.Count, "znode"), data.Zxid)
+	for _, passed := range data.Passed {
+		l.Hint("%v; an older snapshot and the logs have everything", passed)
+	}
+	for _, torn := range data.Torn {
+		l.Hint("%s, byte %d: %s, and is left out", torn.File, torn.Offset, torn.What)
+	}
+	if len(data.Sessions) > 0 || ephemerals > 0 {
+		l.Hint("not imported: %s with %s", cli.Plural(len(data.Sessions), "session"), cli.Plural(ephemerals, "ephemeral node"))
+	}
+	if data.Configuration() != "" {
+		l.Hint("not imported: the configuration of the ensemble, in /zookeeper/config")
+	}
+	return nil
+}

@@ -1,0 +1,122 @@
+package clustercmd
+
+import (
+	"bytes"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/protocols"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// TestMembersChangeOnce: the answer to a change of the members is lost, and somebody makes another
+// change before the first operator asks again. He learns that his was made, and the later one stays.
+func TestMembersChangeOnce(t *testing.T) {
+	t.Parallel()
+	for _, protocol := range tried("zookeeper", "zab", "paxos") {
+		t.Run(protocol, func(t *testing.T) {
+			c := newTown(t, "--protocol", protocol)
+			client := c.status().Nodes[0].Admin
+			node := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: client})
+			var lost atomic.Int32
+			lossy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				if r.URL.Path != "/members" {
+					node.ServeHTTP(w, r)
+					return
+				}
+				r.URL.Scheme, r.URL.Host, r.RequestURI = "http", client, ""
+				answer, err := http.DefaultClient.Do(r)
+				if err != nil || answer.StatusCode != http.StatusOK {
+					t.Errorf("the first change: %v, %v", answer, err)
+				}
+				lost.Add(1)
+				c.must("cluster", "members", "1,2,3", "--dir", c.dir)
+				panic(http.ErrAbortHandler)
+			}))
+			defer lossy.Close()
+
+			admins := []string{strings.TrimPrefix(lossy.URL, "http://")}
+			for _, other := range c.status().Nodes[1:] {
+				admins = append(admins, other.Admin)
+			}
+			if err := admin.NewClient(admins, admin.ClientOptions{}).Reconfigure(t.Context(), admins, []protocols.NodeID{1, 2}); err != nil {
+				t.Error(err)
+			}
+			if lost.Load() != 1 {
+				t.Errorf("%d answers were lost", lost.Load())
+			}
+			if now := c.leader().Door.Members; !slices.Equal(now, []protocols.NodeID{1, 2, 3}) {
+				t.Errorf("the change was made twice: the members are %v", now)
+			}
+			if code, _, said := c.run("cluster", "lead", "9"); code != cli.ExitUsage || !strings.Contains(said, "there is no node 9") {
+				t.Errorf("a node that is not there is to lead: code %d, %s", code, said)
+			}
+		})
+	}
+}
+
+// TestTwoNodesAddedAtOnce: of two operators who each add a node, the second is refused or comes after
+// the first. Neither undoes the other's change.
+func TestTwoNodesAddedAtOnce(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "zab")
+	var operators sync.WaitGroup
+	var added atomic.Int32
+	for range 2 {
+		operators.Go(func() {
+			if code, _, said := c.run("cluster", "add"); code == cli.ExitOK {
+				added.Add(1)
+			} else if !strings.Contains(said, "another command is changing the members") {
+				t.Errorf("code %d, %s", code, said)
+			}
+		})
+	}
+	operators.Wait()
+	want := 3 + int(added.Load())
+	if members, nodes := c.leader().Door.Members, c.status().Nodes; want == 3 || len(members) != want || len(nodes) != want {
+		t.Errorf("%d nodes were added to three; there are %d, and the members are %v", added.Load(), len(nodes), members)
+	}
+}
+
+// TestRefusedTwin: somebody starts a copy of a running node's folder. The copy does not take part, and no
+// peer holds its start against the real node, whose disk knows nothing about that start.
+func TestRefusedTwin(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--protocol", "paxos", "--direct")
+	c.serves()
+	c.must("cluster", "lead", "3")
+	c.must("cluster", "stop", "1")
+	c.must("cluster", "restart", "1") // as a follower it needs no connection to node 2
+	c.serves()
+	twin, data := t.TempDir(), filepath.Join(c.dir, "n2", "data")
+	text, err := os.ReadFile(filepath.Join(c.dir, "n2", "node.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	text = regexp.MustCompile(`(?m)^data:.*`).ReplaceAllLiteral(text, []byte("data: "+filepath.Join(twin, "data")))
+	text = regexp.MustCompile(`(?m)^(  (?:peers|clients|admin): ).*`).ReplaceAll(text, []byte("${1}127.0.0.1:0"))
+	config := filepath.Join(twin, "node.yaml")
+	if err := errors.Join(os.CopyFS(filepath.Join(twin, "data"), os.DirFS(data)), os.WriteFile(config, text, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	serveUntil(t, config, "another process is connected as node 2")
+
+	c.must("cluster", "stop", "2")
+	c.must("cluster", "restart", "2")
+	c.serves()
+	if log, err := os.ReadFile(filepath.Join(c.dir, "n2", "log")); err != nil || bytes.Contains(log, []byte("older copy")) {
+		t.Errorf("the real node takes its disk for an older copy: %s, %v", log, err)
+	}
+}

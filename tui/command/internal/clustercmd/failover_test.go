@@ -1,0 +1,46 @@
+//go:build failover
+
+package clustercmd
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/protocols/kv"
+)
+
+// TestFailover measures how long a cluster with default timing does not answer after
+// its leader was killed: the median of 20, which must be under a second.
+func TestFailover(t *testing.T) {
+	for _, protocol := range tried("zab", "paxos") {
+		t.Run(protocol, func(t *testing.T) {
+			c := newTown(t, "--protocol", protocol)
+			client := c.gateway(door.ClientOptions{Attempt: 300 * time.Millisecond})
+			put := func(value string) {
+				if _, err := client.Do(t.Context(), kv.Command{Op: machine.Put, Key: "k", Value: value}); err != nil {
+					t.Fatal(err)
+				}
+			}
+			var took []time.Duration
+			for i := range 20 {
+				leader := c.leader()
+				put(fmt.Sprint(i))
+				c.must("cluster", "crash", fmt.Sprint(leader.ID))
+				begin := time.Now()
+				put("after")
+				took = append(took, time.Since(begin))
+				c.must("cluster", "restart", fmt.Sprint(leader.ID))
+				c.serves()
+			}
+			slices.Sort(took)
+			median := took[len(took)/2]
+			t.Logf("fail-over: median %v, least %v, most %v", median, took[0], took[len(took)-1])
+			if median > time.Second {
+				t.Errorf("the median is %v", median)
+			}
+		})
+	}
+}

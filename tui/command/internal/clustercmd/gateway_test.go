@@ -1,0 +1,55 @@
+package clustercmd
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/tcp/cluster"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+)
+
+// gateway returns a client of a cluster whose replicas hold keys and no znodes.
+func (c *town) gateway(options admin.ClientOptions) *admin.Client {
+	return admin.NewClient(c.doors(), options)
+}
+
+// from returns addresses in a circle that begins with one of them.
+func from(first int, addresses []string) []string {
+	first %= len(addresses)
+	return slices.Concat(addresses[first:], addresses[:first])
+}
+
+func (c *town) doors() []string {
+	c.t.Helper()
+	layout, err := cluster.ReadLayout(c.dir)
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return layout.Doors()
+}
+
+// do has a command executed there, within some time.
+func (c *town) do(within time.Duration, command protocols.Command) (protocols.Result, error) {
+	ctx, cancel := context.WithTimeout(c.t.Context(), within)
+	defer cancel()
+	return c.gateway(admin.ClientOptions{}).Do(ctx, command)
+}
+
+func (c *town) put(key, value string) {
+	c.t.Helper()
+	if _, err := c.do(patience, kv.Command{Op: kv.Put, Key: key, Value: value}); err != nil {
+		c.t.Fatal(err)
+	}
+}
+
+func (c *town) get(key string) string {
+	c.t.Helper()
+	result, err := c.do(patience, kv.Command{Op: kv.Get, Key: key})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return result.(kv.Result).Value
+}

@@ -1,0 +1,97 @@
+package clustercmd
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/protocols/hint"
+	"quorumlab/protocols/kv"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// txnAnswer is what `kv txn` prints as JSON. Command is the one whose condition did not hold.
+type txnAnswer struct {
+	Schema  int      `json:"schema"`
+	Aborted bool     `json:"aborted"`
+	Command string   `json:"command,omitzero"`
+	Now     kvAnswer `json:"now,omitzero"`
+}
+
+func newKVTxn(l *app, flags *kvFlags) *cobra.Command {
+	return &cobra.Command{
+		Use: "txn COMMAND...", Short: "Do several things at once, or none of them", Args: cli.MinArgs(1, "a command"),
+		Long: "Txn executes all its commands as one, or none of them if a condition does not hold. Each command is\n" +
+			"one argument: put KEY VALUE, delete KEY, cas KEY EXPECT VALUE, absent KEY VALUE (write if there is\n" +
+			"no such key) or check KEY EXPECT (write nothing). Put words with spaces in double quotes.",
+		Example: "  quorumlab kv txn 'cas a 1 2' 'put b x'\n  quorumlab kv txn 'check leader me' 'put \"a key\" \"a value\"'",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			var t kv.Transaction
+			for _, arg := range args {
+				c, err := parseCommand(arg)
+				if err != nil {
+					return err
+				}
+				t.Commands = append(t.Commands, c)
+			}
+			done, err := do[kv.TransactionResult](cmd.Context(), flags, t)
+			switch {
+			case err != nil:
+				return err
+			case done.Error != "":
+				return cli.UsageError("", "%s", done.Error)
+			case !done.Aborted:
+				l.PrintResult(txnAnswer{Schema: 1}, func() {})
+				return nil
+			}
+			refused := len(done.Results) - 1
+			key, now := t.Commands[refused].Key, done.Results[refused]
+			l.PrintResult(txnAnswer{1, true, args[refused], answerOf(key, now)}, func() {
+				fmt.Fprintf(l.Out, "%s: the condition does not hold: %s\n", args[refused], holding(key, now))
+			})
+			l.Hint("nothing was changed")
+			return cli.ViolatedUnless(false)
+		},
+	}
+}
+
+// txnWord is a word of a command. One in double quotes is read as in Go and JSON.
+var txnWord = regexp.MustCompile(`"(\\.|[^"\\])*"|\S+`)
+
+// parseCommand reads one command of a transaction.
+func parseCommand(text string) (c kv.Command, err error) {
+	words := txnWord.FindAllString(text, -1)
+	for i, word := range words {
+		if words[i], err = strconv.Unquote(word); word[0] != '"' {
+			words[i] = word
+		} else if err != nil {
+			return c, cli.UsageError(`put "a key" "a value"`, "%q: the word begins with a double quote but does not end with one", text)
+		}
+	}
+	if len(words) == 0 {
+		return c, cli.UsageError("", "an empty command")
+	}
+	want := map[string]int{"put": 2, "delete": 1, "cas": 3, "absent": 2, "check": 2}
+	arguments, known := want[words[0]]
+	switch {
+	case !known:
+		return c, cli.UsageError(hint.For(words[0], []string{"put", "delete", "cas", "absent", "check"}), "no command %q", words[0])
+	case len(words)-1 != arguments:
+		return c, cli.UsageError("", "%q: %s takes %d arguments", text, words[0], arguments)
+	}
+	c = kv.Command{Op: kv.CAS, Value: words[len(words)-1]}
+	switch words[0] {
+	case "put":
+		c.Op = kv.Put
+	case "delete":
+		c.Op, c.Value = kv.Delete, ""
+	case "absent":
+		c.Absent = true
+	default: // to check a value is to replace it by itself
+		c.Expect = words[2]
+	}
+	c.Key, err = keyOf(words[1])
+	return c, err
+}

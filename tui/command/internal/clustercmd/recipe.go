@@ -1,0 +1,177 @@
+package clustercmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os/exec"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/zkport"
+	"quorumlab/protocols/recipes"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// recipeFlags say which cluster is asked, and what for.
+type recipeFlags struct {
+	kvFlags
+	name    string
+	session time.Duration
+}
+
+// newRecipe makes `recipe` with its verbs: what the scenarios' applications do, applied to the user's commands.
+func newRecipe(l *app) *cobra.Command {
+	flags := &recipeFlags{kvFlags: kvFlags{timeout: 15 * time.Second}}
+	cmd := &cobra.Command{
+		Use:   "recipe",
+		Short: "Run commands under a lock, as the leader, on a schedule or at each change",
+		Long: "Recipe has only one process at a time run a command, on any number of machines. A cluster\n" +
+			"coordinates them: one of the lab's, or ZooKeeper servers. It runs the same code that the scenarios\n" +
+			"simulate. The cluster is the one given by --servers or --dir, or the last one started with `cluster\n" +
+			"up`.",
+	}
+	flags.locating(cmd)
+	return cli.Group(cmd, " of recipe", newRecipeLock(l, flags), newRecipeWrite(l), newRecipeElect(l, flags), newRecipeWatch(l, flags),
+		newRecipeSchedule(l, flags), newRecipeHistory(l, flags),
+		newRecipeOrder(flags, "pause", "Pause a job on all machines"),
+		newRecipeOrder(flags, "resume", "Resume a paused job"),
+		newRecipeOrder(flags, "trigger", "Run a job again: for the last time at which it failed, or otherwise for the most recent one"))
+}
+
+const recipeEnds = "If the lock or the leadership is lost, for example because the cluster has been silent for two thirds of --session, the\n" +
+	"command is told to end (SIGTERM), and is killed before another process can take over. That does not\n" +
+	"help if the process itself is paused for longer: it does not know. So QUORUMLAB_TOKEN has a number\n" +
+	"that grows from holder to holder, by which whatever the command writes to can refuse an earlier\n" +
+	"holder (see `recipe write`).\n"
+
+func newRecipeLock(l *app, flags *recipeFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "lock --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command while no other process holds the same lock",
+		Long: "Lock waits for a lock, runs a command, and releases the lock. The exit code is the command's, or 1 if the lock was lost.\n" +
+			recipeEnds + "The lock is the same as Apache Curator's InterProcessMutex at the path /NAME: the two exclude each other.\n" +
+			"kazoo's Lock waits for it only with extra_lock_patterns=[\"-lock-\"].",
+		Example: "  quorumlab recipe lock --name jobs -- make deploy",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return l.hold(cmd, flags, "lock", args, func() error {
+				return &cli.ExitError{Code: cli.ExitViolated, Err: fmt.Errorf("the lock %s was lost while %s ran", flags.name, args[0])}
+			})
+		},
+	}
+	return flags.held(cmd, "lock")
+}
+
+func newRecipeElect(l *app, flags *recipeFlags) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "elect --name NAME -- COMMAND [ARGUMENT]...", Short: "Run a command whenever this process is the leader",
+		Long: "Elect makes one of many processes the leader, which runs the command. When the command ends the\n" +
+			"process resigns, and exits with the command's code. If it loses the leadership, it runs the command\n" +
+			"again once it is re-elected.\n" +
+			recipeEnds + "The leader is the same as that of Apache Curator's LeaderLatch at the path /NAME.",
+		Example: "  quorumlab recipe elect --name scheduler -- ./scheduler --port 80",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return l.hold(cmd, flags, "latch", args, func() error {
+				l.Hint("%s is no longer the leader, and stands for election again", args[0])
+				return nil
+			})
+		},
+	}
+	return flags.held(cmd, "leadership")
+}
+
+// held completes a verb that holds something while its command runs.
+func (f *recipeFlags) held(cmd *cobra.Command, what string) *cobra.Command {
+	cmd.Args = f.command
+	cmd.Flags().StringVar(&f.name, "name", "", "the `name` of the "+what+", such as jobs or shop/jobs")
+	cmd.Flags().DurationVar(&f.session, "session", sessionTimeout, "how long the servers wait for a process that has gone silent; they may impose limits of their own")
+	return cmd
+}
+
+// command requires a name and an existing command.
+func (f *recipeFlags) command(cmd *cobra.Command, args []string) (err error) {
+	switch {
+	case f.name == "" || f.name == "/":
+		return cli.UsageError(cli.HelpHint(cmd), "%s needs a --name", cmd.CommandPath())
+	case f.session < time.Second || f.session > 24*time.Hour:
+		return cli.UsageError("", "--session %v: use 1s to 24h", f.session)
+	}
+	if f.name, err = keyOf(f.name); err != nil {
+		return err
+	}
+	return runnable(cmd, args)
+}
+
+// runnable requires an existing command.
+func runnable(cmd *cobra.Command, args []string) error {
+	if len(args) == 0 {
+		return cli.UsageError(cli.HelpHint(cmd), "%s needs a command after --", cmd.CommandPath())
+	}
+	if _, err := exec.LookPath(args[0]); err != nil {
+		return cli.UsageError("", "%s cannot be run: %v", args[0], errors.Unwrap(err))
+	}
+	return nil
+}
+
+// hold runs a command while holding a lock of some kind (recipes.ZnodeLock). If the lock is
+// lost, lost decides whether to exit or to wait for it again.
+func (l *app) hold(cmd *cobra.Command, flags *recipeFlags, kind string, args []string, lost func() error) error {
+	ctx, end := untilHangup(cmd.Context())
+	defer end()
+	servers, session, err := flags.open(ctx)
+	if err != nil {
+		return err
+	}
+	lock := &recipes.ZnodeLock{Session: session, Path: "/" + flags.name, Kind: kind, Wanted: true}
+	app := zkport.NewApplication(lock, servers)
+	waits := func() string { return lock.Path + " is held by another process; waiting" }
+	var granted atomic.Int32 // milliseconds that the session lasts: servers may grant less than --session
+	for turn, token := range l.turns(ctx, app, &lock.Session, waits, func() uint64 {
+		if !lock.Has {
+			return 0
+		}
+		granted.Store(lock.Session.Timeout)
+		return lock.Token
+	}) {
+		err := l.command(turn, args, time.Duration(granted.Load())*time.Millisecond/3, l.In, fmt.Sprint("QUORUMLAB_TOKEN=", token))
+		if turn.Err() == nil || ctx.Err() != nil {
+			return err
+		}
+		if err := lost(); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+func newRecipeWatch(l *app, flags *recipeFlags) *cobra.Command {
+	return &cobra.Command{
+		Use: "watch KEY -- COMMAND [ARGUMENT]...", Short: "Run a command with each new value of a key",
+		Long: "Watch runs a command with the value that a key has, and then with each new one, on its standard\n" +
+			"input. It waits until the command has ended. If several values arrive meanwhile it takes the latest,\n" +
+			"which it never misses. If the command fails, watch ends with its exit code; started again, it runs\n" +
+			"the command with the latest value.",
+		Example: "  quorumlab recipe watch shop/settings -- sh -c 'cat > settings.json && systemctl reload shop'",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if len(args) == 0 {
+				return cli.UsageError(cli.HelpHint(cmd), "%s needs a key, and a command after --", cmd.CommandPath())
+			}
+			return runnable(cmd, args[1:])
+		},
+		RunE: func(cmd *cobra.Command, args []string) error {
+			ctx := cmd.Context()
+			var failed error
+			err := flags.follow(ctx, args[0], func(key string, now znode) bool {
+				if !now.Found {
+					l.Hint("/%s has no value; waiting for one", key)
+					return true
+				}
+				failed = l.command(ctx, args[1:], sessionTimeout, strings.NewReader(now.Value))
+				return failed == nil
+			})
+			return cmp.Or(failed, err)
+		},
+	}
+}

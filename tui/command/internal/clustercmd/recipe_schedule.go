@@ -1,0 +1,234 @@
+package clustercmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/robfig/cron/v3"
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/server/zkport"
+	"quorumlab/protocols"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/recipes"
+	"quorumlab/protocols/zookeeper"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// calendar has the times of a crontab for a worker, whose clock shows the time since 1970.
+type calendar struct{ cron.Schedule }
+
+// Next implements recipes.Times.
+func (c calendar) Next(after time.Duration) time.Duration {
+	return time.Duration(c.Schedule.Next(time.Unix(0, int64(after))).UnixNano())
+}
+
+// parseTimes returns the times that a text specifies; there is at least one.
+func parseTimes(at string) (cron.Schedule, error) {
+	if at == "" {
+		return nil, errors.New("give the times at which the job is due")
+	}
+	if zone, _, found := strings.Cut(at, " "); !found && strings.Contains(zone, "=") {
+		return nil, errors.New("it has a time zone, but no times") // it panics there
+	}
+	times, err := cron.ParseStandard(at)
+	if err == nil && times.Next(time.Now()).IsZero() {
+		err = errors.New("there is no such date")
+	}
+	return times, err
+}
+
+func wallClock() time.Duration { return time.Duration(time.Now().UnixNano()) }
+
+// instantWords formats a time on that clock.
+func instantWords(t time.Duration) string { return time.Unix(0, int64(t)).Format(time.DateTime) }
+
+func newRecipeSchedule(l *app, flags *recipeFlags) *cobra.Command {
+	var at, alert string
+	var late time.Duration
+	cmd := &cobra.Command{
+		Use: "schedule --name NAME --at TIMES -- COMMAND [ARGUMENT]...", Short: "Run a command on a schedule, on one machine of many",
+		Long: "Schedule does what crontab does, on any number of machines: the first to claim a run runs the\n" +
+			"command. If that machine is silent for --session, another one runs it again, so the command must\n" +
+			"tolerate repetition; QUORUMLAB_DUE has the scheduled time. A single run makes up for all that were\n" +
+			"missed while no machine was available. The cluster keeps the last runs. `recipe history` shows them;\n" +
+			"`recipe pause`, `resume` and `trigger` have all machines wait, continue, or run the job once more.\n" +
+			"If a run fails or is late, one machine reports it, and runs --alert. TIMES are crontab's five\n" +
+			"fields, in the machine's time zone, or @daily, @hourly, \"@every 90s\".",
+		Example: "  quorumlab recipe schedule --name backup --at '30 3 * * *' --late 1h --alert 'mail -s \"$QUORUMLAB_ALERT\" me' -- ./backup",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			times, err := parseTimes(at)
+			if err != nil {
+				return cli.UsageError("for example --at '30 3 * * *', or --at '@every 90s'", "--at %q: %v", at, err)
+			}
+			if late < 0 {
+				return cli.UsageError("", "--late %v: it cannot be negative", late)
+			}
+			worker := &recipes.Worker{
+				Shards: []recipes.Shard{{Key: flags.name}}, Times: calendar{times}, Latest: true, Late: late, Tick: min(time.Second, flags.session/10), TTL: flags.session,
+			}
+			return l.work(cmd.Context(), flags, worker, alert, args)
+		},
+	}
+	flags.held(cmd, "job")
+	cmd.Flags().StringVar(&at, "at", "", "when to run it: `times` as in a crontab")
+	cmd.Flags().DurationVar(&late, "late", 0, "how long after its scheduled time a run that has not ended is late (default: never)")
+	cmd.Flags().StringVar(&alert, "alert", "", "a `command` for the shell, run when a run fails or is late")
+	return cmd
+}
+
+// work has a worker do its job by running a command.
+func (l *app) work(ctx context.Context, flags *recipeFlags, worker *recipes.Worker, alert string, args []string) error {
+	ctx, end := untilHangup(ctx)
+	defer end()
+	servers, session, err := flags.open(ctx)
+	if err != nil {
+		return err
+	}
+	now := wallClock()
+	if _, err := flags.row(ctx, flags.name, func(row *recipes.Row) bool { // there is one from now on, to be paused or triggered
+		row.Instant = cmp.Or(row.Instant, now)
+		return true
+	}); err != nil {
+		return err
+	}
+	host, _ := os.Hostname()
+	client := &zookeeper.Client{Session: session}
+	worker.Name = fmt.Sprint(host, ":", os.Getpid())
+	worker.Caller = recipes.Caller{Znodes: client, Patience: flags.session}
+	app := zkport.NewApplication(worker, servers)
+	app.Clock = wallClock
+	var alerts sync.WaitGroup
+	defer alerts.Wait()
+	app.Noted = func(note protocols.Note) {
+		if note.Kind != recipes.Alerted {
+			return
+		}
+		text := fmt.Sprintf("%s of %s: %s", flags.name, instantWords(time.Duration(note.Slot)*time.Millisecond), note.Text)
+		l.Hint("%s", text)
+		if alert != "" {
+			alerts.Go(func() { _ = l.command(ctx, []string{"sh", "-c", alert}, time.Second, nil, "QUORUMLAB_ALERT="+text) })
+		}
+	}
+	waits := func() string {
+		return fmt.Sprintf("%s is due at %s", flags.name, instantWords(worker.Times.Next(wallClock())))
+	}
+	for turn, due := range l.turns(ctx, app, &client.Session, waits, func() uint64 { return uint64(worker.Doing) }) {
+		instant := time.Duration(due)
+		err := l.command(turn, args, flags.session/4, nil, "QUORUMLAB_DUE="+time.Unix(0, int64(instant)).Format(time.RFC3339))
+		if turn.Err() != nil { // another machine does it again
+			continue
+		}
+		done := recipes.Done{Do: recipes.Do{Instant: instant}}
+		if code := cli.ExitCode(err); code != 0 {
+			done.Failure = fmt.Sprint("it failed with code ", code)
+		}
+		app.Do(func(now time.Duration, out *protocols.Effects) {
+			worker.Step(now, protocols.Received{Message: done}, out)
+		})
+	}
+	return ctx.Err()
+}
+
+// row returns a job's row, after applying the change, if any.
+func (f *recipeFlags) row(ctx context.Context, name string, change func(*recipes.Row) bool) (row recipes.Row, err error) {
+	key, err := keyOf(name)
+	if err != nil {
+		return row, err
+	}
+	for {
+		old, err := do[kv.Result](ctx, &f.kvFlags, kv.Command{Op: kv.Get, Key: key})
+		if err != nil {
+			return row, err
+		}
+		if row, err = recipes.ParseRow(old.Value); err != nil {
+			return row, cli.UsageError("", "/%s is not a job: %q", key, old.Value)
+		}
+		if !change(&row) {
+			return row, nil
+		}
+		cas := kv.Command{Op: kv.CAS, Key: key, Expect: old.Value, Absent: !old.Found, Value: row.Text()}
+		if done, err := do[kv.Result](ctx, &f.kvFlags, cas); err != nil || done.Swapped {
+			return row, err
+		}
+	}
+}
+
+// job is like row, but the job must exist.
+func (f *recipeFlags) job(ctx context.Context, name string, change func(*recipes.Row) bool) (recipes.Row, error) {
+	row, err := f.row(ctx, name, func(row *recipes.Row) bool { return row.Instant != 0 && change(row) })
+	if err == nil && row.Instant == 0 {
+		err = cli.UsageError("create it with `quorumlab recipe schedule`", "there is no job %s", name)
+	}
+	return row, err
+}
+
+// newRecipeOrder makes a verb by which an operator changes what becomes of a job.
+func newRecipeOrder(flags *recipeFlags, order, short string) *cobra.Command {
+	return &cobra.Command{
+		Use: order + " NAME", Short: short, Args: cli.OneArg("a job"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			_, err := flags.job(cmd.Context(), args[0], func(row *recipes.Row) bool { return row.Obey(order) })
+			return err
+		},
+	}
+}
+
+// jobHistory is what `recipe history` prints as JSON.
+type jobHistory struct {
+	Schema int  `json:"schema"`
+	Paused bool `json:"paused"`
+	// Worker is the worker running it, "" if none.
+	Worker string   `json:"worker"`
+	Runs   []jobRun `json:"runs"`
+}
+
+type jobRun struct {
+	Due     time.Time `json:"due"`
+	Ended   time.Time `json:"ended"`
+	Worker  string    `json:"worker"`
+	Failure string    `json:"failure,omitempty"`
+}
+
+func newRecipeHistory(l *app, flags *recipeFlags) *cobra.Command {
+	var within time.Duration
+	cmd := &cobra.Command{
+		Use: "history NAME", Short: "Show the last runs of a job", Args: cli.OneArg("a job"),
+		Long: "History shows for which time each run of a job was due, when it ended, where it ran, and its result.\n" +
+			"The exit code is 1 if the last run failed, or if none has succeeded --within some time: so\n" +
+			"monitoring notices even if all machines are gone.",
+		Example: "  quorumlab recipe history backup --within 25h",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			row, err := flags.job(cmd.Context(), args[0], func(*recipes.Row) bool { return false })
+			if err != nil {
+				return err
+			}
+			h, recent, failed := jobHistory{Schema: 1, Paused: row.Paused, Worker: row.Worker, Runs: []jobRun{}}, within == 0, false
+			for _, run := range row.Runs {
+				h.Runs = append(h.Runs, jobRun{time.Unix(0, int64(run.Instant)), time.Unix(0, int64(run.Ended)), run.Worker, run.Failure})
+				failed = run.Failure != ""
+				recent = recent || !failed && wallClock()-run.Ended <= within
+			}
+			l.PrintResult(h, func() {
+				for _, run := range h.Runs {
+					fmt.Fprintf(l.Out, "%s  ended %s  %s  %s\n", run.Due.Format(time.DateTime), run.Ended.Format(time.DateTime), run.Worker, cmp.Or(run.Failure, "done"))
+				}
+				if h.Worker != "" {
+					fmt.Fprintf(l.Out, "%s  %s is running it\n", instantWords(row.Doing), h.Worker)
+				}
+				if h.Paused {
+					fmt.Fprintln(l.Out, "paused")
+				}
+			})
+			return cli.ViolatedUnless(recent && !failed)
+		},
+	}
+	cmd.Flags().DurationVar(&within, "within", 0, "how old the last success may be (default: any age)")
+	return l.WithJSONFlag(cmd)
+}

@@ -1,0 +1,66 @@
+//go:build unix
+
+package clustercmd
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/tui/command/internal/cli"
+)
+
+// TestServeKeepsDescriptors: connections at all ports together cannot use up a node's file
+// descriptors, and the node still answers health checks.
+func TestServeKeepsDescriptors(t *testing.T) {
+	t.Parallel()
+	const openFiles = 160
+	c := newTown(t, "--nodes", "1")
+	addresses := c.status().Nodes[0]
+	c.must("cluster", "down")
+	config := filepath.Join(t.TempDir(), "node.yaml")
+	text := fmt.Sprintf("id: 1\ncluster: a\nprotocol: zookeeper\ndata: %s\nlisten: {clients: %q, admin: %q}\nzookeeper: {perAddress: -1, words: [ruok]}\n",
+		t.TempDir(), addresses.Clients, addresses.Admin)
+	if err := os.WriteFile(config, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	node := exec.CommandContext(ctx, "sh", "-c", fmt.Sprintf(`ulimit -n %d && exec "$0" serve --config "$1"`, openFiles), cli.ProgramName, config)
+	stderr, err := node.StderrPipe()
+	if err == nil {
+		err = node.Start()
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer node.Wait()
+	defer cancel()
+	for lines := bufio.NewScanner(stderr); lines.Scan() && !strings.Contains(lines.Text(), "msg=serving"); {
+	}
+	go io.Copy(io.Discard, stderr)
+	for address, probe := range map[string][2]string{addresses.Clients: {"ruok", "imok"}, addresses.Admin: {"GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n", "200 OK"}} {
+		var conn net.Conn
+		for range 2 * openFiles {
+			if conn, err = net.Dial("tcp", address); err != nil {
+				t.Fatal(err)
+			}
+			defer conn.Close()
+		}
+		conn.SetDeadline(time.Now().Add(headerWithin - time.Second)) // Silent connections have not timed out by then.
+		io.WriteString(conn, probe[0])
+		if got, err := io.ReadAll(conn); !strings.Contains(string(got), probe[1]) {
+			t.Errorf("%s answers %q with %q, %v", address, probe[0], got, err)
+		}
+	}
+	if open, _ := os.ReadDir(fmt.Sprintf("/proc/%d/fd", node.Process.Pid)); len(open) > openFiles-32 {
+		t.Errorf("the node has %d of %d descriptors open", len(open), openFiles)
+	}
+}

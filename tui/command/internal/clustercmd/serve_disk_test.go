@@ -1,0 +1,82 @@
+package clustercmd
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/sim"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// A node whose fsync hangs is not ready, says why wherever an operator looks, and still obeys SIGTERM.
+func TestHungDiskIsVisibleAndDoesNotBlockShutdown(t *testing.T) {
+	t.Parallel()
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	admin, config := "http://"+free.Addr().String(), filepath.Join(dir, "node.yaml")
+	text := fmt.Sprintf("{id: 1, cluster: test, protocol: zab, parameters: {syncLimit: 10}, data: %q, listen: {clients: '127.0.0.1:0', admin: '%s'}}",
+		filepath.Join(dir, "data"), free.Addr())
+	if err := errors.Join(os.WriteFile(config, []byte(text), 0o600), free.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	node := exec.CommandContext(ctx, cli.ProgramName, "serve", "--follow-stdin", "--config", config)
+	var log strings.Builder
+	node.Stderr = &log
+	faults, err := node.StdinPipe()
+	if err := errors.Join(err, node.Start()); err != nil {
+		t.Fatal(err)
+	}
+	await := func(path string, status int, text string) {
+		t.Helper()
+		for body := []byte(nil); ; {
+			if response, err := http.Get(admin + path); err == nil {
+				body, _ = io.ReadAll(response.Body)
+				response.Body.Close()
+				if response.StatusCode == status && strings.Contains(string(body), text) {
+					return
+				}
+			}
+			if !tcp.Rest(ctx, 50*time.Millisecond) {
+				t.Fatalf("%s never answered %d with %q; last: %s", path, status, text, body)
+			}
+		}
+	}
+	await("/readyz", http.StatusOK, "ok")
+	json.NewEncoder(faults).Encode(sim.Fault{Kind: sim.HangDisk, On: true})
+	go func() {
+		for tcp.Rest(ctx, 100*time.Millisecond) { // A mark is a write.
+			if response, err := http.Post(admin+"/mark", "", nil); err == nil {
+				response.Body.Close()
+			}
+		}
+	}()
+	await("/v1/status", http.StatusOK, `"diskStall":"the disk is stalled`)
+	await("/readyz", http.StatusServiceUnavailable, "fsync")
+	await("/metrics", http.StatusOK, `quorumlab_fsync_stalled{node="1"} 1`)
+	await("/healthz", http.StatusOK, "ok")
+
+	node.Process.Signal(syscall.SIGTERM)
+	node.Wait()
+	if code := node.ProcessState.ExitCode(); code != cli.ExitViolated || !strings.Contains(log.String(), "an fsync is stalled") {
+		t.Errorf("exit code %d, log:\n%s", code, log.String())
+	}
+}

@@ -1,0 +1,121 @@
+package clustercmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/wal"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// refuseZooKeeperData returns an error if a node that has no data of its own would start beside
+// ZooKeeper's. Its clients would take the empty tree for the loss of everything.
+func (s *server) refuseZooKeeperData() error {
+	c := s.config
+	snapshots, logs := c.Data, cmp.Or(c.DataLog, c.Data)
+	if c.ZooCfg != nil {
+		snapshots, logs = c.ZooCfg.DataDir, c.ZooCfg.DataLogDir
+	}
+	inData, errData := hasZooKeeperData(snapshots)
+	inLogs, errLogs := hasZooKeeperData(logs)
+	path, folder := "$.data", snapshots
+	switch err := cmp.Or(errData, errLogs); {
+	case err != nil:
+		return c.Wrong(path, "make it readable, or move it away if it is no longer needed", "a folder that may hold ZooKeeper's data cannot be read: %v", err)
+	case !inData && !inLogs:
+		return nil
+	case !inData:
+		path, folder = "$.dataLog", logs
+	case !inLogs: // The folder of the log is new, so ZooKeeper kept its log beside its snapshots.
+		logs = snapshots
+	}
+	return c.Wrong(path, s.importSteps(snapshots, logs), "%s holds ZooKeeper's data, which has not been imported; the server would serve an empty tree",
+		filepath.Join(folder, "version-2"))
+}
+
+// hasZooKeeperData reports whether a folder has a snapshot or a log of ZooKeeper.
+func hasZooKeeperData(dir string) (bool, error) {
+	entries, err := os.ReadDir(filepath.Join(dir, "version-2"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		return strings.HasPrefix(e.Name(), "snapshot.") || strings.HasPrefix(e.Name(), "log.")
+	}), err
+}
+
+// importSteps explains how to take over the data in ZooKeeper's folders, with every setting that the
+// present configuration lacks for that.
+func (s *server) importSteps(snapshots, logs string) string {
+	const backup = "zookeeper.jsonl"
+	c := s.config
+	arguments := []string{"cluster", "import", snapshots, backup}
+	if logs != snapshots {
+		arguments = append(arguments, "--logs", logs)
+	}
+	settings, client := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
+	if client == "" {
+		settings, client = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
+		if c.ZooCfg != nil {
+			settings = append(settings, "admin.enableServer=true")
+		}
+	}
+	login := ""
+	if s.adminNeedsLogin(isLoopback(client)) {
+		if login = " with the login (NAME:PASSWORD) in " + admin.LoginVariable; !s.hasAdminLogin() {
+			settings = append(settings, c.Example("http.login", "NAME:PASSWORD"))
+		}
+	}
+	if c.HTTP.DisableRestore {
+		settings = append(settings, s.enablingSetting("http.disableRestore"))
+	}
+	if host, port, _ := net.SplitHostPort(client); net.ParseIP(host).IsUnspecified() {
+		client = net.JoinHostPort("127.0.0.1", port)
+	}
+	return fmt.Sprintf("stop all ZooKeeper servers, and import the data of the one that was the leader:\n"+
+		"          %s\n"+
+		"        Set %s on all servers, and start them.\n"+
+		"        They accept no clients until you have run this once%s:\n"+
+		"          %s\n"+
+		"        If ZooKeeper's data is no longer needed, move the folder version-2 away instead.",
+		cli.CommandLine(arguments...), strings.Join(settings, " and "), login, cli.CommandLine("cluster", "restore", backup, "--admin", client))
+}
+
+// awaitsRestoreFile exists while the node accepts no clients. Because it outlives the process, a
+// restart without the setting awaitRestore does not expose the empty tree.
+func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data, "awaiting-restore") }
+
+// awaitRestore keeps clients away until onRestored is called.
+func (s *server) awaitRestore() error {
+	s.awaitsRestore.Store(true)
+	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
+		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
+		"remove "+s.config.Example("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
+	err := os.MkdirAll(s.config.Data, 0o700)
+	if err == nil {
+		err = cli.ReplaceFile(s.awaitsRestoreFile(), func(io.Writer) error { return nil })
+	}
+	return failure(errors.Join(err, wal.OS{}.SyncFolder(s.config.Data), wal.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
+}
+
+// onRestored lets clients in. The node's loop calls it when the tree holds a complete backup.
+func (s *server) onRestored() {
+	if !s.awaitsRestore.Swap(false) {
+		return
+	}
+	file := s.awaitsRestoreFile()
+	go func() { // If the file stays, the next start finds the restored tree and removes it then.
+		if err := os.Remove(file); err != nil {
+			s.log.Warn("a file cannot be removed", "error", err)
+		}
+	}()
+}

@@ -1,0 +1,119 @@
+package clustercmd
+
+import (
+	"cmp"
+	"crypto/tls"
+	"fmt"
+	"net"
+	"net/netip"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"quorumlab/network/server/zkport"
+	"quorumlab/network/tcp/cluster"
+)
+
+// newPort returns the port for ZooKeeper's clients.
+func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
+	c, z := s.config, &s.config.ZooKeeper
+	config := zkport.Config{
+		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
+		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
+		Limits: zkport.Limits{
+			Packet: int32(z.Packet), Connections: s.sessionConnectionsMax(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
+		},
+	}
+	if config.Words == nil {
+		config.Words = []string{"srvr"}
+	}
+	_, port, _ := net.SplitHostPort(c.Listen.Clients)
+	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), c.ID, z.PerAddress)
+	config.Settings += "dataLogDir=" + cmp.Or(c.DataLog, c.Data) + "\n"
+	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
+		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // the node refuses what is no number
+		config.Settings += fmt.Sprintf("%s=%d\n", name, ticks*c.Tick.Milliseconds())
+	}
+	if z.Audit != "" {
+		file, err := openAppending(z.Audit)
+		if err != nil {
+			return nil, c.Wrong("$.zookeeper.audit", "a file that can be written", "%v", err)
+		}
+		s.closers = append(s.closers, file)
+		config.Audit = file
+	}
+	tlsSettings := "zookeeper.tls"
+	if c.ZooCfg != nil {
+		tlsSettings = "secureClientPort in the place of clientPort, with ssl.keyStore.location and ssl.trustStore.location in PEM"
+	}
+	switch {
+	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
+	case transport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
+		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
+			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
+	case z.ClientAuth == "want" || z.ClientAuth == "none":
+		s.log.Warn("anybody who reaches the clients' port can change all nodes without an ACL", "hint", "let clients show certificates: "+c.Example("zookeeper.clientAuth", "need"))
+	}
+	if z.TLS == nil {
+		return zkport.New(config), nil
+	}
+	identity, err := s.loadIdentity("$.zookeeper.tls", z.TLS)
+	if err != nil {
+		return nil, err
+	}
+	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
+		secured := identity.Server()
+		secured.MinVersion = tls.VersionTLS12 // as in ZooKeeper, for clients on older runtimes
+		switch z.ClientAuth {
+		case "want":
+			secured.ClientAuth = tls.VerifyClientCertIfGiven
+		case "none":
+			secured.ClientAuth = tls.NoClientCert
+		}
+		return secured, nil
+	}}
+	return zkport.New(config), nil
+}
+
+// transport returns the transport of the client address.
+func transport(z *cluster.ZooKeeper) zkport.Transport {
+	switch {
+	case z.Unified:
+		return zkport.Unified
+	case z.TLS == nil || z.Secure != "":
+		return zkport.Plain
+	}
+	return zkport.Secure
+}
+
+// listenZooKeeper opens the addresses of ZooKeeper's clients.
+func (s *server) listenZooKeeper() (err error) {
+	z := &s.config.ZooKeeper
+	if s.clients, err = s.listen("$.listen.clients", s.config.Listen.Clients, &s.portListeners); err != nil {
+		return err
+	}
+	go s.port.Serve(s.clients, transport(z))
+	if z.Secure == "" {
+		return nil
+	}
+	secure, err := s.listen("$.zookeeper.secure", z.Secure, &s.portListeners)
+	if err == nil {
+		go s.port.Serve(secure, zkport.Secure)
+	}
+	return err
+}
+
+// openAppending opens a file for appending; others may read it or move it away.
+func openAppending(name string) (*os.File, error) {
+	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return nil, err
+	}
+	return os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
+}
+
+// isLoopback reports whether only this machine can reach an address.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.IsLoopback()
+}

@@ -1,0 +1,115 @@
+package clustercmd
+
+import (
+	"encoding/json"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"quorumlab/scenarios/runner"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// TestTorture plays a scenario on real processes, with what can strike there. What comes of
+// it differs from time to time, but it must hold.
+func TestTorture(t *testing.T) {
+	t.Parallel()
+	for _, protocol := range tried("zookeeper", "zab") {
+		t.Run(protocol, func(t *testing.T) { testTorture(t, protocol) })
+	}
+}
+
+func testTorture(t *testing.T, protocol string) {
+	dir := filepath.Join(t.TempDir(), "torture")
+	command := exec.Command(cli.ProgramName, "torture", "testdata/torture.yaml", "--set", "protocol="+protocol, "--dir", dir, "--json")
+	var said strings.Builder
+	command.Stderr = &said
+	out, err := command.Output()
+	var r runner.Report
+	if jsonErr := json.Unmarshal(out, &r); err != nil || jsonErr != nil {
+		t.Fatalf("%v, %v: %s%s", err, jsonErr, out, said.String())
+	}
+	if len(r.Unplayed) != 1 || !strings.Contains(r.Unplayed[0], "clock-jump: impossible on real nodes") {
+		t.Errorf("not played: %q", r.Unplayed)
+	}
+	// What it leaves can be judged and replayed by hand.
+	for _, arguments := range [][]string{
+		{"linearize", "--model", "kv", filepath.Join(dir, "main", "history.jsonl")},
+		{"replay", filepath.Join(dir, "main", "n1", NodeTraceName)},
+	} {
+		out, err := exec.Command(cli.ProgramName, arguments...).CombinedOutput()
+		if err != nil || arguments[0] == "replay" && !strings.Contains(string(out), "not judged here: the scenario's other expectations") {
+			t.Errorf("%v: %v: %s", arguments, err, out)
+		}
+	}
+	if _, err := exec.Command(cli.ProgramName, "torture", "--dir", dir).Output(); err == nil {
+		t.Error("it goes on in a folder that is in use")
+	}
+}
+
+// Clients that nobody serves while the faults last skip their backlog, and the run is inconclusive.
+func TestTortureWithoutWorkIsInconclusive(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	file := filepath.Join(dir, "idle.yaml")
+	const text = `{name: idle, protocol: zab, until: 4500ms, clients: [{at: n1, timeout: 1s}], workload: {random: {rate: 200/s}},
+  timeline: [{at: 500ms, pause: all, for: 2s}]}`
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	command := exec.Command(cli.ProgramName, "torture", file, "--dir", filepath.Join(dir, "torture"), "--json")
+	out, _ := command.Output()
+	var r runner.Report
+	if err := json.Unmarshal(out, &r); err != nil || len(r.Work) != 1 {
+		t.Fatalf("%v: %s", err, out)
+	}
+	if code, work := command.ProcessState.ExitCode(), r.Work[0]; code != cli.ExitInconclusive || work.Acknowledged >= work.Needed || work.Skipped < 100 {
+		t.Errorf("exit code %d, %+v", code, work)
+	}
+}
+
+// TestTracedClusterReplays: cluster up --trace, a kill between, and replay.
+func TestTracedClusterReplays(t *testing.T) {
+	t.Parallel()
+	c := newTown(t, "--trace", "--protocol", "paxos")
+	c.put("a", "1")
+	leader := c.leader().ID
+	number := string(rune('0' + leader))
+	c.must("cluster", "crash", number)
+	c.put("a", "2")
+	c.must("cluster", "restart", number)
+	if got := c.get("a"); got != "2" {
+		t.Errorf("a is %s", got)
+	}
+	l := c.write(4)
+	l.await(300)
+	l.stop.Store(true)
+	l.clients.Wait()
+	c.must("cluster", "down")
+	for _, node := range []string{"n1", "n2", "n3"} {
+		name := filepath.Join(c.dir, node, NodeTraceName)
+		out := c.must("replay", name)
+		if !strings.Contains(out, "with the same effects") {
+			t.Errorf("%s: %s", node, out)
+		}
+		if node != "n"+number {
+			continue
+		}
+		if !strings.Contains(out, "of 2 lives") {
+			t.Errorf("the node that was killed: %s", out)
+		}
+		content, err := os.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		content[len(content)/2]++
+		if err := os.WriteFile(name, content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if code, out, said := c.run("replay", name); code != cli.ExitUsage && code != cli.ExitInternal || !strings.Contains(said, "line ") {
+			t.Errorf("damage: code %d, %s%s", code, out, said)
+		}
+	}
+}

@@ -1,0 +1,256 @@
+package clustercmd
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/tcp/cluster"
+	"quorumlab/protocols/kv"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// changes make a later version of the program out of this one, as somebody would who follows the
+// rules of package state: a new message that leaders send, and new fields at the end of a message,
+// a record on disk and a part of snapshots. Each old text must be in its file once.
+var changes = []struct{ file, old, new string }{
+	{
+		"protocols/kv/sessions.go", "	Result  protocols.Result\n}\n\n// Ended is what",
+		"	Result  protocols.Result\n	Added   string\n}\n\n// Ended is what",
+	},
+	{"protocols/kv/sessions.go", "Result: result})\n", "Result: result, Added: `of a later version`})\n"},
+
+	{"protocols/zab/history.go", "	Command protocols.Command\n}\n", "	Command protocols.Command\n	Added any\n}\n"},
+	{"protocols/zab/broadcast.go", "Request: request, Command: command}\n", "Request: request, Command: command, Added: Novelty{Text: novelty}}\n"},
+	{"protocols/zab/protocol.go", "Ping{}, Pong{}, ", "Ping{}, Pong{}, Novelty{}, "},
+	{"protocols/zab/read.go", "	n.sendLearners(false, Ping{", "	n.sendLearners(false, Novelty{g.Epoch, novelty}, out)\n	n.sendLearners(false, Ping{"},
+	{"protocols/zab/read.go", "func (m Ping) atLearner(", `const novelty = "of a later version"
+
+type Novelty struct {
+	Epoch Epoch
+	Text  string
+}
+
+func (m Novelty) of() (Epoch, uint64)                 { return m.Epoch, 0 }
+func (m Novelty) atLearner(*Node, *protocols.Effects) { println("received", m.Text) }
+
+func (m Ping) atLearner(`},
+
+	{"protocols/paxos/messages.go", "	Before Bound\n}\n", "	Before Bound\n	Added any\n}\n"},
+	{"protocols/paxos/storage.go", "Before: n.Limit}", "Before: n.Limit, Added: Novelty{Text: novelty}}"},
+	{"protocols/paxos/protocol.go", "Heartbeat{}, ", "Heartbeat{}, Novelty{}, "},
+	{"protocols/paxos/read.go", "	n.tell(everybody, Heartbeat{", "	n.tell(everybody, Novelty{novelty}, out)\n	n.tell(everybody, Heartbeat{"},
+	{"protocols/paxos/read.go", "func (m Heartbeat) arrive(", `const novelty = "of a later version"
+
+type Novelty struct{ Text string }
+
+func (m Novelty) arrive(*Node, time.Duration, int, *protocols.Effects) { println("received", m.Text) }
+
+func (m Heartbeat) arrive(`},
+}
+
+// buildLater returns the name of a program of the later version.
+func buildLater(t *testing.T) string {
+	t.Helper()
+	root, err := filepath.Abs("../../../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir, overlay := t.TempDir(), map[string]string{}
+	for i, change := range changes {
+		name := filepath.Join(root, change.file)
+		if overlay[name] == "" {
+			overlay[name] = filepath.Join(dir, fmt.Sprint(i, ".go"))
+			if err := copyProgram(name, overlay[name]); err != nil {
+				t.Fatal(err)
+			}
+		}
+		text, err := os.ReadFile(overlay[name])
+		if err != nil || bytes.Count(text, []byte(change.old)) != 1 {
+			t.Fatalf("%s has %q %d times, %v", change.file, change.old, bytes.Count(text, []byte(change.old)), err)
+		}
+		if err := os.WriteFile(overlay[name], bytes.Replace(text, []byte(change.old), []byte(change.new), 1), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	list, err := json.Marshal(map[string]any{"Replace": overlay})
+	if err == nil {
+		err = os.WriteFile(filepath.Join(dir, "overlay.json"), list, 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	program := filepath.Join(dir, cli.ProgramName)
+	build := exec.Command("go", "build", "-buildvcs=false", "-overlay", filepath.Join(dir, "overlay.json"), "-o", program, ".")
+	build.Dir = root
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	return program
+}
+
+// patience is how long a cluster may take for a single write, or a node to become ready.
+const patience = 30 * time.Second
+
+// writers are clients who write without a pause, each to a key of its own, of which it knows what
+// the last write that was acknowledged has left there.
+type writers struct {
+	t       *testing.T
+	acked   chan struct{} // gets what is acknowledged while somebody receives
+	stop    atomic.Bool
+	clients sync.WaitGroup
+}
+
+func (c *town) write(clients int) *writers {
+	c.t.Helper()
+	l := &writers{t: c.t, acked: make(chan struct{})}
+	for i := range clients {
+		client := admin.NewClient(from(i, c.doors()), admin.ClientOptions{Attempt: 500 * time.Millisecond})
+		l.clients.Go(func() {
+			l.run(client, fmt.Sprint("k", i))
+		})
+	}
+	return l
+}
+
+// run changes a key again and again, each time only if the write before it is still there.
+func (l *writers) run(client *admin.Client, key string) {
+	command := kv.Command{Op: kv.CAS, Key: key, Absent: true}
+	var longest time.Duration
+	for number := 1; !l.stop.Load(); number++ {
+		command.Value = fmt.Sprint(number)
+		begin := time.Now()
+		ctx, cancel := context.WithTimeout(context.Background(), patience)
+		result, err := client.Do(ctx, command)
+		cancel()
+		if r, ok := result.(kv.Result); err != nil || !ok || !r.Swapped {
+			l.t.Errorf("%+v after %v: %+v, %v", command, time.Since(begin), result, err)
+			return
+		}
+		longest = max(longest, time.Since(begin))
+		command.Expect, command.Absent = command.Value, false
+		select {
+		case l.acked <- struct{}{}:
+		default:
+		}
+	}
+	l.t.Logf("%s: %s writes, the longest took %v", key, command.Expect, longest)
+}
+
+// await waits for writes that are acknowledged from now on.
+func (l *writers) await(writes int) {
+	l.t.Helper()
+	limit := time.After(patience)
+	for range writes {
+		select {
+		case <-l.acked:
+		case <-limit:
+			l.t.Fatal("the cluster does not serve")
+		}
+	}
+}
+
+// replace has a node run another program, as whoever upgrades a cluster does.
+func (c *town) replace(node int, program string, l *writers) {
+	c.t.Helper()
+	c.must("cluster", "stop", fmt.Sprint(node))
+	l.await(500) // more than the logs of the others keep: the node gets a snapshot
+	name := filepath.Join(c.dir, cli.ProgramName)
+	if err := copyProgram(program, name+".new"); err != nil {
+		c.t.Fatal(err)
+	}
+	if err := os.Rename(name+".new", name); err != nil {
+		c.t.Fatal(err)
+	}
+	c.must("cluster", "restart", fmt.Sprint(node))
+	c.serves()
+	l.await(100)
+}
+
+// serves waits until all nodes serve.
+func (c *town) serves() {
+	c.t.Helper()
+	for limit := time.Now().Add(patience); ; {
+		layout, err := cluster.ReadLayout(c.dir)
+		if err == nil {
+			err = layout.Ready(c.t.Context())
+		}
+		if err == nil {
+			return
+		} else if time.Now().After(limit) {
+			c.t.Fatalf("%v: %s%s%s", err, c.log(1), c.log(2), c.log(3))
+		}
+	}
+}
+
+func (c *town) log(node int) string {
+	text, err := os.ReadFile(filepath.Join(c.dir, fmt.Sprint("n", node), "log"))
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	return string(text)
+}
+
+// TestRollingUpgrade: a cluster under load is upgraded node after node to a version with a new
+// message and new fields, and then one node goes back, with what the later version left on its
+// disk. The cluster serves all the time, and no write is lost.
+func TestRollingUpgrade(t *testing.T) {
+	if os.Getenv("QUORUMLAB_LARGE") == "" {
+		t.Skip("set QUORUMLAB_LARGE=1: it builds another version of the program")
+	}
+	this, err := os.Executable()
+	if err != nil {
+		t.Fatal(err)
+	}
+	later := buildLater(t)
+	for protocol, sets := range map[string][]string{
+		"zab":   {"--set", "snapCount=100", "--set", "commitLogCount=5"},
+		"paxos": {"--set", "snapshot=100", "--set", "retain=5"},
+	} {
+		t.Run(protocol, func(t *testing.T) {
+			c := newTown(t, append(sets, "--protocol", protocol)...)
+			l := c.write(4)
+			defer l.clients.Wait()
+			defer l.stop.Store(true)
+			for node := 1; node <= 3; node++ {
+				c.replace(node, later, l)
+			}
+			logs, err := filepath.Glob(filepath.Join(c.dir, "n1", "data", "log-*"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			var disk []byte
+			for _, name := range logs {
+				content, _ := os.ReadFile(name) // it may be gone by now
+				disk = append(disk, content...)
+			}
+			if !bytes.Contains(disk, []byte("of a later version")) {
+				t.Error("the new field is not on the disk of node 1")
+			}
+			c.replace(1, this, l)
+			const dropped = "messages of a newer version of quorumlab are dropped"
+			for limit := time.Now().Add(patience); !strings.Contains(c.log(1), dropped); l.await(100) {
+				if time.Now().After(limit) {
+					t.Fatalf("node 1 gets no new message: %s", c.log(1))
+				}
+			}
+			l.await(500)
+			if lines := strings.Count(c.log(1), dropped); lines != 1 {
+				t.Errorf("node 1 tells %d times of one new message: %s", lines, c.log(1))
+			}
+			if !strings.Contains(c.log(2)+c.log(3), "received of a later version") {
+				t.Error("the new nodes do not get the new message")
+			}
+		})
+	}
+}

@@ -1,0 +1,143 @@
+package labcmd
+
+import (
+	"cmp"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"quorumlab/checker/history/workloads"
+	"quorumlab/network/wasi"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/spec"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// foreignHelp is the part of `help run` about --node.
+const foreignHelp = "With --node the nodes are your own program, in any language. It speaks the protocol of\n" +
+	"Maelstrom (github.com/jepsen-io/maelstrom): JSON messages on standard input and output. The\n" +
+	"workloads are echo, unique-ids, broadcast, g-set, g-counter, pn-counter, lin-kv,\n" +
+	"txn-list-append, txn-rw-register and kafka; the services lin-kv, seq-kv, lww-kv and lin-tso\n" +
+	"are always there. Compiled to WASI (GOOS=wasip1 GOARCH=wasm go build; cargo build --target\n" +
+	"wasm32-wasip1, which has no threads) it runs in virtual time and is deterministic, so sweep,\n" +
+	"step, replay and shrink work as for any protocol. Any other executable runs in real time,\n" +
+	"and its runs cannot be repeated. A program has no disk: a crash loses all its state.\n\n" +
+	"In a scenario, write `protocol: {program: node.wasm, workload: broadcast}`. The script may\n" +
+	"then have any request, such as `{at: 1s, client: c1, request: {type: broadcast, message: 7}}`.\n" +
+	"--set protocol.log=true shows the program's standard error in step and in traces.\n\n"
+
+// foreignFlags make a scenario around a program, much as the options of Maelstrom do.
+type foreignFlags struct {
+	node, workload, consistency string
+	nodes, rate                 int
+	limit                       time.Duration
+	faults                      []string
+}
+
+var foreignNames = []string{"node", "workload", "nodes", "rate", "time-limit", "faults", "consistency"}
+
+// noFaults is the value of --faults for none.
+const noFaults = "none"
+
+// faultNames lists the kinds of fault that mean something to a program.
+func faultNames() []string {
+	return []string{noFaults, "partition", "links", "pause", "slow", "clock", "crash"}
+}
+
+// add adds the flags; faults is the default of --faults.
+func (f *foreignFlags) add(cmd *cobra.Command, faults string) {
+	set := cmd.Flags()
+	set.StringVar(&f.node, "node", "", "run a `program` that speaks Maelstrom's protocol, in place of a scenario; see \"help run\"")
+	set.StringVar(&f.workload, "workload", workloads.Registers, "with --node: the `name` of the workload")
+	cli.CountFlag(cmd, &f.nodes, "nodes", 3, 1, 99, "with --node: how many nodes there are, named n0, n1, …")
+	cli.CountFlag(cmd, &f.rate, "rate", 50, 1, math.MaxInt, "with --node: requests per second, of all clients together; about half are reads")
+	set.DurationVar(&f.limit, "time-limit", 10*time.Second, "with --node: for how long there are requests and faults")
+	set.StringSliceVar(&f.faults, "faults", []string{faults}, "with --node: the `kinds` of fault that the seed draws: "+strings.Join(faultNames(), ", "))
+	set.StringVar(&f.consistency, "consistency", runner.Strictest(), "with --node: the isolation `level` that transactions must keep")
+	cli.RestrictFlag(cmd, "workload", "workload", workloads.Names)
+	cli.RestrictFlag(cmd, "faults", "kind", faultNames)
+	cli.RestrictFlag(cmd, "consistency", "isolation level", levelNames)
+}
+
+// or accepts --node without arguments, or else what other accepts.
+func (f *foreignFlags) or(other cobra.PositionalArgs) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case f.node == "":
+			return cmp.Or(cli.RequireFlag(cmd, "node", foreignNames...), other(cmd, args))
+		case len(args) > 0:
+			return cli.UsageError("a scenario names its program as `protocol: {program: node.wasm}`, and --set protocol.program=FILE replaces it",
+				"--node takes the place of a scenario, but found %q", args[0])
+		case f.limit < 2*time.Second || f.limit > time.Hour:
+			return cli.UsageError("", "--time-limit %v: expected a time from 2s to 1h", f.limit)
+		case float64(f.rate)*f.limit.Seconds() > 200_000:
+			return cli.UsageError("", "--rate %d: expected at most 200000 requests within --time-limit", f.rate)
+		}
+		return nil
+	}
+}
+
+// document returns the scenario that the flags stand for. Nodes are named as in Maelstrom, and
+// each has two clients.
+func (f *foreignFlags) document() string {
+	names := make([]string, f.nodes)
+	for i := range names {
+		names[i] = "n" + strconv.Itoa(i)
+	}
+	w := workloads.ByName(f.workload)
+	clients, timeout, mix, until := 2*f.nodes, "5s", "read: 1, write: 1", f.limit+2*time.Second
+	if w.Name == workloads.Registers {
+		timeout, mix = "1s", "read: 2, write: 1, cas: 1"
+	}
+	if w.FinalRequests != nil {
+		until += 10 * time.Second
+	}
+	var b strings.Builder
+	fmt.Fprintf(&b, "name: %s\ntitle: %q\n", w.Name, filepath.Base(f.node)+" on "+cli.Plural(f.nodes, "node"))
+	fmt.Fprintf(&b, "protocol: {program: %q, workload: %s}\ncluster: {nodes: [%s]}\n", f.node, w.Name, strings.Join(names, ", "))
+	fmt.Fprintf(&b, "clients: [{count: %d, timeout: %s}]\nuntil: %v\n", clients, timeout, until)
+	fmt.Fprintf(&b, "workload: {random: {rate: %d/%ds, until: %v, mix: {%s}}}\n", f.rate, clients, f.limit, mix)
+	if kinds := slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(f.faults))), func(kind string) bool { return kind == noFaults }); len(kinds) > 0 {
+		fmt.Fprintf(&b, "swarm: {faults: [%s], until: %v}\n", strings.Join(kinds, ", "), f.limit)
+	}
+	if w.Model != nil && f.consistency != runner.Strictest() {
+		fmt.Fprintf(&b, "expect: {all: {%s: holds, %s: any}}\n", f.consistency, runner.Strictest())
+	}
+	return b.String()
+}
+
+// admit opens the programs of a scenario that the user has named, and warns of native ones.
+func (l *lab) admit(scenario *spec.Scenario) error {
+	for i := range scenario.Runs {
+		p := scenario.Runs[i].Program
+		if p == nil {
+			continue
+		}
+		native, err := l.programs.Admit(p.Path)
+		if err != nil {
+			return err
+		}
+		if native && !l.native {
+			l.native = true
+			l.Hint("warning: %s is not WebAssembly. It runs as a process, in real time, and is not deterministic:\n"+
+				"the same seed gives another run, and its traces cannot be replayed or shrunk", p.Path)
+		}
+	}
+	return nil
+}
+
+// newHost returns the host that opens programs, with a cache in the user's cache folder.
+func newHost() *wasi.Host {
+	folder, err := os.UserCacheDir()
+	if err != nil {
+		return &wasi.Host{}
+	}
+	return &wasi.Host{Cache: filepath.Join(folder, cli.ProgramName, "programs")}
+}

@@ -1,0 +1,28 @@
+// Package labcmd holds the commands that work on simulations, models and traces.
+package labcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"quorumlab/network/wasi"
+	"quorumlab/tui/command/internal/cli"
+)
+
+// lab is the state of the commands that work on simulations, models and traces.
+type lab struct {
+	*cli.Env
+	// programs runs the nodes that are given with --node.
+	programs *wasi.Host
+	// native reports whether one of those programs is not WebAssembly.
+	native bool
+}
+
+// labCommands returns the commands that work on simulations, models and traces.
+func Commands(e *cli.Env) []*cobra.Command {
+	l := &lab{Env: e, programs: newHost()}
+	e.Lab = e.WithPrograms(l.programs.Open)
+	return []*cobra.Command{
+		newList(l), newRun(l), newStep(l), newSweep(l), newCheck(l), newReplay(l), newShrink(l), newLinearize(l),
+		newBench(l), newReport(l), newExport(l), newSite(l), newTorture(l), newNew(l),
+	}
+}

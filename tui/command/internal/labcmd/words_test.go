@@ -1,0 +1,123 @@
+package labcmd
+
+import (
+	"math"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"quorumlab/checker/explore"
+	"quorumlab/checker/verdict"
+	"quorumlab/scenarios"
+	"quorumlab/scenarios/runner"
+	"quorumlab/scenarios/stepper"
+	"quorumlab/sim"
+	"quorumlab/tui/command/internal/cli"
+)
+
+func TestNumbersInWords(t *testing.T) {
+	for _, test := range []struct{ got, want string }{
+		{cli.GroupDigits(0), "0"},
+		{cli.GroupDigits(999), "999"},
+		{cli.GroupDigits(1000), "1,000"},
+		{cli.GroupDigits(1234567), "1,234,567"},
+		{stepper.Seconds(61*time.Second + 7999999), "61.007s"},
+		{cli.Plural(1, "fault"), "1 fault"},
+		{cli.Plural(0, "fault"), "0 faults"},
+		{cli.Plural(uint64(1000), "walk"), "1,000 walks"},
+		{short(999), "999"},
+		{short(1000), "1.0k"},
+		{short(9_951), "10k"},
+		{short(999_500), "1.0M"},
+		{short(math.MaxUint64), "18446744T"},
+		{cli.FormatFloat(0.5), "0.50"},
+		{cli.FormatFloat(1234.5), "1,234"},
+		{cli.InsertBeforeExtension("a/b.trace.jsonl", ".shrunk"), "a/b.shrunk.trace.jsonl"},
+		{cli.InsertBeforeExtension("b.jsonl", ".x"), "b.x.jsonl"},
+		{cli.InsertBeforeExtension("b", ".x"), "b.x"},
+	} {
+		if test.got != test.want {
+			t.Errorf("found %s, want %s", test.got, test.want)
+		}
+	}
+}
+
+func TestFigure(t *testing.T) {
+	for _, test := range []struct {
+		values           []float64
+		median, min, max float64
+	}{
+		{[]float64{2}, 2, 2, 2},
+		{[]float64{9, 1, 4}, 4, 1, 9},
+		{[]float64{9, 1, 4, 6}, 5, 1, 9},
+	} {
+		f := figure{Values: test.values}
+		f.sumUp()
+		if f.Median != test.median || f.Min != test.min || f.Max != test.max || f.N != len(test.values) {
+			t.Errorf("%v: found %+v", test.values, f)
+		}
+	}
+}
+
+func TestChosen(t *testing.T) {
+	var failed []scenarios.Failure
+	for seed := range uint64(30) {
+		property := "common"
+		if seed == 29 {
+			property = "rare"
+		}
+		failed = append(failed, scenarios.Failure{Seed: seed, Verdict: verdict.Verdict{Property: property}})
+	}
+	if got, want := chosen(failed, 3), []int{0, 29, 1}; !slices.Equal(got, want) {
+		t.Errorf("found %v, want %v", got, want)
+	}
+	if got := chosen(failed[:2], 3); len(got) != 2 {
+		t.Errorf("found %v of two failures", got)
+	}
+}
+
+// TestExploreProgress: all of it can be read on 80 columns.
+func TestExploreProgress(t *testing.T) {
+	p := explore.Progress{Generated: 299_995_000, Distinct: 160_000_000, Depth: 153, Frontier: 12_345_678, Bytes: 5_920_000_000}
+	want := "300M states, 160M distinct, depth 153, 12M to expand, 397k/s, 5.9GB, 12m36s"
+	if got := exploreProgress(p, 756*time.Second); got != want || len(got) >= 80 {
+		t.Errorf("found %q, want %q", got, want)
+	}
+}
+
+func TestSweepProgress(t *testing.T) {
+	p := scenarios.Progress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
+	want := "10 of 30 seeds, 1 failure, 1,000,000 steps/s, 5s elapsed, about 10s left"
+	if got := sweepProgress(p, 5*time.Second); got != want {
+		t.Errorf("found %q, want %q", got, want)
+	}
+	p.Total = 1 << 40
+	if got := sweepProgress(p, 5*time.Second); !strings.HasSuffix(got, "about 152709948 h left") {
+		t.Errorf("found %q", got)
+	}
+}
+
+func TestReportCode(t *testing.T) {
+	judged := func(j verdict.Status, asExpected bool) verdict.Verdict {
+		return verdict.Verdict{Status: j, AsExpected: asExpected}
+	}
+	for _, test := range []struct {
+		name     string
+		failure  error
+		verdicts []verdict.Verdict
+		want     int
+	}{
+		{"nothing", nil, nil, cli.ExitOK},
+		{"held", nil, []verdict.Verdict{judged(verdict.Violated, true)}, cli.ExitOK},
+		{"unknown", nil, []verdict.Verdict{judged(verdict.Unknown, false)}, cli.ExitInconclusive},
+		{"worse", nil, []verdict.Verdict{judged(verdict.Unknown, false), judged(verdict.Holds, false)}, cli.ExitViolated},
+		{"panic", &sim.Failure{Deterministic: true}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitViolated},
+		{"chance", &sim.Failure{}, []verdict.Verdict{judged(verdict.Violated, false)}, cli.ExitInternal},
+	} {
+		report := &runner.Report{Verdicts: test.verdicts, Runs: []runner.Result{{Failure: test.failure}}}
+		if got := reportCode(report); got != test.want {
+			t.Errorf("%s: exit code %d, want %d", test.name, got, test.want)
+		}
+	}
+}
