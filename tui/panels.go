@@ -11,8 +11,10 @@ import (
 	"charm.land/lipgloss/v2"
 
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 	"quorumlab/scenarios/stepper"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // inboxLines lists what may happen next. What cannot happen now has a cross; the
@@ -67,17 +69,18 @@ func (m *Model) inspectorLines(b box) []string {
 	l, row, whole := m.t.Line(), m.t.Row(m.t.Step()), narrate.Of(m.t.World().Setup())
 	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, stepper.Seconds(l.Time(row.Step)), m.say(row.Name))}
 	if row.From != 0 && row.Node != 0 {
-		texts = append(texts, fmt.Sprintf("from %s to %s", whole.Node(row.From), whole.Node(row.Node)))
+		texts = append(texts, fmt.Sprintf("from %s to %s", whole.NodeName(row.From), whole.NodeName(row.Node)))
 	}
 	if row.Cause > 0 {
 		sent := l.Time(row.Cause)
 		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, stepper.Seconds(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
 	}
 	if made.Node != 0 {
-		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.Node(made.Node), stepper.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.NodeName(made.Node), stepper.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
 	}
-	whole.Most = 0
-	for _, text := range append([]string{whole.Event(made)}, whole.Effects(made.Effects)...) {
+	whole.MaxValueLength = 0
+	for _, said := range append([]i18n.Message{whole.Event(made)}, whole.Effects(made.Effects)...) {
+		text := render.English(said)
 		texts = append(texts, "", text)
 	}
 	return m.paragraphs(texts, b.width)

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // Property is what a run of the real protocol is judged by.
@@ -70,7 +71,7 @@ func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
 	}
 	w.finding.Status, w.finding.Step = verdict.Violated, s.Number
 	w.finding.Detail = i18n.Plain(fmt.Sprintf("at step %d (%s) node %s parts from the specification: %s",
-		s.Number, narrate.Of(setup).Event(s), w.view.name(s.Node), deviation))
+		s.Number, render.English(narrate.Of(setup).Event(s)), w.view.name(s.Node), deviation))
 }
 
 func (w *Checker) took(t TakenAction) {

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/commit"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/notes"
 )
@@ -54,9 +55,17 @@ type Posting struct {
 	Change int64
 }
 
-// Deed says what a bank has done to bring the posting to its state, for narration.
-func (p Posting) Deed() string {
-	return fmt.Sprintf("%s %+d on %s for transfer %s", [...]string{Held: "reserves", Booked: "books", Void: "cancels"}[p.State], p.Amount, p.Account, p.Transfer)
+// DescribeAction returns what the bank did to bring the posting into its current state. The
+// narrator uses it to describe a note that carries the posting.
+func (p Posting) DescribeAction() i18n.Message {
+	id := "narrate.posting.booked"
+	switch p.State {
+	case Held:
+		id = "narrate.posting.reserved"
+	case Void:
+		id = "narrate.posting.cancelled"
+	}
+	return i18n.New(id, "Amount", fmt.Sprintf("%+d", p.Amount), "Account", p.Account, "Transfer", fmt.Sprint(p.Transfer))
 }
 
 // PostingState is a posting's progress.

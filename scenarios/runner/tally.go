@@ -17,6 +17,7 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // tally counts what must happen in a run, and keeps the milestones for the
@@ -90,9 +91,9 @@ func (t *tally) reached() map[string]int64 {
 func (t *tally) Observe(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Stopped != 0 && step.Time == 0 && step.Refusal == "" {
-		t.tell(step, Strikes, "%s is down from the start", t.narrator.Node(step.Stopped))
+		t.tell(step, Strikes, "%s is down from the start", t.narrator.NodeName(step.Stopped))
 	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
-		t.tell(step, Strikes, "%s", t.narrator.Change(step))
+		t.tell(step, Strikes, "%s", render.English(t.narrator.Disruption(step)))
 	}
 }
 
@@ -148,21 +149,21 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Synchronized:
 		if w.Setup().Protocol.Lab.Applications == 0 { // else the story is about the applications, not about the service that they use
-			t.tellOnce(step, "%s %s", name, t.narrator.Note(&told))
+			t.tellOnce(step, "%s %s", name, render.English(t.narrator.Note(&told)))
 		}
 	case notes.LockAcquired, notes.LockReleased:
-		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + t.narrator.Note(&told), turn: true})
+		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + render.English(t.narrator.Note(&told)), turn: true})
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough
 	case protocols.Halted:
-		t.tell(step, Shows, "%s %s", name, t.narrator.Note(&told))
+		t.tell(step, Shows, "%s %s", name, render.English(t.narrator.Note(&told)))
 	case notes.Heuristic, notes.HeuristicDamage:
 		from := ""
 		if e, ok := step.Event.(protocols.Received); ok { // a coordinator hears of damage from each participant
-			from = " (message from " + t.narrator.Node(e.From) + ")"
+			from = " (message from " + t.narrator.NodeName(e.From) + ")"
 		}
-		t.tell(step, Shows, "%s %s%s", name, t.narrator.Note(note), from)
+		t.tell(step, Shows, "%s %s%s", name, render.English(t.narrator.Note(note)), from)
 	case recipes.Refused:
 		t.tell(step, Shows, "%s refuses token %d", name, note.Term)
 	case recipes.Found:

@@ -69,9 +69,9 @@ func Change(c codec.Change) string {
 	text := c.Kind.String() + " " + c.Path + ": "
 	switch c.Kind {
 	case codec.Added:
-		return text + narrate.Plain(c.After)
+		return text + narrate.FormatJSON(c.After)
 	case codec.Removed:
-		return text + narrate.Plain(c.Before)
+		return text + narrate.FormatJSON(c.Before)
 	}
-	return text + narrate.Plain(c.Before) + " → " + narrate.Plain(c.After)
+	return text + narrate.FormatJSON(c.Before) + " → " + narrate.FormatJSON(c.After)
 }

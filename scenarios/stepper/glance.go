@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // Fact is a row in the table of nodes: one field, on every node.
@@ -56,15 +57,14 @@ func (t *Timeline) Glance() []Fact {
 	named := func(fields []string) {
 		for _, field := range fields {
 			name, path, _ := strings.Cut(field, "=")
-			add(name, func(node protocols.Node) string { return tell.Glance(node, path) })
+			add(name, func(node protocols.Node) string { return tell.SummarizeField(node, path) })
 		}
 	}
 	first := min(len(fields), beforeKeys)
 	named(fields[:first])
 	for _, key := range keysOf(w) {
 		add(key, func(node protocols.Node) string {
-			value, _ := tell.Holds(node, key)
-			return value
+			return render.English(tell.StoredValue(node, key))
 		})
 	}
 	named(fields[first:])
@@ -105,7 +105,7 @@ const stateMost = 1000
 // State lists the whole state of a node at the current step; nothing if the node is down.
 func (t *Timeline) State(node protocols.NodeID) []string {
 	tell := narrate.Of(t.World().Setup())
-	tell.Most = stateMost
+	tell.MaxValueLength = stateMost
 	return tell.State(t.World().Nodes[node-1].Node)
 }
 

@@ -11,6 +11,7 @@ import (
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 	"quorumlab/sim/trace"
 )
 
@@ -176,7 +177,7 @@ type inbox struct {
 // add adds an item. Nothing reaches a node while it is paused.
 func (b *inbox) add(i Item) {
 	if i.Node != 0 && i.Kind != Start && i.Kind != Answer && b.w.Nodes[i.Node-1].Paused {
-		i.why[Deliver] = b.tell.Node(i.Node) + " is paused"
+		i.why[Deliver] = b.tell.NodeName(i.Node) + " is paused"
 	}
 	b.items = append(b.items, i)
 }
@@ -187,7 +188,7 @@ func (b *inbox) packet(link *network.Link, at int) {
 	item := Item{Kind: News, Name: "broken stream", Node: link.To, From: link.From, why: refusals{}}
 	item.choice = sim.Choice{Kind: sim.Deliver, Node: link.From, Peer: link.To, ID: p.ID}
 	if !p.Break {
-		item.Kind, item.Name, item.Detail = Message, b.tell.Gist(p.Message), b.tell.Value(p.Message)
+		item.Kind, item.Name, item.Detail = Message, b.tell.MessageLabel(p.Message), b.tell.Value(p.Message)
 	}
 	if link.Kind == protocols.Stream {
 		item.why[Drop], item.why[Duplicate] = "a stream loses nothing: cut the link (P)", "a stream delivers nothing twice"
@@ -247,14 +248,14 @@ func (b *inbox) clients() {
 }
 
 func (b *inbox) call(call *sim.Call) {
-	name := b.tell.Who(call.Client)
+	name := b.tell.ClientName(call.Client)
 	item := Item{Kind: Request, Node: call.Node, Name: name + " " + b.tell.Value(call.Command), choice: sim.Choice{Kind: sim.Arrive, ID: call.ID}, why: refusals{}}
 	switch {
 	case call.Answered:
 		item.Kind, item.Name = Answer, "to "+name
-		item.Detail = cmp.Or(call.Refusal, b.tell.Answer(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result}))
+		item.Detail = cmp.Or(call.Refusal, render.English(b.tell.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: call.Command, Result: call.Result})))
 	case call.Waiting:
-		item.Detail = b.tell.Node(call.Node) + " has it, and has not answered yet"
+		item.Detail = b.tell.NodeName(call.Node) + " has it, and has not answered yet"
 		item.why = refusals{Deliver: item.Detail, Drop: item.Detail, Delay: item.Detail}
 	}
 	b.add(item)

@@ -9,6 +9,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // Mark tells kinds of steps apart; each has a glyph of its own on a screen.
@@ -143,9 +144,9 @@ func (l *Line) row(w *sim.World, s *sim.Step, number int) Row {
 	if f := s.Fault; f != nil && f.Kind == sim.HealLinks && f.Cut != "" { // readers do not know a cut by its name
 		s.Fault = &sim.Fault{Kind: sim.HealLinks, Pairs: l.BandAt(number - 1).named[f.Cut]}
 	}
-	row := Row{Step: number, Entry: l.outline(number), Name: n.Brief(s), Text: n.Step(s)}
+	row := Row{Step: number, Entry: l.outline(number), Name: render.English(n.Label(s)), Text: render.English(n.Step(s))}
 	if s.Client.Client != 0 {
-		row.Client = n.Who(s.Client.Client)
+		row.Client = n.ClientName(s.Client.Client)
 	}
 	return row
 }

@@ -1,74 +1,136 @@
 package narrate
 
 import (
-	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
+	"quorumlab/network"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
-// Fault tells what a fault does.
-func (n *Narrator) Fault(f *sim.Fault) string {
-	name := n.Node(f.Node)
+// Disruption describes a step in which no node handled an event: a fault or its repair, a crash or
+// restart, or the loss, duplication or corruption of a message.
+func (n *Narrator) Disruption(s *sim.Step) i18n.Message {
+	c := &s.Choice
+	switch {
+	case s.Fault != nil:
+		return n.Fault(s.Fault)
+	case s.Stopped != 0 && c.Kind == sim.FailSync:
+		return i18n.New("narrate.fault.disk-failed", "Node", n.NodeName(s.Stopped))
+	case s.Stopped != 0 && c.Kind == sim.Restart:
+		return i18n.New("narrate.fault.start-refused", "Node", n.NodeName(s.Stopped), "Reason", Phrase(s.Refusal))
+	case s.Stopped != 0:
+		return i18n.New("narrate.fault.crash", "Node", n.NodeName(s.Stopped))
+	}
+	node, peer := n.NodeName(c.Node), n.NodeName(c.Peer)
+	switch c.Kind {
+	case sim.Restart:
+		return i18n.New("narrate.fault.restart", "Node", node)
+	case sim.Pause:
+		return i18n.New("narrate.fault.pause", "Node", node)
+	case sim.Resume:
+		return i18n.New("narrate.fault.resume", "Node", node)
+	case sim.Deliver, sim.Drop:
+		return i18n.New("narrate.fault.message-lost", "Link", node+"→"+peer)
+	case sim.Duplicate:
+		return i18n.New("narrate.fault.message-duplicated", "Link", node+"→"+peer)
+	case sim.Corrupt:
+		return i18n.New("narrate.fault.message-corrupted", "Link", node+"→"+peer)
+	case sim.Break:
+		return i18n.New("narrate.fault.connection-breaks", "Link", node+"↔"+peer)
+	case sim.Lose, sim.Arrive:
+		if s.Lost > 0 {
+			return i18n.New("narrate.fault.call-lost")
+		} else if len(s.Calls) > 0 {
+			return i18n.New("narrate.fault.call-to-down-node")
+		}
+		return i18n.New("narrate.fault.call-late")
+	}
+	return i18n.Plain(c.Kind.String())
+}
+
+// Fault describes what a fault does. A kind of fault without a message of its own is described
+// by the node and the name of the kind.
+func (n *Narrator) Fault(f *sim.Fault) i18n.Message {
+	node := n.NodeName(f.Node)
 	switch f.Kind {
 	case sim.CutLinks:
-		return "cut: " + n.links(f)
+		return i18n.New("narrate.fault.cut", "Links", n.describeLinks(f.Pairs))
 	case sim.HealLinks:
-		if f.Pairs != nil {
-			return "healed: " + n.links(f)
+		if f.Pairs == nil {
+			return i18n.New("narrate.fault.heal-all")
 		}
-		return "healed"
+		return i18n.New("narrate.fault.heal", "Links", n.describeLinks(f.Pairs))
 	case sim.SetLinks:
 		if mtu := f.Conditions.MTU; mtu > 0 {
-			return fmt.Sprintf("messages above %d bytes are lost: %s", mtu, n.links(f))
+			return i18n.New("narrate.fault.mtu", "Bytes", mtu, "Links", n.describeLinks(f.Pairs))
 		}
-		return "links change: " + n.links(f)
+		return i18n.New("narrate.fault.links-change", "Links", n.describeLinks(f.Pairs))
 	case sim.CrashAtSync:
-		return name + " will crash at an fsync"
+		return i18n.New("narrate.fault.crash-at-fsync", "Node", node)
 	case sim.SlowNode:
-		return name + ": every step takes " + longer(f.By)
+		if f.By == 0 {
+			return i18n.New("narrate.fault.slow-node-ends", "Node", node)
+		}
+		return i18n.New("narrate.fault.slow-node", "Node", node, "Delay", f.By)
 	case sim.JumpClock:
-		return fmt.Sprintf("%s: the clock jumps by %v", name, f.By)
+		return i18n.New("narrate.fault.clock-jump", "Node", node, "Offset", f.By)
 	case sim.DriftClock:
-		return fmt.Sprintf("%s: the clock drifts by %d ppm", name, f.Drift)
+		return i18n.New("narrate.fault.clock-drift", "Node", node, "Drift", f.Drift)
+	case sim.EditConfig:
+		if settings := n.formatEdit(f.Edit); settings != "" {
+			return i18n.New("narrate.fault.config-edited", "Node", node, "Settings", settings)
+		}
+		return i18n.New("narrate.fault.config-restored", "Node", node)
+	}
+	return i18n.First(n.describeDiskFault(f), i18n.New("narrate.fault.generic", "Node", node, "Kind", string(f.Kind)))
+}
+
+// describeDiskFault describes a fault of a node's disk. It returns the zero Message for other faults.
+func (n *Narrator) describeDiskFault(f *sim.Fault) i18n.Message {
+	node := n.NodeName(f.Node)
+	switch f.Kind {
 	case sim.SlowDisk:
-		return name + ": every fsync takes " + longer(f.By)
+		if f.By == 0 {
+			return i18n.New("narrate.fault.slow-disk-ends", "Node", node)
+		}
+		return i18n.New("narrate.fault.slow-disk", "Node", node, "Delay", f.By)
 	case sim.HangDisk:
 		if !f.On {
-			return name + ": the disk works again"
+			return i18n.New("narrate.fault.disk-hangs-ends", "Node", node)
 		}
-		return name + ": the disk hangs"
+		return i18n.New("narrate.fault.disk-hangs", "Node", node)
 	case sim.FillDisk:
 		if !f.On {
-			return name + ": the disk has room again"
+			return i18n.New("narrate.fault.disk-full-ends", "Node", node)
 		}
-		return name + ": the disk is full"
+		return i18n.New("narrate.fault.disk-full", "Node", node)
 	case sim.LoseDisk:
 		switch {
 		case f.By > 0:
-			return fmt.Sprintf("%s: the disk is replaced by a copy that is %v old", name, f.By)
+			return i18n.New("narrate.fault.disk-rolled-back-by", "Node", node, "Age", f.By)
 		case !f.Disk.IsEmpty():
-			return name + ": the disk is replaced by an older copy"
+			return i18n.New("narrate.fault.disk-rolled-back", "Node", node)
 		}
-		return name + ": the disk is lost and replaced by an empty one"
+		return i18n.New("narrate.fault.disk-lost", "Node", node)
 	case sim.ExchangeDisks:
-		return fmt.Sprintf("%s and %s: their disks are exchanged", name, n.Node(f.Peer))
-	case sim.EditConfig:
-		return name + ": " + n.edited(f.Edit)
+		return i18n.New("narrate.fault.disks-exchanged", "Node", node, "Peer", n.NodeName(f.Peer))
+	case sim.FailForce:
+		return i18n.New("narrate.fault.fsync-fails", "Node", node)
+	case sim.RotRecord:
+		return i18n.New("narrate.fault.record-damaged", "Node", node)
+	case sim.RotMeta:
+		return i18n.New("narrate.fault.metadata-damaged", "Node", node)
+	case sim.RotSnapshot:
+		return i18n.New("narrate.fault.snapshot-damaged", "Node", node)
 	}
-	return name + ": " + cmp.Or(damages[f.Kind], string(f.Kind))
+	return i18n.Message{}
 }
 
-var damages = map[sim.FaultKind]string{
-	sim.FailForce: "the next fsync fails", sim.RotRecord: "a record is damaged",
-	sim.RotMeta: "the metadata is damaged", sim.RotSnapshot: "the snapshot is damaged",
-}
-
-func (n *Narrator) edited(edit sim.Edit) string {
+// formatEdit lists the settings that an edit of a node's configuration changes, as name=value.
+func (n *Narrator) formatEdit(edit sim.Edit) string {
 	var settings []string
 	for _, name := range slices.Sorted(maps.Keys(edit.Parameters)) {
 		settings = append(settings, name+"="+edit.Parameters[name])
@@ -82,37 +144,26 @@ func (n *Narrator) edited(edit sim.Edit) string {
 	if edit.Newer {
 		settings = append(settings, "version=newer")
 	}
-	if settings == nil {
-		return "the original configuration is restored"
-	}
-	return "the configuration is edited: " + strings.Join(settings, " ")
+	return strings.Join(settings, " ")
 }
 
-func longer(by time.Duration) string {
-	if by == 0 {
-		return "its usual time again"
-	}
-	return by.String() + " longer"
-}
+// maxListedLinks is the largest number of links that a description lists in full. Isolating
+// one of 40 nodes cuts 39 links, which would fill several lines.
+const maxListedLinks = 16
 
-// links describes a fault's ordered pairs; both directions of a pair become one arrow.
-func (n *Narrator) links(f *sim.Fault) string {
-	var words []string
-	for _, p := range f.Pairs {
-		back := p
-		back.From, back.To = p.To, p.From
+// describeLinks lists directed links as "n1→n2", or as "n1↔n2" if both directions are in pairs.
+func (n *Narrator) describeLinks(pairs []network.Pair) i18n.Message {
+	var links []string
+	for _, p := range pairs {
 		switch {
-		case !slices.Contains(f.Pairs, back):
-			words = append(words, n.Node(p.From)+"→"+n.Node(p.To))
+		case !slices.Contains(pairs, network.Pair{From: p.To, To: p.From}):
+			links = append(links, n.NodeName(p.From)+"→"+n.NodeName(p.To))
 		case p.From < p.To:
-			words = append(words, n.Node(p.From)+"↔"+n.Node(p.To))
+			links = append(links, n.NodeName(p.From)+"↔"+n.NodeName(p.To))
 		}
 	}
-	if len(words) > linksTold {
-		words = append(words[:linksTold/2], fmt.Sprintf("… (%d links)", len(words)))
+	if len(links) > maxListedLinks {
+		return i18n.New("narrate.fault.many-links", "Links", strings.Join(links[:maxListedLinks/2], " "), "Count", len(links))
 	}
-	return strings.Join(words, " ")
+	return i18n.Plain(strings.Join(links, " "))
 }
-
-// linksTold is the most links that are all named: one node among forty is cut off by 39.
-const linksTold = 16

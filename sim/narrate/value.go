@@ -10,99 +10,104 @@ import (
 	"time"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 )
 
-// Value shows plain data: client requests as people write them, everything else by type and
-// fields. Zero fields are left out; nodes and clients appear by name.
+// Value formats plain data. Client commands appear as people write them ("write x=1"), and other
+// values by type and fields. Fields with the zero value are left out, and nodes and clients appear
+// by name.
 func (n *Narrator) Value(v any) string {
-	text := n.value(reflect.ValueOf(v), true)
-	if runes := []rune(text); n.Most > 0 && len(runes) > n.Most {
-		return string(runes[:n.Most]) + "…"
+	text := n.formatValue(reflect.ValueOf(v), true)
+	if runes := []rune(text); n.MaxValueLength > 0 && len(runes) > n.MaxValueLength {
+		return string(runes[:n.MaxValueLength]) + "…"
 	}
 	return text
 }
 
-// worded is a value that describes itself in words.
-type worded interface{ Describe() string }
+// describer is implemented by values that provide their own text for people.
+type describer interface{ Describe() string }
 
-// value shows a value; named reports whether a struct shows its type.
-func (n *Narrator) value(v reflect.Value, named bool) string {
+// formatValue formats v without a limit on the length. If withType is true, a struct is preceded by
+// the name of its type.
+func (n *Narrator) formatValue(v reflect.Value, withType bool) string {
 	if !v.IsValid() {
 		return "nothing"
 	}
 	switch known := v.Interface().(type) {
 	case protocols.NodeID:
-		return n.Node(known)
+		return n.NodeName(known)
 	case protocols.ClientID:
-		return n.Who(known)
+		return n.ClientName(known)
 	case time.Duration:
 		return known.String()
 	case kv.Command:
-		return command(&known)
+		return formatCommand(&known)
 	case kv.Transaction:
-		return transaction(known.Commands)
+		return formatTransaction(known.Commands)
 	case protocols.Reconfigure:
-		return "change the members to " + strings.Trim(n.value(reflect.ValueOf(known.Members), false), "[]")
+		return "change the members to " + strings.Trim(n.formatValue(reflect.ValueOf(known.Members), false), "[]")
 	case protocols.TransferLeadership:
-		return "hand over to " + n.Node(known.To)
-	case worded:
+		return "hand over to " + n.NodeName(known.To)
+	case describer:
 		return known.Describe()
 	case fmt.Stringer:
 		if v.Kind() != reflect.Pointer || !v.IsNil() {
 			return known.String()
 		}
 	}
-	return n.composite(v, named)
+	return n.formatByKind(v, withType)
 }
 
-func (n *Narrator) composite(v reflect.Value, named bool) string {
+// formatByKind formats a value that has no text of its own, according to its reflect.Kind.
+func (n *Narrator) formatByKind(v reflect.Value, withType bool) string {
 	switch v.Kind() {
 	case reflect.Interface, reflect.Pointer:
 		if v.IsNil() {
 			return "nothing"
 		}
-		return n.value(v.Elem(), true)
+		return n.formatValue(v.Elem(), true)
 	case reflect.Struct:
-		return n.fields(v, named)
+		return n.formatStruct(v, withType)
 	case reflect.Slice, reflect.Array:
 		if v.Type().Elem().Kind() == reflect.Uint8 && v.Kind() == reflect.Slice {
 			return strconv.Quote(string(v.Bytes()))
 		}
 		items := make([]string, 0, v.Len())
 		for i := range v.Len() {
-			items = append(items, n.value(v.Index(i), false))
+			items = append(items, n.formatValue(v.Index(i), false))
 		}
 		return "[" + strings.Join(items, " ") + "]"
 	case reflect.Map:
 		var items []string
 		for entries := v.MapRange(); entries.Next(); {
-			items = append(items, n.value(entries.Key(), false)+": "+n.value(entries.Value(), false))
+			items = append(items, n.formatValue(entries.Key(), false)+": "+n.formatValue(entries.Value(), false))
 		}
 		slices.Sort(items)
 		return "{" + strings.Join(items, ", ") + "}"
 	case reflect.String:
-		return Text(v.String())
+		return formatString(v.String())
 	}
 	return fmt.Sprint(v.Interface())
 }
 
-func (n *Narrator) fields(v reflect.Value, named bool) string {
+// formatStruct formats the non-zero fields of a struct, as in "Ack{Epoch: 3}".
+func (n *Narrator) formatStruct(v reflect.Value, withType bool) string {
 	var fields []string
 	for i := range v.NumField() {
 		f, name := v.Field(i), v.Type().Field(i).Name
-		if _, nonce := f.Interface().(protocols.Nonce); f.IsZero() || nonce && n.Most > 0 {
+		if _, nonce := f.Interface().(protocols.Nonce); f.IsZero() || nonce && n.MaxValueLength > 0 {
 			continue
 		}
 		if f.Kind() == reflect.Interface && f.Elem().Type().Name() == name && name != "Command" {
-			fields = append(fields, n.value(f, true)) // Transaction: Transaction{…}
+			fields = append(fields, n.formatValue(f, true)) // Transaction: Transaction{…}
 		} else {
-			fields = append(fields, name+": "+n.value(f, false))
+			fields = append(fields, name+": "+n.formatValue(f, false))
 		}
 	}
 	text := "{" + strings.Join(fields, ", ") + "}"
 	switch {
-	case !named:
+	case !withType:
 		return text
 	case len(fields) == 0:
 		return v.Type().Name()
@@ -116,100 +121,105 @@ func TypeName(v any) string {
 	return name[strings.LastIndexByte(name, '.')+1:]
 }
 
-// word is a text that needs no quotes.
-var word = regexp.MustCompile(`^[^\s"]+$`)
+// singleWord matches a string that can be shown without quotes.
+var singleWord = regexp.MustCompile(`^[^\s"]+$`)
 
-// Text shows a text: in quotes unless it is one word, and only its beginning if it is very long.
-func Text(text string) string {
-	const most, shown = 1000, 20 // bytes
-	if len(text) > most {
-		return fmt.Sprintf("%s… (%d bytes)", Text(strings.ToValidUTF8(text[:shown], "")), len(text))
+// formatString returns text in quotes unless it is a single word. Of a very long text it returns
+// only the beginning and the length.
+func formatString(text string) string {
+	const maxBytes, prefixBytes = 1000, 20
+	if len(text) > maxBytes {
+		return fmt.Sprintf("%s… (%d bytes)", formatString(strings.ToValidUTF8(text[:prefixBytes], "")), len(text))
 	}
-	if word.MatchString(text) {
+	if singleWord.MatchString(text) {
 		return text
 	}
 	return strconv.Quote(text)
 }
 
-// transaction shows commands that are executed as one. A transfer is shown as such.
-func transaction(all []kv.Command) string {
+// formatTransaction formats the commands of a transaction. Two leading additions of opposite
+// amounts are shown as a transfer.
+func formatTransaction(all []kv.Command) string {
 	var parts []string
 	if len(all) > 1 && all[0].Op == kv.Add && all[1].Op == kv.Add && all[0].Value == "-"+all[1].Value {
 		parts = append(parts, fmt.Sprintf("transfer %s from %s to %s", all[1].Value, all[0].Key, all[1].Key))
 		all = all[2:]
 	}
 	for i := range all {
-		parts = append(parts, command(&all[i]))
+		parts = append(parts, formatCommand(&all[i]))
 	}
 	return strings.Join(parts, "; ")
 }
 
-// command shows what a client asks of a kv.KV.
-func command(c *kv.Command) string {
+// formatCommand formats a command of the key-value store, as in "write x=1".
+func formatCommand(c *kv.Command) string {
 	switch c.Op {
 	case kv.Get:
 		return "read " + c.Key
 	case kv.Put:
-		return "write " + c.Key + "=" + Text(c.Value)
+		return "write " + c.Key + "=" + formatString(c.Value)
 	case kv.Delete:
 		return "delete " + c.Key
 	case kv.CAS:
 		if c.Absent {
-			return "create " + c.Key + "=" + Text(c.Value)
+			return "create " + c.Key + "=" + formatString(c.Value)
 		}
-		return "cas " + c.Key + " from " + Text(c.Expect) + " to " + Text(c.Value)
+		return "cas " + c.Key + " from " + formatString(c.Expect) + " to " + formatString(c.Value)
 	}
-	return fmt.Sprintf("%s %s to %s", c.Op, Text(c.Value), c.Key)
+	return fmt.Sprintf("%s %s to %s", c.Op, formatString(c.Value), c.Key)
 }
 
-// result describes the answer to a command, which is nil if unknown.
-func (n *Narrator) result(command protocols.Command, result protocols.Result) string {
+// describeResult describes the result of a command. The command is nil if the caller does not
+// know it; a result that only acknowledges the command is then the zero Message.
+func (n *Narrator) describeResult(command protocols.Command, result protocols.Result) i18n.Message {
 	switch result := result.(type) {
 	case nil:
 		if command == nil {
-			return ""
+			return i18n.Message{}
 		}
-		return "ok"
+		return i18n.New("narrate.result.ok")
 	case kv.Result:
 		c, _ := command.(kv.Command)
-		return answer(&c, &result)
+		return describeKVResult(&c, &result)
 	case kv.TransactionResult:
 		c, _ := command.(kv.Transaction)
 		if result.Error != "" {
-			return "error: " + result.Error
+			return i18n.New("narrate.result.error", "Error", result.Error)
 		}
-		parts := make([]string, len(result.Results))
+		parts := make([]i18n.Message, len(result.Results))
 		for i := range result.Results {
-			var of kv.Command
+			var part kv.Command
 			if i < len(c.Commands) {
-				of = c.Commands[i]
+				part = c.Commands[i]
 			}
-			parts[i] = answer(&of, &result.Results[i])
+			parts[i] = describeKVResult(&part, &result.Results[i])
 		}
 		if result.Aborted {
-			return "aborted: " + strings.Join(parts, "; ")
+			return i18n.New("narrate.result.aborted", "Results", i18n.Clauses(parts...))
 		}
-		return strings.Join(parts, "; ")
+		return i18n.Clauses(parts...)
 	}
-	return n.Value(result)
+	return i18n.Plain(n.Value(result))
 }
 
-func answer(c *kv.Command, r *kv.Result) string {
-	before := "nothing"
+// describeKVResult describes the result of one command of the key-value store. c.Op is empty
+// if the command is not known.
+func describeKVResult(c *kv.Command, r *kv.Result) i18n.Message {
+	previous := i18n.New("narrate.result.nothing")
 	if r.Found {
-		before = Text(r.Value)
+		previous = i18n.Plain(formatString(r.Value))
 	}
 	switch {
 	case r.Error != "":
-		return "error: " + r.Error
+		return i18n.New("narrate.result.error", "Error", r.Error)
 	case c.Op == kv.Get, c.Op == "" && r.Found:
-		return before
+		return previous
 	case c.Op == "" && !r.Swapped:
-		return ""
+		return i18n.Message{}
 	case (c.Op == kv.CAS || c.Op == kv.Add) && !r.Swapped:
-		return "not done, there was " + before
+		return i18n.New("narrate.result.not-swapped", "Value", previous)
 	case c.Op == kv.Delete && !r.Found:
-		return "ok, there was nothing"
+		return i18n.New("narrate.result.nothing-deleted")
 	}
-	return "ok"
+	return i18n.New("narrate.result.ok")
 }

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols/kv"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // expect checks what must hold now.
@@ -179,7 +180,7 @@ func (p *player) expectValue(id protocols.NodeID, key, want string) {
 	if !is {
 		fail("the state machine is not a kv.KV")
 	}
-	if holds := p.narrator.Answer(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result}); holds != want {
+	if holds := render.English(p.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: get, Result: result})); holds != want {
 		unmet("%s holds %s = %s", p.name(id), key, holds)
 	}
 }
@@ -207,7 +208,7 @@ func (p *player) expectField(words []string) {
 	} else if !p.cell(id).Up {
 		unmet("%s is down", name)
 	}
-	v, err := narrate.Follow(root, path)
+	v, err := narrate.FieldByPath(root, path)
 	must(err)
 	if words[1] == "has" {
 		if k := v.Kind(); k != reflect.Slice && k != reflect.Map {

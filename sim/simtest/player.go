@@ -119,7 +119,7 @@ func (p *player) say(format string, args ...any) {
 	}
 }
 
-func (p *player) name(id protocols.NodeID) string { return p.narrator.Node(id) }
+func (p *player) name(id protocols.NodeID) string { return p.narrator.NodeName(id) }
 
 func (p *player) cell(id protocols.NodeID) *sim.Cell { return &p.sim.World.Nodes[id-1] }
 

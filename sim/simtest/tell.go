@@ -6,6 +6,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/sim"
 	"quorumlab/sim/narrate"
+	"quorumlab/sim/render"
 )
 
 // Observe implements sim.Observer: it narrates a step and keeps what expectations need.
@@ -13,21 +14,21 @@ func (p *player) Observe(_ *sim.World, step *sim.Step) {
 	p.remember(step)
 	if step.Node != 0 {
 		if !p.brief {
-			p.say("  %s", p.narrator.Event(step))
+			p.say("  %s", render.English(p.narrator.Event(step)))
 		}
 		p.effects(step)
 	}
 	if step.Stopped != 0 {
-		p.say("  %s", p.narrator.Change(step))
+		p.say("  %s", render.English(p.narrator.Disruption(step)))
 	}
 	if step.Lost > 0 && step.Choice.Kind != sim.Arrive && p.moved.kind != "" && !p.brief {
 		p.say("  %s %s is lost", p.moved.kind, p.way(p.moved))
 	}
 	if c := &step.Client; c.Client != 0 && !c.Invoked {
 		if c.Returned {
-			p.answers[c.Client] = p.narrator.Answer(c)
+			p.answers[c.Client] = render.English(p.narrator.Outcome(c))
 		}
-		p.say("  %s", p.narrator.Client(c))
+		p.say("  %s", render.English(p.narrator.Client(c)))
 	}
 }
 
@@ -61,7 +62,8 @@ func (p *player) effects(step *sim.Step) {
 	if p.brief {
 		lead = "  " + p.name(step.Node) + " "
 	}
-	for _, line := range p.narrator.Effects(told) {
+	for _, effect := range p.narrator.Effects(told) {
+		line := render.English(effect)
 		p.say("%s%s", lead, line)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/protocols"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // entry is an event that a client saw: its next command began, or its command ended.
@@ -145,7 +146,7 @@ func (m *Model) record(op *history.Operation, command protocols.Command, result 
 		m.config.Seen.Record(op, command, result)
 		return
 	}
-	answer := m.narrator.Answer(&sim.ClientStep{Outcome: sim.OK, Command: command, Result: result})
+	answer := render.English(m.narrator.Outcome(&sim.ClientStep{Outcome: sim.OK, Command: command, Result: result}))
 	op.Kind, op.In, op.Out = history.Request, history.Some(m.narrator.Value(command)), history.Some(answer)
 }
 
@@ -174,7 +175,7 @@ func (m *Model) tellCommand(client, number int) string {
 
 // tellAnswer describes what a client learned about the numbered command.
 func (m *Model) tellAnswer(e *entry, number int) string {
-	return m.narrator.Answer(&sim.ClientStep{
+	return render.English(m.narrator.Outcome(&sim.ClientStep{
 		Outcome: sim.OK, Command: m.config.Clients[e.client].Commands[number-1], Result: m.results.At(e.result).Result,
-	})
+	}))
 }

@@ -10,6 +10,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // Outline tells a run that violates a property without its messages: faults, timeouts, what clients
@@ -23,7 +24,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 		set.Observe(w, step)
 		said := &told[step.Number]
 		if step.Client.Returned && step.Number > 0 {
-			*said = append(*said, m.narrator.Client(&step.Client))
+			*said = append(*said, render.English(m.narrator.Client(&step.Client)))
 		}
 		_, boots := step.Event.(protocols.Recovered) // then a node repeats what it finds on its disk
 		cause := ""
@@ -33,7 +34,7 @@ func (m *Model) Outline(path *explore.Path, property string) (lines []string) {
 		for _, effect := range step.Effects {
 			note, ok := effect.(protocols.Note)
 			if ok && note.Kind != notes.TxnStarted && (set.UsesNote(note.Kind) || step.Number > 0 && !boots && slices.Contains(eventful, note.Kind)) {
-				*said = append(*said, m.name(step.Node)+" "+m.narrator.Note(&note)+cause)
+				*said = append(*said, m.name(step.Node)+" "+render.English(m.narrator.Note(&note))+cause)
 			}
 		}
 	}) != nil {
@@ -65,7 +66,7 @@ func (m *Model) outlined(step explore.Label) string {
 	case kinds[kind].ordinary && kind != kindInvoke:
 		return ""
 	case kind == kindFire:
-		return m.narrator.Timeout(protocols.NodeID(node), m.timers.At(c))
+		return render.English(m.narrator.Timeout(protocols.NodeID(node), m.timers.At(c)))
 	case kind == kindCrash:
 		return m.name(protocols.NodeID(node)) + " crashes" + m.tellLosses(losses(c))
 	}

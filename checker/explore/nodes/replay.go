@@ -200,7 +200,7 @@ func (m *Model) setUp() {
 		m.setup.Clients = append(m.setup.Clients, c)
 	}
 	m.narrator = narrate.Of(m.setup)
-	m.narrator.Most = 0 // different steps must read differently
+	m.narrator.MaxValueLength = 0 // different steps must read differently
 }
 
 // Act returns a step's first action in the simulator's world: a choice or, if it cuts or

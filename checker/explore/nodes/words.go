@@ -74,10 +74,10 @@ func (m *Model) nodeDifferences(was, is *content) []explore.Change {
 		for _, d := range diffs {
 			c := explore.Change{}
 			if d.Before != "" {
-				c.Before = where + d.Path + ": " + narrate.Plain(d.Before)
+				c.Before = where + d.Path + ": " + narrate.FormatJSON(d.Before)
 			}
 			if d.After != "" {
-				c.After = where + d.Path + ": " + narrate.Plain(d.After)
+				c.After = where + d.Path + ": " + narrate.FormatJSON(d.After)
 			}
 			changes = append(changes, c)
 		}

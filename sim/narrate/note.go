@@ -1,0 +1,125 @@
+package narrate
+
+import (
+	"regexp"
+	"strings"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/notes"
+)
+
+// noteMessageIDs maps the kinds of note that several protocols share to the messages that
+// describe them. Each of the messages takes the note's text as its argument "Text".
+var noteMessageIDs = map[protocols.NoteKind]string{
+	protocols.Role:              "narrate.note.role",
+	protocols.Leading:           "narrate.note.leading",
+	protocols.Broadcast:         "narrate.note.broadcast",
+	protocols.Delivered:         "narrate.note.delivered",
+	protocols.Restored:          "narrate.note.restored",
+	protocols.Synchronized:      "narrate.note.synchronized",
+	protocols.Diverged:          "narrate.note.diverged",
+	protocols.Halted:            "narrate.note.halted",
+	protocols.VotesLost:         "narrate.note.votes-lost",
+	protocols.MembershipChanged: "narrate.note.membership-changed",
+	notes.TxnStarted:            "narrate.note.txn-started",
+	notes.Voted:                 "narrate.note.voted",
+	notes.Decided:               "narrate.note.decided",
+	notes.Blocked:               "narrate.note.blocked",
+	notes.Heuristic:             "narrate.note.heuristic",
+	notes.HeuristicDamage:       "narrate.note.heuristic-damage",
+	notes.Proposed:              "narrate.note.proposed",
+	notes.Accepted:              "narrate.note.accepted",
+	notes.Chosen:                "narrate.note.chosen",
+	notes.Promised:              "narrate.note.promised",
+	notes.LeaseAcquired:         "narrate.note.lease-acquired",
+	notes.LeaseExpired:          "narrate.note.lease-expired",
+	notes.LockAcquired:          "narrate.note.lock-acquired",
+	notes.LockReleased:          "narrate.note.lock-released",
+	notes.TokenAccepted:         "narrate.note.token-accepted",
+	notes.ConfigPublished:       "narrate.note.config-published",
+	notes.ConfigLearned:         "narrate.note.config-learned",
+	notes.JobDue:                "narrate.note.job-due",
+	notes.JobDone:               "narrate.note.job-done",
+	grayfailure.DiskStalled:     "narrate.note.disk-stalled",
+	grayfailure.DiskRecovered:   "narrate.note.disk-recovered",
+	grayfailure.GivingWay:       "narrate.note.giving-way",
+}
+
+// actionDescriber is implemented by a note's value that can describe the node's action better
+// than the note's kind does, such as a bank posting that was booked.
+type actionDescriber interface{ DescribeAction() i18n.Message }
+
+// NodeNote describes a note as a sentence whose subject is the node: "n1 leads, term 3".
+func (n *Narrator) NodeNote(node protocols.NodeID, note *protocols.Note) i18n.Message {
+	return i18n.New("narrate.note.with-subject", "Node", n.NodeName(node), "Action", n.Note(note))
+}
+
+// Note describes a note without the node that made it: "leads, term 3". A kind that belongs to
+// a single protocol reads "notes KIND", where KIND is looked up as "note.kind.KIND".
+func (n *Narrator) Note(note *protocols.Note) i18n.Message {
+	var action i18n.Message
+	if id, shared := noteMessageIDs[note.Kind]; !shared {
+		kind := i18n.Lookup("note.kind."+string(note.Kind), string(note.Kind))
+		action = i18n.New("narrate.note.generic", "Kind", kind, "Text", Phrase(note.Text))
+	} else if value, ok := note.Value.(actionDescriber); ok {
+		return value.DescribeAction()
+	} else {
+		action = i18n.New(id, "Text", Phrase(note.Text))
+	}
+	switch note.Kind {
+	case notes.JobDue, notes.JobDone:
+		return i18n.New("narrate.note.with-due-time", "Action", action, "Time", time.Duration(note.Slot)*time.Millisecond)
+	case notes.ConfigPublished, notes.ConfigLearned:
+		return i18n.New("narrate.note.with-version", "Action", action, "Version", note.Slot)
+	}
+	action = withSlot(withTerm(action, note), note)
+	switch value := note.Value.(type) {
+	case nil:
+		return action
+	case protocols.Reconfigure: // The note reports the new members, not a request to change them.
+		return i18n.New("narrate.note.with-value", "Action", action, "Value", n.Value(value.Members))
+	}
+	return i18n.New("narrate.note.with-value", "Action", action, "Value", n.Value(note.Value))
+}
+
+// withTerm adds the note's term, if it has one, to the description of a note. For locks, the
+// term is the fencing token.
+func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
+	switch {
+	case note.Term == 0:
+		return action
+	case note.Kind == notes.LockAcquired || note.Kind == notes.TokenAccepted:
+		return i18n.New("narrate.note.with-token", "Action", action, "Token", note.Term)
+	}
+	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.TermText(note.Term))
+}
+
+// withSlot adds the note's slot, if it has one, to the description of a note. In the commit
+// protocols, the slot is the transaction.
+func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
+	switch note.Kind {
+	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:
+		return i18n.New("narrate.note.with-transaction", "Action", action, "Transaction", display.SlotText(note.Slot))
+	}
+	if note.Slot == 0 {
+		return action
+	}
+	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.SlotText(note.Slot))
+}
+
+// Phrase returns the message for a short English phrase that a protocol defines, such as the
+// text of a note, a role or the reason for a refusal. Its ID is "note.text." followed by the
+// phrase in lower case, with a hyphen for each run of characters other than a-z and 0-9. A
+// phrase that is not in the catalogues is shown as it is.
+func Phrase(english string) i18n.Message {
+	if english == "" {
+		return i18n.Message{}
+	}
+	return i18n.Lookup("note.text."+nonAlphanumeric.ReplaceAllString(strings.ToLower(english), "-"), english)
+}
+
+var nonAlphanumeric = regexp.MustCompile(`[^a-z0-9]+`)

@@ -1,0 +1,188 @@
+package narrate
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"reflect"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/hint"
+	"quorumlab/protocols/i18n"
+	"quorumlab/protocols/kv"
+)
+
+// FieldByPath returns the value that a path of field names and method calls leads to, such as
+// "Meta.Epoch" or "History.Last()". It returns an error if a part of the path does not exist.
+func FieldByPath(root any, path string) (reflect.Value, error) {
+	v := reflect.ValueOf(root)
+	for name := range strings.SplitSeq(path, ".") {
+		for v.Kind() == reflect.Pointer || v.Kind() == reflect.Interface {
+			v = v.Elem()
+		}
+		if v.Kind() != reflect.Struct {
+			return v, fmt.Errorf("cannot select field %s: the value is nil or not a struct", name)
+		}
+		of := v.Type()
+		if method, ok := strings.CutSuffix(name, "()"); ok && v.CanAddr() && v.Addr().MethodByName(method).IsValid() {
+			v = v.Addr().MethodByName(method).Call(nil)[0]
+		} else if v = v.FieldByName(name); !v.IsValid() {
+			var known []string
+			for _, f := range reflect.VisibleFields(of) {
+				known = append(known, f.Name)
+			}
+			return v, fmt.Errorf("%s has no field %q: %s", of, name, hint.For(name, known))
+		}
+	}
+	return v, nil
+}
+
+// SummarizeField returns a short text for one of a node's summary fields (see
+// protocols.Lab.SummaryFields), or "" if the node has no such field. A map is shown as its keys,
+// with their values if those are integers. A slice is shown as the IDs of its elements, as the
+// State of its only element, or else as its length.
+func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
+	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
+		node = wrapper.Unwrap()
+	}
+	v, err := FieldByPath(node, path)
+	if err != nil {
+		return ""
+	}
+	switch v.Kind() {
+	case reflect.Map:
+		var keys []string
+		for entries := v.MapRange(); entries.Next(); {
+			key := n.formatValue(entries.Key(), false)
+			if entries.Value().CanInt() {
+				key += "=" + fmt.Sprint(entries.Value().Int())
+			}
+			keys = append(keys, key)
+		}
+		slices.Sort(keys)
+		return cmp.Or(strings.Join(keys, " "), None)
+	case reflect.Slice:
+		if _, err := FieldByPath(reflect.Zero(v.Type().Elem()).Interface(), "ID"); err == nil {
+			var ids []string
+			for _, element := range v.Seq2() {
+				ids = append(ids, n.formatValue(element.FieldByName("ID"), false))
+			}
+			return cmp.Or(strings.Join(ids, " "), None)
+		}
+		if v.Len() == 1 {
+			if state, err := FieldByPath(v.Index(0).Interface(), "State"); err == nil {
+				return n.formatValue(state, false)
+			}
+		}
+		return fmt.Sprint(v.Len())
+	}
+	return n.formatValue(v, false)
+}
+
+// StoredValue returns the value that a node has stored for a key, or None if the key does not
+// exist. It returns the zero Message if the node stores no keys or does not own this one.
+func (n *Narrator) StoredValue(node protocols.Node, key string) i18n.Message {
+	var store protocols.StateMachine
+	if replica, ok := protocols.As[protocols.Replica](node); ok {
+		store = replica.StateMachine()
+	} else if committed, err := FieldByPath(node, "Store.Committed"); err == nil && committed.CanAddr() {
+		// A participant of a commit protocol has a store, but is not a replica.
+		store, _ = committed.Addr().Interface().(protocols.StateMachine)
+	}
+	if shard, ok := protocols.As[protocols.ShardReplica](node); store == nil || ok && !shard.OwnsKey(key) {
+		return i18n.Message{}
+	}
+	get := kv.Command{Op: kv.Get, Key: key}
+	result, _ := store.Query(get)
+	if r, ok := result.(kv.Result); ok && !r.Found {
+		return i18n.Plain(None)
+	}
+	return n.describeResult(get, result)
+}
+
+// Keys returns the sorted keys that the given key-value commands and transactions access.
+func Keys(commands []protocols.Command) []string {
+	keys := map[string]bool{}
+	for _, command := range commands {
+		switch c := command.(type) {
+		case kv.Command:
+			keys[c.Key] = true
+		case kv.Transaction:
+			for _, one := range c.Commands {
+				keys[one.Key] = true
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(keys))
+}
+
+// None stands for an empty set or a missing value in a table.
+const None = "–"
+
+// State returns the complete state of a node, as one line "path: value" for each non-zero field.
+func (n *Narrator) State(node protocols.Node) (lines []string) {
+	n.visitLeaves(reflect.ValueOf(node), "", false, func(path string, v reflect.Value) {
+		lines = append(lines, path[min(1, len(path)):]+": "+n.Value(v.Interface()))
+	})
+	return lines
+}
+
+// keyFieldNames lists the names of the message fields that usually determine how the receiver
+// reacts. MessageLabel prefers these fields.
+var keyFieldNames = strings.Fields("Ballot Epoch Term Zxid LastZxid Slot Transaction Vote Decision Leader Promised Commit Committed Chosen Granted Key Value")
+
+// maxLabelFields is the largest number of fields for which MessageLabel shows all of them.
+const maxLabelFields = 3
+
+// MessageLabel returns the label of a message's arrow in a diagram: its type, its ballot, epoch or
+// term, and the command or value that it carries. A message that is small or has no such fields is
+// shown in full.
+func (n *Narrator) MessageLabel(message protocols.Message) string {
+	var names, all, chosen []string
+	n.visitLeaves(reflect.ValueOf(message), "", true, func(path string, v reflect.Value) {
+		name, text := path[strings.LastIndexByte(path, '.')+1:], n.Value(v.Interface())
+		switch v.Interface().(type) {
+		case protocols.Nonce:
+		case kv.Command, kv.Transaction:
+			all, chosen = append(all, text), append(chosen, text)
+		default:
+			if all = append(all, strings.ToLower(name)+" "+text); slices.Contains(keyFieldNames, name) && !slices.Contains(names, name) {
+				names, chosen = append(names, name), append(chosen, all[len(all)-1])
+			}
+		}
+	})
+	if len(chosen) == 0 {
+		return n.Value(message)
+	}
+	if len(all) <= maxLabelFields {
+		chosen = append(chosen, slices.DeleteFunc(all, func(text string) bool { return slices.Contains(chosen, text) })...)
+	}
+	return TypeName(message) + " " + strings.Join(chosen, ", ")
+}
+
+// visitLeaves calls visit for every non-zero field of v and of the structs nested in it. If
+// enterSlices is true, it also descends into the last element of each slice.
+func (n *Narrator) visitLeaves(v reflect.Value, path string, enterSlices bool, visit func(path string, v reflect.Value)) {
+	if !v.IsValid() || v.IsZero() || !v.CanInterface() {
+		return
+	}
+	switch v.Interface().(type) {
+	case kv.Command, kv.Transaction, describer, fmt.Stringer:
+		visit(path, v)
+		return
+	}
+	switch kind := v.Kind(); {
+	case kind == reflect.Pointer || kind == reflect.Interface:
+		n.visitLeaves(v.Elem(), path, enterSlices, visit)
+	case kind == reflect.Struct:
+		for i := range v.NumField() {
+			n.visitLeaves(v.Field(i), path+"."+v.Type().Field(i).Name, enterSlices, visit)
+		}
+	case kind == reflect.Slice && enterSlices && v.Len() > 0 && v.Type().Elem().Kind() != reflect.Uint8:
+		n.visitLeaves(v.Index(v.Len()-1), path, enterSlices, visit)
+	default:
+		visit(path, v)
+	}
+}
