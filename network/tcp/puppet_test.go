@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/proxy"
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/scenarios/cluster/proxy"
 )
 
 // patience is how long a test waits for what must happen.

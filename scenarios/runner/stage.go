@@ -12,7 +12,7 @@ import (
 )
 
 // Stage is where a run is played. The agenda says which fault strikes when; the stage injects it.
-// The simulator is one stage; package scenarios/real has another, made of processes.
+// The simulator is one stage; package scenarios/cluster has another, made of processes.
 type Stage interface {
 	// InjectFault starts or ends a fault now. An unsupported fault is not an error:
 	// Conclude reports it.

@@ -15,9 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/zkport"
-	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/load"
 	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/scenarios/cluster/load"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -126,12 +126,12 @@ func (b *kvBench) measure(ctx context.Context) error {
 	current := func() []string { return servers }
 	if c, err := locate(b.cluster.dir); len(b.cluster.servers) == 0 && err == nil {
 		current = func() []string { // nodes may be added and removed meanwhile
-			if layout, err := cluster.ReadLayout(c.dir); err == nil {
+			if layout, err := supervisor.ReadLayout(c.dir); err == nil {
 				return layout.Doors()
 			}
 			return servers
 		}
-		supervised, _ := cluster.Send(ctx, c.dir, cluster.Order{}) // without an answer, their use of the machine is unknown
+		supervised, _ := supervisor.Send(ctx, c.dir, supervisor.Order{}) // without an answer, their use of the machine is unknown
 		for _, node := range supervised.Nodes {
 			b.load.Processes = append(b.load.Processes, node.PID)
 		}

@@ -15,8 +15,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -33,7 +34,7 @@ func newCluster(l *app) *cobra.Command {
 		newClusterUp(l), newClusterSupervise(l), newClusterStatus(l), newClusterDown(l),
 		l.faultVerb(sim.CrashNode, "Kill a node, as kill -9 does", "kill"),
 		l.nodeVerb("stop", "Shut a node down cleanly", "", func(ctx context.Context, c located, id protocols.NodeID) error {
-			return c.send(ctx, cluster.Order{Stop: id})
+			return c.send(ctx, supervisor.Order{Stop: id})
 		}),
 		l.nodeVerb("restart", "Start a node that was killed or stopped, also with a new disk", restartHelp, restartNode),
 		l.faultVerb(sim.PauseNode, "Pause a node, as SIGSTOP does"),
@@ -46,7 +47,7 @@ func newCluster(l *app) *cobra.Command {
 
 // clusterFlags are the flags for starting a cluster.
 type clusterFlags struct {
-	cluster.Options
+	supervisor.Options
 	parameters []string
 	trace      bool
 }
@@ -56,7 +57,7 @@ func (f *clusterFlags) add(cmd *cobra.Command) {
 	cmd.Flags().IntVar(&f.Nodes, "nodes", 3, "`number` of nodes")
 	cmd.Flags().StringVar(&f.Protocol, "protocol", "zookeeper", "the `protocol`: zookeeper serves ZooKeeper's clients, the others of \"list protocols\" HTTP")
 	cmd.Flags().StringArrayVar(&f.parameters, "set", nil, "a `parameter=value` of the protocol; may be repeated")
-	cmd.Flags().DurationVar(&f.Tick, "tick", cluster.DefaultTick, "the unit of the protocol's timeouts")
+	cmd.Flags().DurationVar(&f.Tick, "tick", nodeconfig.DefaultTick, "the unit of the protocol's timeouts")
 	cmd.Flags().BoolVar(&f.trace, "trace", false, "have each node write its trace to DIR/nN/"+NodeTraceName)
 	cmd.Flags().BoolVar(&f.Direct, "direct", false, "connect the nodes directly: faster, but without partitions")
 	cmd.Flags().BoolVar(&f.Secure, "tls", false, "use TLS between the nodes")
@@ -80,7 +81,7 @@ func (f *clusterFlags) arguments() []string {
 }
 
 // options returns what the supervisor is to run, or what is wrong with the flags.
-func (f *clusterFlags) options(l *app) (cluster.Options, error) {
+func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
 	o := f.Options
 	o.Program, o.Arguments, o.Parameters = filepath.Join(o.Dir, cli.ProgramName), []string{"serve", "--follow-stdin"}, map[string]string{}
 	o.Extra = func(id protocols.NodeID) []string {
@@ -96,16 +97,16 @@ func (f *clusterFlags) options(l *app) (cluster.Options, error) {
 		}
 		o.Parameters[name] = value
 	}
-	if f.Nodes < 1 || f.Nodes > cluster.NodesMost {
-		return o, cli.UsageError("", "--nodes %d: use 1 to %d", f.Nodes, cluster.NodesMost)
+	if f.Nodes < 1 || f.Nodes > supervisor.NodesMost {
+		return o, cli.UsageError("", "--nodes %d: use 1 to %d", f.Nodes, supervisor.NodesMost)
 	}
-	if f.Tick < cluster.TickLeast || f.Tick > cluster.TickMost {
+	if f.Tick < nodeconfig.TickLeast || f.Tick > nodeconfig.TickMost {
 		return o, cli.UsageError("", "--tick %v: use 1ms to 1m", f.Tick)
 	}
 	// Report here what a node would refuse, before any node is started.
-	protocol, _, err := l.serveProtocol(&cluster.Config{Protocol: o.Protocol, Parameters: o.Parameters})
+	protocol, _, err := l.serveProtocol(&nodeconfig.Config{Protocol: o.Protocol, Parameters: o.Parameters})
 	o.Links = protocol.Links
-	if problem, ok := errors.AsType[*cluster.Problem](err); ok {
+	if problem, ok := errors.AsType[*nodeconfig.Problem](err); ok {
 		return o, cli.UsageError(problem.Hint, "%s", problem.Message)
 	}
 	return o, err
@@ -122,7 +123,7 @@ func newClusterSupervise(l *app) *cobra.Command {
 				return err
 			}
 			options.Log = slog.New(slog.NewTextHandler(l.Err, nil))
-			s, err := cluster.Start(options)
+			s, err := supervisor.Start(options)
 			if err != nil {
 				return failure(err)
 			}
@@ -137,7 +138,7 @@ func newClusterSupervise(l *app) *cobra.Command {
 // located is the cluster that a verb is about.
 type located struct {
 	dir string
-	cluster.Layout
+	supervisor.Layout
 }
 
 // locate finds the intended cluster: the one in the given folder, or the last one started.
@@ -151,7 +152,7 @@ func locate(given string) (located, error) {
 	if err != nil {
 		return located{}, err
 	}
-	layout, err := cluster.ReadLayout(dir)
+	layout, err := supervisor.ReadLayout(dir)
 	if errors.Is(err, fs.ErrNotExist) && given == "" {
 		err = cli.UsageError("quorumlab cluster up --dir /tmp/q starts one", "which cluster? the one last started, in %s, is gone; use --dir DIR", dir)
 	} else if errors.Is(err, fs.ErrNotExist) {
@@ -190,7 +191,7 @@ func withAdminFlag(cmd *cobra.Command) *cobra.Command {
 // remoteCluster returns a cluster of which only some admin addresses are known.
 func remoteCluster(admins []string) (c located) {
 	for _, admin := range admins {
-		c.Nodes = append(c.Nodes, cluster.NodeLayout{Admin: admin})
+		c.Nodes = append(c.Nodes, supervisor.NodeLayout{Admin: admin})
 	}
 	return c
 }
@@ -209,8 +210,8 @@ func runningVerb(cmd *cobra.Command, do func(ctx context.Context, c located, arg
 }
 
 // send gives an order to the cluster's supervisor.
-func (c located) send(ctx context.Context, order cluster.Order) error {
-	_, err := cluster.Send(ctx, c.dir, order)
+func (c located) send(ctx context.Context, order supervisor.Order) error {
+	_, err := supervisor.Send(ctx, c.dir, order)
 	return err
 }
 
@@ -220,8 +221,8 @@ func (c located) runs(ctx context.Context) error {
 	if c.isRemote() {
 		return nil
 	}
-	err := c.send(ctx, cluster.Order{})
-	if errors.Is(err, cluster.ErrDown) {
+	err := c.send(ctx, supervisor.Order{})
+	if errors.Is(err, supervisor.ErrDown) {
 		err = &cli.ExitError{Code: cli.ExitInconclusive, Err: fmt.Errorf("%w\n  hint: quorumlab cluster up --dir %s", err, cli.QuoteArgument(c.dir))}
 	}
 	return err
@@ -259,9 +260,9 @@ func newClusterDown(l *app) *cobra.Command {
 	return clusterVerb(&cobra.Command{
 		Use: "down", Short: "Shut a cluster down cleanly; its data stays", Args: cli.NoArgs,
 	}, func(ctx context.Context, c located, _ []string) error {
-		err := c.send(ctx, cluster.Order{Down: true})
+		err := c.send(ctx, supervisor.Order{Down: true})
 		switch {
-		case errors.Is(err, cluster.ErrDown):
+		case errors.Is(err, supervisor.ErrDown):
 			l.Hint("the cluster in %s is already down", c.dir)
 			return nil
 		case err == nil:

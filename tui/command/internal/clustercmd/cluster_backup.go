@@ -13,7 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
 	"quorumlab/tui/command/internal/cli"
@@ -80,7 +80,7 @@ func (l *app) keepBackup(from io.Reader, name string) error {
 	}); err != nil {
 		return err
 	}
-	if cluster.Znodes(first.Protocol) {
+	if nodeconfig.Znodes(first.Protocol) {
 		l.Hint("%s: %d znodes at zxid 0x%x, from node %d; without sessions and their ephemeral nodes", name, count, first.Revision, first.Node)
 	} else {
 		l.Hint("%s: %d keys at revision %d, from node %d", name, count, first.Revision, first.Node)
@@ -160,7 +160,7 @@ func newClusterRestore(l *app) *cobra.Command {
 			return failure(err)
 		}
 		l.Hint("the cluster has all %d of the backup; %d were written now", restored.Count, restored.Written)
-		if cluster.Znodes(first.Protocol) {
+		if nodeconfig.Znodes(first.Protocol) {
 			l.Hint("revisions (zxids) jump ahead, above all that the old cluster can have assigned, so that its clients are accepted")
 		}
 		return nil

@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -34,8 +34,8 @@ func newClusterCompare(l *app) *cobra.Command {
 	return runningVerb(cmd, func(ctx context.Context, c located, _ []string) error {
 		ctx, cancel := context.WithTimeout(ctx, timeout)
 		defer cancel()
-		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n cluster.NodeLayout) bool { return n.Removed })
-		admins := cluster.Layout{Nodes: nodes}.Admins()
+		nodes := slices.DeleteFunc(slices.Clone(c.Nodes), func(n supervisor.NodeLayout) bool { return n.Removed })
+		admins := supervisor.Layout{Nodes: nodes}.Admins()
 		var marked admin.Digest
 		if err := admin.Ask(ctx, http.MethodPost, admins, "/mark?timeout=5s", nil, &marked); err != nil {
 			return &cli.ExitError{Code: cli.ExitInconclusive, Err: err}
@@ -46,7 +46,7 @@ func newClusterCompare(l *app) *cobra.Command {
 }
 
 // judgeCopies says what each node has answered.
-func (l *app) judgeCopies(nodes []cluster.NodeLayout, members []protocols.NodeID, digests []admin.Digest, errs []error) error {
+func (l *app) judgeCopies(nodes []supervisor.NodeLayout, members []protocols.NodeID, digests []admin.Digest, errs []error) error {
 	same := map[string]int{} // how many nodes have a digest
 	for i := range digests {
 		if errs[i] == nil {

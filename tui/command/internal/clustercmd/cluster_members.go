@@ -16,9 +16,9 @@ import (
 
 	"quorumlab/network/server/admin"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -137,10 +137,10 @@ func newClusterAdd(l *app) *cobra.Command {
 			return err
 		}
 		members, leader := before.voters()
-		if err := c.send(ctx, cluster.Order{Add: true}); err != nil {
+		if err := c.send(ctx, supervisor.Order{Add: true}); err != nil {
 			return failure(err)
 		}
-		if c.Layout, err = cluster.ReadLayout(c.dir); err != nil {
+		if c.Layout, err = supervisor.ReadLayout(c.dir); err != nil {
 			return err
 		}
 		added := c.Nodes[len(c.Nodes)-1]
@@ -183,7 +183,7 @@ func newClusterRemove(l *app) *cobra.Command {
 				return err
 			}
 		}
-		return failure(c.send(ctx, cluster.Order{Remove: id}))
+		return failure(c.send(ctx, supervisor.Order{Remove: id}))
 	})
 }
 
@@ -246,7 +246,7 @@ func (s *clusterStatus) voters() (members []protocols.NodeID, leader *nodeStatus
 func awaitReady(ctx context.Context, admin string) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	return until(ctx, func() error { return cluster.Ready(ctx, admin) })
+	return until(ctx, func() error { return supervisor.Ready(ctx, admin) })
 }
 
 // until retries until there is no error or the context ends.

@@ -14,8 +14,9 @@ import (
 
 	"quorumlab/network"
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols/display"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -31,7 +32,7 @@ type clusterStatus struct {
 
 // nodeStatus is what is known of one node.
 type nodeStatus struct {
-	cluster.ProcessStatus
+	supervisor.ProcessStatus
 	Clients string `json:"clients"`
 	Admin   string `json:"admin"`
 	// Door is the node's own status report, nil if it gives none.
@@ -55,19 +56,19 @@ const statusWithin = time.Second
 // statusOf asks the supervisor and all nodes.
 func statusOf(ctx context.Context, dir string) (clusterStatus, error) {
 	s := clusterStatus{Schema: 1, Dir: dir, Cuts: []network.Pair{}}
-	layout, err := cluster.ReadLayout(dir)
+	layout, err := supervisor.ReadLayout(dir)
 	if err != nil {
 		return s, err
 	}
 	s.Protocol = layout.Protocol
-	report, err := cluster.Send(ctx, dir, cluster.Order{})
-	if err != nil && !errors.Is(err, cluster.ErrDown) {
+	report, err := supervisor.Send(ctx, dir, supervisor.Order{})
+	if err != nil && !errors.Is(err, supervisor.ErrDown) {
 		return s, err
 	}
 	s.Up = err == nil
 	s.Cuts = append(s.Cuts, report.Cuts...)
 	for i, node := range layout.Nodes {
-		status := nodeStatus{ProcessStatus: cluster.ProcessStatus{ID: node.ID, State: "down"}, Clients: node.Clients, Admin: node.Admin}
+		status := nodeStatus{ProcessStatus: supervisor.ProcessStatus{ID: node.ID, State: "down"}, Clients: node.Clients, Admin: node.Admin}
 		if node.Removed {
 			status.State = "removed"
 		} else if i < len(report.Nodes) {
@@ -163,17 +164,17 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 
 // tellCluster says what there is, and what can be tried.
 func (l *app) tellCluster(dir string) error {
-	layout, err := cluster.ReadLayout(dir)
+	layout, err := supervisor.ReadLayout(dir)
 	if err != nil {
 		return err
 	}
-	if first := layout.Nodes[0].Clients; !cluster.HasDefaultPort(first) {
+	if first := layout.Nodes[0].Clients; !supervisor.HasDefaultPort(first) {
 		l.Hint("the usual ports were taken: node 1 serves at %s, and the others follow", first)
 	}
-	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n cluster.NodeLayout) bool { return n.Removed })
+	layout.Nodes = slices.DeleteFunc(layout.Nodes, func(n supervisor.NodeLayout) bool { return n.Removed })
 	fmt.Fprintf(l.Out, "%d nodes of %s in %s\n", len(layout.Nodes), layout.Protocol, dir)
 	try, scheme := "  quorumlab kv put a 1\n  quorumlab kv get a\n", ""
-	if !cluster.Znodes(layout.Protocol) {
+	if !nodeconfig.Znodes(layout.Protocol) {
 		scheme = "http://"
 		try = fmt.Sprintf("  curl http://%s/v1/command -d '{\"op\": \"put\", \"key\": \"a\", \"value\": \"1\"}'\n", layout.Nodes[0].Clients)
 	}

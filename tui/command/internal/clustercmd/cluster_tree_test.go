@@ -12,10 +12,10 @@ import (
 	"testing"
 	"time"
 
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/jute"
 	"quorumlab/protocols/zookeeper/tree"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -30,7 +30,7 @@ type keeper struct {
 // keeper connects to the first node, as a client that has seen a zxid elsewhere.
 func (c *town) keeper(seen int64) *keeper {
 	c.t.Helper()
-	layout, err := cluster.ReadLayout(c.dir)
+	layout, err := supervisor.ReadLayout(c.dir)
 	if err != nil {
 		c.t.Fatal(err)
 	}

@@ -13,8 +13,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -50,14 +50,14 @@ func newClusterUp(l *app) *cobra.Command {
 // clusterUp returns when the cluster serves. The flags that were not given are as its folder says.
 func (l *app) clusterUp(ctx context.Context, flags *clusterFlags, given func(flag string) bool) error {
 	dir := flags.Dir
-	layout, err := cluster.ReadLayout(dir)
+	layout, err := supervisor.ReadLayout(dir)
 	if err == nil && !given("nodes") {
 		flags.Nodes = len(layout.Nodes)
 	}
 	if err == nil && !given("protocol") {
 		flags.Protocol = layout.Protocol
 	}
-	if _, err := cluster.Send(ctx, dir, cluster.Order{}); err == nil {
+	if _, err := supervisor.Send(ctx, dir, supervisor.Order{}); err == nil {
 		if flags.Nodes != len(layout.Nodes) || flags.Protocol != layout.Protocol {
 			return cli.UsageError("use another folder, or take that cluster down and delete its data",
 				"%s has a cluster of %d nodes of %s, and it is up", dir, len(layout.Nodes), layout.Protocol)
@@ -133,9 +133,9 @@ func background(program string, flags *clusterFlags) (<-chan error, error) {
 const upWithin, recoversWithin = 60 * time.Second, 10 * time.Second
 
 // nodeEnded reports how a node exited, with the end of its log.
-func nodeEnded(dir string, node cluster.ProcessStatus) error {
+func nodeEnded(dir string, node supervisor.ProcessStatus) error {
 	return fmt.Errorf("node %d has ended (%s). Its output:\n%s",
-		node.ID, node.Last, cluster.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
+		node.ID, node.Last, supervisor.LastLines(filepath.Join(dir, fmt.Sprintf("n%d", node.ID), "log"), 10))
 }
 
 // awaitCluster waits until all nodes answer a read.
@@ -144,9 +144,9 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 	defer cancel()
 	var why error
 	for begun := time.Now(); ; {
-		report, err := cluster.Send(ctx, dir, cluster.Order{})
+		report, err := supervisor.Send(ctx, dir, supervisor.Order{})
 		if err == nil {
-			report.Nodes = slices.DeleteFunc(report.Nodes, func(n cluster.ProcessStatus) bool { return n.State == "removed" })
+			report.Nodes = slices.DeleteFunc(report.Nodes, func(n supervisor.ProcessStatus) bool { return n.State == "removed" })
 			var gone []protocols.NodeID
 			var said error
 			for _, node := range report.Nodes {
@@ -157,14 +157,14 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 			}
 			switch {
 			case len(gone) == len(report.Nodes):
-				cluster.Send(ctx, dir, cluster.Order{Down: true})
+				supervisor.Send(ctx, dir, supervisor.Order{Down: true})
 				return failure(said)
 			case 2*len(gone) >= len(report.Nodes): // those that run may have what the others lost
 				return failure(fmt.Errorf("%w\n  hint: the other nodes run, but cannot serve alone. Once the disks are repaired: quorumlab cluster restart N."+
 					"\n        If they cannot be repaired: quorumlab cluster backup --local N saves what node N knows", said))
 			}
-			var layout cluster.Layout
-			if layout, err = cluster.ReadLayout(dir); err == nil {
+			var layout supervisor.Layout
+			if layout, err = supervisor.ReadLayout(dir); err == nil {
 				err = layout.Ready(ctx, gone...)
 			}
 			if err == nil {
@@ -186,7 +186,7 @@ func (l *app) awaitCluster(ctx context.Context, dir string, ended <-chan error) 
 		case err := <-ended:
 			return failure(err)
 		case <-ctx.Done():
-			return failure(fmt.Errorf("the cluster does not serve: %w; the last output of node 1:\n%s", why, cluster.LastLines(filepath.Join(dir, "n1", "log"), 3)))
+			return failure(fmt.Errorf("the cluster does not serve: %w; the last output of node 1:\n%s", why, supervisor.LastLines(filepath.Join(dir, "n1", "log"), 3)))
 		case <-time.After(20 * time.Millisecond):
 		}
 	}

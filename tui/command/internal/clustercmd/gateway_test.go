@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/supervisor"
 )
 
 // gateway returns a client of a cluster whose replicas hold keys and no znodes.
@@ -24,7 +24,7 @@ func from(first int, addresses []string) []string {
 
 func (c *town) doors() []string {
 	c.t.Helper()
-	layout, err := cluster.ReadLayout(c.dir)
+	layout, err := supervisor.ReadLayout(c.dir)
 	if err != nil {
 		c.t.Fatal(err)
 	}

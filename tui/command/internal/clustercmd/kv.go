@@ -17,10 +17,10 @@ import (
 	"github.com/spf13/pflag"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
-	"quorumlab/scenarios/real"
+	"quorumlab/scenarios/cluster"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -73,7 +73,7 @@ func (f *kvFlags) addresses(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !cluster.Znodes(c.Protocol) {
+	if !nodeconfig.Znodes(c.Protocol) {
 		return nil, otherProtocol(c.Nodes[0].Clients, c.Protocol)
 	}
 	return c.Doors(), c.runs(ctx)
@@ -90,9 +90,9 @@ const (
 func do[R any](ctx context.Context, f *kvFlags, command protocols.Command) (result R, err error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	var client real.Client
+	var client cluster.Client
 	var servers []string
-	if c, missing := locate(f.dir); len(f.servers) == 0 && missing == nil && !cluster.Znodes(c.Protocol) {
+	if c, missing := locate(f.dir); len(f.servers) == 0 && missing == nil && !nodeconfig.Znodes(c.Protocol) {
 		servers, client, err = c.Doors(), admin.NewClient(c.Doors(), admin.ClientOptions{}), c.runs(ctx)
 	} else if servers, client, err = f.connect(ctx); err == nil {
 		defer client.(*znodes).close()

@@ -10,9 +10,9 @@ import (
 	"time"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
-	"quorumlab/network/tcp/load"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/load"
+	"quorumlab/scenarios/cluster/supervisor"
 )
 
 // TestRollingReplacement: all three machines of a cluster are replaced, one after the other,
@@ -23,7 +23,7 @@ func TestRollingReplacement(t *testing.T) {
 			c := newTown(t, "--protocol", protocol)
 			var doors atomic.Pointer[[]string] // that clients know of
 			known := func() {
-				layout, err := cluster.ReadLayout(c.dir)
+				layout, err := supervisor.ReadLayout(c.dir)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -81,7 +81,7 @@ func TestWritesGoToTheNextLeader(t *testing.T) {
 			c.put("sum", "1")
 			leader := c.leader()
 			c.must("cluster", "pause", fmt.Sprint(leader.ID))
-			layout, err := cluster.ReadLayout(c.dir)
+			layout, err := supervisor.ReadLayout(c.dir)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -23,9 +23,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/network/server/admin"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
@@ -68,14 +68,14 @@ func newServe(l *app) *cobra.Command {
 		Args:    cli.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			if settings {
-				_, err := io.WriteString(l.Out, cluster.SettingsReference())
+				_, err := io.WriteString(l.Out, nodeconfig.SettingsReference())
 				return err
 			}
 			if file == "" {
 				return cli.UsageError(cli.HelpHint(cmd), "serve needs --config FILE")
 			}
-			config, err := cluster.Read(file)
-			if _, placed := errors.AsType[*cluster.Problem](err); err != nil && !placed {
+			config, err := nodeconfig.Read(file)
+			if _, placed := errors.AsType[*nodeconfig.Problem](err); err != nil && !placed {
 				return cli.FileError(file, err)
 			} else if err != nil {
 				return err
@@ -141,7 +141,7 @@ const serveExample = `  id: 1
                                # their bytes; connections that have yet to say who they are`
 
 // serve runs a node until the context ends or the node does.
-func (l *app) serve(ctx context.Context, config *cluster.Config, options serveOptions) error {
+func (l *app) serve(ctx context.Context, config *nodeconfig.Config, options serveOptions) error {
 	paceCollector()
 	log := newLog(l.Err, config.Log).With("node", config.ID)
 	s := &server{app: l, config: config, options: options, log: log, disk: wal.NewMonitor(config.Log.FsyncWarning, log)}
@@ -210,7 +210,7 @@ func failure(err error) error {
 }
 
 // newLog returns a logger as configured.
-func newLog(w io.Writer, config cluster.Log) *slog.Logger {
+func newLog(w io.Writer, config nodeconfig.Log) *slog.Logger {
 	var level slog.Level
 	level.UnmarshalText([]byte(cmp.Or(config.Level, "info"))) // it was checked
 	options := &slog.HandlerOptions{Level: level}
@@ -223,7 +223,7 @@ func newLog(w io.Writer, config cluster.Log) *slog.Logger {
 // server is a node with all its doors.
 type server struct {
 	app     *app
-	config  *cluster.Config
+	config  *nodeconfig.Config
 	options serveOptions
 	log     *slog.Logger
 	machine string // the state machine, as a trace names it
@@ -269,7 +269,7 @@ func (s *server) open(ctx context.Context) error {
 	doors.Fixed = !protocol.SupportsReconfigure
 	doors.ReportedFile, doors.AwaitsRestore, doors.OnRestored = filepath.Join(c.Data, "reported"), s.awaitsRestore.Load, s.onRestored
 	doors.Bare = s.machine == "kv"
-	if cluster.Znodes(c.Protocol) {
+	if nodeconfig.Znodes(c.Protocol) {
 		if s.port, err = s.newPort(parameters); err != nil {
 			return err
 		}
@@ -290,7 +290,7 @@ func (s *server) open(ctx context.Context) error {
 }
 
 // serveProtocol returns the protocol that a configuration names, with all parameters.
-func (l *app) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]string, error) {
+func (l *app) serveProtocol(c *nodeconfig.Config) (protocols.Protocol, map[string]string, error) {
 	protocol, err := l.Catalog.Lookup(c.Protocol)
 	if err != nil {
 		return protocol, nil, c.Wrong("$.protocol", hint.For(c.Protocol, l.ServableProtocols()), "there is no protocol %q", c.Protocol)
@@ -300,7 +300,7 @@ func (l *app) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 	}
 	given := map[string]string{}
 	maps.Copy(given, protocol.ServerDefaults)
-	if cluster.Znodes(c.Protocol) {
+	if nodeconfig.Znodes(c.Protocol) {
 		given["servers"] = c.Servers()
 	}
 	maps.Copy(given, c.Parameters)
@@ -312,7 +312,7 @@ func (l *app) serveProtocol(c *cluster.Config) (protocols.Protocol, map[string]s
 }
 
 // parameterPath returns the path of the parameter that an error names.
-func parameterPath(c *cluster.Config, err error) string {
+func parameterPath(c *nodeconfig.Config, err error) string {
 	for _, name := range slices.Sorted(maps.Keys(c.Parameters)) {
 		if strings.Contains(err.Error(), name) {
 			return "$.parameters." + name

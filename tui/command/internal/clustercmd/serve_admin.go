@@ -6,9 +6,9 @@ import (
 	"strconv"
 
 	"quorumlab/network/server/admin"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkport"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 )
 
 // serveEventsHelp lists what an operator can monitor. TestDocumentedMetricsExist checks the names.
@@ -64,7 +64,7 @@ func (s *server) listenAdmin() error {
 	}
 	if access.NeedsLogin && !s.hasAdminLogin() {
 		access.LoginHint = "this node has no login yet: set " + c.Example("http.login", "NAME:PASSWORD")
-		if cluster.Znodes(c.Protocol) {
+		if nodeconfig.Znodes(c.Protocol) {
 			access.LoginHint += " or " + c.Example("zookeeper.superDigest", "NAME:DIGEST")
 		}
 		access.LoginHint += ", and restart the node"

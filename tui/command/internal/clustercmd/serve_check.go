@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"text/tabwriter"
 
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/tui/command/internal/cli"
@@ -75,7 +75,7 @@ func (s *server) plan() (p startPlan, err error) {
 }
 
 // loadIdentity reads the certificates that the setting at a path names. It returns nil if files is nil.
-func (s *server) loadIdentity(path string, files *cluster.TLS) (*tcp.Identity, error) {
+func (s *server) loadIdentity(path string, files *nodeconfig.TLS) (*tcp.Identity, error) {
 	if files == nil {
 		return nil, nil
 	}
@@ -104,9 +104,9 @@ func checkWritable(path string) error {
 }
 
 // checkListeners refuses two listeners that would need the same address.
-func checkListeners(c *cluster.Config) error {
+func checkListeners(c *nodeconfig.Config) error {
 	clients := c.Listen.Clients
-	if !cluster.Znodes(c.Protocol) {
+	if !nodeconfig.Znodes(c.Protocol) {
 		clients = httpAddress(clients)
 	}
 	addresses := map[string]string{
@@ -127,7 +127,7 @@ func checkListeners(c *cluster.Config) error {
 }
 
 // checkOnly validates a configuration and prints what a node would do with it.
-func (l *app) checkOnly(c *cluster.Config, options serveOptions) error {
+func (l *app) checkOnly(c *nodeconfig.Config, options serveOptions) error {
 	s := &server{app: l, config: c, options: options, log: slog.New(slog.DiscardHandler)}
 	plan, err := s.plan()
 	if err != nil {
@@ -200,9 +200,9 @@ func (s *server) describeListeners() (rows [][2]string) {
 		login = "clients must log in by " + strings.Join(z.RequireAuth, " or ")
 	}
 	switch {
-	case !cluster.Znodes(c.Protocol) && c.HTTP.Login != "":
+	case !nodeconfig.Znodes(c.Protocol) && c.HTTP.Login != "":
 		add("client", httpAddress(c.Listen.Clients), "HTTP; a login is needed")
-	case !cluster.Znodes(c.Protocol):
+	case !nodeconfig.Znodes(c.Protocol):
 		add("client", httpAddress(c.Listen.Clients), "HTTP; "+login)
 	case z.Unified:
 		add("client", c.Listen.Clients, "without or "+withTLS+login)
@@ -233,9 +233,9 @@ func (s *server) logSettings() {
 	var harmless []string
 	for _, setting := range s.config.ZooCfg.Settings {
 		switch setting.Support {
-		case cluster.Harmless:
+		case nodeconfig.Harmless:
 			harmless = append(harmless, setting.Text)
-		case cluster.Unsupported, cluster.Unknown:
+		case nodeconfig.Unsupported, nodeconfig.Unknown:
 			s.log.Warn("an "+string(setting.Support)+" setting has no effect", "setting", setting.Text, "place", setting.Place,
 				"hint", cmp.Or(setting.Note, "quorumlab serve --settings lists all settings"))
 		}

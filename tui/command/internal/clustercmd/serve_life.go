@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"quorumlab/checker/recorded"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
 	"quorumlab/protocols/zookeeper"
@@ -48,7 +48,7 @@ func (s *server) live(ctx context.Context) error {
 		Limits: c.DriverLimits().WithTimeouts(protocol.Timeouts.Durations(parameters, c.Tick)),
 	}
 	driver.Limits.Strangers = s.connections.Unauthenticated
-	if cluster.Znodes(protocol.Name) {
+	if nodeconfig.Znodes(protocol.Name) {
 		driver.Observe = append(driver.Observe, s.port.Observe)
 		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
 	}
@@ -76,12 +76,12 @@ func (s *server) live(ctx context.Context) error {
 
 // formatOf names the protocol and its terms. Both the folder and the peers refuse a node whose terms
 // have been edited.
-func formatOf(c *cluster.Config, protocol protocols.Protocol, parameters map[string]string) string {
+func formatOf(c *nodeconfig.Config, protocol protocols.Protocol, parameters map[string]string) string {
 	return strings.TrimSpace(protocol.Name + " " + protocol.FixedSettings(c.Tick, parameters))
 }
 
 // diskIdentity says whose data a folder holds.
-func diskIdentity(c *cluster.Config, protocol protocols.Protocol, parameters map[string]string) string {
+func diskIdentity(c *nodeconfig.Config, protocol protocols.Protocol, parameters map[string]string) string {
 	return fmt.Sprintf("%s node %d, %s", c.Cluster, c.ID, formatOf(c, protocol, parameters))
 }
 
@@ -99,7 +99,7 @@ func (s *server) machineOf(protocol protocols.Protocol, parameters map[string]st
 	life := s.lifeOf(parameters)
 	life.Machine = "kv"
 	node, err := s.newNode(life)
-	if _, logs := protocols.As[protocols.UncommittedLog](node); cluster.Znodes(protocol.Name) || logs && protocol.NewMachine == nil {
+	if _, logs := protocols.As[protocols.UncommittedLog](node); nodeconfig.Znodes(protocol.Name) || logs && protocol.NewMachine == nil {
 		return "journal", err
 	}
 	return "kv", err

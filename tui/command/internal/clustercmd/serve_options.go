@@ -11,9 +11,9 @@ import (
 
 	"quorumlab/checker/recorded"
 	"quorumlab/network/tcp"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/network/wal"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/sim/trace"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -25,7 +25,7 @@ type serveOptions struct {
 	mutant string
 	follow bool
 	// injector injects the supervisor's faults; nil if no supervisor is followed.
-	injector *cluster.Injector
+	injector *supervisor.Injector
 }
 
 func (o *serveOptions) add(cmd *cobra.Command) {
@@ -38,11 +38,11 @@ func (o *serveOptions) add(cmd *cobra.Command) {
 
 // following returns a context that ends when the supervisor does; until then its faults are
 // injected.
-func (o *serveOptions) following(ctx context.Context, supervisor io.Reader) context.Context {
+func (o *serveOptions) following(ctx context.Context, faults io.Reader) context.Context {
 	ctx, cancel := context.WithCancel(ctx)
-	o.injector = cluster.NewInjector()
+	o.injector = supervisor.NewInjector()
 	go func() {
-		o.injector.Follow(supervisor)
+		o.injector.Follow(faults)
 		cancel()
 	}()
 	return ctx

@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 	"strconv"
 
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/network/server/zkport"
-	"quorumlab/network/tcp/cluster"
 )
 
 // newPort returns the port for ZooKeeper's clients.
@@ -76,7 +76,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 }
 
 // transport returns the transport of the client address.
-func transport(z *cluster.ZooKeeper) zkport.Transport {
+func transport(z *nodeconfig.ZooKeeper) zkport.Transport {
 	switch {
 	case z.Unified:
 		return zkport.Unified

@@ -22,7 +22,7 @@ import (
 	"quorumlab/protocols/recipes"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/protocols/zookeeper/tree"
-	"quorumlab/scenarios/real"
+	"quorumlab/scenarios/cluster"
 	"quorumlab/sim"
 	"quorumlab/tui/command/internal/cli"
 )
@@ -35,7 +35,7 @@ type ZookeeperClients struct{}
 const briefSession = 2 * time.Second
 
 // Open implements real.Service.
-func (ZookeeperClients) Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (real.Client, error) {
+func (ZookeeperClients) Open(ctx context.Context, setup *sim.Setup, servers []string, patience time.Duration) (cluster.Client, error) {
 	z, err := connectZnodes(ctx, servers, briefSession, net.DialTimeout)
 	if err != nil {
 		return nil, err
@@ -95,7 +95,7 @@ func newKVLock(l *app, flags *kvFlags) *cobra.Command {
 }
 
 func (u *lockUser) note(kind protocols.NoteKind, text string, term, slot uint64) {
-	json.NewEncoder(u.out).Encode(real.Noted{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
+	json.NewEncoder(u.out).Encode(cluster.Noted{At: time.Now(), Kind: kind, Text: text, Term: term, Slot: slot})
 }
 
 // live runs the application, which works whenever it holds the lock.

@@ -15,8 +15,8 @@ import (
 	"time"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -181,7 +181,7 @@ func (c *town) replace(node int, program string, l *writers) {
 func (c *town) serves() {
 	c.t.Helper()
 	for limit := time.Now().Add(patience); ; {
-		layout, err := cluster.ReadLayout(c.dir)
+		layout, err := supervisor.ReadLayout(c.dir)
 		if err == nil {
 			err = layout.Ready(c.t.Context())
 		}

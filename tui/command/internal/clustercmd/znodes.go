@@ -14,7 +14,7 @@ import (
 	"github.com/go-zookeeper/zk"
 
 	"quorumlab/network/server/admin"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/protocols/kv"
 	"quorumlab/protocols/zookeeper"
@@ -117,7 +117,7 @@ func notZooKeeper(ctx context.Context, servers []string) error {
 	defer cancel()
 	for _, server := range servers {
 		// The admin address of a zookeeper node answers this too.
-		if status, err := admin.AskStatus(ctx, server); err == nil && !cluster.Znodes(status.Protocol) {
+		if status, err := admin.AskStatus(ctx, server); err == nil && !nodeconfig.Znodes(status.Protocol) {
 			return otherProtocol(server, status.Protocol)
 		}
 	}

@@ -14,10 +14,11 @@ import (
 	"github.com/spf13/cobra"
 
 	"quorumlab/checker/recorded"
-	"quorumlab/network/tcp/cluster"
+	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
 	"quorumlab/scenarios"
-	"quorumlab/scenarios/real"
+	"quorumlab/scenarios/cluster"
+	"quorumlab/scenarios/cluster/supervisor"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -110,7 +111,7 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 	if err != nil {
 		return err
 	}
-	if why := cluster.MissingNamespaces(); flags.netns && why != "" {
+	if why := supervisor.MissingNamespaces(); flags.netns && why != "" {
 		flags.netns = false
 		l.Hint("--netns is ignored: %s; a proxy is used", why)
 	}
@@ -140,8 +141,8 @@ func (l *lab) torture(ctx context.Context, argument string, flags tortureFlags) 
 }
 
 // realOptions describes the processes that play the runs of a scenario.
-func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Run) real.Options {
-	options := real.Options{
+func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Run) cluster.Options {
+	options := cluster.Options{
 		Dir: flags.dir, Program: program, Arguments: []string{"serve", "--follow-stdin"}, Namespaces: flags.netns,
 		Extra: func(dir string, id protocols.NodeID) []string {
 			return append(clustercmd.Traced(dir, id), "--mutant", flags.mutant)
@@ -149,10 +150,10 @@ func (l *lab) realOptions(flags *tortureFlags, program string, written []spec.Ru
 		Judge: func(ctx context.Context, dir string, watcher func(*recorded.Run, *sim.Step)) (*recorded.Report, error) {
 			return l.judgeLives(ctx, clusterTraces(dir), watcher)
 		},
-		Services: map[string]real.Service{}, Written: written,
+		Services: map[string]cluster.Service{}, Written: written,
 	}
 	for _, name := range l.ServableProtocols() {
-		if cluster.Znodes(name) {
+		if nodeconfig.Znodes(name) {
 			options.Services[name] = clustercmd.ZookeeperClients{}
 		}
 	}

@@ -1,0 +1,147 @@
+package nodeconfig
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// property is one key and its value, from a Java properties file or a -D flag.
+type property struct {
+	// name is the key as it was written, and key is the same without the prefix "zookeeper.".
+	name, key string
+	// value has no blanks at either end, because ZooKeeper trims them.
+	value string
+	// source is the name of the file or of the environment variable.
+	source string
+	// line counts from 1. It is 0 if the source is an environment variable.
+	line int
+}
+
+func newProperty(name, value, source string, line int) property {
+	name = strings.TrimSpace(name)
+	return property{name: name, key: strings.TrimPrefix(name, "zookeeper."), value: strings.TrimSpace(value), source: source, line: line}
+}
+
+// place returns where the property was written.
+func (p property) place() string {
+	if p.line == 0 {
+		return p.source
+	}
+	return fmt.Sprintf("%s:%d", p.source, p.line)
+}
+
+var secretKey = regexp.MustCompile(`(?i)passw|secret|credential|token$|superDigest|http\.login`)
+
+// String returns key=value, but hides a value that may be a secret.
+func (p property) String() string {
+	if secretKey.MatchString(p.key) {
+		return p.name + "=(hidden)"
+	}
+	return p.name + "=" + p.value
+}
+
+// problem returns a Problem at the place of the property.
+func (p property) problem(hint, format string, args ...any) *Problem {
+	return &Problem{File: p.source, Line: p.line, Column: 1, Message: fmt.Sprintf(format, args...), Hint: hint}
+}
+
+var (
+	lineEnd = regexp.MustCompile(`\r\n|\r|\n`)
+	// keyAndValue splits a logical line at the first =, : or blank that is not escaped.
+	keyAndValue = regexp.MustCompile(`^((?:\\.|[^\\=: \t\f])*)[ \t\f]*[=:]?(.*)`)
+	escape      = regexp.MustCompile(`\\(u[0-9a-fA-F]{4}|.)`)
+)
+
+// parseProperties reads a file by the rules of java.util.Properties.load. It keeps duplicate keys.
+func parseProperties(file string, text []byte) []property {
+	var all []property
+	lines := lineEnd.Split(strings.TrimPrefix(string(text), "\ufeff"), -1)
+	for i := 0; i < len(lines); i++ {
+		first, line := i+1, strings.TrimLeft(lines[i], " \t\f")
+		if line == "" || line[0] == '#' || line[0] == '!' {
+			continue
+		}
+		var logical strings.Builder
+		for isContinued(line) {
+			logical.WriteString(line[:len(line)-1])
+			if i, line = i+1, ""; i < len(lines) {
+				line = strings.TrimLeft(lines[i], " \t\f")
+			}
+		}
+		parts := keyAndValue.FindStringSubmatch(logical.String() + line)
+		if p := newProperty(unescape(parts[1]), unescape(parts[2]), file, first); p.name != "" {
+			all = append(all, p)
+		}
+	}
+	return all
+}
+
+// isContinued reports whether a line ends with a backslash that is not itself escaped.
+func isContinued(line string) bool { return (len(line)-len(strings.TrimRight(line, `\`)))%2 == 1 }
+
+func unescape(text string) string {
+	return escape.ReplaceAllStringFunc(text, func(match string) string {
+		if code, err := strconv.ParseUint(strings.TrimPrefix(match, `\u`), 16, 16); err == nil {
+			return string(rune(code))
+		}
+		if i := strings.Index("tnrf", match[1:]); i >= 0 {
+			return "\t\n\r\f"[i : i+1]
+		}
+		return match[1:]
+	})
+}
+
+// flagVariables are the environment variables from which the start scripts of ZooKeeper and Kafka
+// take the flags of the JVM. A later flag overrides an earlier one, and zkServer.sh has this order.
+var flagVariables = []string{"SERVER_JVMFLAGS", "JVMFLAGS", "KAFKA_OPTS"}
+
+// jvmFlag matches one flag. Quotes count only around a whole flag or a whole value, so that an
+// apostrophe in one value cannot hide the flags that follow it.
+var jvmFlag = regexp.MustCompile(`"([^"]*)"|'([^']*)'|([^\s=]*=)(?:"([^"]*)"|'([^']*)')|(\S+)`)
+
+var (
+	// furtherFlag matches the start of a flag inside a quoted text.
+	furtherFlag    = regexp.MustCompile(`\s-D`)
+	quotesToBlanks = strings.NewReplacer(`"`, " ", `'`, " ")
+)
+
+// parseFlags returns the -D flags in the value of an environment variable, and the names of the
+// argument files (@FILE) from which the JVM would read more flags.
+func parseFlags(variable, text string) (all []property, argumentFiles []string) {
+	for _, match := range jvmFlag.FindAllStringSubmatch(text, -1) {
+		if furtherFlag.MatchString(match[0]) {
+			// Docker's env files keep the quotes around a whole list of flags, and zkServer.sh splits
+			// the list at blanks even inside quotes.
+			more, files := parseFlags(variable, quotesToBlanks.Replace(match[0]))
+			all, argumentFiles = append(all, more...), append(argumentFiles, files...)
+			continue
+		}
+		flag := strings.TrimLeft(strings.Join(match[1:], ""), `"'`)
+		if definition, ok := strings.CutPrefix(flag, "-D"); ok {
+			name, value, _ := strings.Cut(definition, "=")
+			all = append(all, newProperty(strings.Trim(name, `"'`), value, variable, 0))
+		} else if strings.HasPrefix(flag, "@") || strings.HasPrefix(flag, "-XX:VMOptionsFile=") {
+			argumentFiles = append(argumentFiles, flag)
+		}
+	}
+	return all, argumentFiles
+}
+
+// flagsInScript returns the -D flags that a shell script such as java.env mentions for a server, with
+// their lines. It does not run the script, so a value may still contain variables.
+func flagsInScript(file string, text []byte) (all []property) {
+	for i, line := range lineEnd.Split(string(text), -1) {
+		if line, _, _ = strings.Cut(" "+strings.TrimSpace(line), " #"); strings.Contains(line, "CLIENT_JVMFLAGS=") {
+			continue
+		}
+		flags, _ := parseFlags(file, quotesToBlanks.Replace(strings.ReplaceAll(line, "FLAGS=", " ")))
+		for _, p := range slices.DeleteFunc(flags, isForJVM) {
+			p.line = i + 1
+			all = append(all, p)
+		}
+	}
+	return all
+}

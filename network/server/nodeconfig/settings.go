@@ -1,0 +1,226 @@
+package nodeconfig
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"quorumlab/protocols/hint"
+)
+
+// Support says what the server does with a setting of a zoo.cfg.
+type Support string
+
+// The kinds of support.
+const (
+	// Honoured settings take effect.
+	Honoured Support = "honoured"
+	// Harmless settings tune the Java implementation, or have a value that asks for nothing.
+	Harmless Support = "harmless"
+	// Unsupported settings ask for something that the server does not do.
+	Unsupported Support = "unsupported"
+	// Unknown settings are not in the table.
+	Unknown Support = "unknown"
+)
+
+// concern is what is at stake if a setting does not take effect. The server never starts with an
+// unsupported, misspelt or ambiguous setting that has a concern.
+type concern string
+
+const (
+	noConcern    concern = ""
+	security     concern = "security"
+	quorums      concern = "quorums"
+	dataLocation concern = "where data lives"
+)
+
+// settingGroup is a row of settingsTable.
+type settingGroup struct {
+	support Support
+	concern concern
+	// keys lack the prefix "zookeeper.". A final N stands for a number, and a final * for any text.
+	keys []string
+	// accepted are the values of an unsupported setting that ask for nothing that the server lacks.
+	accepted []string
+	// note says what the server does, or what an operator can do instead.
+	note string
+}
+
+// Setting is a setting of a zoo.cfg or a -D flag with which the server starts.
+type Setting struct {
+	// Text is key=value, without secrets.
+	Text string
+	// Place is file:line, or the name of an environment variable.
+	Place   string
+	Support Support
+	// Note is advice on a setting that is Unsupported or Unknown. It may be empty.
+	Note string
+}
+
+// lookUpSetting returns the row of a key, or nil.
+func lookUpSetting(key string) *settingGroup {
+	for i := range settingsTable {
+		if slices.ContainsFunc(settingsTable[i].keys, func(pattern string) bool { return matchesKey(pattern, key) }) {
+			return &settingsTable[i]
+		}
+	}
+	return nil
+}
+
+func matchesKey(pattern, key string) bool {
+	if prefix, ok := strings.CutSuffix(pattern, "*"); ok {
+		return strings.HasPrefix(key, prefix)
+	}
+	if prefix, ok := strings.CutSuffix(pattern, ".N"); ok {
+		number, ok := strings.CutPrefix(key, prefix+".")
+		return ok && number != "" && strings.Trim(number, "0123456789") == ""
+	}
+	return key == pattern
+}
+
+// accepts reports whether a value of an unsupported setting asks for nothing.
+func (g *settingGroup) accepts(value string) bool {
+	value = strings.ReplaceAll(value, ", ", ",")
+	return slices.ContainsFunc(g.accepted, func(accepted string) bool { return strings.EqualFold(accepted, value) })
+}
+
+// An unknown key is refused if it begins with one of guardedPrefixes or contains one of guardedWords,
+// in any case. ZooKeeper itself takes every key that begins with "group" or "weight" for a quorum setting.
+var (
+	guardedPrefixes = []string{
+		"ssl", "sasl", "quorum.", "enforce", "auth", "kerberos", "secure", "admin.", "audit.", "client.", "superUser",
+		"DigestAuth", "X509Auth", "IPAuth", "quorumlab.",
+	}
+	guardedWords = []string{"ssl", "tls", "sasl", "auth", "kerberos", "jaas", "secur", "x509", "keystore", "truststore"}
+	quorumKey    = regexp.MustCompile(`(?i)^(server\.|group|weight)`)
+)
+
+func hasGuardedPrefix(key string) bool {
+	return slices.ContainsFunc(guardedPrefixes, func(prefix string) bool { return strings.HasPrefix(strings.ToLower(key), strings.ToLower(prefix)) })
+}
+
+// isForJVM reports whether a -D flag is meant for the JVM or a library, as -Dlog4j.configuration is.
+func isForJVM(p property) bool {
+	return p.line == 0 && !strings.HasPrefix(strings.ToLower(p.name), "zookeeper.") && lookUpSetting(p.key) == nil && !hasGuardedPrefix(p.key)
+}
+
+// classify looks a property up in the table. It returns a Problem if the server must not start with it.
+func classify(p property) (Setting, *Problem) {
+	setting := Setting{Text: p.String(), Place: p.place()}
+	switch group := lookUpSetting(p.key); {
+	case group == nil:
+		advice, guarded := describeUnknown(p.key)
+		if guarded {
+			return setting, p.problem(strings.TrimSpace(advice+" Correct the key or remove it; quorumlab serve --settings lists all keys."),
+				"%s is unknown, and may concern security, quorums or where data lives", p.name)
+		}
+		setting.Support, setting.Note = Unknown, advice
+	case group.support != Unsupported:
+		setting.Support = group.support
+	case group.accepts(p.value):
+		setting.Support = Harmless
+	case group.concern != noConcern:
+		return setting, p.problem(group.note+" Remove this setting to start without it.", "%v is not supported, and concerns %s", p, group.concern)
+	default:
+		setting.Support, setting.Note = Unsupported, group.note
+	}
+	return setting, nil
+}
+
+// isUnsafeToIgnore reports whether a property asks for something that has a concern.
+func isUnsafeToIgnore(p property) bool {
+	setting, problem := classify(p)
+	return problem != nil || setting.Support == Honoured && lookUpSetting(p.key).concern != noConcern
+}
+
+// describeUnknown suggests the key that was probably meant, and reports whether ignoring the unknown
+// key could be dangerous.
+func describeUnknown(key string) (advice string, guarded bool) {
+	lower := strings.TrimPrefix(strings.ToLower(key), "zookeeper.")
+	guarded = hasGuardedPrefix(lower) || quorumKey.MatchString(lower) ||
+		slices.ContainsFunc(guardedWords, func(word string) bool { return strings.Contains(lower, word) })
+	var known []string
+	for _, group := range settingsTable {
+		for _, other := range group.keys {
+			isTypo := isTypoOf(lower, strings.ToLower(other)) && !strings.HasSuffix(other, ".N")
+			if isTypo && group.concern != noConcern || "quorumlab."+key == other {
+				return fmt.Sprintf("Did you mean %s?", other), true
+			}
+		}
+		known = append(known, group.keys...)
+	}
+	if nearest := hint.Nearest(key, known); nearest != "" {
+		advice = fmt.Sprintf("Did you mean %s?", nearest)
+	}
+	return advice, guarded
+}
+
+// isTypoOf reports whether two keys differ only in punctuation and in at most two adjacent letters.
+func isTypoOf(a, b string) bool {
+	punctuation := strings.NewReplacer(".", "", "_", "", "-", "")
+	a, b = punctuation.Replace(a), punctuation.Replace(b)
+	for a != "" && b != "" && a[0] == b[0] {
+		a, b = a[1:], b[1:]
+	}
+	for a != "" && b != "" && a[len(a)-1] == b[len(b)-1] {
+		a, b = a[:len(a)-1], b[:len(b)-1]
+	}
+	return max(len(a), len(b)) <= 2
+}
+
+const referenceIntroduction = `# The settings of a zoo.cfg
+
+This page is generated from the table that the server uses; "quorumlab serve --settings" prints it.
+"quorumlab serve --check --config zoo.cfg" shows what the server will do with your file.
+
+A protection that was asked for is enforced, or the server refuses to start: it exits with code 2, and
+names each key that it cannot accept, with its place and what to do.
+
+- The file has the syntax of Java properties. A key may have the prefix "zookeeper.". If a key is
+  repeated, its last line counts. A boolean is true or false, in any case; other words are refused.
+- Flags of the form -Dkey=value in %s count like lines of the file.
+  A later flag overrides an earlier one, in that order of the variables, and the file overrides all
+  flags, as in ZooKeeper. If the file and a flag disagree on a setting that concerns security, quorums
+  or where data lives, the server refuses to start. Flags for the JVM itself are ignored.
+- The scripts java.env and zookeeper-env.sh beside the file are not run. If one of them has a flag for
+  such a setting, and neither the file nor the environment has that key, the server refuses to start.
+  It also refuses such a flag in the environment if its configuration is YAML.
+- An unknown key is refused if it looks like a misspelling of such a setting, if it begins with
+  server., group, weight, %s,
+  or if it contains %s.
+  Any other unknown key gets a warning.
+- SIGHUP applies changes of the servers' lines only. If anything else that takes effect has changed,
+  or a setting is refused, the server logs an error and keeps its running configuration.
+`
+
+// SettingsReference returns the documentation of all settings of a zoo.cfg, in Markdown.
+func SettingsReference() string {
+	var page strings.Builder
+	fmt.Fprintf(&page, referenceIntroduction, strings.Join(flagVariables, ", "), strings.Join(guardedPrefixes, ", "), strings.Join(guardedWords, ", "))
+	for _, section := range []struct {
+		title    string
+		includes func(settingGroup) bool
+	}{
+		{"Honoured", func(g settingGroup) bool { return g.support == Honoured }},
+		{"Unsupported: the server refuses to start", func(g settingGroup) bool { return g.support == Unsupported && g.concern != noConcern }},
+		{"Unsupported: the server warns", func(g settingGroup) bool { return g.support == Unsupported && g.concern == noConcern }},
+		{"Harmless: the server ignores them", func(g settingGroup) bool { return g.support == Harmless }},
+	} {
+		fmt.Fprintf(&page, "\n## %s\n\n| settings | notes |\n|---|---|\n", section.title)
+		for _, group := range settingsTable {
+			if section.includes(group) {
+				fmt.Fprintf(&page, "| `%s` | %s |\n", strings.Join(group.keys, "`, `"), strings.ReplaceAll(group.documentation(), "|", `\|`))
+			}
+		}
+	}
+	return page.String()
+}
+
+func (g *settingGroup) documentation() string {
+	values := slices.DeleteFunc(slices.Clone(g.accepted), func(value string) bool { return value == "" })
+	if len(values) == 0 {
+		return g.note
+	}
+	return fmt.Sprintf("%s Accepted: `%s`.", g.note, strings.Join(values, "` or `"))
+}

@@ -1,0 +1,147 @@
+package nodeconfig
+
+import "strings"
+
+// These notes are shared by several rows of the table.
+const (
+	usePeerTLS = "TLS and SASL between servers are not implemented in ZooKeeper's form. For mutual TLS between servers, " +
+		"set quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority to PEM files instead; the certificate of server N needs the DNS name node-N.zookeeper."
+	useDigest = "SASL and Kerberos are not implemented. To keep others out, use ACLs with the scheme digest, " +
+		"or require certificates with enforce.auth.enabled and enforce.auth.schemes=x509."
+	usePEM = "Only PEM files without a password can be read. Convert a Java store with keytool -importkeystore " +
+		"-deststoretype PKCS12 and then openssl pkcs12 -nodes."
+	useProxy = "The admin port speaks plain HTTP only. Set admin.serverAddress=127.0.0.1 and quorumlab.http.login, and put a proxy with TLS in front of it."
+	fixedTLS = "Clients get TLS 1.2 or 1.3 with Go's cipher suites, and their certificates are checked against the trust store only."
+	majority = "A quorum is always a simple majority of the voting servers."
+	javaAuth = "org.apache.zookeeper.server.auth."
+)
+
+// settingsTable has every setting of the administrator's guide of ZooKeeper 3.9, others that are
+// common in configurations, and quorumlab's own. Where the guide gives a setting one name and its
+// system property another, both are listed.
+var settingsTable = []settingGroup{
+	honoured(dataLocation, "dataDir", "The data is kept in its subfolder quorumlab. If it holds only ZooKeeper's data, the server refuses to start and explains the import."),
+	honoured(dataLocation, "dataLogDir", "The log is kept in its subfolder quorumlab. If the log is not where this says, the server refuses to start and explains how to move it."),
+	honoured(dataLocation, "datadir.autocreate", "If false, dataDir and dataLogDir must exist."),
+	honoured(quorums, "server.N dynamicConfigFile", "They name the servers, and who votes when the cluster is new. The election port and further addresses after a | are not used."),
+	honoured(quorums, "peerType", "If it is observer, the server's own server.N line must say so, too."),
+	honoured(quorums, "reconfigEnabled", "Unless it is true, neither clients nor the admin port can change the members."),
+	honoured(noConcern, "clientPort quorumListenOnAllIPs", "They say where the server listens. A clientPort of 0 is closed."),
+	honoured(security, "clientPortAddress", "Clients are accepted at this address only."),
+	honoured(noConcern, "tickTime initLimit syncLimit minSessionTimeout maxSessionTimeout znode.container.checkIntervalMs", "Times are rounded down to 100 ms, and initLimit is cut to 109 minutes."),
+	honoured(noConcern, "maxClientCnxns maxCnxns globalOutstandingLimit jute.maxbuffer enforceQuota", "They limit clients as in ZooKeeper. The limits on messages between servers grow with jute.maxbuffer."),
+	honoured(noConcern, "fsync.warningthresholdms", "An fsync that takes longer is logged."),
+	honoured(noConcern, "readonlymode.enabled", "A server without a quorum serves clients that accept stale reads."),
+	honoured(noConcern, "4lw.commands.whitelist", "The word srvr is always answered."),
+	honoured(security, "enforce.auth.enabled enforce.auth.schemes", "The schemes are digest, x509 and ip. A request before such a login gets error -124, and the connection is closed. "+
+		"As in ZooKeeper, every password is a digest login and every client has an ip, so only x509 or ACLs keep others out. "+
+		"The admin port then needs a login on loopback, too."),
+	honoured(security, "DigestAuthenticationProvider.superDigest", "This user passes all ACLs, and can log in at the admin port."),
+	honoured(security, "secureClientPort secureClientPortAddress client.portUnification ssl.clientAuth", "Clients use TLS. This needs stores in PEM."),
+	honoured(security, "ssl.keyStore.location ssl.keyStore.type ssl.trustStore.location ssl.trustStore.type", "Stores in PEM are read again when they change. Other formats are refused."),
+	honoured(security, "audit.enable", "Changes by clients and requests at the admin port are recorded in zookeeper_audit.log in dataDir."),
+	honoured(noConcern, "admin.enableServer admin.serverAddress admin.serverPort", "The admin port is opened only if one of these asks for it. The defaults are 127.0.0.1 and 8080."),
+	honoured(security, "admin.snapshot.enabled admin.restore.enabled", "If false, the admin port refuses GET /backup or PUT /backup."),
+
+	honoured(security, "quorumlab.http.login", "NAME:PASSWORD is a login for the admin port, which then needs a login on loopback, too."),
+	honoured(security, "quorumlab.http.rootACL", "If true, digest users with all permissions on the root znode can log in at the admin port. "+
+		"Protect the root first: by default any client can change its ACL."),
+	honoured(security, "quorumlab.http.hosts", "The admin port answers requests without a login under these host names, separated by commas."),
+	honoured(security, "quorumlab.tls.certificate quorumlab.tls.key quorumlab.tls.authority", "These PEM files turn on mutual TLS between servers. The certificate of server N needs the DNS name node-N.CLUSTER."),
+	honoured(quorums, "quorumlab.cluster", "Servers with another cluster name are rejected. The default is zookeeper."),
+	honoured(dataLocation, "quorumlab.awaitRestore", "If true, a server without data of its own accepts no clients until a backup has been restored into its cluster."),
+	honoured(quorums, "quorumlab.parameters.*", "They set parameters of the protocol, such as reads. See quorumlab list protocols --json."),
+	honoured(noConcern, "quorumlab.log.level quorumlab.log.format", "The level is debug, info, warn or error, and the format is text or json."),
+	honoured(noConcern, "quorumlab.limits.*", "They set the limits that quorumlab help serve lists."),
+
+	unsupported(security, "sslQuorum portUnification sslQuorumReloadCertFiles ssl.quorum.crl ssl.quorum.ocsp ssl.quorum.allowReverseDnsLookup "+
+		"quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl", usePeerTLS, "false"),
+	unsupported(security, "ssl.quorum.keyStore.location ssl.quorum.keyStore.password ssl.quorum.keyStore.passwordPath ssl.quorum.keyStore.type "+
+		"ssl.quorum.trustStore.location ssl.quorum.trustStore.password ssl.quorum.trustStore.passwordPath ssl.quorum.trustStore.type "+
+		"ssl.quorum.enabledProtocols ssl.quorum.ciphersuites ssl.quorum.context.supplier.class", usePeerTLS, ""),
+	unsupported(security, "ssl.quorum.hostnameVerification ssl.quorum.clientHostnameVerification", usePeerTLS, "true", "false"),
+	unsupported(security, "ssl.quorum.protocol", usePeerTLS, "TLSv1.2", "TLSv1.3"),
+	unsupported(security, "ssl.quorum.clientAuth", usePeerTLS, "need", "none"),
+	unsupported(security, "quorum.auth.learner.saslLoginContext", usePeerTLS, "QuorumLearner"),
+	unsupported(security, "quorum.auth.server.saslLoginContext", usePeerTLS, "QuorumServer"),
+	unsupported(security, "quorum.auth.kerberos.servicePrincipal", usePeerTLS, "zkquorum/localhost"),
+	unsupported(security, "sessionRequireClientSASLAuth kerberos.removeHostFromPrincipal kerberos.removeRealmFromPrincipal kerberos.canonicalizeHostNames sasl.client", useDigest, "false"),
+	unsupported(security, "java.security.auth.login.config requireClientAuthScheme superUser superUser.* SASLAuthenticationProvider.superPassword letAnySaslUserDoX", useDigest, ""),
+	unsupported(security, "allowSaslFailedClients", useDigest, "true"),
+	unsupported(security, "sasl.serverconfig", useDigest, "Server"),
+	unsupported(security, "authProvider authProvider.*", useDigest,
+		javaAuth+"DigestAuthenticationProvider", javaAuth+"IPAuthenticationProvider", javaAuth+"X509AuthenticationProvider"),
+	unsupported(security, "ssl.keyStore.password ssl.keyStore.passwordPath ssl.trustStore.password ssl.trustStore.passwordPath", usePEM, ""),
+	unsupported(security, "ssl.ciphersuites ssl.context.supplier.class", fixedTLS, ""),
+	unsupported(security, "ssl.protocol", fixedTLS, "TLSv1.2", "TLSv1.3"),
+	unsupported(security, "ssl.enabledProtocols", fixedTLS, "TLSv1.2,TLSv1.3", "TLSv1.3,TLSv1.2"),
+	unsupported(security, "ssl.crl ssl.ocsp ssl.clientHostnameVerification ssl.allowReverseDnsLookup", fixedTLS, "false"),
+	unsupported(security, "client.secure", "This is a setting of clients. A server offers TLS at secureClientPort.", "false"),
+	unsupported(security, "ssl.hostnameVerification", fixedTLS, "true", "false"),
+	unsupported(security, "ssl.authProvider", fixedTLS, "x509"),
+	unsupported(security, "X509AuthenticationProvider.superUser", "The only superuser is that of DigestAuthenticationProvider.superDigest.", ""),
+	unsupported(security, "DigestAuthenticationProvider.enabled", "Digest logins cannot be turned off. To require certificates, set enforce.auth.schemes=x509.", "true"),
+	unsupported(security, "DigestAuthenticationProvider.digestAlg", "Digests are always SHA-1, so ACLs with other digests would match nobody.", "SHA1", "SHA-1"),
+	unsupported(security, "IPAuthenticationProvider.usexforwardedfor", "A caller's address is always that of its connection.", "false"),
+	unsupported(security, "ensembleAuthName", "The scheme ensemble is not implemented, so clients cannot check which cluster they have reached.", ""),
+	unsupported(security, "skipACL", "ACLs are always checked. The user of DigestAuthenticationProvider.superDigest passes them all.", "no", "false"),
+	unsupported(security, "audit.impl.class", "The audit log is always the file zookeeper_audit.log in dataDir.", "org.apache.zookeeper.audit.Slf4jAuditLogger"),
+	unsupported(security, "admin.forceHttps admin.needClientAuth admin.portUnification", useProxy, "false"),
+	unsupported(quorums, "group.N oraclePath", majority, ""),
+	unsupported(quorums, "weight.N", majority, "1"),
+	unsupported(quorums, "electionAlg", "There is one election algorithm, as in ZooKeeper since 3.6.", "3"),
+	unsupported(dataLocation, "db.autocreate", "The file initialize is not used. A server with an empty disk votes only after it has caught up, or if all servers are new.", "true"),
+
+	unsupported(noConcern, "forceSync syncEnabled observer.syncEnabled", "Every server always syncs its log.", "yes", "true"),
+	unsupported(noConcern, "leaderServes", "The leader always serves clients.", "yes"),
+	unsupported(noConcern, "localSessionsEnabled localSessionsUpgradingEnabled", "All sessions are global.", "false"),
+	unsupported(noConcern, "observerMasterPort", "Observers always follow the leader.", "", "0"),
+	unsupported(noConcern, "multiAddress.enabled", "Only the first address of each server is used.", "false"),
+	unsupported(noConcern, "extendedTypesEnabled", "Nodes with a time to live are always available.", "true"),
+	unsupported(noConcern, "znode.container.maxNeverUsedIntervalMs", "A container that never had children is kept.", "0"),
+	unsupported(noConcern, "connectionMaxTokens connection_throttle_tokens", "The rate of new connections is not limited. maxClientCnxns and maxCnxns limit their number.", "0"),
+	unsupported(noConcern, "admin.commandURL", "The commands are always below /commands.", "/commands"),
+	unsupported(noConcern, "admin.rateLimiterIntervalInMS", "Backups and restores are not limited in rate.", "0"),
+	unsupported(noConcern, "metricsProvider.className metricsProvider.httpHost metricsProvider.httpPort", "Prometheus metrics are at /metrics of admin.serverPort.",
+		"org.apache.zookeeper.metrics.impl.DefaultMetricsProvider"),
+
+	harmless("preAllocSize snapCount commitLogCount snapSizeLimitInKb txnLogSizeLimitInKb snapshotSizeFactor autopurge.snapRetainCount autopurge.purgeInterval "+
+		"snapshot.compression.method snapshot.trust.empty serializeLastProcessedZxid.enabled flushDelay maxWriteQueuePollTime maxBatchSize "+
+		"jute.maxbuffer.extrasize emulate353TTLNodes digest.enabled closeSessionTxn.enabled",
+		"They tune ZooKeeper's files. The server batches writes, takes snapshots, removes old files and compares replicas by itself."),
+	harmless("maxResponseCacheSize maxGetChildrenResponseCacheSize watchManagerName watcherCleanThreadsNum watcherCleanThreshold watcherCleanIntervalInSeconds "+
+		"maxInProcessingDeadWatchers bitHashCacheSize enableEagerACLCheck nio.* commitProcessor.* znode.container.maxPerMinute serverCnxnFactory clientCnxnSocket clientPortListenBacklog "+
+		"clientTcpKeepAlive advancedFlowControlEnabled netty.advancedFlowControl.enabled admin.idleTimeout admin.httpVersion",
+		"They tune caches, threads and sockets of the Java implementation."),
+	harmless("connectionTokenFillTime connectionTokenFillCount connectionFreezeTime connectionDropIncrease connectionDropDecrease connectionDecreaseRatio "+
+		"connection_throttle_fill_time connection_throttle_fill_count connection_throttle_freeze_time connection_throttle_drop_increase connection_throttle_drop_decrease "+
+		"connection_throttle_decrease_ratio connection_throttle_weight_enabled connection_throttle_global_session_weight connection_throttle_local_session_weight "+
+		"connection_throttle_renew_session_weight requestThrottleLimit request_throttle_max_requests requestThrottleStallTime request_throttle_stall_time "+
+		"requestThrottleDropStale request_throttle_drop_stale requestStaleLatencyCheck request_stale_latency_check requestStaleConnectionCheck request_stale_connection_check "+
+		"request_throttler.shutdownTimeout throttledOpWaitTime throttled_op_wait_time largeRequestMaxBytes largeRequestThreshold",
+		"They tune ZooKeeper's throttlers. The server applies back-pressure, within globalOutstandingLimit and quorumlab.limits.requestBytes."),
+	harmless("standaloneEnabled fastleader.minNotificationInterval fastleader.maxNotificationInterval maxTimeToWaitForEpoch leader.maxTimeToWaitForEpoch "+
+		"connectToLearnerMasterLimit cnxTimeout quorumCnxnTimeoutMs quorum.cnxn.threads.size tcpKeepAlive electionPortBindRetry observer.reconnectDelayMs observer.election.DelayMs "+
+		"maxConcurrentSnapSyncs leader.maxConcurrentSnapSyncs maxConcurrentDiffSyncs leader.maxConcurrentDiffSyncs learner.closeSocketAsync leader.closeSocketAsync "+
+		"learner.asyncSending forward_learner_requests_to_commit_processor_disabled follower.skipLearnerRequestToNextProcessor "+
+		"multiAddress.reachabilityCheckEnabled multiAddress.reachabilityCheckTimeoutMs version",
+		"They tune how ZooKeeper's servers talk to each other, and do not change who forms a quorum."),
+	harmless("ssl.sslProvider ssl.handshakeDetectionTimeoutMillis ssl.quorum.handshakeDetectionTimeoutMillis client.certReload fips-mode outstandingHandshake.limit "+
+		"netty.server.outstandingHandshake.limit netty.server.earlyDropSecureConnectionHandshakes jaasLoginRenew",
+		"They tune Java's TLS and SASL libraries, and turn no protection on."),
+	harmless("messageTracker.BufferSize messageTracker.Enabled metricsProvider.exportJvmInfo metricsProvider.numWorkerThreads metricsProvider.maxQueueSize "+
+		"metricsProvider.workerShutdownTimeoutMs jvm.pause.* pathStats.* jmx.* log.* tracelog.* root.logger audit.logger auditlog.* console.threshold",
+		"They tune the logging and monitoring of the JVM. The server logs to its standard error."),
+}
+
+func honoured(about concern, keys, note string) settingGroup {
+	return settingGroup{support: Honoured, concern: about, keys: strings.Fields(keys), note: note}
+}
+
+func harmless(keys, note string) settingGroup {
+	return settingGroup{support: Harmless, keys: strings.Fields(keys), note: note}
+}
+
+func unsupported(about concern, keys, note string, accepted ...string) settingGroup {
+	return settingGroup{support: Unsupported, concern: about, keys: strings.Fields(keys), note: note, accepted: accepted}
+}

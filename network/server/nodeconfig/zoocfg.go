@@ -1,0 +1,282 @@
+package nodeconfig
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"maps"
+	"math"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"quorumlab/network/tcp"
+)
+
+// ZooCfg is what a zoo.cfg says beyond the fields of a Config.
+type ZooCfg struct {
+	// DataDir is the folder in which ZooKeeper would keep its snapshots.
+	DataDir string
+	// DataLogDir is the folder in which ZooKeeper would keep its log. It equals DataDir unless it is set.
+	DataLogDir string
+	// Settings are the lines and flags that count, in the order of their sources.
+	Settings []Setting
+	// origins maps a path such as $.listen.clients to the property that gave it its value.
+	origins map[string]property
+}
+
+// origin returns the property behind a path. The receiver may be nil.
+func (z *ZooCfg) origin(path string) (property, bool) {
+	if z == nil {
+		return property{}, false
+	}
+	p, ok := z.origins[path]
+	return p, ok
+}
+
+// zooKey returns the key that stands for a path of quorumlab's own configuration in a zoo.cfg.
+func zooKey(path string) string {
+	switch path {
+	case "dataLog":
+		return "dataLogDir"
+	case "listen.admin":
+		return "admin.serverPort"
+	case "zookeeper.clientAuth":
+		return "ssl.clientAuth"
+	case "zookeeper.superDigest":
+		return "DigestAuthenticationProvider.superDigest"
+	case "http.disableMembers":
+		return "reconfigEnabled"
+	case "http.disableBackup":
+		return "admin.snapshot.enabled"
+	case "http.disableRestore":
+		return "admin.restore.enabled"
+	}
+	return "quorumlab." + path
+}
+
+// zooCfgLine matches a line that quorumlab's own configuration never has.
+var zooCfgLine = regexp.MustCompile(`(?m)(^|\r|\x{feff})[ \t]*(zookeeper\.)?(dataDir[ \t=:]|(clientPort|tickTime)[ \t]*=)`)
+
+// zooReader turns a zoo.cfg into a Config. It collects problems instead of stopping at the first, so
+// that an operator can correct them all at once.
+type zooReader struct {
+	config *Config
+	// properties holds the property that counts for each key.
+	properties map[string]property
+	problems   []*Problem
+}
+
+// parseZooCfg reads a configuration of ZooKeeper, with the -D flags, the dynamic configuration and
+// the myid that belong to it.
+func parseZooCfg(name string, source []byte) (*Config, error) {
+	c := &Config{
+		name: name, source: source, Cluster: "zookeeper", Protocol: "zookeeper", Tick: DefaultTick, Parameters: map[string]string{},
+		ZooCfg: &ZooCfg{origins: map[string]property{}},
+	}
+	r := &zooReader{config: c, properties: map[string]property{}}
+	r.add(r.readFlags())
+	r.add(parseProperties(name, source))
+	if file := r.text("dynamicConfigFile"); file != "" {
+		dynamic, err := tcp.ReadSettings(file)
+		if err != nil {
+			r.refuse("dynamicConfigFile", "name the file that has the server.N lines", "dynamicConfigFile cannot be read: %v", err)
+		}
+		r.add(parseProperties(file, dynamic))
+	}
+	r.classifyAll()
+	r.checkStartScripts()
+	r.readFolders()
+	r.readServers()
+	r.readClientAddresses()
+	r.readAdmin()
+	r.readTimes()
+	r.readClientLimits()
+	r.readAuthentication()
+	r.readOwnSettings()
+	if len(r.problems) == 0 {
+		return c, c.check()
+	}
+	slices.SortStableFunc(r.problems, func(a, b *Problem) int { return cmp.Or(cmp.Compare(a.File, b.File), cmp.Compare(a.Line, b.Line)) })
+	var all []error
+	for _, problem := range r.problems {
+		all = append(all, problem)
+	}
+	return nil, errors.Join(all...)
+}
+
+// readFlags returns the -D flags in the environment that are meant for ZooKeeper.
+func (r *zooReader) readFlags() []property {
+	var all []property
+	for _, variable := range flagVariables {
+		flags, argumentFiles := parseFlags(variable, os.Getenv(variable))
+		all = append(all, slices.DeleteFunc(flags, isForJVM)...)
+		for _, file := range argumentFiles {
+			r.problems = append(r.problems, property{source: variable}.problem("move its -D flags into the variable or the zoo.cfg",
+				"the argument file %s is not read, and may hold settings that concern security", file))
+		}
+	}
+	return all
+}
+
+// checkStartScripts looks at the scripts from which zkServer.sh takes JVM flags. This server does not
+// run them, so it refuses a protection that only they ask for.
+func (r *zooReader) checkStartScripts() {
+	const notRun = "zkServer.sh runs this script, but this server does not. Export the JVM flags that it sets, or move them into the zoo.cfg."
+	for _, script := range []string{"java.env", "zookeeper-env.sh"} {
+		path := filepath.Join(filepath.Dir(r.config.name), script)
+		text, err := tcp.ReadSettings(path)
+		if err != nil && !errors.Is(err, fs.ErrNotExist) {
+			r.problems = append(r.problems, property{source: path}.problem("make it readable, or move it away",
+				"the script may hold settings that concern security, and cannot be read: %v", err))
+		}
+		for _, p := range flagsInScript(path, text) {
+			if _, set := r.properties[p.key]; set {
+				continue
+			}
+			if setting, _ := classify(p); isUnsafeToIgnore(p) {
+				r.problems = append(r.problems, p.problem(notRun, "%v would have no effect, and concerns security, quorums or where data lives", p))
+			} else if setting.Support == Honoured {
+				setting.Support, setting.Note = Unsupported, notRun
+				r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, setting)
+			}
+		}
+	}
+}
+
+// CheckFlags returns a Problem for each -D flag in the environment that a ZooKeeper server with a YAML
+// configuration would ignore, although it concerns security, quorums or where data lives.
+func (c *Config) CheckFlags() error {
+	if c.ZooCfg != nil || !Znodes(c.Protocol) {
+		return nil
+	}
+	var problems []error
+	for _, variable := range flagVariables {
+		flags, _ := parseFlags(variable, os.Getenv(variable))
+		for _, p := range flags {
+			if !isForJVM(p) && isUnsafeToIgnore(p) {
+				problems = append(problems, p.problem("remove the flag and write the setting in "+c.name+", or start from a zoo.cfg",
+					"%v has no effect with a configuration in YAML, and concerns security, quorums or where data lives", p))
+			}
+		}
+	}
+	return errors.Join(problems...)
+}
+
+// add adds the properties of one source, which override those of earlier sources. A repeated name
+// overrides itself, as in Java. Any other disagreement about a setting with a concern is refused,
+// because one of the two values may be a protection that the operator believes to be in force.
+func (r *zooReader) add(properties []property) {
+	last := map[string]property{}
+	for _, p := range properties {
+		last[p.name] = p
+	}
+	for _, p := range properties {
+		if last[p.name] != p {
+			continue
+		}
+		earlier, repeated := r.properties[p.key]
+		if group := lookUpSetting(p.key); repeated && group != nil && group.concern != noConcern && !strings.EqualFold(earlier.value, p.value) {
+			r.problems = append(r.problems, p.problem("remove one of the two", "%v contradicts %v in %s, and concerns %s", p, earlier, earlier.place(), group.concern))
+		}
+		r.properties[p.key] = p
+	}
+}
+
+// classifyAll looks every property up in the table.
+func (r *zooReader) classifyAll() {
+	for _, p := range slices.SortedFunc(maps.Values(r.properties), func(a, b property) int {
+		return cmp.Or(cmp.Compare(a.source, b.source), cmp.Compare(a.line, b.line), cmp.Compare(a.key, b.key))
+	}) {
+		if setting, problem := classify(p); problem != nil {
+			r.problems = append(r.problems, problem)
+		} else {
+			r.config.ZooCfg.Settings = append(r.config.ZooCfg.Settings, setting)
+		}
+	}
+}
+
+// refuse records a Problem at the place of a key, or with the whole file if the key is not set.
+func (r *zooReader) refuse(key, hint, format string, args ...any) {
+	p := r.properties[key]
+	p.source = cmp.Or(p.source, r.config.name)
+	r.problems = append(r.problems, p.problem(hint, format, args...))
+}
+
+// text returns the value of a key, or "" if it is not set. Later errors about the given paths of the
+// Config will point to the key.
+func (r *zooReader) text(key string, paths ...string) string {
+	p, set := r.properties[key]
+	for _, path := range paths {
+		if set {
+			r.config.ZooCfg.origins["$."+path] = p
+		}
+	}
+	return p.value
+}
+
+// boolean returns the value of a key that is true or false. Java reads any other word as false, which
+// would silently turn a protection off, so other words are refused.
+func (r *zooReader) boolean(key string, byDefault bool) bool {
+	p, set := r.properties[key]
+	if !set {
+		return byDefault
+	}
+	if !strings.EqualFold(p.value, "true") && !strings.EqualFold(p.value, "false") {
+		r.refuse(key, "write true or false, with nothing else on the line", "%s is %q, which is neither true nor false", p.name, p.value)
+	}
+	return strings.EqualFold(p.value, "true")
+}
+
+// number returns the value of a key that is a whole number of at least the minimum.
+func (r *zooReader) number(key string, byDefault, minimum int) int {
+	text := r.text(key)
+	if text == "" {
+		return byDefault
+	}
+	number, err := strconv.ParseInt(text, 0, 32)
+	if err != nil || int(number) < minimum {
+		r.refuse(key, key+"="+strconv.Itoa(byDefault), "%s is %q, and must be a whole number from %d", key, text, minimum)
+		return byDefault
+	}
+	return int(number)
+}
+
+// port returns the value of a key that is a TCP port, or "" if it is not set.
+func (r *zooReader) port(key, path string) string {
+	text := r.text(key, path)
+	if _, err := strconv.ParseUint(text, 10, 16); text != "" && err != nil {
+		r.refuse(key, "use a number up to "+strconv.Itoa(math.MaxUint16), "%s is %q, which is not a port", key, text)
+	}
+	return text
+}
+
+// clientPort returns the value of a key that is a port for clients, or "" if it is not set. As in
+// ZooKeeper, 0 means that the port is closed.
+func (r *zooReader) clientPort(key, path string) string {
+	if port := r.port(key, path); strings.Trim(port, "0") != "" {
+		return port
+	}
+	return ""
+}
+
+// list returns the value of a key that is a list with commas or blanks between its items.
+func (r *zooReader) list(key string) []string {
+	items := strings.FieldsFunc(r.text(key), func(c rune) bool { return c == ',' || c == ' ' || c == '\t' })
+	return append([]string(nil), items...)
+}
+
+// withPrefix returns the rest of each key that has a prefix, in order.
+func (r *zooReader) withPrefix(prefix string) []string {
+	var names []string
+	for key := range r.properties {
+		if name, ok := strings.CutPrefix(key, prefix); ok {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
+}

@@ -1,0 +1,353 @@
+package nodeconfig
+
+import (
+	"cmp"
+	"math"
+	"net"
+	"os"
+	"path/filepath"
+	"reflect"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/hint"
+)
+
+// This file gives effect to the settings that settingsTable lists as honoured.
+
+// ownFolder is the subfolder of dataDir and dataLogDir that the server uses, beside ZooKeeper's version-2.
+const ownFolder = "quorumlab"
+
+func (r *zooReader) readFolders() {
+	c, z := r.config, r.config.ZooCfg
+	if z.DataDir = r.text("dataDir", "data"); z.DataDir == "" {
+		r.refuse("dataDir", "dataDir=/var/lib/zookeeper", "dataDir is missing")
+	}
+	z.DataLogDir = cmp.Or(r.text("dataLogDir", "dataLog"), z.DataDir)
+	c.Data = filepath.Join(z.DataDir, ownFolder)
+	if !isSameFolder(z.DataDir, z.DataLogDir) {
+		c.DataLog = filepath.Join(z.DataLogDir, ownFolder)
+	}
+	if r.boolean("datadir.autocreate", true) {
+		return
+	}
+	for _, key := range []string{"dataDir", "dataLogDir"} {
+		if _, err := os.Stat(r.text(key)); err != nil && r.text(key) != "" {
+			r.refuse(key, "create the folder, or mount its disk", "%s must exist, because datadir.autocreate is false: %v", key, err)
+		}
+	}
+}
+
+func isSameFolder(a, b string) bool {
+	infoA, errA := os.Stat(a)
+	infoB, errB := os.Stat(b)
+	return filepath.Clean(a) == filepath.Clean(b) || errA == nil && errB == nil && os.SameFile(infoA, infoB)
+}
+
+// serverLine is the value of server.N: host:port:electionPort[:role][;[host:]clientPort].
+type serverLine struct {
+	key      string
+	address  string
+	observer bool
+	// clients is the address for clients, or "" if the line has none.
+	clients string
+}
+
+// serverAddress matches the host, the port and the role of a server.
+var serverAddress = regexp.MustCompile(`^(\[.+\]|[^:]+):([^:]*):[^:]*:?(.*)`)
+
+func (r *zooReader) readServerLine(key string) serverLine {
+	line := serverLine{key: key}
+	value, clients, hasClients := strings.Cut(r.text(key), ";")
+	if line.clients = strings.TrimSpace(clients); hasClients && !strings.Contains(clients, ":") {
+		line.clients = ":" + line.clients
+	}
+	if _, _, err := net.SplitHostPort(line.clients); hasClients && (err != nil || strings.Contains(clients, ";")) {
+		r.refuse(key, key+"=host:2888:3888;host:2181; a port with TLS is set by secureClientPort", "%q is no address for clients", clients)
+	}
+	for _, address := range strings.Split(value, "|") {
+		parts := serverAddress.FindStringSubmatch(strings.TrimSpace(address))
+		if parts == nil {
+			r.refuse(key, key+"=host:2888:3888", "%q is no address of a server", address)
+			break
+		}
+		line.address = cmp.Or(line.address, net.JoinHostPort(strings.Trim(parts[1], "[]"), parts[2]))
+		switch strings.ToLower(parts[3]) {
+		case "observer":
+			line.observer = true
+		case "participant", "":
+		default:
+			r.refuse(key, "write participant or observer", "%s has the unknown role %q", key, parts[3])
+		}
+	}
+	return line
+}
+
+// readServers reads who belongs to the ensemble, and which of them this server is.
+func (r *zooReader) readServers() {
+	c := r.config
+	lines := map[protocols.NodeID]serverLine{}
+	for _, number := range r.withPrefix("server.") {
+		key := "server." + number
+		if id, err := strconv.ParseUint(number, 10, 16); err == nil {
+			lines[protocols.NodeID(id)] = r.readServerLine(key)
+		} else if lookUpSetting(key) != nil { // Other keys have been refused as unknown.
+			r.refuse(key, "use a number up to 65535, here and in the server's myid", "%s is too large as the number of a server", number)
+		}
+	}
+	var own serverLine
+	if len(lines) < 2 {
+		c.ID = 1
+		for _, line := range lines { // The line may have the client port, as in ZooKeeper's Docker image.
+			own = line
+		}
+	} else if c.ID = r.readMyID(lines); c.ID != 0 {
+		own = lines[c.ID]
+		r.setPeers(lines)
+	}
+	r.text(own.key, "listen.clients", "listen.peers")
+	c.Listen.Clients = own.clients
+	if _, port, _ := net.SplitHostPort(c.Listen.Peers); r.boolean("quorumListenOnAllIPs", false) && port != "" {
+		c.Listen.Peers = ":" + port
+	}
+	switch peerType := r.text("peerType"); {
+	case peerType == "", strings.EqualFold(peerType, "participant"):
+	case !strings.EqualFold(peerType, "observer"):
+		r.refuse("peerType", "write participant or observer", "peerType cannot be %q", peerType)
+	case !own.observer && c.ID != 0:
+		r.refuse("peerType", "add :observer to this server's server.N line on every server, or remove peerType", "peerType is observer, but this server would vote")
+	}
+}
+
+// readMyID returns the number of this server, or 0 after recording why it is not known.
+func (r *zooReader) readMyID(lines map[protocols.NodeID]serverLine) protocols.NodeID {
+	if zero, ok := lines[0]; ok {
+		r.refuse(zero.key, "give this server another number, here and in its myid", "servers are numbered from 1")
+		return 0
+	}
+	file := filepath.Join(r.config.ZooCfg.DataDir, "myid")
+	content, err := tcp.ReadSettings(file)
+	if err != nil {
+		r.refuse("dataDir", "echo 1 > "+file, "the number of this server is missing: %v", err)
+		return 0
+	}
+	text := strings.TrimSpace(string(content))
+	id, err := strconv.ParseUint(text, 10, 16)
+	if _, listed := lines[protocols.NodeID(id)]; err != nil || !listed {
+		r.refuse("dataDir", "the number of this server belongs there: N of its line server.N", "%s has %q, and there is no such server.N", file, text)
+		return 0
+	}
+	return protocols.NodeID(id)
+}
+
+func (r *zooReader) setPeers(lines map[protocols.NodeID]serverLine) {
+	c := r.config
+	c.Peers, c.servers = map[protocols.NodeID]string{}, map[protocols.NodeID]string{}
+	for id, line := range lines {
+		c.servers[id] = r.text(line.key, "peers."+strconv.Itoa(int(id)))
+		if !line.observer {
+			c.Members = append(c.Members, id)
+		}
+		if id == c.ID {
+			c.Listen.Peers = line.address
+		} else {
+			c.Peers[id] = line.address
+		}
+	}
+	slices.Sort(c.Members)
+}
+
+// readClientAddresses reads where clients reach the server, and how they use TLS.
+func (r *zooReader) readClientAddresses() {
+	c, z := r.config, &r.config.ZooKeeper
+	// The server's own line may restrict the address, and a plain clientPort must not widen it.
+	host, port, _ := net.SplitHostPort(c.Listen.Clients)
+	if port = cmp.Or(r.clientPort("clientPort", "listen.clients"), port); port != "" {
+		c.Listen.Clients = net.JoinHostPort(cmp.Or(r.host("clientPortAddress"), host), port)
+	}
+	if port := r.clientPort("secureClientPort", "zookeeper.secure"); port != "" {
+		z.Secure = net.JoinHostPort(r.host("secureClientPortAddress"), port)
+	}
+	// ZooKeeper refuses an address without its port, too. The operator may believe that it restricts the other port.
+	if c.Listen.Clients == "" && z.Secure != "" && c.ID != 0 && r.text("clientPortAddress") != "" && r.text("secureClientPortAddress") == "" {
+		r.refuse("clientPortAddress", "write secureClientPortAddress instead", "clientPortAddress does not restrict secureClientPort, and clientPort is not set")
+	}
+	if z.Secure == "" && r.text("secureClientPortAddress") != "" {
+		r.refuse("secureClientPortAddress", "set secureClientPort, or remove this setting to start without TLS", "secureClientPortAddress is set, but secureClientPort is not")
+	}
+	z.Unified = r.boolean("client.portUnification", false) && c.Listen.Clients != ""
+	r.readClientTLS()
+	if c.Listen.Clients == "" {
+		r.text("secureClientPort", "listen.clients")
+		c.Listen.Clients, z.Secure = z.Secure, ""
+	}
+	if c.Listen.Clients == "" && c.ID != 0 {
+		r.refuse("dataDir", "clientPort=2181", "clientPort is missing")
+	}
+}
+
+// host returns the value of a key that is a host name or an address, without the brackets of IPv6.
+func (r *zooReader) host(key string) string { return strings.Trim(r.text(key), "[]") }
+
+func (r *zooReader) readClientTLS() {
+	z := &r.config.ZooKeeper
+	keys, trusted := r.readStore("ssl.keyStore"), r.readStore("ssl.trustStore")
+	clientAuth := strings.ToLower(r.text("ssl.clientAuth"))
+	if !slices.Contains([]string{"", "need", "want", "none"}, clientAuth) {
+		r.refuse("ssl.clientAuth", "write need, want or none", "ssl.clientAuth cannot be %q", clientAuth)
+	}
+	if clientAuth == "none" { // No certificate is checked, so no trust store is needed.
+		trusted = keys
+	}
+	var users []string
+	if z.Secure != "" {
+		users = append(users, "secureClientPort")
+	}
+	if z.Unified {
+		users = append(users, "client.portUnification")
+	}
+	for _, key := range users {
+		if keys == "" || trusted == "" {
+			r.refuse(key, "Set both, or remove this setting to start without TLS.", "%s needs ssl.keyStore.location and ssl.trustStore.location in PEM", key)
+		}
+		z.TLS, z.ClientAuth = &TLS{Certificate: keys, Key: keys, Authority: trusted}, clientAuth
+	}
+}
+
+// readStore returns the file of a key store or trust store, or "" if there is none that can be read.
+func (r *zooReader) readStore(store string) string {
+	file, format := r.text(store+".location"), r.text(store+".type")
+	if store == "ssl.keyStore" {
+		r.text(store+".location", "zookeeper.tls")
+	}
+	if strings.EqualFold(cmp.Or(format, strings.TrimPrefix(filepath.Ext(file), ".")), "pem") {
+		return file
+	}
+	for _, key := range []string{store + ".location", store + ".type"} {
+		if r.text(key) != "" {
+			r.refuse(key, usePEM+" If the file is PEM, set "+store+".type=PEM.", "%v is not supported, because the store is not PEM", r.properties[key])
+		}
+	}
+	return ""
+}
+
+func (r *zooReader) readAdmin() {
+	c := r.config
+	host, port := r.host("admin.serverAddress"), r.port("admin.serverPort", "listen.admin")
+	if r.boolean("admin.enableServer", host != "" || port != "") {
+		c.Listen.Admin = net.JoinHostPort(cmp.Or(host, "127.0.0.1"), cmp.Or(port, "8080"))
+	}
+	c.HTTP.DisableBackup = !r.boolean("admin.snapshot.enabled", true)
+	c.HTTP.DisableRestore = !r.boolean("admin.restore.enabled", true)
+	if c.HTTP.DisableMembers = !r.boolean("reconfigEnabled", false); !c.HTTP.DisableMembers {
+		c.Parameters["reconfigure"] = "yes"
+	}
+}
+
+// readTimes reads the settings in milliseconds or in ZooKeeper's ticks, which are longer than ours.
+func (r *zooReader) readTimes() {
+	r.config.Log.FsyncWarning = time.Duration(max(1, r.number("fsync.warningthresholdms", 1000, 0))) * time.Millisecond
+	tick := r.number("tickTime", 3000, 1)
+	for _, setting := range []struct {
+		key, parameter  string
+		byDefault, unit int
+	}{
+		{"initLimit", "initLimit", 10, tick},
+		{"syncLimit", "syncLimit", 5, tick},
+		{"minSessionTimeout", "minSessionTimeout", 2 * tick, 1},
+		{"maxSessionTimeout", "maxSessionTimeout", 20 * tick, 1},
+		{"znode.container.checkIntervalMs", "containerInterval", 60_000, 1},
+	} {
+		r.text(setting.key, "parameters."+setting.parameter)
+		number := r.number(setting.key, setting.byDefault, -1)
+		if number < 0 { // ZooKeeper writes -1 for a setting that is not set.
+			number = setting.byDefault
+		}
+		ours := time.Duration(number) * time.Duration(setting.unit) * time.Millisecond / DefaultTick
+		if setting.key == "initLimit" { // ClickHouse's manual recommended many hours, which stands for no limit.
+			ours = min(ours, math.MaxUint16)
+		}
+		r.config.Parameters[setting.parameter] = strconv.FormatInt(max(1, int64(ours)), 10)
+	}
+}
+
+func (r *zooReader) readClientLimits() {
+	c, z := r.config, &r.config.ZooKeeper
+	z.Words = append(r.list("4lw.commands.whitelist"), "srvr") // zkServer.sh status needs srvr.
+	if r.boolean("readonlymode.enabled", false) {
+		c.Parameters["readOnly"] = "yes"
+		z.Words = append(z.Words, "isro") // Read-only clients use isro to find a server with a quorum.
+	}
+	if r.boolean("enforceQuota", false) {
+		c.Parameters["enforceQuota"] = "yes"
+	}
+	// In ZooKeeper both 0 and -1 stand for any number of connections.
+	z.PerAddress = cmp.Or(r.number("maxClientCnxns", 60, -1), -1)
+	z.Connections = max(0, r.number("maxCnxns", 0, -1))
+	z.Packet = r.number("jute.maxbuffer", 0, 0)
+	z.Requests = r.number("globalOutstandingLimit", 0, 0)
+}
+
+func (r *zooReader) readAuthentication() {
+	z := &r.config.ZooKeeper
+	if r.text("audit.enable", "zookeeper.audit"); r.boolean("audit.enable", false) {
+		z.Audit = filepath.Join(r.config.ZooCfg.DataDir, "zookeeper_audit.log")
+	}
+	z.SuperDigest = r.text("DigestAuthenticationProvider.superDigest")
+	if !r.boolean("enforce.auth.enabled", false) {
+		return
+	}
+	schemes := "the schemes are " + strings.Join(AuthSchemes, ", ")
+	if z.RequireAuth = r.list("enforce.auth.schemes"); len(z.RequireAuth) == 0 {
+		r.refuse("enforce.auth.enabled", "for example enforce.auth.schemes=digest; "+schemes, "enforce.auth.enabled is true, but enforce.auth.schemes is missing")
+	}
+	for _, scheme := range z.RequireAuth {
+		if !slices.Contains(AuthSchemes, scheme) {
+			r.refuse("enforce.auth.schemes", schemes, "enforce.auth.schemes names %q, which is not supported", scheme)
+		} else if scheme == "x509" && (z.TLS == nil || z.ClientAuth == "none") {
+			r.refuse("enforce.auth.schemes", "set secureClientPort, with ssl.clientAuth=need or want", "enforce.auth.schemes names x509, but no client can show a certificate")
+		}
+	}
+}
+
+// parametersWithZooKeys are the parameters of the protocol that ZooKeeper's own settings control.
+var parametersWithZooKeys = []string{
+	"initLimit", "syncLimit", "minSessionTimeout", "maxSessionTimeout", "containerInterval", "enforceQuota", "readOnly", "reconfigure", "servers",
+}
+
+// readOwnSettings reads the keys that consist of "quorumlab." and a path of quorumlab's own configuration.
+func (r *zooReader) readOwnSettings() {
+	c := r.config
+	own := func(path string) string { return r.text(zooKey(path), path) }
+	c.Cluster = cmp.Or(own("cluster"), c.Cluster)
+	c.AwaitRestore = r.boolean(zooKey("awaitRestore"), false)
+	c.HTTP.Login, c.HTTP.Hosts, c.HTTP.RootACL = own("http.login"), r.list(zooKey("http.hosts")), r.boolean(zooKey("http.rootACL"), false)
+	if _, set := r.properties[zooKey("http.login")]; set && c.HTTP.Login == "" {
+		r.refuse(zooKey("http.login"), c.Example("http.login", "NAME:PASSWORD"), "%s is empty", zooKey("http.login"))
+	}
+	c.Log.Level, c.Log.Format = own("log.level"), own("log.format")
+	if names := r.withPrefix(zooKey("tls.")); len(names) > 0 {
+		c.TLS = &TLS{Certificate: own("tls.certificate"), Key: own("tls.key"), Authority: own("tls.authority")}
+		if r.text(zooKey("tls."+names[0]), "tls"); c.TLS.Certificate == "" || c.TLS.Key == "" || c.TLS.Authority == "" {
+			r.refuse(zooKey("tls."+names[0]), "set all three", "TLS between servers needs quorumlab.tls.certificate, quorumlab.tls.key and quorumlab.tls.authority")
+		}
+	}
+	for _, name := range r.withPrefix(zooKey("parameters.")) {
+		if c.Parameters[name] = own("parameters." + name); slices.Contains(parametersWithZooKeys, name) {
+			r.refuse(zooKey("parameters."+name), "quorumlab serve --settings lists ZooKeeper's settings", "the parameter %s is set by a setting of ZooKeeper", name)
+		}
+	}
+	limits := keys(reflect.TypeFor[Limits]())
+	for _, name := range r.withPrefix(zooKey("limits.")) {
+		if i := slices.Index(limits, name); i >= 0 {
+			reflect.ValueOf(&c.Limits).Elem().Field(i).SetString(own("limits." + name))
+		} else {
+			r.refuse(zooKey("limits."+name), hint.For(name, limits), "%s is unknown", zooKey("limits."+name))
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package cluster
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// idle is a node of a ledger.
+type idle struct{}
+
+func (idle) Step(time.Duration, protocols.Event, *protocols.Effects) {}
+
+// TestLocksAreJudged: what applications note of a lock is held against the invariants, in the order in
+// which things happened.
+func TestLocksAreJudged(t *testing.T) {
+	const ann, bob = 2, 3
+	note := func(at time.Duration, node protocols.NodeID, kind protocols.NoteKind, token, version uint64) sim.Step {
+		return sim.Step{Time: at, Node: node, Effects: protocols.Effects{protocols.Note{Kind: kind, Text: "x", Term: token, Slot: version}}, Done: true}
+	}
+	for name, test := range map[string]struct {
+		steps    []sim.Step
+		violated []string
+	}{
+		"by turns": {[]sim.Step{
+			note(1, ann, notes.LockAcquired, 5, 0), note(4, ann, notes.LockReleased, 0, 0), note(5, bob, notes.LockAcquired, 7, 0),
+			note(7, ann, notes.TokenAccepted, 5, 1), note(6, bob, notes.TokenAccepted, 7, 2), // ann heard of it late
+		}, nil},
+		"two holders": {[]sim.Step{note(1, ann, notes.LockAcquired, 5, 0), note(2, bob, notes.LockAcquired, 7, 0)}, []string{"lock"}},
+		"one token": {[]sim.Step{
+			note(1, ann, notes.LockAcquired, 5, 0), note(2, ann, notes.LockReleased, 0, 0), note(3, bob, notes.LockAcquired, 5, 0),
+		}, []string{"fencing"}},
+		"an older token": {[]sim.Step{note(1, ann, notes.TokenAccepted, 7, 1), note(2, bob, notes.TokenAccepted, 5, 2)}, []string{"fencing"}},
+	} {
+		protocol, err := catalog.All().Lookup("zookeeper")
+		if err != nil {
+			t.Fatal(err)
+		}
+		parameters, err := catalog.Parameters(protocol, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		world, err := sim.NewWorld(&sim.Setup{
+			Protocol: protocol, Names: []string{"s", "ann", "bob"}, Tick: time.Second, Parameters: parameters, Machine: kv.For(protocol, nil),
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i := range world.Nodes {
+			world.Nodes[i].Node = idle{} // who is down has no lock
+		}
+		set, err := invariant.NewSet(protocols.StandardInvariants("lock", "fencing")...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, step := range ordered(test.steps) {
+			step.Number = uint64(i + 1)
+			set.Observe(world, &step)
+		}
+		var violated []string
+		for _, f := range set.Verdicts() {
+			if f.Status == verdict.Violated {
+				violated = append(violated, f.Property)
+			}
+		}
+		if !slices.Equal(violated, test.violated) {
+			t.Errorf("%s: violated are %v, not %v", name, violated, test.violated)
+		}
+	}
+}

@@ -1,0 +1,53 @@
+package cluster
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/network/server/admin"
+	"quorumlab/protocols"
+	"quorumlab/sim"
+)
+
+// TestEqualCopies: nodes 1 to 3 are members, node 4 is not. Each letter is a node's digest; - is silence.
+func TestEqualCopies(t *testing.T) {
+	for digests, want := range map[string]verdict.Status{
+		"aaaa": verdict.Holds, "aaa-": verdict.Holds, "-aaa": verdict.Unknown, "----": verdict.Unknown,
+		"aaab": verdict.Violated, "-ab-": verdict.Violated, "ab-a": verdict.Violated, "a": verdict.Vacuous,
+	} {
+		copies := make([]nodeCopy, len(digests))
+		for i, digest := range digests {
+			if copies[i] = (nodeCopy{id: protocols.NodeID(i + 1), digest: admin.Digest{SHA256: string(digest)}}); digest == '-' {
+				copies[i].err = errors.New("no answer")
+			}
+		}
+		if got := equalCopies(copies, []protocols.NodeID{1, 2, 3}); got.Status != want || want == verdict.Holds && got.IsVacuous() {
+			t.Errorf("digests %s: %+v, want %s", digests, got, want)
+		}
+	}
+}
+
+// TestRollingRestarts: restarts are rolling only if each node has its turn while the others are up.
+func TestRollingRestarts(t *testing.T) {
+	idle := protocols.Protocol{Links: protocols.Stream}
+	idle.New = func(protocols.Config) (protocols.Node, error) { return nil, nil }
+	w, err := sim.NewWorld(&sim.Setup{Protocol: idle, Names: []string{"n1", "n2", "n3"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.Now = time.Second
+	var j jobs
+	for i, step := range []struct {
+		restarted, down protocols.NodeID
+		rolling         int
+	}{{1, 0, 0}, {2, 0, 0}, {1, 0, 0}, {3, 0, 1}, {1, 0, 1}, {2, 3, 1}, {3, 0, 1}} {
+		for k := range w.Nodes {
+			w.Nodes[k].Up = w.Nodes[k].ID != step.down
+		}
+		if j.count(sim.Fault{Kind: sim.RestartNode, Node: step.restarted}, w, true); j.rolling != step.rolling {
+			t.Fatalf("after restart %d: %d rolling restarts, want %d", i+1, j.rolling, step.rolling)
+		}
+	}
+}
