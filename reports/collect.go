@@ -43,10 +43,10 @@ func Collect(ctx context.Context, lab *scenarios.Lab, rows []Row, seeds []uint64
 	all := make([]*sample, len(seeds)*len(jobs)) // seed by seed, so that an interrupted report has all rows
 	var lock sync.Mutex
 	done := 0
-	err := runner.Each(ctx, runtime.GOMAXPROCS(0), uint64(len(all)), func(ctx context.Context, i uint64) error {
+	err := runner.Parallel(ctx, runtime.GOMAXPROCS(0), uint64(len(all)), func(ctx context.Context, i uint64) error {
 		j, seed := jobs[int(i)%len(jobs)], seeds[int(i)/len(jobs)]
 		phase := j.row.Phases[j.phase]
-		result, err := lab.Execute(ctx, j.row.Scenario, j.row.run(phase), runner.Options{Seed: seed, Hashless: true, Truth: true, Cost: j.row.costs(phase)})
+		result, err := lab.Execute(ctx, j.row.Scenario, j.row.run(phase), runner.Options{Seed: seed, SkipHash: true, GroundTruth: true, Cost: j.row.costs(phase)})
 		if err != nil {
 			return fmt.Errorf("%s, %s, seed %d: %w", j.row.ID, phase, seed, err)
 		}

@@ -314,23 +314,23 @@ func TestFaultsStrikeWhereItHurts(t *testing.T) {
 			if run.Name != reports.PhasePartition && run.Name != reports.PhaseCrash && run.Name != reports.PhaseOwner {
 				continue
 			}
-			result, err := lab.Execute(context.Background(), row.Scenario, run, runner.Options{Seed: 4, Hashless: true, Truth: true})
+			result, err := lab.Execute(context.Background(), row.Scenario, run, runner.Options{Seed: 4, SkipHash: true, GroundTruth: true})
 			if err != nil {
 				t.Fatal(err)
 			}
 			fault, leader := result.Faults[0], "n1"
-			for _, line := range result.Story {
+			for _, line := range result.Events {
 				if name, leads := strings.CutSuffix(strings.Split(line.Text, ",")[0], " leads"); leads && line.At < fault.From {
 					leader = name
 				}
 			}
 			holders := map[string]bool{}
-			if len(result.Truth.Holdings) == 0 { // its keys are spread as those of two-phase commit, which can be looked into
+			if len(result.GroundTruth.ReplicaValues) == 0 { // its keys are spread as those of two-phase commit, which can be looked into
 				for _, node := range run.Cluster.Nodes {
 					holders[node.Name] = row.Data == rows[4].Data && run.Parameters["ranges"] == rows[4].Scenario.Runs[0].Parameters["ranges"]
 				}
 			}
-			for _, h := range result.Truth.Holdings {
+			for _, h := range result.GroundTruth.ReplicaValues {
 				holders[h.Node] = holders[h.Node] || h.At < int64(fault.From)
 			}
 			switch run.Name {

@@ -222,5 +222,5 @@ func plainOf(ops history.History) history.History {
 
 // transacts reports whether a row's clients do transactions on lists.
 func (r Row) transacts() bool {
-	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.Transacts(r.run(phase)) })
+	return slices.ContainsFunc(r.Phases, func(phase string) bool { return runner.HasTransactions(r.run(phase)) })
 }

@@ -74,7 +74,7 @@ const (
 
 // measured computes the sample of a run.
 func measured(ctx context.Context, result *runner.Result, seed uint64, models []Model) sample {
-	s := sample{seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Virtual)}
+	s := sample{seed: seed, steps: result.Steps, faults: result.Faults, end: int64(result.Duration)}
 	ops := operationsOf(result)
 	s.windows(ops)
 	deadline := int64(result.Run.Deadline)
@@ -83,7 +83,7 @@ func measured(ctx context.Context, result *runner.Result, seed uint64, models []
 	s.onlooker(result, deadline)
 	single, transactions := result.History.SplitTransactions()
 	h := newJudged(ctx, single, transactions, history.ListAppend(), runner.Before(&result.Run), history.Nanoseconds)
-	h.Settle, h.Quiet = runner.Settle(&result.Run), result.Quiet()
+	h.Settle, h.Quiet = runner.Settle(&result.Run), result.FaultsEnd()
 	for _, v := range result.Verdicts {
 		if v.Property == linearizable && v.Status == verdict.Holds {
 			h.linearizable = &judgement{Result: history.Result{Status: verdict.Holds, Exercised: int(v.Exercised)}}
@@ -99,7 +99,7 @@ func measured(ctx context.Context, result *runner.Result, seed uint64, models []
 // operationsOf returns what the clients were to do, with their sides.
 func operationsOf(result *runner.Result) []measure.Operation {
 	ops := make([]measure.Operation, 0, len(result.Run.Script))
-	for op := range result.Due() {
+	for op := range result.ScheduledOperations() {
 		op.Side = sideOf(result, int(op.Session), time.Duration(op.Intended))
 		if op.Kind == history.Kind(spec.Delete) {
 			op.Kind = history.Write
@@ -119,9 +119,9 @@ func lastingOf(result *runner.Result) []measure.Window {
 	cuts := *result
 	cuts.Faults = slices.DeleteFunc(slices.Clone(result.Faults), func(f runner.FaultSpan) bool { return !isCut(f) || f.To == f.From })
 	if len(cuts.Faults) == 0 {
-		return result.Struck()
+		return result.FaultWindows()
 	}
-	return append(cuts.Struck(), result.Struck()...)
+	return append(cuts.FaultWindows(), result.FaultWindows()...)
 }
 
 // sideOf returns a client's side at an instant, by the faults active then, or by the first
@@ -234,24 +234,24 @@ func (s *sample) takeLatencies(ops []measure.Operation) {
 // onlooker computes what only an observer of all nodes knows.
 func (s *sample) onlooker(result *runner.Result, deadline int64) {
 	s.inDoubt, s.cost = result.InDoubt, result.Cost
-	truth := result.Truth
+	truth := result.GroundTruth
 	if truth == nil {
 		return
 	}
 	s.cap = measure.CAPAvailability(truth.Requests, s.during, deadline, s.end)
 	s.decided, s.mixed = measure.CountOutcomes(truth.Decisions)
 	if truth.LostKnown {
-		s.lost.Lost, s.lost.Outrun, s.lost.Runs = len(truth.Lost), len(truth.Outrun), 1
+		s.lost.Lost, s.lost.Outrun, s.lost.Runs = len(truth.Lost), len(truth.Superseded), 1
 	}
-	holdings := truth.Holdings
+	holdings := truth.ReplicaValues
 	s.staleVersions, s.of = measure.StaleByVersion(result.History, holdings)
-	if truth.Keepers == nil || len(holdings) == 0 {
+	if truth.Owners == nil || len(holdings) == 0 {
 		return
 	}
-	s.levels = measure.Divergence(holdings, truth.Keepers)
+	s.levels = measure.Divergence(holdings, truth.Owners)
 	s.diverged = new(float64(measure.MaxDivergence(s.levels, s.during)))
 	quiet := measure.UnchangedKeys(result.History, s.during.To)
-	kept := maps.Clone(truth.Keepers)
+	kept := maps.Clone(truth.Owners)
 	maps.DeleteFunc(kept, func(key string, _ []string) bool { return !quiet[key] })
 	s.convergence = knownMillis(measure.ConvergenceTime(measure.Divergence(holdings, kept), s.during.To))
 }

@@ -28,11 +28,11 @@ func reportOf(t *testing.T, text string) (*reports.Report, [][]string) {
 	}
 	var givenUp [][]string
 	for i := range scenario.Runs {
-		result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[i], runner.Options{Seed: 1, Hashless: true})
+		result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[i], runner.Options{Seed: 1, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}
-		givenUp = append(givenUp, result.GivenUp(0))
+		givenUp = append(givenUp, result.Tradeoffs(0))
 	}
 	report := collected.Summary("quorumlab report", "")
 	if err := collected.Write(context.Background(), lab, report, files{}.create); err != nil {

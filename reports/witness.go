@@ -112,7 +112,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 			}
 		}
 	}
-	result, err := lab.Execute(ctx, row.Scenario, row.run(shown), runner.Options{Seed: first, Hashless: true})
+	result, err := lab.Execute(ctx, row.Scenario, row.run(shown), runner.Options{Seed: first, SkipHash: true})
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 func (w *Witness) locate(result *runner.Result) {
 	for i := range result.History {
 		if slices.Contains(w.Operations, result.History[i].ID) {
-			w.Step = max(w.Step, result.Moments[i].Return)
+			w.Step = max(w.Step, result.OperationSteps[i].Return)
 		}
 	}
 	w.Command = "quorumlab step " + w.Trace + " --at " + strconv.FormatUint(w.Step, 10)
@@ -157,7 +157,7 @@ func pages(ctx context.Context, folder, run, key string, result *runner.Result, 
 		if wanted == "" || found.Key == key {
 			wanted = name
 		}
-		err = create(name, func(w io.Writer) error { return history.Visualize(w, left, found, result.FaultsInHistory()) })
+		err = create(name, func(w io.Writer) error { return history.Visualize(w, left, found, result.HistoryFaults()) })
 		if err != nil {
 			return wanted, err
 		}
@@ -175,7 +175,7 @@ func faultsWords(faults []runner.FaultSpan) string {
 		case f.Node != "":
 			words += " of " + f.Node
 		case isCut(f):
-			words = "cut: " + f.GroupsInWords()
+			words = "cut: " + f.FormatGroups()
 		case f.Kind == spec.FaultLinks:
 			words = "the links change"
 		}

@@ -16,7 +16,7 @@ func BenchmarkSweep(b *testing.B) {
 	for _, jobs := range []int{1, 2} {
 		b.Run(fmt.Sprintf("jobs=%d", jobs), func(b *testing.B) {
 			b.ReportAllocs()
-			report := sweepAll(b, lab, scenarios.Sweep{Scenarios: all, From: 1, To: uint64(b.N), Jobs: jobs})
+			report := sweepAll(b, lab, scenarios.SweepOptions{Scenarios: all, From: 1, To: uint64(b.N), Jobs: jobs})
 			b.ReportMetric(float64(report.Done)/b.Elapsed().Seconds(), "seeds/s")
 			b.ReportMetric(float64(report.Steps)/b.Elapsed().Seconds(), "steps/s")
 			b.ReportMetric(report.VirtualSeconds/b.Elapsed().Seconds(), "virtual/real")

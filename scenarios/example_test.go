@@ -18,12 +18,12 @@ func ExampleLab_Sweep() {
 	if err != nil {
 		log.Fatal(err)
 	}
-	scenario, err := lab.Shipped("skeleton")
+	scenario, err := lab.LoadBuiltin("skeleton")
 	if err != nil {
 		log.Fatal(err)
 	}
 	for _, mutant := range []string{"", "skeleton-local-reads"} {
-		report, err := lab.Sweep(context.Background(), scenarios.Sweep{
+		report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
 			Scenarios: []*spec.Scenario{scenario}, From: 1, To: 3, Mutant: mutant,
 		})
 		if err != nil {

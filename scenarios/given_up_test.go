@@ -66,7 +66,7 @@ func TestGivenUp(t *testing.T) {
 		}, []string{"time: it took 5m"}},
 	} {
 		c.result.Run.Cluster.Nodes = []spec.Node{{ID: 1, Name: "N1"}, {ID: 2, Name: "N2"}}
-		if got := c.result.GivenUp(0); !slices.Equal(got, c.want) {
+		if got := c.result.Tradeoffs(0); !slices.Equal(got, c.want) {
 			t.Errorf("%s: given up %q, want %q", c.name, got, c.want)
 		}
 	}

@@ -35,7 +35,7 @@ func newLab(t testing.TB) *scenarios.Lab {
 
 func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spec.Scenario {
 	t.Helper()
-	scenario, err := lab.Shipped(name, sets...)
+	scenario, err := lab.LoadBuiltin(name, sets...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +45,7 @@ func shipped(t testing.TB, lab *scenarios.Lab, name string, sets ...string) *spe
 func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 	t.Helper()
 	var all []*spec.Scenario
-	for _, name := range lab.Names() {
+	for _, name := range lab.BuiltinNames() {
 		all = append(all, shipped(t, lab, name))
 	}
 	if len(all) < 5 {
@@ -55,7 +55,7 @@ func library(t testing.TB, lab *scenarios.Lab) []*spec.Scenario {
 }
 
 // sweepAll runs seeds on all cores.
-func sweepAll(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.SweepReport {
+func sweepAll(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenarios.SweepReport {
 	t.Helper()
 	if s.Jobs == 0 {
 		s.Jobs = runtime.GOMAXPROCS(0)
@@ -75,7 +75,7 @@ func TestLibraryShowsWhatItExpects(t *testing.T) {
 			some = append(some, scenario)
 		}
 	}
-	report := sweepAll(t, lab, scenarios.Sweep{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
+	report := sweepAll(t, lab, scenarios.SweepOptions{Scenarios: some, From: 1, To: uint64(effort.Of(2, 2, 5))})
 	for _, f := range report.Failed {
 		t.Errorf("%s/%s seed %d (%s): %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
@@ -168,9 +168,9 @@ func TestDeterminismOfSwarms(t *testing.T) {
 
 func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 	lab := newLab(t)
-	s := scenarios.Sweep{
+	s := scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-leader-crash")},
-		From:      1, To: 30, Mode: scenarios.Swarming, Mutant: "zab-ack-before-durable",
+		From:      1, To: 30, Mode: scenarios.Swarm, Mutant: "zab-ack-before-durable",
 	}
 	var reports [2]*scenarios.SweepReport
 	for i, jobs := range []int{1, 4} {
@@ -191,7 +191,7 @@ func TestSweepFindsTheSameWithAnyNumberOfJobs(t *testing.T) {
 
 func TestShardsMakeUpTheWhole(t *testing.T) {
 	lab := newLab(t)
-	s := scenarios.Sweep{
+	s := scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{shipped(t, lab, "primarybackup-failover")},
 		From:      3, To: 19,
 	}
@@ -201,7 +201,7 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 		s.Shard = scenarios.Shard{Index: i, Of: 3}
 		shards = append(shards, sweepAll(t, lab, s))
 	}
-	merged, err := scenarios.Merge(shards)
+	merged, err := scenarios.MergeSweepReports(shards)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -209,14 +209,14 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 		t.Errorf("merged: %d seeds, %d steps, %v; whole: %d, %d, %v",
 			merged.Done, merged.Steps, merged.Reached, whole.Done, whole.Steps, whole.Reached)
 	}
-	if _, err := scenarios.Merge(shards[:2]); err == nil {
+	if _, err := scenarios.MergeSweepReports(shards[:2]); err == nil {
 		t.Error("a missing shard is not noticed")
 	}
-	if _, err := scenarios.Merge(append(shards, shards[0])); err == nil {
+	if _, err := scenarios.MergeSweepReports(append(shards, shards[0])); err == nil {
 		t.Error("a shard that is there twice is not noticed")
 	}
 	shards[1].Mutant = "other"
-	if _, err := scenarios.Merge(shards); err == nil {
+	if _, err := scenarios.MergeSweepReports(shards); err == nil {
 		t.Error("a shard of another sweep is not noticed")
 	}
 }
@@ -225,7 +225,7 @@ func TestShardsMakeUpTheWhole(t *testing.T) {
 // small, and its trace replays to the same violation.
 func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	lab := newLab(t)
-	s := scenarios.Sweep{
+	s := scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{shipped(t, lab, "zab-partition"), shipped(t, lab, "zab-leader-crash")},
 		From:      1, To: 20, Mutant: "zab-ack-before-durable",
 	}
@@ -253,14 +253,14 @@ func TestMutantIsCaughtAndShrunk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if first.Held() || !reflect.DeepEqual(first.Verdicts, again.Verdicts) || first.Hash != again.Hash {
+	if first.Passed() || !reflect.DeepEqual(first.Verdicts, again.Verdicts) || first.Hash != again.Hash {
 		t.Errorf("the run gave %+v, its replay %+v", first.Verdicts, again.Verdicts)
 	}
 	healthy, err := lab.Run(context.Background(), shrunk.Failure.Document, runner.Options{Seed: shrunk.Failure.Seed})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !healthy.Held() {
+	if !healthy.Passed() {
 		t.Errorf("without the mutant the same run fails too: %+v", healthy.Verdicts)
 	}
 }

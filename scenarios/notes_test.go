@@ -30,12 +30,12 @@ func (s *spoken) Observe(w *sim.World, step *sim.Step) {
 func TestNotesAreKnown(t *testing.T) {
 	lab := newLab(t)
 	for scenario, run := range someRuns(t, lab) {
-		running, err := lab.Begin(scenario, run, runner.Options{Seed: 1, Hashless: true})
+		running, err := lab.Prepare(scenario, run, runner.Options{Seed: 1, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		running.Watch(&spoken{t, running.World().Setup().Protocol.Notes()})
-		if err := running.CarryOut(context.Background()); err != nil {
+		if err := running.Execute(context.Background()); err != nil {
 			t.Error(err)
 		}
 	}

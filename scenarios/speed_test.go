@@ -15,11 +15,11 @@ func TestAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, protocol := range catalog.All() {
-		if _, _, err := lab.Speed(t.Context(), protocol.Name, 1000, nil); err != nil {
+		if _, _, err := lab.Benchmark(t.Context(), protocol.Name, 1000, nil); err != nil {
 			t.Error(err)
 		}
 	}
-	if _, _, err := lab.Speed(t.Context(), "none", 1000, nil); err == nil {
+	if _, _, err := lab.Benchmark(t.Context(), "none", 1000, nil); err == nil {
 		t.Error("a protocol that there is not answers")
 	}
 }

@@ -72,7 +72,7 @@ func newLibrary(m *Model) *chooser {
 		c.choices = append(c.choices, choice{
 			text: fmt.Sprintf("%-30s %s", e.Name, e.Title), then: func() tea.Cmd {
 				read := func(context.Context) (*spec.Scenario, error) {
-					scenario, err := lab.Shipped(e.Name)
+					scenario, err := lab.LoadBuiltin(e.Name)
 					if err != nil {
 						return nil, err
 					}

@@ -313,7 +313,7 @@ func TestEveryLessonIsForked(t *testing.T) {
 		done[f.lesson+"/"+f.run] = true
 	}
 	for _, lesson := range entries {
-		scenario, err := made.Shipped(lesson.Name)
+		scenario, err := made.LoadBuiltin(lesson.Name)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -36,7 +36,7 @@ func show(t rapid.TB, scenario string, run, width, height int) *screen {
 	if err != nil {
 		t.Fatal(err)
 	}
-	shipped, err := made.Shipped(scenario)
+	shipped, err := made.LoadBuiltin(scenario)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func shipped(t testing.TB, lab *scenarios.Lab, names ...string) []*spec.Scenario
 	t.Helper()
 	var all []*spec.Scenario
 	for _, name := range names {
-		scenario, err := lab.Shipped(name)
+		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -46,7 +46,7 @@ func shipped(t testing.TB, lab *scenarios.Lab, names ...string) []*spec.Scenario
 	return all
 }
 
-func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.SweepReport {
+func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenarios.SweepReport {
 	t.Helper()
 	s.Refine = true
 	report, err := lab.Sweep(context.Background(), s)
@@ -61,7 +61,7 @@ func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.Sweep) *scenarios.Sweep
 func TestRunsRefine(t *testing.T) {
 	lab := newLab(t)
 	seeds := uint64(effort.Of(2, 2, 4))
-	report := sweep(t, lab, scenarios.Sweep{Scenarios: shipped(t, lab, zabScenarios...), From: 1, To: seeds, Jobs: 2})
+	report := sweep(t, lab, scenarios.SweepOptions{Scenarios: shipped(t, lab, zabScenarios...), From: 1, To: seeds, Jobs: 2})
 	for _, f := range report.Failed {
 		t.Errorf("%s, seed %d, %s: %s: %s", f.Scenario, f.Seed, f.Mode, f.Property, render.English(f.Detail))
 	}
@@ -120,7 +120,7 @@ func TestMutants(t *testing.T) {
 			want, known := caught[m.Name]
 			var witnesses []string // a seed may show first what comes of the error
 			for seed := uint64(1); seed <= 4; seed++ {
-				report := sweep(t, lab, scenarios.Sweep{Scenarios: shipped(t, lab, m.Scenario), From: seed, To: seed, Mutant: m.Name})
+				report := sweep(t, lab, scenarios.SweepOptions{Scenarios: shipped(t, lab, m.Scenario), From: seed, To: seed, Mutant: m.Name})
 				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Refines() })
 				if at < 0 {
 					continue
@@ -163,13 +163,13 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 func corrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)) (verdict.Verdict, uint64) {
 	t.Helper()
 	scenario := shipped(t, lab, name)[0]
-	running, err := lab.Begin(scenario, &scenario.Runs[0], runner.Options{Seed: 1, Hashless: true})
+	running, err := lab.Prepare(scenario, &scenario.Runs[0], runner.Options{Seed: 1, SkipHash: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	c := &corrupter{Checker: refine.NewChecker(), corrupt: corrupt}
 	running.Watch(c)
-	if err := running.CarryOut(context.Background()); err != nil {
+	if err := running.Execute(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	return c.Verdict(), c.done

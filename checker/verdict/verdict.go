@@ -59,6 +59,8 @@ type Verdict struct {
 	Exercised uint64 `json:"exercised"`
 	// Invariant is true if the property is one of the protocol's invariants.
 	Invariant bool `json:"-"`
+	// Named is true if the scenario names the property or the bound under `expect`.
+	Named bool `json:"named,omitempty"`
 }
 
 // IsVacuous reports whether nothing in the run could have violated the property.
@@ -90,3 +92,7 @@ func (v Verdict) Steps() []uint64 {
 	}
 	return steps
 }
+
+// IsFeatured reports whether the verdict is one that the run is about: the scenario names its
+// property, or it is not as expected. By default, commands show only these verdicts.
+func (v Verdict) IsFeatured() bool { return v.Named || !v.AsExpected }

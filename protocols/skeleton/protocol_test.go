@@ -24,4 +24,4 @@ func TestRandom(t *testing.T) {
 func TestExplore(t *testing.T) { labtest.Explore(t, skeleton.Protocol()) }
 
 // The scenario is hard enough to find the known bugs.
-func TestMutants(t *testing.T) { labtest.Hunt(t, skeleton.Protocol()) }
+func TestMutants(t *testing.T) { labtest.Mutants(t, skeleton.Protocol()) }

@@ -26,7 +26,7 @@ func judged(t *testing.T, name string, run int) *stepper.Timeline {
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Shipped(name)
+	scenario, err := lab.LoadBuiltin(name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -124,7 +124,7 @@ func (s *Session) do(c *Command) error {
 // open follows a link: it executes the run as planned and then each intervention in turn, so
 // that the reader can undo them just as the author of the link could.
 func (s *Session) open(link *Link) error {
-	scenario, err := s.lab.Shipped(link.Scenario)
+	scenario, err := s.lab.LoadBuiltin(link.Scenario)
 	if err != nil {
 		return err
 	}

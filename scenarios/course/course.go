@@ -44,7 +44,7 @@ func Chapters(l *scenarios.Lab, lang string) ([]Chapter, error) {
 		chapters[i].Title = chapter.Title[lang]
 		for _, lesson := range chapter.Lessons {
 			words := strings.Fields(lesson)
-			scenario, err := l.Shipped(words[0], words[1:]...)
+			scenario, err := l.LoadBuiltin(words[0], words[1:]...)
 			if err != nil {
 				return nil, err
 			}

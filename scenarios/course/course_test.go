@@ -39,7 +39,7 @@ func TestChapters(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, e := range entries {
-		if s, err := lab.Shipped(e.Name); err != nil || s.Title != e.Title {
+		if s, err := lab.LoadBuiltin(e.Name); err != nil || s.Title != e.Title {
 			t.Errorf("%s is listed as %q (%v); write its title on one line", e.Name, e.Title, err)
 		}
 	}

@@ -26,8 +26,8 @@ type Row struct {
 // Rows lists the lessons of the library in the order of the source.
 func Rows(l *scenarios.Lab) ([]Row, error) {
 	var rows []Row
-	for _, name := range l.Names() {
-		scenario, err := l.Shipped(name)
+	for _, name := range l.BuiltinNames() {
+		scenario, err := l.LoadBuiltin(name)
 		if err != nil {
 			return nil, err
 		}

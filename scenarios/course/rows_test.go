@@ -49,7 +49,7 @@ func TestRowsExplored(t *testing.T) {
 	}
 	explored := map[[2]string]bool{}
 	for _, row := range rows {
-		scenario, err := lab.Shipped(row.Scenario)
+		scenario, err := lab.LoadBuiltin(row.Scenario)
 		if err != nil {
 			t.Fatal(err)
 		}

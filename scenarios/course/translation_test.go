@@ -44,7 +44,7 @@ func TestTranslations(t *testing.T) {
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		scenario, err := lab.Shipped(name)
+		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -78,7 +78,7 @@ func TestLessons(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range lessons {
-		scenario, err := lab.Shipped(name)
+		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -107,7 +107,7 @@ func TestTranslate(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A line of somebody's own has no translation.
-	scenario, err := lab.Shipped("cap-partition", "timeline.0.say=Mine.")
+	scenario, err := lab.LoadBuiltin("cap-partition", "timeline.0.say=Mine.")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,7 +203,7 @@ func TestExpectationsAreTranslated(t *testing.T) {
 	}
 	files, _ := filepath.Glob("../library/zh/*.yaml")
 	for _, file := range files {
-		scenario, err := lab.Shipped(strings.TrimSuffix(filepath.Base(file), ".yaml"))
+		scenario, err := lab.LoadBuiltin(strings.TrimSuffix(filepath.Base(file), ".yaml"))
 		if err != nil {
 			t.Fatal(err)
 		}

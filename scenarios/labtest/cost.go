@@ -106,7 +106,7 @@ func Bench(t testing.TB, protocol, client string, commands []protocols.Command, 
 	t.Helper()
 	lab, scenario := parse(t, Banking(protocol, client, "read: ann"), sets)
 	run := &scenario.Runs[0]
-	s, err := lab.Bare(run, func(c *sim.Client) {
+	s, err := lab.NewSimulator(run, func(c *sim.Client) {
 		c.Script = c.Script[:len(commands)]
 		for i, command := range commands {
 			c.Script[i].Command = command

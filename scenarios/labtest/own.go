@@ -40,9 +40,9 @@ func labOf(t rapid.TB, protocol protocols.Protocol) *scenarios.Lab {
 func Sweep(t rapid.TB, protocol protocols.Protocol, scenario string, seeds uint64) {
 	t.Helper()
 	lab := labOf(t, protocol)
-	document, err := lab.Shipped(scenario)
+	document, err := lab.LoadBuiltin(scenario)
 	must(t, err)
-	report, err := lab.Sweep(context.Background(), scenarios.Sweep{
+	report, err := lab.Sweep(context.Background(), scenarios.SweepOptions{
 		Scenarios: []*spec.Scenario{document}, From: 1, To: seeds, Jobs: runtime.GOMAXPROCS(0),
 	})
 	must(t, err)
@@ -73,17 +73,17 @@ func Explore(t rapid.TB, protocol protocols.Protocol, sets ...string) *explore.R
 	return result
 }
 
-// Hunt fails unless each mutant of a protocol is found in its scenario within its seeds, and
+// Mutants fails unless each mutant of a protocol is found in its scenario within its seeds, and
 // the same seeds pass without it, as in `sweep --mutants`.
-func Hunt(t rapid.TB, protocol protocols.Protocol) {
+func Mutants(t rapid.TB, protocol protocols.Protocol) {
 	t.Helper()
 	if len(protocol.Lab.Mutants) == 0 {
 		t.Fatalf("%s has no mutants", protocol.Name)
 	}
-	report, err := labOf(t, protocol).Hunt(context.Background(), scenarios.Hunt{Mutants: protocol.Lab.Mutants})
+	report, err := labOf(t, protocol).TestMutants(context.Background(), scenarios.MutationOptions{Mutants: protocol.Lab.Mutants})
 	must(t, err)
 	for i := range report.Mutants {
-		if c := &report.Mutants[i]; !c.Good() || c.By != c.Property {
+		if c := &report.Mutants[i]; !c.Passed() || c.ViolatedProperty != c.Property {
 			t.Errorf("mutant %s should break %s: %+v", c.Mutant, c.Property, *c)
 		}
 	}

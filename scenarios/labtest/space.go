@@ -121,9 +121,9 @@ func (c *checks) one(t *rapid.T) {
 	if err != nil {
 		t.Fatalf("a run that was drawn is no scenario: %v", err)
 	}
-	options := runner.Options{Seed: seed, Mutant: c.space.Mutant, Hashless: true}
+	options := runner.Options{Seed: seed, Mutant: c.space.Mutant, SkipHash: true}
 	if c.space.Bank {
-		options.SearchSteps, _ = patience()
+		options.MaxSearchSteps, _ = patience()
 	}
 	report, err := c.lab.Run(context.Background(), scenario, options)
 	must(t, err)

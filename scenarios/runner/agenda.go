@@ -56,7 +56,7 @@ type item struct {
 	entry int
 }
 
-func newAgenda(run *spec.Run, x *Running, seed uint64) *agenda {
+func newAgenda(run *spec.Run, x *Execution, seed uint64) *agenda {
 	a := &agenda{
 		run: run, stage: x.stage, sim: x.sim, random: sim.Stream(seed, "faults", 0), lasting: map[struck][]lasting{},
 		members: &x.members, phases: &x.phases,

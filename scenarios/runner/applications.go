@@ -22,7 +22,7 @@ type usage struct {
 	runs map[protocols.NodeID]int
 	ran  map[recipes.Do][]protocols.NodeID
 	// repeated tells of each run that a second worker has finished.
-	repeated []Line
+	repeated []Event
 	// known is the version that each subscriber uses; missed counts the versions that they have skipped.
 	known  map[protocols.NodeID]uint64
 	missed uint64
@@ -60,7 +60,7 @@ func (u *usage) Observe(w *sim.World, step *sim.Step) {
 	e, _ := step.Event.(protocols.Received)
 	if do, is := e.Message.(recipes.Do); is && !slices.Contains(u.ran[do], e.From) {
 		if earlier := u.ran[do]; earlier != nil {
-			u.repeated = append(u.repeated, Line{At: step.Time, Kind: Shows, Text: fmt.Sprintf(
+			u.repeated = append(u.repeated, Event{At: step.Time, Kind: NoteEvent, Text: fmt.Sprintf(
 				"%s finishes job %d, due at %v, which %s has already run", w.Setup().Name(e.From), do.Shard+1, do.Instant, w.Setup().Name(earlier[0]))})
 		}
 		u.ran[do] = append(u.ran[do], e.From)
@@ -104,10 +104,10 @@ func (s *sharing) hold(now time.Duration, node protocols.NodeID, what recipes.Do
 }
 
 // figures returns what was measured up to the end, as lines of the story.
-func (u *usage) figures(end time.Duration) []Line {
+func (u *usage) figures(end time.Duration) []Event {
 	lines := slices.Clone(u.repeated)
 	tell := func(format string, args ...any) {
-		lines = append(lines, Line{At: end, Kind: Shows, Text: fmt.Sprintf(format, args...)})
+		lines = append(lines, Event{At: end, Kind: NoteEvent, Text: fmt.Sprintf(format, args...)})
 	}
 	if u.lock.hold(end, 0, recipes.Do{}, false); u.lock.overlap > 0 {
 		tell("several owners held the lock at once for %v in all", rounded(u.lock.overlap))
@@ -131,7 +131,7 @@ func (u *usage) figures(end time.Duration) []Line {
 const stuckTicks = 50
 
 // lockAvailable judges whether somebody holds the lock after the last fault.
-func (x *Running) lockAvailable() (verdict.Status, string) {
+func (x *Execution) lockAvailable() (verdict.Status, string) {
 	w, since := x.sim.World, x.phases.settled()
 	_, over, _ := x.phases.faults()
 	_, heard := x.stage.(simulated) // another stage may play applications that make no notes

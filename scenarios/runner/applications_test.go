@@ -33,9 +33,9 @@ expect: {all: {conservation: any, settled: holds, happens: [{note: decided, node
 		if err != nil {
 			t.Fatal(err)
 		}
-		said := slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, test.says) })
-		if !report.Held() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
-			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Story)
+		said := slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(l.Text, test.says) })
+		if !report.Passed() || report.Inconclusive() != test.inconclusive || !said && test.says != "" {
+			t.Errorf("%s\n%+v\n%+v", test.document, report.Verdicts, report.Runs[0].Events)
 		}
 	}
 }
@@ -53,7 +53,7 @@ func TestStoriesOfApplications(t *testing.T) {
 		{"configuration", "disconf", []string{"subscribers skipped"}},
 		{"locks", "lease", []string{"ann acquires", "bob acquires", "ann releases", "bob releases", "several more times"}},
 	} {
-		scenario, err := lab.Shipped(test.scenario)
+		scenario, err := lab.LoadBuiltin(test.scenario)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -64,8 +64,8 @@ func TestStoriesOfApplications(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, text := range test.tells {
-				if !slices.ContainsFunc(report.Runs[0].Story, func(l Line) bool { return strings.Contains(l.Text, text) }) {
-					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Story)
+				if !slices.ContainsFunc(report.Runs[0].Events, func(l Event) bool { return strings.Contains(l.Text, text) }) {
+					t.Errorf("%s, %s, seed %d does not tell %q: %+v", test.scenario, test.run, seed+1, text, report.Runs[0].Events)
 				}
 			}
 		}

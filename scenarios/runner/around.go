@@ -88,7 +88,7 @@ func (l *Runner) around(scenario *spec.Scenario, run *spec.Run, mutant string, w
 				return nil, err
 			}
 			if ended := l.ended(run); ended != nil && values.Number("endings") > 0 && values["eventually"] == "off" && cmp.Or(values["changes"], "0") == "0" {
-				ending, options := course.ending(from, numbers), Options{Seed: 1, Mutant: mutant, Hashless: true}
+				ending, options := course.ending(from, numbers), Options{Seed: 1, Mutant: mutant, SkipHash: true}
 				ending.Parameters = set
 				config.Ending = nodes.Ending{Properties: ended, Most: values.Number("endings"), Play: func(ctx context.Context, lead nodes.Lead) ([]verdict.Verdict, error) {
 					return l.playOn(ctx, ending, options, lead, ended)

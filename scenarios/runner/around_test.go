@@ -65,7 +65,7 @@ func TestAround(t *testing.T) {
 		{"mysql-ab", "weak", "linearizable", 2},
 		{"paxos-late-ballots", "main", "", 0},
 	} {
-		scenario, err := lab.Shipped(test.scenario)
+		scenario, err := lab.LoadBuiltin(test.scenario)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -101,7 +101,7 @@ func TestAround(t *testing.T) {
 // TestConservedWithoutAccounts: the sum of all balances is judged although not every node has accounts.
 func TestConservedWithoutAccounts(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.Shipped("tcc")
+	scenario, err := lab.LoadBuiltin("tcc")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -283,7 +283,7 @@ expect: {main: {happens: [{operation: write, outcome: ok}]}}
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !report.Held() {
+	if !report.Passed() {
 		t.Errorf("%+v", report.Verdicts)
 	}
 }

@@ -14,17 +14,17 @@ import (
 // These tests show why drivers do what they do: what would be without it.
 
 // driven plays a run by a driver that is changed before, and judges it.
-func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Running)) *Result {
+func driven(t *testing.T, lab *Runner, scenario *spec.Scenario, run *spec.Run, seed uint64, change func(*Execution)) *Result {
 	t.Helper()
-	running, err := lab.Begin(scenario, run, Options{Seed: seed})
+	running, err := lab.Prepare(scenario, run, Options{Seed: seed})
 	if err != nil {
 		t.Fatal(err)
 	}
 	change(running)
-	if err := running.CarryOut(t.Context()); err != nil {
+	if err := running.Execute(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	result, err := running.Judge(t.Context())
+	result, err := running.Check(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestExchangedDisks(t *testing.T) {
 		"{at: 6s, disk: [n2, n1], exchanged: n3}, {at: 7s, restart: all}]}", Options{})
 	for compares, want := range map[bool]verdict.Status{true: verdict.Holds, false: verdict.Violated} {
 		refused := 0
-		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
+		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
 			r.Watch(steps(func(w *sim.World, step *sim.Step) {
 				if step.Choice.Kind == sim.Restart && step.Stopped != 0 {
 					refused++
@@ -71,7 +71,7 @@ func TestEditedTerms(t *testing.T) {
 		"{at: 5s, partition: [[n3], [rest]]}]}", Options{})
 	for _, compares := range []bool{true, false} {
 		refusal := ""
-		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Running) {
+		result := driven(t, s.lab, s.scenario, s.run, 1, func(r *Execution) {
 			r.World().Setup().Trusting = !compares
 			r.Watch(steps(func(_ *sim.World, step *sim.Step) { refusal += step.Refusal }))
 		})
@@ -89,15 +89,15 @@ func TestMessagesOfOtherVersions(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, name := range []string{"cap-partition", "zab-observer", "paxos-lost-disk", "primarybackup-failover", "2pc-readers", "zookeeper-lock"} {
-		scenario, err := lab.Shipped(name)
+		scenario, err := lab.LoadBuiltin(name)
 		if err != nil {
 			t.Fatal(err)
 		}
 		for i := range scenario.Runs {
 			run := lab.Swarm(scenario.Runs[i], 1)
 			renewed := 0
-			usual := driven(t, lab, scenario, &run, 1, func(*Running) {})
-			mixed := driven(t, lab, scenario, &run, 1, func(r *Running) {
+			usual := driven(t, lab, scenario, &run, 1, func(*Execution) {})
+			mixed := driven(t, lab, scenario, &run, 1, func(r *Execution) {
 				r.Watch(steps(func(w *sim.World, step *sim.Step) {
 					for _, f := range step.Sent {
 						link := w.Network.Link(f.From, f.To)

@@ -9,8 +9,8 @@ import (
 	"quorumlab/protocols"
 )
 
-// Breached returns the protocols.ContractError that a panic is about, nil if it is about something else.
-func Breached(recovered any) error {
+// AsContractError returns the protocols.ContractError that a panic is about, nil if it is about something else.
+func AsContractError(recovered any) error {
 	err, _ := recovered.(error)
 	if breach, is := errors.AsType[protocols.ContractError](err); is {
 		return breach
@@ -18,10 +18,10 @@ func Breached(recovered any) error {
 	return nil
 }
 
-// Each runs n tasks, numbered from 0, in jobs goroutines, at least one. The first error
-// stops everything: tasks not yet begun are skipped. Each returns that error, or the
+// Parallel runs n tasks, numbered from 0, in jobs goroutines, at least one. The first error
+// stops everything: tasks not yet begun are skipped. Parallel returns that error, or the
 // context's if it ended first.
-func Each(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
+func Parallel(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, i uint64) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	var begun atomic.Uint64
@@ -30,8 +30,8 @@ func Each(ctx context.Context, jobs int, n uint64, do func(ctx context.Context, 
 		workers.Go(func() {
 			defer func() {
 				switch r := recover(); {
-				case Breached(r) != nil:
-					cancel(Breached(r))
+				case AsContractError(r) != nil:
+					cancel(AsContractError(r))
 				case r != nil:
 					panic(r)
 				}

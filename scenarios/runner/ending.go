@@ -125,10 +125,10 @@ func (l *Runner) playOn(ctx context.Context, run *spec.Run, options Options, lea
 	if err != nil {
 		return nil, fmt.Errorf("a run cannot be played on to its end (endings=0 does without): %w", err)
 	}
-	if err := x.CarryOut(ctx); err != nil {
+	if err := x.Execute(ctx); err != nil {
 		return nil, err
 	}
-	result, err := x.Judge(ctx)
+	result, err := x.Check(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -152,7 +152,7 @@ func (l *Runner) playOn(ctx context.Context, run *spec.Run, options Options, lea
 
 // follow makes the explored steps. They take no time, so the history gets their numbers as
 // its first nanoseconds: the judges need to know what came first.
-func (x *Running) follow(lead nodes.Lead) (failed error) {
+func (x *Execution) follow(lead nodes.Lead) (failed error) {
 	clients := x.sim.World.Clients
 	placed := slices.Clone(clients)
 	for i := range clients {

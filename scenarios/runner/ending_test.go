@@ -49,7 +49,7 @@ expect: {all: {linearizable: any, convergence: holds}}
 		{"overload", "plain", "availability of side users, writes", map[string]string{"clients": "1"}, verdict.Holds, 0, ""},
 		{"locks", "row", LockAvailable, map[string]string{"crashes": "1", "hints": "all"}, verdict.Violated, 8, "nobody got the lock"},
 	} {
-		scenario, err := lab.Shipped(test.scenario)
+		scenario, err := lab.LoadBuiltin(test.scenario)
 		if test.run == "" {
 			scenario, err = lab.Parse("pair.yaml", strings.NewReader(test.scenario))
 		}

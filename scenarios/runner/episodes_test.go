@@ -13,7 +13,7 @@ import (
 func TestEpisodesLeaveTimeToRecover(t *testing.T) {
 	lab, _ := longTorture(t)
 	for _, name := range []string{"torture", "zookeeper-torture"} {
-		scenario, err := lab.Shipped(name, "workload.random=[]")
+		scenario, err := lab.LoadBuiltin(name, "workload.random=[]")
 		if err != nil {
 			t.Fatal(err)
 		}

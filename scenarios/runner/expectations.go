@@ -139,8 +139,8 @@ func UncheckedByExploration(run spec.Run) []spec.Unchecked {
 	return run.Unchecked
 }
 
-// SetsExpectation reports whether an override (path=value) changes what a scenario expects.
-func SetsExpectation(override string) bool {
+// OverridesExpectation reports whether an override (path=value) changes what a scenario expects.
+func OverridesExpectation(override string) bool {
 	_, _, sets := expectationPath(override)
 	return sets
 }
@@ -161,9 +161,9 @@ func expectationPath(override string) (run, key string, sets bool) {
 	return path[1], path[2], path[0] == "expect"
 }
 
-// Require marks the expectations that overrides have put into a scenario, so that they are never
+// MarkRequired marks the expectations that overrides have put into a scenario, so that they are never
 // waived for drawn faults. original is the scenario without those overrides, or nil if there is none.
-func Require(scenario, original *spec.Scenario, overrides []string) {
+func MarkRequired(scenario, original *spec.Scenario, overrides []string) {
 	for i := range scenario.Runs {
 		run := &scenario.Runs[i]
 		var before []expectationItem

@@ -71,7 +71,7 @@ func TestNoExpectationIsDroppedSilently(t *testing.T) {
 			t.Errorf("%s: waive lists %v", name, listed)
 		}
 		required := spec.Scenario{Runs: []spec.Run{run}}
-		Require(&required, nil, []string{"expect.all={}"})
+		MarkRequired(&required, nil, []string{"expect.all={}"})
 		if drawn := lab.Swarm(required.Runs[0], 1); !reflect.DeepEqual(drawn.Expect, run.Expect) || drawn.Unchecked != nil {
 			t.Errorf("%s: it was given with --set, yet a swarm expects %+v", name, drawn.Expect)
 		}
@@ -101,7 +101,7 @@ func TestRequireMarksOnlyWhatOverridesGave(t *testing.T) {
 		"until=20s":                                   0,
 	} {
 		_, scenario := parseExpecting(t, expectingEverything, override)
-		if Require(scenario, original, []string{override}); len(scenario.Runs[0].Required) != want {
+		if MarkRequired(scenario, original, []string{override}); len(scenario.Runs[0].Required) != want {
 			t.Errorf("%s requires %q", override, scenario.Runs[0].Required)
 		}
 	}

@@ -29,7 +29,7 @@ func watched(run *spec.Run) *nodes.Seen {
 		run = &spec.Run{}
 	}
 	models, levels := historyModels(run), []string(nil)
-	if Transacts(run) {
+	if HasTransactions(run) {
 		levels = isolationLevels(run)
 		if !requests(run, func(kind spec.OperationKind) bool { return kind != spec.Transaction }) {
 			models = nil

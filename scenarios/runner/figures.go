@@ -30,18 +30,18 @@ func (j *judgement) figures() {
 	for figure, bound := range j.x.run.Expect.InDoubt.All() {
 		j.figure(InDoubtAs, figure, j.inDoubt(figure, bound))
 	}
-	j.result.Reached = map[string]int64{}
+	j.result.ConditionCounts = map[string]int64{}
 	names := ConditionNames(j.x.run)
 	for i, c := range j.x.run.Sometimes {
 		if n, _ := j.x.count(c); !c.Count.Met(0) {
-			j.result.Reached[names[len(j.x.run.Expect.Happens)+i]] = n
+			j.result.ConditionCounts[names[len(j.x.run.Expect.Happens)+i]] = n
 		}
 	}
 	j.result.Verdicts = append(j.result.Verdicts, idle(j.x.run, len(j.result.History) > 0, j.result.Verdicts)...)
 	for i, c := range j.x.run.Expect.Happens {
 		n, idle := j.x.count(c)
 		if !c.Count.Met(0) { // else its not happening is what is wanted
-			j.result.Reached[names[i]] = n
+			j.result.ConditionCounts[names[i]] = n
 		}
 		v := verdict.Verdict{Status: verdict.Unknown, Detail: i18n.Plain(names[i] + ": " + idle)}
 		if idle == "" || !c.Count.Met(0) {
@@ -174,7 +174,7 @@ func (j *judgement) available(e spec.AvailabilityExpectation) verdict.Verdict {
 
 func (j *judgement) waits(e spec.WaitExpectation) verdict.Verdict {
 	var all []time.Duration
-	for op := range j.result.Due() {
+	for op := range j.result.ScheduledOperations() {
 		if e.Since == "" && op.Outcome == history.OK && (e.Side == "" || e.Side == op.Side) && (e.Kind == "" || string(e.Kind) == string(op.Kind)) {
 			all = append(all, time.Duration(op.Return-op.Intended))
 		}
@@ -184,7 +184,7 @@ func (j *judgement) waits(e spec.WaitExpectation) verdict.Verdict {
 		waited += " at " + e.Side
 	}
 	if e.Since != "" {
-		all = j.x.tally.spread(e.Since, e.Until, j.result.Virtual)
+		all = j.x.tally.spread(e.Since, e.Until, j.result.Duration)
 		waited, found = "notes "+string(e.Until)+" after "+string(e.Since), "made"
 	}
 	if len(all) == 0 {
@@ -226,19 +226,19 @@ func (r *Result) Answered(side string, kind spec.OperationKind, share measure.Sh
 // answeredLate reports whether a side got an answer while availability was measured, but after
 // the deadline. To call that request unanswered would contradict the story.
 func (r *Result) answeredLate(side string) bool {
-	struck := r.Struck()
-	for op := range r.Due() {
+	struck := r.FaultWindows()
+	for op := range r.ScheduledOperations() {
 		late := op.Side == side && op.Outcome == history.OK && r.Run.Deadline > 0 && op.Return-op.Intended > int64(r.Run.Deadline)
-		if late && (!r.FaultsLasted() || slices.ContainsFunc(struck, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
+		if late && (!r.HasLastingFault() || slices.ContainsFunc(struck, func(w measure.Window) bool { return w.From <= op.Return && op.Return < w.To })) {
 			return true
 		}
 	}
 	return false
 }
 
-// FaultsLasted reports whether any fault lasted. Otherwise availability is measured from the
+// HasLastingFault reports whether any fault lasted. Otherwise availability is measured from the
 // first fault on (measure.FaultWindows).
-func (r *Result) FaultsLasted() bool {
+func (r *Result) HasLastingFault() bool {
 	return slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.To > f.From })
 }
 
@@ -248,7 +248,7 @@ func (r *Result) meanwhile(side string) string {
 		return ""
 	}
 	first := r.Faults[0]
-	if !r.FaultsLasted() {
+	if !r.HasLastingFault() {
 		return " from the first fault on"
 	}
 	if slices.ContainsFunc(r.Faults, func(f FaultSpan) bool { return f.Kind != first.Kind || f.Node != first.Node }) {
@@ -281,27 +281,27 @@ func (r *Result) cutOff(side string, groups [][]string) bool {
 	return true
 }
 
-// Struck returns the windows in which availability is measured.
-func (r *Result) Struck() []measure.Window {
+// FaultWindows returns the windows in which availability is measured.
+func (r *Result) FaultWindows() []measure.Window {
 	faults := make([]measure.Window, len(r.Faults))
 	for i, f := range r.Faults {
 		faults[i] = measure.Window{From: int64(f.From), To: int64(f.To)}
 	}
-	return measure.FaultWindows(faults, int64(r.Run.Deadline), int64(r.Virtual))
+	return measure.FaultWindows(faults, int64(r.Run.Deadline), int64(r.Duration))
 }
 
 // availability returns what was answered in them, by side and kind.
 func (r *Result) availability() []Availability {
 	var figures []Availability
-	for _, share := range measure.Availability(r.Due(), r.Struck(), int64(r.Run.Deadline), int64(r.Virtual)) {
+	for _, share := range measure.Availability(r.ScheduledOperations(), r.FaultWindows(), int64(r.Run.Deadline), int64(r.Duration)) {
 		figures = append(figures, Availability{r.Run.Name, share})
 	}
 	return figures
 }
 
-// Due returns all operations that the clients were to do, starting with those they got to.
+// ScheduledOperations returns all operations that the clients were to do, starting with those they got to.
 // A delete is a kind of its own.
-func (r *Result) Due() iter.Seq[measure.Operation] {
+func (r *Result) ScheduledOperations() iter.Seq[measure.Operation] {
 	return func(yield func(measure.Operation) bool) {
 		begun := make([]bool, len(r.Run.Script))
 		for i := range r.History {

@@ -93,7 +93,7 @@ expect:
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !report.Held() || len(report.Availability) != 2 || report.Availability[0].Total < 35 || report.Availability[1].Total < 35 {
+	if !report.Passed() || len(report.Availability) != 2 || report.Availability[0].Total < 35 || report.Availability[1].Total < 35 {
 		t.Errorf("availability is %+v, want none of about forty at n1: %+v", report.Availability, report.Verdicts)
 	}
 }
@@ -278,7 +278,7 @@ func TestLostDiskLasts(t *testing.T) {
 	// A node that clients asked only while it was down is whole again all the same.
 	both := judged(t, head("zab", 3)+`clients: [{at: n3, timeout: 1s, retry: all}], workload: {random: {from: 2s, rate: 6/s}},
 		timeline: [{at: 3s, crash: [n1, n2]}, {at: 3100ms, disk: [n1, n2], lost: true}, {at: 7s, restart: [n1, n2]}]}`, Options{Seed: 1})
-	if quiet := time.Duration(both.Quiet()); quiet != 7*time.Second {
+	if quiet := time.Duration(both.FaultsEnd()); quiet != 7*time.Second {
 		t.Errorf("the faults last until %v", quiet)
 	}
 }

@@ -26,7 +26,7 @@ type replica struct {
 func (r *replica) mustHold(key string) bool { return r.keeps == nil || r.keeps(key) }
 
 // replicas returns the nodes that run at the end, and did not halt, with what they hold.
-func (x *Running) replicas() []replica {
+func (x *Execution) replicas() []replica {
 	var running []replica
 	w := x.sim.World
 	for i := range w.Nodes {
@@ -46,7 +46,7 @@ func (x *Running) replicas() []replica {
 // converged judges whether all running nodes hold the same data at the end or, if each
 // keeps only some keys, whether the keepers of each key agree on it. Nodes still cut off or
 // impaired do not count, as long as a majority is not.
-func (x *Running) converged() (verdict.Status, string) {
+func (x *Execution) converged() (verdict.Status, string) {
 	if x.sim.World.Setup().Protocol.Sharded {
 		return verdict.Unknown, "no key has more than one copy"
 	}
@@ -75,7 +75,7 @@ const quietFor = 3
 
 // restless returns a change near the given nodes that began too late for the run to end
 // quietly, or nil if there is none.
-func (x *Running) restless(nodes []protocols.NodeID) *history.Operation {
+func (x *Execution) restless(nodes []protocols.NodeID) *history.Operation {
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
 		late := time.Duration(op.Invoke) > x.sim.World.Now-quietFor*x.run.Deadline
@@ -88,7 +88,7 @@ func (x *Running) restless(nodes []protocols.NodeID) *history.Operation {
 
 // whole returns the nodes running at the end that belong to a fully connected group: a
 // majority, or all running nodes.
-func (x *Running) whole() []protocols.NodeID {
+func (x *Execution) whole() []protocols.NodeID {
 	w := x.sim.World
 	var running []protocols.NodeID
 	for i := range w.Nodes {
@@ -104,7 +104,7 @@ func (x *Running) whole() []protocols.NodeID {
 }
 
 // equal judges whether replicas hold the same.
-func (x *Running) equal(running []replica) (verdict.Status, string) {
+func (x *Execution) equal(running []replica) (verdict.Status, string) {
 	if running[0].keeps != nil {
 		return keysEqual(running)
 	}
@@ -158,7 +158,7 @@ func valueAt(r *replica, key string) history.Value {
 // value, and no other write can have replaced it, because all were certainly over before it
 // began. List elements are never replaced, and balances do not reveal lost transfers. idle
 // says why no loss could have been detected, or is "" if one could.
-func (x *Running) lost() (n int64, idle string) {
+func (x *Execution) lost() (n int64, idle string) {
 	running, written, transferred := x.replicas(), false, false
 	if len(running) == 0 {
 		return 0, "no node runs at the end"
@@ -205,12 +205,12 @@ func (x *Running) lost() (n int64, idle string) {
 
 // stalled reports whether the leader is gone, and the others are too few to go on: then they
 // do not apply what they have logged.
-func (x *Running) stalled() bool {
+func (x *Execution) stalled() bool {
 	return x.leaders.term > 0 && x.leaders.Leader() == 0 && len(x.core(x.phases.settled())) == 0
 }
 
 // awayWithAll reports whether the sole keeper of some keys is down.
-func (x *Running) awayWithAll() bool {
+func (x *Execution) awayWithAll() bool {
 	w := x.sim.World
 	return w.Setup().Protocol.Sharded && slices.ContainsFunc(w.Nodes, func(c sim.Cell) bool { return !c.Up })
 }

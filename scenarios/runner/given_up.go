@@ -43,12 +43,12 @@ var forgone = map[string]string{
 	"booked-once": "booking each transfer once", "settled": "atomicity in the end", "ac1": "one decision for all", Termination: "progress",
 }
 
-// GivenUp says what a run's protocol gave up: consistency, if its history is not linearizable,
+// Tradeoffs says what a run's protocol gave up: consistency, if its history is not linearizable,
 // or not isolated; what applications rely on; durability; availability, where a side was answered
 // less often than the scenario calls good enough; time, if locks stay in doubt. Where none of that was given
 // up, it names long waits and the other promises that were broken. If sides is not 0, only that
 // many sides are named, the worst ones.
-func (r *Result) GivenUp(sides int) []string {
+func (r *Result) Tradeoffs(sides int) []string {
 	var given []string
 	for _, v := range r.Verdicts {
 		switch {
@@ -66,7 +66,7 @@ func (r *Result) GivenUp(sides int) []string {
 		}
 	}
 	for i, name := range ConditionNames(&r.Run)[:len(r.Run.Expect.Happens)] {
-		if n := r.Reached[name]; r.Run.Expect.Happens[i].Lost && n > 0 {
+		if n := r.ConditionCounts[name]; r.Run.Expect.Happens[i].Lost && n > 0 {
 			given = append(given, fmt.Sprintf("durability (acknowledged writes that are lost: %d)", n))
 			break
 		}

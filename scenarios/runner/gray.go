@@ -108,14 +108,14 @@ func (p *phases) grayFailureLasts() bool {
 }
 
 // wellConnected reports whether messages of any size get through between two nodes, both ways.
-func (x *Running) wellConnected(a, b protocols.NodeID) bool {
+func (x *Execution) wellConnected(a, b protocols.NodeID) bool {
 	return bothWays(x.sim.World, a, b) && x.sim.Conditions(a, b).MTU == 0 && x.sim.Conditions(b, a).MTU == 0
 }
 
 // probesGrayFailure reports whether an operation's success shows that the healthy nodes serve
 // during a gray failure. Reads, small writes and requests to the sick node may succeed although
 // they do not. So it must be a write above every MTU, at a healthy node.
-func (x *Running) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
+func (x *Execution) probesGrayFailure(op *history.Operation, healthy []protocols.NodeID) bool {
 	if op.Kind != history.Write {
 		return false
 	}

@@ -17,7 +17,7 @@ import (
 // recorder is an observer that writes down what the clients see.
 type recorder struct {
 	history history.History // of operations begun, in that order
-	moments []Moment        // of the same places in history
+	moments []StepRange     // of the same places in history
 	at      []int           // position in history, by the operation's number
 	lost    map[int]bool    // operations, by number, of which the links lost a call
 	clients int             // those of the run; the operator comes after them
@@ -25,7 +25,7 @@ type recorder struct {
 
 func newRecorder(run *spec.Run) *recorder {
 	return &recorder{
-		history: make(history.History, 0, len(run.Script)), moments: make([]Moment, 0, len(run.Script)),
+		history: make(history.History, 0, len(run.Script)), moments: make([]StepRange, 0, len(run.Script)),
 		at: make([]int, len(run.Script)+1), lost: map[int]bool{}, clients: len(run.Clients),
 	}
 }
@@ -42,7 +42,7 @@ func (r *recorder) Observe(w *sim.World, step *sim.Step) {
 	if c.Invoked {
 		r.at[c.Operation] = len(r.history)
 		r.history = append(r.history, begun(w, step))
-		r.moments = append(r.moments, Moment{Invoke: step.Number})
+		r.moments = append(r.moments, StepRange{Invoke: step.Number})
 		return
 	}
 	op := &r.history[r.at[c.Operation]]

@@ -24,7 +24,7 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 	if err != nil {
 		t.Fatal(err)
 	}
-	scenario, err := lab.Shipped("cap-partition")
+	scenario, err := lab.LoadBuiltin("cap-partition")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,8 +45,8 @@ func answering(t *testing.T, interventions ...trace.Intervention) (*Runner, *Res
 func TestVerdictNamesTheOperation(t *testing.T) {
 	_, result, _ := answering(t)
 	v := judgedAs(t, result, Linearizable, "")
-	if v.Operation != 4 || v.Step == 0 || result.Moments[3].Return != v.Step || result.History[3].ID != 4 {
-		t.Errorf("found %+v, moments %v", v, result.Moments)
+	if v.Operation != 4 || v.Step == 0 || result.OperationSteps[3].Return != v.Step || result.History[3].ID != 4 {
+		t.Errorf("found %+v, moments %v", v, result.OperationSteps)
 	}
 }
 
@@ -76,7 +76,7 @@ func TestInterventionCancelsAPartition(t *testing.T) {
 // client's first request is made to come a second later.
 func TestInterventionsStrikeAndDelay(t *testing.T) {
 	_, plain, _ := answering(t)
-	first := plain.Moments[0].Invoke
+	first := plain.OperationSteps[0].Invoke
 	lab, result, file := answering(
 		t,
 		trace.Intervention{After: first - 1, Delay: &trace.Delay{Choice: sim.Choice{Kind: sim.Invoke, Client: 1}, By: time.Second}},
@@ -96,7 +96,7 @@ func TestInterventionsStrikeAndDelay(t *testing.T) {
 
 func TestInterventionsThatCannotBe(t *testing.T) {
 	lab, result, _ := answering(t)
-	scenario, err := lab.Shipped("cap-partition")
+	scenario, err := lab.LoadBuiltin("cap-partition")
 	if err != nil {
 		t.Fatal(err)
 	}

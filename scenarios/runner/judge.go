@@ -41,13 +41,13 @@ const LinearSteps = 20_000_000
 
 // judge adds all verdicts to a result, and the availability. The verdict that
 // says most comes first: a sweep reports the first that is not as expected.
-func (x *Running) judge(ctx context.Context, result *Result) {
+func (x *Execution) judge(ctx context.Context, result *Result) {
 	j := judgement{x: x, result: result}
 	j.refinement()
 	j.failure()
 	single, transactions := result.History.SplitTransactions()
 	j.seen = Seen{
-		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.Quiet(), Settle: Settle(x.run),
+		History: single, Initial: Before(x.run), Search: x.search, Quiet: result.FaultsEnd(), Settle: Settle(x.run),
 	}
 	if !x.explored {
 		j.isolation(ctx, transactions, history.ListAppend())
@@ -105,7 +105,7 @@ func historyModels(run *spec.Run) []string {
 
 // judgement collects verdicts.
 type judgement struct {
-	x      *Running
+	x      *Execution
 	result *Result
 	seen   Seen
 	// linearizable: what clients saw is.

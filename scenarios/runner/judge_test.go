@@ -73,7 +73,7 @@ func made(t *testing.T, rest string, faults []span, history history.History) *ju
 		history[i].ID = i + 1
 		s.run.Script = append(s.run.Script, spec.Operation{At: time.Duration(history[i].Invoke), Client: protocols.ClientID(history[i].Session)})
 	}
-	j := &judgement{x: s.Running, result: &Result{Run: *s.run, History: history, Faults: s.spansOf(), Virtual: s.run.Until}}
+	j := &judgement{x: s.Execution, result: &Result{Run: *s.run, History: history, Faults: s.spansOf(), Duration: s.run.Until}}
 	j.result.Availability = j.result.availability()
 	j.figures()
 	return j

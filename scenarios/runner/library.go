@@ -14,28 +14,28 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// Entry is one shipped scenario.
-type Entry struct {
+// LibraryEntry is one shipped scenario.
+type LibraryEntry struct {
 	Name  string `json:"name"`
 	Title string `json:"title"`
 }
 
-// Names lists the names of the shipped scenarios, without reading them.
-func (l *Runner) Names() []string { return sortedKeys(l.shelves) }
+// BuiltinNames lists the names of the shipped scenarios, without reading them.
+func (l *Runner) BuiltinNames() []string { return sortedKeys(l.shelves) }
 
 // titleLine is where a shipped scenario has its title.
 var titleLine = regexp.MustCompile(`(?m)^title: .*`)
 
 // Library lists the shipped scenarios, by name. It decodes only their titles: checking all
 // scenarios takes seconds.
-func (l *Runner) Library() ([]Entry, error) {
-	var entries []Entry
-	for _, name := range l.Names() {
+func (l *Runner) Library() ([]LibraryEntry, error) {
+	var entries []LibraryEntry
+	for _, name := range l.BuiltinNames() {
 		data, err := fs.ReadFile(l.shelves[name], name+".yaml")
 		if err != nil {
 			return nil, fmt.Errorf("scenarios: %w", err)
 		}
-		entry, title := Entry{Name: name}, titleLine.Find(data)
+		entry, title := LibraryEntry{Name: name}, titleLine.Find(data)
 		if title != nil {
 			head, err := spec.Decode[map[string]string](name+".yaml", title)
 			if err != nil {
@@ -74,11 +74,11 @@ func shelve(known catalog.Catalog) (map[string]fs.FS, error) {
 	return byName, nil
 }
 
-// Shipped returns a scenario from the library. Each element of sets is a `path=value` that
+// LoadBuiltin returns a scenario from the library. Each element of sets is a `path=value` that
 // overrides part of the document. If the name is unknown, the error suggests another.
-func (l *Runner) Shipped(name string, sets ...string) (*spec.Scenario, error) {
+func (l *Runner) LoadBuiltin(name string, sets ...string) (*spec.Scenario, error) {
 	if l.shelves[name] == nil {
-		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.Names()))
+		return nil, fmt.Errorf("no scenario %q; %s", name, hint.For(name, l.BuiltinNames()))
 	}
 	data, err := fs.ReadFile(l.shelves[name], name+".yaml")
 	if err != nil {

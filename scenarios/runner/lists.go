@@ -77,8 +77,8 @@ func seen(op *history.Operation, answer *kv.TransactionResult) bool {
 	return true
 }
 
-// Transacts reports whether a run's clients issue list transactions.
-func Transacts(run *spec.Run) bool {
+// HasTransactions reports whether a run's clients issue list transactions.
+func HasTransactions(run *spec.Run) bool {
 	return requests(run, func(kind spec.OperationKind) bool { return kind == spec.Transaction })
 }
 

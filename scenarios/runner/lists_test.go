@@ -49,7 +49,7 @@ func TestTransactionsOnLists(t *testing.T) {
 		if !judged[Linearizable].IsVacuous() || judged[Happens].Status != verdict.Holds {
 			t.Errorf("%s: %+v, %+v", replication, judged[Linearizable], judged[Happens])
 		}
-		ops, moments := report.Runs[0].History, report.Runs[0].Moments
+		ops, moments := report.Runs[0].History, report.Runs[0].OperationSteps
 		over := map[uint64]bool{}
 		for i := range ops {
 			over[moments[i].Return] = true

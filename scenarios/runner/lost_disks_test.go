@@ -29,7 +29,7 @@ func TestMostDisksLost(t *testing.T) {
 			t.Run(protocol+"/"+c.name, func(t *testing.T) {
 				s := newScene(t, "{name: tiny, protocol: "+protocol+", "+c.cluster+", until: 16s, initial: {x: old}, clients: [{at: n1, timeout: 1s, retry: all}], "+
 					"workload: {script: [{at: 3s, write: x, value: kept}, {at: 14s, read: x}]}, timeline: ["+strings.TrimSuffix(c.timeline, ", ")+"]}", Options{})
-				result := driven(t, s.lab, s.scenario, s.run, 1, func(*Running) {})
+				result := driven(t, s.lab, s.scenario, s.run, 1, func(*Execution) {})
 				if read := result.History[1]; read.Out.Text != "" {
 					t.Errorf("the read was answered: %+v", read)
 				}

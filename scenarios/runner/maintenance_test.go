@@ -19,7 +19,7 @@ func longTorture(t *testing.T) (*Runner, *spec.Scenario) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	torture, err := lab.Shipped("torture")
+	torture, err := lab.LoadBuiltin("torture")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -83,7 +83,7 @@ func TestLongSwarmsServe(t *testing.T) {
 	lab, torture := longTorture(t)
 	for seed := range uint64(effort.Of(1, 3, 10)) {
 		run := lab.Swarm(Lasting(torture.Runs[0], 2*time.Minute), seed)
-		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, Hashless: true})
+		result, err := lab.Execute(context.Background(), torture, &run, Options{Seed: seed, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}

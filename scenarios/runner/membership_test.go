@@ -122,7 +122,7 @@ func playCouncil(t *testing.T, text string) *Result {
 // told returns what a story says of members.
 func told(result *Result) string {
 	var lines []string
-	for _, line := range result.Story {
+	for _, line := range result.Events {
 		if strings.Contains(line.Text, "operator") {
 			lines = append(lines, fmt.Sprintf("%v %s", line.At.Truncate(100*time.Millisecond), line.Text))
 		}
@@ -281,7 +281,7 @@ func TestSwarmsChangeMembers(t *testing.T) {
 		if seed >= 20 {
 			continue
 		}
-		result, err := lab.Execute(context.Background(), scenario, &run, Options{Seed: seed, Hashless: true})
+		result, err := lab.Execute(context.Background(), scenario, &run, Options{Seed: seed, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}

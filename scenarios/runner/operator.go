@@ -60,7 +60,7 @@ func (o *operator) handOver(to protocols.NodeID) {
 	}
 	o.handing = true
 	a.phases.strike(spec.FaultHandover, place{}, a.sim.World.Now)
-	o.tally.tell(&sim.Step{Time: a.sim.World.Now}, Strikes, "the operator asks %s to hand over to %s", a.sim.World.Setup().Name(leader), a.sim.World.Setup().Name(to))
+	o.tally.tell(&sim.Step{Time: a.sim.World.Now}, FaultEvent, "the operator asks %s to hand over to %s", a.sim.World.Setup().Name(leader), a.sim.World.Setup().Name(to))
 	a.stage.Operate(o.client+1, []protocols.NodeID{leader}, o.number(), protocols.TransferLeadership{To: to})
 }
 
@@ -73,7 +73,7 @@ func (o *operator) number() int {
 // want makes the operator request members as soon as no request is pending.
 func (o *operator) want(who []protocols.NodeID) {
 	o.wanted, o.news, o.failed, o.told = who, true, false, false
-	o.tally.tell(&sim.Step{Time: o.agenda.sim.World.Now}, Strikes, "the operator asks for the members %s", o.names(who))
+	o.tally.tell(&sim.Step{Time: o.agenda.sim.World.Now}, FaultEvent, "the operator asks for the members %s", o.names(who))
 }
 
 func (o *operator) names(who []protocols.NodeID) string {
@@ -132,7 +132,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	c := &step.Client
 	if c.Client == o.client+1 && c.Returned {
 		if o.handing = false; c.Outcome != sim.OK {
-			o.tally.tell(step, Shows, "the handover is not confirmed (%s)", c.Reason)
+			o.tally.tell(step, NoteEvent, "the handover is not confirmed (%s)", c.Reason)
 		}
 	}
 	if c.Client != o.client || !c.Returned {
@@ -141,7 +141,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 	same := slices.Equal(o.wanted, o.asked)
 	switch o.failed = c.Outcome != sim.OK; {
 	case !o.failed:
-		o.tally.tell(step, Shows, "the operator gets the answer: the members are %s", o.names(o.asked))
+		o.tally.tell(step, NoteEvent, "the operator gets the answer: the members are %s", o.names(o.asked))
 		o.open = nil // what this session asked before comes too late
 		// Real nodes report only after the run is over.
 		if _, tells := o.agenda.stage.(simulated); !tells {
@@ -151,7 +151,7 @@ func (o *operator) Observe(_ *sim.World, step *sim.Step) {
 			o.wanted = nil
 		}
 	case same && !o.told:
-		o.tally.tell(step, Shows, "the operator gets no answer (%s), and asks again", c.Reason)
+		o.tally.tell(step, NoteEvent, "the operator gets no answer (%s), and asks again", c.Reason)
 		o.told = true
 	case !same: // there is something newer: at once
 		o.failed = false

@@ -143,7 +143,7 @@ func (j *judgement) workload(ctx context.Context) {
 		return
 	}
 	w := workloads.ByName(p.Workload)
-	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.Quiet()), SettleTime: p.Settle})
+	found, transactions := w.Check(workloads.Recording{History: j.result.History, FaultsEnd: time.Duration(j.result.FaultsEnd()), SettleTime: p.Settle})
 	j.add(verdict.Verdict{
 		Property: Workload, Status: found.Status, Detail: found.Explanation, Exercised: uint64(found.Exercised),
 		Operation: found.OffendingID, Step: j.over(found.OffendingID),

@@ -13,9 +13,9 @@ import (
 // This file checks runs against a specification of their protocol (package checker/refine),
 // on request.
 
-// Refinable returns an error if no run of a scenario can be checked against a
+// RequireSpec returns an error if no run of a scenario can be checked against a
 // specification.
-func Refinable(s *spec.Scenario) error {
+func RequireSpec(s *spec.Scenario) error {
 	if slices.ContainsFunc(s.Runs, func(r spec.Run) bool { return refine.HasSpec(r.Protocol) && len(r.Applications) == 0 }) {
 		return nil
 	}

@@ -11,7 +11,7 @@ import (
 	"quorumlab/scenarios/spec"
 )
 
-// ReportVersion is the version of the JSON forms of Report and SweepReport.
+// ReportVersion is the version of the JSON forms of Report and Report.
 const ReportVersion = 1
 
 // Report is the result of executing all runs of a scenario with one seed. Its JSON form is
@@ -41,9 +41,9 @@ type Report struct {
 	Runs []Result `json:"-"`
 }
 
-// Held reports whether no verdict contradicts what is expected. Verdicts that
+// Passed reports whether no verdict contradicts what is expected. Verdicts that
 // are unknown do not; see Inconclusive.
-func (r *Report) Held() bool {
+func (r *Report) Passed() bool {
 	return !slices.ContainsFunc(r.Verdicts, func(v verdict.Verdict) bool { return !v.AsExpected && v.Status != verdict.Unknown })
 }
 
@@ -70,18 +70,18 @@ type RunCost struct {
 type Result struct {
 	Run   spec.Run
 	Steps uint64
-	// Virtual is the virtual time that passed.
-	Virtual      time.Duration
-	Hash         string
-	History      history.History
-	Moments      []Moment // of the operations of the same places in History
-	Verdicts     []verdict.Verdict
-	Availability []Availability
-	Cost         *cost.Cost // nil if it was not measured
-	InDoubt      *InDoubt   // nil if nothing ever was
+	// Duration is the virtual time that passed.
+	Duration       time.Duration
+	Hash           string
+	History        history.History
+	OperationSteps []StepRange // of the operations of the same places in History
+	Verdicts       []verdict.Verdict
+	Availability   []Availability
+	Cost           *cost.Cost // nil if it was not measured
+	InDoubt        *InDoubt   // nil if nothing ever was
 	// Faults are the faults that took effect, by start time.
-	Faults []FaultSpan
-	Truth  *Truth // nil if it was not wanted
+	Faults      []FaultSpan
+	GroundTruth *GroundTruth // nil if it was not wanted
 	// Unplayed lists the run's unplayed parts, with reasons.
 	Unplayed []string
 	// Unchecked lists the expectations that were not checked, with reasons.
@@ -90,10 +90,10 @@ type Result struct {
 	Work *Work
 	// Maintenance counts the operators' jobs on a real cluster, in words; "" in a simulation.
 	Maintenance string
-	// Story is the run's narration, faults and milestones, in order.
-	Story []Line
-	// Reached counts how often each expected event happened, by phrase.
-	Reached map[string]int64
+	// Events is the run's narration, faults and milestones, in order.
+	Events []Event
+	// ConditionCounts counts how often each expected event happened, by phrase.
+	ConditionCounts map[string]int64
 	// Milestones records, for each protocol milestone, whether the run reached it (1) or
 	// not (0).
 	Milestones map[string]int64
@@ -101,22 +101,22 @@ type Result struct {
 	Failure error
 }
 
-// Cited returns the numbers of the steps to which the run's violations refer.
-func (r *Result) Cited() (steps []uint64) {
+// CitedSteps returns the numbers of the steps to which the run's violations refer.
+func (r *Result) CitedSteps() (steps []uint64) {
 	for _, v := range r.Verdicts {
 		steps = append(steps, v.Steps()...)
 	}
 	return steps
 }
 
-// Moment holds the steps at which an operation began and ended; Return is 0 if it never
+// StepRange holds the steps at which an operation began and ended; Return is 0 if it never
 // ended.
-type Moment struct{ Invoke, Return uint64 }
+type StepRange struct{ Invoke, Return uint64 }
 
-// Line is one line of the story of a run.
-type Line struct {
+// Event is one line of the story of a run.
+type Event struct {
 	At   time.Duration `json:"at"`
-	Kind LineKind      `json:"kind"`
+	Kind EventKind     `json:"kind"`
 	Text string        `json:"text"`
 	// Answer is what an Asks reveals.
 	Answer string `json:"answer,omitempty"`
@@ -125,14 +125,14 @@ type Line struct {
 	turn bool   // a lock is acquired or released
 }
 
-// LineKind tells the lines of a story apart.
-type LineKind string
+// EventKind tells the lines of a story apart.
+type EventKind string
 
 // The kinds of line.
 const (
-	Says    LineKind = "say"
-	Asks    LineKind = "ask"
-	Strikes LineKind = "fault"
-	Shows   LineKind = "note"
-	Client  LineKind = "client"
+	NarrationEvent EventKind = "say"
+	QuestionEvent  EventKind = "ask"
+	FaultEvent     EventKind = "fault"
+	NoteEvent      EventKind = "note"
+	ClientEvent    EventKind = "client"
 )

@@ -22,8 +22,8 @@ func TestHeldAndInconclusive(t *testing.T) {
 	}
 	for _, test := range tests {
 		r := Report{Verdicts: test.verdicts}
-		if r.Held() != test.held || r.Inconclusive() != test.inconclusive {
-			t.Errorf("%+v: held %t, inconclusive %t", test.verdicts, r.Held(), r.Inconclusive())
+		if r.Passed() != test.held || r.Inconclusive() != test.inconclusive {
+			t.Errorf("%+v: held %t, inconclusive %t", test.verdicts, r.Passed(), r.Inconclusive())
 		}
 	}
 }

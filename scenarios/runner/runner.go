@@ -69,8 +69,8 @@ type Options struct {
 	Mutant string
 	// Trace, if not nil, gets the trace.
 	Trace io.Writer
-	// Hashless leaves the hash out, which makes runs faster; Trace is nil.
-	Hashless bool
+	// SkipHash leaves the hash out, which makes runs faster; Trace is nil.
+	SkipHash bool
 	// Cost enables measuring what operations cost.
 	Cost bool
 	// Interventions are the manual actions during the run, in order.
@@ -78,13 +78,13 @@ type Options struct {
 	// Refine checks the run step by step against its protocol's specification, if there is
 	// one.
 	Refine bool
-	// Truth enables gathering what an observer of all nodes knows.
-	Truth bool
+	// GroundTruth enables gathering what an observer of all nodes knows.
+	GroundTruth bool
 	// Stage, if not nil, makes the stage that replaces the simulator for the run. There is
 	// then no Trace and no hash.
 	Stage func(Play) (Stage, error)
-	// SearchSteps bounds the search for an order of what clients saw; 0: LinearSteps.
-	SearchSteps int
+	// MaxSearchSteps bounds the search for an order of what clients saw; 0: LinearSteps.
+	MaxSearchSteps int
 }
 
 // Run executes all runs of a scenario. The error is a usage error, the Trace writer's or
@@ -112,7 +112,7 @@ func (r *Report) add(result Result) {
 	}
 	r.Runs = append(r.Runs, result)
 	r.Steps += result.Steps
-	r.VirtualSeconds += result.Virtual.Seconds()
+	r.VirtualSeconds += result.Duration.Seconds()
 	r.Verdicts = append(r.Verdicts, result.Verdicts...)
 	r.Availability = append(r.Availability, result.Availability...)
 	for _, what := range result.Unplayed {
@@ -132,9 +132,9 @@ func (r *Report) add(result Result) {
 	}
 }
 
-// Running is a run under way. It is executed in stages, so that callers can inspect it in
-// between: Begin, Watch, CarryOut, Judge.
-type Running struct {
+// Execution is a run under way. It is executed in stages, so that callers can inspect it in
+// between: Begin, Watch, Execute, Judge.
+type Execution struct {
 	run        *spec.Run
 	stage      Stage
 	sim        *sim.Simulator    // the stage itself, or the ledger of another
@@ -165,18 +165,18 @@ type Running struct {
 // replaying takes the run from the scenario. The error is a usage error, the Trace writer's
 // or the context's.
 func (l *Runner) Execute(ctx context.Context, scenario *spec.Scenario, run *spec.Run, options Options) (*Result, error) {
-	running, err := l.Begin(scenario, run, options)
+	running, err := l.Prepare(scenario, run, options)
 	if err != nil {
 		return nil, err
 	}
-	if err := running.CarryOut(ctx); err != nil {
+	if err := running.Execute(ctx); err != nil {
 		return nil, err
 	}
-	return running.Judge(ctx)
+	return running.Check(ctx)
 }
 
 // prepare makes a simulator and all that watches it.
-func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Running, error) {
+func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
 	wrap, err := l.wrapper(options.Mutant, run.Protocol)
 	if err != nil {
 		return nil, err
@@ -189,9 +189,9 @@ func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		m, _ := l.mutant(options.Mutant)
 		setup.Trusting = m.SkipConfigCheck
 	}
-	x := &Running{
+	x := &Execution{
 		run: run, phases: phases{normal: conditions(run)}, clients: newRecorder(run),
-		search: history.Options{MaxSteps: cmp.Or(options.SearchSteps, LinearSteps)},
+		search: history.Options{MaxSteps: cmp.Or(options.MaxSearchSteps, LinearSteps)},
 	}
 	if x.programs, err = l.host(run, setup, options); err != nil {
 		return nil, err
@@ -212,7 +212,7 @@ func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.cost = cost.NewMeter(l.codec)
 		x.sim.Watch(x.cost)
 	}
-	if options.Truth {
+	if options.GroundTruth {
 		x.truth = newTruth(run)
 		x.sim.Watch(x.truth)
 	}
@@ -220,7 +220,7 @@ func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		x.refinement = refine.NewChecker()
 		x.sim.Watch(x.refinement)
 	}
-	if !options.Hashless && options.Stage == nil {
+	if !options.SkipHash && options.Stage == nil {
 		x.trace, err = trace.NewRecorder(options.Trace, l.codec, header(scenario, run, options))
 		if err != nil {
 			return nil, err
@@ -238,7 +238,7 @@ func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 }
 
 // addObservers adds the observers on which the verdicts are based.
-func (x *Running) addObservers(setup *sim.Setup, options Options) {
+func (x *Execution) addObservers(setup *sim.Setup, options Options) {
 	run := x.run
 	x.tally = newTally(run, &x.phases, setup)
 	x.doubts, x.usage = newDoubts(), newUsage()

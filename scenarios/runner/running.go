@@ -9,24 +9,24 @@ import (
 	"quorumlab/sim"
 )
 
-// Begin prepares the run that Execute would execute. The error is a usage error or comes
+// Prepare prepares the run that Execute would execute. The error is a usage error or comes
 // from the Trace's writer.
-func (l *Runner) Begin(scenario *spec.Scenario, run *spec.Run, options Options) (*Running, error) {
+func (l *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
 	return l.prepare(scenario, new(Concrete(*run, options.Seed)), options)
 }
 
 // Run returns the run, its random operations drawn.
-func (x *Running) Run() *spec.Run { return x.run }
+func (x *Execution) Run() *spec.Run { return x.run }
 
 // World returns the current world. It belongs to the run: clone it to keep or change it.
-func (x *Running) World() *sim.World { return x.sim.World }
+func (x *Execution) World() *sim.World { return x.sim.World }
 
 // Watch adds an observer.
-func (x *Running) Watch(o sim.Observer) { x.sim.Watch(o) }
+func (x *Execution) Watch(o sim.Observer) { x.sim.Watch(o) }
 
-// CarryOut executes the run to its end. A node failure ends it early but is not an error:
+// Execute executes the run to its end. A node failure ends it early but is not an error:
 // Judge reports it.
-func (x *Running) CarryOut(ctx context.Context) error {
+func (x *Execution) Execute(ctx context.Context) error {
 	err := x.agenda.carryOut(ctx, x.run.Until)
 	if _, failed := errors.AsType[*sim.Failure](err); failed {
 		x.failure, err = err, nil
@@ -40,10 +40,10 @@ func (x *Running) CarryOut(ctx context.Context) error {
 }
 
 // Unseen returns the changes to the world that no step records, in order.
-func (x *Running) Unseen() []sim.Unseen { return x.sim.Unseen() }
+func (x *Execution) Unseen() []sim.Unseen { return x.sim.Unseen() }
 
 // Interventions returns the outcome of each intervention that was reached, in order.
-func (x *Running) Interventions() []Done { return x.agenda.interventionsDone }
+func (x *Execution) Interventions() []Done { return x.agenda.interventionsDone }
 
 // Done is what became of an intervention.
 type Done struct {
@@ -53,23 +53,23 @@ type Done struct {
 	Done bool
 }
 
-// Judge judges what was carried out.
-func (x *Running) Judge(ctx context.Context) (*Result, error) {
+// Check judges what was carried out.
+func (x *Execution) Check(ctx context.Context) (*Result, error) {
 	result := &Result{
-		Run: *x.run, Steps: x.sim.Steps, Virtual: x.sim.World.Now, Failure: x.failure,
-		History: x.clients.history, Moments: x.clients.moments, Milestones: x.tally.reached(),
+		Run: *x.run, Steps: x.sim.Steps, Duration: x.sim.World.Now, Failure: x.failure,
+		History: x.clients.history, OperationSteps: x.clients.moments, Milestones: x.tally.reached(),
 		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
 		Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked),
 	}
 	if x.truth != nil {
-		result.Truth = x.truth.concluded(x)
+		result.GroundTruth = x.truth.concluded(x)
 	}
 	if x.cost != nil {
 		cost := x.cost.Cost()
 		result.Cost = &cost
 	}
 	x.judge(ctx, result)
-	result.Story = x.story(result.Cited())
+	result.Events = x.story(result.CitedSteps())
 	if err := ctx.Err(); err != nil {
 		return nil, err // some verdict may be unknown on that account
 	}

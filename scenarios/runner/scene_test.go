@@ -18,7 +18,7 @@ type scene struct {
 	testing.TB
 	lab      *Runner
 	scenario *spec.Scenario
-	*Running
+	*Execution
 }
 
 // head is the top of a tiny scenario: some lines of YAML follow it.
@@ -38,7 +38,7 @@ func newScene(t testing.TB, text string, options Options) *scene {
 		t.Fatal(err)
 	}
 	run := Concrete(s.scenario.Runs[0], options.Seed)
-	if s.Running, err = lab.prepare(s.scenario, &run, options); err != nil {
+	if s.Execution, err = lab.prepare(s.scenario, &run, options); err != nil {
 		t.Fatal(err)
 	}
 	return s

@@ -33,10 +33,10 @@ const (
 	speedAnswered = 20_000
 )
 
-// Speed runs three nodes of a protocol under load for the given number of steps, on one
+// Benchmark runs three nodes of a protocol under load for the given number of steps, on one
 // core, and returns the steps per second and the allocations per step. If traced is not
 // nil, it receives the trace.
-func (l *Runner) Speed(ctx context.Context, protocol string, steps uint64, traced io.Writer) (perSecond, allocations float64, err error) {
+func (l *Runner) Benchmark(ctx context.Context, protocol string, steps uint64, traced io.Writer) (perSecond, allocations float64, err error) {
 	s, err := l.loaded(protocol, steps, traced)
 	if err != nil {
 		return 0, 0, err
@@ -117,7 +117,7 @@ func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simul
 	for i := range clients {
 		run.Clients[i].Nodes[0] += protocols.NodeID(len(run.Applications["web"]))
 	}
-	s, err := l.Bare(run, func(c *sim.Client) {
+	s, err := l.NewSimulator(run, func(c *sim.Client) {
 		i := int(c.ID) - 1
 		for n := range int(steps+speedAnswered) / clients {
 			command := kv.Command{Op: kv.Get, Key: fmt.Sprintf("k%d", (i+n)%speedKeys)}
@@ -135,9 +135,9 @@ func (l *Runner) loaded(name string, steps uint64, traced io.Writer) (*sim.Simul
 	return s, err
 }
 
-// Bare returns the simulator of a run with seed 1, its nodes booted and nobody watching. The
+// NewSimulator returns the simulator of a run with seed 1, its nodes booted and nobody watching. The
 // timeline is left out, and script may change what each client asks.
-func (l *Runner) Bare(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
+func (l *Runner) NewSimulator(run *spec.Run, script func(*sim.Client)) (*sim.Simulator, error) {
 	setup, err := l.setup(run, nil)
 	if err != nil {
 		return nil, err

@@ -14,7 +14,7 @@ import (
 )
 
 // watchTiming adds the checkers of Stability and SessionExpiry, if the run expects them.
-func (x *Running) watchTiming(heard *noteWatcher) {
+func (x *Execution) watchTiming(heard *noteWatcher) {
 	if _, expected := x.run.Expect.Properties[Stability]; expected {
 		x.stability = &stabilityChecker{phases: &x.phases, until: firstFault(x.run)}
 		heard.listeners = append(heard.listeners, x.stability)

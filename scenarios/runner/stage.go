@@ -73,7 +73,7 @@ func (s simulated) Operate(client protocols.ClientID, contacts []protocols.NodeI
 func (simulated) Conclude(context.Context) (Conclusion, error) { return Conclusion{}, nil }
 
 // takeStage makes the run's world, and what it is played on.
-func (x *Running) takeStage(setup *sim.Setup, service protocols.Protocol, options Options) error {
+func (x *Execution) takeStage(setup *sim.Setup, service protocols.Protocol, options Options) error {
 	scripts := setup.Clients
 	if options.Stage != nil {
 		setup.Clients = slices.Clone(scripts)

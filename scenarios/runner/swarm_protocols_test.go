@@ -29,7 +29,7 @@ func TestSwarmsStrikeEveryProtocol(t *testing.T) {
 	}
 	delete(missing, "zookeeper-primarybackup") // it shows what a lock is worth there; what strikes the two parts of it is drawn for each
 	for _, entry := range entries {
-		scenario, err := lab.Shipped(entry.Name)
+		scenario, err := lab.LoadBuiltin(entry.Name)
 		if err != nil {
 			t.Fatal(err)
 		}

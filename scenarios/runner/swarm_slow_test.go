@@ -22,7 +22,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 		"zookeeper-failover", "zookeeper-paxos",
 	} {
 		t.Run(name, func(t *testing.T) {
-			scenario, err := lab.Shipped(name)
+			scenario, err := lab.LoadBuiltin(name)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -31,7 +31,7 @@ func TestSlowClustersAreStable(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result, err := lab.Execute(t.Context(), written, &written.Runs[0], Options{Seed: seed, Hashless: true})
+			result, err := lab.Execute(t.Context(), written, &written.Runs[0], Options{Seed: seed, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -94,7 +94,7 @@ func TestStabilityVerdicts(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			result, err := lab.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1, Hashless: true})
+			result, err := lab.Execute(t.Context(), scenario, &scenario.Runs[0], Options{Seed: 1, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)
 			}

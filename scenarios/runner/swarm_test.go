@@ -25,7 +25,7 @@ func swarmRuns(t testing.TB, lab *Runner) []spec.Run {
 		t.Fatal(err)
 	}
 	for _, entry := range entries {
-		scenario, err := lab.Shipped(entry.Name)
+		scenario, err := lab.LoadBuiltin(entry.Name)
 		if err != nil {
 			t.Fatal(err)
 		}

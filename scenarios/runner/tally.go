@@ -26,7 +26,7 @@ type tally struct {
 	phases   *phases
 	kinds    map[protocols.NoteKind]bool // of the notes that some condition asks for
 	notes    []noted                     // of these kinds
-	story    []Line
+	story    []Event
 	narrator *narrate.Narrator
 	// milestones are the protocol's milestones; open holds the indexes of those not yet
 	// reached, by kind.
@@ -91,9 +91,9 @@ func (t *tally) reached() map[string]int64 {
 func (t *tally) Observe(w *sim.World, step *sim.Step) {
 	kind := step.Choice.Kind
 	if step.Stopped != 0 && step.Time == 0 && step.Refusal == "" {
-		t.tell(step, Strikes, "%s is down from the start", t.narrator.NodeName(step.Stopped))
+		t.tell(step, FaultEvent, "%s is down from the start", t.narrator.NodeName(step.Stopped))
 	} else if step.Fault != nil || step.Stopped != 0 || kind == sim.Restart && step.Time > 0 || kind == sim.Pause || kind == sim.Resume {
-		t.tell(step, Strikes, "%s", render.English(t.narrator.Disruption(step)))
+		t.tell(step, FaultEvent, "%s", render.English(t.narrator.Disruption(step)))
 	}
 }
 
@@ -107,13 +107,13 @@ func (t *tally) Heard(w *sim.World, step *sim.Step, note *protocols.Note) {
 	t.tellNote(w, step, note)
 }
 
-func (t *tally) tell(step *sim.Step, kind LineKind, format string, args ...any) {
-	t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: kind, Text: fmt.Sprintf(format, args...)})
+func (t *tally) tell(step *sim.Step, kind EventKind, format string, args ...any) {
+	t.story = append(t.story, Event{At: step.Time, Step: step.Number, Kind: kind, Text: fmt.Sprintf(format, args...)})
 }
 
 // folded returns the events. Of many lines in a row in which a lock is acquired or released, only
 // the first four and the last two are kept; a line of a cited step is always kept.
-func (t *tally) folded(cited []uint64) (lines []Line) {
+func (t *tally) folded(cited []uint64) (lines []Event) {
 	turns := 0
 	for _, line := range t.story {
 		lines = append(lines, line)
@@ -133,14 +133,14 @@ func (t *tally) folded(cited []uint64) (lines []Line) {
 func (t *tally) tellOnce(step *sim.Step, format string, args ...any) {
 	text := fmt.Sprintf(format, args...)
 	for _, line := range slices.Backward(t.story) {
-		if line.Kind == Strikes {
+		if line.Kind == FaultEvent {
 			break
 		}
 		if line.Text == text {
 			return
 		}
 	}
-	t.tell(step, Shows, "%s", text)
+	t.tell(step, NoteEvent, "%s", text)
 }
 
 func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
@@ -152,49 +152,49 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 			t.tellOnce(step, "%s %s", name, render.English(t.narrator.Note(&told)))
 		}
 	case notes.LockAcquired, notes.LockReleased:
-		t.story = append(t.story, Line{At: step.Time, Step: step.Number, Kind: Shows, Text: name + " " + render.English(t.narrator.Note(&told)), turn: true})
+		t.story = append(t.story, Event{At: step.Time, Step: step.Number, Kind: NoteEvent, Text: name + " " + render.English(t.narrator.Note(&told)), turn: true})
 	case protocols.Leading:
 		told.Term = note.Term
 		fallthrough
 	case protocols.Halted:
-		t.tell(step, Shows, "%s %s", name, render.English(t.narrator.Note(&told)))
+		t.tell(step, NoteEvent, "%s %s", name, render.English(t.narrator.Note(&told)))
 	case notes.Heuristic, notes.HeuristicDamage:
 		from := ""
 		if e, ok := step.Event.(protocols.Received); ok { // a coordinator hears of damage from each participant
 			from = " (message from " + t.narrator.NodeName(e.From) + ")"
 		}
-		t.tell(step, Shows, "%s %s%s", name, render.English(t.narrator.Note(note)), from)
+		t.tell(step, NoteEvent, "%s %s%s", name, render.English(t.narrator.Note(note)), from)
 	case recipes.Refused:
-		t.tell(step, Shows, "%s refuses token %d", name, note.Term)
+		t.tell(step, NoteEvent, "%s refuses token %d", name, note.Term)
 	case recipes.Found:
-		t.tell(step, Shows, "%s finds that half of transfer %s is missing, and has it booked", name, display.SlotText(note.Slot))
+		t.tell(step, NoteEvent, "%s finds that half of transfer %s is missing, and has it booked", name, display.SlotText(note.Slot))
 	case recipes.Alerted:
-		t.tell(step, Shows, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
+		t.tell(step, NoteEvent, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
 	case recipes.Operated:
-		t.tell(step, Shows, "the row of job %d has its last runs: %s", note.Term, note.Text)
+		t.tell(step, NoteEvent, "the row of job %d has its last runs: %s", note.Term, note.Text)
 	}
 }
 
 // story returns the narration and the events in time order; within an instant, narration
 // precedes the event it describes.
-func (x *Running) story(cited []uint64) []Line {
-	var lines []Line
+func (x *Execution) story(cited []uint64) []Event {
+	var lines []Event
 	for _, entry := range x.run.Timeline {
 		switch a := entry.Action.(type) {
 		case spec.Say:
-			lines = append(lines, Line{At: entry.At, Kind: Says, Text: a.Text})
+			lines = append(lines, Event{At: entry.At, Kind: NarrationEvent, Text: a.Text})
 		case spec.Ask:
-			lines = append(lines, Line{At: entry.At, Kind: Asks, Text: a.Question, Answer: a.Answer})
+			lines = append(lines, Event{At: entry.At, Kind: QuestionEvent, Text: a.Question, Answer: a.Answer})
 		}
 	}
 	lines = slices.Concat(lines, x.tally.folded(cited), x.usage.figures(x.sim.World.Now))
-	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(lines, func(a, b Event) int { return cmp.Compare(a.At, b.At) })
 	return lines
 }
 
 // count returns how often a condition's event has happened. If it never has, idle says why
 // it could not have happened, "" if it could.
-func (x *Running) count(c spec.Condition) (n int64, idle string) {
+func (x *Execution) count(c spec.Condition) (n int64, idle string) {
 	switch {
 	case c.Note != "":
 		n = x.tally.countNotes(c)

@@ -73,7 +73,7 @@ func (j *judgement) termination() (verdict.Status, string) {
 // nodes are cut from each other and both reach a third, any of them may proceed and exclude the
 // nodes outside it. (It looks for a set around each node; with partitions that split the nodes into
 // groups it finds all.)
-func (x *Running) core(from time.Duration) (needed []protocols.NodeID) {
+func (x *Execution) core(from time.Duration) (needed []protocols.NodeID) {
 	w, sets := x.sim.World, x.agenda.configurations()
 	found := false
 	for i := range w.Nodes {
@@ -95,7 +95,7 @@ func (x *Running) core(from time.Duration) (needed []protocols.NodeID) {
 
 // named returns those given nodes that are sure to vote under a membership change that may be in progress:
 // the change names a joining node's disk, which may have been lost before the leader heard of it.
-func (x *Running) named(nodes []protocols.NodeID) []protocols.NodeID {
+func (x *Execution) named(nodes []protocols.NodeID) []protocols.NodeID {
 	members := x.agenda.members.latest()
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
 		return !slices.Contains(members, id) && slices.ContainsFunc(x.phases.losses, func(l loss) bool { return l.node == id })
@@ -104,7 +104,7 @@ func (x *Running) named(nodes []protocols.NodeID) []protocols.NodeID {
 
 // around returns members that are up, not impaired, and reach each other both ways: the
 // first such node from a position on, plus each node that can join those before it.
-func (x *Running) around(position int, sets [][]protocols.NodeID) (group []protocols.NodeID) {
+func (x *Execution) around(position int, sets [][]protocols.NodeID) (group []protocols.NodeID) {
 	w := x.sim.World
 	for k := range w.Nodes {
 		cell := &w.Nodes[(position+k)%len(w.Nodes)]
@@ -123,7 +123,7 @@ func belongs(node protocols.NodeID, sets [][]protocols.NodeID) bool {
 
 // asks reports whether an operation's client reaches one of the given nodes, possibly via a
 // node that uses them.
-func (x *Running) asks(op *history.Operation, nodes []protocols.NodeID) bool {
+func (x *Execution) asks(op *history.Operation, nodes []protocols.NodeID) bool {
 	w := x.sim.World
 	client := &w.Clients[op.Session-1]
 	if int(client.Place) > w.Setup().Servers() {

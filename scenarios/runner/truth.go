@@ -18,23 +18,23 @@ import (
 	"quorumlab/sim"
 )
 
-// Truth is what an observer of all nodes knows about a run, and no client does. Reports
+// GroundTruth is what an observer of all nodes knows about a run, and no client does. Reports
 // keep it alongside what the clients saw.
-type Truth struct {
-	// Holdings lists what nodes came to hold, in order; it is empty for a protocol whose
+type GroundTruth struct {
+	// ReplicaValues lists what nodes came to hold, in order; it is empty for a protocol whose
 	// nodes cannot be inspected (protocols.Replica).
-	Holdings []measure.ReplicaValue
-	// Keepers names, for each key, the nodes that keep a copy of it, if they run at
+	ReplicaValues []measure.ReplicaValue
+	// Owners names, for each key, the nodes that keep a copy of it, if they run at
 	// the end. It is nil where no key has more than one copy (protocols.Protocol.Sharded).
-	Keepers map[string][]string
+	Owners map[string][]string
 	// Requests are the requests that reached a node, in order.
 	Requests []measure.Request
 	// Decisions are the nodes' decisions on transactions, in order.
 	Decisions []measure.Decision
-	// Lost and Outrun are the acknowledged writes that no node holds at the end, by ID.
-	// Lost: nobody wrote the key after them. Outrun: a concurrent write won, as happens
+	// Lost and Superseded are the acknowledged writes that no node holds at the end, by ID.
+	// Lost: nobody wrote the key after them. Superseded: a concurrent write won, as happens
 	// under last-writer-wins.
-	Lost, Outrun []int
+	Lost, Superseded []int
 	// LostKnown is false if no inspectable node is running at the end.
 	LostKnown bool
 }
@@ -51,8 +51,8 @@ type FaultSpan struct {
 	Open bool
 }
 
-// GroupsInWords formats the groups, as "n1 n2 | n3".
-func (f *FaultSpan) GroupsInWords() string {
+// FormatGroups formats the groups, as "n1 n2 | n3".
+func (f *FaultSpan) FormatGroups() string {
 	groups := make([]string, len(f.Groups))
 	for i, group := range f.Groups {
 		groups[i] = strings.Join(group, " ")
@@ -60,19 +60,19 @@ func (f *FaultSpan) GroupsInWords() string {
 	return strings.Join(groups, " | ")
 }
 
-// Quiet returns when the last fault ended. A fault that never ends lasts to the end of the run.
-func (r *Result) Quiet() (since int64) {
+// FaultsEnd returns when the last fault ended. A fault that never ends lasts to the end of the run.
+func (r *Result) FaultsEnd() (since int64) {
 	for i := range r.Faults {
 		since = max(since, int64(r.Faults[i].To))
 	}
 	return since
 }
 
-// FaultsInHistory returns the faults as a history records them.
-func (r *Result) FaultsInHistory() []history.Fault {
+// HistoryFaults returns the faults as a history records them.
+func (r *Result) HistoryFaults() []history.Fault {
 	var faults []history.Fault
 	for _, f := range r.Faults {
-		fault := history.Fault{From: int64(f.From), To: int64(f.To), Name: string(f.Kind), Details: cmp.Or(f.Node, f.GroupsInWords())}
+		fault := history.Fault{From: int64(f.From), To: int64(f.To), Name: string(f.Kind), Details: cmp.Or(f.Node, f.FormatGroups())}
 		faults = append(faults, fault)
 	}
 	return faults
@@ -83,19 +83,19 @@ func (r *Result) FaultsInHistory() []history.Fault {
 func (r *Result) WriteHistory(create func(file string, write func(io.Writer) error) error, file, transactionsFile string) error {
 	single, transactions := r.History.SplitTransactions()
 	err := create(file, func(w io.Writer) error {
-		return history.Encode(w, append(Initial(&r.Run), single...), r.FaultsInHistory()...)
+		return history.Encode(w, append(Initial(&r.Run), single...), r.HistoryFaults()...)
 	})
 	if err != nil || len(transactions) == 0 {
 		return err
 	}
 	return create(transactionsFile, func(w io.Writer) error {
-		return history.Encode(w, transactions, r.FaultsInHistory()...)
+		return history.Encode(w, transactions, r.HistoryFaults()...)
 	})
 }
 
 // omniscientObserver is an observer that gathers a Truth.
 type omniscientObserver struct {
-	truth   Truth
+	truth   GroundTruth
 	clients int
 	held    []map[string]string // by node
 	waiting map[asked]int       // places in truth.Requests
@@ -162,7 +162,7 @@ func (t *omniscientObserver) stopped(w *sim.World, step *sim.Step) {
 	}
 	if t.held[step.Stopped-1] != nil {
 		t.held[step.Stopped-1] = nil
-		t.truth.Holdings = append(t.truth.Holdings, measure.ReplicaValue{At: int64(step.Time), Node: w.Setup().Name(step.Stopped), Down: true})
+		t.truth.ReplicaValues = append(t.truth.ReplicaValues, measure.ReplicaValue{At: int64(step.Time), Node: w.Setup().Name(step.Stopped), Down: true})
 	}
 }
 
@@ -195,18 +195,18 @@ func (t *omniscientObserver) look(w *sim.World, step *sim.Step) {
 		}
 	}
 	for _, key := range sortedKeys(changed) {
-		t.truth.Holdings = append(t.truth.Holdings, measure.ReplicaValue{At: int64(step.Time), Node: name, Key: key, Value: changed[key]})
+		t.truth.ReplicaValues = append(t.truth.ReplicaValues, measure.ReplicaValue{At: int64(step.Time), Node: name, Key: key, Value: changed[key]})
 	}
 	t.held[step.Node-1] = maps.Clone(kv.Values)
 }
 
 // concluded returns the truth of a run that is over.
-func (t *omniscientObserver) concluded(x *Running) *Truth {
+func (t *omniscientObserver) concluded(x *Execution) *GroundTruth {
 	running := x.replicas()
 	writes := writesOf(x.clients.history)
 	t.truth.LostKnown = len(running) > 0
 	if !x.sim.World.Setup().Protocol.Sharded {
-		t.truth.Keepers = t.keepers(running)
+		t.truth.Owners = t.keepers(running)
 	}
 	for i := range x.clients.history {
 		op := &x.clients.history[i]
@@ -217,7 +217,7 @@ func (t *omniscientObserver) concluded(x *Running) *Truth {
 		case writes.last(op):
 			t.truth.Lost = append(t.truth.Lost, op.ID)
 		case !slices.ContainsFunc(writes[op.Key], func(o *history.Operation) bool { return o.MayWrite() && o.Invoke > op.Return }):
-			t.truth.Outrun = append(t.truth.Outrun, op.ID)
+			t.truth.Superseded = append(t.truth.Superseded, op.ID)
 		}
 	}
 	return &t.truth
@@ -226,7 +226,7 @@ func (t *omniscientObserver) concluded(x *Running) *Truth {
 // keepers reports which nodes keep each key that any node ever held.
 func (t *omniscientObserver) keepers(running []replica) map[string][]string {
 	found := map[string][]string{}
-	for _, h := range t.truth.Holdings {
+	for _, h := range t.truth.ReplicaValues {
 		if _, known := found[h.Key]; known || h.Down {
 			continue
 		}
@@ -242,7 +242,7 @@ func (t *omniscientObserver) keepers(running []replica) map[string][]string {
 }
 
 // spansOf returns the faults of a run that is over.
-func (x *Running) spansOf() []FaultSpan {
+func (x *Execution) spansOf() []FaultSpan {
 	var spans []FaultSpan
 	for _, s := range x.phases.spans {
 		span := FaultSpan{Kind: s.kind, From: s.from, To: s.to}

@@ -41,20 +41,20 @@ func TestTruth(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[0], Options{Seed: 1, Truth: true})
+	result, err := lab.Execute(context.Background(), scenario, &scenario.Runs[0], Options{Seed: 1, GroundTruth: true})
 	if err != nil {
 		t.Fatal(err)
 	}
-	truth := result.Truth
-	if want := []int{2}; !slices.Equal(truth.Lost, want) || !truth.LostKnown || truth.Outrun != nil {
-		t.Errorf("lost are %v (outrun %v), want %v: what A alone had", truth.Lost, truth.Outrun, want)
+	truth := result.GroundTruth
+	if want := []int{2}; !slices.Equal(truth.Lost, want) || !truth.LostKnown || truth.Superseded != nil {
+		t.Errorf("lost are %v (outrun %v), want %v: what A alone had", truth.Lost, truth.Superseded, want)
 	}
-	if keepers := truth.Keepers["x"]; !slices.Equal(keepers, []string{"A", "B"}) {
+	if keepers := truth.Owners["x"]; !slices.Equal(keepers, []string{"A", "B"}) {
 		t.Errorf("x is kept by %v, want A and B, which run at the end", keepers)
 	}
-	down := slices.IndexFunc(truth.Holdings, func(h measure.ReplicaValue) bool { return h.Down })
-	if down < 0 || truth.Holdings[down].Node != "C" || truth.Holdings[down].At != int64(9*time.Second) {
-		t.Errorf("that C goes down at 9s is not among %v", truth.Holdings)
+	down := slices.IndexFunc(truth.ReplicaValues, func(h measure.ReplicaValue) bool { return h.Down })
+	if down < 0 || truth.ReplicaValues[down].Node != "C" || truth.ReplicaValues[down].At != int64(9*time.Second) {
+		t.Errorf("that C goes down at 9s is not among %v", truth.ReplicaValues)
 	}
 	answered := 0
 	for _, r := range truth.Requests {

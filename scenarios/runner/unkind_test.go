@@ -92,7 +92,7 @@ func TestRepairedNodesCount(t *testing.T) {
 		if core := s.core(s.phases.settled()); len(core) != 2 {
 			t.Errorf("%s: the core is %v", protocol, core)
 		}
-		j := judgement{x: s.Running, result: &Result{History: s.clients.history}}
+		j := judgement{x: s.Execution, result: &Result{History: s.clients.history}}
 		if judged, why := j.termination(); judged != verdict.Holds {
 			t.Errorf("%s: %v, %s", protocol, judged, why)
 		}

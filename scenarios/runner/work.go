@@ -42,7 +42,7 @@ const (
 func measureWork(result *Result, from, to time.Duration) Work {
 	work := Work{Run: result.Run.Name, Seconds: (to - from).Seconds()}
 	within := func(at int64) bool { return int64(from) <= at && at <= int64(to) }
-	for op := range result.Due() {
+	for op := range result.ScheduledOperations() {
 		if within(op.Intended) {
 			work.Due++
 		}
@@ -65,7 +65,7 @@ func (j *judgement) checkWork() {
 	if j.x.run.Episodic { // What a swarm leaves broken for good is no part of its phase of faults.
 		to = j.x.phases.settled()
 	}
-	to = min(to, j.result.Virtual)
+	to = min(to, j.result.Duration)
 	work := measureWork(j.result, from, to)
 	work.Skipped = j.x.conclusion.Skipped
 	j.result.Work = &work

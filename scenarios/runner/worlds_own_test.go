@@ -100,7 +100,7 @@ func TestWorldsAskAtRest(t *testing.T) {
 		{"outbox", "lost", verdict.Violated},
 		{"audit", "main", verdict.Vacuous}, // the auditor compares the books for ever
 	} {
-		scenario, err := lab.Shipped(test.scenario)
+		scenario, err := lab.LoadBuiltin(test.scenario)
 		if err != nil {
 			t.Fatal(err)
 		}

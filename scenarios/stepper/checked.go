@@ -98,11 +98,11 @@ func (c *Checked) recordHistory(l *Line) {
 	for _, op := range ops {
 		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
 		step := int(op.Invoke / history.TicksPerStep)
-		moment := runner.Moment{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
+		moment := runner.StepRange{Invoke: uint64(l.ends[max(step, 1)-1] + min(step, 1))}
 		if op.Return != history.Never {
 			moment.Return = uint64(max(1, l.ends[op.Return/history.TicksPerStep]))
 		}
-		l.result.History, l.result.Moments = append(l.result.History, op), append(l.result.Moments, moment)
+		l.result.History, l.result.OperationSteps = append(l.result.History, op), append(l.result.OperationSteps, moment)
 	}
 	all, options := append(initial, ops...), history.Options{MaxSteps: pointsSteps}
 	l.points, _ = history.LinearizationPoints(context.Background(), all, history.KV(), options) // there are none of transactions

@@ -44,9 +44,9 @@ type Line struct {
 	// frontier is the step of the user's last action; seen is the last step that the user
 	// looked at.
 	frontier, seen int
-	running        *runner.Running // until it is judged
-	result         *runner.Result  // nil until it is judged
-	points         map[int]int64   // linearization points of the clients' operations, by number
+	running        *runner.Execution // until it is judged
+	result         *runner.Result    // nil until it is judged
+	points         map[int]int64     // linearization points of the clients' operations, by number
 }
 
 // Len returns the number of steps.
@@ -87,7 +87,7 @@ func (l *Line) Judging() func(context.Context) (record func(), err error) {
 	running, initial := l.running, runner.Initial(l.Run)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
-		result, err := running.Judge(ctx)
+		result, err := running.Check(ctx)
 		if err == nil && len(result.History) <= pointsMax {
 			single, _ := result.History.SplitTransactions()
 			points, err = history.LinearizationPoints(ctx, append(initial, single...), history.KV(), history.Options{MaxSteps: pointsSteps})

@@ -163,7 +163,7 @@ func (t *Timeline) Ending() (givenUp string, try []Suggestion) {
 	if len(t.Nodes()) > 1 {
 		try = append(try, Suggestion{"P", "Go back with N and partition the nodes. Who still answers?"})
 	}
-	return "Given up: " + strings.Join(t.Line().Result().GivenUp(1), "; "), try[:min(len(try), 2)]
+	return "Given up: " + strings.Join(t.Line().Result().Tradeoffs(1), "; "), try[:min(len(try), 2)]
 }
 
 // Consequence says what a judged branch changed in the verdicts; "" if there is nothing to say.

@@ -31,10 +31,10 @@ func (l *Line) Operations(step, most int) []Operation {
 	if l.result == nil {
 		return nil
 	}
-	n := sort.Search(len(l.result.Moments), func(i int) bool { return int(l.result.Moments[i].Invoke) > step })
+	n := sort.Search(len(l.result.OperationSteps), func(i int) bool { return int(l.result.OperationSteps[i].Invoke) > step })
 	var all []Operation
 	for i := max(0, n-most); i < n; i++ {
-		op, m := &l.result.History[i], l.result.Moments[i]
+		op, m := &l.result.History[i], l.result.OperationSteps[i]
 		o := Operation{Client: op.Client, Text: render.English(op.DescribeRequest()), Invoke: int(m.Invoke)}
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)

@@ -72,7 +72,7 @@ func TestForeignNodesStepBackAndBranch(t *testing.T) {
 	judge(t, branch)
 	history := branch.Result().History
 	for i := len(history) - 1; i >= 0; i -= 7 {
-		made.GoTo(stepper.Position{Line: branch, Step: int(branch.Result().Moments[i].Return)})
+		made.GoTo(stepper.Position{Line: branch, Step: int(branch.Result().OperationSteps[i].Return)})
 		if history[i].Out.Present && fmt.Sprint(made.Made().Client.Result) != fmt.Sprint(external.Answer{Asked: history[i].In.Text, Body: history[i].Out.Text}) {
 			t.Fatalf("step %d shows %v, but the run had %v", made.Step(), made.Made().Client.Result, history[i].Out)
 		}
@@ -94,7 +94,7 @@ func TestDrawnWorkloadsReplay(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", workload, err)
 		}
-		if report.Held() && workload != "unique-ids" {
+		if report.Passed() && workload != "unique-ids" {
 			t.Errorf("%s: a program that answers nonsense passes", workload)
 		}
 	}

@@ -64,13 +64,13 @@ func (l *Line) Execute(ctx context.Context) (*Line, error) {
 	if n := len(s.Scenario.Runs[l.root].Cluster.Nodes); n > nodesMost {
 		return nil, fmt.Errorf("%d nodes are too many to walk through, %d at most; `run` and `sweep` take them, and --set makes them fewer, such as applications.subscriber=100", n, nodesMost)
 	}
-	running, err := s.Lab.Begin(s.Scenario, &s.Scenario.Runs[l.root], s.options(l.Interventions))
+	running, err := s.Lab.Prepare(s.Scenario, &s.Scenario.Runs[l.root], s.options(l.Interventions))
 	if err != nil {
 		return nil, err
 	}
 	l.Run, l.running, l.snapshots = running.Run(), running, newSnapshots(running.World().Clone())
 	running.Watch(&recording{line: l})
-	if err := running.CarryOut(ctx); err != nil {
+	if err := running.Execute(ctx); err != nil {
 		return nil, err
 	}
 	l.unseen, l.until = running.Unseen(), running.World().Now
@@ -78,7 +78,7 @@ func (l *Line) Execute(ctx context.Context) (*Line, error) {
 }
 
 func (s *Subject) options(interventions []trace.Intervention) runner.Options {
-	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, Hashless: true, Interventions: interventions, Refine: s.Refine}
+	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
 // settle records what became of the interventions: the last one must have been done.
@@ -121,7 +121,7 @@ func (s *Subject) Save(ctx context.Context, l *Line, w io.Writer) error {
 		return s.Lived.save(w)
 	}
 	options := s.options(slices.Clone(l.Interventions))
-	options.Hashless, options.Trace = false, w
+	options.SkipHash, options.Trace = false, w
 	_, err := s.Lab.Execute(ctx, s.Scenario, &s.Scenario.Runs[l.root], options)
 	return err
 }

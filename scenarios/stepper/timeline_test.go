@@ -29,7 +29,7 @@ func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Timeli
 	if err != nil {
 		t.Fatal(err)
 	}
-	shipped, err := lab.Shipped(scenario, sets...)
+	shipped, err := lab.LoadBuiltin(scenario, sets...)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -238,7 +238,7 @@ func TestSaveReplays(t *testing.T) {
 // the step that parts from it is found.
 func TestRefinedTrace(t *testing.T) {
 	lab := open(t, "zab-leader-crash", 0).Lab
-	scenario, err := lab.Shipped("zab-leader-crash")
+	scenario, err := lab.LoadBuiltin("zab-leader-crash")
 	if err != nil {
 		t.Fatal(err)
 	}

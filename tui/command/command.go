@@ -97,8 +97,8 @@ const signalledTwice = 500 * time.Millisecond
 // guard turns a panic into the code of an internal error, unless a protocol is to blame.
 func guard(s cli.Streams, args []string, work func() int) (code int) {
 	defer func() {
-		if r := recover(); runner.Breached(r) != nil {
-			cli.PrintError(s, runner.Breached(r))
+		if r := recover(); runner.AsContractError(r) != nil {
+			cli.PrintError(s, runner.AsContractError(r))
 			code = cli.ExitUsage
 		} else if r != nil {
 			fmt.Fprintf(s.Err, "internal error: %v\n\n%s\nplease report this, with the command\n%s\n",

@@ -393,13 +393,13 @@ func played(
 	if len(run.Swarm.Faults) > 0 {
 		run = lab.Swarm(run, seed)
 	}
-	running, err := lab.Begin(scenario, &run, runner.Options{Seed: seed, Hashless: true})
+	running, err := lab.Prepare(scenario, &run, runner.Options{Seed: seed, SkipHash: true})
 	if err != nil {
 		t.Fatal(err)
 	}
 	k := &takes{servers: make([]*refine.Server, servers), queues: make([][]refine.TakenAction, servers)}
 	running.Watch(k)
-	if err := running.CarryOut(context.Background()); err != nil {
+	if err := running.Execute(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 	if k.parted != "" {

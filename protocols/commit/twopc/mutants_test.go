@@ -11,5 +11,5 @@ import (
 func TestMutantsAreFound(t *testing.T) {
 	p := twopc.Protocol()
 	p.Lab.Mutants = p.Lab.Mutants[:effort.Of(1, 3, len(p.Lab.Mutants))] // .ci/run hunts all
-	labtest.Hunt(t, p)
+	labtest.Mutants(t, p)
 }

@@ -15,8 +15,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Hunt is the search for mutants: each in its scenario, within its budget.
-type Hunt struct {
+// MutationOptions is the search for mutants: each in its scenario, within its budget.
+type MutationOptions struct {
 	Mutants []protocols.Mutant
 	Jobs    int // how many at a time; 0: 1
 	// Progress, if not nil, is told what is being done. It must be quick; it
@@ -24,54 +24,54 @@ type Hunt struct {
 	Progress func(string)
 }
 
-// Catch is what became of one mutant.
-type Catch struct {
+// MutantResult is what became of one mutant.
+type MutantResult struct {
 	Mutant   string `json:"mutant"`
 	Property string `json:"property"` // that is to break
 	Scenario string `json:"scenario"`
 	Budget   int    `json:"budget"` // of seeds, from 1
 	// Found: some seed exposed it. By is the property that broke: Property or, if that
 	// never broke within the budget, the first that should have held.
-	Found bool   `json:"found"`
-	By    string `json:"by"`
-	Run   string `json:"run"`
-	Mode  Mode   `json:"mode"`
-	Seed  uint64 `json:"seed"` // the first, or the last that was tried
-	// Witness says in words what broke.
-	Witness string `json:"witness"`
+	Found            bool   `json:"found"`
+	ViolatedProperty string `json:"by"`
+	Run              string `json:"run"`
+	Mode             Mode   `json:"mode"`
+	Seed             uint64 `json:"seed"` // the first, or the last that was tried
+	// Counterexample says in words what broke.
+	Counterexample string `json:"witness"`
 	// Faults and Operations are what is left of the run when it is shrunk.
 	Faults     int  `json:"faults"`
 	Operations int  `json:"operations"`
 	Minimal    bool `json:"minimal"`
-	// Twin says what broke with the same seeds without the mutant, or "" if nothing did.
-	Twin string `json:"twin"`
+	// ControlFailure says what broke with the same seeds without the mutant, or "" if nothing did.
+	ControlFailure string `json:"twin"`
 }
 
 // Steps is how many faults and operations are left.
-func (c *Catch) Steps() int { return c.Faults + c.Operations }
+func (c *MutantResult) Steps() int { return c.Faults + c.Operations }
 
-// StepsMax is how many steps a mutant's shrunk run may have.
-const StepsMax = 40
+// MaxShrunkSteps is how many steps a mutant's shrunk run may have.
+const MaxShrunkSteps = 40
 
-// Good reports whether the mutant was found and its twin is sound.
-func (c *Catch) Good() bool { return c.Found && c.Twin == "" }
+// Passed reports whether the mutant was found and its twin is sound.
+func (c *MutantResult) Passed() bool { return c.Found && c.ControlFailure == "" }
 
-// HuntReport is what a hunt found. Its JSON form is that of `sweep --mutants
+// MutationReport is what a hunt found. Its JSON form is that of `sweep --mutants
 // --json`.
-type HuntReport struct {
-	Schema  int     `json:"schema"` // runner.ReportVersion
-	Mutants []Catch `json:"mutants"`
+type MutationReport struct {
+	Schema  int            `json:"schema"` // runner.ReportVersion
+	Mutants []MutantResult `json:"mutants"`
 }
 
-// Good reports whether all mutants were found and all twins are sound.
-func (r *HuntReport) Good() bool {
-	return !slices.ContainsFunc(r.Mutants, func(c Catch) bool { return !c.Good() })
+// Passed reports whether all mutants were found and all twins are sound.
+func (r *MutationReport) Passed() bool {
+	return !slices.ContainsFunc(r.Mutants, func(c MutantResult) bool { return !c.Passed() })
 }
 
 // Hunt looks for each mutant, shrinks the run that exposes it, and runs the same seeds
 // without it. The error is the context's, or a usage error.
-func TestMutants(ctx context.Context, l *runner.Runner, hunt Hunt) (*HuntReport, error) {
-	report := &HuntReport{Schema: runner.ReportVersion, Mutants: make([]Catch, len(hunt.Mutants))}
+func TestMutants(ctx context.Context, l *runner.Runner, hunt MutationOptions) (*MutationReport, error) {
+	report := &MutationReport{Schema: runner.ReportVersion, Mutants: make([]MutantResult, len(hunt.Mutants))}
 	var lock sync.Mutex // of Progress
 	tell := func(format string, args ...any) {
 		lock.Lock()
@@ -80,7 +80,7 @@ func TestMutants(ctx context.Context, l *runner.Runner, hunt Hunt) (*HuntReport,
 			hunt.Progress(fmt.Sprintf(format, args...))
 		}
 	}
-	err := runner.Each(ctx, hunt.Jobs, uint64(len(hunt.Mutants)), func(ctx context.Context, i uint64) (err error) {
+	err := runner.Parallel(ctx, hunt.Jobs, uint64(len(hunt.Mutants)), func(ctx context.Context, i uint64) (err error) {
 		if report.Mutants[i], err = testMutant(ctx, l, hunt.Mutants[i], tell); err != nil {
 			return fmt.Errorf("mutant %s: %w", hunt.Mutants[i].Name, err)
 		}
@@ -94,15 +94,15 @@ func TestMutants(ctx context.Context, l *runner.Runner, hunt Hunt) (*HuntReport,
 	for _, name := range slices.Sorted(maps.Keys(seeds)) {
 		if err == nil {
 			tell("%s: without mutants", name)
-			err = twins(ctx, l, report, name, Sweep{From: 1, To: seeds[name], Jobs: hunt.Jobs})
+			err = twins(ctx, l, report, name, Options{From: 1, To: seeds[name], Jobs: hunt.Jobs})
 		}
 	}
 	return report, err
 }
 
 // twins sweeps a scenario without a mutant, and tells its mutants what broke first with their seeds.
-func twins(ctx context.Context, l *runner.Runner, report *HuntReport, name string, sweep Sweep) error {
-	scenario, err := l.Shipped(name)
+func twins(ctx context.Context, l *runner.Runner, report *MutationReport, name string, sweep Options) error {
+	scenario, err := l.LoadBuiltin(name)
 	if err != nil {
 		return err
 	}
@@ -113,7 +113,7 @@ func twins(ctx context.Context, l *runner.Runner, report *HuntReport, name strin
 	}
 	for i := range report.Mutants {
 		if c, f := &report.Mutants[i], &swept.Failed[0]; c.Scenario == name && f.Seed <= c.Seed {
-			c.Twin = fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, render.English(f.Line()))
+			c.ControlFailure = fmt.Sprintf("%s/%s, seed %d, %s: %s", f.Scenario, f.Run, f.Seed, f.Mode, render.English(f.Line()))
 		}
 	}
 	return ctx.Err()
@@ -121,9 +121,9 @@ func twins(ctx context.Context, l *runner.Runner, report *HuntReport, name strin
 
 // hunt tries seed after seed, the recorded one first, until the mutant's property breaks, and shrinks that
 // failure. If it never does, the first failure of another property counts.
-func testMutant(ctx context.Context, l *runner.Runner, m protocols.Mutant, tell func(format string, args ...any)) (Catch, error) {
-	catch := Catch{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
-	scenario, err := l.Shipped(m.Scenario)
+func testMutant(ctx context.Context, l *runner.Runner, m protocols.Mutant, tell func(format string, args ...any)) (MutantResult, error) {
+	catch := MutantResult{Mutant: m.Name, Property: m.Property, Scenario: m.Scenario, Budget: m.Seeds, Seed: uint64(m.Seeds)}
+	scenario, err := l.LoadBuiltin(m.Scenario)
 	if err != nil {
 		return catch, err
 	}
@@ -134,7 +134,7 @@ func testMutant(ctx context.Context, l *runner.Runner, m protocols.Mutant, tell 
 			continue
 		}
 		tell("%s: seed %d of %d", m.Name, seed, m.Seeds)
-		found, err := failures(ctx, l, scenario, runner.Options{Seed: seed, Mutant: m.Name, Hashless: true})
+		found, err := failures(ctx, l, scenario, runner.Options{Seed: seed, Mutant: m.Name, SkipHash: true})
 		if err != nil {
 			return catch, err
 		}
@@ -150,7 +150,7 @@ func testMutant(ctx context.Context, l *runner.Runner, m protocols.Mutant, tell 
 	if err != nil {
 		return catch, err
 	}
-	catch.Found, catch.By, catch.Witness = true, failure.Property, render.English(shrunk.Failure.Detail)
+	catch.Found, catch.ViolatedProperty, catch.Counterexample = true, failure.Property, render.English(shrunk.Failure.Detail)
 	catch.Run, catch.Mode, catch.Seed = failure.Run, failure.Mode, failure.Seed
 	catch.Faults, catch.Operations, catch.Minimal = shrunk.Faults, shrunk.Operations, shrunk.Minimal
 	return catch, nil

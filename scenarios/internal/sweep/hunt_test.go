@@ -32,11 +32,11 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 			if m.Seed > uint64(m.Seeds) || m.Seeds > 2000 {
 				t.Errorf("seed %d, of a budget of %d: want at most 2000", m.Seed, m.Seeds)
 			}
-			scenario, err := lab.Shipped(m.Scenario)
+			scenario, err := lab.LoadBuiltin(m.Scenario)
 			if err != nil {
 				t.Fatal(err)
 			}
-			found, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Mutant: m.Name, Hashless: true})
+			found, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Mutant: m.Name, SkipHash: true})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -44,7 +44,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 				t.Errorf("seed %d of %s does not break %s any more (but %d others); quorumlab sweep --mutants %s finds another seed",
 					m.Seed, m.Scenario, m.Property, len(found), m.Name)
 			}
-			if twin, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, Hashless: true}); err != nil || len(twin) > 0 {
+			if twin, err := failures(context.Background(), lab, scenario, runner.Options{Seed: m.Seed, SkipHash: true}); err != nil || len(twin) > 0 {
 				t.Errorf("without the mutant: %v, %+v", err, twin)
 			}
 		})
@@ -55,7 +55,7 @@ func TestMutantsAtTheirSeeds(t *testing.T) {
 }
 
 // huntOf hunts variants of a known mutant.
-func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []Catch {
+func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []MutantResult {
 	t.Helper()
 	var wanted []protocols.Mutant
 	for _, change := range change {
@@ -68,7 +68,7 @@ func huntOf(t *testing.T, jobs int, change ...func(*protocols.Mutant)) []Catch {
 		wanted = append(wanted, m)
 	}
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Mutants = wanted })
-	report, err := TestMutants(context.Background(), lab, Hunt{Mutants: wanted, Jobs: jobs, Progress: func(string) {}})
+	report, err := TestMutants(context.Background(), lab, MutationOptions{Mutants: wanted, Jobs: jobs, Progress: func(string) {}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,16 +84,16 @@ func TestHunt(t *testing.T) {
 				m.Name, m.Wrap = "none", func(n protocols.Node) protocols.Node { return n }
 			})
 		vow, another, none := caught[0], caught[1], caught[2]
-		if !vow.Good() || vow.Seed != 1 || vow.By != "force-order" || vow.Witness == "" || vow.Steps() > StepsMax || !vow.Minimal {
+		if !vow.Passed() || vow.Seed != 1 || vow.ViolatedProperty != "force-order" || vow.Counterexample == "" || vow.Steps() > MaxShrunkSteps || !vow.Minimal {
 			t.Errorf("a mutant that shows at once: %+v", vow)
 		}
-		if !another.Good() || another.By == "total-order" || another.By == "" || another.Seed != 1 {
+		if !another.Passed() || another.ViolatedProperty == "total-order" || another.ViolatedProperty == "" || another.Seed != 1 {
 			t.Errorf("a mutant that breaks something else: %+v", another)
 		}
-		if none.Good() || none.Found || none.Seed != 4 || none.Twin != "" {
+		if none.Passed() || none.Found || none.Seed != 4 || none.ControlFailure != "" {
 			t.Errorf("a mutant that errs in nothing: %+v", none)
 		}
-		if (&HuntReport{Mutants: caught}).Good() || !(&HuntReport{Mutants: caught[:2]}).Good() {
+		if (&MutationReport{Mutants: caught}).Passed() || !(&MutationReport{Mutants: caught[:2]}).Passed() {
 			t.Error("the report is not what its mutants are")
 		}
 	}
@@ -104,8 +104,8 @@ func TestHuntSeesAnUnsoundTwin(t *testing.T) {
 	tiny := fstest.MapFS{"tiny.yaml": {Data: []byte(head("zab", 3) + "expect: {all: {happens: [{note: leading, count: \"> 9\"}]}}}")}}
 	lab := runnerWithZab(t, func(p *protocols.Protocol) { p.Lab.Scenarios = tiny })
 	m := protocols.Mutant{Name: "zab-ack-before-durable", Scenario: "tiny", Seeds: 3}
-	report, err := TestMutants(t.Context(), lab, Hunt{Mutants: []protocols.Mutant{m}})
-	if err != nil || !strings.Contains(report.Mutants[0].Twin, "tiny/main, seed 1, scripted: ✗ note leading: once, but expected was > 9") {
+	report, err := TestMutants(t.Context(), lab, MutationOptions{Mutants: []protocols.Mutant{m}})
+	if err != nil || !strings.Contains(report.Mutants[0].ControlFailure, "tiny/main, seed 1, scripted: ✗ note leading: once, but expected was > 9") {
 		t.Errorf("%+v, %v", report, err)
 	}
 }

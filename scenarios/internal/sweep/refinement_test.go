@@ -26,7 +26,7 @@ func refined(t *testing.T, report *runner.Report) verdict.Status {
 // that it was; without, nothing is said of it.
 func TestRefineOnlyLooks(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.Shipped("zab-leader-crash")
+	scenario, err := lab.LoadBuiltin("zab-leader-crash")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,11 +57,11 @@ func TestRefineOnlyLooks(t *testing.T) {
 // others, and its trace shows it again.
 func TestRefineFailureIsKept(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.Shipped("zab-leader-crash")
+	scenario, err := lab.LoadBuiltin("zab-leader-crash")
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(context.Background(), lab, Sweep{
+	report, err := Run(context.Background(), lab, Options{
 		Scenarios: parsed(t, lab, string(scenario.Canonical)), From: 1, To: 1, Mode: Scripted, Mutant: "zab-ring-with-hole", Refine: true,
 	})
 	if err != nil {
@@ -82,7 +82,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 	if _, err := lab.Run(context.Background(), shrunk.Failure.Document, options); err != nil {
 		t.Fatal(err)
 	}
-	again, err := FailureOf(context.Background(), lab, bytes.NewReader(file.Bytes()))
+	again, err := FailureInTrace(context.Background(), lab, bytes.NewReader(file.Bytes()))
 	if err != nil || !again.Refines() {
 		t.Errorf("from its trace: %+v, %v", again, err)
 	}
@@ -92,7 +92,7 @@ func TestRefineFailureIsKept(t *testing.T) {
 // where it can be had.
 func TestRefineNeedsASpecification(t *testing.T) {
 	lab := newTestLab(t)
-	_, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
+	_, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, rare), From: 1, To: 1, Refine: true})
 	if err == nil || !strings.Contains(err.Error(), "rare has runs of primarybackup alone") || !strings.Contains(err.Error(), "hint: zab-leader-crash") {
 		t.Errorf("%v", err)
 	}

@@ -16,8 +16,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Shrunk is the smallest run found that still violates the same property.
-type Shrunk struct {
+// ShrinkResult is the smallest run found that still violates the same property.
+type ShrinkResult struct {
 	Failure Failure `json:"-"` // its Document is the smaller scenario
 	// Faults and Operations count the remaining timeline lines (excluding narration) and
 	// operations. FaultsBefore and OperationsBefore are the original counts.
@@ -42,14 +42,14 @@ type planned struct {
 // 2002), and ends the run as early as possible. Each try uses the same seed for all random
 // choices along the way. The error is the context's, or says that the failure does not
 // reproduce.
-func Shrink(ctx context.Context, l *runner.Runner, failure Failure, progress func(string)) (*Shrunk, error) {
+func Shrink(ctx context.Context, l *runner.Runner, failure Failure, progress func(string)) (*ShrinkResult, error) {
 	s := &shrinking{lab: l, ctx: ctx, failure: &failure, run: runner.Focus(failure.Document.Runs[0], failure.Property)}
 	if progress != nil {
 		s.options.Progress = func(left, tests int) {
 			progress(fmt.Sprintf("shrinking: %d faults and operations left after %d runs", left, s.tests+tests))
 		}
 	}
-	shrunk := &Shrunk{Failure: failure}
+	shrunk := &ShrinkResult{Failure: failure}
 	items := plan(s.run)
 	shrunk.FaultsBefore, shrunk.OperationsBefore = len(items)-len(s.run.Script), len(s.run.Script)
 	if !s.fails(items) {
@@ -110,7 +110,7 @@ func (s *shrinking) shorten(items []planned) {
 // witness executes a run and returns the verdict that shows the failure, nil if
 // there is none.
 func (s *shrinking) witness(run spec.Run) *verdict.Verdict {
-	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, Hashless: true, Refine: s.failure.Refines()}
+	options := runner.Options{Seed: s.failure.Seed, Mutant: s.failure.Mutant, SkipHash: true, Refine: s.failure.Refines()}
 	result, err := s.lab.Execute(s.ctx, s.failure.Document, &run, options)
 	if err != nil {
 		return nil
@@ -161,9 +161,9 @@ func assemble(run spec.Run, items []planned) spec.Run {
 	return run
 }
 
-// FailureOf reads a trace and returns the failure that it ends in, by rerunning its first
+// FailureInTrace reads a trace and returns the failure that it ends in, by rerunning its first
 // failing section.
-func FailureOf(ctx context.Context, l *runner.Runner, r io.Reader) (first Failure, err error) {
+func FailureInTrace(ctx context.Context, l *runner.Runner, r io.Reader) (first Failure, err error) {
 	reader := trace.NewReader(r)
 	err = reader.Sections(func(h trace.Header) error {
 		scenario, result, err := l.ReplaySection(ctx, reader, h)

@@ -32,7 +32,7 @@ const lossy = `{name: lossy, title: lossy, protocol: primarybackup, parameters: 
 // TestShrinkIsMinimal: leave out any single thing, and it does not fail.
 func TestShrinkIsMinimal(t *testing.T) {
 	lab := newTestLab(t)
-	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, lossy), From: 1, To: 1, Mode: Scripted})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, lossy), From: 1, To: 1, Mode: Scripted})
 	if err != nil || len(report.Failed) != 1 {
 		t.Fatalf("%+v, %v", report, err)
 	}
@@ -82,7 +82,7 @@ func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness str
 	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
 		t.Errorf("the replay showed %+v", again)
 	}
-	found, err := FailureOf(context.Background(), lab, bytes.NewReader(file.Bytes()))
+	found, err := FailureInTrace(context.Background(), lab, bytes.NewReader(file.Bytes()))
 	if err != nil || found.Property != failure.Property || found.Subject != failure.Subject || render.English(found.Detail) != witness {
 		t.Errorf("the trace ends in %+v, %v, want %s: %s", found, err, failure.Property, witness)
 	}
@@ -93,11 +93,11 @@ func replaysAlike(t *testing.T, lab *runner.Runner, failure Failure, witness str
 // with the faults of a script and with those of a swarm.
 func TestFailuresOfSweepsReplay(t *testing.T) {
 	lab := newTestLab(t)
-	scenario, err := lab.Shipped("zab-leader-crash")
+	scenario, err := lab.LoadBuiltin("zab-leader-crash")
 	if err != nil {
 		t.Fatal(err)
 	}
-	report, err := Run(context.Background(), lab, Sweep{
+	report, err := Run(context.Background(), lab, Options{
 		Scenarios: []*spec.Scenario{scenario}, From: 1, To: 4, Mutant: "zab-ack-before-durable",
 	})
 	if err != nil {
@@ -108,7 +108,7 @@ func TestFailuresOfSweepsReplay(t *testing.T) {
 		modes[failure.Mode]++
 		replaysAlike(t, lab, failure, render.English(failure.Detail))
 	}
-	if modes[Scripted] == 0 || modes[Swarming] == 0 {
+	if modes[Scripted] == 0 || modes[Swarm] == 0 {
 		t.Errorf("failures by mode: %v: this shows little", modes)
 	}
 }
@@ -171,7 +171,7 @@ func TestReplayOfDamage(t *testing.T) {
 			if !ok || problem.Line < 1 || report != nil {
 				t.Fatalf("%+v, %v", report, err)
 			}
-			if _, err := FailureOf(context.Background(), lab, strings.NewReader(text)); err == nil {
+			if _, err := FailureInTrace(context.Background(), lab, strings.NewReader(text)); err == nil {
 				t.Error("it passes for a failure")
 			}
 		})
@@ -188,7 +188,7 @@ func TestShrinkKeepsTheFault(t *testing.T) {
 	const text = `{name: cut, protocol: zab, clients: [{name: a, at: n1}], until: 12s, expect: {all: {availability: {n1: 100%}}},
 		workload: {script: [{at: 10ms, client: a, read: x}, {at: 6s, client: a, write: x, value: 1}]},
 		timeline: [{at: 5s, partition: {isolate: n1}, for: 4s}]}`
-	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, text), From: 1, To: 1, Mode: Scripted})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 1, Mode: Scripted})
 	if err != nil || len(report.Failed) != 1 {
 		t.Fatalf("%+v, %v", report, err)
 	}
@@ -233,8 +233,8 @@ func TestFailureOfANode(t *testing.T) {
 	if !ok || v.Property != runner.NoFailure || v.Status != verdict.Violated || v.Step != failure.Step || !strings.Contains(render.English(v.Detail), "boom") {
 		t.Fatalf("%+v, failure %v", v, result.Failure)
 	}
-	if report.Held() || result.Steps != failure.Step-1 || result.Virtual >= scenario.Runs[0].Until {
-		t.Errorf("held %t, %d steps, %v", report.Held(), result.Steps, result.Virtual)
+	if report.Passed() || result.Steps != failure.Step-1 || result.Duration >= scenario.Runs[0].Until {
+		t.Errorf("held %t, %d steps, %v", report.Passed(), result.Steps, result.Duration)
 	}
 	for _, v := range report.Verdicts[1:] {
 		want := verdict.Holds
@@ -255,7 +255,7 @@ func TestFailureOfANode(t *testing.T) {
 	if again.Hash != report.Hash || !reflect.DeepEqual(again.Verdicts, report.Verdicts) {
 		t.Errorf("the replay gave %+v", again)
 	}
-	found, err := FailureOf(context.Background(), lab, strings.NewReader(file.String()))
+	found, err := FailureInTrace(context.Background(), lab, strings.NewReader(file.String()))
 	if err != nil || found.Property != runner.NoFailure {
 		t.Fatalf("%+v, %v", found, err)
 	}

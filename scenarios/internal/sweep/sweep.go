@@ -22,12 +22,12 @@ type Mode string
 // The modes.
 const (
 	Scripted  Mode = "scripted" // the scenario's own timeline
-	Swarming  Mode = "swarm"    // faults drawn by the seed: see Swarm
+	Swarm     Mode = "swarm"    // faults drawn by the seed: see Swarm
 	BothModes Mode = "both"     // first the one, then the other
 )
 
 // Modes returns the names of all modes.
-func Modes() []string { return []string{string(Scripted), string(Swarming), string(BothModes)} }
+func Modes() []string { return []string{string(Scripted), string(Swarm), string(BothModes)} }
 
 // Shard is one part of a sweep that several machines share: Index of Of parts,
 // from 1. It has the seeds with seed modulo Of = Index-1.
@@ -36,8 +36,8 @@ type Shard struct {
 	Of    int `json:"of"`
 }
 
-// Sweep runs scenarios with many seeds.
-type Sweep struct {
+// Options runs scenarios with many seeds.
+type Options struct {
 	Scenarios []*spec.Scenario
 	From, To  uint64 // both included
 	Jobs      int    // goroutines; 0: 1
@@ -71,8 +71,8 @@ type Failure struct {
 	Document *spec.Scenario `json:"-"`
 }
 
-// SweepReport is what a sweep found. Its JSON form is that of `sweep --json`.
-type SweepReport struct {
+// Report is what a sweep found. Its JSON form is that of `sweep --json`.
+type Report struct {
 	Schema    int       `json:"schema"` // runner.ReportVersion
 	Scenarios []string  `json:"scenario"`
 	Range     SeedRange `json:"range"`
@@ -117,11 +117,11 @@ type SeedRange struct {
 
 // Sweep runs all seeds. If the context ends, it returns the results so far with Complete
 // false; that is not an error.
-func Run(ctx context.Context, l *runner.Runner, sweep Sweep) (*SweepReport, error) {
+func Run(ctx context.Context, l *runner.Runner, sweep Options) (*Report, error) {
 	if err := sweep.check(); err != nil {
 		return nil, err
 	}
-	report := &SweepReport{
+	report := &Report{
 		Schema: runner.ReportVersion, Range: SeedRange{sweep.From, sweep.To}, Shard: sweep.Shard, Mode: sweep.Mode,
 		Mutant: sweep.Mutant, Refine: sweep.Refine, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{}, Tested: map[string]uint64{},
 	}
@@ -131,7 +131,7 @@ func Run(ctx context.Context, l *runner.Runner, sweep Sweep) (*SweepReport, erro
 	started := time.Now()
 	first, count := sweep.seeds()
 	var lock sync.Mutex // of the report, which is sorted at the end: how the jobs share the seeds does not matter
-	err := runner.Each(ctx, sweep.Jobs, count, func(ctx context.Context, i uint64) error {
+	err := runner.Parallel(ctx, sweep.Jobs, count, func(ctx context.Context, i uint64) error {
 		found, err := sweepSeed(ctx, l, &sweep, first+i*uint64(sweep.Shard.Of))
 		if err != nil {
 			return err
@@ -152,7 +152,7 @@ func Run(ctx context.Context, l *runner.Runner, sweep Sweep) (*SweepReport, erro
 	return report, nil
 }
 
-func (s *Sweep) check() error {
+func (s *Options) check() error {
 	if s.Mode == "" {
 		s.Mode = BothModes
 	}
@@ -166,8 +166,8 @@ func (s *Sweep) check() error {
 		return fmt.Errorf("seeds %d..%d: the last seed is before the first", s.From, s.To)
 	case s.To-s.From == math.MaxUint64:
 		return fmt.Errorf("seeds %d..%d: too many to count", s.From, s.To)
-	case s.Refine && !slices.ContainsFunc(s.Scenarios, func(s *spec.Scenario) bool { return runner.Refinable(s) == nil }):
-		return runner.Refinable(s.Scenarios[0])
+	case s.Refine && !slices.ContainsFunc(s.Scenarios, func(s *spec.Scenario) bool { return runner.RequireSpec(s) == nil }):
+		return runner.RequireSpec(s.Scenarios[0])
 	case !slices.Contains(Modes(), string(s.Mode)):
 		return fmt.Errorf("no mode %q; %s", s.Mode, hint.For(string(s.Mode), Modes()))
 	case s.Shard.Of < 1 || s.Shard.Index < 1 || s.Shard.Index > s.Shard.Of:
@@ -177,7 +177,7 @@ func (s *Sweep) check() error {
 }
 
 // seeds returns the first seed of the shard, and how many it has.
-func (s *Sweep) seeds() (first, count uint64) {
+func (s *Options) seeds() (first, count uint64) {
 	of := uint64(s.Shard.Of)
 	first = s.From + (uint64(s.Shard.Index-1)+of-s.From%of)%of
 	if first > s.To || first < s.From {
@@ -187,10 +187,10 @@ func (s *Sweep) seeds() (first, count uint64) {
 }
 
 // sweepSeed does one seed: all runs of all scenarios, in the modes asked for.
-func sweepSeed(ctx context.Context, l *runner.Runner, sweep *Sweep, seed uint64) (*SweepReport, error) {
-	found := &SweepReport{Done: 1, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+func sweepSeed(ctx context.Context, l *runner.Runner, sweep *Options, seed uint64) (*Report, error) {
+	found := &Report{Done: 1, Reached: map[string]uint64{}, Tested: map[string]uint64{}}
 	for _, scenario := range sweep.Scenarios {
-		options := runner.Options{Seed: seed, Mutant: sweep.Mutant, Hashless: true, Refine: sweep.Refine}
+		options := runner.Options{Seed: seed, Mutant: sweep.Mutant, SkipHash: true, Refine: sweep.Refine}
 		ran, err := each(ctx, l, scenario, sweep.Mode, options, func(result *runner.Result, mode Mode) {
 			found.take(scenario, result, mode, options)
 		})
@@ -198,7 +198,7 @@ func sweepSeed(ctx context.Context, l *runner.Runner, sweep *Sweep, seed uint64)
 			return nil, err
 		}
 		for _, run := range scenario.Runs {
-			if sweep.Mode == Swarming && !run.Swarms() {
+			if sweep.Mode == Swarm && !run.Swarms() {
 				found.addUnchecked(scenario.Name+"/", runner.AllUnchecked(run, "the run has no `swarm`, so this mode leaves it out"))
 			}
 		}
@@ -222,7 +222,7 @@ func each(ctx context.Context, l *runner.Runner, scenario *spec.Scenario, wanted
 		for _, v := range variants(l, scenario.Runs[i], wanted, options.Seed) {
 			options := options
 			if v.run.Expect.Properties[runner.Linearizable] == spec.Any {
-				options.SearchSteps = 10_000 // much work for an answer that counts for nothing
+				options.MaxSearchSteps = 10_000 // much work for an answer that counts for nothing
 			}
 			result, err := l.Execute(ctx, scenario, &v.run, options)
 			if err != nil {
@@ -245,25 +245,25 @@ type variant struct {
 // with random faults and, for some seeds, the run on slow links and disks.
 func variants(l *runner.Runner, run spec.Run, wanted Mode, seed uint64) []variant {
 	var all []variant
-	if wanted != Swarming {
+	if wanted != Swarm {
 		all = append(all, variant{run, Scripted})
 	}
 	if wanted != Scripted && run.Swarms() {
-		all = append(all, variant{l.Swarm(run, seed), Swarming})
+		all = append(all, variant{l.Swarm(run, seed), Swarm})
 		if slow, drawn := l.SlowSwarm(run, seed); drawn {
-			all = append(all, variant{slow, Swarming})
+			all = append(all, variant{slow, Swarm})
 		}
 	}
 	return all
 }
 
 // take adds what one run showed.
-func (r *SweepReport) take(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
+func (r *Report) take(scenario *spec.Scenario, result *runner.Result, mode Mode, options runner.Options) {
 	r.Steps += result.Steps
-	r.VirtualSeconds += result.Virtual.Seconds()
+	r.VirtualSeconds += result.Duration.Seconds()
 	r.addUnchecked(scenario.Name+"/", result.Unchecked)
 	// Faults may keep one seed from testing anything. The sweep is inconclusive only if no seed does.
-	if mode == Swarming && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == runner.Happens && v.Subject == runner.IdleSubject }) {
+	if mode == Swarm && !slices.ContainsFunc(result.Verdicts, func(v verdict.Verdict) bool { return v.Property == runner.Happens && v.Subject == runner.IdleSubject }) {
 		r.Tested[expectation(scenario.Name, result.Run.Name, runner.Happens, runner.IdleSubject)]++
 	}
 	for i := range result.Verdicts {
@@ -282,8 +282,8 @@ func (r *SweepReport) take(scenario *spec.Scenario, result *runner.Result, mode 
 		break // one failure a run: the others are its consequences
 	}
 	place := scenario.Name + "/" + result.Run.Name + ": "
-	for _, phrase := range slices.Sorted(maps.Keys(result.Reached)) {
-		r.Reached[place+phrase] += uint64(min(1, result.Reached[phrase]))
+	for _, phrase := range slices.Sorted(maps.Keys(result.ConditionCounts)) {
+		r.Reached[place+phrase] += uint64(min(1, result.ConditionCounts[phrase]))
 	}
 	for _, milestone := range slices.Sorted(maps.Keys(result.Milestones)) {
 		r.Reached[result.Run.Protocol+": "+milestone] += uint64(result.Milestones[milestone])

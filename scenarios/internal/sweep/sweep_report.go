@@ -12,7 +12,7 @@ import (
 )
 
 // merge adds the findings of a report on other seeds.
-func (r *SweepReport) merge(other *SweepReport) {
+func (r *Report) merge(other *Report) {
 	r.Done += other.Done
 	r.Failed = append(r.Failed, other.Failed...)
 	for _, f := range other.Undecided {
@@ -37,7 +37,7 @@ func (r *SweepReport) merge(other *SweepReport) {
 }
 
 // addUnchecked adds the expectations that are not listed yet, with a prefix before the names of their runs.
-func (r *SweepReport) addUnchecked(prefix string, unchecked []spec.Unchecked) {
+func (r *Report) addUnchecked(prefix string, unchecked []spec.Unchecked) {
 	for _, u := range unchecked {
 		if u.Run = prefix + u.Run; !slices.Contains(r.Unchecked, u) {
 			r.Unchecked = append(r.Unchecked, u)
@@ -65,7 +65,7 @@ func never(counts map[string]uint64) []string {
 
 // Inconclusive says why a sweep without failures shows nothing, or only part of what its
 // scenarios are about; "" if it is conclusive.
-func (r *SweepReport) Inconclusive() string {
+func (r *Report) Inconclusive() string {
 	switch {
 	case r.Done == 0:
 		return "no seed was run"
@@ -80,7 +80,7 @@ func (r *SweepReport) Inconclusive() string {
 }
 
 // finish puts the report in order.
-func (r *SweepReport) finish(took time.Duration) {
+func (r *Report) finish(took time.Duration) {
 	r.Seconds = took.Seconds()
 	if r.Seconds > 0 {
 		r.SeedsPerHour = float64(r.Done) / r.Seconds * time.Hour.Seconds()
@@ -98,12 +98,12 @@ func (r *SweepReport) finish(took time.Duration) {
 
 // Merge joins the reports of the shards of one sweep. It is an error if they come from
 // different sweeps, or if one is duplicated, missing or incomplete.
-func Merge(shards []*SweepReport) (*SweepReport, error) {
+func Merge(shards []*Report) (*Report, error) {
 	if len(shards) == 0 {
 		return nil, fmt.Errorf("no reports to merge")
 	}
 	first := shards[0]
-	merged := &SweepReport{
+	merged := &Report{
 		Schema: first.Schema, Scenarios: first.Scenarios, Range: first.Range, Shard: Shard{Index: 1, Of: 1},
 		Mode: first.Mode, Mutant: first.Mutant, Refine: first.Refine, Failed: []Failure{}, Undecided: []Failure{}, Reached: map[string]uint64{},
 		Tested: map[string]uint64{}, Complete: true,
@@ -129,7 +129,7 @@ func Merge(shards []*SweepReport) (*SweepReport, error) {
 }
 
 // fits reports why another report is not a shard of the same sweep.
-func (r *SweepReport) fits(other *SweepReport) error {
+func (r *Report) fits(other *Report) error {
 	switch {
 	case other.Schema != r.Schema:
 		return fmt.Errorf("schema %d, expected %d", other.Schema, r.Schema)

@@ -37,7 +37,7 @@ func parsed(t testing.TB, lab *runner.Runner, text string) []*spec.Scenario {
 // many. This proves that a sweep sees failures, not only that it finds none.
 func TestCanary(t *testing.T) {
 	lab := newTestLab(t)
-	report, err := Run(context.Background(), lab, Sweep{
+	report, err := Run(context.Background(), lab, Options{
 		Scenarios: parsed(t, lab, rare), From: 1, To: 2000, Jobs: 2, Mutant: "canary-1-percent",
 	})
 	if err != nil {
@@ -70,7 +70,7 @@ func newTestLab(t testing.TB) *runner.Runner {
 func TestSweepCancelled(t *testing.T) {
 	lab := newTestLab(t)
 	ctx, cancel := context.WithCancelCause(context.Background())
-	report, err := Run(ctx, lab, Sweep{
+	report, err := Run(ctx, lab, Options{
 		Scenarios: parsed(t, lab, rare), From: 1, To: 1000, Jobs: 2, Mutant: "canary-1-percent",
 		Progress: func(p Progress) {
 			if p.Done == 300 {
@@ -84,7 +84,7 @@ func TestSweepCancelled(t *testing.T) {
 	if report.Complete || report.Done < 300 || report.Done > 302 || report.Steps == 0 || len(report.Failed) == 0 {
 		t.Errorf("%+v", report)
 	}
-	if _, err := Merge([]*SweepReport{report}); err == nil {
+	if _, err := Merge([]*Report{report}); err == nil {
 		t.Error("a part of a sweep passes for the whole")
 	}
 }
@@ -95,7 +95,7 @@ func TestNeverReached(t *testing.T) {
 	lab := newTestLab(t)
 	text := strings.TrimSuffix(rare, "}") + `, expect: {all: {happens: [{operation: read, phrase: it reads}, {note: halted, phrase: it halts},
 		{fault: crash, count: 0, phrase: it never crashes}, {operation: read, value: 1, count: 1, phrase: it reads 1}]}}}`
-	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, text), From: 1, To: 5})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 5})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,13 +125,13 @@ func TestNeverReached(t *testing.T) {
 // success either. What no run puts to the test is told once.
 func TestUnknownIsCounted(t *testing.T) {
 	lab := newTestLab(t)
-	report, err := Run(context.Background(), lab, Sweep{
+	report, err := Run(context.Background(), lab, Options{
 		Scenarios: parsed(t, lab, strings.TrimSuffix(rare, "}")+", liveness: {within: 5s}, expect: {all: {convergence: any}}}"), From: 1, To: 3,
 	})
 	if err != nil || report.Unknown != 0 || len(report.Failed) != 0 {
 		t.Fatalf("%+v, %v", report, err)
 	}
-	report, err = Run(context.Background(), lab, Sweep{
+	report, err = Run(context.Background(), lab, Options{
 		Scenarios: parsed(t, lab, strings.TrimSuffix(rare, "}")+", expect: {all: {convergence: holds}}}"), From: 1, To: 3,
 	})
 	if err != nil || report.Unknown != 1 || len(report.Failed) != 0 {
@@ -150,7 +150,7 @@ func TestUnknownIsCounted(t *testing.T) {
 func TestSweepErrors(t *testing.T) {
 	lab := newTestLab(t)
 	all := parsed(t, lab, rare)
-	tests := map[string]Sweep{
+	tests := map[string]Options{
 		"no scenario":                       {From: 1, To: 2},
 		"the last seed is before the first": {Scenarios: all, From: 2, To: 1},
 		"too many":                          {Scenarios: all, From: 0, To: math.MaxUint64},
@@ -171,7 +171,7 @@ func TestSeedsOfShards(t *testing.T) {
 	for _, from := range []uint64{0, 1, 5, math.MaxUint64 - 9} {
 		seen := map[uint64]int{}
 		for index := 1; index <= 4; index++ {
-			s := Sweep{From: from, To: from + 9, Shard: Shard{Index: index, Of: 4}}
+			s := Options{From: from, To: from + 9, Shard: Shard{Index: index, Of: 4}}
 			first, count := s.seeds()
 			for i := range count {
 				seen[first+4*i]++
@@ -186,7 +186,7 @@ func TestSeedsOfShards(t *testing.T) {
 			t.Errorf("from %d: %d seeds", from, len(seen))
 		}
 	}
-	s := Sweep{From: 5, To: 5, Shard: Shard{Index: 1, Of: 4}}
+	s := Options{From: 5, To: 5, Shard: Shard{Index: 1, Of: 4}}
 	if _, count := s.seeds(); count != 0 {
 		t.Errorf("a shard has %d of the seeds of another", count)
 	}
@@ -207,7 +207,7 @@ func TestSwarmsCountToo(t *testing.T) {
 	lab := newTestLab(t)
 	text := head("zab", 3) + `parameters: {snapCount: 5}, workload: {random: {from: 3s, rate: 5/s}}, swarm: {faults: [crash], until: 10s},
 		expect: {all: {happens: [{fault: crash, phrase: a crash}, {note: leading, phrase: a leader}]}}}`
-	report, err := Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, text), From: 1, To: 4, Mode: Swarming})
+	report, err := Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, text), From: 1, To: 4, Mode: Swarm})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -219,14 +219,14 @@ func TestSwarmsCountToo(t *testing.T) {
 		t.Errorf("tested %v, never %v", report.Tested, report.NeverTested)
 	}
 	idle := head("zab", 3) + "}"
-	report, err = Run(context.Background(), lab, Sweep{Scenarios: parsed(t, lab, idle), From: 1, To: 2})
+	report, err = Run(context.Background(), lab, Options{Scenarios: parsed(t, lab, idle), From: 1, To: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !slices.Contains(report.NeverTested, "zab: prefix") || slices.Contains(report.NeverTested, "zab: force-order") {
 		t.Errorf("without clients nothing tests %v", report.NeverTested)
 	}
-	merged, err := Merge([]*SweepReport{report})
+	merged, err := Merge([]*Report{report})
 	if err != nil || !reflect.DeepEqual(merged.NeverTested, report.NeverTested) || !reflect.DeepEqual(merged.Reached, report.Reached) {
 		t.Errorf("merged: %v, %+v", err, merged)
 	}
@@ -249,7 +249,7 @@ func TestSwarmsDrawTheirSize(t *testing.T) {
 		if seed >= 8 {
 			continue
 		}
-		result, err := lab.Execute(context.Background(), scenario, &run, runner.Options{Seed: seed, Hashless: true})
+		result, err := lab.Execute(context.Background(), scenario, &run, runner.Options{Seed: seed, SkipHash: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -269,19 +269,19 @@ func TestSwarmsDrawTheirSize(t *testing.T) {
 func TestNothingRan(t *testing.T) {
 	for _, test := range []struct {
 		name, text   string
-		sweep        Sweep
+		sweep        Options
 		inconclusive string
 	}{
-		{"no faults to draw", "workload: {random: {from: 2s, rate: 5/s}}", Sweep{Mode: Swarming}, "nothing ran"},
-		{"no seed in the shard", "deadline: 1s", Sweep{Shard: Shard{Index: 1, Of: 4}}, "no seed was run"},
-		{"no operation", "expect: {all: {linearizable: holds}}", Sweep{}, "1 verdict unknown"},
-		{"an invariant without an occasion", "expect: {all: {snapshot: holds}}", Sweep{}, "1 verdict unknown"},
-		{"nothing to lose", "expect: {all: {happens: [{lost: 0}]}}", Sweep{}, "1 verdict unknown"},
-		{"no phase", "expect: {all: {happens: [{note: leading, during: partition, count: 0}]}}", Sweep{}, "1 verdict unknown"},
-		{"nothing asked, nothing expected", "deadline: 1s", Sweep{}, "1 verdict unknown"},
-		{"only elections", "expect: {all: {happens: [{note: leading}]}}", Sweep{}, ""},
-		{"operations", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {linearizable: holds}}", Sweep{}, ""},
-		{"in some run", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {happens: [{operation: any, outcome: fail, count: 0}]}}", Sweep{}, ""},
+		{"no faults to draw", "workload: {random: {from: 2s, rate: 5/s}}", Options{Mode: Swarm}, "nothing ran"},
+		{"no seed in the shard", "deadline: 1s", Options{Shard: Shard{Index: 1, Of: 4}}, "no seed was run"},
+		{"no operation", "expect: {all: {linearizable: holds}}", Options{}, "1 verdict unknown"},
+		{"an invariant without an occasion", "expect: {all: {snapshot: holds}}", Options{}, "1 verdict unknown"},
+		{"nothing to lose", "expect: {all: {happens: [{lost: 0}]}}", Options{}, "1 verdict unknown"},
+		{"no phase", "expect: {all: {happens: [{note: leading, during: partition, count: 0}]}}", Options{}, "1 verdict unknown"},
+		{"nothing asked, nothing expected", "deadline: 1s", Options{}, "1 verdict unknown"},
+		{"only elections", "expect: {all: {happens: [{note: leading}]}}", Options{}, ""},
+		{"operations", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {linearizable: holds}}", Options{}, ""},
+		{"in some run", "workload: {random: {from: 2s, rate: 5/s}}, expect: {all: {happens: [{operation: any, outcome: fail, count: 0}]}}", Options{}, ""},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			lab := newTestLab(t)
@@ -303,10 +303,10 @@ func TestSwarmSeedMayTestNothing(t *testing.T) {
 	scenario := &spec.Scenario{}
 	idleRun := runner.Result{Verdicts: []verdict.Verdict{{Property: runner.Happens, Subject: runner.IdleSubject, Status: verdict.Unknown}}}
 	for busy, want := range []int{1, 0} {
-		report := SweepReport{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
-		report.take(scenario, &idleRun, Swarming, runner.Options{})
+		report := Report{Reached: map[string]uint64{}, Tested: map[string]uint64{}}
+		report.take(scenario, &idleRun, Swarm, runner.Options{})
 		for range busy {
-			report.take(scenario, &runner.Result{}, Swarming, runner.Options{})
+			report.take(scenario, &runner.Result{}, Swarm, runner.Options{})
 		}
 		if report.finish(0); report.Unknown != want {
 			t.Errorf("with %d seeds that test something, %d verdicts are unknown", busy, report.Unknown)

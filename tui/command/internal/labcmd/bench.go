@@ -125,7 +125,7 @@ func inTurn(round, n int, measure func(i int) (float64, error)) (values [3]float
 func (b *bench) simulator() {
 	speed := func(protocol string, traced io.Writer, figures ...figure) {
 		b.measure(func(int) ([]float64, error) {
-			perSecond, allocations, err := b.Speed(b.ctx, protocol, uint64(b.steps), traced)
+			perSecond, allocations, err := b.Benchmark(b.ctx, protocol, uint64(b.steps), traced)
 			return []float64{perSecond, allocations}, err
 		}, figures...)
 	}
@@ -140,7 +140,7 @@ func (b *bench) simulator() {
 				figure{Name: p.Name + " allocations", Unit: "a step", About: "of the same"})
 		}
 	}
-	scenario, err := b.Shipped("zab-partition")
+	scenario, err := b.LoadBuiltin("zab-partition")
 	if b.err = cmp.Or(b.err, err); b.err == nil {
 		b.virtualTime(scenario)
 		b.scaling(scenario)
@@ -154,11 +154,11 @@ func (b *bench) virtualTime(scenario *spec.Scenario) {
 	b.measure(func(int) ([]float64, error) {
 		virtual, steps, started := 0.0, uint64(0), time.Now()
 		for seed := range uint64(b.seeds) {
-			result, err := b.Execute(b.ctx, scenario, &run, runner.Options{Seed: seed + 1, Hashless: true})
+			result, err := b.Execute(b.ctx, scenario, &run, runner.Options{Seed: seed + 1, SkipHash: true})
 			if err != nil {
 				return nil, err
 			}
-			virtual, steps = virtual+result.Virtual.Seconds(), steps+result.Steps
+			virtual, steps = virtual+result.Duration.Seconds(), steps+result.Steps
 		}
 		took := time.Since(started).Seconds()
 		return []float64{virtual / took, float64(steps) / took}, nil
@@ -178,7 +178,7 @@ func (b *bench) scaling(scenario *spec.Scenario) {
 		b.Hint("only one core: the scaling of a sweep is not measured")
 		return
 	}
-	sweep := scenarios.Sweep{Scenarios: []*spec.Scenario{scenario}, From: 1, To: scalingSeeds * uint64(b.seeds), Mode: scenarios.BothModes}
+	sweep := scenarios.SweepOptions{Scenarios: []*spec.Scenario{scenario}, From: 1, To: scalingSeeds * uint64(b.seeds), Mode: scenarios.BothModes}
 	b.measure(func(round int) ([]float64, error) {
 		took, err := inTurn(round, 2, func(i int) (float64, error) {
 			sweep.Jobs = i + 1

@@ -70,7 +70,7 @@ func newCheck(l *lab) *cobra.Command {
 			"  quorumlab check paxoscommit-spec --symmetry --coverage\n" +
 			"  quorumlab check --mutant all paxos zab",
 		Args:              flags.together,
-		ValidArgsFunction: cli.CompleteFrom(func() []string { return append(l.checkedNames(), l.Names()...) }),
+		ValidArgsFunction: cli.CompleteFrom(func() []string { return append(l.checkedNames(), l.BuiltinNames()...) }),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if flags.mutant == zooAll {
 				return l.zoo(cmd.Context(), args, flags)

@@ -103,7 +103,7 @@ const (
 // into the scenario.
 func (c *checking) subject(name string, set map[string]string) (*explore.Entry, error) {
 	l, f := c.lab, &c.flags
-	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.Names(), name)) {
+	if !isPath(name) && (slices.Contains(l.checkedNames(), name) || !slices.Contains(l.BuiltinNames(), name)) {
 		if f.run != "" {
 			return nil, cli.UsageError("", "--run %s: %s is not a scenario, so it has no runs", f.run, name)
 		}

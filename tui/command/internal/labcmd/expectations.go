@@ -11,12 +11,12 @@ import (
 
 // requireExpectations marks the expectations of a scenario that come from --set.
 func (l *lab) requireExpectations(scenario *spec.Scenario, p *played) {
-	if !slices.ContainsFunc(p.sets, runner.SetsExpectation) {
+	if !slices.ContainsFunc(p.sets, runner.OverridesExpectation) {
 		return
 	}
-	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(p.sets), runner.SetsExpectation)
+	text, others := scenario.Text, slices.DeleteFunc(slices.Clone(p.sets), runner.OverridesExpectation)
 	original, _ := l.Parse(scenario.Name, strings.NewReader(text), others...) // It may be invalid without them, and is nil then.
-	runner.Require(scenario, original, p.sets)
+	runner.MarkRequired(scenario, original, p.sets)
 }
 
 // refuseUnplayedExpectations returns a usage error if --set gave an expectation only to runs that

@@ -107,7 +107,7 @@ func (l *lab) entries(kind string) ([]listed, error) {
 		}), nil
 	case "scenarios":
 		library, err := l.Library()
-		return cli.Map(library, func(e runner.Entry) listed { return listed{e.Name, e.Title, e} }), err
+		return cli.Map(library, func(e runner.LibraryEntry) listed { return listed{e.Name, e.Title, e} }), err
 	case "models":
 		checked, err := l.checked()
 		return append(cli.Map(history.Models(), func(m history.Model) listed {

@@ -33,16 +33,16 @@ func (l *lab) hunt(ctx context.Context, flags sweepFlags) error {
 		}
 	}
 	l.Progress.Show("looking for %s", cli.Plural(len(wanted), "mutant"))
-	report, err := l.Hunt(ctx, scenarios.Hunt{Mutants: wanted, Jobs: flags.jobs, Progress: func(text string) { l.Progress.Update("%s", text) }})
+	report, err := l.TestMutants(ctx, scenarios.MutationOptions{Mutants: wanted, Jobs: flags.jobs, Progress: func(text string) { l.Progress.Update("%s", text) }})
 	if err != nil {
 		return err
 	}
 	l.PrintResult(report, func() { l.printHunt(report) })
-	return cli.ViolatedUnless(report.Good())
+	return cli.ViolatedUnless(report.Passed())
 }
 
 // printHunt shows a table, and any unexpected results.
-func (l *lab) printHunt(report *scenarios.HuntReport) {
+func (l *lab) printHunt(report *scenarios.MutationReport) {
 	w := tabwriter.NewWriter(l.Out, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "mutant\tbreaks\tin\tfound by seed\tshrunk to\ttwin")
 	good := 0
@@ -51,28 +51,28 @@ func (l *lab) printHunt(report *scenarios.HuntReport) {
 		if c.Found {
 			seed = fmt.Sprintf("%d of %d, %s", c.Seed, c.Budget, c.Mode)
 			size = cli.Plural(c.Steps(), "step")
-			if c.Steps() > scenarios.StepsMax {
-				size += fmt.Sprintf(" (more than %d)", scenarios.StepsMax)
+			if c.Steps() > scenarios.MaxShrunkSteps {
+				size += fmt.Sprintf(" (more than %d)", scenarios.MaxShrunkSteps)
 			}
 		}
-		if c.Twin != "" {
+		if c.ControlFailure != "" {
 			twin = "fails"
 		}
-		if c.Good() {
+		if c.Passed() {
 			good++
 		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\t%s\n", c.Mutant, c.Property, c.Scenario, seed, size, twin)
 	}
 	w.Flush()
 	for _, c := range report.Mutants {
-		if c.Found && c.By != c.Property {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.By, c.Witness))
+		if c.Found && c.ViolatedProperty != c.Property {
+			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: no seed violates %s; instead %s is violated: %s", c.Mutant, c.Property, c.ViolatedProperty, c.Counterexample))
 		}
-		if c.Twin != "" {
-			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, c.Twin))
+		if c.ControlFailure != "" {
+			cli.PrintParagraph(l.Out, "  ", "    ", fmt.Sprintf("%s: without it, too: %s", c.Mutant, c.ControlFailure))
 		}
 	}
-	l.printFound(good, len(report.Mutants), cli.ExitCode(cli.ViolatedUnless(report.Good())))
+	l.printFound(good, len(report.Mutants), cli.ExitCode(cli.ViolatedUnless(report.Passed())))
 }
 
 // zooAll is the value of --mutant that stands for all.

@@ -59,7 +59,7 @@ func newReport(l *lab) *cobra.Command {
 	f.StringVar(&flags.out, "out", "report", "the `folder` to write to")
 	l.AddLanguageFlag(cmd)
 	cli.CompleteFlag(cmd, "protocols", func() []string { return reports.Names(l.Lab) })
-	cli.CompleteFlag(cmd, "scenario", l.Names)
+	cli.CompleteFlag(cmd, "scenario", l.BuiltinNames)
 	return l.WithJSONFlag(cmd)
 }
 

@@ -79,7 +79,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		scenario, last = &one, last+" --run "+flags.run
 	}
 	if flags.refine {
-		if err := runner.Refinable(scenario); err != nil {
+		if err := runner.RequireSpec(scenario); err != nil {
 			return err
 		}
 	}
@@ -113,7 +113,7 @@ func (l *lab) run(ctx context.Context, argument string, flags runFlags) error {
 		last = cli.CommandLine("replay", flags.trace)
 	}
 	l.PrintResult(report, func() { l.printReport(scenario, report) })
-	if !l.JSON || !report.Held() {
+	if !l.JSON || !report.Passed() {
 		l.PrintRepeatCommand(last)
 	}
 	return cmp.Or(ctx.Err(), cli.ExitWith(reportCode(report)))
@@ -140,7 +140,7 @@ func reportCode(report *runner.Report) int {
 		}
 	}
 	switch {
-	case !report.Held():
+	case !report.Passed():
 		return cli.ExitViolated
 	case report.Inconclusive():
 		return cli.ExitInconclusive

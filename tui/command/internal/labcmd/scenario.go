@@ -30,7 +30,7 @@ func (p *played) add(l *lab, cmd *cobra.Command) {
 	cmd.Flags().StringArrayVar(&p.sets, "set", nil, "set a value of the scenario, as `path=value`; may be repeated")
 	cmd.Flags().StringVar(&p.mutant, "mutant", "", "run every node with a known `error`")
 	cli.CompleteFlag(cmd, "mutant", l.mutantNames)
-	cmd.ValidArgsFunction = cli.CompleteFrom(l.Names)
+	cmd.ValidArgsFunction = cli.CompleteFrom(l.BuiltinNames)
 }
 
 // addOnce adds the flags of a verb that plays a scenario with one seed.
@@ -74,10 +74,10 @@ func (l *lab) readScenario(argument string, p *played) (*spec.Scenario, error) {
 		return l.Parse("--node", strings.NewReader(p.foreign.document()), p.sets...)
 	}
 	if !isPath(argument) {
-		if _, err := os.Stat(argument); err == nil && !slices.Contains(l.Names(), argument) {
+		if _, err := os.Stat(argument); err == nil && !slices.Contains(l.BuiltinNames(), argument) {
 			return nil, cli.UsageError("to name the file, write ./"+argument, "no scenario %q", argument)
 		}
-		return l.Shipped(argument, p.sets...)
+		return l.LoadBuiltin(argument, p.sets...)
 	}
 	file, err := cli.OpenFile(argument)
 	if err != nil {

@@ -27,7 +27,7 @@ type shrunkReport struct {
 	Mutant   string `json:"mutant,omitempty"`
 	Property string `json:"property"`
 	Witness  string `json:"witness"`
-	*scenarios.Shrunk
+	*scenarios.ShrinkResult
 	Steps uint64 `json:"steps"`
 	Trace string `json:"trace"`
 }
@@ -63,7 +63,7 @@ func (l *lab) shrink(ctx context.Context, name, out string) error {
 	case ofNode:
 		return cli.UsageError(cli.CommandLine("step", name)+" opens it", "%s is the trace of a real node: it has no plan to shrink", name)
 	}
-	failure, err := l.FailureOf(ctx, file)
+	failure, err := l.FailureInTrace(ctx, file)
 	if err != nil {
 		return cli.WithFileName(name, err)
 	}
@@ -93,8 +93,8 @@ const keptMax = 10
 // keep shrinks failures, saves their traces in a folder, and records the file names in the
 // failures. Canceling the context stops the shrinking but not the saving, so no finding is
 // lost.
-func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.Shrunk, error) {
-	kept := map[int]*scenarios.Shrunk{}
+func (l *lab) keep(ctx context.Context, failed []scenarios.Failure, folder string) (map[int]*scenarios.ShrinkResult, error) {
+	kept := map[int]*scenarios.ShrinkResult{}
 	for _, i := range chosen(failed, keptMax) {
 		f := &failed[i]
 		document := f.Document
@@ -154,7 +154,7 @@ func (l *lab) saveFailure(ctx context.Context, f *scenarios.Failure, document *s
 // traceName is the name of a failure's file.
 func traceName(f *scenarios.Failure) string {
 	words := []string{f.Scenario, f.Run, fmt.Sprint(f.Seed)}
-	if f.Mode == scenarios.Swarming {
+	if f.Mode == scenarios.Swarm {
 		words = append(words, string(f.Mode))
 	}
 	return strings.Join(append(words, f.Property), "-") + cli.TraceExtension

@@ -101,7 +101,7 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 		debug.SetGCPercent(100) // a screen makes little garbage, and stays for long
 	}
 	options.In, options.Out, options.At, options.Lang = l.In, os.Stdout, flags.at, l.Lang
-	if options.Subject.Scenario == nil || slices.Contains(l.Names(), argument) {
+	if options.Subject.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
 		}

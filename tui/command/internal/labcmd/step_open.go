@@ -44,7 +44,7 @@ func (l *lab) stepOpen(argument string, p *played) (s stepped, err error) {
 		return l.stepTrace(file)
 	case named:
 		return s, cmp.Or(err, cli.UsageError("run … --trace FILE writes one", "%s is not the trace of a scenario", argument))
-	case !slices.Contains(l.Names(), argument) && slices.Contains(l.checkedNames(), argument):
+	case !slices.Contains(l.BuiltinNames(), argument) && slices.Contains(l.checkedNames(), argument):
 		t := &explore.Trace{Check: explore.TraceVersion, Model: argument, Mutant: p.mutant, Steps: []string{}}
 		if t.Parameters, err = parameters(p.sets); err != nil {
 			return s, err

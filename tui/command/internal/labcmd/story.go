@@ -23,7 +23,7 @@ const storyIndent = "                    "
 
 // printStory prints what happened, a line each, by virtual time. Lines of the steps that
 // verdicts cite show their numbers.
-func (l *lab) printStory(story []runner.Line, cited []uint64) {
+func (l *lab) printStory(story []runner.Event, cited []uint64) {
 	tell := func(at time.Duration, kind, text string) {
 		word := l.Say(kind)
 		word += strings.Repeat(" ", max(0, 7-tui.Columns(word)))
@@ -37,13 +37,13 @@ func (l *lab) printStory(story []runner.Line, cited []uint64) {
 	}
 	for _, line := range story {
 		kind := string(line.Kind)
-		if line.Kind == runner.Says {
+		if line.Kind == runner.NarrationEvent {
 			kind = ""
 		}
 		if slices.Contains(cited, line.Step) {
 			line.Text += fmt.Sprintf(" (step %d)", line.Step)
 		}
-		if line.Kind != runner.Says && line.Kind != runner.Asks { // narration is translated with its scenario
+		if line.Kind != runner.NarrationEvent && line.Kind != runner.QuestionEvent { // narration is translated with its scenario
 			line.Text = l.Say(line.Text)
 		}
 		tell(line.At, kind, line.Text)
@@ -61,15 +61,15 @@ const clientsToldMax = 24
 const waitTold = 100 * time.Millisecond
 
 // withClients returns a run's story together with what its clients did.
-func withClients(result *runner.Result) []runner.Line {
-	story := slices.Clone(result.Story)
+func withClients(result *runner.Result) []runner.Event {
+	story := slices.Clone(result.Events)
 	tell := func(at int64, step uint64, format string, args ...any) {
-		story = append(story, runner.Line{
-			At: time.Duration(at), Step: step, Kind: runner.Client, Text: fmt.Sprintf(format, args...),
+		story = append(story, runner.Event{
+			At: time.Duration(at), Step: step, Kind: runner.ClientEvent, Text: fmt.Sprintf(format, args...),
 		})
 	}
 	for i := range result.History {
-		op, moment := &result.History[i], result.Moments[i]
+		op, moment := &result.History[i], result.OperationSteps[i]
 		client := fmt.Sprintf("client %d", op.Session)
 		if at := int(op.Session) - 1; at >= 0 && at < len(result.Run.Clients) {
 			client = result.Run.Clients[at].Name
@@ -81,7 +81,7 @@ func withClients(result *runner.Result) []runner.Line {
 			tell(op.Return, moment.Return, "%s at %s: %s → %s", client, op.Node, render.English(op.DescribeRequest()), render.English(op.DescribeResponse()))
 		}
 	}
-	slices.SortStableFunc(story, func(a, b runner.Line) int { return cmp.Compare(a.At, b.At) })
+	slices.SortStableFunc(story, func(a, b runner.Event) int { return cmp.Compare(a.At, b.At) })
 	return story
 }
 
@@ -105,7 +105,7 @@ func (l *lab) printRuns(report *runner.Report, operations int) {
 }
 
 func (l *lab) printRun(result *runner.Result, operations int) {
-	story := result.Story
+	story := result.Events
 	if len(result.History) <= operations {
 		story = withClients(result)
 	}
@@ -114,7 +114,7 @@ func (l *lab) printRun(result *runner.Result, operations int) {
 		fmt.Fprintf(l.Out, ": %s", result.Run.Title)
 	}
 	fmt.Fprintln(l.Out)
-	l.printStory(story, result.Cited())
+	l.printStory(story, result.CitedSteps())
 	l.printVerdicts(l.ofApplications(&result.Run, result.Verdicts))
 	l.printAvailability(result)
 	if d := result.InDoubt; d != nil {
@@ -135,7 +135,7 @@ func (l *lab) printRun(result *runner.Result, operations int) {
 	if len(result.Unplayed) > 0 {
 		cli.PrintParagraph(l.Out, "  ", "    ", l.Say("not played: "+strings.Join(result.Unplayed, "; ")))
 	}
-	cli.PrintParagraph(l.Out, "  ", "    ", l.Say("given up: "+strings.Join(result.GivenUp(0), "; ")))
+	cli.PrintParagraph(l.Out, "  ", "    ", l.Say("given up: "+strings.Join(result.Tradeoffs(0), "; ")))
 }
 
 // ofApplications returns the verdicts to print. If a run has applications it is about them: the
@@ -210,7 +210,7 @@ func (l *lab) printAvailability(result *runner.Result) {
 	switch {
 	case len(result.Faults) == 0:
 		when = "there were no faults"
-	case !result.FaultsLasted():
+	case !result.HasLastingFault():
 		when = "of those due from the first fault on"
 	}
 	if result.Run.Deadline > 0 {

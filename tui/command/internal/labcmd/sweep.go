@@ -97,14 +97,14 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	if err := cmp.Or(wrongSeeds, wrongShard); err != nil {
 		return err
 	}
-	sweep := scenarios.Sweep{From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine}
+	sweep := scenarios.SweepOptions{From: from, To: to, Shard: shard, Jobs: flags.jobs, Mode: scenarios.Mode(flags.mode), Mutant: flags.mutant, Refine: flags.refine}
 	arguments := map[string]string{}
 	for _, argument := range names {
 		scenario, err := l.scenario(argument, &flags.played)
 		if err != nil {
 			return err
 		}
-		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarming && !r.Swarms() })
+		played := slices.DeleteFunc(slices.Clone(scenario.Runs), func(r spec.Run) bool { return sweep.Mode == scenarios.Swarm && !r.Swarms() })
 		if err := refuseUnplayedExpectations(scenario.Runs, played); err != nil {
 			return err
 		}
@@ -115,7 +115,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 		sweep.Mode = scenarios.Scripted // no other has anything to draw
 	}
 	if flags.foreign.node != "" && !l.Command.Flags().Changed("mode") && sweep.Mode == scenarios.BothModes {
-		sweep.Mode = scenarios.Swarming
+		sweep.Mode = scenarios.Swarm
 	}
 	if flags.keep != "" && l.native {
 		return cli.UsageError("", "--keep needs runs that can be repeated: compile the program to WASI")
@@ -127,12 +127,12 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 	}
 	l.Progress.Show("sweep of %s: seeds %s, %d at a time", strings.Join(cli.Map(sweep.Scenarios, func(s *spec.Scenario) string { return s.Name }), ", "), flags.seeds, sweep.Jobs)
 	started := time.Now()
-	sweep.Progress = func(p scenarios.Progress) { l.Progress.Update("%s", sweepProgress(p, time.Since(started))) }
+	sweep.Progress = func(p scenarios.SweepProgress) { l.Progress.Update("%s", sweepProgress(p, time.Since(started))) }
 	report, err := l.Sweep(ctx, sweep)
 	if err != nil && (report == nil || ctx.Err() == nil) {
 		return err
 	}
-	var kept map[int]*scenarios.Shrunk
+	var kept map[int]*scenarios.ShrinkResult
 	var notKept error
 	if flags.keep != "" {
 		kept, notKept = l.keep(ctx, report.Failed, flags.keep)
@@ -145,7 +145,7 @@ func (l *lab) sweep(ctx context.Context, names []string, flags sweepFlags) error
 
 // showSweep prints a report, and as its last line the command that shows the first failure
 // again. arguments maps a scenario's name to the argument that selected it.
-func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.Shrunk, arguments map[string]string) {
+func (l *lab) showSweep(report *scenarios.SweepReport, kept map[int]*scenarios.ShrinkResult, arguments map[string]string) {
 	l.PrintResult(report, func() { l.printSweep(report, kept) })
 	if len(report.Failed) == 0 {
 		return

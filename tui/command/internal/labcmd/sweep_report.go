@@ -22,7 +22,7 @@ const listedMax = 20
 
 // printSweep shows a sweep's report to people. kept holds the shrunk failures, by failure
 // index.
-func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.Shrunk) {
+func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.ShrinkResult) {
 	fmt.Fprintf(l.Out, "%s: seeds %d..%d", l.Paint.Strong("sweep of "+strings.Join(report.Scenarios, ", ")),
 		report.Range.From, report.Range.To)
 	if report.Shard.Of > 1 {
@@ -46,7 +46,7 @@ func (l *lab) printSweep(report *scenarios.SweepReport, kept map[int]*scenarios.
 	l.printSweepVerdict(report)
 }
 
-func (l *lab) printFailures(judged verdict.Status, list []scenarios.Failure, kept map[int]*scenarios.Shrunk) {
+func (l *lab) printFailures(judged verdict.Status, list []scenarios.Failure, kept map[int]*scenarios.ShrinkResult) {
 	unlisted := 0
 	for i, f := range list {
 		if i >= listedMax && f.Trace == "" {
@@ -68,7 +68,7 @@ func (l *lab) printFailures(judged verdict.Status, list []scenarios.Failure, kep
 }
 
 // shrunkInWords says how far a failure was shrunk.
-func shrunkInWords(s *scenarios.Shrunk) string {
+func shrunkInWords(s *scenarios.ShrinkResult) string {
 	text := fmt.Sprintf("shrunk to %s and %s, from %d and %d, in %d runs",
 		cli.Plural(s.Faults, "fault"), cli.Plural(s.Operations, "operation"), s.FaultsBefore, s.OperationsBefore, s.Tests)
 	if s.Minimal {
@@ -106,7 +106,7 @@ func (l *lab) printSweepVerdict(report *scenarios.SweepReport) {
 }
 
 // sweepProgress is the progress line of a sweep.
-func sweepProgress(p scenarios.Progress, elapsed time.Duration) string {
+func sweepProgress(p scenarios.SweepProgress, elapsed time.Duration) string {
 	left := "?"
 	if p.Done > 0 {
 		hours := elapsed.Hours() / float64(p.Done) * float64(p.Total-p.Done)
@@ -145,7 +145,7 @@ func (l *lab) merge(names []string) error {
 		}
 		shards = append(shards, shard)
 	}
-	report, err := scenarios.Merge(shards)
+	report, err := scenarios.MergeSweepReports(shards)
 	if err != nil {
 		return cli.UsageError("the files are numbered in the given order", "%w", err)
 	}

@@ -83,7 +83,7 @@ func newTorture(l *lab) *cobra.Command {
 	f.StringVar(&flags.mode, "mode", "", "scripted or swarm (default: swarm, if the scenario has one and its timeline has no faults)")
 	f.DurationVar(&flags.duration, "duration", 0, "play for this long instead of the scenario's own time")
 	f.BoolVar(&flags.netns, "netns", false, "use network namespaces instead of the proxy; needs root and ip")
-	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarming)} })
+	cli.RestrictFlag(cmd, "mode", "mode", func() []string { return []string{string(scenarios.Scripted), string(scenarios.Swarm)} })
 	flags.addOnce(l, cmd)
 	return l.WithJSONFlag(cmd)
 }
@@ -184,7 +184,7 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 		if f.duration > 0 {
 			run = runner.Lasting(run, f.duration)
 		}
-		switch drawn := f.mode == string(scenarios.Swarming); {
+		switch drawn := f.mode == string(scenarios.Swarm); {
 		case drawn && !run.Swarms():
 			swarmless = true
 			continue
@@ -227,7 +227,7 @@ func (l *lab) uncheckedByTorture(written, played []spec.Run, f *tortureFlags) (u
 		reason := "the run was not played: the mutant belongs to another protocol"
 		if !slices.Contains(l.ServableProtocols(), run.Protocol) {
 			reason = "the run was not played: its protocol cannot run on real processes"
-		} else if f.mode == string(scenarios.Swarming) && !run.Swarms() {
+		} else if f.mode == string(scenarios.Swarm) && !run.Swarms() {
 			reason = "the run was not played: it has no `swarm`"
 		}
 		unchecked = append(unchecked, runner.AllUnchecked(run, reason)...)

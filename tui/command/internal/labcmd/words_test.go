@@ -87,7 +87,7 @@ func TestExploreProgress(t *testing.T) {
 }
 
 func TestSweepProgress(t *testing.T) {
-	p := scenarios.Progress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
+	p := scenarios.SweepProgress{Done: 10, Total: 30, Failed: 1, Steps: 5_000_000}
 	want := "10 of 30 seeds, 1 failure, 1,000,000 steps/s, 5s elapsed, about 10s left"
 	if got := sweepProgress(p, 5*time.Second); got != want {
 		t.Errorf("found %q, want %q", got, want)
