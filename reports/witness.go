@@ -78,8 +78,8 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 		return err
 	}
 	shown, first := row.Phases[0], c.seeds[0]
-	done := map[string]*stepper.Timeline{} // a run may be the witness of several verdicts
-	replays := map[string]string{}         // and so may the same operations
+	done := map[string]*stepper.Tree{} // a run may be the witness of several verdicts
+	replays := map[string]string{}     // and so may the same operations
 	for v := range report.Verdicts {
 		w := report.Verdicts[v].Witness
 		if w == nil {
@@ -95,14 +95,14 @@ func (c *Collected) evidence(ctx context.Context, lab *scenarios.Lab, row *Row, 
 				return err
 			}
 		}
-		model, result := report.Verdicts[v].Model, done[run].Line().Result()
+		model, result := report.Verdicts[v].Model, done[run].Branch().Result()
 		w.locate(result)
 		if w.Replay = replays[run+w.Words]; w.Replay != "" {
 			continue
 		}
 		w.Replay = path.Join(row.ID, "not-"+strings.ReplaceAll(model, " ", "-")+".html")
 		replays[run+w.Words] = w.Replay
-		cut := site.Cut{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.SymbolViolated + " " + w.Words, Lang: lang}
+		cut := site.ExportOptions{From: max(1, int(w.Step)-stepsBefore), To: int(w.Step) + stepsAfter, At: int(w.Step), Reason: verdict.SymbolViolated + " " + w.Words, Lang: lang}
 		if err := create(w.Replay, func(out io.Writer) error { return site.Formats()[0].Write(done[run], cut, out) }); err != nil {
 			return err
 		}
@@ -133,11 +133,11 @@ func (w *Witness) locate(result *runner.Result) {
 const stepsBefore, stepsAfter = 40, 5
 
 // again executes the run of a witness once more, for the stepper, and writes its trace.
-func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*stepper.Timeline, error) {
+func again(ctx context.Context, lab *scenarios.Lab, row *Row, w *Witness, create Create) (*stepper.Tree, error) {
 	phase := slices.IndexFunc(row.Scenario.Runs, func(run spec.Run) bool { return run.Name == w.Phase })
-	t, err := stepper.Judged(ctx, &stepper.Subject{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
+	t, err := stepper.NewCheckedTree(ctx, &stepper.Source{Lab: lab, Scenario: row.Scenario, Seed: w.Seed}, phase)
 	if err == nil {
-		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Line(), out) })
+		err = create(w.Trace, func(out io.Writer) error { return t.Save(ctx, t.Branch(), out) })
 	}
 	return t, err
 }

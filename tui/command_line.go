@@ -79,7 +79,7 @@ func (m *Model) sayGo(args []string) (tea.Cmd, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a step number", args[0])
 	}
-	m.t.Go(step)
+	m.t.GoToStep(step)
 	return nil, nil
 }
 
@@ -88,13 +88,13 @@ func (m *Model) sayTime(args []string) (tea.Cmd, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%q is not a time, such as 5s", args[0])
 	}
-	m.t.Go(m.t.Line().StepAt(at))
+	m.t.GoToStep(m.t.Branch().StepAt(at))
 	return nil, nil
 }
 
 func sayPause(on bool) func(*Model, []string) (tea.Cmd, error) {
 	return func(m *Model, args []string) (tea.Cmd, error) {
-		at, err := pick("node", args[0], m.t.Nodes())
+		at, err := pick("node", args[0], m.t.NodeNames())
 		if err != nil {
 			return nil, err
 		}
@@ -106,8 +106,8 @@ func (m *Model) sayBreak(args []string) (tea.Cmd, error) {
 	if len(args) != 2 {
 		return nil, errors.New("break takes two nodes")
 	}
-	a, errA := pick("node", args[0], m.t.Nodes())
-	b, errB := pick("node", args[1], m.t.Nodes())
+	a, errA := pick("node", args[0], m.t.NodeNames())
+	b, errB := pick("node", args[1], m.t.NodeNames())
 	if err := cmp.Or(errA, errB); err != nil {
 		return nil, err
 	}

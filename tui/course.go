@@ -23,15 +23,15 @@ func newContents(m *Model) *chooser {
 	for _, chapter := range m.options.Course {
 		for _, lesson := range chapter.Lessons {
 			done, here := " ", ""
-			if slices.Contains(m.options.Done, lesson.Name) {
+			if slices.Contains(m.options.CompletedLessons, lesson.Name) {
 				done = glyphHolds
 			} else if c.at < 0 {
 				c.at = len(c.choices)
-				if here = "start here: "; len(m.options.Done) > 0 {
+				if here = "start here: "; len(m.options.CompletedLessons) > 0 {
 					here = "next: "
 				}
 			}
-			if s := m.options.Subject.Scenario; s != nil && s.Name == lesson.Name {
+			if s := m.options.Source.Scenario; s != nil && s.Name == lesson.Name {
 				if left = len(c.choices); done == glyphHolds {
 					left++
 				}
@@ -63,7 +63,7 @@ func newContents(m *Model) *chooser {
 // newLibrary lists all scenarios that are shipped.
 func newLibrary(m *Model) *chooser {
 	c := &chooser{title: "all scenarios", typing: true}
-	lab, lang := m.options.Subject.Lab, m.options.Lang
+	lab, lang := m.options.Source.Lab, m.options.Lang
 	entries, err := lab.Library()
 	if err != nil {
 		m.message = err.Error()
@@ -98,9 +98,9 @@ func newLibrary(m *Model) *chooser {
 
 // openLesson opens a scenario at the start of its first run.
 func (m *Model) openLesson(scenario *spec.Scenario) tea.Cmd {
-	subject := *m.options.Subject
+	subject := *m.options.Source
 	subject.Scenario, subject.Interventions = scenario, nil
-	m.options.Subject, m.options.Run, m.options.At, m.t = &subject, 0, "", nil
+	m.options.Source, m.options.Run, m.options.At, m.t = &subject, 0, "", nil
 	return m.open()
 }
 
@@ -117,8 +117,8 @@ func (m *Model) leave() tea.Cmd {
 // remember saves how to return to the current position.
 func (m *Model) remember() {
 	m.stop()
-	if m.options.Again != nil && m.t != nil {
-		m.ended = m.options.Again(m.t)
+	if m.options.ReopenCommand != nil && m.t != nil {
+		m.ended = m.options.ReopenCommand(m.t)
 	}
 }
 
@@ -129,8 +129,8 @@ func (m *Model) next() tea.Cmd {
 		m.predictions[m.question()] = ""
 		return nil
 	}
-	if at := m.t.Step(); at < m.t.Last() {
-		if m.t.Go(nextOf(m.t.Line().Moments(), at, m.t.Last())); m.closes() {
+	if at := m.t.Step(); at < m.t.StepCount() {
+		if m.t.GoToStep(nextOf(m.t.Branch().KeySteps(), at, m.t.StepCount())); m.closes() {
 			m.attend(panelDiagram) // which has the last page
 		}
 		return nil
@@ -147,26 +147,26 @@ func (m *Model) next() tea.Cmd {
 }
 
 // run is the index of the run being viewed.
-func (m *Model) run() int { return slices.Index(m.t.Runs(), m.t.Origin().Line) }
+func (m *Model) run() int { return slices.Index(m.t.Runs(), m.t.Origin().Branch) }
 
 // finish marks a lesson as done once the user has seen the end of its last run.
 func (m *Model) finish() {
-	if m.t == nil || !m.t.Finished() {
+	if m.t == nil || !m.t.IsFinished() {
 		return
 	}
 	name := m.t.Scenario.Name
-	if lesson, _ := course.FindLesson(m.options.Course, name); lesson == nil || slices.Contains(m.options.Done, name) {
+	if lesson, _ := course.FindLesson(m.options.Course, name); lesson == nil || slices.Contains(m.options.CompletedLessons, name) {
 		return
 	}
-	m.options.Done = append(m.options.Done, name)
-	if err := m.options.Keep(m.options.Done); err != nil {
+	m.options.CompletedLessons = append(m.options.CompletedLessons, name)
+	if err := m.options.SaveProgress(m.options.CompletedLessons); err != nil {
 		m.message = "your progress could not be saved: " + err.Error()
 	}
 }
 
 // opening is the first page of a run: what it is about, and who is who.
 func (m *Model) opening(b box) []string {
-	s, run, width := m.t.Scenario, m.t.Line().Run, b.width
+	s, run, width := m.t.Scenario, m.t.Branch().Run, b.width
 	title := s.Title
 	if run.Title != "" {
 		title += fmt.Sprintf(" – %d/%d: %s", m.run()+1, len(s.Runs), run.Title)
@@ -187,7 +187,7 @@ func (m *Model) whoIsWho(width int) []string {
 	servers, users := setup.Names[:setup.Servers()], setup.Names[setup.Servers():]
 	clients := make([][]string, len(setup.Names))
 	var outside []string
-	run := m.t.Line().Run
+	run := m.t.Branch().Run
 	for _, c := range run.Clients {
 		switch {
 		case !slices.ContainsFunc(run.Script, func(o spec.Operation) bool { return o.Client == c.ID }): // it plays no part
@@ -243,7 +243,7 @@ func several(names []string) string {
 
 // closing is the last page of a run: what was given up, what comes next, and what to try.
 func (m *Model) closing(width int) []string {
-	if m.t.Line().Result() == nil {
+	if m.t.Branch().Result() == nil {
 		return []string{m.say(beingJudged)}
 	}
 	givenUp, try := m.t.Ending()

@@ -15,7 +15,7 @@ import (
 	"quorumlab/scenarios/stepper"
 )
 
-// TestDecisiveMoments shows, of each lesson, the moment that decides (timeline.Line.Decisive), in the
+// TestDecisiveMoments shows, of each lesson, the moment that decides (timeline.Line.DecisiveStep), in the
 // first run that violates something, or else in its first run. What each node holds and why the verdict is what it is are on one screen.
 func TestDecisiveMoments(t *testing.T) {
 	made, err := lab()
@@ -40,7 +40,7 @@ func TestDecisiveMoments(t *testing.T) {
 				for run := 0; len(s.t.Violations()) == 0 && run < len(s.t.Runs()); run++ {
 					s.press("R")
 				}
-				s.to(s.t.Line().Decisive())
+				s.to(s.t.Branch().DecisiveStep())
 				for _, v := range s.t.Violations()[:min(1, len(s.t.Violations()))] {
 					translated(t, v.Line())
 				}
@@ -57,14 +57,14 @@ func TestDecisiveMoments(t *testing.T) {
 // violation, and no violation hides a question by falling on the same step.
 func (s *screen) asksFirst() {
 	s.Helper()
-	questions := slices.DeleteFunc(s.t.Line().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
+	questions := slices.DeleteFunc(s.t.Branch().Cues(), func(c stepper.Cue) bool { return c.Answer == "" })
 	for i, q := range questions {
 		for _, v := range s.t.Violations() {
 			// No question is about a property that the run leaves open, or about the moment in every
 			// transfer at which the books do not add up, unless it asks for the count.
 			aside := v.Expected == "any" || v.Property == "conservation" && !strings.Contains(q.Text, "count")
-			if v.First == q.Step || i == 0 && v.First < q.Step && !aside {
-				s.Errorf("%s: %s is violated at step %d (%v), and only step %d (%v) asks %q", s.t.Line().Name, v.Property, v.First, s.t.Line().Time(v.First), q.Step, q.At, q.Text)
+			if v.ViolatedAt == q.Step || i == 0 && v.ViolatedAt < q.Step && !aside {
+				s.Errorf("%s: %s is violated at step %d (%v), and only step %d (%v) asks %q", s.t.Branch().Name, v.Property, v.ViolatedAt, s.t.Branch().Time(v.ViolatedAt), q.Step, q.At, q.Text)
 			}
 		}
 	}
@@ -84,8 +84,8 @@ func TestCourse(t *testing.T) {
 	first, second := course[0].Lessons[0], course[0].Lessons[1]
 	kept := []string(nil)
 	s := &screen{t, NewModel(t.Context(), Options{
-		Subject: &stepper.Subject{Lab: made, Seed: 1}, Course: course, Lang: "en",
-		Keep: func(done []string) error { kept = done; return nil },
+		Source: &stepper.Source{Lab: made, Seed: 1}, Course: course, Lang: "en",
+		SaveProgress: func(done []string) error { kept = done; return nil },
 	})}
 	s.send(tea.WindowSizeMsg{Width: 80, Height: 24})
 	s.Init()
@@ -157,9 +157,9 @@ func TestChinese(t *testing.T) {
 // TestRestartInTheFirstLesson: a newcomer is told of it in plain words, and what is not yet rebuilt is not marked as a change.
 func TestRestartInTheFirstLesson(t *testing.T) {
 	s := show(t, "one-application", 0, 80, 24)
-	s.to(s.t.Line().StepAt(14*time.Second) + 1)
+	s.to(s.t.Branch().StepAt(14*time.Second) + 1)
 	s.shows("n1 restarts from its disk. What it had in memory is gone")
-	for _, fact := range s.t.Glance() {
+	for _, fact := range s.t.Summary() {
 		if fact.Changed[0] {
 			t.Errorf("%s is marked: %q", fact.Name, fact.Values[0])
 		}
@@ -173,7 +173,7 @@ func TestStrayEnter(t *testing.T) {
 	s.press("2", "enter").shows("═ [2] diagram")
 	s.press("enter").shows("2 diagram  ? keys")
 	s.press("enter").shows("═ [2] diagram")
-	s.to(s.t.Last()-1).press("enter", "n").shows("═ [2] the end")
+	s.to(s.t.StepCount()-1).press("enter", "n").shows("═ [2] the end")
 	s.press("enter", "n").shows("═ [2] who is who")
 }
 

@@ -42,9 +42,9 @@ func (l *lanes) at(node protocols.NodeID) int {
 // current step has a pointer; those in its causal past are bold, with a dot before them;
 // future steps are faint.
 func (m *Model) diagramLines(b box) []string {
-	names := m.t.Nodes()
-	l := newLanes(b.width, names, m.t.Last())
-	if m.t.Line().Until() == 0 {
+	names := m.t.NodeNames()
+	l := newLanes(b.width, names, m.t.StepCount())
+	if m.t.Branch().EndTime() == 0 {
 		l.time = 1
 	}
 	head := strings.Repeat(" ", l.number+l.time+3)
@@ -57,7 +57,7 @@ func (m *Model) diagramLines(b box) []string {
 	if len(steps) == 0 {
 		return lines
 	}
-	past := m.t.Line().Past(m.t.Step(), steps[0], steps[len(steps)-1])
+	past := m.t.Branch().CausalPast(m.t.Step(), steps[0], steps[len(steps)-1])
 	for _, step := range steps {
 		lines = append(lines, m.diagramLine(&l, step, past[step], b.width))
 	}
@@ -77,7 +77,7 @@ func initials(name string, width int) string {
 // stepsShown returns the steps on the screen, in ascending order: those around the current
 // step, two thirds of them before it.
 func (m *Model) stepsShown(height int) []int {
-	at, last := m.t.Step(), m.t.Last()
+	at, last := m.t.Step(), m.t.StepCount()
 	if m.filter != "" {
 		i, _ := slices.BinarySearch(m.found, at)
 		first := max(0, min(i-height*2/3, len(m.found)-height))
@@ -101,17 +101,17 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	}
 	clock, margin := "", " "
 	if l.time > 1 {
-		clock = strings.TrimSuffix(stepper.Seconds(m.t.Line().Time(step)), "s")
+		clock = strings.TrimSuffix(stepper.FormatTime(m.t.Branch().Time(step)), "s")
 	}
-	band := m.t.Line().BandAt(step)
+	band := m.t.Branch().FaultsAt(step)
 	if len(band.Cut) > 0 {
 		margin = "╳"
-	} else if band.Broken() && m.t.Line().Time(step) > 0 {
+	} else if band.HasFaults() && m.t.Branch().Time(step) > 0 {
 		margin = "▒"
 	}
 	row := m.t.Row(step)
 	text := fmt.Sprintf("%s%*d %*s%s %s", pointer, l.number, step, l.time-1, clock, margin, string(m.laneCells(l, &row, &band)))
-	name := m.say(row.Name)
+	name := m.say(row.Label)
 	if int(max(row.Node, row.From)) > l.nodes { // the lanes do not show who takes part
 		name = m.say(row.Text)
 	}
@@ -119,20 +119,20 @@ func (m *Model) diagramLine(l *lanes, step int, past bool, width int) string {
 	switch {
 	case step == m.t.Step():
 		return m.theme.selected.Render(text + label)
-	case slices.ContainsFunc(m.t.Violations(), func(p stepper.Property) bool { return p.First == step }):
+	case slices.ContainsFunc(m.t.Violations(), func(p stepper.PropertyProgress) bool { return p.ViolatedAt == step }):
 		return m.theme.violated.Render(text + fit(glyphViolated+" "+name, width-Columns(text)))
 	case step > m.t.Step():
 		return m.theme.faint.Render(text + label)
 	case past:
 		return m.theme.strong.Render(text + label)
-	case row.Mark == stepper.Faults || row.Mark == stepper.Stops:
+	case row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash:
 		return m.theme.fault.Render(text + label)
 	}
 	return text + label
 }
 
 // laneCells draws the lanes of one step.
-func (m *Model) laneCells(l *lanes, row *stepper.Row, band *stepper.Band) []rune {
+func (m *Model) laneCells(l *lanes, row *stepper.Row, band *stepper.FaultState) []rune {
 	cells := []rune(strings.Repeat(" ", (l.nodes+1)*l.lane))
 	for i := range l.nodes {
 		id := protocols.NodeID(i + 1)
@@ -148,15 +148,15 @@ func (m *Model) laneCells(l *lanes, row *stepper.Row, band *stepper.Band) []rune
 		}
 	}
 	switch from, to := l.at(row.From), l.at(row.Node); {
-	case row.Mark == stepper.Requests: // clients stand beside their nodes: no link is between them
+	case row.Kind == stepper.StepRequest: // clients stand beside their nodes: no link is between them
 		cells[to+1] = '◀'
 	case row.From != 0 && row.Node == 0:
 		cells[from+1] = '▶'
 	case row.From != 0 && from != to:
 		draw(cells, from, to)
 	}
-	if row.Mark != stepper.Faults || row.Node != 0 {
-		cells[l.at(row.Node)] = row.Mark.Glyph()
+	if row.Kind != stepper.StepFault || row.Node != 0 {
+		cells[l.at(row.Node)] = row.Kind.Glyph()
 	}
 	return cells
 }

@@ -21,7 +21,7 @@ type binding struct {
 type action func(m *Model, key string) tea.Cmd
 
 // The action at goes to a step; by moves by a number of steps.
-func at(step func(*Model) int) action { return simply(func(m *Model) { m.t.Go(step(m)) }) }
+func at(step func(*Model) int) action { return simply(func(m *Model) { m.t.GoToStep(step(m)) }) }
 func by(steps int) action             { return simply(func(m *Model) { m.move(steps) }) }
 
 // simply makes an action of a function that starts no command.
@@ -40,13 +40,13 @@ func opens[O overlay](open func(*Model) O) action {
 func moveKeys() []binding {
 	return []binding{
 		{"n", "the next narration, question, fault or violation; at the end, the next run or lesson", "next", does((*Model).next)},
-		{"N", "the previous narration, question, fault or violation", "back", at(func(m *Model) int { return lastOf(m.t.Line().Moments(), m.t.Step()) })},
+		{"N", "the previous narration, question, fault or violation", "back", at(func(m *Model) int { return lastOf(m.t.Branch().KeySteps(), m.t.Step()) })},
 		{"l right", "one step forward", "step", by(1)},
 		{"h left", "one step back", "", by(-1)},
 		{"j down", "down in the panel; one step forward in the diagram", "", simply(func(m *Model) { m.down(1) })},
 		{"k up", "up in the panel; one step back in the diagram", "", simply(func(m *Model) { m.down(-1) })},
 		{"g home", "to the start", "", at(func(*Model) int { return 0 })},
-		{"G end", "to the end (:40 goes to step 40)", "", at(func(m *Model) int { return m.t.Last() })},
+		{"G end", "to the end (:40 goes to step 40)", "", at(func(m *Model) int { return m.t.StepCount() })},
 		{"ctrl+d pgdown", "half a screen forward", "", simply(func(m *Model) { m.move(m.layout.body / 2) })},
 		{"ctrl+u pgup", "half a screen back", "", simply(func(m *Model) { m.move(-m.layout.body / 2) })},
 		{"space", "play or pause; playing stops at questions and violations", "", does((*Model).play)},

@@ -22,7 +22,7 @@ func (s *screen) at(step int) {
 
 func TestKeysWalk(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24)
-	last := s.t.Line().Len()
+	last := s.t.Branch().Len()
 	for _, test := range []struct {
 		keys string
 		want int
@@ -161,25 +161,25 @@ func TestKeysAct(t *testing.T) {
 // TestInboxOfDatagrams does to messages whatever a network may do.
 func TestInboxOfDatagrams(t *testing.T) {
 	s := show(t, "quorum-rw", 0, 80, 24)
-	for !hasMessage(s) && s.t.Step() < s.t.Line().Len() {
+	for !hasMessage(s) && s.t.Step() < s.t.Branch().Len() {
 		s.press("2", "l")
 	}
-	at := s.t.At()
+	at := s.t.Position()
 	for key, kind := range map[string]sim.Kind{"enter": sim.Deliver, "x": sim.Drop, "D": sim.Duplicate} {
 		s.t.GoTo(at)
 		s.press("1")
 		selectMessage(s)
 		s.press(key)
-		if made := s.t.Made(); s.t.Line() == at.Line || made == nil || made.Choice.Kind != kind {
-			t.Errorf("%s: made was %+v on %s", key, made, s.t.Line().Name)
+		if made := s.t.LastStep(); s.t.Branch() == at.Branch || made == nil || made.Choice.Kind != kind {
+			t.Errorf("%s: made was %+v on %s", key, made, s.t.Branch().Name)
 		}
 	}
 	s.t.GoTo(at)
 	s.press("1")
 	selectMessage(s)
 	s.press("w")
-	interventions := s.t.Line().Interventions
-	if s.t.Line() == at.Line || interventions[len(interventions)-1].Delay == nil {
+	interventions := s.t.Branch().Interventions
+	if s.t.Branch() == at.Branch || interventions[len(interventions)-1].Delay == nil {
 		t.Errorf("delayed is %+v", interventions)
 	}
 	if s.press("2", "x"); !strings.Contains(s.message, "choose an item in the inbox first") {
@@ -215,7 +215,7 @@ func TestKeysLook(t *testing.T) {
 	s.press("/", "node:n2 type:receive", "enter")
 	s.shows("[2] diagram /node:n2 type:receive: ")
 	found := len(s.found)
-	if found == 0 || found == s.t.Line().Len() {
+	if found == 0 || found == s.t.Branch().Len() {
 		t.Errorf("found %d steps", found)
 	}
 	s.press("g", "l")
@@ -319,11 +319,11 @@ func TestSave(t *testing.T) {
 func TestLateWorkIsThrownAway(t *testing.T) {
 	s := show(t, "cap-partition", 1, 80, 24).to(5)
 	intervention, _ := s.t.Crash(protocols.NodeID(1))
-	late := s.execute(s.t.At(), intervention)
+	late := s.execute(s.t.Position(), intervention)
 	s.press("esc")
 	s.shows("stopped")
 	s.do(late)
-	if s.t.Line().Parent != nil {
+	if s.t.Branch().Parent != nil {
 		t.Error("what was stopped made a branch")
 	}
 	s.send(tea.BackgroundColorMsg{})

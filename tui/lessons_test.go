@@ -52,7 +52,7 @@ func (s student) violated() string {
 // the other.
 func (s student) saw(client, text string) string {
 	var all []string
-	line := s.t.Line()
+	line := s.t.Branch()
 	for _, o := range line.Operations(line.Len(), 1<<20) {
 		if o.Client != client || !strings.Contains(o.Text, text) {
 			continue
@@ -71,7 +71,7 @@ func (s student) saw(client, text string) string {
 // served counts the operations that ended well within a time.
 func (s student) served(from, to time.Duration) int {
 	n := 0
-	line := s.t.Line()
+	line := s.t.Branch()
 	for _, o := range line.Operations(line.Len(), 1<<20) {
 		if line.Time(o.Invoke) >= from && o.Return > 0 && line.Time(o.Return) <= to && !o.Failed && !o.Unknown {
 			n++
@@ -83,7 +83,7 @@ func (s student) served(from, to time.Duration) int {
 // leads counts how often somebody begins to lead within a time.
 func (s student) leads(from, to time.Duration) int {
 	n := 0
-	line := s.t.Line()
+	line := s.t.Branch()
 	for step := line.StepAt(from) + 1; step <= line.StepAt(to); step += 512 {
 		for _, row := range s.t.Rows(step, min(step+511, line.StepAt(to))) {
 			if strings.Contains(row.Text, " leads, term ") {
@@ -279,14 +279,14 @@ func TestLessonForks(t *testing.T) {
 	for _, f := range forks {
 		t.Run(f.lesson+"/"+f.run, func(t *testing.T) {
 			s := student{show(t, f.lesson, 0, 80, 24)}
-			for i := 1; i < len(s.t.Runs()) && s.t.Line().Name != f.run; i++ {
+			for i := 1; i < len(s.t.Runs()) && s.t.Branch().Name != f.run; i++ {
 				s.press("R")
 			}
-			if s.t.Line().Name != f.run {
-				t.Fatalf("this is %s: %s", s.t.Line().Name, s.message)
+			if s.t.Branch().Name != f.run {
+				t.Fatalf("this is %s: %s", s.t.Branch().Name, s.message)
 			}
 			before := f.told(s)
-			if f.do(s); s.t.Line().Parent == nil && f.run != "weak" {
+			if f.do(s); s.t.Branch().Parent == nil && f.run != "weak" {
 				t.Fatalf("nothing came of it: %s", s.message)
 			}
 			got := f.told(s)

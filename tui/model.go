@@ -21,7 +21,7 @@ type Model struct {
 	ctx     context.Context
 	theme   theme
 	say     func(string) string // translates the program's own words
-	t       *stepper.Timeline   // nil while a lesson is being chosen, or executed
+	t       *stepper.Tree       // nil while a lesson is being chosen, or executed
 	// glossary returns the terms, browsed says whether the user has been at the contents.
 	glossary func() ([]course.Term, error)
 	browsed  bool
@@ -35,7 +35,7 @@ type Model struct {
 	zoomed       bool
 	scroll       map[panel]int
 
-	items    []stepper.Item // the inbox at the current step
+	items    []stepper.InboxItem // the inbox at the current step
 	itemsAt  stepper.Position
 	selected int
 	node     protocols.NodeID // whose inbox is shown; 0: of all nodes
@@ -55,7 +55,7 @@ type Model struct {
 	overlay overlay
 	message string
 	ended   string // what is said when the screen is left
-	facts   []stepper.Fact
+	facts   []stepper.SummaryRow
 	factsAt stepper.Position
 }
 
@@ -67,14 +67,14 @@ func NewModel(ctx context.Context, options Options) *Model {
 	return &Model{
 		ctx: ctx, options: options, theme: newTheme(true), say: scenarios.Phrases(options.Lang).Say, width: 80, height: 24, speed: 2,
 		focus: panelDiagram, shown: panelDiagram, scroll: map[panel]int{}, stopWork: func() {},
-		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Subject.Lab, options.Lang) }),
+		glossary: sync.OnceValues(func() ([]course.Term, error) { return course.Glossary(options.Source.Lab, options.Lang) }),
 	}
 }
 
 // Init implements tea.Model.
 func (m *Model) Init() tea.Cmd {
 	go m.glossary() // translating it takes longer than a frame
-	if m.options.Subject.Scenario == nil {
+	if m.options.Source.Scenario == nil {
 		m.overlay = newContents(m)
 		return tea.RequestBackgroundColor
 	}
@@ -115,12 +115,12 @@ func (m *Model) stop() {
 
 // open opens the subject.
 func (m *Model) open() tea.Cmd {
-	subject, run := m.options.Subject, m.options.Run
-	open := func(ctx context.Context) (*stepper.Timeline, error) { return stepper.New(ctx, subject, run) }
+	subject, run := m.options.Source, m.options.Run
+	open := func(ctx context.Context) (*stepper.Tree, error) { return stepper.NewTree(ctx, subject, run) }
 	return background(m, "executing "+subject.Scenario.Name, open, m.opened)
 }
 
-func (m *Model) opened(t *stepper.Timeline, err error) tea.Cmd {
+func (m *Model) opened(t *stepper.Tree, err error) tea.Cmd {
 	switch {
 	case err != nil && m.browsed:
 		m.overlay, m.message = newContents(m), err.Error()
@@ -132,13 +132,13 @@ func (m *Model) opened(t *stepper.Timeline, err error) tea.Cmd {
 	m.t, m.predictions, m.node, m.base, m.filter = t, map[string]string{}, 0, "", ""
 	m.attend(panelDiagram)
 	if step, err := strconv.Atoi(m.options.At); err == nil {
-		t.Go(step)
+		t.GoToStep(step)
 	}
 	verify := m.options.Verify
 	if m.options.Verify = nil; verify == nil { // it holds the whole file
-		return m.judge(t.Line())
+		return m.judge(t.Branch())
 	}
-	return tea.Batch(m.judge(t.Line()), func() tea.Msg {
+	return tea.Batch(m.judge(t.Branch()), func() tea.Msg {
 		message := "the trace is reproduced, to the same hash"
 		if err := verify(m.ctx); err != nil {
 			message = "NOT reproduced: " + err.Error()
@@ -160,13 +160,13 @@ func (m *Model) hashLater() tea.Cmd {
 	if m.t == nil || m.hashing {
 		return nil
 	}
-	if _, known := m.t.Hashed(); known {
+	if _, known := m.t.CachedHash(); known {
 		return nil
 	}
 	m.hashing = true
-	at := m.t.At()
+	at := m.t.Position()
 	return after(standsStill, func() tea.Cmd {
-		if m.hashing = false; m.t != nil && m.t.At() == at {
+		if m.hashing = false; m.t != nil && m.t.Position() == at {
 			m.t.Hash()
 		}
 		return nil
@@ -198,7 +198,7 @@ func (m *Model) update(msg tea.Msg) tea.Cmd {
 }
 
 // judge judges a line beside any other work: its verdicts come a little later.
-func (m *Model) judge(l *stepper.Line) tea.Cmd {
+func (m *Model) judge(l *stepper.Branch) tea.Cmd {
 	if l.Result() != nil {
 		return m.judged(l)
 	}
@@ -213,12 +213,12 @@ func (m *Model) judge(l *stepper.Line) tea.Cmd {
 }
 
 // judged tells what a branch changed, and goes to the first violation if the user asked for that.
-func (m *Model) judged(l *stepper.Line) tea.Cmd {
+func (m *Model) judged(l *stepper.Branch) tea.Cmd {
 	switch {
-	case m.t == nil || m.t.Line() != l:
+	case m.t == nil || m.t.Branch() != l:
 	case m.options.At == AtViolation:
 		m.options.At = ""
-		m.t.Go(0)
+		m.t.GoToStep(0)
 		return m.violation("v")
 	case l.Consequence() != "":
 		m.message = l.Consequence() + " (n next, z undo)"
@@ -230,14 +230,14 @@ func (m *Model) judged(l *stepper.Line) tea.Cmd {
 func (m *Model) move(by int) {
 	m.message = ""
 	if m.filter == "" {
-		m.t.Go(m.t.Step() + by)
+		m.t.GoToStep(m.t.Step() + by)
 		return
 	}
 	for ; by > 0; by-- {
-		m.t.Go(nextOf(m.found, m.t.Step(), m.t.Last()))
+		m.t.GoToStep(nextOf(m.found, m.t.Step(), m.t.StepCount()))
 	}
 	for ; by < 0; by++ {
-		m.t.Go(lastOf(m.found, m.t.Step()))
+		m.t.GoToStep(lastOf(m.found, m.t.Step()))
 	}
 }
 
@@ -274,12 +274,14 @@ func (m *Model) opens() bool {
 }
 
 // closes reports whether the last page is shown. Runs of models and real nodes have none.
-func (m *Model) closes() bool { return m.t.Step() == m.t.Last() && m.filter == "" && m.t.Simulated() }
+func (m *Model) closes() bool {
+	return m.t.Step() == m.t.StepCount() && m.filter == "" && m.t.IsSimulated()
+}
 
 // glance returns the facts about the nodes, cached like the inbox.
-func (m *Model) glance() []stepper.Fact {
-	if m.factsAt != m.t.At() {
-		m.facts, m.factsAt = m.t.Glance(), m.t.At()
+func (m *Model) glance() []stepper.SummaryRow {
+	if m.factsAt != m.t.Position() {
+		m.facts, m.factsAt = m.t.Summary(), m.t.Position()
 	}
 	return m.facts
 }
@@ -293,13 +295,13 @@ func (m *Model) attend(p panel) {
 }
 
 // inbox returns the items of the displayed inbox, cached while the position stays the same.
-func (m *Model) inbox() []stepper.Item {
-	if m.itemsAt != m.t.At() {
-		m.items, m.itemsAt = m.t.Inbox(), m.t.At()
+func (m *Model) inbox() []stepper.InboxItem {
+	if m.itemsAt != m.t.Position() {
+		m.items, m.itemsAt = m.t.Inbox(), m.t.Position()
 		m.selected = 0
 	}
 	if m.node == 0 {
 		return m.items
 	}
-	return slices.DeleteFunc(slices.Clone(m.items), func(i stepper.Item) bool { return i.Node != m.node && i.Kind != stepper.Planned })
+	return slices.DeleteFunc(slices.Clone(m.items), func(i stepper.InboxItem) bool { return i.Node != m.node && i.Kind != stepper.ItemPlanned })
 }

@@ -68,15 +68,15 @@ func (m *Model) nodeLines(b box) []string {
 }
 
 // columns returns a column for each node or, if share is set, for each group of equal nodes.
-func (m *Model) columns(facts []stepper.Fact, share bool) []column {
+func (m *Model) columns(facts []stepper.SummaryRow, share bool) []column {
 	var columns []column
 	for i := range facts[0].Values {
 		c, down := column{}, false
-		if names := m.t.Nodes(); len(names) == len(facts[0].Values) {
-			if c.name, down = names[i], m.t.Crashed(protocols.NodeID(i+1)); down {
-				c.sign = " " + string(stepper.Stops.Glyph())
+		if names := m.t.NodeNames(); len(names) == len(facts[0].Values) {
+			if c.name, down = names[i], m.t.IsCrashed(protocols.NodeID(i+1)); down {
+				c.sign = " " + string(stepper.StepCrash.Glyph())
 			} else if m.t.World().Nodes[i].Paused {
-				c.sign = " " + string(stepper.Pauses.Glyph())
+				c.sign = " " + string(stepper.StepPause.Glyph())
 			}
 		}
 		for _, f := range facts {
@@ -98,8 +98,8 @@ func (m *Model) columns(facts []stepper.Fact, share bool) []column {
 // wholeState lists every field of every node.
 func (m *Model) wholeState() string {
 	var lines []string
-	for i, name := range m.t.Nodes() {
-		for _, line := range m.t.State(protocols.NodeID(i + 1)) {
+	for i, name := range m.t.NodeNames() {
+		for _, line := range m.t.NodeState(protocols.NodeID(i + 1)) {
 			lines = append(lines, name+" "+line)
 		}
 	}

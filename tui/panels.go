@@ -34,16 +34,16 @@ func (m *Model) inboxLines(b box) []string {
 	var lines []string
 	for i := first; i < len(items) && len(lines) < rows; i++ {
 		_, why := items[i].Intervention(stepper.Deliver)
-		when := strings.TrimRight(" "+m.say(items[i].In(m.t.Line().Time(m.t.Step()))), " ")
+		when := strings.TrimRight(" "+m.say(items[i].In(m.t.Branch().Time(m.t.Step()))), " ")
 		text := fit(items[i].Kind.Glyph()+" "+m.itemText(&items[i]), b.width-2-Columns(when)) + when
-		lines = append(lines, m.line(text, i == m.selected && m.focus == panelInbox, why != "" && items[i].Kind != stepper.Planned, b.width))
+		lines = append(lines, m.line(text, i == m.selected && m.focus == panelInbox, why != "" && items[i].Kind != stepper.ItemPlanned, b.width))
 	}
 	if foot == 0 {
 		return lines
 	}
 	lines = fill(lines, b.width, rows)
 	item := &items[m.selected]
-	about := cmp.Or(item.Detail, item.Name)
+	about := cmp.Or(item.Detail, item.Label)
 	if _, why := item.Intervention(stepper.Deliver); why != "" {
 		about = "× " + m.say(why)
 	}
@@ -51,9 +51,9 @@ func (m *Model) inboxLines(b box) []string {
 }
 
 // itemText names an item, after its source and destination.
-func (m *Model) itemText(i *stepper.Item) string {
+func (m *Model) itemText(i *stepper.InboxItem) string {
 	name := m.t.World().Setup().Name
-	return strings.TrimPrefix(strings.TrimPrefix(name(i.From)+"→"+name(i.Node), "→")+" "+m.say(i.Name), " ")
+	return strings.TrimPrefix(strings.TrimPrefix(name(i.From)+"→"+name(i.Node), "→")+" "+m.say(i.Label), " ")
 }
 
 // inspectorLines shows the step that led here, or the selected item of the inbox,
@@ -62,21 +62,21 @@ func (m *Model) inspectorLines(b box) []string {
 	if m.focus == panelInbox && len(m.inbox()) > m.selected {
 		return m.itemLines(b, &m.inbox()[m.selected])
 	}
-	made := m.t.Made()
+	made := m.t.LastStep()
 	if made == nil {
 		return folded(m.say("This is the start: nothing has happened yet. l takes a step."), b.width)
 	}
-	l, row, whole := m.t.Line(), m.t.Row(m.t.Step()), narrate.Of(m.t.World().Setup())
-	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, stepper.Seconds(l.Time(row.Step)), m.say(row.Name))}
+	l, row, whole := m.t.Branch(), m.t.Row(m.t.Step()), narrate.Of(m.t.World().Setup())
+	texts := []string{fmt.Sprintf("step %d at %s: %s", row.Step, stepper.FormatTime(l.Time(row.Step)), m.say(row.Label))}
 	if row.From != 0 && row.Node != 0 {
 		texts = append(texts, fmt.Sprintf("from %s to %s", whole.NodeName(row.From), whole.NodeName(row.Node)))
 	}
 	if row.Cause > 0 {
 		sent := l.Time(row.Cause)
-		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, stepper.Seconds(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("caused by step %d at %s, %v earlier", row.Cause, stepper.FormatTime(sent), (l.Time(row.Step)-sent).Round(time.Microsecond)))
 	}
 	if made.Node != 0 {
-		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.NodeName(made.Node), stepper.Seconds(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
+		texts = append(texts, fmt.Sprintf("%s's clock: %s (%+v off)", whole.NodeName(made.Node), stepper.FormatTime(made.Clock), (made.Clock-made.Time).Round(time.Microsecond)))
 	}
 	whole.MaxValueLength = 0
 	for _, said := range append([]i18n.Message{whole.Event(made)}, whole.Effects(made.Effects)...) {
@@ -95,13 +95,13 @@ func (m *Model) paragraphs(texts []string, width int) (lines []string) {
 }
 
 // itemLines shows an item of the inbox, and what can be done with it.
-func (m *Model) itemLines(b box, i *stepper.Item) []string {
+func (m *Model) itemLines(b box, i *stepper.InboxItem) []string {
 	when := "does not happen in the next steps"
-	if i.Next > 0 {
-		when = fmt.Sprintf("happens at step %d, at %s", i.Next, stepper.Seconds(i.At))
+	if i.NextStep > 0 {
+		when = fmt.Sprintf("happens at step %d, at %s", i.NextStep, stepper.FormatTime(i.At))
 	}
 	lines := m.paragraphs([]string{m.say(string(i.Kind)) + ": " + m.itemText(i), when}, b.width)
-	for k, verb := range stepper.Verbs() {
+	for k, verb := range stepper.Actions() {
 		if _, why := i.Intervention(verb); why != "" {
 			lines = append(lines, painted(m.theme.faint, hanging(fmt.Sprintf(" ×%-5s %s: %s", verbKeys[k], m.say(string(verb)), m.say(why)), b.width, 8))...)
 		} else {
@@ -118,8 +118,10 @@ func (m *Model) verdictLines(b box) []string {
 		return []string{m.say(beingJudged)}
 	}
 	var lines []string
-	order := []stepper.State{stepper.Violated, stepper.Open, stepper.Holds}
-	slices.SortStableFunc(all, func(a, b stepper.Property) int { return slices.Index(order, a.State) - slices.Index(order, b.State) })
+	order := []stepper.PropertyState{stepper.Violated, stepper.Open, stepper.Holds}
+	slices.SortStableFunc(all, func(a, b stepper.PropertyProgress) int {
+		return slices.Index(order, a.State) - slices.Index(order, b.State)
+	})
 	styles := []lipgloss.Style{m.theme.violated, m.theme.faint, m.theme.holds}
 	for _, p := range all {
 		lines = append(lines, painted(styles[slices.Index(order, p.State)], folded(m.say(p.Line()), b.width))...)
@@ -131,7 +133,7 @@ func (m *Model) verdictLines(b box) []string {
 // it may have taken effect (its linearization point); the one that breaks a property
 // has a cross, and no dot.
 func (m *Model) historyLines(b box) []string {
-	l, step := m.t.Line(), m.t.Step()
+	l, step := m.t.Branch(), m.t.Step()
 	if l.Result() == nil {
 		return []string{m.say(beingJudged)}
 	}
@@ -151,7 +153,7 @@ func (m *Model) historyLines(b box) []string {
 		if o.Outcome != "" {
 			text += " → " + m.say(o.Outcome)
 		}
-		if o.Offends != "" {
+		if o.Violates != "" {
 			lines = append(lines, m.theme.violated.Render(fit(glyphViolated+" "+text, name)+" "+string(bar)))
 		} else {
 			lines = append(lines, fit("  "+text, name)+" "+m.theme.changed.Render(string(bar)))
@@ -186,7 +188,7 @@ type diffCache struct {
 func (m *Model) bases() []string {
 	all := append([]string{""}, slices.Sorted(maps.Keys(m.t.Marks))...)
 	for _, l := range m.t.Branches() {
-		if l != m.t.Line() {
+		if l != m.t.Branch() {
 			all = append(all, l.Name)
 		}
 	}
@@ -202,14 +204,14 @@ func (m *Model) nextBase() {
 // compared returns where the world of the comparison is, and what it is called. A branch is
 // compared at the same time.
 func (m *Model) compared() (stepper.Position, string) {
-	here := m.t.At()
+	here := m.t.Position()
 	if p, marked := m.t.Marks[m.base]; marked {
 		return p, "mark " + m.base
 	}
-	if l := m.t.Named(m.base); l != nil {
-		return stepper.Position{Line: l, Step: l.StepAt(here.Line.Time(here.Step) + 1)}, l.Name
+	if l := m.t.BranchByName(m.base); l != nil {
+		return stepper.Position{Branch: l, Step: l.StepAt(here.Branch.Time(here.Step) + 1)}, l.Name
 	}
-	return stepper.Position{Line: here.Line, Step: here.Step - 1}, "the step before"
+	return stepper.Position{Branch: here.Branch, Step: here.Step - 1}, "the step before"
 }
 
 // differenceLines shows what differs, with signs and words as well as colours.
@@ -218,15 +220,15 @@ func (m *Model) differenceLines(b box) (lines []string) {
 	if base.Step < 0 {
 		return folded(m.say("This is the start: there is no step before."), b.width)
 	}
-	if m.diff.at != m.t.At() || m.diff.base != base {
-		m.diff = diffCache{m.t.At(), base, m.t.Difference(base)}
+	if m.diff.at != m.t.Position() || m.diff.base != base {
+		m.diff = diffCache{m.t.Position(), base, m.t.Difference(base)}
 	}
 	styles := map[codec.Kind]lipgloss.Style{codec.Added: m.theme.holds, codec.Removed: m.theme.fault, codec.Changed: m.theme.changed}
 	for _, c := range m.diff.changes {
 		if len(lines) > m.scroll[b.panel]+b.height { // the rest is out of sight
 			break
 		}
-		lines = append(lines, painted(styles[c.Kind], hanging(stepper.Change(c), b.width, 2))...)
+		lines = append(lines, painted(styles[c.Kind], hanging(stepper.FormatChange(c), b.width, 2))...)
 	}
 	if lines == nil {
 		return []string{m.say("no differences")}

@@ -50,7 +50,7 @@ func showScenario(t rapid.TB, scenario *spec.Scenario, run, width, height int) *
 		t.Fatal(err)
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
-		Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: course.English,
+		Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}, Run: run, Lang: course.English,
 	})}
 	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
@@ -110,7 +110,7 @@ func (s *screen) press(keys ...string) *screen {
 
 // to goes to a step.
 func (s *screen) to(step int) *screen {
-	s.t.Go(step)
+	s.t.GoToStep(step)
 	return s
 }
 

@@ -14,21 +14,21 @@ import (
 
 // Options is what the stepper is to show, and where.
 type Options struct {
-	// Subject has no scenario if the contents are shown first.
-	Subject *stepper.Subject
-	Run     int // the run shown first
+	// Source has no scenario if the contents are shown first.
+	Source *stepper.Source
+	Run    int // the run shown first
 	// At is the initial step, or AtViolation; "": the start.
 	At string
 	// Course is shown, in Lang, when the user leaves a lesson; without one, leaving quits.
 	// Done are the lessons that the user has finished, and Keep saves them.
-	Course []course.Chapter
-	Lang   string
-	Done   []string
-	Keep   func(done []string) error
+	Course           []course.Chapter
+	Lang             string
+	CompletedLessons []string
+	SaveProgress     func(done []string) error
 	// Verify checks a trace, in the background; nil if there is none.
 	Verify func(context.Context) error
-	// Again returns the command line that opens the current position.
-	Again func(*stepper.Timeline) string
+	// ReopenCommand returns the command line that opens the current position.
+	ReopenCommand func(*stepper.Tree) string
 	// In and Out are the terminal.
 	In  io.Reader
 	Out io.Writer

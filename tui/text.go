@@ -13,23 +13,23 @@ import (
 // textMax is where a line of Text is cut, in characters.
 const textMax = 800
 
-// Text writes a line of a timeline as plain text, one line per event, with narration and
+// WriteText writes a line of a timeline as plain text, one line per event, with narration and
 // violations in their places. The line must be judged.
-func Text(w io.Writer, t *stepper.Timeline, l *stepper.Line) error {
+func WriteText(w io.Writer, t *stepper.Tree, l *stepper.Branch) error {
 	out, title := bufio.NewWriter(w), l.Name // the writer keeps the first error
 	if l.Run.Title != "" {
 		title += ": " + l.Run.Title
 	}
-	if title += ", " + t.Source(); t.Mutant != "" {
+	if title += ", " + t.Describe(); t.Mutant != "" {
 		title += ", mutant " + t.Mutant
 	}
 	fmt.Fprintln(out, title)
 	event := func(number string, at time.Duration, sign, text string) {
-		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, stepper.Seconds(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
+		fmt.Fprintf(out, "%7s %10s  %s %s\n", number, stepper.FormatTime(at), sign, strings.ReplaceAll(Clip(text, textMax), "\n", " "))
 	}
 	cues, violations := l.Cues(), l.Violations()
 	tell := func(step int) {
-		for ; len(violations) > 0 && violations[0].First <= step; violations = violations[1:] {
+		for ; len(violations) > 0 && violations[0].ViolatedAt <= step; violations = violations[1:] {
 			glyph, text, _ := strings.Cut(violations[0].Line(), " ")
 			event("", l.Time(step), glyph, text)
 		}
@@ -43,10 +43,10 @@ func Text(w io.Writer, t *stepper.Timeline, l *stepper.Line) error {
 		}
 	}
 	tell(0)
-	for row := range l.All() {
-		event(fmt.Sprint(row.Step), l.Time(row.Step), string(row.Mark.Glyph()), row.Text)
+	for row := range l.AllRows() {
+		event(fmt.Sprint(row.Step), l.Time(row.Step), string(row.Kind.Glyph()), row.Text)
 		tell(row.Step)
 	}
-	fmt.Fprintf(out, "%d steps, %s of virtual time\n", l.Len(), stepper.Seconds(l.Until()))
+	fmt.Fprintf(out, "%d steps, %s of virtual time\n", l.Len(), stepper.FormatTime(l.EndTime()))
 	return out.Flush()
 }

@@ -49,7 +49,7 @@ func (m *Model) blank() []string {
 
 // status is the first line: what is shown, and the current position.
 func (m *Model) status() string {
-	l, step := m.t.Line(), m.t.Step()
+	l, step := m.t.Branch(), m.t.Step()
 	name := m.theme.strong.Render(m.t.Scenario.Name)
 	if len(m.t.Scenario.Runs) > 1 {
 		name += "/" + l.Run.Name
@@ -58,10 +58,10 @@ func (m *Model) status() string {
 		name += " ↳ " + m.theme.strong.Render(m.say(l.Name))
 	}
 	hash := "········" // in a moment: see hashLater
-	if sum, known := m.t.Hashed(); known {
+	if sum, known := m.t.CachedHash(); known {
 		hash = fmt.Sprintf("%08x", uint32(sum>>32))
 	}
-	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), stepper.Seconds(l.Time(step)), hash)
+	right := fmt.Sprintf(" %d/%d  %s  #%s", step, l.Len(), stepper.FormatTime(l.Time(step)), hash)
 	switch {
 	case m.playing:
 		right = fmt.Sprintf(" ▶ %d/s", speeds[m.speed]) + right
@@ -76,7 +76,7 @@ func (m *Model) status() string {
 func (m *Model) scrubber() string {
 	cells := []rune(strings.Repeat("─", m.width))
 	place := func(step int) int {
-		return min(m.width-1, step*(m.width-1)/max(1, m.t.Last()))
+		return min(m.width-1, step*(m.width-1)/max(1, m.t.StepCount()))
 	}
 	at := place(m.t.Step())
 	for i := range at {
@@ -182,9 +182,9 @@ func (m *Model) narration() []string {
 // toldHere is the text for the current step: the scenario's words or, if it has none or the user
 // intervened, what happened. A question's answer appears once the user predicts or moves on.
 func (m *Model) toldHere() string {
-	switch cue, ok := m.t.Line().CueAt(m.t.Step()); {
+	switch cue, ok := m.t.Branch().CueAt(m.t.Step()); {
 	case !ok:
-		return m.say(m.t.Happened())
+		return m.say(m.t.DescribeLastStep())
 	case cue.Answer == "":
 		return "» " + cue.Text
 	case m.asks():
@@ -262,7 +262,7 @@ func (m *Model) footer() string {
 	case m.focus == panelNodes:
 		keys = "s " + keys
 	}
-	if _, _, fault := m.t.Line().Prevent(m.t.Step()); fault == 0 {
+	if _, _, fault := m.t.Branch().PreventLastFault(m.t.Step()); fault == 0 {
 		keys = strings.Replace(keys, "X", "", 1)
 	}
 	hint := func(key string) string { return m.theme.key.Render(key) + " " + m.say(bindingOf(key).foot) }

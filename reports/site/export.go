@@ -31,14 +31,14 @@ func Formats() []Format {
 	}
 }
 
-// StepsMost is how many steps of a long run are exported unless others are asked for.
-const StepsMost = 1500
+// MaxExportedSteps is how many steps of a long run are exported unless others are asked for.
+const MaxExportedSteps = 1500
 
-// Cut selects what is exported of a run.
-type Cut struct {
-	// From and To are the first and the last step. If both are 0, StepsMost steps around At are taken.
+// ExportOptions selects what is exported of a run.
+type ExportOptions struct {
+	// From and To are the first and the last step. If both are 0, MaxExportedSteps steps around At are taken.
 	From, To int
-	// At is the step at which a page opens; 0: the decisive one (timeline.Line.Decisive).
+	// At is the step at which a page opens; 0: the decisive one (timeline.Line.DecisiveStep).
 	At int
 	// Reason, if not "", is shown as a violation at step At.
 	Reason string
@@ -47,26 +47,26 @@ type Cut struct {
 
 // excerpt is a stretch of a judged run.
 type excerpt struct {
-	Cut
-	t    *stepper.Timeline
+	ExportOptions
+	t    *stepper.Tree
 	rows []stepper.Row
 	say  func(string) string
 }
 
 // Write exports a stretch of a timeline's current line, which must be judged. It moves the
 // timeline. If it fails it writes nothing.
-func (f Format) Write(t *stepper.Timeline, cut Cut, w io.Writer) error {
+func (f Format) Write(t *stepper.Tree, cut ExportOptions, w io.Writer) error {
 	if cut.To != 0 && cut.From > cut.To {
 		return fmt.Errorf("step %d is after step %d", cut.From, cut.To)
 	}
-	cut.At = min(cmp.Or(cut.At, t.Line().Decisive()), t.Last())
+	cut.At = min(cmp.Or(cut.At, t.Branch().DecisiveStep()), t.StepCount())
 	if cut.From == 0 {
-		cut.From = max(1, min(cmp.Or(cut.To, cut.At+StepsMost/4), t.Last())-StepsMost+1)
+		cut.From = max(1, min(cmp.Or(cut.To, cut.At+MaxExportedSteps/4), t.StepCount())-MaxExportedSteps+1)
 	}
-	cut.To = cmp.Or(cut.To, cut.From+StepsMost-1)
+	cut.To = cmp.Or(cut.To, cut.From+MaxExportedSteps-1)
 	e := &excerpt{cut, t, t.Rows(cut.From, cut.To), scenarios.Phrases(cut.Lang).Say}
 	if len(e.rows) == 0 {
-		return fmt.Errorf("the run has %d steps, none from %d to %d", t.Last(), cut.From, cut.To)
+		return fmt.Errorf("the run has %d steps, none from %d to %d", t.StepCount(), cut.From, cut.To)
 	}
 	e.To = e.From + len(e.rows) - 1
 	var whole bytes.Buffer
@@ -79,7 +79,7 @@ func (f Format) Write(t *stepper.Timeline, cut Cut, w io.Writer) error {
 
 // title names the run.
 func (e *excerpt) title() string {
-	return fmt.Sprintf("%s, %s, %s", e.t.Scenario.Name, e.t.Line().Name, e.t.Source())
+	return fmt.Sprintf("%s, %s, %s", e.t.Scenario.Name, e.t.Branch().Name, e.t.Describe())
 }
 
 // page writes the stepper with a view of every step, each as a patch to the one before.
@@ -97,7 +97,7 @@ func (e *excerpt) page(w io.Writer) error {
 	}
 	var before any
 	for step := recording.First; step <= e.To; step++ {
-		e.t.Go(step)
+		e.t.GoToStep(step)
 		view := s.view()
 		s.before = view
 		if reason := e.say(e.Reason); step == e.At && reason != "" {
@@ -113,7 +113,7 @@ func (e *excerpt) page(w io.Writer) error {
 		}
 		recording.Patches, before = append(recording.Patches, patch(before, now)), now
 	}
-	page := Stepper()
+	page := StepperPage()
 	page.Title, page.Lang, page.Data = e.title(), e.Lang, recording
 	return page.Write(w)
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // judged executes a run of a shipped scenario.
-func judged(t *testing.T, name string, run int) *stepper.Timeline {
+func judged(t *testing.T, name string, run int) *stepper.Tree {
 	t.Helper()
 	lab, err := scenarios.NewLab()
 	if err != nil {
@@ -30,9 +30,9 @@ func judged(t *testing.T, name string, run int) *stepper.Timeline {
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), &stepper.Subject{Lab: lab, Scenario: scenario, Seed: 1}, run)
+	made, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: scenario, Seed: 1}, run)
 	if err == nil {
-		err = made.Line().Judge(context.Background())
+		err = made.Branch().Check(context.Background())
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func judged(t *testing.T, name string, run int) *stepper.Timeline {
 }
 
 func TestFormats(t *testing.T) {
-	cut := site.Cut{From: 10, To: 120}
+	cut := site.ExportOptions{From: 10, To: 120}
 	run, again := judged(t, "3pc-crash", 0), judged(t, "3pc-crash", 0)
 	for _, format := range site.Formats() {
 		var one, two bytes.Buffer
@@ -53,7 +53,7 @@ func TestFormats(t *testing.T) {
 		}
 		check := map[string]func(*testing.T, []byte){"html": checkPage, "svg": checkSVG, "shiviz": checkShiViz, "asciicast": checkCast}[format.Name]
 		t.Run(format.Name, func(t *testing.T) { check(t, one.Bytes()) })
-		if err := format.Write(run, site.Cut{From: 1 << 20, To: 1 << 21}, io.Discard); err == nil {
+		if err := format.Write(run, site.ExportOptions{From: 1 << 20, To: 1 << 21}, io.Discard); err == nil {
 			t.Errorf("%s: steps that do not exist are written", format.Name)
 		}
 	}

@@ -27,7 +27,7 @@ const laneWidth, rowHeight, timeWidth, labelWidth = 88, 22, 72, 480
 
 // diagram writes a space-time diagram as SVG: a lane for each node and client, time downward.
 func (e *excerpt) diagram(w io.Writer) error {
-	lanes := slices.Clone(e.t.Nodes())
+	lanes := slices.Clone(e.t.NodeNames())
 	for _, row := range e.rows {
 		if row.Client != "" && !slices.Contains(lanes, row.Client) {
 			lanes = append(lanes, row.Client)
@@ -44,8 +44,8 @@ func (e *excerpt) diagram(w io.Writer) error {
 	}
 	for _, row := range e.rows {
 		host, level := e.host(&row), y(row.Step)
-		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, stepper.Seconds(e.t.Line().Time(row.Step)))
-		if row.Mark == stepper.Faults || row.Mark == stepper.Stops {
+		fmt.Fprintf(w, "\n"+`<g class="step"><text x="4" y="%d" fill="#555">%s</text>`, level, stepper.FormatTime(e.t.Branch().Time(row.Step)))
+		if row.Kind == stepper.StepFault || row.Kind == stepper.StepCrash {
 			fmt.Fprintf(w, `<rect y="%d" width="100%%" height="%d" fill="#D55E0030"/>`, level-rowHeight/2, rowHeight)
 		}
 		from, sent := "", level
@@ -59,9 +59,9 @@ func (e *excerpt) diagram(w io.Writer) error {
 			fmt.Fprintf(w, `<path d="M%d %dL%d %d" stroke="#0072B2" marker-end="url(#head)"/>`, x(from), sent, x(host), level)
 		}
 		if slices.Contains(lanes, host) {
-			fmt.Fprintf(w, `<text x="%d" y="%d" text-anchor="middle" font-size="14">%c</text>`, x(host), level, row.Mark.Glyph())
+			fmt.Fprintf(w, `<text x="%d" y="%d" text-anchor="middle" font-size="14">%c</text>`, x(host), level, row.Kind.Glyph())
 		}
-		fmt.Fprintf(w, `<text x="%d" y="%d">%s</text></g>`, labels, level, html.EscapeString(e.say(row.Name)))
+		fmt.Fprintf(w, `<text x="%d" y="%d">%s</text></g>`, labels, level, html.EscapeString(e.say(row.Label)))
 	}
 	fmt.Fprintln(w, "</svg>")
 	return nil
@@ -78,7 +78,7 @@ func (e *excerpt) shiViz(w io.Writer) error {
 		}
 		clock := map[string]int{}
 		maps.Copy(clock, latest[host])
-		if row.Mark == stepper.Receives || row.Mark == stepper.Requests || row.Mark == stepper.Answers {
+		if row.Kind == stepper.StepReceive || row.Kind == stepper.StepRequest || row.Kind == stepper.StepResponse {
 			for other, n := range after[row.Cause] {
 				clock[other] = max(clock[other], n)
 			}
@@ -86,7 +86,7 @@ func (e *excerpt) shiViz(w io.Writer) error {
 		clock[host]++
 		latest[host], after[row.Step] = clock, clock
 		vector, _ := json.Marshal(clock) // a map of numbers always marshals, its keys in order
-		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), stepper.Seconds(e.t.Line().Time(row.Step)))
+		fmt.Fprintf(w, "%s %s\n%s [%s]\n", host, vector, strings.ReplaceAll(e.say(row.Text), "\n", " "), stepper.FormatTime(e.t.Branch().Time(row.Step)))
 	}
 	return nil
 }
@@ -99,21 +99,21 @@ const pauseLeast, pauseMost = 0.05, 1.5
 func (e *excerpt) asciicast(w io.Writer) error {
 	encoder := json.NewEncoder(w)
 	err := encoder.Encode(map[string]any{"version": 2, "width": 100, "height": 30, "title": e.title()})
-	line, now := e.t.Line(), 0.0
+	line, now := e.t.Branch(), 0.0
 	show := func(pause float64, style int, text string) {
 		if now += min(max(pause, pauseLeast), pauseMost); err == nil {
 			err = encoder.Encode([]any{json.Number(fmt.Sprintf("%.3f", now)), "o", fmt.Sprintf("\x1b[%dm%s\x1b[0m\r\n", style, text)})
 		}
 	}
 	const bold, italic = 1, 3
-	colours := map[stepper.Mark]int{stepper.Faults: 33, stepper.Stops: 33, stepper.Asks: 35, stepper.Answers: 35, stepper.Receives: 36}
+	colours := map[stepper.StepKind]int{stepper.StepFault: 33, stepper.StepCrash: 33, stepper.StepInvoke: 35, stepper.StepResponse: 35, stepper.StepReceive: 36}
 	show(0, bold, e.title())
 	for _, row := range e.rows {
 		if cue, told := line.CueAt(row.Step - 1); told && cue.Step == row.Step-1 {
 			show(0, italic, "    "+cue.Text+" "+cue.Answer)
 		}
 		at := line.Time(row.Step)
-		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Mark], fmt.Sprintf("%10s %5d  %.81s", stepper.Seconds(at), row.Step, e.say(row.Text)))
+		show((at - line.Time(row.Step-1)).Seconds(), colours[row.Kind], fmt.Sprintf("%10s %5d  %.81s", stepper.FormatTime(at), row.Step, e.say(row.Text)))
 	}
 	for _, violated := range line.Violations() {
 		show(0, bold, e.say(violated.Line()))

@@ -27,9 +27,9 @@ type Page struct {
 	Body        template.HTML
 	// Data becomes the script's constant `recording`. Loads names scripts beside the page,
 	// which run before Script.
-	Data   any
-	Loads  []string
-	Script template.JS
+	Data        any
+	ScriptFiles []string
+	Script      template.JS
 }
 
 const pageTemplate = `<!DOCTYPE html>
@@ -56,7 +56,7 @@ func (p Page) Write(w io.Writer) error {
 	return template.Must(template.New("page").Parse(pageTemplate)).Execute(w, p)
 }
 
-// Stepper returns the stepper's page; it loads the scripts named, which provide the simulator.
-func Stepper(loads ...string) Page {
-	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), Loads: loads, Script: template.JS(stepperScript)}
+// StepperPage returns the stepper's page; it loads the scripts named, which provide the simulator.
+func StepperPage(loads ...string) Page {
+	return Page{Title: "quorumlab", Style: template.CSS(stepperStyle), Body: template.HTML(stepperBody), ScriptFiles: loads, Script: template.JS(stepperScript)}
 }

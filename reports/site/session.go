@@ -43,11 +43,11 @@ type Session struct {
 	lab     *scenarios.Lab
 	lang    string
 	say     func(string) string
-	course  []course.Chapter  // in lang
-	whole   bool              // views have the whole state of the nodes
-	t       *stepper.Timeline // nil until something is open
-	before  *View             // of the previous step, while a page is recorded
-	items   []stepper.Item    // the inbox that was shown last
+	course  []course.Chapter    // in lang
+	whole   bool                // views have the whole state of the nodes
+	t       *stepper.Tree       // nil until something is open
+	before  *View               // of the previous step, while a page is recorded
+	items   []stepper.InboxItem // the inbox that was shown last
 	message string
 }
 
@@ -56,10 +56,10 @@ func NewSession(lab *scenarios.Lab) *Session {
 	return &Session{lab: lab, say: scenarios.Phrases(course.English).Say}
 }
 
-// Answer executes a command, and returns JSON: Words for "words", which also selects the language;
+// Handle executes a command, and returns JSON: Words for "words", which also selects the language;
 // the chapters for "contents"; all scenarios for "library"; otherwise a View. A command that makes
 // no sense is answered by an object with an error.
-func (s *Session) Answer(command []byte) []byte {
+func (s *Session) Handle(command []byte) []byte {
 	var c Command
 	var answer any
 	err := json.Unmarshal(command, &c)
@@ -145,20 +145,20 @@ func (s *Session) open(link *Link) error {
 			return fmt.Errorf("the branch of the link cannot be read: %w", err)
 		}
 	}
-	t, err := stepper.New(context.Background(), &stepper.Subject{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
+	t, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: s.lab, Scenario: scenario, Seed: link.Seed}, max(run, 0))
 	if err != nil {
 		return err
 	}
 	before := *s
 	s.t = t
 	for _, intervention := range interventions {
-		p := stepper.Position{Line: s.t.Line(), Step: min(int(intervention.After), s.t.Last())}
-		if err := s.act(p, intervention); err != nil || s.t.Line() == p.Line {
+		p := stepper.Position{Branch: s.t.Branch(), Step: min(int(intervention.After), s.t.StepCount())}
+		if err := s.act(p, intervention); err != nil || s.t.Branch() == p.Branch {
 			*s = before
 			return errors.Join(errors.New("the branch of the link does not fit this run"), err)
 		}
 	}
-	s.t.Go(link.Step)
+	s.t.GoToStep(link.Step)
 	s.message = ""
 	return s.judge()
 }
@@ -167,31 +167,31 @@ func (s *Session) open(link *Link) error {
 func (s *Session) line(number int) error {
 	runs := len(s.t.Runs())
 	if number >= 0 && number < runs {
-		line, err := s.t.DraftRun(context.Background(), number)
+		line, err := s.t.ExecuteRun(context.Background(), number)
 		return s.adopt(line, err)
 	}
 	all := branches(s.t)
 	if number -= runs; number < 0 || number >= len(all) {
 		return errors.New("there is no such branch")
 	}
-	s.t.GoTo(stepper.Position{Line: all[number], Step: s.t.Step()})
+	s.t.GoTo(stepper.Position{Branch: all[number], Step: s.t.Step()})
 	return nil
 }
 
-func (s *Session) judge() error { return s.t.Line().Judge(context.Background()) }
+func (s *Session) judge() error { return s.t.Branch().Check(context.Background()) }
 
 // adopt goes to a line that was executed.
-func (s *Session) adopt(line *stepper.Line, err error) error {
+func (s *Session) adopt(line *stepper.Branch, err error) error {
 	if err != nil {
 		return err
 	}
-	s.t.Adopt(line)
+	s.t.Enter(line)
 	return s.judge()
 }
 
 // act applies an intervention, and reports what it changed.
 func (s *Session) act(p stepper.Position, intervention trace.Intervention) error {
-	line, err := s.t.Draft(p, intervention).Execute(context.Background())
+	line, err := s.t.NewBranch(p, intervention).Execute(context.Background())
 	if errors.Is(err, stepper.ErrImpossible) {
 		s.message = "nothing happens: " + err.Error()
 		return nil
@@ -208,7 +208,7 @@ func (s *Session) walk(c *Command) bool {
 	t := s.t
 	switch c.Do {
 	case "go":
-		t.Go(c.Number)
+		t.GoToStep(c.Number)
 	case "whole":
 		s.whole = c.Number != 0
 	case "undo", "redo":
@@ -225,11 +225,11 @@ func (s *Session) walk(c *Command) bool {
 // intervention returns what a command does to the run, and where, or why it cannot.
 func (s *Session) intervention(c *Command) (p stepper.Position, intervention trace.Intervention, why string) {
 	t := s.t
-	p = t.At()
+	p = t.Position()
 	pairs := []network.Pair{{From: c.Node, To: c.Peer}, {From: c.Peer, To: c.Node}}
 	switch {
-	case slices.Contains(stepper.Verbs(), stepper.Verb(c.Do)) && c.Number >= 0 && c.Number < len(s.items):
-		intervention, why = s.items[c.Number].Intervention(stepper.Verb(c.Do))
+	case slices.Contains(stepper.Actions(), stepper.Action(c.Do)) && c.Number >= 0 && c.Number < len(s.items):
+		intervention, why = s.items[c.Number].Intervention(stepper.Action(c.Do))
 	case c.Do == "crash" && c.Node > 0:
 		intervention, why = t.Crash(c.Node)
 	case c.Do == "restart" && c.Node > 0:
@@ -237,14 +237,14 @@ func (s *Session) intervention(c *Command) (p stepper.Position, intervention tra
 	case c.Do == "cut" && c.Node > 0 && c.Peer > 0:
 		intervention, why = t.Cut(pairs)
 	case c.Do == "isolate" && c.Node > 0:
-		intervention, why = t.Cut(network.Isolate(len(t.Nodes()), c.Node))
+		intervention, why = t.Cut(network.Isolate(len(t.NodeNames()), c.Node))
 	case c.Do == "mend" && c.Node > 0 && c.Peer > 0:
 		intervention, why = t.Heal(pairs...)
 	case c.Do == "heal":
 		intervention, why = t.Heal()
 	case c.Do == "prevent":
 		fault := 0
-		if p, intervention, fault = t.Line().Prevent(t.Step()); fault == 0 {
+		if p, intervention, fault = t.Branch().PreventLastFault(t.Step()); fault == 0 {
 			why = "no planned fault has struck yet"
 		}
 	default:

@@ -41,7 +41,7 @@ func try(t testing.TB, s *site.Session, c site.Command) (v *site.View, problem s
 		site.View
 		Error string `json:"error"`
 	}
-	if err := json.Unmarshal(s.Answer(command), &answer); err != nil {
+	if err := json.Unmarshal(s.Handle(command), &answer); err != nil {
 		t.Fatal(err)
 	}
 	return &answer.View, answer.Error
@@ -99,7 +99,7 @@ func TestLinksThatAreCut(t *testing.T) {
 		t.Errorf("after one is healed cut are %v", v.Cut)
 	}
 	for number, item := range v.Inbox {
-		if item.Kind == stepper.Message && len(item.Verbs) > 0 && item.Verbs[0] == stepper.Deliver {
+		if item.Kind == stepper.ItemMessage && len(item.Verbs) > 0 && item.Verbs[0] == stepper.Deliver {
 			next := say(t, s, site.Command{Do: "deliver", Number: number})
 			if next.Link.Step != v.Link.Step+1 || !strings.Contains(next.Happened, item.Detail) {
 				t.Errorf("the message %s comes, and one is told %q", item.Name, next.Happened)

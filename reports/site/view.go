@@ -30,7 +30,7 @@ type View struct {
 	Last       int
 	Time, Hash string
 	Signs      []Sign // on the scrubber
-	Moments    []int  // see timeline.Line.Moments
+	Moments    []int  // see timeline.Line.KeySteps
 
 	// Happened describes the last step, and Reasons what it violates. Cue is the narration on
 	// display; its Text is "" if there is none.
@@ -44,7 +44,7 @@ type View struct {
 	Next     *course.Lesson
 
 	Nodes      []Node
-	Facts      []stepper.Fact
+	Facts      []stepper.SummaryRow
 	Cut        []network.Pair
 	Inbox      []Item
 	Verdicts   []Verdict
@@ -71,16 +71,16 @@ type Node struct {
 
 // Item is an event that may happen next. Verbs are what can be done with it.
 type Item struct {
-	Kind                      stepper.Kind
+	Kind                      stepper.ItemKind
 	Node, From                protocols.NodeID
 	Glyph, Name, Detail, When string
-	Verbs                     []stepper.Verb
+	Verbs                     []stepper.Action
 }
 
 // Row is a step in the space-time diagram. Cut says whether any link is cut; Down are the nodes that are down.
 type Row struct {
 	Step int
-	stepper.Entry
+	stepper.Outline
 	Time, Glyph, Name string
 	Cut               bool
 	Down              []protocols.NodeID
@@ -88,7 +88,7 @@ type Row struct {
 
 // Verdict is the state of a property. First is the step that violates it, if any does.
 type Verdict struct {
-	State stepper.State
+	State stepper.PropertyState
 	Text  string
 	First int
 }
@@ -121,15 +121,15 @@ func (s *Session) words() Words {
 // view returns the view of the current step, except for Rows.
 func (s *Session) view() *View {
 	t := s.t
-	line, step := t.Line(), t.Step()
+	line, step := t.Branch(), t.Step()
 	v := &View{
-		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: s.say(t.Source()), Message: s.say(s.message),
-		Last: t.Last(), Time: stepper.Seconds(line.Time(step)),
-		Signs: s.signs(), Moments: line.Moments(), Cut: line.BandAt(step).Cut, Operations: line.Operations(step, operationsMost),
+		Title: cmp.Or(t.Scenario.Title, t.Scenario.Name), About: t.Scenario.About, Run: line.Run.Title, Source: s.say(t.Describe()), Message: s.say(s.message),
+		Last: t.StepCount(), Time: stepper.FormatTime(line.Time(step)),
+		Signs: s.signs(), Moments: line.KeySteps(), Cut: line.FaultsAt(step).Cut, Operations: line.Operations(step, operationsMost),
 		Link: Link{Scenario: t.Scenario.Name, Run: line.Run.Name, Seed: t.Seed, Step: step, Branch: branch(line), Lang: s.lang},
-		Past: slices.Sorted(maps.Keys(line.Past(step, step-rowsBefore, step))),
+		Past: slices.Sorted(maps.Keys(line.CausalPast(step, step-rowsBefore, step))),
 	}
-	if _, cheap := t.Hashed(); cheap || s.course != nil { // a recording does without the hashes of large worlds
+	if _, cheap := t.CachedHash(); cheap || s.course != nil { // a recording does without the hashes of large worlds
 		v.Hash = fmt.Sprintf("#%08x", uint32(t.Hash()>>32))
 	}
 	for i, o := range v.Operations {
@@ -145,25 +145,25 @@ func (s *Session) view() *View {
 		}
 	}
 	v.Cue, _ = line.CueAt(step)
-	if v.Happened = s.say(t.Happened()); step > 0 {
-		changes := t.Difference(stepper.Position{Line: line, Step: step - 1})
+	if v.Happened = s.say(t.DescribeLastStep()); step > 0 {
+		changes := t.Difference(stepper.Position{Branch: line, Step: step - 1})
 		for _, c := range changes[:min(len(changes), changesMost)] {
-			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", stepper.Change(c)))
+			v.Changes = append(v.Changes, fmt.Sprintf("%.200s", stepper.FormatChange(c)))
 		}
 	}
 	for _, p := range t.Properties() {
-		v.Verdicts = append(v.Verdicts, Verdict{p.State, s.say(p.Line()), p.First})
-		if p.First == step && p.State == stepper.Violated {
+		v.Verdicts = append(v.Verdicts, Verdict{p.State, s.say(p.Line()), p.ViolatedAt})
+		if p.ViolatedAt == step && p.State == stepper.Violated {
 			v.Reasons = append(v.Reasons, s.say(p.Line()))
 		}
 	}
-	if step == t.Last() {
+	if step == t.StepCount() {
 		v.GivenUp, v.Try = t.Ending()
 		v.GivenUp = s.say(v.GivenUp)
 		for i := range v.Try {
 			v.Try[i].Text = s.say(v.Try[i].Text)
 		}
-		if v.Finished = t.Finished(); v.Finished {
+		if v.Finished = t.IsFinished(); v.Finished {
 			_, v.Next = course.FindLesson(s.course, t.Scenario.Name)
 		}
 	}
@@ -176,10 +176,10 @@ func (s *Session) view() *View {
 }
 
 func (s *Session) showNodes(v *View) {
-	for i, name := range s.t.Nodes() {
+	for i, name := range s.t.NodeNames() {
 		cell, node := &s.t.World().Nodes[i], Node{Name: name}
 		switch {
-		case s.t.Crashed(cell.ID):
+		case s.t.IsCrashed(cell.ID):
 			node.State = "down"
 		case cell.Paused:
 			node.State = "paused"
@@ -187,14 +187,14 @@ func (s *Session) showNodes(v *View) {
 			node.State = "leader"
 		}
 		node.Label = s.say(node.State)
-		if s.before != nil && s.t.Simulated() && !s.t.Touched(cell.ID) {
+		if s.before != nil && s.t.IsSimulated() && !s.t.MayHaveChanged(cell.ID) {
 			node.Fields = s.before.Nodes[i].Fields
 		} else if s.whole {
-			node.Fields = s.t.State(cell.ID)
+			node.Fields = s.t.NodeState(cell.ID)
 		}
 		v.Nodes = append(v.Nodes, node)
 	}
-	for _, f := range s.t.Glance() {
+	for _, f := range s.t.Summary() {
 		for i := range f.Values {
 			f.Values[i] = s.say(f.Values[i])
 		}
@@ -204,12 +204,12 @@ func (s *Session) showNodes(v *View) {
 }
 
 // branches returns the lines that have interventions.
-func branches(t *stepper.Timeline) []*stepper.Line {
-	return slices.DeleteFunc(t.Branches(), func(l *stepper.Line) bool { return l.Parent == nil })
+func branches(t *stepper.Tree) []*stepper.Branch {
+	return slices.DeleteFunc(t.Branches(), func(l *stepper.Branch) bool { return l.Parent == nil })
 }
 
 // branch encodes the interventions of a line for a link.
-func branch(line *stepper.Line) string {
+func branch(line *stepper.Branch) string {
 	if len(line.Interventions) == 0 {
 		return ""
 	}
@@ -224,9 +224,9 @@ func (s *Session) signs() (all []Sign) {
 	return all
 }
 
-func (s *Session) item(i *stepper.Item, now time.Duration) Item {
-	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Name), Detail: s.say(i.Detail), When: s.say(i.In(now))}
-	for _, verb := range stepper.Verbs() {
+func (s *Session) item(i *stepper.InboxItem, now time.Duration) Item {
+	item := Item{Kind: i.Kind, Glyph: i.Kind.Glyph(), Node: i.Node, From: i.From, Name: s.say(i.Label), Detail: s.say(i.Detail), When: s.say(i.In(now))}
+	for _, verb := range stepper.Actions() {
 		if _, why := i.Intervention(verb); why == "" {
 			item.Verbs = append(item.Verbs, verb)
 		}
@@ -235,13 +235,13 @@ func (s *Session) item(i *stepper.Item, now time.Duration) Item {
 }
 
 func (s *Session) rows(first, last int) (all []Row) {
-	line := s.t.Line()
+	line := s.t.Branch()
 	for _, r := range s.t.Rows(first, last) {
-		band := line.BandAt(r.Step)
-		if r.Step < len(s.t.Nodes()) { // the others are about to start
+		band := line.FaultsAt(r.Step)
+		if r.Step < len(s.t.NodeNames()) { // the others are about to start
 			band.Down = nil
 		}
-		all = append(all, Row{r.Step, r.Entry, stepper.Seconds(line.Time(r.Step)), string(r.Mark.Glyph()), s.say(r.Name), len(band.Cut) > 0, band.Down})
+		all = append(all, Row{r.Step, r.Outline, stepper.FormatTime(line.Time(r.Step)), string(r.Kind.Glyph()), s.say(r.Label), len(band.Cut) > 0, band.Down})
 	}
 	return all
 }

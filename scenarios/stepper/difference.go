@@ -11,10 +11,10 @@ import (
 
 // Difference returns how the current world differs from that at another position: changed leaves
 // only, with nodes listed by name. Entirely unchanged parts are skipped quickly.
-func (t *Timeline) Difference(from Position) []codec.Change {
-	before, after, oneStep := t.Before(), t.World(), from == Position{t.at.Line, t.at.Step - 1}
+func (t *Tree) Difference(from Position) []codec.Change {
+	before, after, oneStep := t.PreviousWorld(), t.World(), from == Position{t.at.Branch, t.at.Step - 1}
 	if !oneStep {
-		before = from.Line.worldAt(from.Step)
+		before = from.Branch.worldAt(from.Step)
 	}
 	var all []codec.Change
 	if was, is := before.Nodes[0].Node, after.Nodes[0].Node; was != nil && is != nil {
@@ -46,7 +46,7 @@ func (t *Timeline) Difference(from Position) []codec.Change {
 			all = append(all, codec.Change{Path: before.Setup().Names[i], Kind: codec.Removed})
 		case i >= len(before.Nodes):
 			all = append(all, codec.Change{Path: after.Setup().Names[i], Kind: codec.Added})
-		case !oneStep || t.Touched(after.Nodes[i].ID):
+		case !oneStep || t.MayHaveChanged(after.Nodes[i].ID):
 			part(after.Setup().Names[i], before.Nodes[i], after.Nodes[i])
 		}
 	}
@@ -58,14 +58,14 @@ func (t *Timeline) Difference(from Position) []codec.Change {
 	return all
 }
 
-// Touched reports whether the step which led here may have changed a node.
-func (t *Timeline) Touched(node protocols.NodeID) bool {
-	made := t.Made()
+// MayHaveChanged reports whether the step which led here may have changed a node.
+func (t *Tree) MayHaveChanged(node protocols.NodeID) bool {
+	made := t.LastStep()
 	return node == made.Node || node == made.Stopped || node == made.Choice.Node || made.Fault != nil && node == made.Fault.Node
 }
 
-// Change puts a difference into words, after its sign: "~ n1.Term: 1 → 2".
-func Change(c codec.Change) string {
+// FormatChange puts a difference into words, after its sign: "~ n1.Term: 1 → 2".
+func FormatChange(c codec.Change) string {
 	text := c.Kind.String() + " " + c.Path + ": "
 	switch c.Kind {
 	case codec.Added:

@@ -4,7 +4,7 @@
 //
 // A Line is one run, step by step, from start to end: a run of the scenario as planned
 // and drawn by the seed, or one in which somebody intervened. A Timeline is the tree of
-// all lines: a branch (Timeline.Draft) leaves a line at some step, and then
+// all lines: a branch (Tree.NewBranch) leaves a line at some step, and then
 // continues with the same seed and the rest of the plan. No line is ever lost. An
 // Intervention (sim/trace) records what was done; the interventions of a line, with
 // scenario and seed, are enough to execute it again, so every line can be saved as a

@@ -26,7 +26,7 @@ var inStepper = strings.NewReplacer("Try in `step`: ", "Try: ", "在 `step` 里�
 // Cues returns the narration of a line up to its first intervention: what the scenario says of
 // later events may be false on a branch, and so may the answer to any question. Lines of
 // narration that fall on the same step are joined into one cue.
-func (l *Line) Cues() []Cue {
+func (l *Branch) Cues() []Cue {
 	var cues []Cue
 	for _, entry := range l.Run.Timeline {
 		text, answer, ok := entry.Narration()
@@ -35,7 +35,7 @@ func (l *Line) Cues() []Cue {
 		}
 		cue := Cue{At: entry.At, Text: inStepper.Replace(text), Answer: answer}
 		// Narration at the instant of a fault describes it, so it is told once the fault has struck.
-		for cue.Step = l.StepAt(cue.At); cue.At > 0 && l.Time(min(cue.Step+1, l.Len())) == cue.At && l.BandAt(cue.Step+1).Step == cue.Step+1; {
+		for cue.Step = l.StepAt(cue.At); cue.At > 0 && l.Time(min(cue.Step+1, l.Len())) == cue.At && l.FaultsAt(cue.Step+1).Step == cue.Step+1; {
 			cue.Step++
 		}
 		switch last := len(cues) - 1; {
@@ -53,38 +53,38 @@ func (l *Line) Cues() []Cue {
 }
 
 // forked reports whether a step lies at or after the line's first intervention.
-func (l *Line) forked(step int) bool {
+func (l *Branch) forked(step int) bool {
 	return len(l.Interventions) > 0 && step >= int(l.Interventions[0].After)
 }
 
 // CueAt returns the cue that is on display after a step. ok is false before the first cue and
 // after an intervention. A question and its answer are gone with the next moment that matters.
-func (l *Line) CueAt(step int) (cue Cue, ok bool) {
+func (l *Branch) CueAt(step int) (cue Cue, ok bool) {
 	for _, c := range l.Cues() {
 		if c.Step <= step && !l.forked(step) {
 			cue, ok = c, true
 		}
 	}
-	if cue.Answer != "" && slices.ContainsFunc(l.Moments(), func(m int) bool { return cue.Step < m && m <= step }) {
+	if cue.Answer != "" && slices.ContainsFunc(l.KeySteps(), func(m int) bool { return cue.Step < m && m <= step }) {
 		return Cue{}, false
 	}
 	return cue, ok
 }
 
-// Happened describes the step that led here or, where the user prevented a planned fault, that fault.
-func (t *Timeline) Happened() string {
-	l := t.at.Line
+// DescribeLastStep describes the step that led here or, where the user prevented a planned fault, that fault.
+func (t *Tree) DescribeLastStep() string {
+	l := t.at.Branch
 	for _, d := range slices.Backward(l.Interventions) {
 		if d.Cancel != 0 && int(d.After) == t.at.Step {
 			entry := &l.Run.Timeline[d.Cancel-1]
-			return fmt.Sprintf("You prevented what was planned for %s: %s", Seconds(entry.At), entry.Notation(l.Run))
+			return fmt.Sprintf("You prevented what was planned for %s: %s", FormatTime(entry.At), entry.Notation(l.Run))
 		}
 	}
 	if t.at.Step == 0 {
 		return ""
 	}
-	if _, boots := t.Made().Event.(protocols.Recovered); boots && l.Time(t.at.Step) > 0 {
-		return t.Row(t.at.Step).Name + ". What it had in memory is gone, and has to be rebuilt."
+	if _, boots := t.LastStep().Event.(protocols.Recovered); boots && l.Time(t.at.Step) > 0 {
+		return t.Row(t.at.Step).Label + ". What it had in memory is gone, and has to be rebuilt."
 	}
 	return t.Row(t.at.Step).Text
 }
@@ -92,9 +92,9 @@ func (t *Timeline) Happened() string {
 // answersMost is the largest workload in which each answer to a client counts as a moment.
 const answersMost = 40
 
-// Moments returns the steps that matter to a reader, in order: narration, questions, faults,
+// KeySteps returns the steps that matter to a reader, in order: narration, questions, faults,
 // violations, the end and, on a branch, the answers to clients after the intervention.
-func (l *Line) Moments() []int {
+func (l *Branch) KeySteps() []int {
 	moments := []int{0, l.Len()}
 	for _, cue := range l.Cues() {
 		moments = append(moments, cue.Step)
@@ -105,11 +105,11 @@ func (l *Line) Moments() []int {
 		}
 	}
 	for _, v := range l.Violations() {
-		moments = append(moments, v.First)
+		moments = append(moments, v.ViolatedAt)
 	}
 	if len(l.Interventions) > 0 && len(l.Run.Script) <= answersMost {
 		for step := int(l.Interventions[0].After) + 1; step <= l.Len(); step++ {
-			if l.outline(step).Mark == Answers {
+			if l.outline(step).Kind == StepResponse {
 				moments = append(moments, step)
 			}
 		}
@@ -118,11 +118,11 @@ func (l *Line) Moments() []int {
 	return slices.Compact(moments)
 }
 
-// Decisive returns the step that shows most about a judged line: its first violation; else the
+// DecisiveStep returns the step that shows most about a judged line: its first violation; else the
 // narration that explains why; else, unless the story leads up to the end, the last outage.
-func (l *Line) Decisive() int {
+func (l *Branch) DecisiveStep() int {
 	if v := l.Violations(); len(v) > 0 {
-		return v[0].First
+		return v[0].ViolatedAt
 	}
 	cues := l.Cues()
 	if at := slices.IndexFunc(cues, func(c Cue) bool { return explains.MatchString(c.Text + c.Answer) }); at >= 0 {
@@ -138,9 +138,9 @@ var explains = regexp.MustCompile(`Why:|原因：`)
 
 // lastBroken returns the last step at which a link is cut or a node is down or paused; the end if
 // that never happens once the nodes have booted.
-func (l *Line) lastBroken() int {
-	for i := len(l.bands) - 1; i > 0 && !l.bands[i].Broken() && l.Time(l.bands[i].Step) > 0; i-- {
-		if l.bands[i-1].Broken() {
+func (l *Branch) lastBroken() int {
+	for i := len(l.bands) - 1; i > 0 && !l.bands[i].HasFaults() && l.Time(l.bands[i].Step) > 0; i-- {
+		if l.bands[i-1].HasFaults() {
 			return l.bands[i].Step - 1
 		}
 	}
@@ -152,28 +152,28 @@ type Suggestion struct{ Key, Text string }
 
 // Ending sums up a judged run in one sentence, and suggests two things to try. It is empty for
 // runs of models and of real nodes.
-func (t *Timeline) Ending() (givenUp string, try []Suggestion) {
-	if !t.Simulated() {
+func (t *Tree) Ending() (givenUp string, try []Suggestion) {
+	if !t.IsSimulated() {
 		return "", nil
 	}
-	if _, _, fault := t.Line().Prevent(t.Last()); fault > 0 {
+	if _, _, fault := t.Branch().PreventLastFault(t.StepCount()); fault > 0 {
 		try = append(try, Suggestion{"X", "What if this had never happened: " + t.Row(fault).Text})
 	}
 	try = append(try, Suggestion{"c", "Go back with N and crash a node. Who notices?"})
-	if len(t.Nodes()) > 1 {
+	if len(t.NodeNames()) > 1 {
 		try = append(try, Suggestion{"P", "Go back with N and partition the nodes. Who still answers?"})
 	}
-	return "Given up: " + strings.Join(t.Line().Result().Tradeoffs(1), "; "), try[:min(len(try), 2)]
+	return "Given up: " + strings.Join(t.Branch().Result().Tradeoffs(1), "; "), try[:min(len(try), 2)]
 }
 
 // Consequence says what a judged branch changed in the verdicts; "" if there is nothing to say.
-func (l *Line) Consequence() string {
+func (l *Branch) Consequence() string {
 	if l.Parent == nil {
 		return ""
 	}
 	switch was, is := l.Parent.Violations(), l.Violations(); {
 	case len(is) > 0:
-		return fmt.Sprintf("%s on this branch %s is violated at step %d", verdict.SymbolViolated, is[0].Property, is[0].First)
+		return fmt.Sprintf("%s on this branch %s is violated at step %d", verdict.SymbolViolated, is[0].Property, is[0].ViolatedAt)
 	case len(was) > 0:
 		return fmt.Sprintf("%s nothing is violated any more; before, %s was", verdict.SymbolHolds, was[0].Property)
 	}

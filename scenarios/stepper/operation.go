@@ -21,13 +21,13 @@ type Operation struct {
 	Point int
 	// Its outcome, if it is not ok.
 	Failed, Unknown bool
-	// Offends names the property that it breaks, "" if none.
-	Offends string
+	// Violates names the property that it breaks, "" if none.
+	Violates string
 }
 
 // Operations returns the clients' requests on a line up to a step, in the order in which
 // they began; most limits them to the latest. It returns none until the line is judged.
-func (l *Line) Operations(step, most int) []Operation {
+func (l *Branch) Operations(step, most int) []Operation {
 	if l.result == nil {
 		return nil
 	}
@@ -39,7 +39,7 @@ func (l *Line) Operations(step, most int) []Operation {
 		if m.Return != 0 && int(m.Return) <= step {
 			o.Return = int(m.Return)
 			o.Outcome, o.Failed, o.Unknown = render.English(op.DescribeResponse()), op.Outcome == history.Fail, op.Outcome == history.Info
-			o.Offends = l.offends(op.ID)
+			o.Violates = l.offends(op.ID)
 		}
 		if at, known := l.points[op.ID]; known {
 			point := l.StepAt(time.Duration(at) + 1)
@@ -58,7 +58,7 @@ func (l *Line) Operations(step, most int) []Operation {
 	return all
 }
 
-func (l *Line) offends(id int) string {
+func (l *Branch) offends(id int) string {
 	for _, v := range l.result.Verdicts {
 		if v.Operation == id && v.Status == "violated" {
 			return v.Property

@@ -17,7 +17,7 @@ import (
 // walker does anything that a person may do, and remembers what every place
 // looked like.
 type walker struct {
-	*stepper.Timeline
+	*stepper.Tree
 	seen map[stepper.Position]uint64
 	acts int
 }
@@ -27,15 +27,15 @@ func (w *walker) act(t *rapid.T, intervention trace.Intervention, why string) {
 	if why != "" {
 		return
 	}
-	from := w.At()
-	err := try(w.Timeline, intervention)
+	from := w.Position()
+	err := try(w.Tree, intervention)
 	if err != nil && !errors.Is(err, stepper.ErrImpossible) {
 		t.Fatal(err)
 	}
 	if err == nil {
 		w.acts++
-		if w.Line().Parent != from.Line || w.Line().Fork < from.Step {
-			t.Fatalf("from step %d one came to a line that leaves at %d", from.Step, w.Line().Fork)
+		if w.Branch().Parent != from.Branch || w.Branch().Fork < from.Step {
+			t.Fatalf("from step %d one came to a line that leaves at %d", from.Step, w.Branch().Fork)
 		}
 	}
 }
@@ -46,21 +46,21 @@ func (w *walker) actions() map[string]func(*rapid.T) {
 	}
 	return map[string]func(*rapid.T){
 		"": func(t *rapid.T) {
-			hash, known := w.seen[w.At()]
+			hash, known := w.seen[w.Position()]
 			if now := w.Hash(); known && hash != now {
-				t.Fatalf("step %d of %s has hash %x, and had %x", w.Step(), w.Line().Name, now, hash)
+				t.Fatalf("step %d of %s has hash %x, and had %x", w.Step(), w.Branch().Name, now, hash)
 			}
-			w.seen[w.At()] = w.Hash()
+			w.seen[w.Position()] = w.Hash()
 		},
-		"go":   func(t *rapid.T) { w.Go(rapid.IntRange(0, w.Line().Len()).Draw(t, "to")) },
-		"move": func(t *rapid.T) { w.Go(w.Step() + rapid.IntRange(-3, 3).Draw(t, "by")) },
+		"go":   func(t *rapid.T) { w.GoToStep(rapid.IntRange(0, w.Branch().Len()).Draw(t, "to")) },
+		"move": func(t *rapid.T) { w.GoToStep(w.Step() + rapid.IntRange(-3, 3).Draw(t, "by")) },
 		"item": func(t *rapid.T) {
 			items := w.Inbox()
 			if len(items) == 0 {
 				t.Skip("nothing is to come")
 			}
 			item := rapid.SampledFrom(items).Draw(t, "item")
-			intervention, why := item.Intervention(rapid.SampledFrom(stepper.Verbs()).Draw(t, "verb"))
+			intervention, why := item.Intervention(rapid.SampledFrom(stepper.Actions()).Draw(t, "verb"))
 			w.act(t, intervention, why)
 		},
 		"crash": func(t *rapid.T) {
@@ -83,7 +83,7 @@ func (w *walker) actions() map[string]func(*rapid.T) {
 		"redo": func(t *rapid.T) { w.Redo() },
 		"branch": func(t *rapid.T) {
 			l := rapid.SampledFrom(w.Branches()).Draw(t, "branch")
-			w.GoTo(stepper.Position{Line: l, Step: w.Step()})
+			w.GoTo(stepper.Position{Branch: l, Step: w.Step()})
 		},
 	}
 }
@@ -94,7 +94,7 @@ func TestRandomWalks(t *testing.T) {
 	acts := 0
 	rapid.Check(t, func(t *rapid.T) {
 		scenario := rapid.SampledFrom([]string{"cap-partition", "quorum-rw", "3pc-partition", "zab-leader-crash"}).Draw(t, "scenario")
-		w := &walker{Timeline: began(t, scenario, 0), seen: map[stepper.Position]uint64{}}
+		w := &walker{Tree: began(t, scenario, 0), seen: map[stepper.Position]uint64{}}
 		t.Repeat(w.actions())
 		acts += w.acts
 		branches := w.Branches()

@@ -19,32 +19,32 @@ const (
 )
 
 // Rows returns the current line's steps from first to last, as far as they exist.
-func (t *Timeline) Rows(first, last int) (rows []Row) {
-	for step := max(first, 1); step <= min(last, t.Last()); step++ {
+func (t *Tree) Rows(first, last int) (rows []Row) {
+	for step := max(first, 1); step <= min(last, t.StepCount()); step++ {
 		rows = append(rows, t.Row(step))
 	}
 	return rows
 }
 
 // Row returns a step of the current line.
-func (t *Timeline) Row(step int) Row {
-	if _, known := t.rows[Position{t.at.Line, step}]; !known {
+func (t *Tree) Row(step int) Row {
+	if _, known := t.rows[Position{t.at.Branch, step}]; !known {
 		if t.rows == nil || len(t.rows) > rowsMax {
 			t.rows = map[Position]Row{}
 		}
 		first := step - (step-1)%rowsBlock
-		for row := range t.at.Line.replay(t.view.worldAt(t.at.Line, first-1), first, first+rowsBlock-1) {
-			t.rows[Position{t.at.Line, row.Step}] = row
+		for row := range t.at.Branch.replay(t.view.worldAt(t.at.Branch, first-1), first, first+rowsBlock-1) {
+			t.rows[Position{t.at.Branch, row.Step}] = row
 		}
 	}
-	return t.rows[Position{t.at.Line, step}]
+	return t.rows[Position{t.at.Branch, step}]
 }
 
-// All yields the rows of the whole line.
-func (l *Line) All() iter.Seq[Row] { return l.replay(l.worldAt(0), 1, l.Len()) }
+// AllRows yields the rows of the whole line.
+func (l *Branch) AllRows() iter.Seq[Row] { return l.replay(l.worldAt(0), 1, l.Len()) }
 
 // replay advances the world before a step up to another step, and yields their rows.
-func (l *Line) replay(w *sim.World, first, last int) iter.Seq[Row] {
+func (l *Branch) replay(w *sim.World, first, last int) iter.Seq[Row] {
 	return func(yield func(Row) bool) {
 		for step := first; step <= min(last, l.Len()); step++ {
 			var made sim.Step
@@ -55,9 +55,9 @@ func (l *Line) replay(w *sim.World, first, last int) iter.Seq[Row] {
 	}
 }
 
-// Past returns which of the steps from first to last are in the causal past of a
+// CausalPast returns which of the steps from first to last are in the causal past of a
 // step: what its node did before, what was sent to it, and so on.
-func (l *Line) Past(of, first, last int) map[int]bool {
+func (l *Branch) CausalPast(of, first, last int) map[int]bool {
 	past := map[int]bool{}
 	if of < 1 || of > l.Len() {
 		return past
@@ -73,7 +73,7 @@ func (l *Line) Past(of, first, last int) map[int]bool {
 		if step <= last {
 			past[step] = true
 		}
-		if o.Node != 0 && o.Mark != Loses {
+		if o.Node != 0 && o.Kind != StepLoss {
 			upTo[o.Node] = max(upTo[o.Node], step)
 		}
 		if o.Cause > 0 {
@@ -93,7 +93,7 @@ func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
 			return strings.ToLower(name(r.Node)) != node && strings.ToLower(name(r.From)) != node
 		}
 		if kind, is := strings.CutPrefix(word, "type:"); is {
-			return !strings.Contains(strings.ToLower(r.Name), kind) && !strings.Contains(string(r.Mark), kind)
+			return !strings.Contains(strings.ToLower(r.Label), kind) && !strings.Contains(string(r.Kind), kind)
 		}
 		if key, is := strings.CutPrefix(word, "key:"); is {
 			return !slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '/' }), key)
@@ -103,26 +103,26 @@ func (r *Row) matches(name func(protocols.NodeID) string, words []string) bool {
 }
 
 // apart returns a copy of the line that another goroutine may read.
-func (l *Line) apart() *Line {
+func (l *Branch) apart() *Branch {
 	apart := *l
 	apart.snapshots.kept = slices.Clone(l.snapshots.kept)
 	return &apart
 }
 
-// Apart returns a timeline that has only the current line, for use by another goroutine.
-func (t *Timeline) Apart() *Timeline {
-	l := t.at.Line.apart()
+// CloneCurrent returns a timeline that has only the current line, for use by another goroutine.
+func (t *Tree) CloneCurrent() *Tree {
+	l := t.at.Branch.apart()
 	if l.Parent != nil {
 		l.Parent = l.Parent.apart()
 	}
-	return &Timeline{Subject: t.Subject, at: Position{l, t.at.Step}}
+	return &Tree{Source: t.Source, at: Position{l, t.at.Step}}
 }
 
 // Search returns the steps of the current line that have all words of a text (see matches), in
 // ascending order. Case does not matter. The error is the context's.
-func (t *Timeline) Search(ctx context.Context, text string) (found []int, err error) {
+func (t *Tree) Search(ctx context.Context, text string) (found []int, err error) {
 	words, name := strings.Fields(strings.ToLower(text)), t.World().Setup().Name
-	for row := range t.at.Line.All() {
+	for row := range t.at.Branch.AllRows() {
 		if ctx.Err() != nil {
 			break
 		}

@@ -150,13 +150,13 @@ func sameAsHere(t *testing.T, b *browser) {
 	}
 	here := site.NewSession(lab)
 	var chapters []struct{ Lessons []struct{ Name string } }
-	if err := json.Unmarshal(here.Answer([]byte(`{"do":"contents"}`)), &chapters); err != nil || len(chapters) != 10 {
+	if err := json.Unmarshal(here.Handle([]byte(`{"do":"contents"}`)), &chapters); err != nil || len(chapters) != 10 {
 		t.Fatalf("%d chapters: %v", len(chapters), err)
 	}
 	for _, chapter := range chapters {
 		name := chapter.Lessons[0].Name
 		command := `{"do":"open","link":{"scenario":"` + name + `","seed":"1","step":"1000000"}}`
-		want := string(here.Answer([]byte(command)))
+		want := string(here.Handle([]byte(command)))
 		if got := ask[string](b, "return quorumlab('"+command+"')"); got != want || !strings.Contains(want, `"Hash":"`) {
 			t.Errorf("%s: the browser shows\n%.2000s\nand this machine\n%.2000s", name, got, want)
 		}

@@ -18,7 +18,7 @@ func main() {
 	}
 	session := site.NewSession(lab)
 	js.Global().Set("quorumlab", js.FuncOf(func(_ js.Value, args []js.Value) any {
-		return string(session.Answer([]byte(args[0].String())))
+		return string(session.Handle([]byte(args[0].String())))
 	}))
 	select {} // the page calls from now on
 }

@@ -20,7 +20,7 @@ import (
 
 // exportFlags are the flags of `export`.
 type exportFlags struct {
-	site.Cut
+	site.ExportOptions
 	format, out, run string
 }
 
@@ -35,7 +35,7 @@ func newExport(l *lab) *cobra.Command {
 			"opens without a server; svg is the diagram; shiviz is a log with vector clocks;\n" +
 			"asciicast is a recording for asciinema. The trace may come from a scenario, from check\n" +
 			"--trace, or from a real node (serve --trace). TRACE - is the\n" +
-			"standard input. Of a long run it shows " + fmt.Sprint(site.StepsMost) + " steps, around --at if that is given.\n\n" + cli.ExitCodesHelp,
+			"standard input. Of a long run it shows " + fmt.Sprint(site.MaxExportedSteps) + " steps, around --at if that is given.\n\n" + cli.ExitCodesHelp,
 		Example: "  quorumlab export cap.trace.jsonl --format html --out cap.html\n" +
 			"  quorumlab export zab.trace.jsonl --format svg --from 200 --to 260",
 		Args: cli.OneArg("a trace"),
@@ -73,9 +73,9 @@ func (l *lab) export(ctx context.Context, name string, flags exportFlags) error 
 	// It is made in memory first, so that a failure leaves no file.
 	var made bytes.Buffer
 	flags.Lang = l.Lang
-	t, err := stepper.Judged(ctx, opened.Subject, first)
+	t, err := stepper.NewCheckedTree(ctx, opened.Source, first)
 	if err == nil {
-		err = site.Formats()[slices.Index(FormatNames(), flags.format)].Write(t, flags.Cut, &made)
+		err = site.Formats()[slices.Index(FormatNames(), flags.format)].Write(t, flags.ExportOptions, &made)
 	}
 	if err != nil {
 		return cmp.Or(ctx.Err(), cli.WithFileName(name, err))

@@ -44,7 +44,7 @@ func (l *lab) site(ctx context.Context, folder string) error {
 		return err
 	}
 	var index bytes.Buffer
-	if err := site.Stepper("wasm_exec.js", "simulator.js").Write(&index); err != nil {
+	if err := site.StepperPage("wasm_exec.js", "simulator.js").Write(&index); err != nil {
 		return cli.InternalError(err)
 	}
 	if err := cli.WriteFiles(folder, map[string][]byte{"index.html": index.Bytes(), "simulator.js": simulator, "wasm_exec.js": runtime}); err != nil {

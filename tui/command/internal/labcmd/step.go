@@ -73,7 +73,7 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 		if !onScreen {
 			return l.printCourse()
 		}
-		return l.showScreen(ctx, "", flags, tui.Options{Subject: &stepper.Subject{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}})
+		return l.showScreen(ctx, "", flags, tui.Options{Source: &stepper.Source{Lab: l.Lab, Seed: flags.seed, Mutant: flags.mutant}})
 	}
 	opened, err := l.stepOpen(argument, &flags.played)
 	if err != nil {
@@ -81,17 +81,17 @@ func (l *lab) step(ctx context.Context, argument string, flags *stepFlags) error
 	}
 	first, all, err := opened.chosenRuns(flags.run, flags.at)
 	if err == nil && flags.branch != "" {
-		all, err = []int{first}, branched(opened.Subject, first, flags.branch)
+		all, err = []int{first}, branched(opened.Source, first, flags.branch)
 	}
 	switch {
 	case err != nil:
 		return err
 	case flags.svg:
-		return tui.Picture(ctx, l.Out, tui.Options{Subject: opened.Subject, Run: first, At: flags.at, Lang: l.Lang})
+		return tui.WriteSVG(ctx, l.Out, tui.Options{Source: opened.Source, Run: first, At: flags.at, Lang: l.Lang})
 	case onScreen:
-		return l.showScreen(ctx, argument, flags, tui.Options{Subject: opened.Subject, Run: first, Verify: opened.verify})
+		return l.showScreen(ctx, argument, flags, tui.Options{Source: opened.Source, Run: first, Verify: opened.verify})
 	}
-	return l.stepPrint(ctx, opened.Subject, all)
+	return l.stepPrint(ctx, opened.Source, all)
 }
 
 // showScreen shows something on the terminal: what an argument of `step` means or, without
@@ -101,25 +101,25 @@ func (l *lab) showScreen(ctx context.Context, argument string, flags *stepFlags,
 		debug.SetGCPercent(100) // a screen makes little garbage, and stays for long
 	}
 	options.In, options.Out, options.At, options.Lang = l.In, os.Stdout, flags.at, l.Lang
-	if options.Subject.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
+	if options.Source.Scenario == nil || slices.Contains(l.BuiltinNames(), argument) {
 		if options.Course, err = course.Chapters(l.Lab, l.Lang); err != nil {
 			return err
 		}
-		options.Done, options.Keep = lessonsDone()
+		options.CompletedLessons, options.SaveProgress = lessonsDone()
 	}
-	options.Again = func(t *stepper.Timeline) string {
-		name, line, step := argument, t.Line(), t.Step()
-		if t.Scenario != options.Subject.Scenario { // it was chosen on the screen
+	options.ReopenCommand = func(t *stepper.Tree) string {
+		name, line, step := argument, t.Branch(), t.Step()
+		if t.Scenario != options.Source.Scenario { // it was chosen on the screen
 			name, flags.sets = t.Scenario.Name, nil
 			if lesson, _ := course.FindLesson(options.Course, name); lesson != nil {
 				flags.sets = lesson.Sets
 			}
 		}
 		args := []string{"--run", line.Run.Name}
-		if t.Simulated() && options.Verify == nil { // a trace has its own
+		if t.IsSimulated() && options.Verify == nil { // a trace has its own
 			args = append([]string{"--seed", fmt.Sprint(t.Seed)}, args...)
 		}
-		if !t.Simulated() {
+		if !t.IsSimulated() {
 			step = t.Origin().Step
 		} else if line.Parent != nil || flags.branch != "" {
 			acts, _ := json.Marshal(line.Interventions) // plain data, as in a trace
@@ -162,7 +162,7 @@ func (l *lab) printCourse() error {
 }
 
 // branched intervenes in a run, as --branch specifies.
-func branched(s *stepper.Subject, run int, branch string) error {
+func branched(s *stepper.Source, run int, branch string) error {
 	var acts []trace.Intervention
 	r, err := &s.Scenario.Runs[run], json.Unmarshal([]byte(branch), &acts)
 	for i := range acts {
@@ -176,19 +176,19 @@ func branched(s *stepper.Subject, run int, branch string) error {
 }
 
 // stepPrint prints runs, one line per event.
-func (l *lab) stepPrint(ctx context.Context, subject *stepper.Subject, runs []int) error {
+func (l *lab) stepPrint(ctx context.Context, subject *stepper.Source, runs []int) error {
 	printed := stepJSON{Schema: 1, Scenario: subject.Scenario.Name, Seed: subject.Seed, Mutant: subject.Mutant}
 	report := &runner.Report{}
 	for _, run := range runs {
-		t, err := stepper.Judged(ctx, subject, run)
+		t, err := stepper.NewCheckedTree(ctx, subject, run)
 		if err != nil {
 			return err
 		}
-		result := t.Line().Result()
+		result := t.Branch().Result()
 		report.Runs, report.Verdicts = append(report.Runs, *result), append(report.Verdicts, result.Verdicts...)
 		if l.JSON {
-			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Line().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
-		} else if err := tui.Text(l.Out, t, t.Line()); err != nil {
+			printed.Runs = append(printed.Runs, cli.JSONObject{"run": t.Branch().Run.Name, "steps": eventsOf(t), "verdicts": result.Verdicts})
+		} else if err := tui.WriteText(l.Out, t, t.Branch()); err != nil {
 			return cli.InternalError(err)
 		}
 	}
@@ -216,10 +216,10 @@ type eventJSON struct {
 }
 
 // eventsOf returns the steps of the timeline's current line.
-func eventsOf(t *stepper.Timeline) (events []eventJSON) {
-	line, name := t.Line(), t.World().Setup().Name
-	for row := range line.All() {
-		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Mark), name(row.Node), name(row.From), row.Cause, row.Text})
+func eventsOf(t *stepper.Tree) (events []eventJSON) {
+	line, name := t.Branch(), t.World().Setup().Name
+	for row := range line.AllRows() {
+		events = append(events, eventJSON{row.Step, int64(line.Time(row.Step)), string(row.Kind), name(row.Node), name(row.From), row.Cause, row.Text})
 	}
 	return events
 }

@@ -21,7 +21,7 @@ import (
 
 // stepped is what an argument of `step` or `export` means.
 type stepped struct {
-	*stepper.Subject
+	*stepper.Source
 	// runs are a trace's runs; nil means all the scenario's runs.
 	runs []string
 	// verify re-executes a scenario's trace and compares; nil for anything else.
@@ -52,7 +52,7 @@ func (l *lab) stepOpen(argument string, p *played) (s stepped, err error) {
 		return l.stepModel(argument, t)
 	}
 	scenario, err := l.scenario(argument, p)
-	return stepped{Subject: &stepper.Subject{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
+	return stepped{Source: &stepper.Source{Lab: l.Lab, Scenario: scenario, Seed: p.seed, Mutant: p.mutant}}, err
 }
 
 // stepTrace opens a trace of any kind.
@@ -69,10 +69,10 @@ func (l *lab) stepTrace(file *traceFile) (s stepped, err error) {
 		return s, cli.FileError(file.name, err)
 	}
 	if file.kind == ofNode {
-		s.Subject, err = stepper.NewLived(l.Lab, []stepper.File{{Name: file.name, Data: data}})
+		s.Source, err = stepper.NewRecordedSource(l.Lab, []stepper.TraceFile{{Name: file.name, Data: data}})
 		return s, err
 	}
-	if s.Subject, s.runs, err = stepper.FromTrace(l.Lab, bytes.NewReader(data)); err != nil {
+	if s.Source, s.runs, err = stepper.NewTraceSource(l.Lab, bytes.NewReader(data)); err != nil {
 		return s, cli.WithFileName(file.name, err)
 	}
 	s.verify = func(ctx context.Context) error {
@@ -95,14 +95,14 @@ func keptWhole(r io.Reader) ([]byte, error) {
 
 // stepLives opens what the nodes of one cluster did.
 func (l *lab) stepLives(traces []string) (s stepped, err error) {
-	files := make([]stepper.File, len(traces))
+	files := make([]stepper.TraceFile, len(traces))
 	for i, name := range traces {
 		files[i].Name = name
 		if files[i].Data, err = cli.ReadFile(name, keptWhole); err != nil {
 			return s, err
 		}
 	}
-	s.Subject, err = stepper.NewLived(l.Lab, files)
+	s.Source, err = stepper.NewRecordedSource(l.Lab, files)
 	return s, err
 }
 
@@ -112,7 +112,7 @@ func (l *lab) stepModel(name string, t *explore.Trace) (s stepped, err error) {
 	if err != nil {
 		return s, err
 	}
-	s.Subject, err = stepper.NewChecked(l.Lab, model, t)
+	s.Source, err = stepper.NewModelSource(l.Lab, model, t)
 	return s, cli.InternalError(cli.WithFileName(name, err))
 }
 

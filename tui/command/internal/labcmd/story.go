@@ -33,7 +33,7 @@ func (l *lab) printStory(story []runner.Event, cited []uint64) {
 		case "ask", "answer":
 			word = l.Paint.Holds(word)
 		}
-		cli.PrintParagraph(l.Out, l.Paint.Faint(fmt.Sprintf("%10s", stepper.Seconds(at)))+"  "+word+" ", storyIndent, text)
+		cli.PrintParagraph(l.Out, l.Paint.Faint(fmt.Sprintf("%10s", stepper.FormatTime(at)))+"  "+word+" ", storyIndent, text)
 	}
 	for _, line := range story {
 		kind := string(line.Kind)

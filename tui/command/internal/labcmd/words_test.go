@@ -22,7 +22,7 @@ func TestNumbersInWords(t *testing.T) {
 		{cli.GroupDigits(999), "999"},
 		{cli.GroupDigits(1000), "1,000"},
 		{cli.GroupDigits(1234567), "1,234,567"},
-		{stepper.Seconds(61*time.Second + 7999999), "61.007s"},
+		{stepper.FormatTime(61*time.Second + 7999999), "61.007s"},
 		{cli.Plural(1, "fault"), "1 fault"},
 		{cli.Plural(0, "fault"), "0 faults"},
 		{cli.Plural(uint64(1000), "walk"), "1,000 walks"},

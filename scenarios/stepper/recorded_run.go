@@ -17,15 +17,15 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// File is the trace that a real node left.
-type File struct {
+// TraceFile is the trace that a real node left.
+type TraceFile struct {
 	Name string // for errors
 	Data []byte
 }
 
-// Lived is what the nodes of a real cluster did: it cannot be changed.
-type Lived struct {
-	files []File
+// RecordedRun is what the nodes of a real cluster did: it cannot be changed.
+type RecordedRun struct {
+	files []TraceFile
 	steps []lived
 }
 
@@ -37,9 +37,9 @@ type lived struct {
 
 var errLived = errors.New("this is a recording of real nodes, so it cannot be changed")
 
-// NewLived returns the subject for what one cluster's nodes did, from the traces that they
+// NewRecordedSource returns the subject for what one cluster's nodes did, from the traces that they
 // left. The error is a *trace.Problem, prefixed with the file's name.
-func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
+func NewRecordedSource(lab *scenarios.Lab, files []TraceFile) (*Source, error) {
 	header, err := trace.NewReader(bytes.NewReader(files[0].Data)).Next()
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", files[0].Name, err)
@@ -51,11 +51,11 @@ func NewLived(lab *scenarios.Lab, files []File) (*Subject, error) {
 	}
 	heading := spec.Heading{Name: title, Title: "what " + title + " did from " + first.Started.UTC().Format("2006-01-02 15:04:05 MST") + " on"}
 	scenario := &spec.Scenario{Heading: heading, Runs: []spec.Run{{Name: "life", Title: heading.Title, Protocol: first.Protocol}}}
-	return &Subject{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Lived: &Lived{files: files}}, nil
+	return &Source{Lab: lab, Scenario: scenario, Mutant: header.Mutant, Recorded: &RecordedRun{files: files}}, nil
 }
 
 // execute re-executes what the nodes did, and judges it.
-func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
+func (v *RecordedRun) execute(ctx context.Context, l *Branch) (*Branch, error) {
 	if l.Parent != nil {
 		return nil, errLived
 	}
@@ -94,7 +94,7 @@ func (v *Lived) execute(ctx context.Context, l *Line) (*Line, error) {
 }
 
 // step records a step. What a client of the service noticed is put into words.
-func (v *Lived) step(run *recorded.Run, step *sim.Step) lived {
+func (v *RecordedRun) step(run *recorded.Run, step *sim.Step) lived {
 	kept := lived{Step: *step}
 	kept.Effects = nil
 	if step.Node > protocols.MaxNodeID {
@@ -107,7 +107,7 @@ func (v *Lived) step(run *recorded.Run, step *sim.Step) lived {
 }
 
 // again replays a step, in a world in which only nodes act.
-func (v *Lived) again(w *sim.World, number int, made *sim.Step) {
+func (v *RecordedRun) again(w *sim.World, number int, made *sim.Step) {
 	kept := &v.steps[number-1]
 	*made = kept.Step
 	w.Now = made.Time
@@ -125,7 +125,7 @@ func (v *Lived) again(w *sim.World, number int, made *sim.Step) {
 }
 
 // save rewrites the trace, if there is just one.
-func (v *Lived) save(w io.Writer) error {
+func (v *RecordedRun) save(w io.Writer) error {
 	if len(v.files) > 1 {
 		return errors.New("each node has its trace already")
 	}

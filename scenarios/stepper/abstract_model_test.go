@@ -32,13 +32,13 @@ func found(t *testing.T, name string, set map[string]string, property string) (e
 	return model, explore.NewTrace(name, model, values, "", property, result.Findings[at].Path)
 }
 
-func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper.Timeline {
+func openModel(t *testing.T, model explore.Model, trace *explore.Trace) *stepper.Tree {
 	t.Helper()
-	subject, err := stepper.NewChecked(nil, model, trace)
+	subject, err := stepper.NewModelSource(nil, model, trace)
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), subject, 0)
+	made, err := stepper.NewTree(context.Background(), subject, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -65,17 +65,17 @@ func TestModels(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			model, read := found(t, c.name, c.set, c.property)
 			made := openModel(t, model, read)
-			line := made.Line()
+			line := made.Branch()
 			if len(read.Steps) == 0 || line.Len() != len(read.Steps) {
 				t.Fatalf("%d steps of %d", line.Len(), len(read.Steps))
 			}
 			v := line.Violations()
-			if ok := len(v) > 0; ok != c.violated || ok && (v[0].Property != c.property || v[0].First != line.Len()) {
+			if ok := len(v) > 0; ok != c.violated || ok && (v[0].Property != c.property || v[0].ViolatedAt != line.Len()) {
 				t.Errorf("violated %v: %+v", ok, v)
 			}
 			for step := range line.Len() {
-				made.Go(step)
-				if !slices.ContainsFunc(made.Inbox(), func(i stepper.Item) bool { return i.Next == step+1 }) {
+				made.GoToStep(step)
+				if !slices.ContainsFunc(made.Inbox(), func(i stepper.InboxItem) bool { return i.NextStep == step+1 }) {
 					t.Errorf("step %d is none of those that are possible", step+1)
 				}
 				if row := made.Row(step + 1); row.Text != read.Steps[step] || made.World().Setup().Name(row.Node) == "" {
@@ -88,9 +88,9 @@ func TestModels(t *testing.T) {
 }
 
 // tryNext takes each of the steps that are possible where one stands, and goes back.
-func tryNext(t *testing.T, made *stepper.Timeline, model explore.Model) {
+func tryNext(t *testing.T, made *stepper.Tree, model explore.Model) {
 	t.Helper()
-	at := made.At()
+	at := made.Position()
 	for _, item := range made.Inbox() {
 		intervention, why := item.Intervention(stepper.Deliver)
 		if why != "" {
@@ -99,11 +99,11 @@ func tryNext(t *testing.T, made *stepper.Timeline, model explore.Model) {
 		if err := try(made, intervention); err != nil {
 			t.Fatal(err)
 		}
-		if made.Step() != at.Step+1 || made.Row(made.Step()).Text != item.Name {
-			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Name, made.Step())
+		if made.Step() != at.Step+1 || made.Row(made.Step()).Text != item.Label {
+			t.Fatalf("step %d, %s: now at step %d", at.Step, item.Label, made.Step())
 		}
 		var file bytes.Buffer
-		if err := made.Save(context.Background(), made.Line(), &file); err != nil {
+		if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
 			t.Fatal(err)
 		}
 		read, err := explore.ReadTrace(&file)
@@ -111,10 +111,10 @@ func tryNext(t *testing.T, made *stepper.Timeline, model explore.Model) {
 			t.Fatal(err)
 		}
 		again := openModel(t, model, read)
-		if again.Go(at.Step + 1); again.Hash() != made.Hash() {
-			t.Errorf("step %d, %s: saved and opened it is another", at.Step, item.Name)
+		if again.GoToStep(at.Step + 1); again.Hash() != made.Hash() {
+			t.Errorf("step %d, %s: saved and opened it is another", at.Step, item.Label)
 		}
-		if !made.Undo() || made.At() != at {
+		if !made.Undo() || made.Position() != at {
 			t.Fatal("undo leads elsewhere")
 		}
 	}
@@ -132,7 +132,7 @@ func TestDamaged(t *testing.T) {
 		other := *read
 		other.Steps = slices.Clone(read.Steps)
 		change(&other)
-		if _, err := stepper.NewChecked(nil, model, &other); err == nil || !strings.Contains(err.Error(), "step") {
+		if _, err := stepper.NewModelSource(nil, model, &other); err == nil || !strings.Contains(err.Error(), "step") {
 			t.Errorf("%+v: %v", other, err)
 		}
 	}

@@ -21,7 +21,7 @@ type Processes struct{ State map[string]string }
 func (*Processes) Step(time.Duration, protocols.Event, *protocols.Effects) {}
 
 // boot returns the world in which the run begins.
-func (c *Checked) boot() (*sim.World, error) {
+func (c *ModelRun) boot() (*sim.World, error) {
 	if c.nodes != nil {
 		return c.nodes.Boot()
 	}
@@ -44,7 +44,7 @@ func (c *Checked) boot() (*sim.World, error) {
 }
 
 // show makes a world show a state of the model.
-func (c *Checked) show(w *sim.World, words []uint32) {
+func (c *ModelRun) show(w *sim.World, words []uint32) {
 	all := map[string]string{}
 	for _, line := range c.model.(explore.Abstract).Describe(words) {
 		place, value, _ := strings.Cut(line, ": ")
@@ -54,7 +54,7 @@ func (c *Checked) show(w *sim.World, words []uint32) {
 }
 
 // again returns a function that replays a run's steps in its world.
-func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
+func (c *ModelRun) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 	return func(w *sim.World, number int, made *sim.Step) {
 		label := path.Steps[number-1]
 		node := protocols.NodeID(1 + c.model.Actor(label))
@@ -69,13 +69,13 @@ func (c *Checked) again(path *explore.Path) func(*sim.World, int, *sim.Step) {
 func stepChoice(i int) sim.Choice { return sim.Choice{Kind: sim.Deliver, ID: uint64(i + 1)} }
 
 // next returns the steps that are possible after a step of a line.
-func (c *Checked) next(l *Line, at int) (items []Item) {
+func (c *ModelRun) next(l *Branch, at int) (items []InboxItem) {
 	states, labels := explore.NewStepper(c.model).Next(l.path.States[at])
 	no := "a model has only its own steps"
 	for i, label := range labels {
-		item := Item{Kind: OfModel, Name: c.model.Explain(label), choice: stepChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
+		item := InboxItem{Kind: ItemModelStep, Label: c.model.Explain(label), choice: stepChoice(i), why: refusals{Drop: no, Duplicate: no, Delay: no}}
 		if at < l.Len() && label == l.path.Steps[at] && slices.Equal(states[i], l.path.States[at+1]) {
-			item.Next = at + 1
+			item.NextStep = at + 1
 		}
 		items = append(items, item)
 	}

@@ -15,12 +15,12 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Line is one run from its start to its end.
-type Line struct {
+// Branch is one run from its start to its end.
+type Branch struct {
 	Name string
 	// Parent is the line that this one branched from after step Fork, through the last of
 	// the Interventions; nil for a run as planned.
-	Parent *Line
+	Parent *Branch
 	Fork   int
 	// continued: the user went on from its end, onto a line of the same branch.
 	continued bool
@@ -29,7 +29,7 @@ type Line struct {
 	// Run is the run, its random operations drawn.
 	Run *spec.Run
 
-	subject *Subject
+	subject *Source
 
 	path *explore.Path // of the run of a check; else nil
 	ends []int         // of that path: how many steps of the line its first ones are
@@ -39,7 +39,7 @@ type Line struct {
 	steps     steps
 	unseen    []sim.Unseen
 	snapshots snapshots
-	bands     []Band
+	bands     []FaultState
 	until     time.Duration // when the run ended
 	// frontier is the step of the user's last action; seen is the last step that the user
 	// looked at.
@@ -50,27 +50,27 @@ type Line struct {
 }
 
 // Len returns the number of steps.
-func (l *Line) Len() int { return len(l.steps) }
+func (l *Branch) Len() int { return len(l.steps) }
 
 // Time returns the virtual time after a step, from 0.
-func (l *Line) Time(step int) time.Duration {
+func (l *Branch) Time(step int) time.Duration {
 	if step < 1 {
 		return 0
 	}
 	return l.steps.at(step).at
 }
 
-// Until returns when the run ended.
-func (l *Line) Until() time.Duration { return l.until }
+// EndTime returns when the run ended.
+func (l *Branch) EndTime() time.Duration { return l.until }
 
 // StepAt returns the number of steps before an instant: all earlier steps count, and none
 // at that instant or later.
-func (l *Line) StepAt(at time.Duration) int {
+func (l *Branch) StepAt(at time.Duration) int {
 	return l.steps.first(func(e *entry) bool { return e.at >= at }) - 1
 }
 
-// Judge judges the line, if it is not judged yet. The error is the context's.
-func (l *Line) Judge(ctx context.Context) error {
+// Check judges the line, if it is not judged yet. The error is the context's.
+func (l *Branch) Check(ctx context.Context) error {
 	if l.result != nil {
 		return nil
 	}
@@ -83,7 +83,7 @@ func (l *Line) Judge(ctx context.Context) error {
 
 // Judging returns a function that judges a line which is not judged yet, for another goroutine.
 // The line's own goroutine then calls record.
-func (l *Line) Judging() func(context.Context) (record func(), err error) {
+func (l *Branch) Judging() func(context.Context) (record func(), err error) {
 	running, initial := l.running, runner.Initial(l.Run)
 	return func(ctx context.Context) (func(), error) {
 		var points map[int]int64
@@ -103,11 +103,11 @@ const (
 )
 
 // Result returns what the run showed; nil until it is judged.
-func (l *Line) Result() *runner.Result { return l.result }
+func (l *Branch) Result() *runner.Result { return l.result }
 
 // recording is the observer that writes a line down.
 type recording struct {
-	line    *Line
+	line    *Branch
 	leaders runner.Leaders
 }
 
@@ -140,14 +140,14 @@ func (r *recording) Observe(w *sim.World, step *sim.Step) {
 }
 
 // worldAt returns a private copy of the world after the given number of steps.
-func (l *Line) worldAt(step int) *sim.World {
+func (l *Branch) worldAt(step int) *sim.World {
 	w, from := l.snapshots.before(step)
 	return l.advanced(w, from, step)
 }
 
 // advanced returns a copy of the world after one step, advanced to another. On the way it
 // restores the snapshots that were forgotten.
-func (l *Line) advanced(w *sim.World, from, to int) *sim.World {
+func (l *Branch) advanced(w *sim.World, from, to int) *sim.World {
 	w = w.Clone()
 	var made sim.Step
 	for n := from + 1; n <= to; n++ {
@@ -158,7 +158,7 @@ func (l *Line) advanced(w *sim.World, from, to int) *sim.World {
 }
 
 // redo advances a world by its next step.
-func (l *Line) redo(w *sim.World, step int, made *sim.Step) {
+func (l *Branch) redo(w *sim.World, step int, made *sim.Step) {
 	if l.again != nil {
 		l.again(w, step, made)
 		return

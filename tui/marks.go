@@ -21,7 +21,7 @@ func (m *Model) choosePanel(digit string) tea.Cmd {
 
 // nextInbox shows the inbox of the next node or, after the last, of all.
 func (m *Model) nextInbox() {
-	m.node, m.selected = (m.node+1)%protocols.NodeID(len(m.t.Nodes())+1), 0
+	m.node, m.selected = (m.node+1)%protocols.NodeID(len(m.t.NodeNames())+1), 0
 	m.attend(panelInbox)
 }
 
@@ -39,13 +39,13 @@ func (m *Model) cancel() tea.Cmd {
 func (m *Model) askMark(title string, then func(name string) tea.Cmd) *reader {
 	r := &reader{title: title, then: then}
 	for _, mark := range slices.Sorted(maps.Keys(m.t.Marks)) {
-		r.text += m.say(fmt.Sprintf("  %s  step %d of %s", mark, m.t.Marks[mark].Step, m.t.Marks[mark].Line.Name)) + "\n"
+		r.text += m.say(fmt.Sprintf("  %s  step %d of %s", mark, m.t.Marks[mark].Step, m.t.Marks[mark].Branch.Name)) + "\n"
 	}
 	return r
 }
 
 func (m *Model) mark(name string) tea.Cmd {
-	m.t.Marks[name], m.message = m.t.At(), "marked: "+name
+	m.t.Marks[name], m.message = m.t.Position(), "marked: "+name
 	return nil
 }
 
@@ -79,13 +79,13 @@ func (m *Model) search() tea.Cmd {
 	if m.filter == "" {
 		return nil
 	}
-	t, filter := m.t.Apart(), m.filter
+	t, filter := m.t.CloneCurrent(), m.filter
 	search := func(ctx context.Context) ([]int, error) { return t.Search(ctx, filter) }
 	return background(m, "searching "+filter, search, func(found []int, _ error) tea.Cmd {
 		if m.found = found; found == nil {
 			m.message = "no step matches; esc shows all steps"
 		} else {
-			m.t.Go(nextOf(found, m.t.Step()-1, found[len(found)-1]))
+			m.t.GoToStep(nextOf(found, m.t.Step()-1, found[len(found)-1]))
 		}
 		return nil
 	})
@@ -94,7 +94,7 @@ func (m *Model) search() tea.Cmd {
 // reasons describes what the current step violates.
 func (m *Model) reasons() (lines []string) {
 	for _, v := range m.t.Violations() {
-		if v.First == m.t.Step() {
+		if v.ViolatedAt == m.t.Step() {
 			lines = append(lines, m.say(v.Line()))
 		}
 	}

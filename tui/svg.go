@@ -19,10 +19,10 @@ var styled = regexp.MustCompile(`(?:\x1b\[([0-9;]*)m)?([^\x1b]*)`)
 
 var trueColour = regexp.MustCompile(`38;2;(\d+);(\d+);(\d+)`)
 
-// Picture writes the screen that the options open, 80 by 24 characters, as SVG.
-func Picture(ctx context.Context, w io.Writer, options Options) error {
+// WriteSVG writes the screen that the options open, 80 by 24 characters, as SVG.
+func WriteSVG(ctx context.Context, w io.Writer, options Options) error {
 	m := NewModel(ctx, options)
-	t, err := stepper.Judged(ctx, options.Subject, options.Run)
+	t, err := stepper.NewCheckedTree(ctx, options.Source, options.Run)
 	if err != nil {
 		return err
 	}

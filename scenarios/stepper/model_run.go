@@ -22,19 +22,19 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Checked is the run of a check. Its steps are the model's, so the user may do only what
+// ModelRun is the run of a check. Its steps are the model's, so the user may do only what
 // the model's bounds allow; nothing happens by itself, and no time passes.
-type Checked struct {
+type ModelRun struct {
 	model explore.Model
 	nodes *nodes.Model // the same, if it is one of nodes
 	trace explore.Trace
 	path  *explore.Path
 }
 
-// NewChecked returns the subject for a run of a check. An error means that the run is not
+// NewModelSource returns the subject for a run of a check. An error means that the run is not
 // one of the model's, or that the simulator executes it differently.
-func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Subject, error) {
-	c := &Checked{model: model, trace: *t}
+func NewModelSource(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Source, error) {
+	c := &ModelRun{model: model, trace: *t}
 	var err error
 	if c.path, err = explore.Retrace(model, t); err != nil {
 		return nil, err
@@ -53,12 +53,12 @@ func NewChecked(lab *scenarios.Lab, model explore.Model, t *explore.Trace) (*Sub
 		run.Cluster.Nodes = append(run.Cluster.Nodes, spec.Node{ID: w.Nodes[i].ID, Name: name})
 	}
 	scenario := &spec.Scenario{Heading: spec.Heading{Name: t.Model, Title: "check of " + t.Model}, Runs: []spec.Run{run}}
-	return &Subject{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Checked: c}, nil
+	return &Source{Lab: lab, Scenario: scenario, Mutant: t.Mutant, Model: c}, nil
 }
 
 // execute makes a line: the whole run, or another line's run up to and including an
 // intervention.
-func (c *Checked) execute(l *Line) (*Line, error) {
+func (c *ModelRun) execute(l *Branch) (*Branch, error) {
 	w, err := c.boot()
 	if err != nil {
 		return nil, err
@@ -67,7 +67,7 @@ func (c *Checked) execute(l *Line) (*Line, error) {
 	if p := l.Parent; p != nil {
 		// One model step may be several world steps; only the first is a choice.
 		upTo, _ := slices.BinarySearch(p.ends, l.Fork)
-		from := Line{steps: p.steps, unseen: p.unseen, again: p.again, snapshots: newSnapshots(w)} // those of p may change meanwhile
+		from := Branch{steps: p.steps, unseen: p.unseen, again: p.again, snapshots: newSnapshots(w)} // those of p may change meanwhile
 		if l.path, err = c.onward(from.worldAt(p.ends[upTo]), p.path, upTo, &l.Interventions[len(l.Interventions)-1]); err != nil {
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func (c *Checked) execute(l *Line) (*Line, error) {
 }
 
 // recordHistory gives a judged line the clients' operations, as a simulated one has them.
-func (c *Checked) recordHistory(l *Line) {
+func (c *ModelRun) recordHistory(l *Branch) {
 	initial, ops := c.nodes.History(l.path)
 	for _, op := range ops {
 		// A step of the model may be several here: an operation begins with the first of them, and ends with the last.
@@ -117,7 +117,7 @@ func (c *Checked) recordHistory(l *Line) {
 
 // make executes a model step, which may be several steps of the line. It returns the number
 // of the last.
-func (c *Checked) make(l *Line, w *sim.World, i int, watch *recording) (number int, err error) {
+func (c *ModelRun) make(l *Branch, w *sim.World, i int, watch *recording) (number int, err error) {
 	var step sim.Step
 	label, number := l.path.Steps[i], l.ends[i]
 	if c.nodes == nil {
@@ -139,7 +139,7 @@ func (c *Checked) make(l *Line, w *sim.World, i int, watch *recording) (number i
 
 // onward returns the prefix of a path that leads to world w, followed by the step that
 // matches an intervention. The error is ErrImpossible if the model has no such step there.
-func (c *Checked) onward(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
+func (c *ModelRun) onward(w *sim.World, path *explore.Path, upTo int, intervention *trace.Intervention) (*explore.Path, error) {
 	states, labels := explore.NewStepper(c.model).Next(path.States[upTo])
 	for i, label := range labels {
 		choice, fault, err := stepChoice(i), (*sim.Fault)(nil), error(nil)
@@ -179,7 +179,7 @@ func samePairs(a, b []network.Pair) bool {
 }
 
 // judge reports which of the model's properties a run violates, and at which step.
-func (c *Checked) judge(l *Line) *runner.Result {
+func (c *ModelRun) judge(l *Branch) *runner.Result {
 	result := &runner.Result{Steps: uint64(l.ends[len(l.path.Steps)])}
 	expander, expected := c.model.Expander(), string(spec.Holds)
 	if c.trace.Parameters["scenario"] != "" {
@@ -213,13 +213,13 @@ func (c *Checked) judge(l *Line) *runner.Result {
 }
 
 // save writes a line as the trace of a check.
-func (c *Checked) save(l *Line, w io.Writer) error {
+func (c *ModelRun) save(l *Branch, w io.Writer) error {
 	t := &c.trace
 	return explore.NewTrace(t.Model, c.model, t.Parameters, t.Mutant, t.Property, l.path).Write(w)
 }
 
 // origin describes the model's parameters.
-func (c *Checked) origin() string {
+func (c *ModelRun) origin() string {
 	var all []string
 	for _, name := range slices.Sorted(maps.Keys(c.trace.Parameters)) {
 		if name != "scenario" { // its text

@@ -25,7 +25,7 @@ var brokenRegister = explore.Trace{
 // showModel opens that run on a screen of a size.
 func showModel(t *testing.T, width, height int) *screen {
 	t.Helper()
-	var subject *stepper.Subject
+	var subject *stepper.Source
 	for _, entry := range reference.All() {
 		if entry.Name != brokenRegister.Model {
 			continue
@@ -36,14 +36,14 @@ func showModel(t *testing.T, width, height int) *screen {
 		}
 		run := brokenRegister
 		run.Parameters = values
-		if subject, err = stepper.NewChecked(nil, model, &run); err != nil {
+		if subject, err = stepper.NewModelSource(nil, model, &run); err != nil {
 			t.Fatal(err)
 		}
 	}
 	s := &screen{t, NewModel(context.Background(), Options{
-		Subject: subject,
-		Again: func(t *stepper.Timeline) string {
-			return fmt.Sprint("again ", t.Line().Run.Name, " ", t.Origin().Step)
+		Source: subject,
+		ReopenCommand: func(t *stepper.Tree) string {
+			return fmt.Sprint("again ", t.Branch().Run.Name, " ", t.Origin().Step)
 		},
 	})}
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})

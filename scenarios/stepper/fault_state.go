@@ -9,8 +9,8 @@ import (
 	"quorumlab/sim"
 )
 
-// Band is what is broken from a step on.
-type Band struct {
+// FaultState is what is broken from a step on.
+type FaultState struct {
 	Step int
 	// Cut holds the ordered pairs that are cut.
 	Cut []network.Pair
@@ -20,8 +20,8 @@ type Band struct {
 	named map[string][]network.Pair // Cut, by the name of each cut
 }
 
-// Broken reports whether anything is.
-func (b *Band) Broken() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
+// HasFaults reports whether anything is.
+func (b *FaultState) HasFaults() bool { return len(b.Cut)+len(b.Down)+len(b.Paused) > 0 }
 
 // band records what a step broke or repaired.
 func (r *recording) band(w *sim.World, step *sim.Step) {
@@ -29,7 +29,7 @@ func (r *recording) band(w *sim.World, step *sim.Step) {
 	if step.Fault == nil && step.Stopped == 0 && kind != sim.Restart && kind != sim.Pause && kind != sim.Resume {
 		return
 	}
-	b := Band{Step: int(step.Number), named: map[string][]network.Pair{}}
+	b := FaultState{Step: int(step.Number), named: map[string][]network.Pair{}}
 	for _, cut := range w.Network.Partitions {
 		b.Cut, b.named[cut.Name] = append(b.Cut, cut.Pairs...), slices.Clone(cut.Pairs)
 	}
@@ -44,11 +44,11 @@ func (r *recording) band(w *sim.World, step *sim.Step) {
 	r.line.bands = append(r.line.bands, b)
 }
 
-// BandAt returns what is broken after a step.
-func (l *Line) BandAt(step int) Band {
+// FaultsAt returns what is broken after a step.
+func (l *Branch) FaultsAt(step int) FaultState {
 	at := sort.Search(len(l.bands), func(i int) bool { return l.bands[i].Step > step })
 	if at == 0 {
-		return Band{}
+		return FaultState{}
 	}
 	return l.bands[at-1]
 }

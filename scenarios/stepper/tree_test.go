@@ -23,7 +23,7 @@ import (
 var lab = sync.OnceValues(func() (*scenarios.Lab, error) { return scenarios.NewLab() })
 
 // began returns a timeline at the start of a run of a shipped scenario.
-func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Timeline {
+func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Tree {
 	t.Helper()
 	lab, err := lab()
 	if err != nil {
@@ -33,7 +33,7 @@ func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Timeli
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), &stepper.Subject{Lab: lab, Scenario: shipped, Seed: 1}, run)
+	made, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: shipped, Seed: 1}, run)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,46 +41,46 @@ func began(t rapid.TB, scenario string, run int, sets ...string) *stepper.Timeli
 }
 
 // open is began, and judged.
-func open(t testing.TB, scenario string, run int, sets ...string) *stepper.Timeline {
+func open(t testing.TB, scenario string, run int, sets ...string) *stepper.Tree {
 	t.Helper()
 	made := began(t, scenario, run, sets...)
-	judge(t, made.Line())
+	judge(t, made.Branch())
 	return made
 }
 
-func judge(t testing.TB, l *stepper.Line) {
+func judge(t testing.TB, l *stepper.Branch) {
 	t.Helper()
-	if err := l.Judge(context.Background()); err != nil {
+	if err := l.Check(context.Background()); err != nil {
 		t.Fatal(err)
 	}
 }
 
 // try does something where one stands.
-func try(made *stepper.Timeline, intervention trace.Intervention) error {
-	l, err := made.Draft(made.At(), intervention).Execute(context.Background())
+func try(made *stepper.Tree, intervention trace.Intervention) error {
+	l, err := made.NewBranch(made.Position(), intervention).Execute(context.Background())
 	if err == nil {
-		made.Adopt(l)
+		made.Enter(l)
 	}
 	return err
 }
 
-func act(t testing.TB, made *stepper.Timeline, intervention trace.Intervention) {
+func act(t testing.TB, made *stepper.Tree, intervention trace.Intervention) {
 	t.Helper()
 	if err := try(made, intervention); err != nil {
 		t.Fatal(err)
 	}
-	judge(t, made.Line())
+	judge(t, made.Branch())
 }
 
-func state(t testing.TB, made *stepper.Timeline, property string) stepper.Property {
+func state(t testing.TB, made *stepper.Tree, property string) stepper.PropertyProgress {
 	t.Helper()
-	for _, p := range made.Line().Properties(made.Step()) {
+	for _, p := range made.Branch().Properties(made.Step()) {
 		if p.Property == property {
 			return p
 		}
 	}
 	t.Fatalf("there is no property %s", property)
-	return stepper.Property{}
+	return stepper.PropertyProgress{}
 }
 
 // TestLesson is the way of a newcomer: to the violation, back before the cut,
@@ -91,64 +91,64 @@ func TestLesson(t *testing.T) {
 	if v.Property != runner.Linearizable {
 		t.Fatalf("found %+v", v)
 	}
-	made.Go(v.First - 1)
+	made.GoToStep(v.ViolatedAt - 1)
 	if p := state(t, made, runner.Linearizable); p.State != stepper.Holds {
 		t.Errorf("a step before it is %s", p.State)
 	}
-	made.Go(made.Step() + 1)
+	made.GoToStep(made.Step() + 1)
 	if p := state(t, made, runner.Linearizable); p.State != stepper.Violated || p.Detail.IsZero() {
 		t.Errorf("then it is %+v", p)
 	}
-	ops := made.Line().Operations(made.Step(), 9)
-	if last := ops[len(ops)-1]; last.Offends == "" && ops[len(ops)-2].Offends == "" {
+	ops := made.Branch().Operations(made.Step(), 9)
+	if last := ops[len(ops)-1]; last.Violates == "" && ops[len(ops)-2].Violates == "" {
 		t.Errorf("no operation offends: %+v", ops)
 	}
-	cut := slices.IndexFunc(made.Rows(1, made.Line().Len()), func(r stepper.Row) bool { return strings.HasPrefix(r.Name, "cut") }) + 1
-	p, intervention, fault := made.Line().Prevent(cut)
+	cut := slices.IndexFunc(made.Rows(1, made.Branch().Len()), func(r stepper.Row) bool { return strings.HasPrefix(r.Label, "cut") }) + 1
+	p, intervention, fault := made.Branch().PreventLastFault(cut)
 	if fault != cut || p.Step != cut-1 {
 		t.Fatalf("the cut of step %d cannot be prevented: %+v", cut, p)
 	}
 	made.GoTo(p)
-	planned := slices.IndexFunc(made.Inbox(), func(i stepper.Item) bool { return i.Kind == stepper.Planned })
-	if item := made.Inbox()[planned]; item.Name != "partition: N1 | N2" || item.Next != cut {
+	planned := slices.IndexFunc(made.Inbox(), func(i stepper.InboxItem) bool { return i.Kind == stepper.ItemPlanned })
+	if item := made.Inbox()[planned]; item.Label != "partition: N1 | N2" || item.NextStep != cut {
 		t.Errorf("planned is %+v", item)
 	}
 	act(t, made, intervention)
-	made.Go(made.Line().Len())
-	if p := state(t, made, runner.Linearizable); p.State != stepper.Holds || made.Line().Name != "branch 1" {
-		t.Errorf("without the cut it is %+v, on %s", p, made.Line().Name)
+	made.GoToStep(made.Branch().Len())
+	if p := state(t, made, runner.Linearizable); p.State != stepper.Holds || made.Branch().Name != "branch 1" {
+		t.Errorf("without the cut it is %+v, on %s", p, made.Branch().Name)
 	}
-	if made.Undo(); made.Line().Parent != nil || made.Step() != cut-1 {
-		t.Errorf("undone, one stands at %+v", made.At())
+	if made.Undo(); made.Branch().Parent != nil || made.Step() != cut-1 {
+		t.Errorf("undone, one stands at %+v", made.Position())
 	}
-	if made.Redo(); made.Line().Name != "branch 1" {
-		t.Errorf("redone, one stands on %s", made.Line().Name)
+	if made.Redo(); made.Branch().Name != "branch 1" {
+		t.Errorf("redone, one stands on %s", made.Branch().Name)
 	}
 }
 
 // TestSteps goes on and back, and compares worlds with those that were recorded.
 func TestSteps(t *testing.T) {
 	made := open(t, "zab-partition", 0)
-	line := made.Line()
+	line := made.Branch()
 	var hashes []uint64
 	for step := range 300 {
-		made.Go(step)
+		made.GoToStep(step)
 		hashes = append(hashes, made.Hash())
-		if step > 0 && (made.Made() == nil || made.Made().Number != uint64(step)) {
-			t.Fatalf("step %d was made by %+v", step, made.Made())
+		if step > 0 && (made.LastStep() == nil || made.LastStep().Number != uint64(step)) {
+			t.Fatalf("step %d was made by %+v", step, made.LastStep())
 		}
 	}
 	for _, step := range []int{299, 120, 121, 0, 64, 63, 65, 298} {
-		if made.Go(step); made.Hash() != hashes[step] {
+		if made.GoToStep(step); made.Hash() != hashes[step] {
 			t.Errorf("step %d has another hash", step)
 		}
 	}
-	made.Go(-5)
+	made.GoToStep(-5)
 	if made.Step() != 0 {
 		t.Errorf("before the start is %d", made.Step())
 	}
-	made.Go(line.Len() + 7)
-	if made.Step() != line.Len() || line.Time(made.Step()) > line.Until() {
+	made.GoToStep(line.Len() + 7)
+	if made.Step() != line.Len() || line.Time(made.Step()) > line.EndTime() {
 		t.Errorf("behind the end is %d", made.Step())
 	}
 	rows := made.Rows(5, 9)
@@ -161,30 +161,30 @@ func TestSteps(t *testing.T) {
 // it and acts before that begins a new one.
 func TestBranches(t *testing.T) {
 	made := open(t, "quorum-rw", 0)
-	made.Go(made.Line().Len() / 2)
+	made.GoToStep(made.Branch().Len() / 2)
 	crash, _ := made.Crash(1)
 	act(t, made, crash)
-	first := made.Line()
+	first := made.Branch()
 	if _, why := made.Crash(1); why == "" || first.Name != "branch 1" {
 		t.Errorf("on %s a node that is down can be crashed", first.Name)
 	}
 	crash, _ = made.Crash(2)
 	act(t, made, crash)
-	if made.Line().Name != "branch 1" || len(made.Branches()) != 2 {
-		t.Errorf("it goes on as %s, of %d", made.Line().Name, len(made.Branches()))
+	if made.Branch().Name != "branch 1" || len(made.Branches()) != 2 {
+		t.Errorf("it goes on as %s, of %d", made.Branch().Name, len(made.Branches()))
 	}
-	at := made.At()
-	made.Go(made.Line().Len())
+	at := made.Position()
+	made.GoToStep(made.Branch().Len())
 	made.GoTo(at)
 	restart, _ := made.Restart(1)
 	act(t, made, restart)
-	if made.Line().Name != "branch 2" || len(made.Branches()) != 3 || made.Line().Parent != at.Line {
-		t.Errorf("a new one is %s, of %d", made.Line().Name, len(made.Branches()))
+	if made.Branch().Name != "branch 2" || len(made.Branches()) != 3 || made.Branch().Parent != at.Branch {
+		t.Errorf("a new one is %s, of %d", made.Branch().Name, len(made.Branches()))
 	}
 	if err := made.Rename("branch 1"); err == nil {
 		t.Error("two branches have one name")
 	}
-	if err := made.Rename("all up"); err != nil || made.Named("all up") != made.Line() {
+	if err := made.Rename("all up"); err != nil || made.BranchByName("all up") != made.Branch() {
 		t.Errorf("renamed: %v", err)
 	}
 	if err := try(made, restart); !errors.Is(err, stepper.ErrImpossible) {
@@ -192,43 +192,43 @@ func TestBranches(t *testing.T) {
 	}
 	made.Undo()
 	made.Undo()
-	if made.Line() != first || !slices.Contains(made.Branches(), first) {
-		t.Errorf("undone twice, one stands on %+v", made.Line())
+	if made.Branch() != first || !slices.Contains(made.Branches(), first) {
+		t.Errorf("undone twice, one stands on %+v", made.Branch())
 	}
 }
 
 // TestSaveReplays: what was done by hand stands in the trace, and is read back.
 func TestSaveReplays(t *testing.T) {
 	made := open(t, "cap-partition", 2)
-	made.Go(40)
+	made.GoToStep(40)
 	cut, why := made.Split([]int{0, 1})
 	if why != "" {
 		t.Fatal(why)
 	}
 	act(t, made, cut)
-	made.Go(made.Step() + 1)
+	made.GoToStep(made.Step() + 1)
 	heal, why := made.Heal()
 	if why != "" {
 		t.Fatal(why)
 	}
 	act(t, made, heal)
-	made.Go(made.Line().Len())
+	made.GoToStep(made.Branch().Len())
 	var file bytes.Buffer
-	if err := made.Save(context.Background(), made.Line(), &file); err != nil {
+	if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := made.Lab.Replay(context.Background(), bytes.NewReader(file.Bytes())); err != nil {
 		t.Fatal(err)
 	}
-	subject, runs, err := stepper.FromTrace(made.Lab, bytes.NewReader(file.Bytes()))
+	subject, runs, err := stepper.NewTraceSource(made.Lab, bytes.NewReader(file.Bytes()))
 	if err != nil || !slices.Equal(runs, []string{"figure-3-block"}) {
 		t.Fatalf("found %v, %v", runs, err)
 	}
-	again, err := stepper.New(context.Background(), subject, 2)
+	again, err := stepper.NewTree(context.Background(), subject, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	again.Go(made.Step())
+	again.GoToStep(made.Step())
 	if again.Hash() != made.Hash() {
 		t.Error("opened again it is another run")
 	}
@@ -247,22 +247,22 @@ func TestRefinedTrace(t *testing.T) {
 	if _, err := lab.Run(context.Background(), scenario, options); err != nil {
 		t.Fatal(err)
 	}
-	subject, _, err := stepper.FromTrace(lab, bytes.NewReader(file.Bytes()))
+	subject, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file.Bytes()))
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), subject, 0)
+	made, err := stepper.NewTree(context.Background(), subject, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := made.Line().Judge(context.Background()); err != nil {
+	if err := made.Branch().Check(context.Background()); err != nil {
 		t.Fatal(err)
 	}
-	at := slices.IndexFunc(made.Line().Properties(400), func(p stepper.Property) bool { return p.Property == "refines-zab-spec" })
+	at := slices.IndexFunc(made.Branch().Properties(400), func(p stepper.PropertyProgress) bool { return p.Property == "refines-zab-spec" })
 	if at < 0 {
 		t.Fatal("it is not held against the specification")
 	}
-	if p := made.Line().Properties(400)[at]; p.State != stepper.Violated || p.First == 0 || p.First > 400 {
+	if p := made.Branch().Properties(400)[at]; p.State != stepper.Violated || p.ViolatedAt == 0 || p.ViolatedAt > 400 {
 		t.Errorf("%+v", p)
 	}
 }
@@ -272,14 +272,14 @@ func TestInboxTellsWhyNot(t *testing.T) {
 	made := open(t, "zab-partition", 0)
 	reasons := map[string]bool{}
 	for made.Step() < 400 {
-		made.Go(made.Step() + 1)
+		made.GoToStep(made.Step() + 1)
 		for _, item := range made.Inbox() {
-			for _, verb := range stepper.Verbs() {
+			for _, verb := range stepper.Actions() {
 				intervention, why := item.Intervention(verb)
 				if why != "" {
 					reasons[why] = true
 				} else if err := intervention.Check(5, 9, 99); err != nil {
-					t.Fatalf("%s %s: %v", verb, item.Name, err)
+					t.Fatalf("%s %s: %v", verb, item.Label, err)
 				}
 			}
 		}
@@ -297,16 +297,16 @@ func TestPast(t *testing.T) {
 	made := open(t, "zab-partition", 0)
 	rows := made.Rows(1, 200)
 	for _, r := range rows[150:] {
-		past := made.Line().Past(r.Step, 1, 200)
+		past := made.Branch().CausalPast(r.Step, 1, 200)
 		if !past[r.Step] {
 			t.Fatalf("step %d is not in its own past", r.Step)
 		}
 		for _, before := range rows[:r.Step-1] {
-			if before.Node == r.Node && before.Node != 0 && before.Mark == stepper.Fires && !past[before.Step] {
+			if before.Node == r.Node && before.Node != 0 && before.Kind == stepper.StepTimer && !past[before.Step] {
 				t.Fatalf("step %d of the same node is not in the past of %d", before.Step, r.Step)
 			}
 		}
-		if r.Mark == stepper.Receives && !past[r.Cause] {
+		if r.Kind == stepper.StepReceive && !past[r.Cause] {
 			t.Fatalf("the sending %d is not in the past of %d", r.Cause, r.Step)
 		}
 	}
@@ -325,7 +325,7 @@ func TestSearch(t *testing.T) {
 	if len(cuts) != 1 || !strings.HasPrefix(made.Rows(cuts[0], cuts[0])[0].Text, "cut: ") {
 		t.Errorf("cuts are steps %v", cuts)
 	}
-	if all, n1, keyed := find(""), find("node:n1"), find("node:N1 key:v"); len(all) != made.Line().Len() || len(n1) == 0 || len(n1) >= len(all) || len(keyed) == 0 {
+	if all, n1, keyed := find(""), find("node:n1"), find("node:N1 key:v"); len(all) != made.Branch().Len() || len(n1) == 0 || len(n1) >= len(all) || len(keyed) == 0 {
 		t.Errorf("found %d, %d, %d", len(all), len(n1), len(keyed))
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -337,11 +337,11 @@ func TestSearch(t *testing.T) {
 
 func TestDifference(t *testing.T) {
 	made := open(t, "cap-partition", 1)
-	made.Go(30)
-	if same := made.Difference(made.At()); len(same) != 0 {
+	made.GoToStep(30)
+	if same := made.Difference(made.Position()); len(same) != 0 {
 		t.Errorf("equal worlds differ: %v", same)
 	}
-	here := made.At()
+	here := made.Position()
 	crash, _ := made.Crash(2)
 	act(t, made, crash)
 	changes := made.Difference(here)
@@ -352,13 +352,13 @@ func TestDifference(t *testing.T) {
 
 func TestPresets(t *testing.T) {
 	made := open(t, "zab-partition", 0)
-	made.Go(made.Line().Len())
+	made.GoToStep(made.Branch().Len())
 	if made.Leader() == 0 {
 		t.Error("nobody leads at the end")
 	}
 	possible := 0
-	for _, p := range made.Presets(1) {
-		if p.Why != "" {
+	for _, p := range made.PartitionPresets(1) {
+		if p.Refusal != "" {
 			continue
 		}
 		possible++
@@ -370,8 +370,8 @@ func TestPresets(t *testing.T) {
 	if possible < 5 {
 		t.Errorf("only %d are possible", possible)
 	}
-	for _, p := range open(t, "cap-partition", 0).Presets(1) {
-		if none := p.Name == "ring" || strings.HasPrefix(p.Name, "bridge") || strings.HasPrefix(p.Name, "isolate the"); none && p.Why == "" {
+	for _, p := range open(t, "cap-partition", 0).PartitionPresets(1) {
+		if none := p.Name == "ring" || strings.HasPrefix(p.Name, "bridge") || strings.HasPrefix(p.Name, "isolate the"); none && p.Refusal == "" {
 			t.Errorf("of two nodes %s is possible", p.Name)
 		}
 	}
@@ -382,9 +382,9 @@ func TestPresets(t *testing.T) {
 
 // TestAnswersDoNotLinger: a question is on display until the next moment that matters, and no longer.
 func TestAnswersDoNotLinger(t *testing.T) {
-	line := open(t, "one-application", 0).Line()
+	line := open(t, "one-application", 0).Branch()
 	question := line.Cues()[1]
-	crash := line.Moments()[slices.Index(line.Moments(), question.Step)+1]
+	crash := line.KeySteps()[slices.Index(line.KeySteps(), question.Step)+1]
 	if cue, _ := line.CueAt(crash - 1); cue != question || cue.Answer == "" {
 		t.Errorf("before the crash the cue is %+v", cue)
 	}
@@ -402,11 +402,11 @@ func TestHealsNameTheirCut(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if made, err = stepper.New(t.Context(), &stepper.Subject{Lab: made.Lab, Scenario: scenario, Seed: 1}, 0); err != nil {
+	if made, err = stepper.NewTree(t.Context(), &stepper.Source{Lab: made.Lab, Scenario: scenario, Seed: 1}, 0); err != nil {
 		t.Fatal(err)
 	}
 	var heals []string
-	for row := range made.Line().All() {
+	for row := range made.Branch().AllRows() {
 		if strings.HasPrefix(row.Text, "healed") {
 			heals = append(heals, row.Text)
 		}

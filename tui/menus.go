@@ -33,7 +33,7 @@ func (m *Model) nodeHere() protocols.NodeID {
 	if items := m.inbox(); m.focus == panelInbox && m.selected < len(items) {
 		return items[m.selected].Node
 	}
-	if made := m.t.Made(); made != nil {
+	if made := m.t.LastStep(); made != nil {
 		return made.Node
 	}
 	return 0
@@ -70,8 +70,8 @@ func newPartitionChooser(m *Model) *chooser {
 		}
 		intervention, why := m.t.Split(groups)
 		c.choices = append(c.choices, choice{text: "separate these groups", why: why, then: func() tea.Cmd { return m.do(intervention, "") }})
-		for _, p := range m.t.Presets(around) {
-			c.choices = append(c.choices, choice{text: p.Name, why: p.Why, then: func() tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
+		for _, p := range m.t.PartitionPresets(around) {
+			c.choices = append(c.choices, choice{text: p.Name, why: p.Refusal, then: func() tea.Cmd { return m.do(m.t.Cut(p.Pairs)) }})
 		}
 	}
 	c.other = func(key string) (tea.Cmd, bool) {
@@ -105,7 +105,7 @@ func newBranchChooser(m *Model) *chooser {
 		}
 	}
 	for _, l := range m.t.Branches() {
-		if l == m.t.Line() {
+		if l == m.t.Branch() {
 			c.at = len(c.choices)
 		}
 		c.choices = append(c.choices, choice{text: branchText(l), then: func() tea.Cmd { return m.showBranch(l) }})
@@ -114,7 +114,7 @@ func newBranchChooser(m *Model) *chooser {
 		if key != "r" {
 			return nil, false
 		}
-		name := m.t.Line().Name
+		name := m.t.Branch().Name
 		return m.ask("rename "+name+": ", name, func(text string) tea.Cmd {
 			if err := m.t.Rename(text); err != nil {
 				m.message = err.Error()
@@ -126,13 +126,13 @@ func newBranchChooser(m *Model) *chooser {
 }
 
 // showBranch goes to a branch, at the same step number.
-func (m *Model) showBranch(l *stepper.Line) tea.Cmd {
-	m.t.GoTo(stepper.Position{Line: l, Step: m.t.Step()})
+func (m *Model) showBranch(l *stepper.Branch) tea.Cmd {
+	m.t.GoTo(stepper.Position{Branch: l, Step: m.t.Step()})
 	return m.search()
 }
 
 // branchText is a line of the list of branches.
-func branchText(l *stepper.Line) string {
+func branchText(l *stepper.Branch) string {
 	from := ""
 	if l.Parent != nil {
 		from = fmt.Sprintf("from %s after step %d, ", l.Parent.Name, l.Fork)

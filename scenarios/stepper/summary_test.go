@@ -12,19 +12,19 @@ import (
 func TestGlance(t *testing.T) {
 	made := open(t, "cap-partition", 1)
 	v := made.Violations()[0]
-	fact := func(name string) stepper.Fact {
-		facts := made.Glance()
-		at := slices.IndexFunc(facts, func(f stepper.Fact) bool { return f.Name == name })
+	fact := func(name string) stepper.SummaryRow {
+		facts := made.Summary()
+		at := slices.IndexFunc(facts, func(f stepper.SummaryRow) bool { return f.Name == name })
 		if at < 0 {
 			t.Fatalf("nothing is said of %s: %+v", name, facts)
 		}
 		return facts[at]
 	}
-	if made.Go(v.First); v.Property != runner.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
+	if made.GoToStep(v.ViolatedAt); v.Property != runner.Linearizable || !slices.Equal(fact("V").Values, []string{"V1", "V0"}) {
 		t.Errorf("at the violation of %s V is %v", v.Property, fact("V").Values)
 	}
-	for made.Go(1); !fact("V").Changed[0]; made.Go(made.Step() + 1) {
-		if made.Step() == made.Last() {
+	for made.GoToStep(1); !fact("V").Changed[0]; made.GoToStep(made.Step() + 1) {
+		if made.Step() == made.StepCount() {
 			t.Fatal("V never changes")
 		}
 	}
@@ -34,12 +34,12 @@ func TestGlance(t *testing.T) {
 func TestGlancesExist(t *testing.T) {
 	for _, shipped := range []string{"cap-partition", "zab-partition", "quorum-rw", "2pc-coordinator-crash", "3pc-partition", "paxoscommit-coordinator-crash", "paxos-duelling-proposers"} {
 		made := began(t, shipped, 0)
-		made.Go(made.Last() / 2)
+		made.GoToStep(made.StepCount() / 2)
 		w := made.World()
 		if len(w.Setup().Protocol.Lab.SummaryFields) == 0 {
 			t.Errorf("%s: of %s nothing is to be seen", shipped, w.Setup().Protocol.Name)
 		}
-		for _, f := range made.Glance() {
+		for _, f := range made.Summary() {
 			if slices.Contains(f.Values, "?") {
 				t.Errorf("%s: no node has %s", shipped, f.Name)
 			}

@@ -30,13 +30,13 @@ func parsed(t testing.TB, text string) *spec.Scenario {
 	return scenario
 }
 
-func openLong(t testing.TB) *stepper.Timeline {
+func openLong(t testing.TB) *stepper.Tree {
 	t.Helper()
 	lab, err := lab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), &stepper.Subject{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
+	made, err := stepper.NewTree(context.Background(), &stepper.Source{Lab: lab, Scenario: parsed(t, longScenario), Seed: 1}, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,9 +59,9 @@ func fastest(times int, what func(i int)) time.Duration {
 // of it is there in 50 ms, and so are the rows of a screen around it.
 func TestLongTrace(t *testing.T) {
 	started, used := time.Now(), processorTime()
-	var made *stepper.Timeline
+	var made *stepper.Tree
 	opens := fastest(3, func(int) { made = openLong(t) })
-	n := made.Line().Len()
+	n := made.Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
@@ -71,9 +71,9 @@ func TestLongTrace(t *testing.T) {
 	for i := range 20 {
 		step := n * (i + 1) / 20
 		goes = max(goes, fastest(3, func(int) {
-			made.Go(1)
+			made.GoToStep(1)
 			made.World()
-			made.Go(step)
+			made.GoToStep(step)
 			made.World()
 			made.Rows(step-20, step+20)
 		}))
@@ -91,27 +91,27 @@ func TestLongTrace(t *testing.T) {
 func BenchmarkOpen(b *testing.B) {
 	for b.Loop() {
 		made := openLong(b)
-		b.ReportMetric(float64(made.Line().Len()), "steps")
+		b.ReportMetric(float64(made.Branch().Len()), "steps")
 	}
 }
 
 func BenchmarkGo(b *testing.B) {
 	made := openLong(b)
-	n := made.Line().Len()
+	n := made.Branch().Len()
 	at := 0
 	for b.Loop() {
 		at = (at + 70_001) % n
-		made.Go(at)
+		made.GoToStep(at)
 		made.World()
 	}
 }
 
 func BenchmarkMove(b *testing.B) {
 	made := openLong(b)
-	made.Go(made.Line().Len() / 2)
+	made.GoToStep(made.Branch().Len() / 2)
 	for b.Loop() {
-		if made.Go(made.Step() + 1); made.Step() == made.Line().Len() {
-			made.Go(1)
+		if made.GoToStep(made.Step() + 1); made.Step() == made.Branch().Len() {
+			made.GoToStep(1)
 		}
 		made.World()
 	}
@@ -122,24 +122,24 @@ func longTrace(t testing.TB) []byte {
 	t.Helper()
 	made := openLong(t)
 	var file bytes.Buffer
-	if err := made.Save(context.Background(), made.Line(), &file); err != nil {
+	if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	return file.Bytes()
 }
 
 // openFile opens a trace as it stands in a file.
-func openFile(t testing.TB, file []byte) *stepper.Timeline {
+func openFile(t testing.TB, file []byte) *stepper.Tree {
 	t.Helper()
 	lab, err := lab()
 	if err != nil {
 		t.Fatal(err)
 	}
-	subject, _, err := stepper.FromTrace(lab, bytes.NewReader(file))
+	subject, _, err := stepper.NewTraceSource(lab, bytes.NewReader(file))
 	if err != nil {
 		t.Fatal(err)
 	}
-	made, err := stepper.New(context.Background(), subject, 0)
+	made, err := stepper.NewTree(context.Background(), subject, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -24,19 +24,19 @@ const strides = 100
 func (v *view) now(p Position) *view {
 	switch {
 	case v.at == p:
-	case v.at.Line == p.Line && v.before != nil && p.Step > v.at.Step && p.Step <= v.at.Step+strides:
+	case v.at.Branch == p.Branch && v.before != nil && p.Step > v.at.Step && p.Step <= v.at.Step+strides:
 		for step := v.at.Step + 1; step <= p.Step; step++ { // each of the two takes a step
 			var again sim.Step
-			p.Line.redo(v.before, step-1, &again)
+			p.Branch.redo(v.before, step-1, &again)
 			v.step = sim.Step{} // what was returned of the last one stays as it is
-			p.Line.redo(v.after, step, &v.step)
+			p.Branch.redo(v.after, step, &v.step)
 		}
 	case p.Step == 0:
-		v.before, v.after, v.step = nil, p.Line.worldAt(0), sim.Step{}
+		v.before, v.after, v.step = nil, p.Branch.worldAt(0), sim.Step{}
 	default:
-		v.before, v.step = v.worldAt(p.Line, p.Step-1), sim.Step{}
+		v.before, v.step = v.worldAt(p.Branch, p.Step-1), sim.Step{}
 		v.after = v.before.Clone()
-		p.Line.redo(v.after, p.Step, &v.step)
+		p.Branch.redo(v.after, p.Step, &v.step)
 	}
 	v.at = p
 	return v
@@ -46,8 +46,8 @@ func (v *view) now(p Position) *view {
 const nearby = 128
 
 // worldAt is like the line's worldAt, but faster near recent positions.
-func (v *view) worldAt(l *Line, step int) *sim.World {
-	if v.nearAt.Line != l || step < v.nearAt.Step || step > v.nearAt.Step+2*nearby {
+func (v *view) worldAt(l *Branch, step int) *sim.World {
+	if v.nearAt.Branch != l || step < v.nearAt.Step || step > v.nearAt.Step+2*nearby {
 		_, kept := l.snapshots.before(step)
 		v.nearAt = Position{l, max(step-nearby, kept)}
 		v.near = l.worldAt(v.nearAt.Step)

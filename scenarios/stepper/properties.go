@@ -10,39 +10,39 @@ import (
 	"quorumlab/sim/render"
 )
 
-// State is the status of a property at a step.
-type State string
+// PropertyState is the status of a property at a step.
+type PropertyState string
 
 // The states.
 const (
-	Holds    State = "holds"    // so far
-	Violated State = "violated" // at this step, or before
-	Open     State = "open"     // nobody can tell yet, or at all
+	Holds    PropertyState = "holds"    // so far
+	Violated PropertyState = "violated" // at this step, or before
+	Open     PropertyState = "open"     // nobody can tell yet, or at all
 )
 
-// Property is the status of a property at the current step and at the end.
-type Property struct {
+// PropertyProgress is the status of a property at the current step and at the end.
+type PropertyProgress struct {
 	verdict.Verdict
-	State State
-	// First is the step at which it is violated, 0 if it is not.
-	First int
-	// Known: the verdict is reached at the current step, and nothing changes it.
-	Known bool
+	State PropertyState
+	// ViolatedAt is the step at which it is violated, 0 if it is not.
+	ViolatedAt int
+	// IsFinal: the verdict is reached at the current step, and nothing changes it.
+	IsFinal bool
 }
 
 // Line describes the property's status, in the verdict's words once that is known.
-func (p Property) Line() string {
+func (p PropertyProgress) Line() string {
 	name := p.Property
 	if p.Subject != "" {
 		name += " (" + p.Subject + ")"
 	}
 	switch {
-	case p.Known:
+	case p.IsFinal:
 		return render.English(p.Verdict.Line())
 	case p.State == Open:
 		return "· " + name + ": open until the run is over"
-	case p.First > 0:
-		return fmt.Sprintf("%s %s: holds so far; step %d violates it", verdict.SymbolHolds, name, p.First)
+	case p.ViolatedAt > 0:
+		return fmt.Sprintf("%s %s: holds so far; step %d violates it", verdict.SymbolHolds, name, p.ViolatedAt)
 	}
 	return verdict.SymbolHolds + " " + name + ": holds"
 }
@@ -50,11 +50,11 @@ func (p Property) Line() string {
 // Properties returns the status of all properties after a step, in the order in which they
 // were judged; none until the line is judged. The scenario's expectations are given only
 // for the run as planned.
-func (l *Line) Properties(step int) []Property {
+func (l *Branch) Properties(step int) []PropertyProgress {
 	if l.result == nil {
 		return nil
 	}
-	all := make([]Property, 0, len(l.result.Verdicts))
+	all := make([]PropertyProgress, 0, len(l.result.Verdicts))
 	for _, v := range l.result.Verdicts {
 		if len(l.Interventions) > 0 {
 			if v.Property == runner.Happens { // it was expected only of the run as planned
@@ -67,7 +67,7 @@ func (l *Line) Properties(step int) []Property {
 		}
 		first := l.first(&v)
 		state := stateOf(&v, first, step, l.Len())
-		all = append(all, Property{Verdict: v, First: first, State: state, Known: state == Violated || step >= l.Len()})
+		all = append(all, PropertyProgress{Verdict: v, ViolatedAt: first, State: state, IsFinal: state == Violated || step >= l.Len()})
 	}
 	return all
 }
@@ -75,7 +75,7 @@ func (l *Line) Properties(step int) []Property {
 // first returns the step at which a property is violated. Unanswered requests, long waits and
 // locks in doubt are shown while the outage that causes them still lasts; other properties of
 // the whole run are violated at its end.
-func (l *Line) first(v *verdict.Verdict) int {
+func (l *Branch) first(v *verdict.Verdict) int {
 	switch {
 	case v.Status != verdict.Violated:
 		return 0
@@ -87,7 +87,7 @@ func (l *Line) first(v *verdict.Verdict) int {
 	return l.Len()
 }
 
-func stateOf(v *verdict.Verdict, first, step, last int) State {
+func stateOf(v *verdict.Verdict, first, step, last int) PropertyState {
 	switch {
 	case v.Status == verdict.Violated && step >= first:
 		return Violated
@@ -100,8 +100,8 @@ func stateOf(v *verdict.Verdict, first, step, last int) State {
 }
 
 // Violations returns what is violated on the line, the earliest first.
-func (l *Line) Violations() []Property {
-	all := slices.DeleteFunc(l.Properties(l.Len()), func(p Property) bool { return p.State != Violated })
-	slices.SortStableFunc(all, func(a, b Property) int { return cmp.Compare(a.First, b.First) })
+func (l *Branch) Violations() []PropertyProgress {
+	all := slices.DeleteFunc(l.Properties(l.Len()), func(p PropertyProgress) bool { return p.State != Violated })
+	slices.SortStableFunc(all, func(a, b PropertyProgress) int { return cmp.Compare(a.ViolatedAt, b.ViolatedAt) })
 	return all
 }

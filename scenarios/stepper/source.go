@@ -14,8 +14,8 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Subject is what a Timeline is about: the runs of a scenario with one seed.
-type Subject struct {
+// Source is what a Timeline is about: the runs of a scenario with one seed.
+type Source struct {
 	Lab      *scenarios.Lab
 	Scenario *spec.Scenario
 	Seed     uint64
@@ -24,23 +24,23 @@ type Subject struct {
 	Refine bool
 	// Interventions are the interventions, from a trace, that each run begins with, by run name.
 	Interventions map[string][]trace.Intervention
-	// Checked, if not nil, is the run of a check; Scenario is then derived from it, and
+	// Model, if not nil, is the run of a check; Scenario is then derived from it, and
 	// Seed and Mutant are ignored.
-	Checked *Checked
-	// Lived, if not nil, is what real nodes did, likewise.
-	Lived *Lived
+	Model *ModelRun
+	// Recorded, if not nil, is what real nodes did, likewise.
+	Recorded *RecordedRun
 }
 
-// Simulated reports whether the runs are the simulator's, not those of a check or of real nodes.
-func (s *Subject) Simulated() bool { return s.Checked == nil && s.Lived == nil }
+// IsSimulated reports whether the runs are the simulator's, not those of a check or of real nodes.
+func (s *Source) IsSimulated() bool { return s.Model == nil && s.Recorded == nil }
 
-// Source says where a run comes from: its seed, or its model's parameters.
-func (s *Subject) Source() string {
+// Describe says where a run comes from: its seed, or its model's parameters.
+func (s *Source) Describe() string {
 	switch {
-	case s.Lived != nil:
+	case s.Recorded != nil:
 		return "real nodes"
-	case s.Checked != nil:
-		return s.Checked.origin()
+	case s.Model != nil:
+		return s.Model.origin()
 	}
 	return fmt.Sprintf("seed %d", s.Seed)
 }
@@ -53,13 +53,13 @@ const nodesMost = 500
 
 // Execute executes a drafted line from its start. It may be called from a goroutine other than
 // the Timeline's. The error is ErrImpossible, a usage error, or the context's.
-func (l *Line) Execute(ctx context.Context) (*Line, error) {
+func (l *Branch) Execute(ctx context.Context) (*Branch, error) {
 	s := l.subject
 	switch {
-	case s.Checked != nil:
-		return s.Checked.execute(l)
-	case s.Lived != nil:
-		return s.Lived.execute(ctx, l)
+	case s.Model != nil:
+		return s.Model.execute(l)
+	case s.Recorded != nil:
+		return s.Recorded.execute(ctx, l)
 	}
 	if n := len(s.Scenario.Runs[l.root].Cluster.Nodes); n > nodesMost {
 		return nil, fmt.Errorf("%d nodes are too many to walk through, %d at most; `run` and `sweep` take them, and --set makes them fewer, such as applications.subscriber=100", n, nodesMost)
@@ -77,12 +77,12 @@ func (l *Line) Execute(ctx context.Context) (*Line, error) {
 	return l, l.settle(running.Interventions())
 }
 
-func (s *Subject) options(interventions []trace.Intervention) runner.Options {
+func (s *Source) options(interventions []trace.Intervention) runner.Options {
 	return runner.Options{Seed: s.Seed, Mutant: s.Mutant, SkipHash: true, Interventions: interventions, Refine: s.Refine}
 }
 
 // settle records what became of the interventions: the last one must have been done.
-func (l *Line) settle(done []runner.Done) error {
+func (l *Branch) settle(done []runner.Done) error {
 	switch {
 	case l.Parent == nil: // a trace may tell of what came to nothing
 		return nil
@@ -107,18 +107,18 @@ func effectOf(d *trace.Intervention) int {
 
 // interventionsUpTo returns a line's interventions that precede the position after a step;
 // one made at that very step counts only if it took no step.
-func (l *Line) interventionsUpTo(step int) []trace.Intervention {
+func (l *Branch) interventionsUpTo(step int) []trace.Intervention {
 	return slices.DeleteFunc(slices.Clone(l.Interventions), func(d trace.Intervention) bool { return int(d.After)+effectOf(&d) > step })
 }
 
 // Save writes a line as a trace that `replay` accepts. It may be called from a goroutine
 // other than the Timeline's.
-func (s *Subject) Save(ctx context.Context, l *Line, w io.Writer) error {
+func (s *Source) Save(ctx context.Context, l *Branch, w io.Writer) error {
 	switch {
-	case s.Checked != nil:
-		return s.Checked.save(l, w)
-	case s.Lived != nil:
-		return s.Lived.save(w)
+	case s.Model != nil:
+		return s.Model.save(l, w)
+	case s.Recorded != nil:
+		return s.Recorded.save(w)
 	}
 	options := s.options(slices.Clone(l.Interventions))
 	options.SkipHash, options.Trace = false, w
@@ -126,9 +126,9 @@ func (s *Subject) Save(ctx context.Context, l *Line, w io.Writer) error {
 	return err
 }
 
-// FromTrace returns the subject of a trace: its sections must be runs of one
+// NewTraceSource returns the subject of a trace: its sections must be runs of one
 // scenario with one seed, each run at most once.
-func FromTrace(lab *scenarios.Lab, r io.Reader) (*Subject, []string, error) {
+func NewTraceSource(lab *scenarios.Lab, r io.Reader) (*Source, []string, error) {
 	var headers []trace.Header
 	reader := trace.NewReader(r)
 	err := reader.Sections(func(h trace.Header) error {
@@ -143,7 +143,7 @@ func FromTrace(lab *scenarios.Lab, r io.Reader) (*Subject, []string, error) {
 	if err != nil {
 		return nil, nil, err
 	}
-	s := &Subject{Lab: lab, Scenario: scenario, Seed: first.Seed, Mutant: first.Mutant, Refine: first.Refine, Interventions: map[string][]trace.Intervention{}}
+	s := &Source{Lab: lab, Scenario: scenario, Seed: first.Seed, Mutant: first.Mutant, Refine: first.Refine, Interventions: map[string][]trace.Intervention{}}
 	var runs []string
 	for i, h := range headers {
 		if h.Seed != s.Seed || h.Mutant != s.Mutant || string(h.Document) != string(first.Document) || slices.Contains(runs, h.Run) {

@@ -30,7 +30,7 @@ func showLong(t rapid.TB, width, height int) *screen {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &screen{t, NewModel(context.Background(), Options{Subject: &stepper.Subject{Lab: made, Scenario: scenario, Seed: 1}})}
+	s := &screen{t, NewModel(context.Background(), Options{Source: &stepper.Source{Lab: made, Scenario: scenario, Seed: 1}})}
 	s.hashing = true // no test waits for a large world's hash
 	s.send(tea.WindowSizeMsg{Width: width, Height: height})
 	s.do(s.open())
@@ -44,7 +44,7 @@ func (s *screen) worst(keys []string, places []int) (worst time.Duration, slowes
 	for _, key := range keys {
 		best := time.Hour
 		for _, place := range places {
-			s.t.Go(place)
+			s.t.GoToStep(place)
 			s.t.World()
 			s.inbox()
 			s.Screen()
@@ -77,7 +77,7 @@ func TestFrames(t *testing.T) {
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(1 << 30))
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	s := showLong(t, 80, 24)
-	n := s.t.Line().Len()
+	n := s.t.Branch().Len()
 	if n < 100_000 {
 		t.Fatalf("it has only %d steps", n)
 	}
@@ -89,10 +89,10 @@ func TestFrames(t *testing.T) {
 		for i := range 10 {
 			best := time.Hour
 			for range 3 {
-				s.t.Go(1)
+				s.t.GoToStep(1)
 				s.Screen()
 				start := processorTime()
-				s.t.Go(n * (i + 1) / 10)
+				s.t.GoToStep(n * (i + 1) / 10)
 				s.Screen()
 				best = min(best, processorTime()-start)
 			}
@@ -115,16 +115,16 @@ func TestMemory(t *testing.T) {
 	runtime.ReadMemStats(&before)
 	s := showLong(t, 80, 24)
 	for i := range 50 {
-		s.t.Go(s.t.Line().Len() * i / 49)
+		s.t.GoToStep(s.t.Branch().Len() * i / 49)
 		s.Screen()
 	}
 	runtime.GC()
 	runtime.ReadMemStats(&after)
 	runtime.KeepAlive(s)
 	used := int64(after.HeapAlloc) - int64(before.HeapAlloc)
-	t.Logf("%d steps take %d MiB", s.t.Line().Len(), used>>20)
+	t.Logf("%d steps take %d MiB", s.t.Branch().Len(), used>>20)
 	if used > most {
-		t.Errorf("%d steps take %d MiB", s.t.Line().Len(), used>>20)
+		t.Errorf("%d steps take %d MiB", s.t.Branch().Len(), used>>20)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"quorumlab/sim/render"
 )
 
-// Fact is a row in the table of nodes: one field, on every node.
-type Fact struct {
+// SummaryRow is a row in the table of nodes: one field, on every node.
+type SummaryRow struct {
 	Name string
 	// Values has one entry for each node, "" if the node is down; a model without nodes has a
 	// single entry. Changed marks those that the last step changed.
@@ -28,21 +28,21 @@ const (
 	beforeKeys = 3
 )
 
-// Glance returns the facts at the current step: what the protocol names, and the value of each key.
-func (t *Timeline) Glance() []Fact {
-	w, before := t.World(), t.Before()
+// Summary returns the facts at the current step: what the protocol names, and the value of each key.
+func (t *Tree) Summary() []SummaryRow {
+	w, before := t.World(), t.PreviousWorld()
 	tell := narrate.Of(w.Setup())
-	var facts []Fact
+	var facts []SummaryRow
 	if model, is := w.Nodes[0].Node.(*Processes); is {
 		for _, place := range slices.Sorted(maps.Keys(model.State)) {
 			value := model.State[place]
 			changed := before != nil && before.Nodes[0].Node.(*Processes).State[place] != value
-			facts = append(facts, Fact{place, []string{value}, []bool{changed}})
+			facts = append(facts, SummaryRow{place, []string{value}, []bool{changed}})
 		}
 		return facts
 	}
 	add := func(name string, of func(protocols.Node) string) {
-		f := Fact{Name: name}
+		f := SummaryRow{Name: name}
 		for i := range w.Nodes {
 			value := atNode(w, i, of)
 			f.Values = append(f.Values, value)
@@ -68,7 +68,7 @@ func (t *Timeline) Glance() []Fact {
 		})
 	}
 	named(fields[first:])
-	waits := Fact{Name: "waits for", Changed: make([]bool, len(w.Nodes))}
+	waits := SummaryRow{Name: "waits for", Changed: make([]bool, len(w.Nodes))}
 	for i := range w.Nodes {
 		waits.Values = append(waits.Values, t.waitsFor(&w.Nodes[i]))
 		waits.Changed[i] = before != nil && i < len(before.Nodes) && before.Nodes[i].Up && !w.Nodes[i].Up
@@ -76,18 +76,18 @@ func (t *Timeline) Glance() []Fact {
 	return append(facts, waits)
 }
 
-// Crashed reports whether a node is down, other than before its first start: a run begins by
+// IsCrashed reports whether a node is down, other than before its first start: a run begins by
 // starting the nodes in order, one in each step.
-func (t *Timeline) Crashed(node protocols.NodeID) bool {
+func (t *Tree) IsCrashed(node protocols.NodeID) bool {
 	first := int(node)
-	starts := t.Step() < first && first <= t.Last() && t.Line().outline(first) == Entry{Mark: Boots, Node: node}
+	starts := t.Step() < first && first <= t.StepCount() && t.Branch().outline(first) == Outline{Kind: StepStart, Node: node}
 	return !t.World().Nodes[node-1].Up && !starts
 }
 
 // waitsFor names what a node waits for besides messages: its disk, or else its next timer.
-func (t *Timeline) waitsFor(cell *sim.Cell) string {
+func (t *Tree) waitsFor(cell *sim.Cell) string {
 	switch {
-	case t.Crashed(cell.ID):
+	case t.IsCrashed(cell.ID):
 		return "a restart"
 	case !cell.Up:
 		return "its start"
@@ -96,14 +96,14 @@ func (t *Timeline) waitsFor(cell *sim.Cell) string {
 	case len(cell.Timers) == 0:
 		return "messages"
 	}
-	return string(Fires.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.Armed) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
+	return string(StepTimer.Glyph()) + " " + slices.MinFunc(cell.Timers, func(a, b sim.Armed) int { return cmp.Compare(a.Set+a.Min, b.Set+b.Min) }).Timer.Name
 }
 
 // stateMost is how many characters State shows of one field.
 const stateMost = 1000
 
-// State lists the whole state of a node at the current step; nothing if the node is down.
-func (t *Timeline) State(node protocols.NodeID) []string {
+// NodeState lists the whole state of a node at the current step; nothing if the node is down.
+func (t *Tree) NodeState(node protocols.NodeID) []string {
 	tell := narrate.Of(t.World().Setup())
 	tell.MaxValueLength = stateMost
 	return tell.State(t.World().Nodes[node-1].Node)

@@ -14,7 +14,7 @@ func injectFault(f sim.Fault) trace.Intervention { return trace.Intervention{Inj
 
 // Crash returns the intervention that crashes a node or, if it cannot, why. The writes of
 // the node that are not on its disk yet are lost.
-func (t *Timeline) Crash(node protocols.NodeID) (intervention trace.Intervention, why string) {
+func (t *Tree) Crash(node protocols.NodeID) (intervention trace.Intervention, why string) {
 	if !t.World().Nodes[node-1].Up {
 		return intervention, t.nodeName(node) + " is already down: r restarts it"
 	}
@@ -22,7 +22,7 @@ func (t *Timeline) Crash(node protocols.NodeID) (intervention trace.Intervention
 }
 
 // Restart returns the intervention that restarts a node or, if it cannot, why.
-func (t *Timeline) Restart(node protocols.NodeID) (intervention trace.Intervention, why string) {
+func (t *Tree) Restart(node protocols.NodeID) (intervention trace.Intervention, why string) {
 	if t.World().Nodes[node-1].Up {
 		return intervention, t.nodeName(node) + " is running: c crashes it"
 	}
@@ -30,7 +30,7 @@ func (t *Timeline) Restart(node protocols.NodeID) (intervention trace.Interventi
 }
 
 // Pause returns the intervention that pauses a node, or lets it go on, or why it cannot.
-func (t *Timeline) Pause(node protocols.NodeID, on bool) (intervention trace.Intervention, why string) {
+func (t *Tree) Pause(node protocols.NodeID, on bool) (intervention trace.Intervention, why string) {
 	switch cell := &t.World().Nodes[node-1]; {
 	case !cell.Up:
 		return intervention, t.nodeName(node) + " is down"
@@ -44,11 +44,11 @@ func (t *Timeline) Pause(node protocols.NodeID, on bool) (intervention trace.Int
 	return injectFault(sim.Fault{Kind: sim.ResumeNode, Node: node}), ""
 }
 
-func (t *Timeline) nodeName(node protocols.NodeID) string { return t.World().Setup().Name(node) }
+func (t *Tree) nodeName(node protocols.NodeID) string { return t.World().Setup().Name(node) }
 
 // Heal returns the intervention that heals pairs, or all if none are named; or says that
 // nothing is cut.
-func (t *Timeline) Heal(pairs ...network.Pair) (intervention trace.Intervention, why string) {
+func (t *Tree) Heal(pairs ...network.Pair) (intervention trace.Intervention, why string) {
 	if len(t.World().Network.Partitions) == 0 {
 		return intervention, "nothing is cut"
 	}
@@ -56,7 +56,7 @@ func (t *Timeline) Heal(pairs ...network.Pair) (intervention trace.Intervention,
 }
 
 // Cut returns the intervention that cuts ordered pairs.
-func (t *Timeline) Cut(pairs []network.Pair) (intervention trace.Intervention, why string) {
+func (t *Tree) Cut(pairs []network.Pair) (intervention trace.Intervention, why string) {
 	if len(pairs) == 0 {
 		return intervention, "there is no link to cut"
 	}
@@ -66,7 +66,7 @@ func (t *Timeline) Cut(pairs []network.Pair) (intervention trace.Intervention, w
 
 // Split returns the intervention that cuts groups of nodes from each other: groups holds
 // the number of each node's group.
-func (t *Timeline) Split(groups []int) (intervention trace.Intervention, why string) {
+func (t *Tree) Split(groups []int) (intervention trace.Intervention, why string) {
 	sides := make([][]protocols.NodeID, slices.Max(groups)+1)
 	for i, g := range groups {
 		sides[g] = append(sides[g], protocols.NodeID(i+1))
@@ -78,30 +78,30 @@ func (t *Timeline) Split(groups []int) (intervention trace.Intervention, why str
 	return t.Cut(pairs)
 }
 
-// Preset is a partition of a usual shape.
-type Preset struct {
-	Name  string
-	Pairs []network.Pair // none if Why says why it is not possible
-	Why   string
+// PartitionPreset is a partition of a usual shape.
+type PartitionPreset struct {
+	Name    string
+	Pairs   []network.Pair // none if Why says why it is not possible
+	Refusal string
 }
 
-// Presets returns the partitions of usual shapes around a node.
-func (t *Timeline) Presets(node protocols.NodeID) (all []Preset) {
-	n, leader, name := len(t.Nodes()), t.Leader(), t.nodeName
+// PartitionPresets returns the partitions of usual shapes around a node.
+func (t *Tree) PartitionPresets(node protocols.NodeID) (all []PartitionPreset) {
+	n, leader, name := len(t.NodeNames()), t.Leader(), t.nodeName
 	add := func(title string, least int, pairs func(int, protocols.NodeID) []network.Pair) {
 		if n < least {
-			all = append(all, Preset{Name: title, Why: fmt.Sprintf("it takes %d nodes", least)})
+			all = append(all, PartitionPreset{Name: title, Refusal: fmt.Sprintf("it takes %d nodes", least)})
 		} else {
-			all = append(all, Preset{Name: title, Pairs: pairs(n, node)})
+			all = append(all, PartitionPreset{Name: title, Pairs: pairs(n, node)})
 		}
 	}
 	next := protocols.NodeID(int(node)%n + 1)
 	add("majority with "+name(node), 3, network.Majority)
 	add("minority with "+name(node), 2, network.Minority)
 	if leader == 0 {
-		all = append(all, Preset{Name: "isolate the leader", Why: "nobody leads"})
+		all = append(all, PartitionPreset{Name: "isolate the leader", Refusal: "nobody leads"})
 	} else {
-		all = append(all, Preset{Name: "isolate the leader " + name(leader), Pairs: network.Isolate(n, leader)})
+		all = append(all, PartitionPreset{Name: "isolate the leader " + name(leader), Pairs: network.Isolate(n, leader)})
 	}
 	add("isolate "+name(node), 2, network.Isolate)
 	add(fmt.Sprintf("one way %s to %s", name(node), name(next)), 2, func(int, protocols.NodeID) []network.Pair { return network.OneWay(node, next) })
@@ -111,9 +111,9 @@ func (t *Timeline) Presets(node protocols.NodeID) (all []Preset) {
 }
 
 // Leader returns the node that leads at the current step, 0 if none does.
-func (t *Timeline) Leader() protocols.NodeID {
+func (t *Tree) Leader() protocols.NodeID {
 	if t.at.Step == 0 {
 		return 0
 	}
-	return t.at.Line.steps.at(t.at.Step).leader
+	return t.at.Branch.steps.at(t.at.Step).leader
 }

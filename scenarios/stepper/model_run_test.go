@@ -14,7 +14,7 @@ import (
 )
 
 // checked returns a run of a check: a backup answers a stale read.
-func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Timeline) {
+func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Tree) {
 	t.Helper()
 	lab, err := lab()
 	if err != nil {
@@ -41,11 +41,11 @@ func checked(t *testing.T, prompt string) (*nodes.Model, *stepper.Timeline) {
 		for _, f := range result.Findings {
 			if f.Verdict == verdict.Violated {
 				found := explore.NewTrace(entry.Name, model, values, "", f.Property.Name, f.Path)
-				subject, err := stepper.NewChecked(nil, model.(*nodes.Model), found)
+				subject, err := stepper.NewModelSource(nil, model.(*nodes.Model), found)
 				if err != nil {
 					t.Fatal(err)
 				}
-				made, err := stepper.New(context.Background(), subject, 0)
+				made, err := stepper.NewTree(context.Background(), subject, 0)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -67,18 +67,18 @@ func TestChecked(t *testing.T) {
 
 func testChecked(t *testing.T, prompt string) {
 	model, made := checked(t, prompt)
-	line := made.Line()
+	line := made.Branch()
 	v := line.Violations()[0]
-	if v.First != line.Len() {
-		t.Fatalf("of %d steps %+v is violated at %d", line.Len(), v.Verdict, v.First)
+	if v.ViolatedAt != line.Len() {
+		t.Fatalf("of %d steps %+v is violated at %d", line.Len(), v.Verdict, v.ViolatedAt)
 	}
 	checkCalls(t, line, prompt)
 	var hashes []uint64
 	for step := range line.Len() + 1 {
-		made.Go(step)
+		made.GoToStep(step)
 		hashes = append(hashes, made.Hash())
 	}
-	if made.Go(2); made.Hash() != hashes[2] {
+	if made.GoToStep(2); made.Hash() != hashes[2] {
 		t.Error("step 2 has another hash")
 	}
 	acts := 0
@@ -87,7 +87,7 @@ func testChecked(t *testing.T, prompt string) {
 		if why != "" {
 			continue
 		}
-		at := made.At()
+		at := made.Position()
 		err := try(made, intervention)
 		if errors.Is(err, stepper.ErrImpossible) {
 			continue
@@ -97,12 +97,12 @@ func testChecked(t *testing.T, prompt string) {
 		}
 		acts++
 		// What is prompt happens in steps of its own.
-		if step := made.Step(); step != made.Line().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
-			t.Errorf("%s leads to step %d of %d", item.Name, made.Step(), made.Line().Len())
+		if step := made.Step(); step != made.Branch().Len() || step <= at.Step || prompt == "any" && step > at.Step+1 {
+			t.Errorf("%s leads to step %d of %d", item.Label, made.Step(), made.Branch().Len())
 		}
 		made.GoTo(at)
 	}
-	made.Go(0)
+	made.GoToStep(0)
 	crash, _ := made.Crash(1)
 	if err := try(made, crash); err != nil {
 		t.Fatal(err)
@@ -115,7 +115,7 @@ func testChecked(t *testing.T, prompt string) {
 		t.Errorf("beyond the model's bounds: %v", err)
 	}
 	var file bytes.Buffer
-	if err := made.Save(context.Background(), made.Line(), &file); err != nil {
+	if err := made.Save(context.Background(), made.Branch(), &file); err != nil {
 		t.Fatal(err)
 	}
 	again, err := explore.ReadTrace(&file)
@@ -123,16 +123,16 @@ func testChecked(t *testing.T, prompt string) {
 		t.Fatal(err)
 	}
 	path, err := explore.Retrace(model, again)
-	if err != nil || len(path.Steps) > made.Line().Len() || prompt == "any" && len(path.Steps) < made.Line().Len() || acts == 0 {
+	if err != nil || len(path.Steps) > made.Branch().Len() || prompt == "any" && len(path.Steps) < made.Branch().Len() || acts == 0 {
 		t.Errorf("saved and read again: %v, %d acts", err, acts)
 	}
-	if p := made.Line().Properties(made.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
+	if p := made.Branch().Properties(made.Step()); len(p) == 0 || p[0].State == stepper.Violated && p[0].Property != runner.Linearizable {
 		t.Errorf("found %+v", p)
 	}
 }
 
 // checkCalls: what the clients asked is told as of any run, and which answer does not fit.
-func checkCalls(t *testing.T, line *stepper.Line, prompt string) {
+func checkCalls(t *testing.T, line *stepper.Branch, prompt string) {
 	t.Helper()
 	calls := line.Operations(line.Len(), 10)
 	offending := 0
@@ -140,9 +140,9 @@ func checkCalls(t *testing.T, line *stepper.Line, prompt string) {
 		if c.Invoke < 1 || c.Return > line.Len() || c.Return > 0 && (c.Return < c.Invoke || c.Outcome == "") {
 			t.Errorf("%s: %+v", prompt, c)
 		}
-		if c.Offends != "" {
+		if c.Violates != "" {
 			offending++
-			if c.Offends != runner.Linearizable || c.Return != line.Len() || c.Point != 0 {
+			if c.Violates != runner.Linearizable || c.Return != line.Len() || c.Point != 0 {
 				t.Errorf("%s: the answer that does not fit: %+v, of %d steps", prompt, c, line.Len())
 			}
 		} else if c.Return > 0 && (c.Point < c.Invoke || c.Point > c.Return) {

@@ -61,17 +61,17 @@ func (m *Model) down(by int) {
 func (m *Model) violation(key string) tea.Cmd {
 	var steps []int
 	for _, v := range m.t.Violations() {
-		steps = append(steps, v.First)
+		steps = append(steps, v.ViolatedAt)
 	}
 	to := lastOf(steps, m.t.Step())
 	if key == "v" {
 		to = nextOf(steps, m.t.Step(), 0)
 	}
 	switch {
-	case m.t.Line().Result() == nil:
+	case m.t.Branch().Result() == nil:
 		m.message = "the run is still being judged"
 	case to > 0:
-		m.t.Go(to)
+		m.t.GoToStep(to)
 	case steps == nil:
 		m.message = "nothing is violated in this run"
 	default:
@@ -84,8 +84,8 @@ func (m *Model) violation(key string) tea.Cmd {
 func (m *Model) play() tea.Cmd {
 	m.playing = !m.playing
 	m.plays++
-	if m.playing && m.t.Step() == m.t.Last() {
-		m.t.Go(0)
+	if m.playing && m.t.Step() == m.t.StepCount() {
+		m.t.GoToStep(0)
 	}
 	return m.tickLater()
 }
@@ -105,21 +105,21 @@ func (m *Model) tick(plays int) tea.Cmd {
 		return nil
 	}
 	m.move(1)
-	m.playing = m.t.Step() < m.t.Last() && m.reasons() == nil && !m.asks()
+	m.playing = m.t.Step() < m.t.StepCount() && m.reasons() == nil && !m.asks()
 	return m.tickLater()
 }
 
 // question identifies the question on display, "" if there is none. Runs may ask the same.
 func (m *Model) question() string {
-	if cue, _ := m.t.Line().CueAt(m.t.Step()); cue.Answer != "" {
-		return m.t.Line().Run.Name + cue.Text
+	if cue, _ := m.t.Branch().CueAt(m.t.Step()); cue.Answer != "" {
+		return m.t.Branch().Run.Name + cue.Text
 	}
 	return ""
 }
 
 // asks reports whether an unanswered question first appears here.
 func (m *Model) asks() bool {
-	cue, _ := m.t.Line().CueAt(m.t.Step())
+	cue, _ := m.t.Branch().CueAt(m.t.Step())
 	_, answered := m.predictions[m.question()]
 	return cue.Step == m.t.Step() && cue.Answer != "" && !answered
 }
@@ -153,14 +153,14 @@ func (m *Model) withItem(key string) tea.Cmd {
 	case len(m.inbox()) <= m.selected:
 		m.message = "no events are pending"
 	default:
-		return m.do(m.inbox()[m.selected].Intervention(stepper.Verbs()[slices.Index(verbKeys, key)]))
+		return m.do(m.inbox()[m.selected].Intervention(stepper.Actions()[slices.Index(verbKeys, key)]))
 	}
 	return nil
 }
 
 // prevent cancels the last planned fault before the current step.
 func (m *Model) prevent() tea.Cmd {
-	if p, intervention, fault := m.t.Line().Prevent(m.t.Step()); fault > 0 {
+	if p, intervention, fault := m.t.Branch().PreventLastFault(m.t.Step()); fault > 0 {
 		return m.execute(p, intervention)
 	}
 	m.message = "no planned fault has struck yet; to prevent one that is still to come, press x on it in the inbox"
@@ -173,34 +173,34 @@ func (m *Model) do(intervention trace.Intervention, why string) tea.Cmd {
 		m.message = "not possible: " + why
 		return nil
 	}
-	return m.execute(m.t.At(), intervention)
+	return m.execute(m.t.Position(), intervention)
 }
 
 // execute makes a branch in the background.
 func (m *Model) execute(p stepper.Position, intervention trace.Intervention) tea.Cmd {
-	return background(m, "executing the branch", m.t.Draft(p, intervention).Execute, m.adopt)
+	return background(m, "executing the branch", m.t.NewBranch(p, intervention).Execute, m.adopt)
 }
 
 // showRun goes to a run of the scenario.
 func (m *Model) showRun(run int) tea.Cmd {
 	t := m.t
 	if l := t.Runs()[run]; l != nil {
-		t.Adopt(l)
+		t.Enter(l)
 		return m.search()
 	}
-	draft := func(ctx context.Context) (*stepper.Line, error) { return t.DraftRun(ctx, run) }
+	draft := func(ctx context.Context) (*stepper.Branch, error) { return t.ExecuteRun(ctx, run) }
 	return background(m, "executing "+t.Scenario.Runs[run].Name, draft, m.adopt)
 }
 
 // adopt goes to a line that was executed.
-func (m *Model) adopt(l *stepper.Line, err error) tea.Cmd {
+func (m *Model) adopt(l *stepper.Branch, err error) tea.Cmd {
 	if err != nil {
 		if m.message = err.Error(); errors.Is(err, stepper.ErrImpossible) {
 			m.message = "nothing happens: " + m.message
 		}
 		return nil
 	}
-	if m.t.Adopt(l); l.Parent != nil {
+	if m.t.Enter(l); l.Parent != nil {
 		m.message = fmt.Sprintf("%s leaves %s after step %d (n next, z undo)", l.Name, l.Parent.Name, l.Fork)
 	}
 	return tea.Batch(m.judge(l), m.search())
