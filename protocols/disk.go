@@ -5,31 +5,34 @@ import (
 	"slices"
 )
 
-// Disk is the content of one node's stable storage: a log of records, one
-// record of metadata that is replaced as a whole, and one snapshot.
+// Disk is the content of one node's stable storage: a log of records, one metadata record that
+// is replaced as a whole, and one snapshot.
 type Disk struct {
-	// Serial is 0 for the disk that the node had when its cluster began. Every other
-	// disk, and one whose metadata was lost, has a number that no earlier disk of the
-	// node had: the node no longer knows what it promised with an earlier one.
+	// Serial identifies the disk among those that the node has had. It is 0 for the disk with which the
+	// cluster was bootstrapped. A replacement disk, or a disk whose metadata was lost, has a new
+	// serial, which tells the protocol that the node has forgotten its earlier promises.
 	Serial uint64
-	// Meta is the latest metadata, nil if none was ever written.
+	// Meta is the latest metadata record, or nil if none was ever written.
 	Meta Record
-	// First is the index of Log[0]; the first record ever has index 1.
+	// First is the index of Log[0]. The first record ever appended has index 1.
 	First uint64
-	Log   []Record
-	// Snapshot is the latest snapshot, nil if there is none.
+	// Log holds the records that have not been truncated or compacted.
+	Log []Record
+	// Snapshot is the latest snapshot, or nil if there is none.
 	Snapshot Record
-	// Damaged holds the indices, in increasing order, of records of Log that were written
-	// but can no longer be read (their checksum fails); they are nil in Log. A record
-	// torn by a crash is not among them: the driver recognizes it by its length, and
-	// drops it.
+	// Damaged holds, in increasing order, the indices of the log records that fail their checksum.
+	// Those records are nil in Log. A last record that was torn by a crash is not listed: the driver
+	// recognizes it by its length and drops it.
 	Damaged []uint64
-	// MetaDamaged and SnapshotDamaged say the same of Meta and Snapshot, which are then
-	// nil, too. A node that mistakes such a disk for a new one forgets what it vowed.
-	MetaDamaged, SnapshotDamaged bool
+	// MetaDamaged is true if the metadata fails its checksum. Meta is then nil, and a node that took
+	// the disk for a new one would forget its promises.
+	MetaDamaged bool
+	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
+	SnapshotDamaged bool
 }
 
-// DescribeDamage says what on the disk can no longer be read, "" if nothing.
+// DescribeDamage says in English which part of the disk is unreadable. It returns "" if the disk is
+// intact.
 func (d Disk) DescribeDamage() string {
 	switch {
 	case d.MetaDamaged:
@@ -42,7 +45,7 @@ func (d Disk) DescribeDamage() string {
 	return ""
 }
 
-// IsEmpty reports whether nothing was ever written, or all of it is gone.
+// IsEmpty reports whether the disk holds no data, because it is new or has been wiped.
 func (d Disk) IsEmpty() bool {
 	return d.Meta == nil && d.Snapshot == nil && d.First <= 1 && len(d.Log) == 0 && d.DescribeDamage() == ""
 }
@@ -50,8 +53,8 @@ func (d Disk) IsEmpty() bool {
 // NextIndex returns the index that the next record appended will have.
 func (d Disk) NextIndex() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
 
-// Apply makes one write. Indices outside the log are an error of the node, not of the
-// disk, and panic. It works in place: slices of Log taken earlier may change.
+// Apply performs one write in place, so slices of Log that were taken earlier may change. It panics
+// if the write refers to an index outside the log, which is a bug in the node.
 func (d *Disk) Apply(write Write) {
 	d.First = max(d.First, 1)
 	switch w := write.(type) {
@@ -61,7 +64,7 @@ func (d *Disk) Apply(write Write) {
 		d.Meta, d.MetaDamaged = w.Meta, false
 	case Truncate:
 		if w.From < d.First || w.From > d.NextIndex() {
-			panic("protocols: CutTail outside the log")
+			panic("protocols: Truncate outside the log")
 		}
 		d.Log = slices.Delete(d.Log, int(w.From-d.First), len(d.Log))
 		d.Damaged = slices.DeleteFunc(d.Damaged, func(i uint64) bool { return i >= w.From })
@@ -82,24 +85,33 @@ func (d *Disk) Apply(write Write) {
 // Write is one change of a Disk: one of Append, SetMeta, Truncate and SaveSnapshot.
 type Write interface{ isWrite() }
 
-// Append adds one record at the log's end.
-type Append struct{ Record Record }
+// Append adds one record to the end of the log.
+type Append struct {
+	// Record is the record to append.
+	Record Record
+}
 
-// SetMeta replaces the metadata.
-type SetMeta struct{ Meta Record }
+// SetMeta replaces the metadata record.
+type SetMeta struct {
+	// Meta is the new metadata.
+	Meta Record
+}
 
-// Truncate removes the records from index From on.
-type Truncate struct{ From uint64 }
+// Truncate removes a suffix of the log.
+type Truncate struct {
+	// From is the index of the first record to remove.
+	From uint64
+}
 
-// SaveSnapshot replaces the snapshot, and removes what is left of the records before index
-// Before.
+// SaveSnapshot replaces the snapshot and compacts the log.
 type SaveSnapshot struct {
+	// Snapshot is the new snapshot.
 	Snapshot Record
-	Before   uint64
-	// Redundant: the earlier snapshot and the log have the same content. Such a snapshot
-	// may be large, and delays nothing: Persisted does not wait for it, and a crash may
-	// keep later writes but lose this one, until the next SaveSnapshot, which finds it
-	// completed.
+	// Before is the index of the first log record to keep. All earlier records are removed.
+	Before uint64
+	// Redundant is true if the previous snapshot and the log already hold the same state. The driver
+	// may then write the snapshot in the background: Persisted does not wait for it, and a crash may
+	// lose it while keeping later writes. The next SaveSnapshot waits until it is complete.
 	Redundant bool
 }
 
@@ -108,17 +120,22 @@ func (SetMeta) isWrite()      {}
 func (Truncate) isWrite()     {}
 func (SaveSnapshot) isWrite() {}
 
-// GroupCommit lets a node have one Persist in progress at a time: whatever it writes
-// meanwhile shares the next. Writes are numbered from 1 in the order in which they are queued.
+// GroupCommit batches a node's disk writes, so that one Persist is in flight at a time and all
+// writes queued meanwhile share the next fsync. Writes are numbered from 1 in the order in which
+// they are queued.
 type GroupCommit struct {
-	// Mark is that of the last Persist; Writing says that it is in progress.
-	Mark    uint64
+	// Mark is the mark of the latest Persist.
+	Mark uint64
+	// Writing is true while that Persist is in flight.
 	Writing bool
-	// Waiting are the writes for the next Persist.
+	// Waiting holds the writes for the next Persist.
 	Waiting []Write
-	// Queued, Submitted and Durable are the numbers of the last write that was queued, given
-	// to the disk, and finished.
-	Queued, Submitted, Durable uint64
+	// Queued is the number of the last write that was queued.
+	Queued uint64
+	// Submitted is the number of the last write that was passed to a Persist.
+	Submitted uint64
+	// Durable is the number of the last write that is on stable storage.
+	Durable uint64
 }
 
 // Queue adds a write to the next Persist, and returns its number.
@@ -131,14 +148,15 @@ func (g *GroupCommit) Queue(write Write) uint64 {
 // Due reports whether writes are waiting and the disk is idle.
 func (g *GroupCommit) Due() bool { return !g.Writing && len(g.Waiting) > 0 }
 
-// Flush gives the disk the waiting writes, which must be Due.
+// Flush appends a Persist with the waiting writes. It may be called only if Due reports true.
 func (g *GroupCommit) Flush(out *Effects) {
 	g.Mark++
 	out.Persist(g.Mark, g.Waiting...)
 	g.Writing, g.Submitted, g.Waiting = true, g.Queued, nil
 }
 
-// Done takes the mark of Persisted, and reports whether it is that of the Persist in progress.
+// Done records a Persisted event. It reports whether the event's mark completes the Persist in
+// flight.
 func (g *GroupCommit) Done(mark uint64) bool {
 	if !g.Writing || mark != g.Mark {
 		return false

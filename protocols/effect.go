@@ -5,22 +5,24 @@ import (
 	"time"
 )
 
-// Effect is what a node wants done: one of Send, SetTimer, CancelTimer,
-// Persist, Reply and Note. The effects of one step are independent of each
-// other: no driver delays a Send until an earlier Persist is done.
+// Effect is an action that a node asks its driver to perform: one of Send, SetTimer, CancelTimer,
+// Persist, Reply and Note. The effects of a step are independent of each other. In particular, no
+// driver delays a Send until an earlier Persist has completed.
 type Effect interface{ isEffect() }
 
 // Effects collects the effects of one step, in order.
 type Effects []Effect
 
-// Send hands a message to the link with a peer. A node does not send to
-// itself.
+// Send sends a message to a peer.
 type Send struct {
-	To      NodeID
+	// To is the receiver. It must not be the sender.
+	To NodeID
+	// Message is the message, which the node must not modify afterwards.
 	Message Message
 }
 
-// CheckAddress says what is wrong with the address if from sends this in a cluster of the given size, "" if nothing.
+// CheckAddress explains in English why node from may not send to s.To in a cluster with the given
+// number of nodes. It returns "" if the address is valid.
 func (s Send) CheckAddress(from NodeID, nodes int) string {
 	switch {
 	case s.To == from:
@@ -31,50 +33,68 @@ func (s Send) CheckAddress(from NodeID, nodes int) string {
 	return ""
 }
 
-// SetTimer starts a timer, or restarts it. It fires once, after a time between Min and
-// Max, both included, on the node's own clock; the environment chooses the instant.
+// SetTimer starts or restarts a timer. The timer fires once, at an instant between Min and Max that
+// the driver chooses. Both bounds are inclusive and are measured on the node's own clock.
 type SetTimer struct {
-	Timer    Timer
-	Min, Max time.Duration
+	// Timer identifies the timer.
+	Timer Timer
+	// Min is the shortest delay.
+	Min time.Duration
+	// Max is the longest delay.
+	Max time.Duration
 }
 
-// CancelTimer stops a timer. If it is not set nothing happens.
-type CancelTimer struct{ Timer Timer }
+// CancelTimer stops a timer. It has no effect if the timer is not set.
+type CancelTimer struct {
+	// Timer identifies the timer.
+	Timer Timer
+}
 
-// Persist applies all of Writes to the disk, in order, and later leads to
-// Persisted{Mark}. Marks grow from one Persist to the next. A crash before Persisted
-// keeps any prefix of the writes in progress, over all Persists in order; a write is kept
-// as a whole or not at all. A redundant snapshot may take longer: see SaveSnapshot.
+// Persist writes to the disk and syncs it. The node later receives Persisted with the same mark.
+//
+// If the node crashes before that, any prefix of the writes of all unfinished Persists survives.
+// Each write is atomic. A redundant snapshot is the exception to this order; see SaveSnapshot.
 type Persist struct {
-	Mark   uint64
+	// Mark is a sequence number that the node chooses. It must increase with every Persist.
+	Mark uint64
+	// Writes are applied in order.
 	Writes []Write
 }
 
-// Reply answers a client. Refusal is "" if the command was executed, and Result is its
-// result; otherwise the command certainly was not and never will be executed because of
-// this request, and Refusal is one of the constants below. About a command whose fate it
-// does not know a node says nothing.
+// Reply answers a client's request. A node that does not know whether a command was executed must
+// not reply at all.
 type Reply struct {
-	Client  ClientID
+	// Client is the client that sent the request.
+	Client ClientID
+	// Request is the number of the request.
 	Request uint64
-	Result  Result
+	// Result is the result of the command if Refusal is "".
+	Result Result
+	// Refusal is "" if the command was executed. Otherwise it is a reason such as NotLeader, and
+	// guarantees that this request has not executed the command and never will.
 	Refusal string
 }
 
-// Reasons for a Refusal.
+// The values of Reply.Refusal.
 const (
-	NotLeader = "not-leader" // the node does not lead, and hands nothing on
-	NoQuorum  = "no-quorum"  // the node belongs to no quorum that works
-	Aborted   = "abort"      // the transaction was decided so
-	Conflict  = "conflict"   // another command was in the way
-	Declined  = "declined"   // a condition of the transaction does not hold: an answer like others
-
-	Unsupported = "unsupported" // the protocol cannot execute such a command
-	// SessionExpired: the client's session has ended, and with it the knowledge of which of
-	// its requests were executed. An earlier attempt of this one may have been.
+	// NotLeader means that the node is not the leader and does not forward requests.
+	NotLeader = "not-leader"
+	// NoQuorum means that the node is not part of a working quorum.
+	NoQuorum = "no-quorum"
+	// Aborted means that the transaction was aborted.
+	Aborted = "abort"
+	// Conflict means that the command conflicted with a concurrent one.
+	Conflict = "conflict"
+	// Declined means that a precondition of the transaction is false. This is a normal outcome, and
+	// does not count as unavailability.
+	Declined = "declined"
+	// Unsupported means that the protocol cannot execute this type of command.
+	Unsupported = "unsupported"
+	// SessionExpired means that the client's session has ended, so the node no longer knows which of
+	// its requests were executed. An earlier attempt of this request may have been.
 	SessionExpired = "session-gone"
-	// Indefinite begins the one Refusal that promises nothing: a foreign program has told the
-	// client that it does not know the fate of the request.
+	// Indefinite is the prefix of the only refusal that guarantees nothing: a Maelstrom program has
+	// reported that the outcome of the request is unknown.
 	Indefinite = "indefinite error"
 )
 
@@ -90,7 +110,7 @@ func (e *Effects) Send(to NodeID, message Message) {
 	*e = append(*e, Send{To: to, Message: message})
 }
 
-// SendOthers appends a Send for each of the nodes but self.
+// SendOthers appends a Send for each of the nodes except self.
 func (e *Effects) SendOthers(self NodeID, nodes []NodeID, message Message) {
 	for _, to := range nodes {
 		if to != self {

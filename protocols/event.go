@@ -1,49 +1,63 @@
 package protocols
 
-// Event is what can happen to a node: one of Recovered, Received, TimerFired,
-// Requested, Persisted and Disconnected.
+// Event is an input to a node: one of Recovered, Received, TimerFired, Requested, Persisted and
+// Disconnected.
 type Event interface{ isEvent() }
 
-// Recovered is the first event after every start of a node. First boot and restart are
-// the same path: the node gets what its disk kept, which at first boot is nothing.
-type Recovered struct{ Disk Disk }
+// Recovered is the first event after every start of a node, whether it is the first start or a
+// restart after a crash.
+type Recovered struct {
+	// Disk is the data that survived on the node's disk. It is empty at the first start.
+	Disk Disk
+}
 
-// Received delivers a message. On a datagram link it may be a duplicate, late
-// or out of order; on a stream link messages of one sender arrive in the order
-// sent, without a gap between two Disconnected events. A node ignores a message of a type
-// that it does not expect.
+// Received delivers a message. On a datagram link, messages may be duplicated, delayed and
+// reordered. On a stream link, the messages of one sender arrive in order, and without gaps between
+// two Disconnected events. A node must ignore a message of a type that it does not know.
 type Received struct {
-	From    NodeID
+	// From is the sender.
+	From NodeID
+	// Message is the message, which the node must not modify.
 	Message Message
 }
 
-// UnknownMessage is a Message that stands for any that only a newer version of a protocol sends.
+// UnknownMessage is a placeholder for a message that only a newer version of the protocol sends.
+// The simulator delivers it to test that nodes ignore such messages.
 type UnknownMessage struct{}
 
-// IsAdvisory implements Advisory: nodes ignore the message.
+// IsAdvisory implements Advisory, because nodes ignore the message.
 func (UnknownMessage) IsAdvisory() {}
 
-// TimerFired reports that a timer set with SetTimer has fired. It is then no longer set.
-type TimerFired struct{ Timer Timer }
+// TimerFired reports that a timer started by SetTimer has fired. The timer is then no longer set.
+type TimerFired struct {
+	// Timer identifies the timer.
+	Timer Timer
+}
 
-// Requested passes a client's command to the node. The request numbers of a client
-// increase; a repeated number is a retry of the same command, perhaps after another node
-// was asked.
+// Requested passes a client's command to the node.
 type Requested struct {
-	Client  ClientID
+	// Client is the client that sends the request.
+	Client ClientID
+	// Request numbers the client's requests in increasing order. A repeated number is a retry of the
+	// same command, which the client may already have sent to another node.
 	Request uint64
+	// Command is the command to execute.
 	Command Command
 }
 
-// Persisted reports that everything up to and including the Persist effect
-// with this mark is on stable storage.
-type Persisted struct{ Mark uint64 }
+// Persisted reports that a Persist effect, and every earlier one, is on stable storage.
+type Persisted struct {
+	// Mark is the mark of the completed Persist.
+	Mark uint64
+}
 
-// Disconnected reports that the stream link with a peer broke: in each direction, a
-// suffix of what had not yet arrived is lost. A later Send opens a new link by itself; if
-// the peer cannot be reached, that message is lost as well and Disconnected comes again.
-// It never happens on datagram links.
-type Disconnected struct{ Peer NodeID }
+// Disconnected reports that the stream link to a peer broke. In each direction, a suffix of the
+// messages in flight is lost. The next Send reconnects; if the peer is unreachable, that message is
+// lost too and Disconnected is delivered again. Datagram links never cause this event.
+type Disconnected struct {
+	// Peer is the node at the other end of the link.
+	Peer NodeID
+}
 
 func (Recovered) isEvent()    {}
 func (Received) isEvent()     {}
@@ -52,27 +66,26 @@ func (Requested) isEvent()    {}
 func (Persisted) isEvent()    {}
 func (Disconnected) isEvent() {}
 
-// Reconfigure is the command that changes the members of a protocol that supports it:
-// Members, in increasing order, are the new voters. The result is like that of the state
-// machine's commands: none, once the change is in force.
+// Origin implements ClientRequest.
+func (e Requested) Origin() (ClientID, uint64) { return e.Client, e.Request }
+
+// ClientCommand implements CommandCarrier.
+func (e Requested) ClientCommand() Command { return e.Command }
+
+// Reconfigure is the command that changes the voting members, in a protocol that has
+// SupportsReconfigure. The node replies with a nil result once the change is in effect.
 type Reconfigure struct {
+	// Members holds the new voters in increasing order.
 	Members []NodeID
-	// Disks are the serials of the disks with which they vote (Disk.Serial), in the order
-	// of Members. The deciding node fills them in; clients leave them out.
+	// Disks holds the Disk.Serial with which each of Members votes. The leader fills it in; clients
+	// leave it empty.
 	Disks []uint64
 }
 
-// TransferLeadership is the command with which a leader hands over to another member: To
-// or, if that is 0, one of its choice. Only the leader obeys it, and it never enters the
-// log. The result, nil, comes when the handover has begun.
-type TransferLeadership struct{ To NodeID }
-
-// Sized is a command that estimates its size in bytes, for code that limits the size of
-// batches. Any other counts as small.
-type Sized interface{ Size() int }
-
-// Origin implements Originated.
-func (e Requested) Origin() (ClientID, uint64) { return e.Client, e.Request }
-
-// ClientCommand implements Carrier.
-func (e Requested) ClientCommand() Command { return e.Command }
+// TransferLeadership is the command that makes the leader hand over to another member. Only the
+// leader obeys it, and it is not written to the log. The leader replies with a nil result as soon
+// as the transfer has begun.
+type TransferLeadership struct {
+	// To is the next leader. If it is 0, the leader chooses.
+	To NodeID
+}

@@ -7,22 +7,26 @@ import (
 	"quorumlab/protocols/i18n"
 )
 
-// Invariant is a property that every run of a protocol must have. Those that several
-// protocols share are known to the checker by name (Shared). Those of a single protocol
-// are in its folder.
+// Invariant is a property that every run of a protocol must have. A protocol either defines an
+// invariant itself, by giving NewWatcher, or names one of the checker's with StandardInvariants.
 type Invariant struct {
+	// Name identifies the invariant in scenarios and verdicts, such as "log-matching".
 	Name string
-	// Statement states the property, Source says where it comes from.
-	Statement, Source string
-	// Notes are the kinds of note that it needs.
+	// Statement states the property in one English sentence.
+	Statement string
+	// Source cites the paper or documentation that defines the property.
+	Source string
+	// Notes lists the kinds of note that the Watcher observes.
 	Notes []NoteKind
-	// NewWatcher returns a Watcher that has heard nothing.
+	// NewWatcher returns a Watcher in its initial state.
 	NewWatcher func() Watcher
-	// Timed: it is about how long something takes, and unknown where no true time is shown.
+	// Timed is true if the property bounds a duration. Its verdict is unknown where there is no global
+	// clock, as in the model checker.
 	Timed bool
 }
 
-// StandardInvariants returns the invariants with these names, which the checker knows.
+// StandardInvariants refers by name to invariants that package checker/invariant implements.
+// `quorumlab list invariants` shows the names.
 func StandardInvariants(names ...string) []Invariant {
 	list := make([]Invariant, len(names))
 	for i, name := range names {
@@ -31,40 +35,47 @@ func StandardInvariants(names ...string) []Invariant {
 	return list
 }
 
-// Named returns the index of the invariant with a name, -1 if there is none.
-func Named(invariants []Invariant, name string) int {
+// IndexOfInvariant returns the index of the invariant with the given name, or -1 if there is none.
+func IndexOfInvariant(invariants []Invariant, name string) int {
 	return slices.IndexFunc(invariants, func(i Invariant) bool { return i.Name == name })
 }
 
 // HasInvariant reports whether the protocol has an invariant with this name.
-func (p Protocol) HasInvariant(name string) bool { return Named(p.Lab.Invariants, name) >= 0 }
-
-// Watcher checks the notes of one run against an Invariant. Like a node it is
-// deterministic, and a pointer to exported plain data: its state is part of an explored
-// state, so it keeps no more than later verdicts need, and no order that is irrelevant to
-// them.
-type Watcher interface {
-	// Observe takes a note. tested reports that the invariant could have been violated, and
-	// violation says in words how it was, "" if it was not. After a violation it is not
-	// called again.
-	Observe(said NoteEvent) (exercised bool, violation i18n.Message)
+func (p Protocol) HasInvariant(name string) bool {
+	return IndexOfInvariant(p.Lab.Invariants, name) >= 0
 }
 
-// LivenessWatcher is a Watcher that waits for a note which is due once all has been well for long
-// enough. Where that cannot be known it is not asked, and is untested: its Hear only
-// reports whether there is anything to ask.
+// Watcher checks the notes of one run against an Invariant.
+//
+// Like a Node, a Watcher is deterministic and is a pointer to exported plain data. It is part of
+// every state that the model checker explores, so it should store only what later verdicts depend
+// on.
+type Watcher interface {
+	// Observe processes a note. It reports whether the note could have violated the invariant, and
+	// returns a description of the violation, or the empty message if there is none. Observe is not
+	// called again after a violation.
+	Observe(note NoteEvent) (exercised bool, violation i18n.Message)
+}
+
+// LivenessWatcher is a Watcher for a property of the form "a note is eventually emitted". The
+// checker calls Pending once the cluster has been free of faults for long enough; if that never
+// happens, the verdict is vacuous. Observe only reports whether a note has created an obligation.
 type LivenessWatcher interface {
 	Watcher
-	// Pending says in words what has not been noted, "" if nothing is missing, and since
-	// when it is due.
+	// Pending describes the note that is still missing, and returns the time from which it has been
+	// expected. The message is empty if nothing is missing.
 	Pending() (missing i18n.Message, since time.Duration)
 }
 
-// NoteEvent is a note with its node and time. In exploration Step and Time are 0.
+// NoteEvent is a Note together with the node that emitted it and the time.
 type NoteEvent struct {
 	Note
+	// Node is the node that emitted the note.
 	Node NodeID
-	Name string // what people call the node
+	// Name is the name of that node in the scenario, such as "n1".
+	Name string
+	// Step is the number of the step that emitted the note. It is 0 in the model checker.
 	Step uint64
+	// Time is the time since the start of the run. It is 0 in the model checker.
 	Time time.Duration
 }

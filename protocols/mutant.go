@@ -6,73 +6,89 @@ import (
 	"time"
 )
 
-// Mutant is a known bug: a rule by which a wrapper makes a correct node err. It proves
-// that the lab would notice that bug. Package mutant makes the wrappers.
+// Mutant is a known bug, planted by a wrapper around a correct node. Finding it shows that the
+// lab's checks would notice such a bug (mutation testing). Package mutant creates the wrappers.
 type Mutant struct {
+	// Name identifies the mutant on the command line, such as "zab-ack-before-durable".
 	Name string
-	// Property is what breaks: an invariant, or a consistency model.
+	// Property names the invariant or consistency model that the bug violates.
 	Property string
-	// Bug says in a line what is wrong, Source which system or paper had that bug.
-	Bug, Source string
-	// Scenario shows it within Seeds seeds from 1 (`sweep --mutants`). Seed is one that
-	// does, as the scenario is now; 0 if none is recorded.
+	// Bug describes the bug in one line.
+	Bug string
+	// Source cites the system or paper that had the bug.
+	Source string
+	// Scenario names the scenario in which `sweep --mutants` finds the bug.
 	Scenario string
-	Seeds    int
-	Seed     uint64
-	// TortureScenario is the scenario that shows it on real processes; "" for the usual one.
+	// Seeds is the number of seeds, counted from 1, within which the sweep must find it.
+	Seeds int
+	// Seed is a seed that exposes the bug in Scenario, or 0 if none is recorded.
+	Seed uint64
+	// TortureScenario names the scenario that exposes the bug on real processes. If it is "", `torture`
+	// uses its default.
 	TortureScenario string
-	// Check is how exploration shows it.
+	// Check says how the model checker finds the bug.
 	Check MutantCheck
-	Rule  MutantRule
-	// SkipConfigCheck puts the bug into the simulated driver: it boots a node with whatever an edited
-	// configuration says, and takes the peers there for the members.
+	// Rule is the faulty step function.
+	Rule MutantRule
+	// SkipConfigCheck plants the bug in the simulated driver instead of the node: the driver starts a
+	// node with an edited configuration without comparing it with the cluster's, and treats the peers
+	// in that file as the members.
 	SkipConfigCheck bool
 
-	// Wrap makes a mutant of a node that has yet to be given Recovered; mutant.Of sets it.
+	// Wrap wraps a node that has not yet received Recovered. It is set by mutant.Of.
 	Wrap func(Node) Node
-	// Protocol is the protocol that the bug belongs to, "" for any; the catalog sets it.
+	// Protocol names the protocol that the bug belongs to, or is "" if it applies to any. It is set by
+	// package catalog.
 	Protocol string
 }
 
-// MutantRule makes one step of m.Inner, and errs in doing so. It is deterministic, like a node.
+// MutantRule performs one step of m.Inner, and alters the event, the node or the effects to plant a
+// bug. It must be deterministic.
 type MutantRule func(m *MutantNode, now time.Duration, event Event, out *Effects)
 
-// MutantNode is the state of a mutant: the correct node, and what its rule remembers.
+// MutantNode is the state of a mutated node: the correct node and the memory of the rule.
 type MutantNode struct {
-	Inner  Node
-	Mutant string // its name
-	// Forged is the last mark that the node was told of too early, Honest the last that it
-	// has to wait for, Done the last that is stable (mutant.Hasty).
-	Forged, Honest, Done uint64
-	// Following reports whether the node has noted that it follows a leader (mutant.Hasty).
+	// Inner is the correct node.
+	Inner Node
+	// Mutant is the name of the mutant.
+	Mutant string
+	// Forged is the last Persist mark that was reported to Inner before the write was durable. This
+	// field and the next three belong to rules that skip an fsync.
+	Forged uint64
+	// Honest is the last Persist mark for which Inner really has to wait.
+	Honest uint64
+	// Done is the last Persist mark that is really durable.
+	Done uint64
+	// Following is true if the last Role note of Inner said that it follows a leader.
 	Following bool
-	// Numbers and Value are for the rule to use.
+	// Numbers is scratch space for the rule.
 	Numbers [2]uint64
-	Value   any
+	// Value is scratch space for the rule. It must hold plain data.
+	Value any
 }
 
-// MutantCheck says how exploration shows a mutant (`check --mutant`): in its protocol's default
-// world or, if the bug needs a history (a node that lags behind, a log with an entry that
-// the leader lacks), around a scenario.
+// MutantCheck says how `check --mutant` finds a mutant. The search starts from the protocol's
+// initial state or, if the bug needs a certain history such as a lagging follower, from a state
+// that a scenario has reached.
 type MutantCheck struct {
-	// Bounds overrides the protocol's defaults. Fewer faults make the counterexample shorter.
+	// Bounds overrides the protocol's default bounds. Fewer faults give a shorter counterexample.
 	Bounds map[string]string
-	// Scenario is a document of the scenario language without `name` and `protocol`, or "".
+	// Scenario is a scenario in YAML without the keys `name` and `protocol`, or "".
 	Scenario string
-	// Violates is the property that a shortest run violates, and Steps is its length, from
-	// where exploration begins.
+	// Violates names the property that a shortest counterexample violates.
 	Violates string
-	Steps    int
-	// Protocol is the world's protocol, for a mutant that belongs to none.
+	// Steps is the length of a shortest counterexample, counted from where the search starts.
+	Steps int
+	// Protocol names the protocol to check, for a mutant that belongs to no particular one.
 	Protocol string
-	// SkipReason says why no world shows the mutant, if that is so.
+	// SkipReason explains why the model checker cannot find the mutant. It is "" if it can.
 	SkipReason string
 }
 
-// CheckedProtocol names the protocol in whose world the mutant is shown.
+// CheckedProtocol returns the name of the protocol in which the model checker looks for the mutant.
 func (m *Mutant) CheckedProtocol() string { return cmp.Or(m.Protocol, m.Check.Protocol) }
 
-// ParseSettings reads values as --set takes them, with spaces between: "crashes=1 idle=2".
+// ParseSettings parses name=value pairs that are separated by spaces, such as "crashes=1 idle=2".
 func ParseSettings(text string) map[string]string {
 	values := map[string]string{}
 	for word := range strings.FieldsSeq(text) {

@@ -1,84 +1,102 @@
 package protocols
 
-// Note reports a milestone to people and checkers. It changes nothing.
+// Note is an effect that reports a milestone of the protocol, such as an election won or a command
+// applied. Invariants are checked against notes, and the stepper shows them. A note has no
+// influence on the run.
 type Note struct {
+	// Kind says what happened.
 	Kind NoteKind
-	// Term is the epoch, ballot or view that the milestone belongs to, 0 if
-	// it has none.
+	// Term is the term, epoch, ballot or view that the milestone belongs to, or 0.
 	Term uint64
-	// Slot is the zxid, log slot or transaction number, 0 if it has none.
+	// Slot is the log index, zxid or transaction number that the milestone belongs to, or 0.
 	Slot uint64
-	// Value is what was broadcast, delivered or decided; nil if nothing was. A value that
-	// represents a client's request implements Originated.
+	// Value is the value that was broadcast, delivered or decided, or nil. A value that stands for a
+	// client's request should implement ClientRequest.
 	Value any
-	// Text is a short constant phrase for people, or "".
+	// Text is a short constant phrase that qualifies Kind, or "". Scenarios can match on it.
 	Text string
 }
 
-// Nonce is a number used once, which distinguishes things that are otherwise numbered
-// alike. It means nothing to people.
+// Nonce is a number that is used only once, for example to tell the requests of a restarted node
+// from its earlier ones. The narrator leaves fields of this type out of short descriptions.
 type Nonce uint64
 
-// ClientRequest is a value that represents a client's request, and says whose.
-type ClientRequest interface {
-	Origin() (ClientID, uint64)
-}
-
-// CommandCarrier is an Originated value that contains the request's command: a node that
-// delivers it applies the command, unless the request was executed before.
-type CommandCarrier interface {
-	ClientRequest
-	ClientCommand() Command
-}
-
-// NoteKind is the kind of a milestone.
+// NoteKind says which milestone a Note reports.
 type NoteKind string
 
-// The kinds that checkers know. A protocol may add its own for people.
+// These are the kinds of note that the standard invariants of replicated logs read. Package notes
+// has those of Paxos, atomic commit and coordination, and a protocol may define its own.
 const (
-	// Role: the node takes up the role named in Text.
+	// Role reports that the node takes the role named in Text.
 	Role NoteKind = "role"
-	// Leading: the node is the established leader (primary) of Term: from
-	// now on it may broadcast in it.
+	// Leading reports that the node is the established leader of Term and may broadcast in it.
 	Leading NoteKind = "leading"
-	// TransferringLeadership: the leader of Term hands over to the node Slot; Text says why.
+	// TransferringLeadership reports that the leader of Term hands over to the node whose ID is in
+	// Slot. Text gives the reason.
 	TransferringLeadership NoteKind = "handing-over"
-	// Broadcast: as primary of Term, the node hands Value to its peers
-	// for the first time, at Slot.
+	// Broadcast reports that the leader of Term proposes Value at Slot for the first time.
 	Broadcast NoteKind = "broadcast"
-	// Delivered: the node applies Value of Slot to its state machine. Term is that of its
-	// broadcast, which may be over. After Recovered or Restored the node delivers again
-	// from there.
+	// Delivered reports that the node applies Value, the entry at Slot, to its state machine. Term is
+	// the term in which the entry was broadcast. After a restart or a Restored note, the node delivers
+	// entries again from that point.
 	Delivered NoteKind = "delivered"
-	// Restored: other than by delivery, the node's state machine is now in the state after
-	// Slot, a transaction number (0: the initial state). Term is the term of that
-	// transaction's broadcast; 0: only one transaction has this Slot.
+	// Restored reports that the node has loaded its state machine from a snapshot of the state after
+	// Slot, where 0 means the initial state. Term is the term in which that entry was broadcast, or 0
+	// if Slot alone identifies the entry.
 	Restored NoteKind = "restored"
-	// Synchronized: a peer was brought up to date, or the node was; Text
-	// says how (DIFF, TRUNC, SNAP).
+	// Synchronized reports that a follower has caught up with its leader. Text names the method, such
+	// as DIFF, TRUNC or SNAP.
 	Synchronized NoteKind = "synchronized"
-	// Diverged: the node's history conflicts with that of the others, and gives way to
-	// it. Whatever only this node had is lost.
+	// Diverged reports that the node discards entries that conflict with the history of the other
+	// nodes. Writes that only this node had are lost.
 	Diverged NoteKind = "diverged"
-	// Halted: the node stops for good until it is restarted; Text says why.
+	// Halted reports that the node stops working until it is restarted. Text gives the reason.
 	Halted NoteKind = "halted"
-)
-
-const (
-	// VotesLost: the node has lost what it promised and accepted.
+	// VotesLost reports that the node's disk has lost its promises and votes. The node counts as a new
+	// voter, whose votes are ignored until the cluster has readmitted it. See also QuorumLostNote.
 	VotesLost NoteKind = "lost"
-)
-
-// QuorumLostNote returns the Note of a node that waits, whatever the state of its own disk,
-// because so many voting disks are lost or damaged that the rest are not a quorum. Value
-// lists the nodes whose disks are needed.
-func QuorumLostNote(whose []NodeID) Note {
-	return Note{Kind: VotesLost, Value: whose, Text: "most voting disks are missing or damaged: the nodes wait for them"}
-}
-
-// The kinds of membership.
-const (
-	// MembershipChanged: from Slot on the node uses the members in Value, a Reconfigure. Term is
-	// the slot that decided it, 0 if it held from the start.
+	// MembershipChanged reports that the members in Value, a Reconfigure, are in effect from Slot on.
+	// Term is the slot in which the change was decided, or 0 for the initial members.
 	MembershipChanged NoteKind = "configured"
 )
+
+// QuorumLostNote returns the Note with which a node reports that too many voters' disks are lost or
+// damaged to form a quorum. The cluster then waits for the disks of the given nodes, or for an
+// operator to restore a backup.
+func QuorumLostNote(missing []NodeID) Note {
+	return Note{Kind: VotesLost, Value: missing, Text: "most voting disks are missing or damaged: the nodes wait for them"}
+}
+
+// Milestone is a pattern that matches notes.
+type Milestone struct {
+	// Kind is the kind of the matching notes.
+	Kind NoteKind
+	// Text is the text of the matching notes. If it is "", any text matches.
+	Text string
+}
+
+// Milestones returns a Milestone for each kind of note, which matches any text.
+func Milestones(kinds ...NoteKind) []Milestone {
+	list := make([]Milestone, len(kinds))
+	for i, kind := range kinds {
+		list[i].Kind = kind
+	}
+	return list
+}
+
+// Milestones returns a Milestone of kind k for each of the texts.
+func (k NoteKind) Milestones(texts ...string) []Milestone {
+	list := make([]Milestone, len(texts))
+	for i, text := range texts {
+		list[i] = Milestone{Kind: k, Text: text}
+	}
+	return list
+}
+
+// String returns the kind and the text, separated by a space.
+func (m Milestone) String() string {
+	if m.Text == "" {
+		return string(m.Kind)
+	}
+	return string(m.Kind) + " " + m.Text
+}

@@ -245,7 +245,7 @@ func (r *conservation) closed(s *Set) verdict.Verdict {
 // transactionName formats a transaction number: its coordinator and its sequence number
 // there.
 func transactionName(t *undertaking) string {
-	return display.SlotText(t.number)
+	return display.Slot(t.number)
 }
 
 // names returns the names of nodes.

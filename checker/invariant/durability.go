@@ -168,5 +168,5 @@ func (r *durability) delivered(s *Set, leader reign, anew bool, i int) {
 		}
 	}
 	r.violate(s, fmt.Sprintf("%s was established as leader of epoch %s without %s, of which %s was told at step %d that it is done",
-		s.name(leader.node), display.TermText(leader.term), s.words(first), s.client(a.client), a.step))
+		s.name(leader.node), display.Term(leader.term), s.words(first), s.client(a.client), a.step))
 }

@@ -70,7 +70,7 @@ func (r *disjointLeases) compare(s *Set) {
 		}
 		if before != nil {
 			r.violate(s, fmt.Sprintf("%s (ballot %s, since step %d) and %s (ballot %s, since step %d) both hold the lease",
-				s.name(before.node), display.TermText(before.term), before.step, s.name(h.node), display.TermText(h.term), h.step))
+				s.name(before.node), display.Term(before.term), before.step, s.name(h.node), display.Term(h.term), h.step))
 			return
 		}
 		before = h

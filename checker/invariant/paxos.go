@@ -63,8 +63,8 @@ func (r *singleChoice) chosen(s *Set, now choice, slot uint64) {
 	}
 	if before := d.chosen; r.open() && !equal(before.value, now.value) {
 		r.violate(s, fmt.Sprintf("in slot %s %s was chosen in ballot %s (%s, step %d), and now %s is in ballot %s (%s)",
-			display.SlotText(slot), s.decreed(before.value), display.TermText(before.ballot), s.name(before.node), before.step,
-			s.decreed(now.value), display.TermText(now.ballot), s.name(now.node)))
+			display.Slot(slot), s.decreed(before.value), display.Term(before.ballot), s.name(before.node), before.step,
+			s.decreed(now.value), display.Term(now.ballot), s.name(now.node)))
 	}
 }
 
@@ -80,12 +80,12 @@ func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) 
 	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab.Applications > 0 // what those ask nobody counts
 	if q.client != 0 && !application && s.view.LastRequest(q.client) < q.number {
 		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which was never asked",
-			s.name(node), display.SlotText(note.Slot), s.decreed(note.Value)))
+			s.name(node), display.Slot(note.Slot), s.decreed(note.Value)))
 		return
 	}
 	if !slices.ContainsFunc(s.ledger.slot(note.Slot).proposals, func(p ballotValue) bool { return equal(p.value, note.Value) }) {
 		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which nobody proposed there",
-			s.name(node), display.SlotText(note.Slot), s.decreed(note.Value)))
+			s.name(node), display.Slot(note.Slot), s.decreed(note.Value)))
 	}
 }
 
@@ -100,13 +100,13 @@ func (r *oneValue) decides(s *Set, node protocols.NodeID, note *protocols.Note) 
 	for _, p := range d.proposals {
 		if p.ballot == note.Term && !equal(p.value, note.Value) {
 			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s was proposed",
-				display.SlotText(note.Slot), s.name(node), s.decreed(note.Value), display.TermText(note.Term), s.decreed(p.value)))
+				display.Slot(note.Slot), s.name(node), s.decreed(note.Value), display.Term(note.Term), s.decreed(p.value)))
 		}
 	}
 	for _, v := range d.votes {
 		if v.ballot == note.Term && !equal(v.value, note.Value) {
 			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s accepted %s",
-				display.SlotText(note.Slot), s.name(node), s.decreed(note.Value), display.TermText(note.Term), s.name(v.node), s.decreed(v.value)))
+				display.Slot(note.Slot), s.name(node), s.decreed(note.Value), display.Term(note.Term), s.name(v.node), s.decreed(v.value)))
 		}
 	}
 }
@@ -141,12 +141,12 @@ func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
 	}
 	if len(lasts) < wanted {
 		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, which %d of %s have promised, not %d",
-			s.name(node), s.decreed(note.Value), display.SlotText(note.Slot), display.TermText(note.Term), len(lasts), s.listed(members), wanted))
+			s.name(node), s.decreed(note.Value), display.Slot(note.Slot), display.Term(note.Term), len(lasts), s.listed(members), wanted))
 		return
 	}
 	if !allowed(lasts, wanted, note.Value) {
 		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, but every quorum of those who promised it had accepted something else last",
-			s.name(node), s.decreed(note.Value), display.SlotText(note.Slot), display.TermText(note.Term)))
+			s.name(node), s.decreed(note.Value), display.Slot(note.Slot), display.Term(note.Term)))
 	}
 }
 
@@ -184,7 +184,7 @@ func (r *keptPromise) decides(s *Set, node protocols.NodeID, note *protocols.Not
 	}
 	if highest := s.ledger.bound(node, note.Slot); note.Term < highest {
 		r.violate(s, fmt.Sprintf("%s has %s in ballot %s, after it promised ballot %s",
-			s.name(node), note.Kind, display.TermText(note.Term), display.TermText(highest)))
+			s.name(node), note.Kind, display.Term(note.Term), display.Term(highest)))
 	}
 }
 
@@ -209,7 +209,7 @@ func (r *slotConfiguration) chosen(s *Set, node protocols.NodeID, note *protocol
 	voters := s.voters(note.Slot, note.Term, note.Value)
 	if wanted := s.quorum("q2", len(members)); len(voters) < wanted {
 		r.violate(s, fmt.Sprintf("%s says that slot %d is chosen in ballot %s, in which of its configuration (%s) only %s voted, not %d",
-			s.name(node), note.Slot, display.TermText(note.Term), s.listed(members), s.listed(voters), wanted))
+			s.name(node), note.Slot, display.Term(note.Term), s.listed(members), s.listed(voters), wanted))
 	}
 }
 

@@ -128,9 +128,9 @@ func (r *reignRule) leads(s *Set, now reign) {
 		r.leaders[now.term] = reported{now, s.step.Number}
 	case r.once:
 		r.violate(s, fmt.Sprintf("%s establishes epoch %s, which %s had established at step %d",
-			s.name(now.node), display.TermText(now.term), s.name(before.node), before.step))
+			s.name(now.node), display.Term(now.term), s.name(before.node), before.step))
 	case before.node != now.node:
 		r.violate(s, fmt.Sprintf("%s leads epoch %s, which %s has led since step %d",
-			s.name(now.node), display.TermText(now.term), s.name(before.node), before.step))
+			s.name(now.node), display.Term(now.term), s.name(before.node), before.step))
 	}
 }

@@ -26,9 +26,9 @@ func (s *Set) client(id protocols.ClientID) string {
 // number names a slot, with its epoch unless it carries that in its upper half.
 func (s *Set) number(term, slot uint64) string {
 	if term == 0 || slot>>32 != 0 {
-		return "slot " + display.SlotText(slot)
+		return "slot " + display.Slot(slot)
 	}
-	return fmt.Sprintf("slot %d of epoch %s", slot, display.TermText(term))
+	return fmt.Sprintf("slot %d of epoch %s", slot, display.Term(term))
 }
 
 // words names a transaction: its slot, its request or else its value.

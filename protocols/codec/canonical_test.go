@@ -107,7 +107,7 @@ func TestDecodeRefuses(t *testing.T) {
 		{"unknown tag", "da8000000007", "no registered type"},
 		{"UTF-8 with the tag of the rest", tagOf("\xff") + "4161", "text is for UTF-8"},
 		{"tagged text", tagOf("\xff") + "6161", "tag where none belongs"},
-		{"few fields", tagOf(put{}) + "81616b", "want 2 fields for state_test.put, found 1"},
+		{"few fields", tagOf(put{}) + "81616b", "want 2 fields for codec_test.put, found 1"},
 		{"long list", tagOf([]put(nil)) + "9b00ffffffffffffff", "elements announced"},
 		{"long bytes", "5bffffffffffffffff", "unexpected EOF"},
 		{"array length", tagOf([2]bool{}) + "81f4", "want 2 elements"},
@@ -131,7 +131,7 @@ func TestDecodeRefusesTypeThatDoesNotFit(t *testing.T) {
 	codec := newCodec(t)
 	fits := codec.Canonical(&node{Pending: put{Key: "k"}})
 	b := bytes.Replace(fits, codec.Canonical(put{})[:5], codec.Canonical(vote{})[:5], 1)
-	const want = "state_test.vote is no state_test.command"
+	const want = "codec_test.vote is no codec_test.command"
 	if _, err := codec.Decode(b); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("error %v, want %q", err, want)
 	}

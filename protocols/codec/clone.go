@@ -13,34 +13,35 @@ func (c *Codec) Clone(v any) any {
 	return v
 }
 
-// fixed reports that nothing in the value at p, as it stands, can change: it may be shared.
-func (s *shape) fixed(p unsafe.Pointer) bool {
+// immutable reports whether the value at p refers to no mutable memory, so that a shallow copy of
+// it is enough.
+func (s *shape) immutable(p unsafe.Pointer) bool {
 	if s.flat {
 		return true
 	}
 	switch s.kind {
 	case arrayKind:
 		for i := range uintptr(s.typ.Len()) {
-			if !s.elem.fixed(unsafe.Add(p, i*s.elem.size)) {
+			if !s.elem.immutable(unsafe.Add(p, i*s.elem.size)) {
 				return false
 			}
 		}
 		return true
 	case structKind:
 		for i := range s.deep {
-			if f := &s.deep[i]; !f.fixed(unsafe.Add(p, f.offset)) {
+			if f := &s.deep[i]; !f.immutable(unsafe.Add(p, f.offset)) {
 				return false
 			}
 		}
 		return true
 	case interfaceKind:
-		inner, value := s.held(p)
-		return inner == nil || inner.fixed(value)
+		inner, value := s.dynamicValue(p)
+		return inner == nil || inner.immutable(value)
 	}
-	return *(*unsafe.Pointer)(p) == nil // a slice, a map or a pointer
+	return *(*unsafe.Pointer)(p) == nil // The value is a slice, a map or a pointer.
 }
 
-// deepen turns the plain copy of a value into a deep one.
+// deepen turns the shallow copy at p into a deep copy.
 func (s *shape) deepen(p unsafe.Pointer, depth int) {
 	switch {
 	case s.kind == structKind:
@@ -49,16 +50,16 @@ func (s *shape) deepen(p unsafe.Pointer, depth int) {
 			f.deepen(unsafe.Add(p, f.offset), depth)
 		}
 	case s.kind == interfaceKind:
-		inner, value := s.held(p)
-		if inner == nil || inner.fixed(value) {
+		inner, value := s.dynamicValue(p)
+		if inner == nil || inner.immutable(value) {
 			return
 		}
 		if !inner.isWord {
 			value = inner.duplicate(value)
-			(*box)(p).data = value
+			(*ifaceHeader)(p).data = value
 		}
 		inner.deepen(value, deeper(depth))
-	case s.fixed(p):
+	case s.immutable(p):
 	case s.kind == pointerKind:
 		pointer := (*unsafe.Pointer)(p)
 		*pointer = s.elem.duplicate(*pointer)
@@ -72,7 +73,7 @@ func (s *shape) deepen(p unsafe.Pointer, depth int) {
 		h := (*sliceHeader)(p)
 		fresh := reflect.MakeSlice(s.typ, h.len, h.len)
 		reflect.Copy(fresh, s.at(p))
-		*h = sliceHeader{fresh.UnsafePointer(), h.len, h.len} // no spare capacity is shared
+		*h = sliceHeader{fresh.UnsafePointer(), h.len, h.len} // The clone has no spare capacity to share.
 		depth = deeper(depth)
 		fallthrough
 	default:
@@ -86,13 +87,13 @@ func (s *shape) deepen(p unsafe.Pointer, depth int) {
 func (s *shape) deepenMap(v reflect.Value, depth int) {
 	clone := reflect.MakeMapWithSize(s.typ, v.Len())
 	if v.Len() > 0 {
-		entry := s.take()
+		entry := s.getScratch()
 		elem := entry.elem.Addr().UnsafePointer()
 		for entry.walk.Reset(v); entry.next(); {
 			s.elem.deepen(elem, depth)
 			clone.SetMapIndex(entry.key, entry.elem)
 		}
-		s.give(entry)
+		s.putScratch(entry)
 	}
 	v.Set(clone)
 }

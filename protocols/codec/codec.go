@@ -9,26 +9,23 @@ import (
 	"quorumlab/protocols"
 )
 
-// depthMax bounds how deeply slices, maps and interfaces may be nested in a
-// value. State never comes near it; a cycle (a slice that holds itself behind
-// an interface) and hostile bytes do.
-const depthMax = 1000
+// maxDepth limits how deeply slices, maps and interfaces may be nested. Real state stays far below
+// it, but a cyclic value or forged input reaches it.
+const maxDepth = 1000
 
-// Codec knows the concrete types that may stand at the top of a value and
-// behind its interfaces. It never changes once made and may be shared by
-// goroutines.
+// Codec clones, encodes and decodes values of the types that were registered with NewCodec. It is
+// immutable and safe for concurrent use.
 type Codec struct {
-	// shapes holds a shape for every type that is registered or reachable
-	// from one that is.
+	// registered holds the shapes of the registered types, and shapes holds those of all types that
+	// are reachable from them.
 	shapes, registered map[reflect.Type]*shape
 	byTag              map[uint64]*shape
-	// front caches most of registered, each shape at its type's place, where it is found in a
-	// fraction of the time.
-	front [256]*shape
-	// any is the shape of the type any, which every value fits.
+	// cache is a direct-mapped cache in front of registered, which is much faster than the map.
+	cache [256]*shape
+	// any is the shape of the empty interface.
 	any *shape
-	// open lets types be added on sight. Diff and Encoder set it, on codecs
-	// of their own.
+	// open makes the codec register an unknown type when it first meets it. Only the private codecs
+	// of Diff and Encoder are open.
 	open bool
 	// anonymous makes an open codec give all the types that it adds the same tag.
 	anonymous bool
@@ -39,7 +36,7 @@ type Codec struct {
 // known. A type may be listed more than once under the same name. The error gives the path to a
 // field that is not plain data, or says which names conflict.
 func NewCodec(types ...protocols.Types) (_ *Codec, err error) {
-	defer caught(&err)
+	defer recoverFailure(&err)
 	c := newCodec()
 	for _, set := range append([]protocols.Types{contractTypes()}, types...) {
 		for _, name := range slices.Sorted(maps.Keys(set)) {
@@ -107,16 +104,15 @@ func newCodec() *Codec {
 	return c
 }
 
-// place returns where in front the shape of a type is, if no other type took it.
-func (c *Codec) place(t reflect.Type) **shape {
-	return &c.front[uintptr(identity(t))/32%uintptr(len(c.front))]
+// cacheSlot returns the entry of the cache that t maps to. Another type may occupy it.
+func (c *Codec) cacheSlot(t reflect.Type) **shape {
+	return &c.cache[uintptr(typeAddress(t))/32%uintptr(len(c.cache))]
 }
 
-// of returns what is known of a type found at the top or behind an interface.
-// It panics if the type is not registered: the list of types is a part of the
-// program.
-func (c *Codec) of(t reflect.Type) *shape {
-	if s := *c.place(t); s != nil && identity(s.typ) == identity(t) {
+// lookup returns the shape of a type that occurs at the top level or in an interface. It panics
+// with a protocols.ContractError if the type is not registered, which is a bug in the protocol.
+func (c *Codec) lookup(t reflect.Type) *shape {
+	if s := *c.cacheSlot(t); s != nil && typeAddress(s.typ) == typeAddress(t) {
 		return s
 	}
 	if s := c.registered[t]; s != nil {
@@ -128,13 +124,13 @@ func (c *Codec) of(t reflect.Type) *shape {
 	case c.open:
 		return c.register(t.String(), t)
 	}
-	panic(&fault{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add it to the Types of its Protocol", t))})
+	panic(&failure{protocols.ContractError(fmt.Sprintf("the type %s is unknown; add it to the Types of its Protocol", t))})
 }
 
-// caught, when deferred, turns a walk's panic into an error.
-func caught(err *error) {
+// recoverFailure is deferred to turn a panic with a *failure into an error. Other panics continue.
+func recoverFailure(err *error) {
 	if r := recover(); r != nil {
-		f, ok := r.(*fault)
+		f, ok := r.(*failure)
 		if !ok {
 			panic(r)
 		}
@@ -142,22 +138,21 @@ func caught(err *error) {
 	}
 }
 
-// fault is what a walk panics with when a value is not what the codec was
-// made for.
-type fault struct{ error }
+// failure is the panic value with which the recursive encoder and decoder abort on bad input.
+type failure struct{ error }
 
 // Unwrap returns the error, which may be a protocols.ContractError.
-func (f *fault) Unwrap() error { return f.error }
+func (f *failure) Unwrap() error { return f.error }
 
-// fail ends a walk.
-func fail(format string, args ...any) { panic(&fault{fmt.Errorf(format, args...)}) }
+// fail aborts encoding or decoding with the formatted error.
+func fail(format string, args ...any) { panic(&failure{fmt.Errorf(format, args...)}) }
 
-var errDeep = fmt.Errorf("codec: nested more than %d deep, perhaps a cycle", depthMax)
+var errDeep = fmt.Errorf("codec: nested more than %d deep, perhaps a cycle", maxDepth)
 
 // deeper returns depth+1, or panics if that is too deep.
 func deeper(depth int) int {
-	if depth >= depthMax {
-		panic(&fault{errDeep})
+	if depth >= maxDepth {
+		panic(&failure{errDeep})
 	}
 	return depth + 1
 }
@@ -180,12 +175,12 @@ func (e *Encoder) Append(dst []byte, v any) []byte {
 	return e.open().appendCBOR(dst, v, nil)
 }
 
-// Pieces is AppendPieces of a Codec, for types that nobody has registered.
+// Pieces is like Codec.AppendPieces, for types that are not registered.
 func (e *Encoder) Pieces(v any, size int, take func(piece []byte) error) error {
 	return e.open().AppendPieces(v, size, take)
 }
 
-// open returns the codec that learns.
+// open returns the Encoder's codec, creating it on first use.
 func (e *Encoder) open() *Codec {
 	if e.codec == nil {
 		e.codec = newCodec()

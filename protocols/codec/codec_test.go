@@ -43,19 +43,19 @@ func TestNewCodecNamesWhatIsNotPlainData(t *testing.T) {
 		zero any
 		want string
 	}{
-		{withFunc{}, "state_test.withFunc.Inner[].Call: func() is not plain data"},
-		{withChannel{}, "state_test.withChannel.Done: chan int is not plain data"},
-		{hidden{}, "state_test.hidden.Inner.secret is not exported"},
-		{withPointer{}, "state_test.withPointer.Next: *state_test.withPointer: a pointer may"},
-		{withPointers{}, "state_test.withPointers.Nodes[][]: *state_test.node: a pointer may"},
-		{withFloat{}, "state_test.withFloat.Load[]: float64: floating point may"},
-		{withAddress{}, "state_test.withAddress.Raw: unsafe.Pointer is not plain data"},
-		{withAnyKey{}, "state_test.withAnyKey.Seen: interface {} cannot be"},
-		{withFloatKey{}, "state_test.withFloatKey.Seen[key].Load: float32 cannot be"},
-		{withNames{}, `state_test.withNames.Id and state_test.withNames.ID would both show as "id"`},
-		{(*withTime)(nil), "state_test.withTime.At.wall is not exported"},
+		{withFunc{}, "codec_test.withFunc.Inner[].Call: func() is not plain data"},
+		{withChannel{}, "codec_test.withChannel.Done: chan int is not plain data"},
+		{hidden{}, "codec_test.hidden.Inner.secret is not exported"},
+		{withPointer{}, "codec_test.withPointer.Next: *codec_test.withPointer: a pointer may"},
+		{withPointers{}, "codec_test.withPointers.Nodes[][]: *codec_test.node: a pointer may"},
+		{withFloat{}, "codec_test.withFloat.Load[]: float64: floating point may"},
+		{withAddress{}, "codec_test.withAddress.Raw: unsafe.Pointer is not plain data"},
+		{withAnyKey{}, "codec_test.withAnyKey.Seen: interface {} cannot be"},
+		{withFloatKey{}, "codec_test.withFloatKey.Seen[key].Load: float32 cannot be"},
+		{withNames{}, `codec_test.withNames.Id and codec_test.withNames.ID would both show as "id"`},
+		{(*withTime)(nil), "codec_test.withTime.At.wall is not exported"},
 		{new(int), "*int: only pointers to structs"},
-		{new(*node), "**state_test.node: only pointers to structs"},
+		{new(*node), "**codec_test.node: only pointers to structs"},
 		{struct{ A int }{}, "a struct needs a name"},
 		{uintptr(0), "uintptr is not plain data"},
 		{nil, "type 2 to register is nil"},
@@ -72,7 +72,7 @@ func TestNewCodecRefusesTagCollision(t *testing.T) {
 	one := reflect.New(reflect.ArrayOf(620098, reflect.TypeFor[bool]())).Elem().Interface()
 	two := reflect.New(reflect.ArrayOf(808216, reflect.TypeFor[bool]())).Elem().Interface()
 	_, err := codec.NewCodec(codec.ByGoName(one, two))
-	const want = "state: types [620098]bool and [808216]bool have the same tag"
+	const want = "codec: types [620098]bool and [808216]bool have the same tag"
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("error %v, want %q", err, want)
 	}
@@ -99,7 +99,7 @@ func TestUnregisteredTypeIsNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "the type quorumlab/protocols/state_test.put is unknown; add a value of it to the Types of its Protocol"
+	const want = "the type quorumlab/protocols/codec_test.put is unknown; add a value of it to the Types of its Protocol"
 	v := labelled{Inner: put{}}
 	dst, err := codec.AppendCanonical([]byte("kept"), v)
 	if err == nil || err.Error() != want || string(dst) != "kept" {
@@ -127,7 +127,7 @@ func TestCycleIsAnError(t *testing.T) {
 	if _, err := c.AppendCanonical(nil, cycle); err == nil {
 		t.Error("AppendCanonical took a cycle")
 	}
-	const want = "state: nested more than 1000 deep, perhaps a cycle"
+	const want = "codec: nested more than 1000 deep, perhaps a cycle"
 	for name, call := range map[string]func(){
 		"Clone":      func() { c.Clone(cycle) },
 		"AppendJSON": func() { c.AppendJSON(nil, cycle) },

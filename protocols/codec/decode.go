@@ -10,34 +10,33 @@ import (
 	"unicode/utf8"
 )
 
-// growthMax is how much a struct in a list or a map may grow between two versions of the
-// program that must read each other's data.
-const growthMax = 4
+// maxGrowth is the factor by which the encoding of a struct in a list or map may grow between two
+// versions of the program that must read each other's data.
+const maxGrowth = 4
 
-// Decode returns the value whose canonical bytes are b. Empty slices come
-// back as nil and empty maps as empty, so that both can be written to. Bytes
-// that Canonical would not have given are an error, which names their offset.
-func (c *Codec) Decode(b []byte) (any, error) { return (&decoder{codec: c, bytes: b}).top() }
+// Decode returns the value whose canonical bytes are b. An empty slice is decoded as nil, and an
+// empty map as a non-nil map, so that both can be added to. If b is not a canonical encoding, the
+// error gives the offset of the first wrong byte.
+func (c *Codec) Decode(b []byte) (any, error) { return (&decoder{codec: c, bytes: b}).decodeAll() }
 
-// DecodeCompatible is Decode for bytes that an older or newer version of the program may
-// have made, from a peer or a disk. A struct may have more items than this version has
-// fields, and the extra ones are ignored, or fewer, and the last fields are zero. The error
-// is an UnknownTypeError if only a newer version can know what the bytes mean.
+// DecodeCompatible is like Decode, but accepts bytes from an older or newer version of the program,
+// as a peer or a disk may supply. Extra fields at the end of a struct are ignored, and missing ones
+// are zero. If the bytes hold a type that is not registered, the error is an *UnknownTypeError.
 func (c *Codec) DecodeCompatible(b []byte) (any, error) {
-	return (&decoder{codec: c, bytes: b, compatible: true}).top()
+	return (&decoder{codec: c, bytes: b, compatible: true}).decodeAll()
 }
 
-// DecodePieces is DecodeCompatible for length bytes that next supplies piece by piece. next
-// is called when the walk needs a piece, and may reuse the memory of the previous one. An
-// error from next is returned as is.
+// DecodePieces is like DecodeCompatible for an encoding of the given length that next supplies
+// piece by piece. The function next may reuse the memory of the previous piece. Its error is
+// returned unchanged.
 func (c *Codec) DecodePieces(length uint64, next func() ([]byte, error)) (any, error) {
 	d := &decoder{codec: c, compatible: true, source: next, left: length}
-	v, err := d.top()
+	v, err := d.decodeAll()
 	return v, cmp.Or(d.failed, err)
 }
 
-// FromNewer returns what this version reads if a newer one sends v, a struct, with one more
-// field at its end.
+// FromNewer simulates a message from a newer version of the program. It encodes the struct v with
+// an extra field at the end, and returns the result of decoding that.
 func (c *Codec) FromNewer(v any) (any, error) {
 	b, err := c.AppendCanonical(nil, v)
 	if err != nil {
@@ -57,9 +56,10 @@ func (c *Codec) FromNewer(v any) (any, error) {
 
 // UnknownTypeError says that well-formed bytes hold a type that the codec does not know.
 type UnknownTypeError struct {
-	// Tag stands for the type, see tagOf.
+	// Tag is the CBOR tag of the unknown type.
 	Tag uint64
-	// Inside says that it is part of a value of a known type, not the whole value.
+	// Inside is true if the unknown type is nested in a value of a known type, and false if it is
+	// the type of the whole value.
 	Inside bool
 }
 
@@ -67,31 +67,34 @@ func (e *UnknownTypeError) Error() string {
 	return fmt.Sprintf("tag %d belongs to no registered type", e.Tag)
 }
 
-// decoder reads canonical bytes. Like every walk it panics with a fault, to which top adds
-// the offset.
+// decoder reads canonical bytes. On bad input its methods panic with a *failure, which decodeAll
+// turns into an error with the offset.
 type decoder struct {
 	codec *Codec
+	// bytes is the buffered input, and at is the offset of the next byte in it.
 	bytes []byte
 	at    int
-	// compatible: the bytes may be another version's, see DecodeCompatible.
+	// compatible is true if the input may come from another version; see DecodeCompatible.
 	compatible bool
-	// source supplies the left bytes that are still to come, or has failed; dropped bytes
-	// are no longer in memory. None is dropped while holding: an offset is in use.
-	source        func() ([]byte, error)
-	failed        error
+	// source supplies the next piece of input, and failed is the error that it returned.
+	source func() ([]byte, error)
+	failed error
+	// left counts the bytes that source has yet to supply, and dropped those that were read and
+	// discarded.
 	left, dropped uint64
-	holding       bool
+	// holding keeps read bytes in the buffer, while a caller has an offset into it.
+	holding bool
 }
 
-// top reads a value and the end.
-func (d *decoder) top() (v any, err error) {
+// decodeAll decodes one value and checks that no bytes follow it.
+func (d *decoder) decodeAll() (v any, err error) {
 	defer func() {
 		if err != nil {
 			v, err = nil, fmt.Errorf("codec: byte %d of %d: %w", d.dropped+uint64(d.at), d.dropped+uint64(len(d.bytes))+d.left, err)
 		}
 	}()
-	defer caught(&err)
-	v = d.held(d.codec.any, 0)
+	defer recoverFailure(&err)
+	v = d.interfaceValue(d.codec.any, 0)
 	d.end()
 	return v, nil
 }
@@ -133,7 +136,8 @@ func (d *decoder) peek() byte {
 	return d.bytes[d.at]
 }
 
-// simple reads the next byte if it is this one: null or a boolean.
+// simple consumes the next byte if it is b, the encoding of null or a boolean, and reports whether
+// it was.
 func (d *decoder) simple(b byte) bool {
 	is := d.peek() == b
 	if is {
@@ -142,7 +146,7 @@ func (d *decoder) simple(b byte) bool {
 	return is
 }
 
-// raw reads n bytes, which stay the same until more are read.
+// raw consumes n bytes. The result is valid until the next read.
 func (d *decoder) raw(n uint64) []byte {
 	if n > uint64(len(d.bytes)-d.at) {
 		d.load(n)
@@ -183,12 +187,13 @@ func (d *decoder) headOf(major byte) uint64 {
 	return n
 }
 
-// countOf checks that n elements of at least size bytes can follow.
+// countOf returns n after checking that the remaining input can hold n elements of at least size
+// bytes each.
 func (d *decoder) countOf(n uint64, size int) int {
 	if d.compatible {
 		// An older version may have written fewer fields. There is a limit because hostile
 		// bytes could otherwise make the decoder allocate any multiple of their length.
-		size = (size + growthMax - 1) / growthMax
+		size = (size + maxGrowth - 1) / maxGrowth
 	}
 	if n > d.remaining()/uint64(size) {
 		fail("%d elements announced: %w", n, io.ErrUnexpectedEOF)
@@ -196,7 +201,7 @@ func (d *decoder) countOf(n uint64, size int) int {
 	return int(n)
 }
 
-// skip passes over one data item, with all that is in it, whatever it is.
+// skip consumes one data item of any type, including the items nested in it.
 func (d *decoder) skip() {
 	for items := uint64(1); items > 0; items-- {
 		if d.simple(cborNull) || d.simple(cborTrue) || d.simple(cborFalse) {
@@ -215,8 +220,8 @@ func (d *decoder) skip() {
 	}
 }
 
-// held reads the value inside an interface.
-func (d *decoder) held(target *shape, depth int) any {
+// interfaceValue decodes the value of an interface whose shape is target.
+func (d *decoder) interfaceValue(target *shape, depth int) any {
 	if d.simple(cborNull) {
 		return nil
 	}
@@ -224,41 +229,41 @@ func (d *decoder) held(target *shape, depth int) any {
 	if target.hasMethods && !s.typ.Implements(target.typ) {
 		fail("%s is no %s", s.typ, target.typ)
 	}
-	built := s.take() // the interface copies it
+	built := s.getScratch() // The conversion to an interface below copies the scratch value.
 	d.value(s, built.value, deeper(depth))
 	if tagged == s.isBare(built.value.Addr().UnsafePointer()) {
 		fail("%s with a tag where none belongs, or without", s.typ)
 	}
 	v := built.value.Interface()
-	s.give(built)
+	s.putScratch(built)
 	return v
 }
 
-// shape determines the type inside an interface, from the tag, which it consumes, or from
-// an untagged value's head, which it does not.
+// shape determines the dynamic type of the next interface value. It consumes the tag if there is
+// one, and otherwise infers a built-in type from the next byte.
 func (d *decoder) shape(depth int) (s *shape, tagged bool) {
 	switch first := d.peek(); {
 	case first == cborTrue, first == cborFalse:
-		return d.codec.of(boolType), false
+		return d.codec.lookup(boolType), false
 	case first>>5 == majorUnsigned, first>>5 == majorNegative:
-		return d.codec.of(intType), false
+		return d.codec.lookup(intType), false
 	case first>>5 == majorBytes:
-		return d.codec.of(bytesType), false
+		return d.codec.lookup(bytesType), false
 	case first>>5 == majorText:
-		return d.codec.of(stringType), false
+		return d.codec.lookup(stringType), false
 	}
 	tag := d.headOf(majorTag)
 	if s = d.codec.byTag[tag]; s != nil {
 		return s, true
 	}
-	if depth == 0 { // malformed bytes are no message of a newer version
+	if depth == 0 { // Malformed bytes must not be mistaken for a message from a newer version.
 		d.skip()
 		d.end()
 	}
-	panic(&fault{&UnknownTypeError{Tag: tag, Inside: depth > 0}})
+	panic(&failure{&UnknownTypeError{Tag: tag, Inside: depth > 0}})
 }
 
-// value reads canonical bytes into v, which can be set and is zero.
+// value decodes the next data item into v, which must be settable and zero.
 func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 	switch s.kind {
 	case boolKind:
@@ -309,7 +314,7 @@ func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 			d.value(s.elem, v.Elem(), depth)
 		}
 	case interfaceKind:
-		if held := d.held(s, depth); held != nil {
+		if held := d.interfaceValue(s, depth); held != nil {
 			v.Set(reflect.ValueOf(held))
 		}
 	}
@@ -318,7 +323,7 @@ func (d *decoder) value(s *shape, v reflect.Value, depth int) {
 func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 	n := d.headOf(majorArray)
 	if s.kind == sliceKind {
-		v.Grow(d.countOf(n, s.elem.sizeMin))
+		v.Grow(d.countOf(n, s.elem.minSize))
 		v.SetLen(int(n))
 		depth = deeper(depth)
 	} else if n != uint64(v.Len()) {
@@ -330,12 +335,12 @@ func (d *decoder) list(s *shape, v reflect.Value, depth int) {
 }
 
 func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
-	n := d.countOf(d.headOf(majorMap), s.key.sizeMin+s.elem.sizeMin)
+	n := d.countOf(d.headOf(majorMap), s.key.minSize+s.elem.minSize)
 	if v.Set(reflect.MakeMapWithSize(s.typ, n)); n == 0 {
 		return
 	}
-	m := s.take()
-	m.bytes = m.bytes[:0] // the key before, encoded
+	m := s.getScratch()
+	m.bytes = m.bytes[:0] // m.bytes holds the encoding of the previous key.
 	for range n {
 		m.key.SetZero()
 		m.elem.SetZero()
@@ -350,7 +355,7 @@ func (d *decoder) mapping(s *shape, v reflect.Value, depth int) {
 		d.value(s.elem, m.elem, deeper(depth))
 		v.SetMapIndex(m.key, m.elem)
 	}
-	if s.give(m); v.Len() != n {
+	if s.putScratch(m); v.Len() != n {
 		fail("keys of %s differ only in fields that this version does not know", s.typ)
 	}
 }

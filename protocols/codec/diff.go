@@ -10,7 +10,7 @@ import (
 	"unsafe"
 )
 
-// Kind tells what happened to the place that a Change names.
+// Kind says whether a Change is an addition, a removal or a modification.
 type Kind byte
 
 // The kinds of change.
@@ -20,18 +20,20 @@ const (
 	Changed Kind = '~'
 )
 
-// String returns the sign of the kind.
+// String returns "+", "-" or "~".
 func (k Kind) String() string { return string(rune(k)) }
 
 // Change is one difference between two values.
 type Change struct {
-	// Path leads to the place, in Go's notation: Log[3].Zxid, Sessions[7],
-	// Data["x"]. It is empty if the values differ as a whole.
+	// Path locates the difference in Go's notation: Log[3].Zxid, Sessions[7], Data["x"]. It is
+	// empty if the values differ as a whole.
 	Path string
+	// Kind is the kind of change.
 	Kind Kind
-	// Before and After are JSON views, as Codec.AppendJSON gives them; Before
-	// is "" for Added and After for Removed.
-	Before, After string
+	// Before is the JSON view of the old value, as by Codec.AppendJSON. It is "" for Added.
+	Before string
+	// After is the JSON view of the new value. It is "" for Removed.
+	After string
 }
 
 // Diff returns what differs between two values of plain data, in the order of
@@ -50,11 +52,11 @@ func Diff(before, after any) []Change {
 
 type differ struct {
 	changes []Change
-	// encoder has the shapes that show leaves.
+	// encoder provides the shapes with which changed values are formatted.
 	encoder Encoder
 }
 
-// walk compares two values of one type; one that is not there is the zero Value.
+// walk compares two values of the same type. The zero Value stands for a missing element.
 func (d *differ) walk(before, after reflect.Value, depth int) {
 	switch kind := before.Kind(); {
 	case !after.IsValid():
@@ -89,8 +91,8 @@ func (d *differ) walk(before, after reflect.Value, depth int) {
 	}
 }
 
-// within compares a part of two values. Its place is put into words only if something
-// differs there: most places are equal.
+// within compares one field or element of two values. It calls place for the path only if it finds
+// a difference, because most parts are equal.
 func (d *differ) within(before, after reflect.Value, depth int, place func() string) {
 	known := len(d.changes)
 	if d.walk(before, after, depth); len(d.changes) > known {
@@ -101,7 +103,7 @@ func (d *differ) within(before, after reflect.Value, depth int, place func() str
 	}
 }
 
-// element returns one of a list, or the zero Value beyond its end.
+// element returns element i of a list, or the zero Value if the list is shorter.
 func element(list reflect.Value, i int) reflect.Value {
 	if i < list.Len() {
 		return list.Index(i)
@@ -109,10 +111,10 @@ func element(list reflect.Value, i int) reflect.Value {
 	return reflect.Value{}
 }
 
-// indirect compares what interfaces or pointers hold.
+// indirect compares the values that two interfaces or pointers refer to.
 func (d *differ) indirect(before, after reflect.Value, depth int) {
 	switch was, is := before.Interface(), after.Interface(); {
-	case *(*box)(unsafe.Pointer(&was)) == *(*box)(unsafe.Pointer(&is)): // clones share what cannot change
+	case *(*ifaceHeader)(unsafe.Pointer(&was)) == *(*ifaceHeader)(unsafe.Pointer(&is)): // Clones share immutable values, which are then equal.
 	case after.IsNil():
 		d.note(Removed, before, reflect.Value{})
 	case before.IsNil():
@@ -124,7 +126,7 @@ func (d *differ) indirect(before, after reflect.Value, depth int) {
 	}
 }
 
-// note adds a change; the value that is not there is the zero Value.
+// note records a change. The zero Value stands for the side that is missing.
 func (d *differ) note(kind Kind, before, after reflect.Value) {
 	change := Change{Kind: kind, Before: d.text(before), After: d.text(after)}
 	if kind == Changed && change.Before == change.After {
@@ -133,7 +135,7 @@ func (d *differ) note(kind Kind, before, after reflect.Value) {
 	d.changes = append(d.changes, change)
 }
 
-// text returns the JSON view of a value, or "" for none.
+// text returns the JSON view of v, or "" for the zero Value.
 func (d *differ) text(v reflect.Value) string {
 	if !v.IsValid() {
 		return ""
@@ -141,9 +143,9 @@ func (d *differ) text(v reflect.Value) string {
 	return string(d.shape(v.Type()).appendJSON(nil, v, 1))
 }
 
-// exactText tells values apart that have the same view: an int from an int64,
-// types of like-named packages, scalars whose String method does not tell
-// them apart, strings that are not UTF-8.
+// exactText formats v so that it differs from another value with the same JSON view. That is needed
+// for an int and an int64, for values whose String method gives the same text, and for strings that
+// are not UTF-8.
 func (d *differ) exactText(v reflect.Value) string {
 	if v.Kind() == reflect.Interface {
 		v = v.Elem()
@@ -153,17 +155,16 @@ func (d *differ) exactText(v reflect.Value) string {
 	case v.Kind() == reflect.String:
 		return strconv.Quote(v.String())
 	case v.CanInt() || v.CanUint():
-		return fmt.Sprintf("%d", v.Interface()) // whatever its String method says
+		return fmt.Sprintf("%d", v.Interface()) // This bypasses the String method.
 	}
 	return d.text(v)
 }
 
-// shape returns the shape of a type, from a codec that takes every type of
-// plain data.
+// shape returns the shape of any plain-data type, whether or not it is registered.
 func (d *differ) shape(t reflect.Type) *shape {
 	codec := d.encoder.open()
 	if t.Kind() == reflect.Pointer {
-		return codec.of(t)
+		return codec.lookup(t)
 	}
 	return codec.shape(t, t.String())
 }

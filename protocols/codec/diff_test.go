@@ -37,7 +37,7 @@ func TestDiff(t *testing.T) {
 		`Level ~ "level " -> "level high"`,
 		`Alive ~ true -> false`,
 		`Log[0].Zxid ~ 1 -> 2`,
-		`Log[1] ~ {"type":"state_test.put","key":"k"} -> {"type":"state_test.remove"}`,
+		`Log[1] ~ {"type":"codec_test.put","key":"k"} -> {"type":"codec_test.remove"}`,
 		`Log[2] - 3 -> `,
 		`Votes[3] +  -> {"id":4}`,
 		`Sessions["a"][10] ~ "x" -> "z"`,
@@ -46,7 +46,7 @@ func TestDiff(t *testing.T) {
 		`Slots["+1",("",""),(0,0),false][2] +  -> 3`,
 		`Roles[0] ~ 7 -> 8`, // both show as "unknown"
 		`Digests[0] ~ "aGk=" -> "aG8="`,
-		`Pending - {"type":"state_test.put","key":"k"} -> `,
+		`Pending - {"type":"codec_test.put","key":"k"} -> `,
 		`Machine.Key ~ "m" -> "n"`,
 	}
 	if got := lines(codec.Diff(before, after)); !slices.Equal(got, want) {
@@ -59,13 +59,13 @@ func TestDiffOfWholeValues(t *testing.T) {
 		before, after any
 		want          string
 	}{
-		{nil, put{}, ` +  -> {"type":"state_test.put"}`},
-		{put{}, nil, ` - {"type":"state_test.put"} -> `},
+		{nil, put{}, ` +  -> {"type":"codec_test.put"}`},
+		{put{}, nil, ` - {"type":"codec_test.put"} -> `},
 		{"a", "b", ` ~ "a" -> "b"`},
 		{1, int64(1), ` ~ int(1) -> int64(1)`},
 		{"\xfe", "\xff", ` ~ "\xfe" -> "\xff"`},
-		{remove{}, &remove{}, ` ~ quorumlab/protocols/state_test.remove({}) -> ` +
-			`*quorumlab/protocols/state_test.remove({})`},
+		{remove{}, &remove{}, ` ~ quorumlab/protocols/codec_test.remove({}) -> ` +
+			`*quorumlab/protocols/codec_test.remove({})`},
 		{(*remove)(nil), &remove{}, ` +  -> {}`},
 	} {
 		got := lines(codec.Diff(test.before, test.after))

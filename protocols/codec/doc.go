@@ -1,6 +1,6 @@
-// Package codec works on the state of nodes, and on messages, records,
-// commands and results, as plain data: it copies, encodes, decodes, compares
-// and shows any of them without code of their own.
+// Package codec clones, encodes, decodes, compares and shows the state of nodes, and their
+// messages, records, commands and results. These values need no code of their own, as long as
+// they are plain data.
 //
 // Plain data consists of booleans, integers, strings, arrays, slices, maps and structs
 // with only exported fields, and of interfaces that hold such values. A pointer to a
@@ -26,7 +26,8 @@
 // Canonical bytes are CBOR with the core deterministic encoding requirements of RFC 8949,
 // section 4.2.1. A struct is an array of its fields in the order of declaration. Where
 // the surrounding Go type does not determine the concrete type (at the top and in
-// interfaces), the value carries a tag whose number is derived from the type's full name;
+// interfaces), the value carries a tag whose number is derived from the name that
+// protocols.Types gives the type, and so depends on no Go identifier or import path;
 // nil, bool, int, string and []byte need none. A string that is not UTF-8 is a byte
 // string.
 //
@@ -37,9 +38,10 @@
 // read such bytes with [Codec.DecodeCompatible], which accepts structs with more or fewer
 // fields than it knows. So a change to a message or a record has to follow these rules:
 //
-//   - Add new fields only at the end of a struct. Renaming a type, and removing, moving or
+//   - Add new fields only at the end of a struct. Changing a type's registered name, and
+//     removing, moving or
 //     retyping a field, need a new version of the format (network/tcp has that of the
-//     wire, network/wal that of the disk). TestFormats of tui/command notices it.
+//     wire, network/wal that of the disk). TestFormats notices such a change.
 //   - Expect a new field to be zero. Older nodes do not write it, and lose it from
 //     whatever they forward or write again.
 //   - Do not let a new field change what a state machine does as long as there are older

@@ -11,11 +11,10 @@ import (
 	"unsafe"
 )
 
-// The part of CBOR (RFC 8949) that plain data needs: heads of definite
-// length, null and the booleans.
+// These constants are the major types of CBOR (RFC 8949, section 3.1).
 const (
 	majorUnsigned byte = iota
-	majorNegative      // -1 - n
+	majorNegative      // The value is -1 - n.
 	majorBytes
 	majorText
 	majorArray
@@ -64,15 +63,15 @@ func headSize(n uint64) int {
 	}
 }
 
-// rooms are scratch buffers for Canonical: it learns the length only by encoding, and its
-// result, which may be kept for long, has no spare capacity.
-var rooms = sync.Pool{New: func() any { return new([]byte) }}
+// scratchBuffers lets Canonical encode into a reused buffer and return a copy of exactly the right
+// size, since callers may keep the result for a long time.
+var scratchBuffers = sync.Pool{New: func() any { return new([]byte) }}
 
-// Canonical returns the canonical bytes of v, which may be nil. It panics
-// where AppendCanonical returns an error.
+// Canonical returns the canonical bytes of v, which may be nil. It panics in the cases in which
+// AppendCanonical returns an error.
 func (c *Codec) Canonical(v any) []byte {
-	room := rooms.Get().(*[]byte)
-	defer rooms.Put(room)
+	room := scratchBuffers.Get().(*[]byte)
+	defer scratchBuffers.Put(room)
 	out, err := c.AppendCanonical((*room)[:0], v)
 	if err != nil {
 		panic(err)
@@ -86,73 +85,74 @@ func (c *Codec) Canonical(v any) []byte {
 // nested too deeply.
 func (c *Codec) AppendCanonical(dst []byte, v any) (out []byte, err error) {
 	out = dst
-	defer caught(&err)
+	defer recoverFailure(&err)
 	return c.appendCBOR(dst, v, nil), nil
 }
 
-// AppendPieces passes the canonical bytes of v, which may be nil, to take in pieces of size
-// bytes; the last may be shorter. So large values, such as a snapshot of millions of keys,
-// are never in memory as a whole; a single string or map still is, however long. take must
-// not keep a piece; its error ends the walk and is returned, as is any error that
-// AppendCanonical would return.
+// AppendPieces passes the canonical bytes of v to take, in pieces of size bytes of which the last
+// may be shorter. The encoding of a large value, such as a snapshot with millions of keys, is thus
+// never in memory at once, although that of a single string or map is. The function take must not
+// keep a piece. AppendPieces returns the first error of take, or the error that AppendCanonical
+// would return.
 func (c *Codec) AppendPieces(v any, size int, take func(piece []byte) error) (err error) {
-	defer caught(&err)
-	out := &pieces{size, take}
-	if rest := out.cut(c.appendCBOR(nil, v, out)); len(rest) > 0 {
+	defer recoverFailure(&err)
+	out := &pieceWriter{size, take}
+	if rest := out.flush(c.appendCBOR(nil, v, out)); len(rest) > 0 {
 		return take(rest)
 	}
 	return nil
 }
 
-// pieces is where bytes go as they are made.
-type pieces struct {
+// pieceWriter receives canonical bytes in pieces of a fixed size while they are produced.
+type pieceWriter struct {
 	size int
 	take func(piece []byte) error
 }
 
-// cut hands off all complete pieces, and returns what is left.
-func (p *pieces) cut(buffer []byte) []byte {
+// flush passes all complete pieces in buffer to take, and returns the remaining bytes.
+func (p *pieceWriter) flush(buffer []byte) []byte {
 	rest := buffer
 	for ; len(rest) >= p.size; rest = rest[p.size:] {
 		if err := p.take(rest[:p.size]); err != nil {
-			panic(&fault{err})
+			panic(&failure{err})
 		}
 	}
 	return append(buffer[:0], rest...)
 }
 
-// appendCBOR is like the appendCBOR of the shape any, but does not move v to the heap: most
-// messages are small.
-func (c *Codec) appendCBOR(dst []byte, v any, out *pieces) []byte {
+// appendCBOR appends the canonical bytes of v with its tag. Unlike the method of shape, it avoids
+// moving v to the heap, which matters because most messages are small.
+func (c *Codec) appendCBOR(dst []byte, v any, out *pieceWriter) []byte {
 	if v == nil {
 		return append(dst, cborNull)
 	}
-	s := c.of(reflect.TypeOf(v))
-	value := (*box)(unsafe.Pointer(&v)).data
+	s := c.lookup(reflect.TypeOf(v))
+	value := (*ifaceHeader)(unsafe.Pointer(&v)).data
 	if s.isWord {
-		word := value // this goes there, for its address is what a walk begins with
+		word := value // The encoder needs an address, so only this copy escapes to the heap.
 		value = unsafe.Pointer(&word)
 	}
 	return s.appendTagged(dst, value, 1, out)
 }
 
-// isBare reports whether the value is encoded without a tag. A string that is
-// not UTF-8 would pass for a []byte.
+// isBare reports whether the value at p is encoded without a tag. A string that is not UTF-8 needs
+// a tag, because it would otherwise be decoded as a []byte.
 func (s *shape) isBare(p unsafe.Pointer) bool {
 	return s.bare && (s.kind != stringKind || utf8.ValidString(*(*string)(p)))
 }
 
-// appendTagged appends a value of a registered type.
-func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *pieces) []byte {
+// appendTagged appends the value at p, which has a registered type, preceded by its tag if it needs
+// one.
+func (s *shape) appendTagged(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	if !s.isBare(p) {
 		dst = appendHead(dst, majorTag, s.tag)
 	}
 	return s.appendCBOR(dst, p, depth, out)
 }
 
-// appendCBOR appends the canonical bytes. Unless out is nil, it hands them off between the
-// elements of lists.
-func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieces) []byte {
+// appendCBOR appends the canonical bytes of the value at p. If out is not nil, complete pieces are
+// flushed to it after each element of a list.
+func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieceWriter) []byte {
 	switch s.kind {
 	case boolKind:
 		if *(*bool)(p) {
@@ -183,7 +183,7 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieces)
 		dst = appendHead(dst, majorArray, uint64(n))
 		for i := range uintptr(n) {
 			if dst = s.elem.appendCBOR(dst, unsafe.Add(first, i*s.elem.size), depth, out); out != nil && len(dst) >= out.size {
-				dst = out.cut(dst)
+				dst = out.flush(dst)
 			}
 		}
 		return dst
@@ -192,7 +192,7 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieces)
 	case structKind:
 		dst = appendHead(dst, majorArray, uint64(len(s.fields)))
 		for i := range s.fields {
-			if f := &s.fields[i]; f.kind == uintKind { // most are, and it saves a call
+			if f := &s.fields[i]; f.kind == uintKind { // Most fields are unsigned, and this saves a call.
 				dst = appendHead(dst, majorUnsigned, f.bits(unsafe.Add(p, f.offset)))
 			} else {
 				dst = f.appendCBOR(dst, unsafe.Add(p, f.offset), depth, out)
@@ -204,7 +204,7 @@ func (s *shape) appendCBOR(dst []byte, p unsafe.Pointer, depth int, out *pieces)
 			return s.elem.appendCBOR(dst, pointer, depth, out)
 		}
 	case interfaceKind:
-		if inner, value := s.held(p); inner != nil {
+		if inner, value := s.dynamicValue(p); inner != nil {
 			return inner.appendTagged(dst, value, deeper(depth), out)
 		}
 	}
@@ -224,7 +224,8 @@ func (s *shape) bits(p unsafe.Pointer) uint64 {
 	return uint64(*(*uint8)(p))
 }
 
-// mapEntry is one entry of a map, encoded at [start:end] of some buffer; its key ends at body.
+// mapEntry locates one encoded map entry in a buffer: the key is at [start:body] and the value at
+// [body:end].
 type mapEntry struct{ start, body, end int }
 
 // appendMap appends the entries of a map in the order of their encoded keys.
@@ -234,7 +235,7 @@ func (s *shape) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 		return dst
 	}
 	depth = deeper(depth)
-	m := s.take()
+	m := s.getScratch()
 	entries, all := m.entries[:0], m.bytes[:0]
 	key, elem := m.key.Addr().UnsafePointer(), m.elem.Addr().UnsafePointer()
 	for m.walk.Reset(v); m.next(); {
@@ -249,6 +250,6 @@ func (s *shape) appendMap(dst []byte, v reflect.Value, depth int) []byte {
 		dst = append(dst, all[e.start:e.end]...)
 	}
 	m.entries, m.bytes = entries, all
-	s.give(m)
+	s.putScratch(m)
 	return dst
 }

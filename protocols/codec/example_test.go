@@ -34,7 +34,7 @@ func Example() {
 	decoded, err := c.Decode(c.Canonical(after))
 	fmt.Println(len(codec.Diff(after, decoded)), err)
 	// Output:
-	// {"type":"state_test.Write","key":"x","value":1}
+	// {"type":"codec_test.Write","key":"x","value":1}
 	// ~ Epoch: 1 -> 2
 	// ~ Log[1].Value: 2 -> 3
 	// 0 <nil>

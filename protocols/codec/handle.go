@@ -2,16 +2,15 @@ package codec
 
 import "reflect"
 
-// Handle is a field of plain data that refers to something outside it, such as a running
-// program. It is no part of the state: clones share what it refers to, and it is neither
-// encoded, compared nor shown. So the other fields must determine everything that the owner
-// learns through it.
+// Handle lets plain data refer to an outside object, such as a running program. The object is not
+// part of the state: clones share it, and it is not encoded, compared or shown. The other fields of
+// the struct must therefore determine everything that is read through the handle.
 type Handle struct{ to any }
 
 // HandleOf returns a Handle that refers to a value.
 func HandleOf(to any) Handle { return Handle{to} }
 
-// Value returns what the handle refers to; nil if it was decoded.
+// Value returns the object that the handle refers to, or nil if the handle was decoded from bytes.
 func (h Handle) Value() any { return h.to }
 
 var handleType = reflect.TypeFor[Handle]()

@@ -12,27 +12,26 @@ import (
 	"unicode/utf8"
 )
 
-// AppendJSON appends a compact JSON view of v for people and traces. The
-// names of fields begin in lower case; fields that are zero or empty are left
-// out; map keys are sorted. A struct at the top or in an interface shows its
-// type first: {"type":"zab.Proposal","zxid":7}. Any other registered type, and
-// a struct with a field Type, shows as {"type":"zab.Role","value":2}. Named
-// integers and strings with a String method show as what it returns, but
-// durations as nanoseconds. Byte slices are in base64.
+// AppendJSON appends a compact JSON view of v, for people and traces. Field names begin in lower
+// case, zero and empty fields are left out, and map keys are sorted. A struct at the top level or
+// in an interface shows its registered name first: {"type":"zab.Proposal","zxid":7}. Other
+// registered types, and structs with a field called Type, appear as {"type":"zab.Role","value":2}.
+// An integer or string type with a String method appears as the result of that method, except that
+// durations are in nanoseconds. Byte slices are in base64.
 //
-// Unlike canonical bytes the view may be equal for values that differ: an int
-// and an int64 look the same. It panics if v holds a type that is not
-// registered.
+// Different values can have the same view: an int and an int64 look alike. AppendJSON panics if v
+// holds a type that is not registered.
 func (c *Codec) AppendJSON(dst []byte, v any) []byte {
 	return c.appendLabelled(dst, reflect.ValueOf(v), 1)
 }
 
-// appendLabelled appends a value of a registered type, or null for none.
+// appendLabelled appends the JSON view of a value of a registered type, with the name of the type.
+// It appends null if v is the zero Value.
 func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
 	if !v.IsValid() {
 		return append(dst, "null"...)
 	}
-	s := c.of(v.Type())
+	s := c.lookup(v.Type())
 	if s.label == nil {
 		return s.appendJSON(dst, v, depth)
 	}
@@ -46,7 +45,7 @@ func (c *Codec) appendLabelled(dst []byte, v reflect.Value, depth int) []byte {
 	return append(s.appendJSON(append(dst, `,"value":`...), v, depth), '}')
 }
 
-// appendJSON appends the JSON view.
+// appendJSON appends the JSON view of v, without the name of its type.
 func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 	switch s.kind {
 	case boolKind:
@@ -54,7 +53,7 @@ func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 	case intKind, uintKind, stringKind:
 		return s.appendScalar(dst, v)
 	case bytesKind, sliceKind:
-		if s.elem.typ == bytesType.Elem() { // bytes of a named type are a list: they may be stringers
+		if s.elem.typ == bytesType.Elem() { // Elements of a named byte type may have a String method, so they are shown as a list.
 			return append(base64.StdEncoding.AppendEncode(append(dst, '"'), v.Bytes()), '"')
 		}
 		depth = deeper(depth)
@@ -86,7 +85,7 @@ func (s *shape) appendJSON(dst []byte, v reflect.Value, depth int) []byte {
 	return append(dst, "null"...)
 }
 
-// comma appends one before all items but the first.
+// comma appends a comma unless the item's index is 0.
 func comma(dst []byte, item int) []byte {
 	if item == 0 {
 		return dst
@@ -94,12 +93,12 @@ func comma(dst []byte, item int) []byte {
 	return append(dst, ',')
 }
 
-// appendScalar appends an integer or a string.
+// appendScalar appends the JSON view of an integer or a string.
 func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 	switch {
 	case s.stringer:
 		if v.CanAddr() {
-			v = v.Addr() // the value itself would be copied to the heap
+			v = v.Addr() // Passing the value itself would copy it to the heap.
 		}
 		return appendQuoted(dst, v.Interface().(fmt.Stringer).String())
 	case s.kind == intKind:
@@ -110,8 +109,8 @@ func (s *shape) appendScalar(dst []byte, v reflect.Value) []byte {
 	return appendQuoted(dst, v.String())
 }
 
-// appendFields appends the fields that are not empty, and the closing brace; without a
-// comma before the first one if nothing stands before it.
+// appendFields appends the non-empty fields of a struct and the closing brace. If first is true,
+// the JSON object has no member yet, so the first field needs no comma.
 func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool) []byte {
 	for i := range s.fields {
 		if f, part := &s.fields[i], v.Field(i); !f.empty(part) {
@@ -124,7 +123,7 @@ func (s *shape) appendFields(dst []byte, v reflect.Value, depth int, first bool)
 	return append(dst, '}')
 }
 
-// empty reports whether the view of a struct omits the value.
+// empty reports whether v is left out of the JSON view when it is a field of a struct.
 func (s *shape) empty(v reflect.Value) bool {
 	switch s.kind {
 	case handleKind:
@@ -150,7 +149,7 @@ func parts(v reflect.Value) int {
 	return v.Len()
 }
 
-// part returns one of them.
+// part returns the shape and the value of field or element i of a struct or an array.
 func (s *shape) part(v reflect.Value, i int) (*shape, reflect.Value) {
 	if s.kind == structKind {
 		return s.fields[i].shape, v.Field(i)
@@ -190,8 +189,8 @@ func (s *shape) appendKey(dst []byte, v reflect.Value) []byte {
 	return appendQuoted(dst[:start], string(dst[start:]))
 }
 
-// appendKeyText appends a map key, or with inner set a part of one. The parts of structs and
-// arrays are separated by commas, those of inner ones in parentheses: 3,(7,8).
+// appendKeyText appends a map key as text. The fields or elements of a composite key are separated
+// by commas, and nested ones, for which inner is true, are put in parentheses: 3,(7,8).
 func (s *shape) appendKeyText(dst []byte, v reflect.Value, inner bool) []byte {
 	switch {
 	case s.kind != structKind && s.kind != arrayKind:
@@ -209,7 +208,7 @@ func (s *shape) appendKeyText(dst []byte, v reflect.Value, inner bool) []byte {
 // appendQuoted appends a JSON string (RFC 8259). Bytes that are not UTF-8
 // become the replacement character U+FFFD.
 func appendQuoted(dst []byte, text string) []byte {
-	plain := 0 // most texts are, to their end
+	plain := 0 // Most strings need no escapes at all.
 	for plain < len(text) && text[plain] > '"' && text[plain] != '\\' && text[plain] < utf8.RuneSelf {
 		plain++
 	}

@@ -5,48 +5,47 @@ import (
 	"unsafe"
 )
 
-// Copying and encoding walk over memory as the compiler lays it out, which takes
-// little more than half the time of a walk by reflect.Value. This file holds all that
-// they assume of it: the words of interfaces and slices.
+// Cloning and encoding read memory directly, which takes about half the time of using
+// reflect.Value. This file holds everything that they assume about the compiler: the layout of
+// interfaces and slices.
 //
-// The collector must know every pointer. Pointers are therefore kept and written as
-// pointers, never as numbers, and new memory is made by reflection, which knows where
-// in a type they are.
+// The garbage collector must see every pointer. Pointers are therefore never stored as integers,
+// and all new memory is allocated through reflection.
 
-// box is an interface in memory.
-type box struct {
-	// kind is the type, or in an interface with methods a table that leads to it.
+// ifaceHeader is the memory layout of an interface value.
+type ifaceHeader struct {
+	// kind points to the dynamic type or, if the interface has methods, to the method table.
 	kind unsafe.Pointer
-	// data points to the value, which must not be changed: other boxes may share it. A
+	// data points to the value, which other interfaces may share and which must not be changed. A
 	// value that is a single pointer is stored here directly.
 	data unsafe.Pointer
 }
 
-// sliceHeader is a slice in memory.
+// sliceHeader is the memory layout of a slice.
 type sliceHeader struct {
-	data     unsafe.Pointer // where the elements are; nil in a nil slice only
+	data     unsafe.Pointer // data points to the first element. It is nil only in a nil slice.
 	len, cap int
 }
 
-// identity returns what stands for a type in boxes: one address for each.
-func identity(t reflect.Type) unsafe.Pointer { return (*box)(unsafe.Pointer(&t)).data }
+// typeAddress returns the address of the runtime's descriptor of t, which is unique to the type.
+func typeAddress(t reflect.Type) unsafe.Pointer { return (*ifaceHeader)(unsafe.Pointer(&t)).data }
 
-// typeIn returns the dynamic type of the interface at p, nil if it is empty.
+// typeIn returns the dynamic type of the interface at p, or nil if the interface is nil.
 func typeIn(p unsafe.Pointer, hasMethods bool) reflect.Type {
-	if hasMethods { // whichever they are, the way to the type is the same
+	if hasMethods { // All interfaces with methods have the same layout.
 		return reflect.TypeOf(*(*interface{ method() })(p))
 	}
 	return reflect.TypeOf(*(*any)(p))
 }
 
-// memory is what the walks know of a type to handle its values in memory.
+// memory holds the facts about a type that are needed to access its values through pointers.
 type memory struct {
 	typ reflect.Type
-	// pointer is a nil pointer to the type. Looking up its type each time would take as
-	// long as copying a value.
+	// pointer is a nil pointer to the type. It is cached because looking up the pointer type takes
+	// as long as copying a value.
 	pointer any
-	// isWord: a value is a single pointer, stored directly in boxes: true of pointers,
-	// maps, and structs and arrays of just one of these.
+	// isWord is true if a value is a single pointer, which an interface stores directly. That is so
+	// for pointers, maps, and structs and arrays that hold only one of those.
 	isWord bool
 }
 
@@ -55,26 +54,27 @@ func memoryOf(t reflect.Type) memory {
 	return memory{
 		typ:     t,
 		pointer: reflect.Zero(reflect.PointerTo(t)).Interface(),
-		isWord:  (*box)(unsafe.Pointer(&zero)).data == nil,
+		isWord:  (*ifaceHeader)(unsafe.Pointer(&zero)).data == nil,
 	}
 }
 
-// at returns the value at p, which can be set, as reflect.NewAt(m.typ, p).Elem() does.
+// at returns the value at p as a settable reflect.Value. It is a faster reflect.NewAt(m.typ,
+// p).Elem().
 func (m *memory) at(p unsafe.Pointer) reflect.Value {
 	pointer := m.pointer
-	(*box)(unsafe.Pointer(&pointer)).data = p
+	(*ifaceHeader)(unsafe.Pointer(&pointer)).data = p
 	return reflect.ValueOf(pointer).Elem()
 }
 
-// in returns the address of the value of this type that the box holds.
-func (m *memory) in(b *box) unsafe.Pointer {
+// in returns the address of the value that the interface b holds, which must be of this type.
+func (m *memory) in(b *ifaceHeader) unsafe.Pointer {
 	if m.isWord {
 		return unsafe.Pointer(&b.data)
 	}
 	return b.data
 }
 
-// duplicate returns new memory with a plain copy of the value at p.
+// duplicate returns a pointer to a shallow copy of the value at p.
 func (m *memory) duplicate(p unsafe.Pointer) unsafe.Pointer {
 	fresh := reflect.New(m.typ)
 	fresh.Elem().Set(m.at(p))

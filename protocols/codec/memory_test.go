@@ -20,7 +20,7 @@ func (pair) String() string { return "pair" }
 // TestLayoutOfInterfaces fails if a new Go lays interfaces out in another way than the
 // walks over memory assume: then box has to change.
 func TestLayoutOfInterfaces(t *testing.T) {
-	if unsafe.Sizeof(box{}) != unsafe.Sizeof(any(nil)) {
+	if unsafe.Sizeof(ifaceHeader{}) != unsafe.Sizeof(any(nil)) {
 		t.Fatal("an interface is not two words")
 	}
 	m := map[string]int{"a": 1}
@@ -43,9 +43,9 @@ func TestLayoutOfInterfaces(t *testing.T) {
 	} {
 		typ := reflect.TypeOf(test.v)
 		memory := memoryOf(typ)
-		b := (*box)(unsafe.Pointer(&test.v))
-		if memory.isWord != test.isWord || b.kind != identity(typ) {
-			t.Errorf("%s: word %v, type at %p, want %v, %p", typ, memory.isWord, b.kind, test.isWord, identity(typ))
+		b := (*ifaceHeader)(unsafe.Pointer(&test.v))
+		if memory.isWord != test.isWord || b.kind != typeAddress(typ) {
+			t.Errorf("%s: word %v, type at %p, want %v, %p", typ, memory.isWord, b.kind, test.isWord, typeAddress(typ))
 		}
 		if got := reflect.NewAt(typ, memory.in(b)).Elem().Interface(); !reflect.DeepEqual(got, test.v) {
 			t.Errorf("%s: the box leads to %v, want %v", typ, got, test.v)
@@ -60,7 +60,7 @@ func TestLayoutOfInterfaces(t *testing.T) {
 			t.Fatalf("an interface with methods holds %v, found %v", reflect.TypeOf(v), typ)
 		}
 		memory := memoryOf(typ)
-		if got := memory.at(memory.in((*box)(unsafe.Pointer(&v)))).Interface(); !reflect.DeepEqual(got, v) {
+		if got := memory.at(memory.in((*ifaceHeader)(unsafe.Pointer(&v)))).Interface(); !reflect.DeepEqual(got, v) {
 			t.Errorf("%s: a box with methods leads to %v, want %v", typ, got, v)
 		}
 	}

@@ -10,43 +10,44 @@ import (
 	"unsafe"
 )
 
-// shape is what the codec knows of one Go type. It is made once per type, so that a walk
-// over a value asks reflection for contents only, not for types. The walks are methods of
-// it, one to a file. What they are given is always of the shape's own type, and their
-// depth counts the slices, maps and interfaces around the value.
+// shape describes one Go type to the codec. It is computed once for each type, so that cloning,
+// encoding and decoding need not inspect types again. Those operations are methods of shape; their
+// argument depth counts the slices, maps and interfaces that enclose the value.
 type shape struct {
 	memory
 	codec *Codec
 	kind  kind
-	size  uintptr // in memory
-	// flat: a plain assignment copies a value deeply.
+	size  uintptr // size is the size of a value in memory, in bytes.
+	// flat is true if an assignment makes a deep copy of a value.
 	flat bool
-	// sizeMin is the least number of canonical bytes, at least 1. It bounds what a
-	// hostile length makes the decoder allocate.
-	sizeMin int
-	// stringer: a scalar is shown by its String method. hasMethods: an interface has some.
+	// minSize is the length of the shortest canonical encoding, at least 1. It limits how much
+	// memory a forged length can make the decoder allocate.
+	minSize int
+	// stringer is true for a scalar that is shown by its String method. hasMethods is true for an
+	// interface type with methods.
 	stringer, hasMethods bool
 	key, elem            *shape
-	// fields are those of a struct, embedded ones like any other; deep are those that are
+	// fields holds all fields of a struct, including embedded ones, and deep holds those that are
 	// not flat.
 	fields, deep []field
-	// pool holds scratch values, because reflection would allocate each.
+	// pool holds scratch values, which reflection would otherwise allocate for every use.
 	pool sync.Pool
 
-	// The remaining fields are set only if the type is registered, so that it may appear at the top
-	// level or in an interface.
+	// The remaining fields are set only for a registered type.
+	//
 	// name is the type's name in protocols.Types, and tag is derived from it.
 	name string
 	tag  uint64
-	// bare values carry no tag: CBOR's own kinds tell them apart.
+	// bare is true for the built-in types that need no tag, because CBOR's major type identifies
+	// them.
 	bare bool
-	// label is the beginning of the JSON view, {"type":"zab.Proposal", or nil for a built-in
-	// type. inline: a struct shows its fields beside that.
+	// label is the start of the JSON view, such as {"type":"zab.Proposal", or nil for a built-in
+	// type. inline is true if a struct's fields follow the label in the same JSON object.
 	label  []byte
 	inline bool
 }
 
-// kind is a kind of plain data.
+// kind classifies a type by how the codec encodes it.
 type kind uint8
 
 const (
@@ -55,19 +56,19 @@ const (
 	uintKind
 	stringKind
 	handleKind
-	bytesKind // a slice of bytes, or of a named type that is a byte
+	bytesKind // This is a slice of bytes, or of a named byte type.
 	sliceKind
-	arrayKind // arrays of bytes are no exception
+	arrayKind // This includes arrays of bytes.
 	mapKind
 	structKind
-	pointerKind // to a struct; it is never a part of another shape
+	pointerKind // This is a pointer to a struct, and occurs only in interfaces.
 	interfaceKind
 )
 
 type field struct {
 	*shape
-	offset uintptr // in memory, from where the struct begins
-	name   []byte  // `"zxid":`
+	offset uintptr // offset is the distance in memory from the start of the struct.
+	name   []byte  // name is the JSON key with its colon, such as `"zxid":`.
 }
 
 var (
@@ -78,16 +79,16 @@ var (
 	bytesType  = reflect.TypeFor[[]byte]()
 )
 
-// refuse panics with the reason why something is not plain data.
+// refuse aborts the registration of a type, with the formatted reason as the error.
 func refuse(format string, args ...any) { fail("codec: "+format, args...) }
 
-// shape returns the shape of a type that is a part of another one. Path leads to it from
-// the registered type.
+// shape returns the shape of t, computing it on first use. The path from the registered type to t
+// is used in errors.
 func (c *Codec) shape(t reflect.Type, path string) *shape {
 	if s := c.shapes[t]; s != nil {
 		return s
 	}
-	s := &shape{memory: memoryOf(t), codec: c, size: t.Size(), sizeMin: 1}
+	s := &shape{memory: memoryOf(t), codec: c, size: t.Size(), minSize: 1}
 	s.stringer = t != reflect.TypeFor[time.Duration]() && t.Implements(reflect.TypeFor[fmt.Stringer]())
 	switch t.Kind() {
 	case reflect.Bool:
@@ -102,14 +103,14 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 		if s.kind = sliceKind; t.Elem().Kind() == reflect.Uint8 {
 			s.kind = bytesKind
 		}
-		c.shapes[t] = s // before the element, which may contain this type
+		c.shapes[t] = s // The shape is stored first, because the element type may refer to it.
 		s.elem = c.shape(t.Elem(), path+"[]")
 	case reflect.Array:
 		s.kind, s.elem = arrayKind, c.shape(t.Elem(), path+"[]")
-		s.flat, s.sizeMin = s.elem.flat, 1+t.Len()*s.elem.sizeMin
+		s.flat, s.minSize = s.elem.flat, 1+t.Len()*s.elem.minSize
 	case reflect.Map:
 		checkKey(t.Key(), path)
-		s.kind, c.shapes[t] = mapKind, s // likewise
+		s.kind, c.shapes[t] = mapKind, s // The shape is stored first, as for a slice.
 		s.key, s.elem = c.shape(t.Key(), path+"[key]"), c.shape(t.Elem(), path+"[]")
 	case reflect.Struct:
 		if s.kind, s.flat = handleKind, true; t != handleType {
@@ -121,7 +122,7 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 		refuse("%s: %s: a pointer may stand only at the top or in an interface", path, t)
 	case reflect.Float32, reflect.Float64, reflect.Complex64, reflect.Complex128:
 		refuse("%s: %s: floating point may differ between machines", path, t)
-	default: // func, chan, uintptr, unsafe.Pointer
+	default: // This leaves functions, channels, uintptr and unsafe.Pointer.
 		refuse("%s: %s is not plain data", path, t)
 	}
 	c.shapes[t] = s
@@ -130,7 +131,7 @@ func (c *Codec) shape(t reflect.Type, path string) *shape {
 
 // addFields completes the shape of a struct.
 func (s *shape) addFields(path string) {
-	s.kind, s.sizeMin = structKind, headSize(uint64(s.typ.NumField()))
+	s.kind, s.minSize = structKind, headSize(uint64(s.typ.NumField()))
 	names := map[string]string{}
 	for f := range s.typ.Fields() {
 		if !f.IsExported() {
@@ -145,13 +146,13 @@ func (s *shape) addFields(path string) {
 		if s.fields = append(s.fields, own); !own.flat {
 			s.deep = append(s.deep, own)
 		}
-		s.sizeMin += own.sizeMin
+		s.minSize += own.minSize
 	}
 	s.flat, s.inline = len(s.deep) == 0, names["type"] == ""
 }
 
-// checkKey refuses keys that are not made of booleans, integers and strings:
-// floating point has a key (NaN) that equals no other, interfaces may hold it.
+// checkKey refuses a map key type that consists of anything but booleans, integers and strings. A
+// floating-point key, directly or in an interface, could be NaN, which equals no other key.
 func checkKey(t reflect.Type, path string) {
 	switch t.Kind() {
 	case reflect.Array:
@@ -200,7 +201,7 @@ func (c *Codec) register(name string, t reflect.Type) *shape {
 	default:
 		refuse("the names %q and %q have the same tag %d: rename one", other.name, name, s.tag)
 	}
-	c.registered[t], c.byTag[s.tag], *c.place(t) = s, s, s
+	c.registered[t], c.byTag[s.tag], *c.cacheSlot(t) = s, s, s
 	return s
 }
 
@@ -213,18 +214,19 @@ func tagOf(name string) uint64 {
 	return uint64(hash.Sum32() | 1<<31)
 }
 
-// held returns the shape of the value in the interface at p, and where that value is; nil
-// if there is none.
-func (s *shape) held(p unsafe.Pointer) (*shape, unsafe.Pointer) {
+// dynamicValue returns the shape and the address of the value that the interface at p holds. Both
+// are nil if the interface is nil.
+func (s *shape) dynamicValue(p unsafe.Pointer) (*shape, unsafe.Pointer) {
 	t := typeIn(p, s.hasMethods)
 	if t == nil {
 		return nil, nil
 	}
-	inner := s.codec.of(t)
-	return inner, inner.in((*box)(p))
+	inner := s.codec.lookup(t)
+	return inner, inner.in((*ifaceHeader)(p))
 }
 
-// elements returns where the elements of the slice or array at p begin, and their number.
+// elements returns the address of the first element of the slice or array at p, and the number of
+// elements.
 func (s *shape) elements(p unsafe.Pointer) (unsafe.Pointer, int) {
 	if s.kind == arrayKind {
 		return p, s.typ.Len()
@@ -232,8 +234,8 @@ func (s *shape) elements(p unsafe.Pointer) (unsafe.Pointer, int) {
 	return (*sliceHeader)(p).data, (*sliceHeader)(p).len
 }
 
-// scratch has values that can be set, and are zero while in a pool: one of the shape's
-// type and, for a map, a key and an element.
+// scratch holds settable values for temporary use: one of the shape's type and, for a map, a key
+// and an element. They are zero while the scratch is in the pool.
 type scratch struct {
 	value, key, elem reflect.Value
 	walk             reflect.MapIter
@@ -241,7 +243,7 @@ type scratch struct {
 	bytes            []byte
 }
 
-func (s *shape) take() *scratch {
+func (s *shape) getScratch() *scratch {
 	if known, ok := s.pool.Get().(*scratch); ok {
 		return known
 	}
@@ -252,8 +254,8 @@ func (s *shape) take() *scratch {
 	return fresh
 }
 
-// give takes back what take returned, once its contents are copied elsewhere.
-func (s *shape) give(used *scratch) {
+// putScratch clears a scratch that getScratch returned and puts it back in the pool.
+func (s *shape) putScratch(used *scratch) {
 	if used.value.SetZero(); s.kind == mapKind {
 		used.key.SetZero()
 		used.elem.SetZero()
@@ -262,7 +264,8 @@ func (s *shape) give(used *scratch) {
 	s.pool.Put(used)
 }
 
-// next moves to the walk's next entry, if there is one.
+// next copies the next entry of the map being iterated into key and elem. It reports false at the
+// end of the map.
 func (m *scratch) next() bool {
 	if !m.walk.Next() {
 		return false

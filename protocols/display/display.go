@@ -1,3 +1,5 @@
+// Package display formats terms, slots, timers and node IDs in the notation of the protocol that
+// they belong to. The notation is the same in every language.
 package display
 
 import (
@@ -7,19 +9,18 @@ import (
 	"quorumlab/protocols"
 )
 
-// TermText formats a term as its protocol writes it: an epoch as a number, a Ballot as 3.1.
-func TermText(term uint64) string {
+// Term formats the Term of a note: an epoch or term as a number, and a Ballot as "3.1".
+func Term(term uint64) string {
 	if b := protocols.Ballot(term); b.Count() != 0 {
 		return b.String()
 	}
 	return fmt.Sprint(term)
 }
 
-// SlotText formats a slot as its protocol writes it: one of a log as a number, a zxid as
-// 2:5 (epoch and counter), a transaction over several participants as 3.17 (its
-// coordinator, in the upper 16 bits, and a count), and a vote on it, which Paxos Commit
-// decides separately, as 3.17 of n2.
-func SlotText(slot uint64) string {
+// Slot formats the Slot of a note. A log index is a number. A zxid is "2:5" (epoch and counter). A
+// distributed transaction is "3.17" (coordinator and counter), and one participant's vote on it,
+// which is an instance of its own in Paxos Commit, is "3.17 of n2".
+func Slot(slot uint64) string {
 	switch manager := slot >> 40 & 0xff; {
 	case slot>>48 != 0 && manager != 0:
 		return fmt.Sprintf("%d.%d of n%d", slot>>52, slot&(1<<40-1), manager)
@@ -31,28 +32,27 @@ func SlotText(slot uint64) string {
 	return fmt.Sprint(slot)
 }
 
-// Word returns the word for an enumerated value, or the first word if the value has none.
-func Word(number uint8, words ...string) string {
+// Enum returns the name of an enumerated value, or the first name if the value is out of range.
+func Enum(number uint8, words ...string) string {
 	if int(number) >= len(words) {
 		return words[0]
 	}
 	return words[number]
 }
 
-// TimerText formats a timer, with its purpose if there are several of its kind: a
-// transaction as SlotText does, anything else as a number.
-func TimerText(timer protocols.Timer) string {
+// Timer formats a timer as its name, followed by its key if that is not 0. A key that is a
+// transaction number is formatted as by Slot.
+func Timer(timer protocols.Timer) string {
 	switch {
 	case timer.Key == 0:
 		return timer.Name
 	case timer.Key>>48 != 0:
-		return timer.Name + " " + SlotText(timer.Key)
+		return timer.Name + " " + Slot(timer.Key)
 	}
 	return fmt.Sprintf("%s %d", timer.Name, timer.Key)
 }
 
-// PeerName is what people call a node that has no name of its own, or a client: "node 2",
-// "client 1".
+// PeerName returns "node 2" for the ID of a node, and "client 1" for the ID of a client connection.
 func PeerName(id protocols.NodeID) string {
 	if id > protocols.MaxNodeID {
 		return fmt.Sprintf("client %d", math.MaxUint16-int(id)+1)

@@ -1,10 +1,4 @@
-// Package hint helps a person who mistyped a name.
-//
-// Invariants: a suggestion is always a known name; ties go to the first; the work is
-// proportional to the length of the names.
-//
-// The package is pure, and imports nothing of this module, so that whoever
-// reports bad input can use it.
+// Package hint suggests a correction for a mistyped name, for use in error messages.
 package hint
 
 import (
@@ -13,8 +7,9 @@ import (
 	"unicode/utf8"
 )
 
-// Nearest returns the known name most like the given one, "" if none is similar: one letter
-// may be wrong, or every third in longer names.
+// Nearest returns the known name that is most similar to name, or "" if none is similar. Names are
+// similar if they differ in one letter or in up to a third of the letters, or if the known name
+// contains the other. A tie goes to the first.
 func Nearest(name string, known []string) string {
 	best, least := "", 1+max(1, utf8.RuneCountInString(name)/3)
 	for _, candidate := range known {
@@ -30,7 +25,8 @@ func Nearest(name string, known []string) string {
 	return best
 }
 
-// For returns the end of an unknown-name message: the nearest known name, or all of them.
+// For returns the second half of an error about an unknown name: `did you mean "raft"?`, or a list
+// of all known names if none is similar.
 func For(name string, known []string) string {
 	if nearest := Nearest(name, known); nearest != "" {
 		return fmt.Sprintf("did you mean %q?", nearest)
@@ -41,15 +37,15 @@ func For(name string, known []string) string {
 	return "there are: " + strings.Join(known, ", ")
 }
 
-// distance is the edit distance of two short texts, in which two letters swapped count as
-// one edit (optimal string alignment); for long texts it is only a lower bound.
+// distance returns the edit distance of two strings, where swapping adjacent letters counts as one
+// edit (optimal string alignment). Strings of more than 64 letters always count as far apart.
 func distance(a, b string) int {
 	x, y := []rune(a), []rune(b)
 	const longest = 64
 	if len(x) > longest || len(y) > longest {
 		return max(len(x)-len(y), len(y)-len(x), 1+longest)
 	}
-	var rows [longest + 1][longest + 1]int // [i][j]: of x[:i] and y[:j]
+	var rows [longest + 1][longest + 1]int // rows[i][j] is the distance of x[:i] and y[:j].
 	for i := range len(x) + 1 {
 		for j := range len(y) + 1 {
 			switch {

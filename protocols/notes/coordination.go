@@ -2,35 +2,39 @@ package notes
 
 import "quorumlab/protocols"
 
-// The kinds of leases. Term is the ballot or epoch of the holder.
+// These kinds of note belong to leader leases. Term is the ballot or epoch of the leader.
 const (
-	// LeaseAcquired: the node holds the lease until its own clock reads Value, an
-	// int64 of nanoseconds.
+	// LeaseAcquired reports that the node holds the lease until its own clock reads Value, an int64
+	// in nanoseconds.
 	LeaseAcquired protocols.NoteKind = "leased"
-	// LeaseExpired: the node gives up its lease.
+	// LeaseExpired reports that the node no longer holds the lease.
 	LeaseExpired protocols.NoteKind = "lapsed"
 )
 
-// The kinds of coordination. Text names the lock, the resource or the job.
+// These kinds of note belong to locks and scheduled jobs. Text names the lock, the resource or the
+// job.
 const (
-	// LockAcquired: the session with the number Slot, 0 for the node itself, now holds the
-	// lock; Term is its fencing token, 0 if it has none.
+	// LockAcquired reports that the session whose ID is in Slot now holds the lock. Slot is 0 if
+	// the node itself holds it. Term is the fencing token, or 0 if there is none.
 	LockAcquired protocols.NoteKind = "acquired"
-	// LockReleased: it no longer holds the lock.
+	// LockReleased reports that the session in Slot no longer holds the lock.
 	LockReleased protocols.NoteKind = "released"
-	// TokenAccepted: the resource accepts a request with the token Term.
+	// TokenAccepted reports that the protected resource accepts a request with the fencing token in
+	// Term.
 	TokenAccepted protocols.NoteKind = "admitted"
-	// JobDue: the job must run for the scheduled time Slot, in milliseconds.
+	// JobDue reports that the job must run for the scheduled time in Slot, in milliseconds.
 	JobDue protocols.NoteKind = "due"
-	// JobDone: the run for that time has taken effect.
+	// JobDone reports that the job's run for the scheduled time in Slot has taken effect.
 	JobDone protocols.NoteKind = "performed"
 )
 
-// The kinds of a configuration that subscribers follow. Slot is its version.
+// These kinds of note belong to a published configuration that subscribers follow. Slot is the
+// version of the configuration.
 const (
-	// ConfigPublished: the version is in force.
+	// ConfigPublished reports that the version is now the current one.
 	ConfigPublished protocols.NoteKind = "published"
-	// ConfigLearned: a subscriber uses the version from now on, 0 if it has just booted. Term is how many
-	// milliseconds out of date it may be, 0 if nothing is promised.
+	// ConfigLearned reports that a subscriber uses the version from now on; Slot is 0 just after a
+	// restart. Term bounds how stale the subscriber may be, in milliseconds, or is 0 if there is no
+	// bound.
 	ConfigLearned protocols.NoteKind = "learned"
 )

@@ -163,7 +163,7 @@ const (
 
 // String names the stage.
 func (s Stage) String() string {
-	return display.Word(uint8(s), "none", "canvassing", "preparing", "recovering", "established")
+	return display.Enum(uint8(s), "none", "canvassing", "preparing", "recovering", "established")
 }
 
 // Leading is what a candidate or leader knows of its attempt.

@@ -37,7 +37,7 @@ func TestInvariantsCanFail(t *testing.T) {
 		{"state-machine-safety", []protocols.Note{applied(Position{1, 1}), applied(Position{1, 1}), applied(Position{2, 1})}},
 	} {
 		all := invariants()
-		watcher := all[protocols.Named(all, test.invariant)].NewWatcher()
+		watcher := all[protocols.IndexOfInvariant(all, test.invariant)].NewWatcher()
 		for i, note := range test.notes {
 			if _, violation := watcher.Observe(protocols.NoteEvent{Note: note, Name: "n1"}); (!violation.IsZero()) != (i == len(test.notes)-1) {
 				t.Errorf("%s, note %d of %d: violation %q", test.invariant, i+1, len(test.notes), violation)

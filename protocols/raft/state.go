@@ -88,7 +88,7 @@ const (
 
 // String returns the role's name.
 func (r Role) String() string {
-	return display.Word(uint8(r), "follower", "pre-candidate", "candidate", "leader")
+	return display.Enum(uint8(r), "follower", "pre-candidate", "candidate", "leader")
 }
 
 // Peer is what a candidate or leader knows about a server.

@@ -38,7 +38,7 @@ type Bank struct {
 type TransferID uint64
 
 // String returns, for example, 1.2 for the second request of the first client.
-func (id TransferID) String() string { return display.SlotText(uint64(id)) }
+func (id TransferID) String() string { return display.Slot(uint64(id)) }
 
 // Posting is the part of a transfer that concerns one account.
 type Posting struct {
@@ -82,7 +82,7 @@ const (
 
 // String returns the word for a state.
 func (s PostingState) String() string {
-	return display.Word(uint8(s), "unknown", "held", "booked", "delivered", "void")
+	return display.Enum(uint8(s), "unknown", "held", "booked", "delivered", "void")
 }
 
 // Order asks a bank to bring a posting to its State. Presumed is the state the requester

@@ -157,7 +157,7 @@ func (n *Node) suspectLoss(bytes int) {
 // suspectLossIfSynchronizing is called when a learner's connection ends.
 func (n *Node) suspectLossIfSynchronizing(l *Learner) {
 	if (l.Stage == Fetching || l.Stage == Syncing) && n.Phase == Broadcast && n.Leading.HalfTicks/2 > l.Joined+n.Options.SyncLimit/2 {
-		n.suspectLoss(grayfailure.PaddingMax)
+		n.suspectLoss(grayfailure.MaxPadding)
 	}
 }
 

@@ -167,7 +167,7 @@ const (
 
 // String returns ZooKeeper's word, in lower case.
 func (r Role) String() string {
-	return display.Word(uint8(r), "none", "looking", "following", "leading", "observing")
+	return display.Enum(uint8(r), "none", "looking", "following", "leading", "observing")
 }
 
 // Phase is how far a learner or leader has got in its epoch; it is 0 for a looking node.
@@ -182,7 +182,7 @@ const (
 
 // String names the phase.
 func (p Phase) String() string {
-	return display.Word(uint8(p), "none", "discovery", "synchronization", "broadcast")
+	return display.Enum(uint8(p), "none", "discovery", "synchronization", "broadcast")
 }
 
 // Following is what a learner, that is a follower or an observer, knows of its

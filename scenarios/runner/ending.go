@@ -32,7 +32,7 @@ func (l *Runner) ended(run *spec.Run) (properties []explore.Property) {
 	protocol, _ := l.vocabulary.Protocol(run)
 	described := append(invariant.All(protocol), Properties()...)
 	for _, name := range slices.Sorted(maps.Keys(run.Expect.Properties)) {
-		at := protocols.Named(protocol.Lab.Invariants, name)
+		at := protocols.IndexOfInvariant(protocol.Lab.Invariants, name)
 		if run.Expect.Properties[name] != spec.Any && (atEnd(name) || at >= 0 && invariant.IsCheckedAtEnd(protocol.Lab.Invariants[at])) {
 			d := described[slices.IndexFunc(described, func(d invariant.Description) bool { return d.Name == name })]
 			properties = append(properties, explore.Property{Name: name, Sentence: d.Statement})

@@ -174,7 +174,7 @@ func (l *Runner) unjudged(run *spec.Run, property string) string {
 		return "it needs time or the end of a run, and no run is played on with endings=0, eventually or changes"
 	}
 	protocol, _ := l.vocabulary.Protocol(run)
-	if at := protocols.Named(protocol.Lab.Invariants, property); at >= 0 {
+	if at := protocols.IndexOfInvariant(protocol.Lab.Invariants, property); at >= 0 {
 		why, _ := invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.Lacks())
 		return why
 	}

@@ -76,7 +76,7 @@ func idle(run *spec.Run, asked bool, verdicts []verdict.Verdict) []verdict.Verdi
 
 // ofApplication reports whether a verdict is on what applications did: they need no clients to be put to the test.
 func ofApplication(v verdict.Verdict) bool {
-	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.Named(r.Invariants, v.Property) >= 0 })
+	return !v.IsVacuous() && slices.ContainsFunc(recipes.All(), func(r recipes.Recipe) bool { return protocols.IndexOfInvariant(r.Invariants, v.Property) >= 0 })
 }
 
 // figure adds the verdict on a figure, which only a run that went on to its end has.

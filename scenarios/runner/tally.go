@@ -167,7 +167,7 @@ func (t *tally) tellNote(w *sim.World, step *sim.Step, note *protocols.Note) {
 	case recipes.Refused:
 		t.tell(step, NoteEvent, "%s refuses token %d", name, note.Term)
 	case recipes.Found:
-		t.tell(step, NoteEvent, "%s finds that half of transfer %s is missing, and has it booked", name, display.SlotText(note.Slot))
+		t.tell(step, NoteEvent, "%s finds that half of transfer %s is missing, and has it booked", name, display.Slot(note.Slot))
 	case recipes.Alerted:
 		t.tell(step, NoteEvent, "%s raises an alert about job %d, due at %v: %s", name, note.Term, time.Duration(note.Slot)*time.Millisecond, note.Text)
 	case recipes.Operated:

@@ -34,7 +34,7 @@ func (w *Safety) Observe(said protocols.NoteEvent) (tested bool, violation i18n.
 	before, known := w.Known[said.Slot]
 	switch {
 	case said.Text == w.Never:
-		return true, i18n.Plain(fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.SlotText(said.Slot), said.Step))
+		return true, i18n.Plain(fmt.Sprintf("%s says %s of %s at step %d", said.Name, said.Text, display.Slot(said.Slot), said.Step))
 	case !known:
 		w.Known[said.Slot] = said
 	case before.Text != said.Text:

@@ -62,7 +62,7 @@ func (n *Narrator) Label(s *sim.Step) i18n.Message {
 	case protocols.Received:
 		return i18n.Plain(n.MessageLabel(e.Message))
 	case protocols.TimerFired:
-		return i18n.New("narrate.label.timer", "Timer", display.TimerText(e.Timer))
+		return i18n.New("narrate.label.timer", "Timer", display.Timer(e.Timer))
 	case protocols.Persisted:
 		return i18n.New("narrate.label.persisted", "Write", e.Mark)
 	case protocols.Recovered:
@@ -89,7 +89,7 @@ func (n *Narrator) Event(s *sim.Step) i18n.Message {
 	case protocols.Requested:
 		return i18n.New("narrate.event.receives", "Node", node, "From", n.ClientName(e.Client), "Content", n.Value(e.Command))
 	case protocols.TimerFired:
-		return i18n.New("narrate.event.timer", "Node", node, "Timer", display.TimerText(e.Timer))
+		return i18n.New("narrate.event.timer", "Node", node, "Timer", display.Timer(e.Timer))
 	case protocols.Persisted:
 		return i18n.New("narrate.event.persisted", "Node", node, "Write", e.Mark)
 	case protocols.Disconnected:
@@ -141,7 +141,7 @@ var timeoutMessageIDs = map[string]string{
 func (n *Narrator) Timeout(node protocols.NodeID, timer protocols.Timer) i18n.Message {
 	switch id, known := timeoutMessageIDs[timer.Name]; {
 	case !known:
-		return i18n.New("narrate.timeout.generic", "Node", n.NodeName(node), "Timer", display.TimerText(timer))
+		return i18n.New("narrate.timeout.generic", "Node", n.NodeName(node), "Timer", display.Timer(timer))
 	case id != "":
 		return i18n.New(id, "Node", n.NodeName(node))
 	}

@@ -95,7 +95,7 @@ func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 	case note.Kind == notes.LockAcquired || note.Kind == notes.TokenAccepted:
 		return i18n.New("narrate.note.with-token", "Action", action, "Token", note.Term)
 	}
-	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.TermText(note.Term))
+	return i18n.New("narrate.note.with-term", "Action", action, "Term", display.Term(note.Term))
 }
 
 // withSlot adds the note's slot, if it has one, to the description of a note. In the commit
@@ -103,12 +103,12 @@ func withTerm(action i18n.Message, note *protocols.Note) i18n.Message {
 func withSlot(action i18n.Message, note *protocols.Note) i18n.Message {
 	switch note.Kind {
 	case notes.TxnStarted, notes.Voted, notes.Decided, notes.Heuristic, notes.HeuristicDamage:
-		return i18n.New("narrate.note.with-transaction", "Action", action, "Transaction", display.SlotText(note.Slot))
+		return i18n.New("narrate.note.with-transaction", "Action", action, "Transaction", display.Slot(note.Slot))
 	}
 	if note.Slot == 0 {
 		return action
 	}
-	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.SlotText(note.Slot))
+	return i18n.New("narrate.note.with-slot", "Action", action, "Slot", display.Slot(note.Slot))
 }
 
 // Phrase returns the message for a short English phrase that a protocol defines, such as the

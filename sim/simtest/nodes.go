@@ -101,7 +101,7 @@ func (p *player) timer(what []string, id protocols.NodeID) (sim.Armed, error) {
 	var found, set []string
 	var armed sim.Armed
 	for _, t := range p.cell(id).Timers {
-		withKey := display.TimerText(t.Timer)
+		withKey := display.Timer(t.Timer)
 		set = append(set, withKey)
 		if wanted := strings.Join(what, " "); wanted == withKey || wanted == t.Timer.Name {
 			armed, found = t, append(found, withKey)

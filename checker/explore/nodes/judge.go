@@ -248,7 +248,7 @@ func (m *Model) Waits(property string) string {
 	if m.ended(property) {
 		return "none of the runs that were played on to their end could have violated it"
 	}
-	if at := protocols.Named(m.judged, property); at < 0 || !m.first.IsLiveness(at) {
+	if at := protocols.IndexOfInvariant(m.judged, property); at < 0 || !m.first.IsLiveness(at) {
 		return ""
 	}
 	return "no state here violates it; but only a run that has come to rest can show that something never happens, and this world has no end: in every state a timer is still set, or a fault lasts; `quorumlab sweep` judges it"
@@ -301,7 +301,7 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 	}
 	monitorAt := func(words []uint32) *monitor { return m.monitors.At(words[len(words)-2]) }
 	why, hits := monitorAt(path.States[len(path.States)-1]).broken, brokenHits
-	if at := protocols.Named(m.config.Protocol.Lab.Invariants, property); at >= 0 {
+	if at := protocols.IndexOfInvariant(m.config.Protocol.Lab.Invariants, property); at >= 0 {
 		set, err := invariant.NewSet(m.config.Protocol.Lab.Invariants[at])
 		if err == nil {
 			err = m.play(path, set.Observe)
@@ -314,7 +314,7 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
 		}
 		_, missing := set.Pending(0)
-		why, hits = cmp.Or(render.English(set.Verdicts()[0].Detail), missing), hitsJudged<<max(0, protocols.Named(m.judged, property))
+		why, hits = cmp.Or(render.English(set.Verdicts()[0].Detail), missing), hitsJudged<<max(0, protocols.IndexOfInvariant(m.judged, property))
 	}
 	if m.prologue == nil || why == "" {
 		return why

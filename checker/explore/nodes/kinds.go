@@ -120,7 +120,7 @@ func (m *Model) Explain(label explore.Label) string {
 		case "message":
 			return m.narrator.Value(m.messages.At(c))
 		case "timer":
-			return display.TimerText(m.timers.At(c))
+			return display.Timer(m.timers.At(c))
 		case "kept":
 			if b&unsaved != 0 {
 				return fmt.Sprintf("%d, and not the snapshot that was being written,", b&^unsaved)

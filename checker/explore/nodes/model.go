@@ -210,7 +210,7 @@ func (m *Model) asked() (all []question) {
 		}
 	}
 	for _, d := range invariant.All(m.config.Protocol) {
-		at := protocols.Named(m.judged, d.Name)
+		at := protocols.IndexOfInvariant(m.judged, d.Name)
 		bit := apart[d.Name]
 		if at >= 0 {
 			bit = hitsJudged << at
@@ -220,7 +220,7 @@ func (m *Model) asked() (all []question) {
 			(bit != hitsConserved || m.conserving) && (d.Name != reasoned || !m.disturbed))
 	}
 	for _, p := range m.config.Ending.Properties { // no state hits those that are not invariants, too
-		ask(0, p.Name, p.Sentence, explore.Never, protocols.Named(m.judged, p.Name) < 0)
+		ask(0, p.Name, p.Sentence, explore.Never, protocols.IndexOfInvariant(m.judged, p.Name) < 0)
 	}
 	ask(hitsRefines, "refines-zab-spec", "Every step of a node is a step of the specification, or changes nothing of what that speaks of.", explore.Never, m.config.Shadow != nil)
 	ask(hitsPanic, "no-failure", "No node meets what it takes for impossible.", explore.Never, true)

@@ -1,7 +1,6 @@
-// Package codectest tests whether types are fit for package state: whether
-// clones, canonical bytes, differences and JSON views of random values keep
-// their promises. The oracle is reflection without the codec.
-// It is for tests only.
+// Package codectest tests that types work with package codec. It draws random values and compares
+// their clones, canonical bytes, differences and JSON views with an oracle that uses only
+// reflection.
 package codectest
 
 import (
@@ -17,9 +16,8 @@ import (
 	"quorumlab/protocols/codec"
 )
 
-// Check fails the test if the types of the zero values, registered with one
-// codec, are not plain data, or if random values of them break a promise of
-// package state.
+// Check fails the test if one of the types is not plain data, or if a random value of one violates
+// an invariant of package codec.
 func Check(t *testing.T, named ...protocols.Types) {
 	t.Helper()
 	zeros := protocols.Types{}.With(named...).Values()
@@ -34,7 +32,8 @@ func Check(t *testing.T, named ...protocols.Types) {
 	for _, root := range types {
 		s := suite{codec: codec, root: root, types: types}
 		t.Run(root.String(), rapid.MakeCheck(func(t *rapid.T) {
-			// Drawing takes longest, so all properties get one value. The last ones make nil in it empty.
+			// Drawing is the slowest part, so all properties share one value. The last two come
+			// last because they replace its nil slices and maps with empty ones.
 			v := s.draw(t)
 			for _, property := range []func(*rapid.T, any){s.clone, s.json, s.diff, s.decodeGarbage, s.pieces, s.decode, s.canonical} {
 				property(t, v)
@@ -52,7 +51,7 @@ type suite struct {
 
 func (s suite) draw(t *rapid.T) any { return drawOf(t, s.root, s.types) }
 
-// clone: a clone is deeply equal, nil for nil, and shares nothing.
+// clone checks that a clone is deeply equal to the original and shares no memory with it.
 func (s suite) clone(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	clone := s.codec.Clone(v)
@@ -68,7 +67,7 @@ func (s suite) clone(t *rapid.T, v any) {
 // Overwrite changes every part of a value that can be changed in place.
 func Overwrite(v *any) { walk(reflect.ValueOf(v).Elem(), overwrite) }
 
-// overwrite changes all that can be changed in place.
+// overwrite changes one part of a value in place.
 func overwrite(p place) {
 	switch {
 	case isLeaf(p.v):
@@ -88,7 +87,7 @@ func overwrite(p place) {
 	}
 }
 
-// canonical: bytes are equal, and differences empty, exactly when values are equal.
+// canonical checks that two values have equal bytes and an empty Diff exactly if they are equal.
 func (s suite) canonical(t *rapid.T, a any) {
 	b := s.codec.Clone(a)
 	switch rapid.IntRange(0, 2).Draw(t, "other") {
@@ -145,7 +144,7 @@ func changeOne(t *rapid.T, v *any) (place, bool) {
 	return changed, true
 }
 
-// decode: decoding gives an equal value with the same bytes.
+// decode checks that decoding the canonical bytes gives an equal value with the same bytes.
 func (s suite) decode(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	decoded, err := s.codec.Decode(canonical)
@@ -160,7 +159,7 @@ func (s suite) decode(t *rapid.T, v any) {
 	}
 }
 
-// decodeGarbage: bytes changed, cut or extended are refused or canonical.
+// decodeGarbage checks that altered, truncated or extended bytes are either refused or canonical.
 func (s suite) decodeGarbage(t *rapid.T, v any) {
 	b := s.codec.Canonical(v)
 	at := rapid.IntRange(0, len(b)-1).Draw(t, "at")
@@ -186,7 +185,7 @@ func (s suite) decodeGarbage(t *rapid.T, v any) {
 	}
 }
 
-// diff: the difference of one changed leaf is that leaf.
+// diff checks that after one leaf is changed, Diff reports exactly that leaf.
 func (s suite) diff(t *rapid.T, before any) {
 	after := s.codec.Clone(before)
 	changed, ok := changeOne(t, &after)
@@ -205,7 +204,7 @@ func (s suite) diff(t *rapid.T, before any) {
 	}
 }
 
-// json: the view parses, is appended, and does not depend on map order.
+// json checks that the JSON view is valid and compact, and does not depend on the order of maps.
 func (s suite) json(t *rapid.T, v any) {
 	view := s.codec.AppendJSON([]byte("before"), v)
 	text, ok := bytes.CutPrefix(view, []byte("before"))
@@ -225,8 +224,8 @@ func (s suite) json(t *rapid.T, v any) {
 	}
 }
 
-// pieces: with pieces of any size, the canonical bytes are the same, and decoding succeeds
-// or fails the same way.
+// pieces checks that encoding and decoding in pieces of any size give the same results as in one
+// piece.
 func (s suite) pieces(t *rapid.T, v any) {
 	canonical := s.codec.Canonical(v)
 	size := rapid.IntRange(1, 40).Draw(t, "size")

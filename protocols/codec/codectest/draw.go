@@ -6,13 +6,11 @@ import (
 	"pgregory.net/rapid"
 )
 
-// nestingMax is how many slices, maps and interfaces may enclose a value before all further
-// ones are empty.
-const nestingMax = 4
+// maxNesting is the depth of slices, maps and interfaces at which drawn values become empty.
+const maxNesting = 4
 
-// Draw returns a random value of one of the types, which are those that would be registered
-// with a codec. Interfaces hold nil, a value of any of the types that fits, or, if every
-// type fits, a built-in one.
+// Draw returns a random value of one of the types. An interface inside the value holds nil, a value
+// of one of the types that implements it or, if it is empty, a value of a built-in type.
 func Draw(t *rapid.T, types ...reflect.Type) any {
 	return drawOf(t, rapid.SampledFrom(types).Draw(t, "type"), types)
 }
@@ -36,10 +34,11 @@ var builtins = []reflect.Type{
 	reflect.TypeFor[uint64](),
 }
 
-// awkward strings: no UTF-8, escapes, a zero byte, and a prefix of one another.
-var awkward = []string{"", "a", "ab", "a\x00", "\xff", "\"\\\n\x01", "é\u2028<\u65e5>"}
+// awkwardStrings holds edge cases: invalid UTF-8, characters that need escapes, a zero byte, and
+// strings that are prefixes of each other.
+var awkwardStrings = []string{"", "a", "ab", "a\x00", "\xff", "\"\\\n\x01", "é\u2028<\u65e5>"}
 
-// fill sets v, which can be set, to a random value.
+// fill assigns a random value to v, which must be settable.
 func (d *drawer) fill(v reflect.Value, nesting int) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -49,7 +48,7 @@ func (d *drawer) fill(v reflect.Value, nesting int) {
 	case reflect.Uint, reflect.Uint8, reflect.Uint16, reflect.Uint32, reflect.Uint64:
 		v.SetUint(rapid.Uint64().Draw(d.t, "uint")) // cut to size
 	case reflect.String:
-		text := rapid.OneOf(rapid.SampledFrom(awkward), rapid.StringN(0, 30, -1))
+		text := rapid.OneOf(rapid.SampledFrom(awkwardStrings), rapid.StringN(0, 30, -1))
 		v.SetString(text.Draw(d.t, "string"))
 	case reflect.Slice:
 		if n := d.length(nesting); n >= 0 {
@@ -76,9 +75,9 @@ func (d *drawer) fill(v reflect.Value, nesting int) {
 	}
 }
 
-// length returns the length of a slice or map, -1 for nil.
+// length draws the length of a slice or map, where -1 means nil.
 func (d *drawer) length(nesting int) int {
-	if nesting >= nestingMax {
+	if nesting >= maxNesting {
 		return rapid.IntRange(-1, 0).Draw(d.t, "length")
 	}
 	return rapid.IntRange(-1, 3).Draw(d.t, "length")
@@ -106,7 +105,7 @@ func (d *drawer) mapping(v reflect.Value, nesting int) {
 }
 
 func (d *drawer) holder(v reflect.Value, nesting int) {
-	if nesting >= nestingMax {
+	if nesting >= maxNesting {
 		return
 	}
 	var fitting []reflect.Type

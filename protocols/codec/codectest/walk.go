@@ -10,12 +10,12 @@ import (
 	"unicode"
 )
 
-// place is a part of a value that a walk has come to.
+// place is one part of a value that walk visits, with the path that leads to it.
 type place struct {
 	path string
-	// exact is unset where the path is not spelled as Diff spells it.
+	// exact is true if Diff would spell the path in the same way.
 	exact bool
-	v     reflect.Value // can be set
+	v     reflect.Value // v is settable.
 }
 
 // walk calls visit for every part of the value in v, a settable interface, inner parts
@@ -68,7 +68,7 @@ func copyOf(v reflect.Value) reflect.Value {
 	return c
 }
 
-// isLeaf reports whether Diff looks no further into the value.
+// isLeaf reports whether Diff compares v as a whole, without descending into it.
 func isLeaf(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Struct, reflect.Array, reflect.Map, reflect.Interface, reflect.Pointer:
@@ -80,7 +80,7 @@ func isLeaf(v reflect.Value) bool {
 	}
 }
 
-// changeLeaf gives a leaf another value.
+// changeLeaf assigns a different value to a leaf.
 func changeLeaf(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Bool:
@@ -106,8 +106,8 @@ func keysOf(v reflect.Value) []reflect.Value {
 	return keys
 }
 
-// keyText spells a map key as Diff does. It reports false where that needs
-// escapes, which are not the business of this oracle.
+// keyText formats a map key as Diff does. It reports false if the key needs escapes, which this
+// oracle does not imitate.
 func keyText(key reflect.Value) (text string, exact bool) {
 	if key.Type() == reflect.TypeFor[time.Duration]() {
 		return fmt.Sprint(key.Int()), true
@@ -147,8 +147,8 @@ func quoted(text string) (string, bool) {
 	return strconv.Quote(text), !strings.ContainsFunc(text, escapes)
 }
 
-// equal reports whether two values of plain data are deeply equal, where nil slices and
-// maps equal empty ones. It makes them so.
+// equal reports whether two values of plain data are deeply equal, treating nil and empty slices
+// and maps alike. As a side effect it replaces the nil ones with empty ones.
 func equal(a, b any) bool {
 	for _, v := range []*any{&a, &b} {
 		walk(reflect.ValueOf(v).Elem(), func(p place) {

@@ -95,11 +95,11 @@ func (f *Fate) wrongly(number uint64, s Saying) string {
 	otherwise := func(o Saying) bool { return o.Text != s.Text }
 	if truth := f.truth(); truth != "" && truth != s.Text {
 		return fmt.Sprintf("%s says that transaction %s was decided to %s, which others had decided to %s",
-			s.Name, display.SlotText(number), s.Text, truth)
+			s.Name, display.Slot(number), s.Text, truth)
 	}
 	if !slices.ContainsFunc(f.Alone, otherwise) {
 		return fmt.Sprintf("%s speaks of damage to transaction %s, decided to %s, but no participant had decided otherwise by itself",
-			s.Name, display.SlotText(number), s.Text)
+			s.Name, display.Slot(number), s.Text)
 	}
 	return ""
 }
@@ -112,7 +112,7 @@ func (d *Damages) Pending() (missing i18n.Message, since time.Duration) {
 		for _, s := range f.Alone {
 			if truth != "" && truth != s.Text && !slices.ContainsFunc(f.Damaged, func(o Saying) bool { return o.Name == s.Name }) {
 				return i18n.Plain(fmt.Sprintf("%s decided to %s transaction %s by itself at step %d, which was decided to %s, and has not said so",
-					s.Name, s.Text, display.SlotText(number), s.Step, truth)), f.Begun
+					s.Name, s.Text, display.Slot(number), s.Step, truth)), f.Begun
 			}
 		}
 	}

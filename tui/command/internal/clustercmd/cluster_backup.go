@@ -116,9 +116,9 @@ func (l *app) tellCopies(ctx context.Context, admins []string) {
 		case errs[i] != nil:
 			l.Hint("n%d  does not answer", i+1)
 		case incomplete(own) != "":
-			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.TermText(own.Epoch), own.Revision)
+			l.Hint("n%d  epoch %s  revision %d  its disk was replaced or damaged", i+1, display.Term(own.Epoch), own.Revision)
 		default:
-			l.Hint("n%d  epoch %s  revision %d", i+1, display.TermText(own.Epoch), own.Revision)
+			l.Hint("n%d  epoch %s  revision %d", i+1, display.Term(own.Epoch), own.Revision)
 		}
 	}
 	l.Hint("`quorumlab cluster backup --help` explains what --local saves, and what may be lost")

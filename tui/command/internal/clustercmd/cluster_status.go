@@ -129,7 +129,7 @@ func (s *clusterStatus) print(w io.Writer, elects bool) {
 			if node.Door.Leading {
 				role = cmp.Or(role, "leading") + ", established"
 			}
-			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.TermText(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
+			fmt.Fprintf(w, "  %-22s epoch %-4s revision %-8d %s  pid %d", role, display.Term(node.Door.Epoch), node.Door.Revision, node.Clients, node.PID)
 			if node.Door.Recovering {
 				fmt.Fprint(w, "  recovering")
 			}

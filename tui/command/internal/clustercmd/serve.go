@@ -401,7 +401,7 @@ func (s *server) tellRole(step tcp.Step) {
 		case protocols.Role:
 			s.log.Info("the node has a new role", "role", note.Text)
 		case protocols.Leading:
-			s.log.Info("the node leads", "epoch", display.TermText(note.Term))
+			s.log.Info("the node leads", "epoch", display.Term(note.Term))
 		case zab.Left:
 			s.log.Info("the node is looking for a leader", "reason", note.Text)
 		case grayfailure.DiskStalled:

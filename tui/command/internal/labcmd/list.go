@@ -200,7 +200,7 @@ func (l *lab) promising() []protocols.Protocol {
 func (l *lab) stages(name string) (all []listedStage) {
 	property := protocols.Invariant{Name: name}
 	for _, p := range l.promising() {
-		if at := protocols.Named(p.Lab.Invariants, name); at >= 0 {
+		if at := protocols.IndexOfInvariant(p.Lab.Invariants, name); at >= 0 {
 			property = p.Lab.Invariants[at]
 		}
 	}

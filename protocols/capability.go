@@ -1,0 +1,124 @@
+package protocols
+
+import (
+	"fmt"
+
+	"quorumlab/protocols/i18n"
+)
+
+// This file holds the optional interfaces of nodes, messages, commands and the values of notes.
+// A protocol works without any of them; each one enables further checks or features.
+
+// As returns node as the optional interface T. If node does not implement T but has a method
+// Unwrap() Node, As tries the wrapped node, as errors.As does.
+func As[T Node](node Node) (t T, ok bool) {
+	for node != nil {
+		if t, ok = node.(T); ok {
+			return t, true
+		}
+		wrapper, wraps := node.(interface{ Unwrap() Node })
+		if !wraps {
+			break
+		}
+		node = wrapper.Unwrap()
+	}
+	return t, false
+}
+
+// Replica is a Node that keeps a copy of a state machine. The checkers compare the copies, and
+// the stepper shows them.
+type Replica interface {
+	Node
+	// StateMachine returns the node's copy, which the caller must not modify.
+	StateMachine() StateMachine
+}
+
+// Replicator is a Replica on top of which another node, such as the ZooKeeper service, can be
+// built. The outer node submits its commands as client 0, which has no session.
+type Replicator interface {
+	Replica
+	// CurrentLeader returns the leader as far as this node knows. It returns 0 if the node knows
+	// no leader or cannot forward commands to it.
+	CurrentLeader() NodeID
+}
+
+// ShardReplica is a Replica that stores only some of the keys.
+type ShardReplica interface {
+	Replica
+	// OwnsKey reports whether the node is responsible for the key. The checkers ignore the node's
+	// value for any other key.
+	OwnsKey(key string) bool
+}
+
+// ResultCache is a Replica that remembers the results of clients' requests.
+type ResultCache interface {
+	Replica
+	// CachedResult returns the result of a request, and reports whether the cache has it. If
+	// expired is true, the request will never be executed or its result has been discarded.
+	CachedResult(client ClientID, request uint64) (result Result, found, expired bool)
+}
+
+// UncommittedLog is a ResultCache that exposes the log entries which it has not yet applied. The
+// node does not know whether they are committed. An operator may include them in a backup when
+// the other nodes' disks are permanently lost.
+type UncommittedLog interface {
+	ResultCache
+	// UncommittedEntries returns the unapplied entries in order, and the epoch of the log. An entry
+	// is a CommandCarrier, an internal entry of the protocol, or nil if the node lacks it. The
+	// most complete log among several is the one with the highest epoch, and then the longest.
+	UncommittedEntries() (log []Record, epoch uint64)
+}
+
+// Repairable is a Node that can fetch from its peers the data that its disk has lost. A node
+// without this capability halts when its disk is damaged.
+type Repairable interface {
+	Node
+	// Repaired reports whether the node has recovered all data, and votes and serves again.
+	Repaired() bool
+}
+
+// DurableClaim is a Message that claims that something is on its sender's stable storage, such as
+// a YES vote, a promise or an acknowledgement. The invariant "force-order" checks the claim
+// whenever such a message is sent.
+type DurableClaim interface {
+	// CheckDurable returns the empty message if the synced content of the sender's disk supports
+	// the claim, and otherwise describes what is missing.
+	CheckDurable(durable Disk) i18n.Message
+}
+
+// Advisory is a Message that affects only liveness, such as a hint about which node should become
+// the next candidate. The model checker may explore fewer delivery orders for such messages.
+type Advisory interface {
+	// IsAdvisory is a marker method and is never called.
+	IsAdvisory()
+}
+
+// Sized is a Command that can estimate its size. Protocols use the size to limit batches, and
+// treat other commands as small.
+type Sized interface {
+	// Size returns the approximate length of the encoded command in bytes.
+	Size() int
+}
+
+// ClientRequest is a log entry or Note.Value that stands for a client's request. It lets the
+// checkers connect what the nodes do with the clients' history.
+type ClientRequest interface {
+	// Origin returns the client and the number of its request.
+	Origin() (ClientID, uint64)
+}
+
+// CommandCarrier is a ClientRequest that contains the request's command. A node that delivers it
+// applies the command, unless it has executed the same request before.
+type CommandCarrier interface {
+	ClientRequest
+	// ClientCommand returns the command.
+	ClientCommand() Command
+}
+
+// Unless returns the formatted text if ok is false, and the empty message otherwise.
+func Unless(ok bool, format string, args ...any) i18n.Message {
+	if ok {
+		return i18n.Message{}
+	}
+	return i18n.Plain(fmt.Sprintf(format, args...))
+}

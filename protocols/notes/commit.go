@@ -1,0 +1,57 @@
+package notes
+
+import "quorumlab/protocols"
+
+// These kinds of note belong to atomic commit. In each, Slot is the number of the transaction,
+// which is also the Key of the transaction's timers.
+const (
+	// TxnStarted reports that a coordinator asks for votes for the first time. Value is a TxnInfo.
+	TxnStarted protocols.NoteKind = "begun"
+	// Voted reports that a participant casts the vote named in Text.
+	Voted protocols.NoteKind = "voted"
+	// Decided reports that the node knows the final outcome, which Text names. A participant has
+	// applied the outcome, and a coordinator may now announce it.
+	Decided protocols.NoteKind = "decided"
+	// Blocked reports that a request needs a lock which the transaction holds while it is in doubt.
+	// Value is a BlockedRequest, and Text says whether the request waits or is refused.
+	Blocked protocols.NoteKind = "blocked"
+	// Heuristic reports that a participant in doubt has timed out and decides on its own. Text names
+	// its decision.
+	Heuristic protocols.NoteKind = "heuristic"
+	// HeuristicDamage reports that a participant's heuristic decision differs from the real outcome,
+	// which Text names.
+	HeuristicDamage protocols.NoteKind = "heuristic-damage"
+)
+
+// TxnInfo is the Value of a TxnStarted note.
+type TxnInfo struct {
+	// Client is the client that submitted the transaction.
+	Client protocols.ClientID
+	// Request is the number of the client's request.
+	Request uint64
+	// Participants holds the nodes that must vote, in increasing order.
+	Participants []protocols.NodeID
+}
+
+// Origin implements protocols.ClientRequest.
+func (t TxnInfo) Origin() (protocols.ClientID, uint64) { return t.Client, t.Request }
+
+// BlockedRequest is the Value of a Blocked note.
+type BlockedRequest struct {
+	// Client is the client whose request is blocked.
+	Client protocols.ClientID
+	// Request is the number of that request.
+	Request uint64
+}
+
+// Origin implements protocols.ClientRequest.
+func (b BlockedRequest) Origin() (protocols.ClientID, uint64) { return b.Client, b.Request }
+
+// These are the values of Text in Voted and Decided notes.
+const (
+	VoteYes      = "yes"
+	VoteNo       = "no"
+	VoteReadOnly = "read-only"
+	Commit       = "commit"
+	Abort        = "abort"
+)

@@ -1,0 +1,19 @@
+package notes
+
+import "quorumlab/protocols"
+
+// These kinds of note belong to Paxos. Term is the ballot, Slot is the log slot or instance,
+// counted from 1, and Value is the proposed value.
+const (
+	// Proposed reports that the leader of the ballot asks the acceptors to accept Value (phase 2a).
+	Proposed protocols.NoteKind = "proposed"
+	// Accepted reports that an acceptor has durably accepted Value in the ballot (phase 2b). After
+	// a restart the acceptor reports all votes on its disk again, because it may have crashed
+	// before learning that the last ones were written.
+	Accepted protocols.NoteKind = "accepted"
+	// Chosen reports that the node has learned that Value is chosen.
+	Chosen protocols.NoteKind = "chosen"
+	// Promised reports that an acceptor has durably promised to accept no lower ballot (phase 1b).
+	// The promise covers Slot, or all slots if Slot is 0.
+	Promised protocols.NoteKind = "promised"
+)
