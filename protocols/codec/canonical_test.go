@@ -32,9 +32,9 @@ func TestCanonicalBytes(t *testing.T) {
 		{[]byte{1, 2}, "42 0102"},
 		{int64(7), "da 83d22364 07"},
 		{"\xff", "da 97c16538 41ff"},
-		{role(2), "da 891f2622 02"},
-		{put{Key: "k"}, "da 860a1257 82 616b 40"},
-		{&remove{Key: "k"}, "da bb370a5e 81 616b"},
+		{role(2), "da 98845ac8 02"},
+		{put{Key: "k"}, "da e8f60d99 82 616b 40"},
+		{&remove{Key: "k"}, "da 891c1958 81 616b"},
 		{map[string]int8{"b": 1, "aa": -1, "a": 300 - 256}, "da e15af83d a3 6161182c 616201 626161 20"},
 	} {
 		want := strings.ReplaceAll(test.want, " ", "")

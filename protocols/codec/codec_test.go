@@ -1,6 +1,7 @@
 package codec_test
 
 import (
+	"bytes"
 	"reflect"
 	"strings"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"time"
 	"unsafe"
 
+	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
 )
 
@@ -58,7 +60,7 @@ func TestNewCodecNamesWhatIsNotPlainData(t *testing.T) {
 		{new(*node), "**codec_test.node: only pointers to structs"},
 		{struct{ A int }{}, "a struct needs a name"},
 		{uintptr(0), "uintptr is not plain data"},
-		{nil, "type 2 to register is nil"},
+		{nil, "is nil; use a zero value"},
 	} {
 		_, err := codec.NewCodec(codec.ByGoName(put{}, test.zero))
 		if err == nil || !strings.Contains(err.Error(), test.want) {
@@ -72,7 +74,7 @@ func TestNewCodecRefusesTagCollision(t *testing.T) {
 	one := reflect.New(reflect.ArrayOf(620098, reflect.TypeFor[bool]())).Elem().Interface()
 	two := reflect.New(reflect.ArrayOf(808216, reflect.TypeFor[bool]())).Elem().Interface()
 	_, err := codec.NewCodec(codec.ByGoName(one, two))
-	const want = "codec: types [620098]bool and [808216]bool have the same tag"
+	const want = `codec: the names "[620098]bool" and "[808216]bool" have the same tag`
 	if err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("error %v, want %q", err, want)
 	}
@@ -99,7 +101,7 @@ func TestUnregisteredTypeIsNamed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = "the type quorumlab/protocols/codec_test.put is unknown; add a value of it to the Types of its Protocol"
+	const want = "the type codec_test.put is unknown; add it to the Types of its Protocol"
 	v := labelled{Inner: put{}}
 	dst, err := codec.AppendCanonical([]byte("kept"), v)
 	if err == nil || err.Error() != want || string(dst) != "kept" {
@@ -204,4 +206,36 @@ func TestCodecIsSharedByGoroutines(t *testing.T) {
 		})
 	}
 	group.Wait()
+}
+
+// A program that has renamed or moved a Go type must still read the bytes of an earlier version.
+func TestBytesDependOnTheRegisteredNameOnly(t *testing.T) {
+	type before struct{ Key string }
+	type after struct{ RenamedKey string }
+	writer, err := codec.NewCodec(protocols.Types{"test.Put": before{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	reader, err := codec.NewCodec(protocols.Types{"test.Put": after{}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := reader.Decode(writer.Canonical(before{"k"})); got != (after{"k"}) {
+		t.Errorf("decoded %#v (error %v), want %#v", got, err, after{"k"})
+	}
+	one, other := codec.Encoder{Anonymous: true}, codec.Encoder{Anonymous: true}
+	if a, b := one.Append(nil, before{"k"}), other.Append(nil, after{"k"}); !bytes.Equal(a, b) {
+		t.Errorf("anonymous bytes differ: %x and %x", a, b)
+	}
+}
+
+func TestNewCodecRefusesConflictingNames(t *testing.T) {
+	for want, second := range map[string]protocols.Types{
+		`are both named "a"`:         {"a": remove{}},
+		`has two names, "a" and "b"`: {"b": put{}},
+	} {
+		if _, err := codec.NewCodec(protocols.Types{"a": put{}}, second); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want %q", err, want)
+		}
+	}
 }

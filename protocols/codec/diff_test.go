@@ -64,8 +64,8 @@ func TestDiffOfWholeValues(t *testing.T) {
 		{"a", "b", ` ~ "a" -> "b"`},
 		{1, int64(1), ` ~ int(1) -> int64(1)`},
 		{"\xfe", "\xff", ` ~ "\xfe" -> "\xff"`},
-		{remove{}, &remove{}, ` ~ quorumlab/protocols/codec_test.remove({}) -> ` +
-			`*quorumlab/protocols/codec_test.remove({})`},
+		{remove{}, &remove{}, ` ~ codec_test.remove({}) -> ` +
+			`*codec_test.remove({})`},
 		{(*remove)(nil), &remove{}, ` +  -> {}`},
 	} {
 		got := lines(codec.Diff(test.before, test.after))
