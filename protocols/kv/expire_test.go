@@ -16,7 +16,7 @@ func TestExpire(t *testing.T) {
 	if result, fresh := sessions.Apply(0, 0, Expire{Clients: []Idle{{1, 5}, {2, 5}, {9, 1}}}); result != nil || !fresh {
 		t.Errorf("Expire gives %v, %v", result, fresh)
 	}
-	if result, answered, _ := sessions.Answered(2, 6); !answered || result != 3 {
+	if result, answered, _ := sessions.CachedResult(2, 6); !answered || result != 3 {
 		t.Errorf("client 2, who was heard since, gets %v, %v", result, answered)
 	}
 	for request, gone := range map[uint64]bool{4: true, 5: true, 6: false} {

@@ -64,8 +64,8 @@ func Read(r *protocols.ParameterReader) Sessions {
 	return *New(r.Machine)
 }
 
-// Replicated returns the state machine, as protocols.Replica asks.
-func (s *Sessions) Replicated() protocols.StateMachine { return s.Machine }
+// StateMachine returns the state machine, as protocols.Replica asks.
+func (s *Sessions) StateMachine() protocols.StateMachine { return s.Machine }
 
 // find returns the index of a client's open session, -1 if it has none. Active clients are
 // near the end. Even if a thousand take turns, Apply takes little more than a microsecond.
@@ -93,7 +93,7 @@ func (s *Sessions) Apply(
 		s.expire(expire)
 		return nil, true
 	}
-	if result, answered, over := s.Answered(client, request); answered || over {
+	if result, answered, over := s.CachedResult(client, request); answered || over {
 		return result, false
 	}
 	if _, ok := command.(protocols.Reconfigure); !ok {
@@ -119,17 +119,17 @@ const Unkept = "the request was executed, and its result was too large to be kep
 
 // Remember keeps an answer that was found without the state machine, which may be nil.
 func (s *Sessions) Remember(client protocols.ClientID, request uint64, result protocols.Result) {
-	if _, answered, over := s.Answered(client, request); client != 0 && !answered && !over {
+	if _, answered, over := s.CachedResult(client, request); client != 0 && !answered && !over {
 		s.keep(client, request, result)
 	}
 }
 
-// Answered returns the result of a client's request if it was executed and is the client's
+// CachedResult returns the result of a client's request if it was executed and is the client's
 // last. Over means that the request will never be executed from now on, and that its
 // result, if it ever had one, is lost: a later request of that client was executed, so that
 // nobody waits for this one any more, or its session is gone (see Gone). Once over, a
 // request is over for good.
-func (s *Sessions) Answered(
+func (s *Sessions) CachedResult(
 	client protocols.ClientID, request uint64,
 ) (result protocols.Result, answered, over bool) {
 	if client == 0 {
@@ -153,7 +153,7 @@ func (s *Sessions) Answered(
 // of it. It may say so only then: if it or another node has already passed the request on,
 // an earlier copy may have been executed.
 func (s *Sessions) Gone(client protocols.ClientID, request uint64) bool {
-	_, _, over := s.Answered(client, request)
+	_, _, over := s.CachedResult(client, request)
 	return over && s.find(client) < 0
 }
 

@@ -92,7 +92,7 @@ func TestSessionsExecuteExactlyOnce(t *testing.T) {
 
 func checkRequest(t *rapid.T, sessions *Sessions, m *model, c call) {
 	executed := sessions.Machine.(*counter).Count
-	known, answered, over := sessions.Answered(c.Client, c.Request)
+	known, answered, over := sessions.CachedResult(c.Client, c.Request)
 	gone := sessions.Gone(c.Client, c.Request)
 	result, fresh := sessions.Apply(c.Client, c.Request, "add")
 	if now := sessions.Machine.(*counter).Count; fresh != (now > executed) || now > executed+1 {

@@ -51,7 +51,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 		}
 	}
 	_, change := e.Command.(protocols.Reconfigure)
-	result, answered, over := n.Sessions.Answered(e.Client, e.Request)
+	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
 	case over:
 		if !n.waits(e) && n.Sessions.Gone(e.Client, e.Request) {
@@ -128,7 +128,7 @@ func (m Submit) arrive(n *Node, _ time.Duration, _ int, out *protocols.Effects) 
 	if !n.leads() || len(n.Leading.Queue) >= queueMost {
 		return
 	}
-	if _, answered, over := n.Sessions.Answered(m.Client, m.Request); !answered && !over {
+	if _, answered, over := n.Sessions.CachedResult(m.Client, m.Request); !answered && !over {
 		n.enqueue(Command(m))
 		n.proposeQueue(out)
 	}
@@ -196,7 +196,7 @@ func (n *Node) answerWait(c *Command, result protocols.Result, fresh bool, out *
 		return
 	}
 	n.Waits = slices.Delete(n.Waits, at, at+1)
-	if _, answered, _ := n.Sessions.Answered(c.Client, c.Request); fresh || answered { // else a later request was executed before
+	if _, answered, _ := n.Sessions.CachedResult(c.Client, c.Request); fresh || answered { // else a later request was executed before
 		out.Reply(c.Client, c.Request, result)
 	}
 }

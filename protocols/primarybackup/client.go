@@ -12,7 +12,7 @@ import (
 // one replaces the older.
 
 func (n *Node) onRequested(r protocols.Requested, out *protocols.Effects) {
-	result, answered, over := n.Sessions.Answered(r.Client, r.Request)
+	result, answered, over := n.Sessions.CachedResult(r.Client, r.Request)
 	switch {
 	case answered:
 		out.Reply(r.Client, r.Request, result)
@@ -116,7 +116,7 @@ func (n *Node) dropHeld(from protocols.NodeID) {
 
 // propose appends a command to the log, unless it is there already.
 func (n *Node) propose(client protocols.ClientID, request uint64, command protocols.Command, out *protocols.Effects) {
-	if _, answered, over := n.Sessions.Answered(client, request); answered || over {
+	if _, answered, over := n.Sessions.CachedResult(client, request); answered || over {
 		return
 	}
 	for _, entry := range n.Log[n.at(n.Applied+1):] {
@@ -141,7 +141,7 @@ func (n *Node) answer(entry Entry, result protocols.Result, fresh bool, out *pro
 	if !open || write.Request > entry.Request {
 		return
 	}
-	_, answered, _ := n.Sessions.Answered(entry.Client, entry.Request)
+	_, answered, _ := n.Sessions.CachedResult(entry.Client, entry.Request)
 	if write.Request == entry.Request && (fresh || answered) {
 		out.Reply(entry.Client, entry.Request, result)
 	}

@@ -70,7 +70,7 @@ func (n *Node) onRequested(now time.Duration, e protocols.Requested, out *protoc
 // settle reports whether the sessions know what became of a write, and if so tells the client.
 func (n *Node) settle(w *Write, out *protocols.Effects) bool {
 	client, request := w.Command.Origin()
-	result, answered, over := n.Sessions.Answered(client, request)
+	result, answered, over := n.Sessions.CachedResult(client, request)
 	if answered {
 		out.Reply(client, request, result)
 	} else if !w.Sent && n.Sessions.Gone(client, request) {
@@ -102,7 +102,7 @@ func (n *Node) onForward(from protocols.NodeID, c Command, out *protocols.Effect
 // if that is not possible now.
 func (n *Node) accept(c Command, out *protocols.Effects) bool {
 	l := &n.Leadership
-	_, answered, over := n.Sessions.Answered(c.Client, c.Request)
+	_, answered, over := n.Sessions.CachedResult(c.Client, c.Request)
 	if request, pending := l.Proposed[c.Client]; answered || over || pending && request >= c.Request {
 		return true
 	}

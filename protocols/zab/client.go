@@ -31,7 +31,7 @@ func (n *Node) onRequested(e protocols.Requested, out *protocols.Effects) {
 		n.onRead(e, result, out)
 		return
 	}
-	result, answered, over := n.Sessions.Answered(e.Client, e.Request)
+	result, answered, over := n.Sessions.CachedResult(e.Client, e.Request)
 	switch {
 	case over && n.Sessions.Gone(e.Client, e.Request):
 		out.Refuse(e.Client, e.Request, protocols.SessionExpired)
@@ -104,7 +104,7 @@ func (n *Node) answerWrite(t *Transaction, result protocols.Result, fresh bool, 
 	}
 	n.Writes = behind(n.Writes)
 	n.Starvation.OnApplied(kv.SizeOf(t.Command))
-	if _, _, over := n.Sessions.Answered(t.Client, t.Request); fresh || !over { // else its result is lost
+	if _, _, over := n.Sessions.CachedResult(t.Client, t.Request); fresh || !over { // else its result is lost
 		out.Reply(t.Client, t.Request, result)
 	}
 }

@@ -340,7 +340,7 @@ func (n *Node) resume(out *protocols.Effects) {
 	n.Writes = nil
 	for i := range writes {
 		w := &writes[i]
-		result, answered, over := n.Sessions.Answered(w.Client, w.Request)
+		result, answered, over := n.Sessions.CachedResult(w.Client, w.Request)
 		switch {
 		case answered:
 			out.Reply(w.Client, w.Request, result)

@@ -33,7 +33,7 @@ func (n *Node) Busy(r protocols.Requested, out *protocols.Effects) bool {
 			n.forget(asked.Transaction, out)
 		}
 	}
-	result, answered, _ := n.Outcomes.Answered(r.Client, r.Request)
+	result, answered, _ := n.Outcomes.CachedResult(r.Client, r.Request)
 	if answered {
 		out.Reply(r.Client, r.Request, result)
 	}
