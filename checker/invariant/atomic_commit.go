@@ -1,8 +1,6 @@
 package invariant
 
 import (
-	"fmt"
-	"strings"
 	"time"
 
 	"quorumlab/checker/verdict"
@@ -12,247 +10,257 @@ import (
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
-	"quorumlab/sim/render"
 )
 
-// sameFate (ac1): no two nodes decide differently. What a node decided before
-// it crashed counts.
-type sameFate struct{ rule }
+// ac1Monitor checks "ac1": no two nodes decide a transaction differently. A decision still counts
+// after its node has crashed.
+type ac1Monitor struct{ baseMonitor }
 
-func (r *sameFate) decided(s *Set, t *undertaking, d fate, first bool) {
-	if !first || !r.open() || len(t.fates) == 0 {
+// onDecision compares a decision with the first decision on the same transaction.
+func (r *ac1Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
+	if !first || !r.beginCheck() || len(t.decisions) == 0 {
 		return
 	}
-	if other := t.fates[0]; other.text != d.text {
-		r.violate(s, fmt.Sprintf("%s decided to %s transaction %s, which %s had decided to %s at step %d",
-			s.name(d.node), d.text, transactionName(t), s.name(other.node), other.text, other.step))
+	if other := t.decisions[0]; other.outcome != d.outcome {
+		r.violate(s, i18n.New("invariant.ac1.split", "Txn", transactionName(t), "Node", s.nodeName(d.node), "Outcome", describeOutcome(d.outcome),
+			"Peer", s.nodeName(other.node), "PeerOutcome", describeOutcome(other.outcome), "Step", i18n.Step(other.step)))
 	}
 }
 
-// oneFate (ac2): no node decides in two ways.
-type oneFate struct{ rule }
+// ac2Monitor checks "ac2": no node changes its decision on a transaction.
+type ac2Monitor struct{ baseMonitor }
 
-func (r *oneFate) decided(s *Set, t *undertaking, d fate, first bool) {
-	if !first || !r.open() {
+// onDecision reports a decision that differs from an earlier decision of the same node.
+func (r *ac2Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
+	if !first || !r.beginCheck() {
 		return
 	}
-	for _, other := range t.fates {
+	for _, other := range t.decisions {
 		if other.node == d.node {
-			r.violate(s, fmt.Sprintf("%s decided to %s transaction %s, which it had decided to %s at step %d",
-				s.name(d.node), d.text, transactionName(t), other.text, other.step))
+			r.violate(s, i18n.New("invariant.ac2.reversed", "Txn", transactionName(t), "Node", s.nodeName(d.node),
+				"Outcome", describeOutcome(d.outcome), "EarlierOutcome", describeOutcome(other.outcome), "Step", i18n.Step(other.step)))
 			return
 		}
 	}
 }
 
-// unanimous (ac3): a commit requires a prior YES vote from all.
-type unanimous struct{ rule }
+// ac3Monitor checks "ac3": a transaction commits only after every participant has voted YES or
+// read-only.
+type ac3Monitor struct{ baseMonitor }
 
-func (r *unanimous) decided(s *Set, t *undertaking, d fate, first bool) {
-	if !first || d.text != notes.Commit || !r.open() {
+// onDecision reports a commit for which some participant has voted NO or has not voted.
+func (r *ac3Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
+	if !first || d.outcome != notes.Commit || !r.beginCheck() {
 		return
 	}
-	if !t.begun {
-		r.violate(s, fmt.Sprintf("%s decided to commit transaction %s, which nobody had begun", s.name(d.node), transactionName(t)))
+	if !t.started {
+		r.violate(s, i18n.New("invariant.ac3.not-started", "Node", s.nodeName(d.node), "Txn", transactionName(t)))
 		return
 	}
 	for _, node := range t.participants {
-		b := t.vote(node)
-		if b != nil && b.text != notes.VoteNo {
-			continue
-		}
-		had := "had not voted"
-		if b != nil {
-			had = fmt.Sprintf("had voted NO at step %d", b.step)
-		}
-		r.violate(s, fmt.Sprintf("%s decided to commit transaction %s, for which %s %s",
-			s.name(d.node), transactionName(t), s.name(node), had))
-		return
-	}
-}
-
-// nontrivial (ac4): no abort without a reason. Only the first decision is judged: it is the
-// real one, and the others follow it.
-type nontrivial struct{ rule }
-
-func (r *nontrivial) decided(s *Set, t *undertaking, d fate, first bool) {
-	if !first || len(t.fates) > 0 || !t.begun || t.timedOut || s.commitment.faulty {
-		return
-	}
-	for _, node := range t.participants {
-		if b := t.vote(node); b == nil || b.text == notes.VoteNo {
+		switch b := t.voteOf(node); {
+		case b == nil:
+			r.violate(s, i18n.New("invariant.ac3.missing-vote",
+				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node)))
+			return
+		case b.vote == notes.VoteNo:
+			r.violate(s, i18n.New("invariant.ac3.voted-no",
+				"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participant", s.nodeName(node), "Step", i18n.Step(b.step)))
 			return
 		}
 	}
-	if r.open() && d.text == notes.Abort {
-		r.violate(s, fmt.Sprintf("%s decided to abort transaction %s although all participants (%s) had voted YES, and nothing was wrong",
-			s.name(d.node), transactionName(t), strings.Join(s.names(t.participants), ", ")))
+}
+
+// ac4Monitor checks "ac4": a transaction does not abort if all participants voted YES and no fault
+// or timeout occurred. Only the first decision on a transaction is checked, because the other nodes
+// follow it.
+type ac4Monitor struct{ baseMonitor }
+
+// onDecision reports a first decision that aborts although no NO vote, missing vote, timeout or
+// fault justifies that.
+func (r *ac4Monitor) onDecision(s *Set, t *distributedTxn, d txnDecision, first bool) {
+	if !first || len(t.decisions) > 0 || !t.started || t.timedOut || s.commits.hadFault {
+		return
+	}
+	for _, node := range t.participants {
+		if b := t.voteOf(node); b == nil || b.vote == notes.VoteNo {
+			return
+		}
+	}
+	if r.beginCheck() && d.outcome == notes.Abort {
+		r.violate(s, i18n.New("invariant.ac4.needless-abort",
+			"Node", s.nodeName(d.node), "Txn", transactionName(t), "Participants", s.describeNodes(t.participants)))
 	}
 }
 
-// settleTicks is the minimum number of ticks, after the last fault ended and the
-// transaction began, before ac5 demands a decision.
-const settleTicks = 50
+// minSettleTicks is the number of ticks that a protocol gets to make progress after the last fault,
+// before a liveness invariant can be violated.
+const minSettleTicks = 50
 
-// settle is the time a protocol is allowed, given its parameters.
-func settle(setup *sim.Setup) time.Duration {
-	ticks := settleTicks
+// decisionTimeout returns how long a transaction may stay undecided after it starts:
+// minSettleTicks, or longer if the protocol's Lab.SettleTicks requires that.
+func decisionTimeout(setup *sim.Setup) time.Duration {
+	ticks := minSettleTicks
 	if setup.Protocol.Lab.SettleTicks != nil {
 		ticks = max(ticks, setup.Protocol.Lab.SettleTicks(setup.Parameters))
 	}
 	return time.Duration(ticks) * setup.Tick
 }
 
-// resolved (ac5): once all faults are over, every node that voted YES decides, and every
-// node that has not voted abandons the transaction: it no longer holds locks for it.
-type resolved struct{ rule }
+// ac5Monitor checks "ac5": once all faults are over, every participant that voted YES decides, and
+// every participant that has not voted releases the transaction's locks.
+type ac5Monitor struct{ baseMonitor }
 
-func (r *resolved) closed(s *Set) verdict.Verdict {
-	f, c := r.finding, s.commitment
-	settle := settle(s.view.Setup())
-	well, now := c.well(s)
-	undecided := func(what string) {
+// finalVerdict reports the first participant that is still blocked although the cluster has settled
+// and the transaction is older than decisionTimeout.
+func (r *ac5Monitor) finalVerdict(s *Set) verdict.Verdict {
+	f, c := r.result, s.commits
+	timeout := decisionTimeout(s.view.Setup())
+	clusterSettled, now := c.hasSettled(s)
+	reportBlocked := func(detail i18n.Message) {
 		f.Exercised++
-		if f.Status == verdict.Violated {
-			return
+		if f.Status != verdict.Violated {
+			f.Status, f.Step, f.Detail = verdict.Violated, s.step.Number, detail
 		}
-		f.Status, f.Step = verdict.Violated, s.step.Number
-		f.Detail = i18n.Plain(fmt.Sprintf("%s by %v, though the last fault was over at %v",
-			what, now.Round(time.Millisecond), c.trouble.Round(time.Millisecond)))
 	}
 	for _, t := range c.transactions {
-		settled := well && now >= t.at+settle
+		settled := clusterSettled && now >= t.startTime+timeout
 		for i := range t.votes {
 			b := &t.votes[i]
 			switch {
-			case b.text != notes.VoteYes:
-			case b.over:
+			case b.vote != notes.VoteYes:
+			case b.decided:
 				f.Exercised++
 			case settled:
-				undecided(fmt.Sprintf("%s voted YES to transaction %s at step %d and has not decided",
-					s.name(b.node), transactionName(t), b.step))
+				reportBlocked(i18n.New("invariant.ac5.undecided", "Node", s.nodeName(b.node), "Txn", transactionName(t),
+					"Step", i18n.Step(b.step), "Time", now, "FaultEnd", c.lastFaultTime))
 			}
 		}
 		for _, node := range t.participants {
-			if !settled || t.vote(node) != nil {
+			if !settled || t.voteOf(node) != nil {
 				continue
 			}
-			if p := participant(s.view, node); p != nil && p.Locked(t.number) > 0 {
-				undecided(fmt.Sprintf("%s has executed transaction %s, has not voted, and still holds %d locks of it",
-					s.name(node), transactionName(t), p.Locked(t.number)))
+			if p := resourceOf(s.view, node); p != nil && p.Locked(t.id) > 0 {
+				reportBlocked(i18n.New("invariant.ac5.locks-held", "Node", s.nodeName(node), "Txn", transactionName(t),
+					"Count", p.Locked(t.id), "Time", now, "FaultEnd", c.lastFaultTime))
 			}
 		}
 	}
 	return f
 }
 
-// doubtfulLocks (in-doubt-locks): between its YES and its decision a participant
-// holds as many locks as when it voted.
-type doubtfulLocks struct{ rule }
+// inDoubtLocksMonitor checks "in-doubt-locks": from its YES vote until its decision, a participant
+// holds at least as many locks for the transaction as when it voted.
+type inDoubtLocksMonitor struct{ baseMonitor }
 
-func (r *doubtfulLocks) lived(s *Set, node protocols.NodeID) {
-	p := participant(s.view, node)
+// onTxnStep counts the locks of every transaction that the node is in doubt about.
+func (r *inDoubtLocksMonitor) onTxnStep(s *Set, node protocols.NodeID) {
+	p := resourceOf(s.view, node)
 	if p == nil {
 		return
 	}
-	for _, t := range s.commitment.open {
-		b := t.vote(node)
-		if b == nil || !b.doubtful() || !r.open() {
+	for _, t := range s.commits.unfinished {
+		b := t.voteOf(node)
+		if b == nil || !b.isInDoubt() || !r.beginCheck() {
 			continue
 		}
-		if !b.promise(t).HoldsEnoughLocks(p.Locked(t.number)) {
-			r.violate(s, fmt.Sprintf("%s holds %d of the %d locks of transaction %s, to which it voted YES at step %d and has not decided",
-				s.name(node), p.Locked(t.number), max(b.locks, 1), transactionName(t), b.step))
+		if !b.asYesVote(t).HoldsEnoughLocks(p.Locked(t.id)) {
+			r.violate(s, i18n.New("invariant.in-doubt-locks.released", "Node", s.nodeName(node), "Txn", transactionName(t),
+				"Held", p.Locked(t.id), "Needed", max(b.locks, 1), "Step", i18n.Step(b.step)))
 		}
 	}
 }
 
-// conservation: the sum of all balances stays the same. A node's holdings are read when it
-// has decided or booted; while it is down, its last value counts. Not every node needs to
-// hold accounts.
-type conservation struct {
-	rule
-	// over: checking stopped, as a request does not conserve the sum.
-	over     bool
+// conservationMonitor checks "conservation": the sum of all account balances stays the same. It
+// reads a node's balance in onTxnStep, and keeps the last value while the node is down. Nodes
+// without accounts are ignored.
+type conservationMonitor struct {
+	baseMonitor
+	// disabled is true once a client has sent a request that may change the sum.
+	disabled bool
+	// balances holds the latest balance of node i+1 at index i.
 	balances []int64
-	known    []bool // whose balance is
+	// hasBalance reports, at the same index, whether the node's balance has been read.
+	hasBalance []bool
+	// total is the expected sum. It is valid only if hasTotal is true.
 	total    int64
-	set      bool
+	hasTotal bool
 }
 
-func (r *conservation) begins(command protocols.Command) {
+// onRequest disables the monitor if the command does not promise to preserve the sum of balances.
+func (r *conservationMonitor) onRequest(command protocols.Command) {
 	c, ok := command.(commit.BalancePreserving)
-	r.over = r.over || !ok || !c.PreservesBalance()
+	r.disabled = r.disabled || !ok || !c.PreservesBalance()
 }
 
-func (r *conservation) lived(s *Set, node protocols.NodeID) {
-	c := s.commitment
-	p := participant(s.view, node)
-	if p == nil || r.over {
+// onTxnStep reads the node's balance, and compares the new sum of all balances with the expected
+// sum.
+func (r *conservationMonitor) onTxnStep(s *Set, node protocols.NodeID) {
+	c := s.commits
+	p := resourceOf(s.view, node)
+	if p == nil || r.disabled {
 		return
 	}
 	if r.balances == nil {
-		r.balances, r.known = make([]int64, len(s.view.Setup().Names)), make([]bool, len(s.view.Setup().Names))
+		r.balances, r.hasBalance = make([]int64, len(s.view.Setup().Names)), make([]bool, len(s.view.Setup().Names))
 	}
-	r.set = r.set && r.known[node-1] // who comes with accounts brings an amount
-	r.balances[node-1], r.known[node-1] = p.Balance(), true
-	sum, flying := r.sum(c)
-	if !r.set {
-		r.total, r.set = sum, true
+	r.hasTotal = r.hasTotal && r.hasBalance[node-1] // A node's first balance adds to the expected sum.
+	r.balances[node-1], r.hasBalance[node-1] = p.Balance(), true
+	sum, unapplied := r.sum(c)
+	if !r.hasTotal {
+		r.total, r.hasTotal = sum, true
 		return
 	}
-	if r.open() && sum != r.total {
-		included := ""
-		if flying != 0 {
-			included = fmt.Sprintf(", including %d that is committed but not yet booked", flying)
-		}
-		r.violate(s, fmt.Sprintf("the balances add up to %d%s, but they added up to %d at the start", sum, included, r.total))
+	if !r.beginCheck() || sum == r.total {
+		return
+	}
+	if unapplied == 0 {
+		r.violate(s, i18n.New("invariant.conservation.changed", "Sum", sum, "Initial", r.total))
+	} else {
+		r.violate(s, i18n.New("invariant.conservation.changed-with-unapplied", "Sum", sum, "Initial", r.total, "Unapplied", unapplied))
 	}
 }
 
-// sum returns what the balances add up to, and how much of that is committed but not yet booked.
-func (r *conservation) sum(c *commitment) (sum, flying int64) {
-	for _, t := range c.open {
-		if !t.committed() {
+// sum returns the sum of all balances, including the amounts of transactions that are committed but
+// not yet applied. It also returns those amounts alone.
+func (r *conservationMonitor) sum(c *commitTracker) (sum, unapplied int64) {
+	for _, t := range c.unfinished {
+		if !t.isCommitted() {
 			continue
 		}
 		for i := range t.votes {
-			flying += t.votes[i].pending
+			unapplied += t.votes[i].pendingAmount
 		}
 	}
-	sum = flying
+	sum = unapplied
 	for _, balance := range r.balances {
 		sum += balance
 	}
-	return sum, flying
+	return sum, unapplied
 }
 
-// closed: what a node lost with its disk cannot be counted, so the invariant was not tested
-// to the end. A violation that has passed says so.
-func (r *conservation) closed(s *Set) verdict.Verdict {
-	f := r.finding
-	if sum, _ := r.sum(s.commitment); f.Status == verdict.Violated && !r.over && sum == r.total {
-		f.Detail = i18n.Plain("temporarily, " + render.English(f.Detail))
+// finalVerdict adds to a violation whether the sum has since returned to its initial value. If a
+// node has halted, its balance is unknown, so an invariant that holds counts as not exercised.
+func (r *conservationMonitor) finalVerdict(s *Set) verdict.Verdict {
+	f := r.result
+	if sum, _ := r.sum(s.commits); f.Status == verdict.Violated && !r.disabled && sum == r.total {
+		f.Detail = i18n.Sentences(f.Detail, i18n.New("invariant.conservation.temporary"))
 	}
 	for i, name := range s.view.Setup().Names {
-		if f.Status == verdict.Holds && s.commitment.halted[protocols.NodeID(i+1)] {
-			f.Exercised, f.Detail = 0, i18n.Plain(name+" has lost what it owned, and nobody else knows how much that was")
+		if f.Status == verdict.Holds && s.commits.halted[protocols.NodeID(i+1)] {
+			f.Exercised, f.Detail = 0, i18n.New("invariant.conservation.balance-lost", "Node", name)
 		}
 	}
 	return f
 }
 
-// transactionName formats a transaction number: its coordinator and its sequence number
-// there.
-func transactionName(t *undertaking) string {
-	return display.Slot(t.number)
+// transactionName formats the ID of a transaction as its coordinator and sequence number, such as
+// "1.7".
+func transactionName(t *distributedTxn) string {
+	return display.Slot(t.id)
 }
 
-// names returns the names of nodes.
-func (s *Set) names(nodes []protocols.NodeID) []string {
-	var names []string
-	for _, node := range nodes {
-		names = append(names, s.name(node))
-	}
-	return names
+// describeOutcome returns the verb for notes.Commit or notes.Abort.
+func describeOutcome(outcome string) i18n.Message {
+	return i18n.Lookup("invariant.outcome."+outcome, outcome)
 }

@@ -11,15 +11,14 @@ import (
 )
 
 func benchSet(b *testing.B) *invariant.Set {
-	set, err := invariant.NewSet(all()...)
+	set, err := invariant.NewSet(allInvariants()...)
 	if err != nil {
 		b.Fatal(err)
 	}
 	return set
 }
 
-// BenchmarkQuietStep measures a step with effects of which no invariant wants
-// to know.
+// BenchmarkQuietStep measures a step whose effects are irrelevant to all invariants.
 func BenchmarkQuietStep(b *testing.B) {
 	set, w := benchSet(b), newWorld(b)
 	step := sim.Step{Node: 1, Event: protocols.TimerFired{}, Effects: protocols.Effects{
@@ -31,11 +30,11 @@ func BenchmarkQuietStep(b *testing.B) {
 	}
 }
 
-// BenchmarkVow measures a step in which a vow is sent.
-func BenchmarkVow(b *testing.B) {
+// BenchmarkDurableClaim measures a step that sends a protocols.DurableClaim.
+func BenchmarkDurableClaim(b *testing.B) {
 	set, w := benchSet(b), newWorld(b)
 	step := sim.Step{Node: 1, Event: protocols.TimerFired{}, Effects: protocols.Effects{
-		protocols.Send{To: 2, Message: vow{0}},
+		protocols.Send{To: 2, Message: durableClaim{0}},
 	}}
 	b.ReportAllocs()
 	for b.Loop() {
@@ -47,11 +46,11 @@ func BenchmarkVow(b *testing.B) {
 // broadcast, and three deliveries in a step each.
 func BenchmarkTransaction(b *testing.B) {
 	set, w := benchSet(b), newWorld(b)
-	const kept = 1 << 14 // transactions after which the run begins anew
+	const kept = 1 << 14 // The run starts again after this many transactions.
 	steps := make([]sim.Step, 0, 4*kept)
 	for i := range uint64(kept) {
 		x := tx{1, 1<<32 | (i + 1), record{Zxid: i, Client: 1, Request: i + 1, Command: command{"x"}}}
-		for _, a := range []act{casts(1, x), delivers(1, x), delivers(2, x), delivers(3, x)} {
+		for _, a := range []testStep{broadcasts(1, x), delivers(1, x), delivers(2, x), delivers(3, x)} {
 			steps = append(steps, sim.Step{Node: a.node, Event: protocols.TimerFired{}, Effects: a.effects})
 		}
 	}
@@ -76,7 +75,7 @@ func BenchmarkRepeatedDelivery(b *testing.B) {
 	set, w := benchSet(b), newWorld(b)
 	x := tx{1, 1<<32 | 1, record{Zxid: 1, Client: 1, Request: 1, Command: command{"x"}}}
 	y := tx{1, 1<<32 | 2, record{Zxid: 2, Client: 1, Request: 2, Command: command{"x"}}}
-	for _, a := range []act{casts(1, x, y), delivers(1, x, y)} {
+	for _, a := range []testStep{broadcasts(1, x, y), delivers(1, x, y)} {
 		set.Observe(w, &sim.Step{Node: a.node, Event: protocols.TimerFired{}, Effects: a.effects})
 	}
 	again := delivers(2, x, y)

@@ -8,294 +8,307 @@ import (
 	"quorumlab/protocols/hint"
 )
 
-// Description tells people what an invariant demands.
+// Description explains an invariant to people.
 type Description struct {
-	Name      string
+	// Name is the name by which scenarios refer to the invariant, such as "prefix".
+	Name string
+	// Statement says in one English sentence what the invariant requires.
 	Statement string
-	Source    string
+	// Source cites the paper or book that defines the invariant.
+	Source string
 }
 
-// entry is an invariant in the catalogue.
-type entry struct {
+// definition describes an invariant, and says how to check it.
+type definition struct {
+	// name is the name by which scenarios refer to the invariant.
 	name string
-	// about selects the events it receives; needs is the evidence without which it is unknown.
-	about            about
-	needs            needs
-	make             func() invariant
-	sentence, source string
+	// topics selects the events that the invariant's monitor receives.
+	topics topicList
+	// evidence lists what a run must show; without any of it the verdict is Unknown.
+	evidence evidenceList
+	// newMonitor returns a monitor that has seen no step yet.
+	newMonitor func() monitor
+	// statement and source are the Statement and Source of the invariant's Description.
+	statement, source string
 }
 
-type (
-	about []topic
-	needs []Evidence
-)
+// topicList holds the topics to which an invariant subscribes.
+type topicList []topic
 
-// topic is a kind of event in a run that some invariants receive.
+// evidenceList holds the kinds of evidence that checking an invariant requires.
+type evidenceList []Evidence
+
+// topic is a group of events in a run to which an invariant can subscribe.
 type topic int
 
-// The topics.
+// The topics to which an invariant can subscribe.
 const (
-	// deliveries: what is broadcast, and what nodes deliver.
-	deliveries topic = iota
-	// places: the nodes' positions in the sequences they deliver. If a node has lost its
-	// position, such an invariant is unknown.
-	places
-	// replays: the results of executing the sequences.
-	replays
-	leaders
-	ballots
-	// transactions over several participants.
-	transactions
-	// coordination: locks and jobs.
-	coordination
-	// owned: the notes that the protocol's own invariants receive.
-	owned
-	// messages that are sent.
-	messages
-	// steps: the end of a node's step that had notes or replies.
-	steps
-	topics
+	// topicDeliveries covers the transactions that nodes broadcast and deliver.
+	topicDeliveries topic = iota
+	// topicPositions marks invariants that need every node's position in the delivery tree. Their
+	// verdict is Unknown if the position of some node is.
+	topicPositions
+	// topicReplay marks invariants that need the results of executing the delivered commands.
+	topicReplay
+	// topicLeaders covers the notes in which a node reports that it leads an epoch.
+	topicLeaders
+	// topicBallots covers Paxos proposals, promises and votes, membership changes and leases.
+	topicBallots
+	// topicTransactions covers the votes and decisions of atomic commitment.
+	topicTransactions
+	// topicCoordination covers locks, fencing tokens and scheduled jobs.
+	topicCoordination
+	// topicCustom covers all notes, for the invariants that a protocol defines itself.
+	topicCustom
+	// topicMessages covers the messages that nodes send.
+	topicMessages
+	// topicSteps covers the end of every step in which a node emitted a note or a reply.
+	topicSteps
+	// topicCount is the number of topics.
+	topicCount
 )
 
-// The sources of several invariants.
+// The publications that several invariants cite as their source.
 const (
-	zabPaper  = "Junqueira, Reed, Serafini: Zab: High-performance broadcast for primary-backup systems, DSN 2011"
-	bernstein = "Bernstein, Hadzilacos, Goodman: Concurrency Control and Recovery in Database Systems, 1987, section 7.3"
-	partTime  = "Lamport: The Part-Time Parliament, TOCS 1998"
-	simple    = "Lamport: Paxos Made Simple, 2001"
-	sessions  = "Ongaro: Consensus: Bridging Theory and Practice, 2014, section 6.3"
+	zabPaper           = "Junqueira, Reed, Serafini: Zab: High-performance broadcast for primary-backup systems, DSN 2011"
+	bernsteinBook      = "Bernstein, Hadzilacos, Goodman: Concurrency Control and Recovery in Database Systems, 1987, section 7.3"
+	partTimeParliament = "Lamport: The Part-Time Parliament, TOCS 1998"
+	paxosMadeSimple    = "Lamport: Paxos Made Simple, 2001"
+	ongaroSessions     = "Ongaro: Consensus: Bridging Theory and Practice, 2014, section 6.3"
 )
 
-// catalog lists all invariants.
-var catalog = []entry{
+// catalog lists the standard invariants, which any protocol can select by name.
+var catalog = []definition{
 	{
 		"zab-integrity",
-		about{deliveries},
-		nil, func() invariant { return &integrity{} },
-		"Whatever a node delivers, some primary broadcast earlier.",
+		topicList{topicDeliveries},
+		nil, func() monitor { return &integrityMonitor{} },
+		"A node delivers a transaction only if some primary has broadcast it.",
 		zabPaper + ", section III-A (integrity)",
 	},
 	{
 		"zab-total-order",
-		about{deliveries, places},
-		nil, func() invariant { return &totalOrder{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &totalOrderMonitor{} },
 		"If one node delivers a before b, every node that delivers b has delivered a first; no node delivers a transaction twice.",
 		zabPaper + ", section III-A (total order)",
 	},
 	{
 		"zab-agreement",
-		about{deliveries, places},
-		nil, func() invariant { return &zabAgreement{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &zabAgreementMonitor{} },
 		"If one node delivers a and another b, then the first also delivers b, or the second a.",
 		zabPaper + ", section III-A (agreement)",
 	},
 	{
 		"prefix",
-		about{deliveries, places},
-		nil, func() invariant { return &prefix{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &prefixMonitor{} },
 		"Of the sequences delivered by any two nodes, one is a prefix of the other.",
 		"follows from total order and agreement; Huang, Ouyang: TLA+ specification of Zab, PrefixConsistency",
 	},
 	{
 		"local-primary-order",
-		about{deliveries, places},
-		nil, func() invariant { return &localOrder{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &localOrderMonitor{} },
 		"If a primary broadcasts a before b, every node that delivers b has delivered a first.",
 		zabPaper + ", section III-A (local primary order)",
 	},
 	{
 		"global-primary-order",
-		about{deliveries, places},
-		nil, func() invariant { return &globalOrder{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &globalOrderMonitor{} },
 		"A node that delivers transactions of two epochs delivers that of the earlier epoch first.",
 		zabPaper + ", section III-A (global primary order)",
 	},
 	{
 		"primary-integrity",
-		about{deliveries, places},
-		nil, func() invariant { return &primaryIntegrity{} },
+		topicList{topicDeliveries, topicPositions},
+		nil, func() monitor { return &primaryIntegrityMonitor{} },
 		"Before a primary broadcasts in its epoch, it has delivered everything that any node ever delivers from earlier epochs.",
 		zabPaper + ", section III-A (primary integrity)",
 	},
 	{
 		"one-leader-an-epoch",
-		about{leaders},
-		nil, func() invariant { return &reignRule{leaders: map[uint64]reported{}} },
+		topicList{topicLeaders},
+		nil, func() monitor { return &epochLeaderMonitor{leaders: map[uint64]leaderRecord{}} },
 		"No two nodes lead the same epoch.",
 		zabPaper + ", section IV (epochs)",
 	},
 	{
 		"epoch-established-once",
-		about{leaders},
-		nil, func() invariant { return &reignRule{leaders: map[uint64]reported{}, once: true} },
-		"No epoch is established twice, not even by the same node.",
+		topicList{topicLeaders},
+		nil, func() monitor { return &epochLeaderMonitor{leaders: map[uint64]leaderRecord{}, establishOnce: true} },
+		"No epoch is established twice, even by the same node.",
 		zabPaper + ", section IV (a prospective leader takes an epoch above all that a quorum has seen)",
 	},
 	{
 		"durability",
-		about{deliveries, places, leaders, ballots, steps},
-		needs{Clients},
-		func() invariant { return newDurability() },
+		topicList{topicDeliveries, topicPositions, topicLeaders, topicBallots, topicSteps},
+		evidenceList{Clients},
+		func() monitor { return newDurabilityMonitor() },
 		"Every acknowledged write has been delivered by every leader that is established later.",
 		"Hunt, Konar, Junqueira, Reed: ZooKeeper: Wait-free coordination for Internet-scale systems, USENIX ATC 2010, section 2.3",
 	},
 	{
 		"force-order",
-		about{messages},
-		needs{Disks},
-		func() invariant { return &forceOrder{} },
-		"A message that relies on something being on its sender's disk is sent only once it is there.",
+		topicList{topicMessages},
+		evidenceList{Disks},
+		func() monitor { return &forceOrderMonitor{} },
+		"A node sends a message that depends on a disk write only after the fsync of that write has completed.",
 		"Gray, Reuter: Transaction Processing, 1992 (write-ahead logging); Lamport: Paxos Made Simple, 2001, section 3",
 	},
 	{
 		"ac1",
-		about{transactions},
-		nil, func() invariant { return &sameFate{} },
+		topicList{topicTransactions},
+		nil, func() monitor { return &ac1Monitor{} },
 		"No two nodes decide differently on a transaction, including nodes that have crashed since.",
-		bernstein + " (AC1)",
+		bernsteinBook + " (AC1)",
 	},
 	{
 		"ac2",
-		about{transactions},
-		nil, func() invariant { return &oneFate{} },
+		topicList{topicTransactions},
+		nil, func() monitor { return &ac2Monitor{} },
 		"No node changes its decision on a transaction.",
-		bernstein + " (AC2)",
+		bernsteinBook + " (AC2)",
 	},
 	{
 		"ac3",
-		about{transactions},
-		nil, func() invariant { return &unanimous{} },
+		topicList{topicTransactions},
+		nil, func() monitor { return &ac3Monitor{} },
 		"A transaction is committed only if every participant has voted YES or read-only.",
-		bernstein + " (AC3)",
+		bernsteinBook + " (AC3)",
 	},
 	{
 		"ac4",
-		about{transactions},
-		needs{Faults},
-		func() invariant { return &nontrivial{} },
+		topicList{topicTransactions},
+		evidenceList{Faults},
+		func() monitor { return &ac4Monitor{} },
 		"If every participant has voted YES, and there was no fault and no timeout, the transaction is not aborted.",
-		bernstein + " (AC4)",
+		bernsteinBook + " (AC4)",
 	},
 	{
 		"ac5",
-		about{transactions},
-		needs{Faults, Time},
-		func() invariant { return &resolved{} },
-		"Once all faults have been repaired for long enough, every participant that voted YES has decided, and one that has not voted no longer holds locks.",
-		bernstein + " (AC5); unconditionally it is impossible: Skeen: Nonblocking commit protocols, SIGMOD 1981",
+		topicList{topicTransactions},
+		evidenceList{Faults, Time},
+		func() monitor { return &ac5Monitor{} },
+		"Once all faults have been over for long enough, every participant that voted YES has decided, and every participant that has not voted has released its locks.",
+		bernsteinBook + " (AC5); unconditionally it is impossible: Skeen: Nonblocking commit protocols, SIGMOD 1981",
 	},
 	{
 		"in-doubt-locks",
-		about{transactions},
-		nil, func() invariant { return &doubtfulLocks{} },
+		topicList{topicTransactions},
+		nil, func() monitor { return &inDoubtLocksMonitor{} },
 		"From its YES vote until it decides, a participant holds the transaction's locks whenever it is up.",
 		"Gray, Reuter: Transaction Processing, 1992, section 11.4 (two-phase commit and locks at restart); X/Open XA, 1991",
 	},
 	{
 		"conservation",
-		about{transactions},
-		needs{Clients},
-		func() invariant { return &conservation{} },
-		"As long as clients only read and move amounts, the sum of all balances stays the same, counting what is committed but not yet applied.",
+		topicList{topicTransactions},
+		evidenceList{Clients},
+		func() monitor { return &conservationMonitor{} },
+		"As long as clients only read and transfer money, the sum of all balances stays the same, including transfers that are committed but not yet applied.",
 		"Gray: Notes on Data Base Operating Systems, 1978 (debit and credit)",
 	},
 	{
 		"agreement",
-		about{ballots},
-		nil, func() invariant { return &singleChoice{} },
-		"Over all ballots, at most one value per slot is ever accepted by a quorum in the same ballot.",
-		simple + ", section 2.1 (only a single value is chosen)",
+		topicList{topicBallots},
+		nil, func() monitor { return &agreementMonitor{} },
+		"At most one value is chosen in each slot, that is, accepted by a quorum in the same ballot.",
+		paxosMadeSimple + ", section 2.1 (only a single value is chosen)",
 	},
 	{
 		"validity",
-		about{ballots},
-		needs{Clients},
-		func() invariant { return &validity{} },
-		"A value chosen in a slot was proposed there, and if it is a request, a client sent it.",
-		simple + ", section 2.1 (only a value that has been proposed may be chosen)",
+		topicList{topicBallots},
+		evidenceList{Clients},
+		func() monitor { return &validityMonitor{} },
+		"A chosen value was proposed for its slot, and if the value is a request, a client sent it.",
+		paxosMadeSimple + ", section 2.1 (only a value that has been proposed may be chosen)",
 	},
 	{
 		"one-value-a-ballot",
-		about{ballots},
-		nil, func() invariant { return &oneValue{} },
+		topicList{topicBallots},
+		nil, func() monitor { return &oneValueMonitor{} },
 		"No two values are proposed or accepted in the same slot and ballot.",
-		partTime + ", section 2.2 (B1: each ballot has a unique number)",
+		partTimeParliament + ", section 2.2 (B1: each ballot has a unique number)",
 	},
 	{
 		"p2c",
-		about{ballots},
-		nil, func() invariant { return &p2c{} },
-		"For a value proposed in a ballot, some quorum that promised the ballot had accepted nothing in lower ballots, or it is the value that they had accepted in the highest.",
-		simple + ", section 2.2 (P2c)",
+		topicList{topicBallots},
+		nil, func() monitor { return &p2cMonitor{} },
+		"A value is proposed in a ballot only if a quorum has promised that ballot, and either that quorum has accepted nothing in lower ballots, or the value is the one it accepted in the highest of them.",
+		paxosMadeSimple + ", section 2.2 (P2c)",
 	},
 	{
 		"promise",
-		about{ballots},
-		nil, func() invariant { return &keptPromise{} },
-		"The ballot that an acceptor has promised on disk never decreases, and it accepts nothing in a lower one.",
-		simple + ", sections 2.2 (P1a) and 2.5 (stable storage)",
+		topicList{topicBallots},
+		nil, func() monitor { return &promiseMonitor{} },
+		"The ballot that an acceptor has promised never decreases, even across restarts, and the acceptor accepts nothing in a lower ballot.",
+		paxosMadeSimple + ", sections 2.2 (P1a) and 2.5 (stable storage)",
 	},
 	{
 		"configuration",
-		about{ballots},
-		nil, func() invariant { return &slotConfiguration{} },
+		topicList{topicBallots},
+		nil, func() monitor { return &configurationMonitor{} },
 		"A slot is decided by a quorum of the configuration that was chosen at least alpha slots earlier.",
 		"Lamport, Malkhi, Zhou: Reconfiguring a State Machine, SIGACT News 2010",
 	},
 	{
 		"lease",
-		about{ballots},
-		needs{Time},
-		func() invariant { return &disjointLeases{} },
-		"The intervals of real time in which nodes may serve under a lease are disjoint.",
+		topicList{topicBallots},
+		evidenceList{Time},
+		func() monitor { return &leaseMonitor{} },
+		"No two nodes hold a lease at the same real time.",
 		"Gray, Cheriton: Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache Consistency, SOSP 1989",
 	},
 	{
 		"snapshot",
-		about{deliveries, places, replays, steps},
-		nil, func() invariant { return &snapshotRule{} },
-		"A node that takes over a state has what replaying the sequence up to that point would give, including the answers to clients.",
-		sessions + " and chapter 5 (log compaction)",
+		topicList{topicDeliveries, topicPositions, topicReplay, topicSteps},
+		nil, func() monitor { return &snapshotMonitor{} },
+		"A node that restores a snapshot has the same state and cached replies as if it had applied every transaction up to that point.",
+		ongaroSessions + " and chapter 5 (log compaction)",
 	},
 	{
 		"exactly-once",
-		about{deliveries, places, replays, steps},
-		nil, func() invariant { return &exactlyOnce{} },
-		"A client's request changes the state only once, however often it is delivered, and every repetition gets the first result.",
-		sessions + " (linearizable semantics)",
+		topicList{topicDeliveries, topicPositions, topicReplay, topicSteps},
+		nil, func() monitor { return &exactlyOnceMonitor{} },
+		"A client's request changes the state only once, however often it is delivered, and every retry gets the first result.",
+		ongaroSessions + " (linearizable semantics)",
 	},
 	{
 		"lock",
-		about{coordination},
-		nil, func() invariant { return &exclusion{holders: map[string]lockHolder{}} },
-		"The intervals of real time in which clients hold a lock are disjoint.",
+		topicList{topicCoordination},
+		nil, func() monitor { return &lockMonitor{holders: map[string]lockHolder{}} },
+		"No two clients hold the same lock at the same real time.",
 		"Burrows: The Chubby lock service for loosely-coupled distributed systems, OSDI 2006",
 	},
 	{
 		"fencing",
-		about{coordination},
-		nil, func() invariant { return &fencing{highest: map[string]admission{}, granted: map[grant]lockHolder{}} },
+		topicList{topicCoordination},
+		nil, func() monitor {
+			return &fencingMonitor{highest: map[string]acceptedToken{}, holders: map[lockToken]lockHolder{}}
+		},
 		"No two holders of a lock have the same fencing token, and a resource never accepts a token lower than one it has accepted.",
 		"Burrows: Chubby, OSDI 2006, section 2.4 (sequencers); Kleppmann: How to do distributed locking, 2016",
 	},
 	{
 		"job",
-		about{coordination, transactions},
-		needs{Faults},
-		func() invariant { return &jobs{known: map[occasion]int{}} },
-		"Once all faults have been repaired for long enough, each scheduled run of a job has taken effect exactly once.",
+		topicList{topicCoordination, topicTransactions},
+		evidenceList{Faults},
+		func() monitor { return &jobMonitor{runIndex: map[jobRunID]int{}} },
+		"Once all faults have been over for long enough, each scheduled run of a job has taken effect exactly once.",
 		"Birrell, Nelson: Implementing remote procedure calls, TOCS 1984 (at most once, and what it takes for exactly once)",
 	},
 }
 
-// All describes all invariants, each once: those that several protocols may promise, and
-// those specific to the given ones.
-func All(some ...protocols.Protocol) []Description {
+// All returns the descriptions of the standard invariants, followed by those of the invariants that
+// the given protocols define themselves, without duplicates.
+func All(extra ...protocols.Protocol) []Description {
 	var all []Description
 	for _, e := range catalog {
-		all = append(all, Description{e.name, e.sentence, e.source})
+		all = append(all, Description{e.name, e.statement, e.source})
 	}
-	for _, p := range some {
+	for _, p := range extra {
 		for _, i := range p.Lab.Invariants {
 			own := Description{i.Name, i.Statement, i.Source}
 			if i.NewWatcher != nil && !slices.Contains(all, own) {
@@ -306,9 +319,11 @@ func All(some ...protocols.Protocol) []Description {
 	return all
 }
 
-func lookup(i protocols.Invariant) (entry, error) {
+// lookup returns the definition of a custom invariant, or of the standard invariant with the same
+// name. The error for an unknown name suggests a similar one.
+func lookup(i protocols.Invariant) (definition, error) {
 	if i.NewWatcher != nil {
-		return ownEntry(i), nil
+		return customDefinition(i), nil
 	}
 	var names []string
 	for _, e := range catalog {
@@ -317,5 +332,5 @@ func lookup(i protocols.Invariant) (entry, error) {
 		}
 		names = append(names, e.name)
 	}
-	return entry{}, fmt.Errorf("no invariant %q; %s", i.Name, hint.For(i.Name, names))
+	return definition{}, fmt.Errorf("no invariant %q; %s", i.Name, hint.For(i.Name, names))
 }

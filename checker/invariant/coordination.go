@@ -1,167 +1,190 @@
 package invariant
 
 import (
-	"fmt"
 	"maps"
+	"strconv"
 	"strings"
 	"time"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
-// lockHolder is a lock's owner: a session or the node itself.
+// lockHolder identifies the holder of a lock, and the step at which it acquired the lock. The
+// holder is a client session on a node, or the node itself if session is 0.
 type lockHolder struct {
 	node    protocols.NodeID
 	session uint64
 	step    uint64
 }
 
-// exclusion (lock): nobody gets a lock while another has it.
-type exclusion struct {
-	rule
-	holders map[string]lockHolder // by lock
+// lockMonitor checks "lock": a lock is never acquired while another holder has it.
+type lockMonitor struct {
+	baseMonitor
+	// holders maps the name of a lock to its current holder.
+	holders map[string]lockHolder
 }
 
-func (r *exclusion) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onNote records that a lock was acquired or released, and reports a second holder.
+func (r *lockMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	own := lockHolder{node, note.Slot, s.step.Number}
-	held, taken := r.holders[note.Text]
-	same := taken && held.node == own.node && held.session == own.session
+	earlier, taken := r.holders[note.Text]
+	same := taken && earlier.node == own.node && earlier.session == own.session
 	switch {
 	case note.Kind == notes.LockReleased && same:
 		delete(r.holders, note.Text)
-	case note.Kind != notes.LockAcquired || !r.open():
+	case note.Kind != notes.LockAcquired || !r.beginCheck():
 	case taken && !same:
-		r.violate(s, fmt.Sprintf("there are two holders: %s acquired %s, which %s has held since step %d",
-			s.holderName(own), called("lock", note.Text), s.holderName(held), held.step))
+		r.violate(s, i18n.New("invariant.lock.two-holders", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
+			"Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
 	case !same:
 		r.holders[note.Text] = own
 	}
 }
 
-// struck releases the locks that a node itself held when it goes down: it then knows no
-// more about them than any other node.
-func (r *exclusion) struck(s *Set) {
+// onFault releases the locks that a stopped node held in its own name, because the node forgets
+// them. Locks held by sessions remain.
+func (r *lockMonitor) onFault(s *Set) {
 	maps.DeleteFunc(r.holders, func(_ string, h lockHolder) bool { return h.node == s.step.Stopped && h.session == 0 })
 }
 
-func (s *Set) holderName(h lockHolder) string {
+// describeHolder returns a phrase for the holder of a lock, such as "session 7 on n1".
+func (s *Set) describeHolder(h lockHolder) i18n.Message {
 	if h.session == 0 {
-		return s.name(h.node)
+		return i18n.Plain(s.nodeName(h.node))
 	}
-	return fmt.Sprintf("session %d at %s", h.session, s.name(h.node))
+	return i18n.New("invariant.session", "Session", h.session, "Node", s.nodeName(h.node))
 }
 
-// called names a lock, a resource or a job without saying its kind twice: the lock, job 1, lock "/a".
-func called(kind, name string) string {
-	switch {
-	case name == kind:
-		return "the " + kind
-	case strings.HasPrefix(name, kind+" "):
-		return name
+// describeObject returns a phrase for a named object whose kind is "lock", "resource" or "job". It
+// avoids repeating a kind that the name already contains: the lock, job 1, lock "/a".
+func describeObject(kind, name string) i18n.Message {
+	noun := i18n.New("invariant.kind." + kind)
+	if name == kind {
+		return i18n.New("invariant.unnamed-object", "Kind", noun)
 	}
-	return fmt.Sprintf("%s %q", kind, name)
+	label, hasKind := strings.CutPrefix(name, kind+" ")
+	if !hasKind {
+		label = strconv.Quote(name)
+	}
+	return i18n.New("invariant.named-object", "Kind", noun, "Name", label)
 }
 
-// admission is an access that a resource let in.
-type admission struct {
+// acceptedToken is a fencing token, and the step at which a resource accepted it.
+type acceptedToken struct {
 	token uint64
 	step  uint64
 }
 
-// grant is a token of a lock.
-type grant struct {
+// lockToken identifies a fencing token that was issued for a lock.
+type lockToken struct {
 	lock  string
 	token uint64
 }
 
-// fencing: a token has one holder, and tokens never fall.
-type fencing struct {
-	rule
-	highest map[string]admission // by resource
-	granted map[grant]lockHolder
+// fencingMonitor checks "fencing": no two holders of a lock get the same token, and a resource
+// never accepts a lower token than it has accepted before.
+type fencingMonitor struct {
+	baseMonitor
+	// highest maps the name of a resource to the highest token that it has accepted.
+	highest map[string]acceptedToken
+	// holders maps each issued token to its first holder.
+	holders map[lockToken]lockHolder
 }
 
-func (r *fencing) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind == notes.LockAcquired && note.Term != 0 && r.open() {
-		own, token := lockHolder{node, note.Slot, s.step.Number}, grant{note.Text, note.Term}
-		held, known := r.granted[token]
+// onNote checks the token of a LockAcquired or TokenAccepted note, and records it.
+func (r *fencingMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind == notes.LockAcquired && note.Term != 0 && r.beginCheck() {
+		own, token := lockHolder{node, note.Slot, s.step.Number}, lockToken{note.Text, note.Term}
+		earlier, known := r.holders[token]
 		if !known {
-			r.granted[token] = own
-		} else if held.node != own.node || held.session != own.session {
-			r.violate(s, fmt.Sprintf("%s acquired %s with token %d, the same token that %s got at step %d",
-				s.holderName(own), called("lock", note.Text), note.Term, s.holderName(held), held.step))
+			r.holders[token] = own
+		} else if earlier.node != own.node || earlier.session != own.session {
+			r.violate(s, i18n.New("invariant.fencing.token-reused", "Holder", s.describeHolder(own), "Lock", describeObject("lock", note.Text),
+				"Token", note.Term, "Earlier", s.describeHolder(earlier), "Step", i18n.Step(earlier.step)))
 		}
 	}
-	if note.Kind != notes.TokenAccepted || !r.open() {
+	if note.Kind != notes.TokenAccepted || !r.beginCheck() {
 		return
 	}
 	if before := r.highest[note.Text]; note.Term < before.token {
-		r.violate(s, fmt.Sprintf("an earlier holder wrote to %s: %s accepted its token %d, although it had accepted the newer token %d at step %d",
-			called("resource", note.Text), s.name(node), note.Term, before.token, before.step))
+		r.violate(s, i18n.New("invariant.fencing.stale-token", "Node", s.nodeName(node), "Resource", describeObject("resource", note.Text),
+			"Token", note.Term, "NewerToken", before.token, "Step", i18n.Step(before.step)))
 		return
 	}
-	r.highest[note.Text] = admission{note.Term, s.step.Number}
+	r.highest[note.Text] = acceptedToken{note.Term, s.step.Number}
 }
 
-// occasion is an instant at which a job is due.
-type occasion struct {
-	job     string
-	instant uint64
+// jobRunID identifies one scheduled run of a job.
+type jobRunID struct {
+	job string
+	// dueMillis is the time for which the run is scheduled, in milliseconds.
+	dueMillis uint64
 }
 
-// owed is an occasion that was noted as due, or done.
-type owed struct {
-	occasion
-	due  bool
-	at   time.Duration
-	done int
-	step uint64 // when it was done first
+// jobRun records what nodes have reported about one scheduled run of a job.
+type jobRun struct {
+	jobRunID
+	// due is true once a JobDue note has been seen.
+	due bool
+	// firstNoteTime is the time of the first note about this run.
+	firstNoteTime time.Duration
+	// doneCount is the number of times that the run has taken effect.
+	doneCount int
+	// firstDoneStep is the step at which the run first took effect.
+	firstDoneStep uint64
 }
 
-// jobs (job): each job is done exactly once.
-type jobs struct {
-	rule
-	all   []owed
-	known map[occasion]int // place in all
+// jobMonitor checks "job": each scheduled run of a job takes effect exactly once.
+type jobMonitor struct {
+	baseMonitor
+	// runs holds the runs in the order of their first note.
+	runs []jobRun
+	// runIndex maps a run to its index in runs.
+	runIndex map[jobRunID]int
 }
 
-func (r *jobs) noted(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onNote records a JobDue or JobDone note, and reports a run that takes effect twice.
+func (r *jobMonitor) onNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	if note.Kind != notes.JobDue && note.Kind != notes.JobDone {
 		return
 	}
-	o := occasion{note.Text, note.Slot}
-	at, known := r.known[o]
+	o := jobRunID{note.Text, note.Slot}
+	at, known := r.runIndex[o]
 	if !known {
-		at = len(r.all)
-		r.known[o] = at
-		r.all = append(r.all, owed{occasion: o, at: s.step.Time})
+		at = len(r.runs)
+		r.runIndex[o] = at
+		r.runs = append(r.runs, jobRun{jobRunID: o, firstNoteTime: s.step.Time})
 	}
-	job := &r.all[at]
+	job := &r.runs[at]
 	if note.Kind == notes.JobDue {
 		job.due = true
 		return
 	}
-	r.finding.Exercised++
-	if job.done++; job.done == 1 {
-		job.step = s.step.Number
+	r.result.Exercised++
+	if job.doneCount++; job.doneCount == 1 {
+		job.firstDoneStep = s.step.Number
 		return
 	}
-	r.violate(s, fmt.Sprintf("the run of %s that was due at %v took effect twice at %s, first at step %d",
-		called("job", o.job), inMilliseconds(o.instant), s.name(node), job.step))
+	r.violate(s, i18n.New("invariant.job.ran-twice",
+		"Job", describeObject("job", o.job), "Due", o.dueTime(), "Node", s.nodeName(node), "Step", i18n.Step(job.firstDoneStep)))
 }
 
-func (r *jobs) closed(s *Set) verdict.Verdict { return s.ask(r) }
+// finalVerdict reports a violation if a run of a job is overdue.
+func (r *jobMonitor) finalVerdict(s *Set) verdict.Verdict { return s.livenessVerdict(r) }
 
-// owes looks for what is due and was not done.
-func (r *jobs) owes() (waits bool, missing string, since time.Duration) {
-	for _, job := range r.all {
-		if job.due && job.done == 0 {
-			return true, fmt.Sprintf("the run of %s that was due at %v had not taken effect", called("job", job.job), inMilliseconds(job.instant)), job.at
+// pending implements livenessMonitor. It describes the first run that is due and has not taken
+// effect.
+func (r *jobMonitor) pending() (exercised bool, missing i18n.Message, since time.Duration) {
+	for _, job := range r.runs {
+		if job.due && job.doneCount == 0 {
+			return true, i18n.New("invariant.job.not-run", "Job", describeObject("job", job.job), "Due", job.dueTime()), job.firstNoteTime
 		}
 	}
-	return len(r.all) > 0, "", 0
+	return len(r.runs) > 0, i18n.Message{}, 0
 }
 
-func inMilliseconds(number uint64) time.Duration { return time.Duration(number) * time.Millisecond }
+// dueTime returns the time for which the run is scheduled.
+func (id jobRunID) dueTime() time.Duration { return time.Duration(id.dueMillis) * time.Millisecond }

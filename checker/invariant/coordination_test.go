@@ -12,34 +12,34 @@ import (
 	"quorumlab/sim"
 )
 
-func acquires(node protocols.NodeID, session, token uint64) act {
+func acquires(node protocols.NodeID, session, token uint64) testStep {
 	return does(node, protocols.Note{Kind: notes.LockAcquired, Slot: session, Term: token, Text: "l"})
 }
 
-func releases(node protocols.NodeID, session uint64) act {
+func releases(node protocols.NodeID, session uint64) testStep {
 	return does(node, protocols.Note{Kind: notes.LockReleased, Slot: session, Text: "l"})
 }
 
-func admits(node protocols.NodeID, token uint64) act {
+func acceptsToken(node protocols.NodeID, token uint64) testStep {
 	return does(node, protocols.Note{Kind: notes.TokenAccepted, Term: token, Text: "r"})
 }
 
-func due(instant uint64) act {
+func due(instant uint64) testStep {
 	return does(1, protocols.Note{Kind: notes.JobDue, Slot: instant, Text: "backup"})
 }
 
-func performs(node protocols.NodeID, instant uint64) act {
+func performs(node protocols.NodeID, instant uint64) testStep {
 	return does(node, protocols.Note{Kind: notes.JobDone, Slot: instant, Text: "backup"})
 }
 
-// up lets all nodes run when an act is done.
-func up(a act, now time.Duration) act {
+// withAllNodesUp returns a step before which all nodes are running and the time is set to now.
+func withAllNodesUp(a testStep, now time.Duration) testStep {
 	a.prepare = func(w *sim.World) {
 		w.Now = now
 		for i := range w.Nodes {
 			w.Nodes[i].Up = true
 			if w.Nodes[i].Node == nil {
-				w.Nodes[i].Node = &idle{}
+				w.Nodes[i].Node = &idleNode{}
 			}
 		}
 		w.Network.Restart(1)
@@ -49,13 +49,13 @@ func up(a act, now time.Duration) act {
 	return a
 }
 
-func soundCoordination() []act {
-	return []act{
+func correctCoordination() []testStep {
+	return []testStep{
 		acquires(1, 7, 1), acquires(1, 7, 1), releases(1, 8), releases(1, 7), acquires(2, 9, 2), releases(2, 9),
-		acquires(1, 0, 3), falls(1), boots(1), acquires(2, 0, 4), releases(2, 0), // n1 knows of nothing any more
-		acquires(3, 0, 5), releases(3, 0), admits(1, 3), admits(2, 3), admits(1, 5),
+		acquires(1, 0, 3), crashes(1), boots(1), acquires(2, 0, 4), releases(2, 0), // n1 forgets its lock in the crash.
+		acquires(3, 0, 5), releases(3, 0), acceptsToken(1, 3), acceptsToken(2, 3), acceptsToken(1, 5),
 		due(1), performs(2, 1), due(2), performs(1, 3), due(3), performs(1, 2),
-		up(does(1), time.Hour),
+		withAllNodesUp(does(1), time.Hour),
 	}
 }
 
@@ -63,42 +63,42 @@ func brokenCoordination() []brokenRun {
 	return []brokenRun{
 		{
 			"two sessions with one lock",
-			[]act{acquires(1, 7, 1), acquires(2, 9, 2)},
+			[]testStep{acquires(1, 7, 1), acquires(2, 9, 2)},
 			[]string{"lock"},
 			2,
 			`there are two holders: session 9 at n2 acquired lock "l", which session 7 at n1 has held since step 1`,
 		},
 		{
 			"two nodes with one lock",
-			[]act{up(acquires(1, 0, 0), 0), acquires(2, 0, 0)},
+			[]testStep{withAllNodesUp(acquires(1, 0, 0), 0), acquires(2, 0, 0)},
 			[]string{"lock"},
 			2,
 			`there are two holders: n2 acquired lock "l", which n1 has held since step 1`,
 		},
 		{
 			"a token that was overtaken",
-			[]act{admits(1, 4), admits(2, 5), admits(1, 4)},
+			[]testStep{acceptsToken(1, 4), acceptsToken(2, 5), acceptsToken(1, 4)},
 			[]string{"fencing"},
 			3,
 			`an earlier holder wrote to resource "r": n1 accepted its token 4, although it had accepted the newer token 5 at step 2`,
 		},
 		{
 			"a token that is granted twice",
-			[]act{acquires(1, 7, 1), releases(1, 7), acquires(2, 9, 1)},
+			[]testStep{acquires(1, 7, 1), releases(1, 7), acquires(2, 9, 1)},
 			[]string{"fencing"},
 			3,
 			`session 9 at n2 acquired lock "l" with token 1, the same token that session 7 at n1 got at step 1`,
 		},
 		{
 			"a job done twice",
-			[]act{due(1), performs(1, 1), performs(2, 1)},
+			[]testStep{due(1), performs(1, 1), performs(2, 1)},
 			[]string{"job"},
 			3,
 			`the run of job "backup" that was due at 1ms took effect twice at n2, first at step 2`,
 		},
 		{
 			"a job never done",
-			[]act{due(1), due(2), performs(1, 1), up(does(1), time.Hour)},
+			[]testStep{due(1), due(2), performs(1, 1), withAllNodesUp(does(1), time.Hour)},
 			[]string{"job"},
 			4,
 			`the run of job "backup" that was due at 2ms had not taken effect by 1h0m0s`,
@@ -107,32 +107,32 @@ func brokenCoordination() []brokenRun {
 }
 
 var coordinationCorruptions = []corruption{
-	{"get a lock that is taken", "lock", func(_ *rapid.T, g *soundness) ([]act, bool) {
+	{"get a lock that is taken", "lock", func(_ *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, acquires(1, 100, 1), acquires(2, 101, 1)), true
 	}},
-	{"let an old token in", "fencing", func(_ *rapid.T, g *soundness) ([]act, bool) {
-		return append(g.acts, admits(1, 100), admits(2, 1)), true
+	{"let an old token in", "fencing", func(_ *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		return append(g.acts, acceptsToken(1, 100), acceptsToken(2, 1)), true
 	}},
-	{"do a job again", "job", func(_ *rapid.T, g *soundness) ([]act, bool) {
+	{"do a job again", "job", func(_ *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, performs(1, 0)), true
 	}},
 }
 
-// A job that is not done while something is wrong may still be.
+// A job that has not run is no violation until the cluster has settled.
 func TestJobWaitsForTheRepair(t *testing.T) {
-	f := judge(t, []act{due(1), up(does(1), 20*time.Millisecond)})["job"]
+	f := checkRun(t, []testStep{due(1), withAllNodesUp(does(1), 20*time.Millisecond)})["job"]
 	if f.Status != verdict.Holds {
 		t.Errorf("%+v", f)
 	}
 }
 
-// coordinationActs draws sound acts.
-func coordinationActs(t *rapid.T) []act {
-	var acts []act
+// drawCoordination draws a correct run with locks, fencing tokens and jobs.
+func drawCoordination(t *rapid.T) []testStep {
+	var acts []testStep
 	for token := range uint64(rapid.IntRange(1, 5).Draw(t, "locks")) {
 		node := protocols.NodeID(rapid.IntRange(1, 3).Draw(t, "holder"))
 		acts = append(acts,
-			acquires(node, token+1, token+1), admits(node%3+1, token+1), due(token), releases(node, token+1), performs(node, token))
+			acquires(node, token+1, token+1), acceptsToken(node%3+1, token+1), due(token), releases(node, token+1), performs(node, token))
 	}
 	return acts
 }

@@ -13,37 +13,36 @@ import (
 	"quorumlab/sim"
 )
 
-// soundness draws runs as a correct primary-order broadcast makes them: epochs
-// follow one another, nodes crash, lag and take over each other's states, and
-// some of what is broadcast is lost.
-type soundness struct {
-	t       *rapid.T
-	acts    []act
-	log     []tx // committed
-	pending []tx // broadcast by the leader of now, or left by earlier ones
-	at      [4]int
-	forced  [4]int
-	leader  protocols.NodeID
-	epoch   uint64
-	counter uint64
-	number  uint64 // of client 1's last request
-	told    uint64 // the last one that it was told of
-	synod   *synod // what acceptors do beside all that
+// broadcastGenerator draws runs of a correct primary-order broadcast. Epochs change, nodes crash,
+// lag and restore snapshots, and some broadcast transactions are never committed.
+type broadcastGenerator struct {
+	t                *rapid.T
+	acts             []testStep
+	log              []tx   // The committed transactions.
+	pending          []tx   // The transactions that are broadcast but not committed.
+	at               [4]int // How much of log each node has delivered.
+	synced           [4]int // How many records are durable on each node.
+	leader           protocols.NodeID
+	epoch            uint64
+	counter          uint64
+	number           uint64 // The number of client 1's latest request.
+	lastAcknowledged uint64 // The number of its latest acknowledged request.
+	synod            *synod // An independent Paxos run, whose steps are appended.
 }
 
-func drawSound(t *rapid.T) *soundness {
-	g := &soundness{t: t}
+func drawCorrectRun(t *rapid.T) *broadcastGenerator {
+	g := &broadcastGenerator{t: t}
 	for range rapid.IntRange(20, 80).Draw(t, "acts") {
-		g.act()
+		g.drawStep()
 	}
-	g.acts = append(kept(g.acts), coordinationActs(t)...)
+	g.acts = append(withCorrectReplicas(g.acts), drawCoordination(t)...)
 	g.synod = drawSynod(t)
 	g.acts = append(g.acts, g.synod.acts...)
-	g.acts = append(g.acts, leaseActs(t, len(g.acts))...)
+	g.acts = append(g.acts, drawLeases(t, len(g.acts))...)
 	return g
 }
 
-func (g *soundness) act() {
+func (g *broadcastGenerator) drawStep() {
 	n := protocols.NodeID(rapid.IntRange(1, 3).Draw(g.t, "node"))
 	switch kind := rapid.IntRange(0, 19).Draw(g.t, "kind"); {
 	case g.leader == 0 || kind == 0:
@@ -55,20 +54,20 @@ func (g *soundness) act() {
 	case kind <= 10 && len(g.pending) > 0:
 		g.commit()
 	case kind == 11:
-		g.acts = append(g.acts, forces(n))
-		g.forced[n]++
+		g.acts = append(g.acts, syncsRecord(n))
+		g.synced[n]++
 	case kind == 12:
-		g.acts = append(g.acts, sends(n, n%3+1, vow{rapid.IntRange(0, g.forced[n]).Draw(g.t, "vow")}))
+		g.acts = append(g.acts, sends(n, n%3+1, durableClaim{rapid.IntRange(0, g.synced[n]).Draw(g.t, "records")}))
 	case kind == 13:
-		g.tell()
+		g.acknowledgeLast()
 	default:
 		g.catchUp(n, rapid.IntRange(1, 3).Draw(g.t, "deliveries"))
 	}
 }
 
-// establish makes a node the leader of a new epoch; it commits some of what
-// earlier leaders left, and the rest is lost.
-func (g *soundness) establish(n protocols.NodeID) {
+// establish makes a node the leader of a new epoch. It commits some pending transactions of earlier
+// epochs, and drops the rest.
+func (g *broadcastGenerator) establish(n protocols.NodeID) {
 	kept := rapid.IntRange(0, len(g.pending)).Draw(g.t, "inherited")
 	g.log = append(g.log, g.pending[:kept]...)
 	g.pending = nil
@@ -78,10 +77,10 @@ func (g *soundness) establish(n protocols.NodeID) {
 	g.acts = append(g.acts, leads(n, g.epoch))
 }
 
-func (g *soundness) crash(n protocols.NodeID) {
+func (g *broadcastGenerator) crash(n protocols.NodeID) {
 	g.acts = append(g.acts, boots(n))
 	g.at[n] = rapid.IntRange(0, len(g.log)).Draw(g.t, "restored")
-	if g.seen() < g.at[n] {
+	if g.maxDelivered() < g.at[n] {
 		g.at[n] = 0 // nobody delivered as much
 	}
 	slot := uint64(0)
@@ -94,45 +93,47 @@ func (g *soundness) crash(n protocols.NodeID) {
 	}
 }
 
-// seen returns how much of the log somebody has delivered, now.
-func (g *soundness) seen() int { return slices.Max(g.at[:]) }
+// maxDelivered returns the length of the longest prefix of the log that a node has currently
+// delivered.
+func (g *broadcastGenerator) maxDelivered() int { return slices.Max(g.at[:]) }
 
-func (g *soundness) broadcast() {
+func (g *broadcastGenerator) broadcast() {
 	g.counter++
 	if g.number == 0 || rapid.IntRange(0, 4).Draw(g.t, "retries") > 0 {
 		g.number++
 	}
-	x := tx{g.epoch, g.epoch<<32 | g.counter, asked(1, g.number)}
+	x := tx{g.epoch, g.epoch<<32 | g.counter, clientRequest(1, g.number)}
 	g.pending = append(g.pending, x)
-	g.acts = append(g.acts, casts(g.leader, x))
+	g.acts = append(g.acts, broadcasts(g.leader, x))
 }
 
-func (g *soundness) commit() {
+func (g *broadcastGenerator) commit() {
 	g.log = append(g.log, g.pending[0])
 	g.pending = g.pending[1:]
 	g.catchUp(g.leader, len(g.log))
 }
 
-func (g *soundness) catchUp(n protocols.NodeID, most int) {
+func (g *broadcastGenerator) catchUp(n protocols.NodeID, most int) {
 	for ; most > 0 && g.at[n] < len(g.log); most-- {
 		g.acts = append(g.acts, delivers(n, g.log[g.at[n]]))
 		g.at[n]++
 	}
 }
 
-// tell lets the client hear of the last committed request.
-func (g *soundness) tell() {
+// acknowledgeLast appends a step in which the client learns that its latest committed request has
+// succeeded.
+func (g *broadcastGenerator) acknowledgeLast() {
 	if len(g.log) == 0 {
 		return
 	}
-	g.told = g.log[len(g.log)-1].value.(protocols.Requested).Request
-	g.acts = append(g.acts, told(1, int(g.told), command{"x"}))
+	g.lastAcknowledged = g.log[len(g.log)-1].value.(protocols.Requested).Request
+	g.acts = append(g.acts, acknowledges(1, int(g.lastAcknowledged), command{"x"}))
 }
 
-func TestSoundRunsHold(t *testing.T) {
+func TestRandomCorrectRunsHold(t *testing.T) {
 	checked := map[string]uint64{}
 	rapid.Check(t, func(t *rapid.T) {
-		for name, f := range judge(t, append(drawSound(t).acts, drawTransfers(t).acts...)) {
+		for name, f := range checkRun(t, append(drawCorrectRun(t).acts, drawTransfers(t).acts...)) {
 			if f.Status != verdict.Holds {
 				t.Fatalf("%+v", f)
 			}
@@ -141,13 +142,13 @@ func TestSoundRunsHold(t *testing.T) {
 	})
 	for _, name := range names() {
 		if !testing.Short() && checked[name] < 20 {
-			t.Errorf("%s was held against %d things only", name, checked[name])
+			t.Errorf("%s was exercised only %d times", name, checked[name])
 		}
 	}
 }
 
 // delivery returns the transaction that an act delivers.
-func delivery(a act) (tx, bool) {
+func delivery(a testStep) (tx, bool) {
 	if len(a.effects) == 0 {
 		return tx{}, false
 	}
@@ -155,9 +156,9 @@ func delivery(a act) (tx, bool) {
 	return tx{n.Term, n.Slot, n.Value}, ok && n.Kind == protocols.Delivered
 }
 
-// pairs returns the positions of deliveries of one life that follow each other
-// at one node, of transactions of one epoch or of two.
-func pairs(acts []act, sameEpoch bool) [][2]int {
+// consecutiveDeliveries returns the indexes of pairs of consecutive deliveries by one incarnation
+// of a node. sameEpoch selects pairs within one epoch or across two.
+func consecutiveDeliveries(acts []testStep, sameEpoch bool) [][2]int {
 	var found [][2]int
 	last := map[protocols.NodeID]int{}
 	for i, a := range acts {
@@ -178,45 +179,45 @@ func pairs(acts []act, sameEpoch bool) [][2]int {
 	return found
 }
 
-func isRestored(a act) bool {
+func isRestored(a testStep) bool {
 	n, ok := a.effects[0].(protocols.Note)
 	return ok && n.Kind == protocols.Restored
 }
 
-// corruption spoils a sound run; it reports false if the run has nothing to be
-// spoilt in that way.
+// corruption changes a correct run so that it violates one property. apply reports false if the run
+// is unsuitable for the change.
 type corruption struct {
 	name     string
 	property string
-	spoil    func(t *rapid.T, g *soundness) ([]act, bool)
+	apply    func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool)
 }
 
 var corruptions = slices.Concat(orderCorruptions, ballotCorruptions, replayCorruptions, coordinationCorruptions)
 
 var orderCorruptions = []corruption{
-	{"swap two deliveries of an epoch", "local-primary-order", func(t *rapid.T, g *soundness) ([]act, bool) {
-		return swapped(t, g.acts, true)
+	{"swap two deliveries of an epoch", "local-primary-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		return swapDeliveries(t, g.acts, true)
 	}},
-	{"swap two deliveries of two epochs", "global-primary-order", func(t *rapid.T, g *soundness) ([]act, bool) {
-		return swapped(t, g.acts, false)
+	{"swap two deliveries of two epochs", "global-primary-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		return swapDeliveries(t, g.acts, false)
 	}},
-	{"swap two deliveries that others made", "prefix", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"swap two deliveries that others made", "prefix", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		x, y, ok := lastTwo(g)
 		return append(g.acts, boots(1), delivers(1, g.log[:len(g.log)-2]...), delivers(1, y, x)), ok
 	}},
-	{"leave out a delivery", "local-primary-order", func(t *rapid.T, g *soundness) ([]act, bool) {
-		found := pairs(g.acts, true)
+	{"leave out a delivery", "local-primary-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		found := consecutiveDeliveries(g.acts, true)
 		if len(found) == 0 {
 			return nil, false
 		}
 		at := rapid.SampledFrom(found).Draw(t, "pair")[0]
 		return slices.Delete(g.acts, at, at+1), true
 	}},
-	{"leave out what others delivered", "zab-total-order", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"leave out what others delivered", "zab-total-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		_, y, ok := lastTwo(g)
 		return append(g.acts, boots(2), delivers(2, g.log[:len(g.log)-2]...), delivers(2, y)), ok
 	}},
-	{"deliver again", "zab-total-order", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"deliver again", "zab-total-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		at := deliveries(g.acts)
 		if len(at) == 0 {
 			return nil, false
@@ -224,66 +225,67 @@ var orderCorruptions = []corruption{
 		i := rapid.SampledFrom(at).Draw(t, "which")
 		return slices.Insert(g.acts, i, g.acts[i]), true
 	}},
-	{"change a value", "zab-integrity", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"change a value", "zab-integrity", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		at := deliveries(g.acts)
 		if len(at) == 0 {
 			return nil, false
 		}
 		i := rapid.SampledFrom(at).Draw(t, "which")
 		x, _ := delivery(g.acts[i])
-		x.value = asked(2, x.value.(protocols.Requested).Request)
+		x.value = clientRequest(2, x.value.(protocols.Requested).Request)
 		g.acts[i] = delivers(g.acts[i].node, x)
 		return g.acts, true
 	}},
-	{"deliver what only another epoch has", "zab-agreement", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"deliver what only another epoch has", "zab-agreement", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		_, _, ok := lastTwo(g)
 		x := tx{g.epoch, g.epoch<<32 | 1<<20, "x"}
-		return append(g.acts, boots(3), casts(3, x), delivers(3, x)), ok
+		return append(g.acts, boots(3), broadcasts(3, x), delivers(3, x)), ok
 	}},
-	{"forge a leader", "one-leader-an-epoch", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"forge a leader", "one-leader-an-epoch", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		other := g.leader%3 + 1
 		return append(g.acts, leads(other, g.epoch)), g.leader != 0
 	}},
-	{"lead again", "epoch-established-once", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"lead again", "epoch-established-once", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, leads(g.leader, g.epoch)), g.leader != 0
 	}},
-	{"forge an answer", "durability", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"forge an answer", "durability", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		i := rapid.IntRange(0, len(g.acts)).Draw(t, "where")
-		return slices.Insert(g.acts, i, told(1, int(g.number)+1, command{"x"})), true
+		return slices.Insert(g.acts, i, acknowledges(1, int(g.number)+1, command{"x"})), true
 	}},
-	{"establish a leader that lags", "durability", func(t *rapid.T, g *soundness) ([]act, bool) {
-		at := slices.IndexFunc(g.log, func(x tx) bool { return x.value.(protocols.Requested).Request == g.told })
-		if g.told == 0 {
+	{"establish a leader that lags", "durability", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		at := slices.IndexFunc(g.log, func(x tx) bool { return x.value.(protocols.Requested).Request == g.lastAcknowledged })
+		if g.lastAcknowledged == 0 {
 			return nil, false
 		}
 		return append(g.acts, boots(2), delivers(2, g.log[:at]...), leads(2, g.epoch+1)), true
 	}},
-	{"let a primary that lags broadcast", "primary-integrity", func(t *rapid.T, g *soundness) ([]act, bool) {
-		if g.seen() == 0 {
+	{"let a primary that lags broadcast", "primary-integrity", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
+		if g.maxDelivered() == 0 {
 			return nil, false
 		}
-		return append(g.acts, boots(2), casts(2, tx{g.epoch + 1, (g.epoch+1)<<32 | 1, "x"})), true
+		return append(g.acts, boots(2), broadcasts(2, tx{g.epoch + 1, (g.epoch+1)<<32 | 1, "x"})), true
 	}},
-	{"vow too early", "force-order", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"send before fsync", "force-order", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		n := protocols.NodeID(rapid.IntRange(1, 3).Draw(t, "node"))
 		i := rapid.IntRange(0, len(g.acts)).Draw(t, "where")
-		return slices.Insert(g.acts, i, sends(n, n%3+1, vow{g.forced[n] + 1})), true
+		return slices.Insert(g.acts, i, sends(n, n%3+1, durableClaim{g.synced[n] + 1})), true
 	}},
 }
 
-// lastTwo returns the end of the log, if somebody has delivered it.
-func lastTwo(g *soundness) (x, y tx, ok bool) {
-	if n := len(g.log); n >= 2 && g.seen() == n {
+// lastTwo returns the last two transactions of the log. It reports false unless some node has
+// delivered both.
+func lastTwo(g *broadcastGenerator) (x, y tx, ok bool) {
+	if n := len(g.log); n >= 2 && g.maxDelivered() == n {
 		return g.log[n-2], g.log[n-1], true
 	}
 	g.log = make([]tx, 2)
 	return tx{}, tx{}, false
 }
 
-// swapped delays a delivery until after the node's next: the other way round
-// one might come before it is broadcast.
-func swapped(t *rapid.T, acts []act, sameEpoch bool) ([]act, bool) {
-	found := pairs(acts, sameEpoch)
+// swapDeliveries delays a random delivery until after the node's next one. Moving the later
+// delivery forward instead could place it before its broadcast.
+func swapDeliveries(t *rapid.T, acts []testStep, sameEpoch bool) ([]testStep, bool) {
+	found := consecutiveDeliveries(acts, sameEpoch)
 	if len(found) == 0 {
 		return nil, false
 	}
@@ -292,7 +294,7 @@ func swapped(t *rapid.T, acts []act, sameEpoch bool) ([]act, bool) {
 	return slices.Delete(acts, at[0], at[0]+1), true
 }
 
-func deliveries(acts []act) []int {
+func deliveries(acts []testStep) []int {
 	var at []int
 	for i, a := range acts {
 		if _, ok := delivery(a); ok {
@@ -305,20 +307,20 @@ func deliveries(acts []act) []int {
 func TestCorruptRunsAreFound(t *testing.T) {
 	for _, c := range corruptions {
 		t.Run(c.name, func(t *testing.T) {
-			spoilt := 0
+			corrupted := 0
 			rapid.Check(t, func(t *rapid.T) {
-				g := drawSound(t)
-				acts, ok := c.spoil(t, g)
+				g := drawCorrectRun(t)
+				acts, ok := c.apply(t, g)
 				if !ok {
 					return
 				}
-				spoilt++
-				if f := judge(t, acts)[c.property]; f.Status != verdict.Violated || f.Detail.IsZero() {
+				corrupted++
+				if f := checkRun(t, acts)[c.property]; f.Status != verdict.Violated || f.Detail.IsZero() {
 					t.Fatalf("not found: %+v", f)
 				}
 			})
-			if !testing.Short() && spoilt < 3 {
-				t.Errorf("only %d runs could be spoilt so", spoilt)
+			if !testing.Short() && corrupted < 3 {
+				t.Errorf("only %d runs could be corrupted in this way", corrupted)
 			}
 		})
 	}
@@ -330,13 +332,13 @@ func TestCorruptRunsAreFound(t *testing.T) {
 	}
 }
 
-// A set is deterministic: it has the same findings whenever it sees a run.
+// Two Sets reach the same verdicts on the same run.
 func TestSetIsDeterministic(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		acts, _ := corruptions[rapid.IntRange(0, len(corruptions)-1).Draw(t, "corruption")].spoil(t, drawSound(t))
+		acts, _ := corruptions[rapid.IntRange(0, len(corruptions)-1).Draw(t, "corruption")].apply(t, drawCorrectRun(t))
 		var before []verdict.Verdict
 		for range 2 {
-			set, err := invariant.NewSet(all()...)
+			set, err := invariant.NewSet(allInvariants()...)
 			if err != nil {
 				t.Fatal(err)
 			}

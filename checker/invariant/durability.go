@@ -1,101 +1,108 @@
 package invariant
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
-// durability: every request acknowledged to a client has been delivered by every leader
-// established later. A leader is later if its term is higher than all terms that were
-// established, or had something chosen, at the time of the acknowledgement: a leader of a
-// lower term may have been deposed before it began without knowing it (its messages were
-// slow). After disks are lost, terms restart and no longer show the order: then a leader is
-// later if its term was established before, or if it lacks what it had itself delivered
-// before it lost its disk. A request may have been broadcast more than once, because
-// clients retry; one copy is enough.
-type durability struct {
-	rule
-	// asked maps a request number to its first broadcast; again maps a transaction to the
-	// next one.
-	asked []int32
-	again map[int32]int32
-	acks  []ack
-	// depth is the length of the trunk prefix that has every acknowledged transaction
-	// except those in odd (positions in acks).
-	depth int32
-	odd   []int
-	// termMax is the highest term so far that had a leader or a chosen value; terms holds
-	// the terms of all leaders.
-	termMax uint64
-	terms   map[uint64]bool
-	// established holds the leaders reported in this step.
-	established []reign
-	// forgotten is what nodes had delivered when they lost their disks.
-	forgotten map[protocols.NodeID]place
-	// machine answers whether a command changes anything.
+// durabilityMonitor checks "durability": every leader that is established after a request was
+// acknowledged has delivered that request. Clients retry, so a request may be in several
+// transactions; the leader needs only one of them.
+//
+// A leader counts as later if its term is higher than every term that had a leader or a chosen
+// value at the time of the acknowledgement. A leader with a lower term may already be deposed
+// without knowing it. After disks are lost, terms start again and no longer show the order. So a
+// leader also counts as later if its term was established before, or if it lacks transactions that
+// it had delivered itself before it lost its disk.
+type durabilityMonitor struct {
+	baseMonitor
+	// firstTxn maps the number of a request to the first transaction that contained it, or 0.
+	firstTxn []int32
+	// nextTxn maps a transaction to another transaction that contains the same request.
+	nextTxn map[int32]int32
+	// acks holds the acknowledged writes, in order.
+	acks []ack
+	// ackedDepth is the length of the prefix of the delivery tree's trunk that contains all
+	// acknowledged writes except those in offTrunk.
+	ackedDepth int32
+	// offTrunk holds the indexes in acks of the writes that were not on the trunk when they were
+	// acknowledged.
+	offTrunk []int
+	// maxTerm is the highest term so far that had a leader or a chosen value.
+	maxTerm uint64
+	// terms is the set of terms that have had a leader.
+	terms map[uint64]bool
+	// newLeaders holds the leaders that were established in the current step.
+	newLeaders []leadership
+	// positionAtDiskLoss holds the sequence that each node had delivered when it lost its disk.
+	positionAtDiskLoss map[protocols.NodeID]position
+	// machine is used only to distinguish queries from writes.
 	machine protocols.StateMachine
 }
 
-// ack is an answer that a client got.
+// ack records that a client learned at some step that its write had succeeded.
 type ack struct {
-	request
-	numbered int32 // the request, in the history
-	step     uint64
-	// term is termMax at that time.
+	requestID
+	// requestNumber is the request's number in deliveryTree.requests.
+	requestNumber int32
+	step          uint64
+	// term is the value of durabilityMonitor.maxTerm at that step.
 	term uint64
 }
 
-func newDurability() *durability {
-	return &durability{again: map[int32]int32{}, terms: map[uint64]bool{}, forgotten: map[protocols.NodeID]place{}}
+func newDurabilityMonitor() *durabilityMonitor {
+	return &durabilityMonitor{nextTxn: map[int32]int32{}, terms: map[uint64]bool{}, positionAtDiskLoss: map[protocols.NodeID]position{}}
 }
 
-func (r *durability) broadcast(s *Set, tx int32) {
-	number := s.history.transactions[tx].request
+// onBroadcast indexes a transaction by the client request that it contains, if any.
+func (r *durabilityMonitor) onBroadcast(s *Set, tx int32) {
+	number := s.tree.transactions[tx].request
 	if number == 0 {
 		return
 	}
-	r.asked = reach(r.asked, number)
-	if first := r.asked[number]; first != 0 {
-		r.again[tx] = r.again[first]
-		r.again[first] = tx
+	r.firstTxn = growTo(r.firstTxn, number)
+	if first := r.firstTxn[number]; first != 0 {
+		r.nextTxn[tx] = r.nextTxn[first]
+		r.nextTxn[first] = tx
 		return
 	}
-	r.asked[number] = tx
+	r.firstTxn[number] = tx
 }
 
-// acknowledged records the reply that a client got in this step.
-func (r *durability) acknowledged(s *Set) {
+// onAcknowledged records the successful reply that a client received in this step. It reports a
+// violation if the request is a write that no node has broadcast.
+func (r *durabilityMonitor) onAcknowledged(s *Set) {
 	c := &s.step.Client
 	if int(c.Node) > s.view.Setup().Servers() {
-		return // what it says is done it had others do, by requests of its own
+		return // An application node has replied; its writes are separate requests to the servers.
 	}
-	q := request{c.Client, s.view.LastRequest(c.Client)}
-	number, first := s.history.request(q), int32(0)
-	if int(number) < len(r.asked) {
-		first = r.asked[number]
+	q := requestID{c.Client, s.view.LastRequest(c.Client)}
+	number, first := s.tree.requestNumber(q), int32(0)
+	if int(number) < len(r.firstTxn) {
+		first = r.firstTxn[number]
 	}
 	if first == 0 {
-		if r.changes(s, c.Command) {
-			r.violate(s, fmt.Sprintf("%s was told that its request %d (%+v) is done, which no node ever broadcast",
-				s.client(q.client), q.number, c.Command))
+		if r.isWrite(s, c.Command) {
+			r.violate(s, i18n.New("invariant.durability.not-broadcast",
+				"Client", s.clientName(q.client), "Request", q.number, "Command", formatValue(c.Command)))
 		}
 		return
 	}
-	r.acks = append(r.acks, ack{q, number, s.step.Number, r.termMax})
-	for tx := first; tx != 0; tx = r.again[tx] {
-		if at := s.history.transactions[tx].at; at.depth > 0 && at.branch == 0 {
-			r.depth = max(r.depth, at.depth)
+	r.acks = append(r.acks, ack{q, number, s.step.Number, r.maxTerm})
+	for tx := first; tx != 0; tx = r.nextTxn[tx] {
+		if at := s.tree.transactions[tx].firstPosition; at.depth > 0 && at.branch == 0 {
+			r.ackedDepth = max(r.ackedDepth, at.depth)
 			return
 		}
 	}
-	r.odd = append(r.odd, len(r.acks)-1)
+	r.offTrunk = append(r.offTrunk, len(r.acks)-1)
 }
 
-// changes reports whether a command must enter the log: queries and handovers do not.
-func (r *durability) changes(s *Set, command protocols.Command) bool {
+// isWrite reports whether a command must be written to the log. Queries and leadership transfers
+// need not be.
+func (r *durabilityMonitor) isWrite(s *Set, command protocols.Command) bool {
 	if _, handover := command.(protocols.TransferLeadership); handover {
 		return false
 	}
@@ -109,64 +116,69 @@ func (r *durability) changes(s *Set, command protocols.Command) bool {
 	return !query
 }
 
-// decides records what was chosen: a Paxos leader may reply before it has processed all it
-// inherits and become established.
-func (r *durability) decides(_ *Set, _ protocols.NodeID, note *protocols.Note) {
+// onBallotNote raises maxTerm to the ballot of a chosen value. This is needed because a Paxos
+// leader may reply to clients before it has finished recovery and reports that it leads.
+func (r *durabilityMonitor) onBallotNote(_ *Set, _ protocols.NodeID, note *protocols.Note) {
 	if note.Kind == notes.Chosen {
-		r.termMax = max(r.termMax, note.Term)
+		r.maxTerm = max(r.maxTerm, note.Term)
 	}
 }
 
-func (r *durability) leads(_ *Set, leader reign) { r.established = append(r.established, leader) }
+// onLeader queues a newly established leader, to be checked at the end of the step.
+func (r *durabilityMonitor) onLeader(_ *Set, leader leadership) {
+	r.newLeaders = append(r.newLeaders, leader)
+}
 
-// stepped checks this step's leaders at the end of the step: a leader may deliver what it
-// inherits in the very step in which it is established.
-func (r *durability) stepped(s *Set, _ protocols.NodeID) {
-	for _, leader := range r.established {
-		n := s.history.node(leader.node)
-		had, forgot := r.forgotten[leader.node]
-		anew := r.terms[leader.term] || forgot && !s.history.onPath(had, n.at)
-		r.termMax, r.terms[leader.term] = max(r.termMax, leader.term), true
-		if n.lost {
+// onStepEnd checks that each leader established in this step has delivered all acknowledged writes.
+// The check waits for the end of the step, because a leader may deliver the transactions of earlier
+// terms in that same step.
+func (r *durabilityMonitor) onStepEnd(s *Set, _ protocols.NodeID) {
+	for _, leader := range r.newLeaders {
+		n := s.tree.cursorOf(leader.node)
+		positionAtLoss, lostDisk := r.positionAtDiskLoss[leader.node]
+		termsRestarted := r.terms[leader.term] || lostDisk && !s.tree.isPrefix(positionAtLoss, n.at)
+		r.maxTerm, r.terms[leader.term] = max(r.maxTerm, leader.term), true
+		if n.unknown {
 			continue
 		}
-		if trunk := s.history.fork(n.at, s.history.tip(0)); trunk < r.depth {
+		if trunk := s.tree.commonPrefixLen(n.at, s.tree.tip(0)); trunk < r.ackedDepth {
 			for i := range r.acks {
-				r.delivered(s, leader, anew, i)
+				r.checkDelivered(s, leader, termsRestarted, i)
 			}
 			continue
 		}
-		if len(r.acks) > len(r.odd) {
-			r.open() // all but the odd ones
+		if len(r.acks) > len(r.offTrunk) {
+			r.beginCheck() // The comparison with ackedDepth has checked all writes on the trunk.
 		}
-		for _, i := range r.odd {
-			r.delivered(s, leader, anew, i)
+		for _, i := range r.offTrunk {
+			r.checkDelivered(s, leader, termsRestarted, i)
 		}
 	}
-	r.established = r.established[:0]
+	r.newLeaders = r.newLeaders[:0]
 }
 
-// booted records that a node that had delivered something starts with an empty disk.
-func (r *durability) booted(s *Set, node protocols.NodeID, disk *protocols.Disk) {
-	if had := s.history.node(node).before; had.depth > 0 && disk.IsEmpty() {
-		r.forgotten[node] = had
+// onBoot records the position of a node that had delivered transactions and now starts with an
+// empty disk.
+func (r *durabilityMonitor) onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk) {
+	if positionAtLoss := s.tree.cursorOf(node).previous; positionAtLoss.depth > 0 && disk.IsEmpty() {
+		r.positionAtDiskLoss[node] = positionAtLoss
 	}
 }
 
-// delivered checks whether a leader, whose term may have begun anew, has one
-// acknowledged request.
-func (r *durability) delivered(s *Set, leader reign, anew bool, i int) {
+// checkDelivered reports a violation if a later leader has not delivered the write r.acks[i]. If
+// termsRestarted is true, the leader counts as later whatever its term.
+func (r *durabilityMonitor) checkDelivered(s *Set, leader leadership, termsRestarted bool, i int) {
 	a := &r.acks[i]
-	if leader.term <= a.term && !anew || !r.open() {
+	if leader.term <= a.term && !termsRestarted || !r.beginCheck() {
 		return
 	}
-	at := s.history.node(leader.node).at
-	first := r.asked[a.numbered]
-	for tx := first; tx != 0; tx = r.again[tx] {
-		if s.history.holds(at, tx) {
+	at := s.tree.cursorOf(leader.node).at
+	first := r.firstTxn[a.requestNumber]
+	for tx := first; tx != 0; tx = r.nextTxn[tx] {
+		if s.tree.contains(at, tx) {
 			return
 		}
 	}
-	r.violate(s, fmt.Sprintf("%s was established as leader of epoch %s without %s, of which %s was told at step %d that it is done",
-		s.name(leader.node), display.Term(leader.term), s.words(first), s.client(a.client), a.step))
+	r.violate(s, i18n.New("invariant.durability.lost-write", "Leader", s.nodeName(leader.node), "Epoch", display.Term(leader.term),
+		"Txn", s.describeTxn(first), "Client", s.clientName(a.client), "Step", i18n.Step(a.step)))
 }

@@ -1,76 +1,82 @@
 package invariant
 
 import (
-	"fmt"
 	"slices"
 	"time"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
-// disjointLeases: the intervals of true time in which nodes may serve under a lease are
-// disjoint. A node may serve from the step in which it says so until its own clock reaches
-// the time it named, unless it gives up the lease or stops earlier. No node can read the
-// others' clocks; an outside observer can.
-type disjointLeases struct {
-	rule
-	holders []holder
+// leaseMonitor checks "lease": no two nodes hold a lease at the same real time. A node holds a
+// lease from its LeaseAcquired note until its own clock reaches the expiry time in that note, or
+// until it gives up the lease or stops. Unlike a node, the monitor can read all clocks.
+type leaseMonitor struct {
+	baseMonitor
+	holders []leaseHolder
 }
 
-type holder struct {
-	reign
-	until time.Duration // on the holder's clock
-	step  uint64
+// leaseHolder records a lease that a node has acquired in some term.
+type leaseHolder struct {
+	leadership
+	// until is the time at which the lease expires, on the holder's clock.
+	until time.Duration
+	// step is the step at which the node first acquired the lease.
+	step uint64
 }
 
-func (r *disjointLeases) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onBallotNote records that a node has acquired, renewed or given up a lease.
+func (r *leaseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.LeaseExpired:
-		r.drop(node)
+		r.removeHolder(node)
 	case notes.LeaseAcquired:
 		until, ok := note.Value.(int64)
-		if !ok || !r.open() {
+		if !ok || !r.beginCheck() {
 			return
 		}
 		for i := range r.holders {
 			if r.holders[i].node == node {
 				r.holders[i].until, r.holders[i].term = time.Duration(until), note.Term
-				r.compare(s)
+				r.checkOverlap(s)
 				return
 			}
 		}
-		r.holders = append(r.holders, holder{reign{node, note.Term}, time.Duration(until), s.step.Number})
-		r.compare(s)
+		r.holders = append(r.holders, leaseHolder{leadership{node, note.Term}, time.Duration(until), s.step.Number})
+		r.checkOverlap(s)
 	}
 }
 
-func (r *disjointLeases) drop(node protocols.NodeID) {
-	r.holders = slices.DeleteFunc(r.holders, func(h holder) bool { return h.node == node })
+// removeHolder forgets the lease of a node, if it has one.
+func (r *leaseMonitor) removeHolder(node protocols.NodeID) {
+	r.holders = slices.DeleteFunc(r.holders, func(h leaseHolder) bool { return h.node == node })
 }
 
-// struck: nodes stop, and clocks are set.
-func (r *disjointLeases) struck(s *Set) {
+// onFault removes the lease of a node that has stopped. After an injected fault it checks the
+// leases again, because setting a clock back can revive an expired lease.
+func (r *leaseMonitor) onFault(s *Set) {
 	if s.step.Stopped != 0 {
-		r.drop(s.step.Stopped)
+		r.removeHolder(s.step.Stopped)
 	}
 	if s.step.Fault != nil {
-		r.compare(s)
+		r.checkOverlap(s)
 	}
 }
 
-// compare looks for two current lease holders.
-func (r *disjointLeases) compare(s *Set) {
-	var before *holder
+// checkOverlap reports a violation if two leases are unexpired at the current step.
+func (r *leaseMonitor) checkOverlap(s *Set) {
+	var before *leaseHolder
 	for i := range r.holders {
 		h := &r.holders[i]
 		if s.view.Clock(h.node, s.step.Time) >= h.until {
 			continue
 		}
 		if before != nil {
-			r.violate(s, fmt.Sprintf("%s (ballot %s, since step %d) and %s (ballot %s, since step %d) both hold the lease",
-				s.name(before.node), display.Term(before.term), before.step, s.name(h.node), display.Term(h.term), h.step))
+			r.violate(s, i18n.New("invariant.lease.overlap",
+				"Peer", s.nodeName(before.node), "PeerBallot", display.Term(before.term), "PeerStep", i18n.Step(before.step),
+				"Node", s.nodeName(h.node), "Ballot", display.Term(h.term), "Step", i18n.Step(h.step)))
 			return
 		}
 		before = h

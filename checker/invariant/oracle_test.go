@@ -11,22 +11,27 @@ import (
 	"quorumlab/protocols"
 )
 
-// oracle judges deliveries by the letter of each property, over all sequences
-// of all lives, after every step: slow, and without a thought in common with
-// the tree of package checker.
+// oracle checks deliveries directly against the definition of each property, by comparing all
+// sequences of all incarnations. It is slow, but shares no logic with the delivery tree.
 type oracle struct {
-	sequences [][]int // of transactions; the last of each node is its present one
-	current   map[protocols.NodeID]int
-	primary   map[int]protocols.NodeID // who broadcast a transaction
-	order     []int                    // all broadcasts, in that order
-	start     map[tx]int               // of a primary (node as slot): a copy in starts
-	starts    [][]int
+	// sequences holds the transactions that each incarnation delivered, as indexes into universe.
+	sequences [][]int
+	// current maps a node to the index in sequences of its current incarnation.
+	current map[protocols.NodeID]int
+	// primary maps a transaction to the node that broadcast it.
+	primary map[int]protocols.NodeID
+	// order holds all transactions in the order of their broadcast.
+	order []int
+	// start maps a primary, encoded as its term and its node in the slot, to an index in starts.
+	start map[tx]int
+	// starts holds the sequence that each primary had delivered at its first broadcast.
+	starts [][]int
 }
 
-// term is the epoch of a transaction of the universe below.
+// term returns the epoch of the transaction universe[x].
 func term(x int) uint64 { return universe[x].term }
 
-// universe are the transactions that nodes may broadcast.
+// universe holds the transactions that nodes may broadcast.
 var universe = []tx{
 	{1, 1, "a"},
 	{1, 2, "b"},
@@ -62,9 +67,9 @@ func (o *oracle) broadcast(n protocols.NodeID, x int) {
 	}
 	o.primary[x] = n
 	o.order = append(o.order, x)
-	reign := tx{term: term(x), slot: uint64(n)}
-	if _, began := o.start[reign]; !began {
-		o.start[reign] = len(o.starts)
+	primaryKey := tx{term: term(x), slot: uint64(n)}
+	if _, began := o.start[primaryKey]; !began {
+		o.start[primaryKey] = len(o.starts)
 		o.starts = append(o.starts, slices.Clone(*o.sequence(n)))
 	}
 }
@@ -74,22 +79,22 @@ func (o *oracle) violated() map[string]bool {
 	v := map[string]bool{}
 	for i, s := range o.sequences {
 		for j, t := range o.sequences {
-			if !begins(s, t) && !begins(t, s) {
+			if !isPrefix(s, t) && !isPrefix(t, s) {
 				v["prefix"] = true
 			}
-			if lacks(s, t) && lacks(t, s) && o.longest(i) && o.longest(j) {
+			if lacks(s, t) && lacks(t, s) && o.isMaximal(i) && o.isMaximal(j) {
 				v["zab-agreement"] = true
 			}
-			if !ordered(s, t) {
+			if !respectsOrder(s, t) {
 				v["zab-total-order"] = true
 			}
 		}
-		o.judgePrimaries(s, v)
+		o.checkPrimaries(s, v)
 	}
-	for reign, at := range o.start {
+	for primaryKey, at := range o.start {
 		for _, s := range o.sequences {
 			for _, x := range s {
-				if term(x) < reign.term && !slices.Contains(o.starts[at], x) {
+				if term(x) < primaryKey.term && !slices.Contains(o.starts[at], x) {
 					v["primary-integrity"] = true
 				}
 			}
@@ -98,7 +103,7 @@ func (o *oracle) violated() map[string]bool {
 	return v
 }
 
-func (o *oracle) judgePrimaries(s []int, v map[string]bool) {
+func (o *oracle) checkPrimaries(s []int, v map[string]bool) {
 	for i, b := range s {
 		for _, a := range o.order[:slices.Index(o.order, b)] {
 			same := o.primary[a] == o.primary[b] && term(a) == term(b)
@@ -114,22 +119,22 @@ func (o *oracle) judgePrimaries(s []int, v map[string]bool) {
 	}
 }
 
-// longest tells whether no sequence goes on where this one ends.
-func (o *oracle) longest(i int) bool {
+// isMaximal reports whether sequence i is not a proper prefix of another sequence.
+func (o *oracle) isMaximal(i int) bool {
 	s := o.sequences[i]
-	return !slices.ContainsFunc(o.sequences, func(t []int) bool { return len(t) > len(s) && begins(s, t) })
+	return !slices.ContainsFunc(o.sequences, func(t []int) bool { return len(t) > len(s) && isPrefix(s, t) })
 }
 
-func begins(s, t []int) bool { return len(s) <= len(t) && slices.Equal(s, t[:len(s)]) }
+func isPrefix(s, t []int) bool { return len(s) <= len(t) && slices.Equal(s, t[:len(s)]) }
 
-// lacks tells whether t has something that s has not.
+// lacks reports whether t contains a transaction that s does not.
 func lacks(s, t []int) bool {
 	return slices.ContainsFunc(t, func(x int) bool { return !slices.Contains(s, x) })
 }
 
-// ordered tells whether t has delivered, before any b, each a that s delivered
-// before b. Nothing comes before itself.
-func ordered(s, t []int) bool {
+// respectsOrder reports whether, for every a that precedes some b in s, a also precedes b in t if t
+// contains b.
+func respectsOrder(s, t []int) bool {
 	for i, b := range s {
 		at := slices.Index(t, b)
 		if at < 0 {
@@ -144,8 +149,7 @@ func ordered(s, t []int) bool {
 	return true
 }
 
-// Whatever nodes do, the set finds just what the letter of the properties says,
-// at the same step.
+// For random deliveries, the Set reports the same violations as the oracle, at the same steps.
 func TestSetAgreesWithOracle(t *testing.T) {
 	properties := []string{
 		"zab-total-order", "zab-agreement", "prefix", "local-primary-order", "global-primary-order", "primary-integrity",
@@ -158,9 +162,9 @@ func TestSetAgreesWithOracle(t *testing.T) {
 			t.Fatal(err)
 		}
 		first := map[string]uint64{}
-		var acts []act
+		var acts []testStep
 		for step := range rapid.IntRange(10, 60).Draw(t, "steps") {
-			acts = append(acts, draw(t, o))
+			acts = append(acts, drawStep(t, o))
 			for name := range o.violated() {
 				if first[name] == 0 {
 					first[name] = uint64(step + 1)
@@ -177,14 +181,14 @@ func TestSetAgreesWithOracle(t *testing.T) {
 	})
 	for _, name := range properties {
 		if !testing.Short() && seen[name] == 0 {
-			t.Errorf("%s was never violated: the test shows nothing of it", name)
+			t.Errorf("%s was never violated, so the test is vacuous for it", name)
 		}
 	}
 }
 
-// draw draws what happens next: mostly deliveries, mostly of what another node
-// delivered at that place, so that runs go wrong late enough.
-func draw(t *rapid.T, o *oracle) act {
+// drawStep draws the next step of a run. Most steps deliver the transaction that another node
+// delivered at the same position, so that runs do not go wrong immediately.
+func drawStep(t *rapid.T, o *oracle) testStep {
 	n := protocols.NodeID(rapid.IntRange(1, 3).Draw(t, "node"))
 	switch kind := rapid.IntRange(0, 9).Draw(t, "kind"); {
 	case kind == 0:
@@ -196,7 +200,7 @@ func draw(t *rapid.T, o *oracle) act {
 			n = protocols.NodeID(term(x)) // mostly one primary an epoch
 		}
 		o.broadcast(n, x)
-		return casts(n, universe[x])
+		return broadcasts(n, universe[x])
 	default:
 		x := o.order[rapid.IntRange(0, len(o.order)-1).Draw(t, "delivered")]
 		own := o.sequence(n)

@@ -1,89 +1,94 @@
 package invariant
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 )
 
-// This file holds the invariants that compare the nodes' deliveries with each other. They
-// are checked only when the tree of sequences grows: a delivery that follows an existing
-// path cannot break them.
+// This file holds the invariants that compare the nodes' deliveries with each other. They are
+// checked only when the delivery tree grows, because a delivery that follows an existing path
+// cannot violate them.
 
-// integrity: whatever a node delivers, some primary has broadcast before.
-type integrity struct{ rule }
+// integrityMonitor checks "zab-integrity": a node delivers a transaction only if some primary has
+// broadcast it.
+type integrityMonitor struct{ baseMonitor }
 
-func (r *integrity) grew(*Set, growth) { r.finding.Exercised++ }
+// onNewDelivery counts the delivery as a check of the invariant.
+func (r *integrityMonitor) onNewDelivery(*Set, newDelivery) { r.result.Exercised++ }
 
-func (r *integrity) strange(s *Set, node protocols.NodeID, tx int32) {
-	r.violate(s, fmt.Sprintf("%s delivered %s, which no node had broadcast", s.name(node), s.words(tx)))
+// onUnknownDelivery reports the delivery of a transaction that no node has broadcast.
+func (r *integrityMonitor) onUnknownDelivery(s *Set, node protocols.NodeID, tx int32) {
+	r.violate(s, i18n.New("invariant.integrity.not-broadcast", "Node", s.nodeName(node), "Txn", s.describeTxn(tx)))
 }
 
-// totalOrder: if one node delivers a before b, every node that delivers b has
-// delivered a before, and none delivers one twice.
+// totalOrderMonitor checks "zab-total-order": if one node delivers a before b, every node that
+// delivers b has delivered a first, and no node delivers a transaction twice.
 //
-// This holds if and only if no transaction appears at two places in the tree. If b ends two
-// sequences, take the place where they diverge: the next transaction in one (or, if that is
-// b itself, the next in the other) precedes b there, but is missing before b in the other –
-// unless it comes later in that one, in which case it appears at two places itself and was
-// found earlier.
-type totalOrder struct{ rule }
+// This holds exactly if no transaction occurs at two positions in the delivery tree. Suppose that
+// two different sequences end in b. Where they diverge, at least one continues with some a other
+// than b. Either the other sequence lacks a, which violates total order, or it has a later, in
+// which case a occurs at two positions and was reported earlier.
+type totalOrderMonitor struct{ baseMonitor }
 
-func (r *totalOrder) grew(s *Set, g growth) {
-	h := &s.history
-	if !r.open() || !h.repeated(g) {
+// onNewDelivery reports a transaction that now occurs at two positions in the delivery tree.
+func (r *totalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+	h := &s.tree
+	if !r.beginCheck() || !h.occursElsewhere(g) {
 		return
 	}
-	first := h.transactions[g.tx].at
-	if h.onPath(first, g.at) {
-		r.violate(s, fmt.Sprintf("%s delivered %s a second time; its sequence already had it from %s",
-			s.name(g.node), s.words(g.tx), s.who(h.item(first, first.depth))))
+	first := h.transactions[g.tx].firstPosition
+	other := h.deliveryAt(first, first.depth)
+	if h.isPrefix(first, g.at) {
+		r.violate(s, i18n.New("invariant.total-order.duplicate", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+			"Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 		return
 	}
-	fork := h.fork(first, g.at)
-	missing, other := h.item(first, fork+1), h.item(first, first.depth)
-	if missing.tx != g.tx {
-		r.violate(s, fmt.Sprintf("%s delivered %s without %s before it, which %s had delivered first",
-			s.name(g.node), s.words(g.tx), s.words(missing.tx), s.who(other)))
+	fork := h.commonPrefixLen(first, g.at)
+	if missing := h.deliveryAt(first, fork+1); missing.tx != g.tx {
+		r.violate(s, i18n.New("invariant.total-order.skipped", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+			"Earlier", s.describeTxn(missing.tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 		return
 	}
-	before := h.item(g.at, fork+1)
-	r.violate(s, fmt.Sprintf("%s delivered %s after %s, but %s had delivered it without that",
-		s.name(g.node), s.words(g.tx), s.words(before.tx), s.who(other)))
+	r.violate(s, i18n.New("invariant.total-order.inserted", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+		"Earlier", s.describeTxn(h.deliveryAt(g.at, fork+1).tx), "Peer", s.nodeName(other.node), "Step", i18n.Step(other.step)))
 }
 
-// prefix: of the sequences that any two nodes deliver, one is a prefix of the other; the
-// tree has one path.
-type prefix struct{ rule }
+// prefixMonitor checks "prefix": of the sequences that any two nodes deliver, one is a prefix of
+// the other. In other words, the delivery tree never forks.
+type prefixMonitor struct{ baseMonitor }
 
-func (r *prefix) grew(s *Set, g growth) {
-	if !r.open() || !g.forked {
+// onNewDelivery reports a delivery that forks the delivery tree.
+func (r *prefixMonitor) onNewDelivery(s *Set, g newDelivery) {
+	if !r.beginCheck() || !g.forked {
 		return
 	}
-	there, _ := s.history.next(g.from)
-	r.violate(s, fmt.Sprintf("as its delivery number %d %s delivered %s, where %s had delivered %s",
-		g.at.depth, s.name(g.node), s.words(g.tx), s.who(there), s.words(there.tx)))
+	other, _ := s.tree.deliveryAfter(g.from)
+	r.violate(s, i18n.New("invariant.prefix.diverged", "Position", g.at.depth, "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+		"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 }
 
-// zabAgreement: if one node delivers a and another b, then the first delivers b as
-// well, or the second a; of two branches one has all that the other has.
-type zabAgreement struct{ rule }
+// zabAgreementMonitor checks "zab-agreement": if one node delivers a and another delivers b, then
+// the first also delivers b or the second also delivers a. So of any two branches of the delivery
+// tree, one contains all transactions of the other.
+type zabAgreementMonitor struct{ baseMonitor }
 
-func (r *zabAgreement) grew(s *Set, g growth) {
-	h := &s.history
-	if !r.open() || len(h.branches) == 1 {
+// onNewDelivery reports a branch such that it and the node's new sequence each contain a
+// transaction that the other lacks.
+func (r *zabAgreementMonitor) onNewDelivery(s *Set, g newDelivery) {
+	h := &s.tree
+	if !r.beginCheck() || len(h.branches) == 1 {
 		return
 	}
 	for i := range h.branches {
 		tip := h.tip(i)
-		if !g.forked && h.holds(tip, g.tx) {
-			continue // the sequence has nothing more than before that the tip has not
+		if !g.forked && h.contains(tip, g.tx) {
+			continue // The new transaction is in this branch too, so the comparison has not changed.
 		}
-		own, differs := h.missing(g.at, tip)
-		other, both := h.missing(tip, g.at)
+		own, differs := h.firstMissing(g.at, tip)
+		other, both := h.firstMissing(tip, g.at)
 		if differs && both {
-			r.violate(s, fmt.Sprintf("%s delivered %s and not %s, %s the other way round",
-				s.name(g.node), s.words(own.tx), s.words(other.tx), s.who(other)))
+			r.violate(s, i18n.New("invariant.zab-agreement.diverged", "Node", s.nodeName(g.node), "Txn", s.describeTxn(own.tx),
+				"Peer", s.nodeName(other.node), "PeerTxn", s.describeTxn(other.tx), "Step", i18n.Step(other.step)))
 			return
 		}
 	}

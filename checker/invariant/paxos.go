@@ -1,237 +1,245 @@
 package invariant
 
 import (
-	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 )
 
-// This file holds the invariants for decisions made by ballots: Paxos in all its forms
-// (single-decree, a log, Paxos Commit with one instance per participant). Each sees a note
-// before the ledger has it.
+// This file holds the invariants of Paxos in all its forms: single-decree Paxos, Multi-Paxos, and
+// Paxos Commit with one instance per participant. Each monitor receives a note before the ballotLog
+// records it.
 
-func wholeNumber(text string) (int, bool) {
+// parsePositive parses a decimal integer. It reports false unless the text is an integer above 0.
+func parsePositive(text string) (int, bool) {
 	number, err := strconv.Atoi(text)
 	return number, err == nil && number > 0
 }
 
-// decreed names a value: the request that it stands for, or itself.
-func (s *Set) decreed(value any) string {
-	if q := requestOf(value); q.client != 0 {
-		return fmt.Sprintf("request %d of %s", q.number, s.client(q.client))
-	}
-	return fmt.Sprintf("%+v", value)
-}
+// agreementMonitor checks "agreement": at most one value is chosen in each slot. A value is chosen
+// when a quorum accepts it in the same ballot, or when a node reports it as chosen.
+type agreementMonitor struct{ baseMonitor }
 
-// listed names nodes in a sentence.
-func (s *Set) listed(nodes []protocols.NodeID) string {
-	if len(nodes) == 0 {
-		return "nobody"
-	}
-	return strings.Join(s.names(nodes), ", ")
-}
-
-// singleChoice: at most one value per slot is ever accepted by a quorum in one ballot, over
-// all ballots.
-type singleChoice struct{ rule }
-
-func (r *singleChoice) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onBallotNote checks the value of a Chosen note, or of an Accepted note that completes a quorum.
+func (r *agreementMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
-		r.chosen(s, choice{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
+		r.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
 	case notes.Accepted:
 		members := s.members(note.Slot)
 		voters := s.voters(note.Slot, note.Term, note.Value)
 		if !slices.Contains(members, node) || slices.Contains(voters, node) {
 			return
 		}
-		if len(voters)+1 == s.quorum("q2", len(members)) {
-			r.chosen(s, choice{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
+		if len(voters)+1 == s.quorumSize("q2", len(members)) {
+			r.checkChosen(s, chosenValue{ballotValue{note.Term, note.Value}, node, s.step.Number}, note.Slot)
 		}
 	}
 }
 
-func (r *singleChoice) chosen(s *Set, now choice, slot uint64) {
-	d := s.ledger.slot(slot)
+// checkChosen records the first value chosen in a slot, and reports a later value that differs from
+// it.
+func (r *agreementMonitor) checkChosen(s *Set, now chosenValue, slot uint64) {
+	d := s.ballots.slot(slot)
 	if d.chosen == nil {
 		d.chosen = &now
 	}
-	if before := d.chosen; r.open() && !equal(before.value, now.value) {
-		r.violate(s, fmt.Sprintf("in slot %s %s was chosen in ballot %s (%s, step %d), and now %s is in ballot %s (%s)",
-			display.Slot(slot), s.decreed(before.value), display.Term(before.ballot), s.name(before.node), before.step,
-			s.decreed(now.value), display.Term(now.ballot), s.name(now.node)))
+	if before := d.chosen; r.beginCheck() && !equal(before.value, now.value) {
+		r.violate(s, i18n.New("invariant.agreement.two-values", "Slot", display.Slot(slot),
+			"EarlierValue", s.describeValue(before.value), "EarlierBallot", display.Term(before.ballot),
+			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step),
+			"Value", s.describeValue(now.value), "Ballot", display.Term(now.ballot), "Node", s.nodeName(now.node)))
 	}
 }
 
-// validity: a chosen value was proposed before, and if it stands for a request, a client
-// has made that request.
-type validity struct{ rule }
+// validityMonitor checks "validity": a chosen value was proposed for its slot, and if the value is
+// a request, a client has sent that request.
+type validityMonitor struct{ baseMonitor }
 
-func (r *validity) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Chosen || !r.open() {
+// onBallotNote reports a Chosen note whose value was never proposed, or never requested by its
+// client.
+func (r *validityMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Chosen || !r.beginCheck() {
 		return
 	}
 	q := requestOf(note.Value)
-	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab.Applications > 0 // what those ask nobody counts
+	application := q.client > protocols.MaxClientID && s.view.Setup().Protocol.Lab.Applications > 0 // The View does not count the requests of application nodes.
 	if q.client != 0 && !application && s.view.LastRequest(q.client) < q.number {
-		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which was never asked",
-			s.name(node), display.Slot(note.Slot), s.decreed(note.Value)))
+		r.violate(s, i18n.New("invariant.validity.not-requested",
+			"Node", s.nodeName(node), "Slot", display.Slot(note.Slot), "Value", s.describeValue(note.Value)))
 		return
 	}
-	if !slices.ContainsFunc(s.ledger.slot(note.Slot).proposals, func(p ballotValue) bool { return equal(p.value, note.Value) }) {
-		r.violate(s, fmt.Sprintf("%s says that in slot %s %s is chosen, which nobody proposed there",
-			s.name(node), display.Slot(note.Slot), s.decreed(note.Value)))
+	if !slices.ContainsFunc(s.ballots.slot(note.Slot).proposals, func(p ballotValue) bool { return equal(p.value, note.Value) }) {
+		r.violate(s, i18n.New("invariant.validity.not-proposed",
+			"Node", s.nodeName(node), "Slot", display.Slot(note.Slot), "Value", s.describeValue(note.Value)))
 	}
 }
 
-// oneValue: in a slot and ballot there is one value, proposed or accepted.
-type oneValue struct{ rule }
+// oneValueMonitor checks "one-value-a-ballot": all proposals and votes for the same slot and ballot
+// have the same value.
+type oneValueMonitor struct{ baseMonitor }
 
-func (r *oneValue) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !r.open() {
+// onBallotNote compares a proposal or vote with the earlier proposals and votes for the same slot
+// and ballot.
+func (r *oneValueMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Proposed && note.Kind != notes.Accepted || !r.beginCheck() {
 		return
 	}
-	d := s.ledger.slot(note.Slot)
+	d := s.ballots.slot(note.Slot)
 	for _, p := range d.proposals {
 		if p.ballot == note.Term && !equal(p.value, note.Value) {
-			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s was proposed",
-				display.Slot(note.Slot), s.name(node), s.decreed(note.Value), display.Term(note.Term), s.decreed(p.value)))
+			r.violate(s, i18n.New("invariant.one-value.differs-from-proposal", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
+				"Node", s.nodeName(node), "Value", s.describeValue(note.Value), "EarlierValue", s.describeValue(p.value)))
 		}
 	}
 	for _, v := range d.votes {
 		if v.ballot == note.Term && !equal(v.value, note.Value) {
-			r.violate(s, fmt.Sprintf("in slot %s %s takes %s in ballot %s, in which %s accepted %s",
-				display.Slot(note.Slot), s.name(node), s.decreed(note.Value), display.Term(note.Term), s.name(v.node), s.decreed(v.value)))
+			r.violate(s, i18n.New("invariant.one-value.differs-from-vote", "Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
+				"Node", s.nodeName(node), "Value", s.describeValue(note.Value), "Peer", s.nodeName(v.node), "EarlierValue", s.describeValue(v.value)))
 		}
 	}
 }
 
-// p2c: a value is proposed in a ballot only if some quorum of the first phase,
-// all of which promised the ballot, accepted nothing below it, or the value is
-// that of the highest ballot below it in which one of them accepted. In ballot 0
-// nothing can be below.
-type p2c struct{ rule }
+// p2cMonitor checks Lamport's P2c: a value is proposed in a ballot only if a phase 1 quorum has
+// promised that ballot, and either no member of the quorum has voted in a lower ballot, or the
+// value is that of their highest such vote. Ballot 0 needs no promises, because no ballot is lower.
+type p2cMonitor struct{ baseMonitor }
 
-func (r *p2c) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Proposed || note.Term == 0 || !r.open() {
+// onBallotNote checks a Proposed note against the promises and votes of the slot's acceptors.
+func (r *p2cMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Proposed || note.Term == 0 || !r.beginCheck() {
 		return
 	}
-	d := s.ledger.slot(note.Slot)
+	d := s.ballots.slot(note.Slot)
 	members := s.members(note.Slot)
-	wanted := s.quorum("q1", len(members))
-	// For each node that promised, the highest lower ballot in which it accepted.
-	var lasts []ballotValue
+	quorumSize := s.quorumSize("q1", len(members))
+	// lastVotes holds, for each acceptor that promised, its vote in the highest lower ballot.
+	var lastVotes []ballotValue
 	for _, member := range members {
-		who, promised := s.ledger.promiser(member, note.Slot, note.Term)
+		acceptorID, promised := s.ballots.findPromiser(member, note.Slot, note.Term)
 		if !promised {
 			continue
 		}
 		last := ballotValue{}
 		for _, v := range d.votes {
-			if v.acceptor == who && v.ballot < note.Term && (last.value == nil || v.ballot >= last.ballot) {
+			if v.acceptor == acceptorID && v.ballot < note.Term && (last.value == nil || v.ballot >= last.ballot) {
 				last = v.ballotValue
 			}
 		}
-		lasts = append(lasts, last)
+		lastVotes = append(lastVotes, last)
 	}
-	if len(lasts) < wanted {
-		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, which %d of %s have promised, not %d",
-			s.name(node), s.decreed(note.Value), display.Slot(note.Slot), display.Term(note.Term), len(lasts), s.listed(members), wanted))
+	if len(lastVotes) < quorumSize {
+		r.violate(s, i18n.New("invariant.p2c.no-quorum", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
+			"Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term),
+			"Promised", len(lastVotes), "Members", s.describeNodes(members), "Quorum", quorumSize))
 		return
 	}
-	if !allowed(lasts, wanted, note.Value) {
-		r.violate(s, fmt.Sprintf("%s proposed %s in slot %s and ballot %s, but every quorum of those who promised it had accepted something else last",
-			s.name(node), s.decreed(note.Value), display.Slot(note.Slot), display.Term(note.Term)))
+	if !isSafeToPropose(lastVotes, quorumSize, note.Value) {
+		r.violate(s, i18n.New("invariant.p2c.wrong-value", "Node", s.nodeName(node), "Value", s.describeValue(note.Value),
+			"Slot", display.Slot(note.Slot), "Ballot", display.Term(note.Term)))
 	}
 }
 
-// allowed reports whether some quorum of promisers permits a value: none of them accepted
-// anything, or the highest accepted is that value.
-func allowed(lasts []ballotValue, wanted int, value any) bool {
+// isSafeToPropose reports whether P2c allows proposing value. lastVotes holds the latest vote of
+// each acceptor that promised, with a nil value if it has none. Some quorumSize of these acceptors
+// must either have no vote, or have value as their highest vote.
+func isSafeToPropose(lastVotes []ballotValue, quorumSize int, value any) bool {
 	atMost := func(ballot uint64, nothing bool) int {
 		count := 0
-		for _, l := range lasts {
+		for _, l := range lastVotes {
 			if l.value == nil || !nothing && l.ballot <= ballot {
 				count++
 			}
 		}
 		return count
 	}
-	if atMost(0, true) >= wanted {
+	if atMost(0, true) >= quorumSize {
 		return true
 	}
-	return slices.ContainsFunc(lasts, func(l ballotValue) bool {
-		return l.value != nil && equal(l.value, value) && atMost(l.ballot, false) >= wanted
+	return slices.ContainsFunc(lastVotes, func(l ballotValue) bool {
+		return l.value != nil && equal(l.value, value) && atMost(l.ballot, false) >= quorumSize
 	})
 }
 
-// keptPromise: the ballot that an acceptor has promised on its disk never decreases,
-// whatever happens to it in between, and it accepts in no lower ballot. When it boots it
-// may report what it accepted before.
-type keptPromise struct{ rule }
+// promiseMonitor checks "promise": an acceptor never promises or accepts a ballot below one that it
+// has promised, even after a restart. While it boots, an acceptor may report its earlier votes
+// again.
+type promiseMonitor struct{ baseMonitor }
 
-func (r *keptPromise) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !r.open() {
+// onBallotNote reports a promise or vote in a ballot below the acceptor's highest promise.
+func (r *promiseMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if note.Kind != notes.Promised && note.Kind != notes.Accepted || !r.beginCheck() {
 		return
 	}
-	if _, boots := s.step.Event.(protocols.Recovered); boots && note.Kind == notes.Accepted {
-		return // what it accepted before, told once more
+	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot && note.Kind == notes.Accepted {
+		return // The acceptor is reporting a vote that it read from its disk.
 	}
-	if highest := s.ledger.bound(node, note.Slot); note.Term < highest {
-		r.violate(s, fmt.Sprintf("%s has %s in ballot %s, after it promised ballot %s",
-			s.name(node), note.Kind, display.Term(note.Term), display.Term(highest)))
+	highest := s.ballots.minAllowedBallot(node, note.Slot)
+	switch {
+	case note.Term >= highest:
+	case note.Kind == notes.Promised:
+		r.violate(s, i18n.New("invariant.promise.promised-lower",
+			"Node", s.nodeName(node), "Ballot", display.Term(note.Term), "Promised", display.Term(highest)))
+	default:
+		r.violate(s, i18n.New("invariant.promise.accepted-lower",
+			"Node", s.nodeName(node), "Ballot", display.Term(note.Term), "Promised", display.Term(highest)))
 	}
 }
 
-// slotConfiguration: a slot's value is chosen by a quorum of the configuration that was
-// decided at least alpha slots before, and known in time.
-type slotConfiguration struct{ rule }
+// configurationMonitor checks "configuration": a slot is decided by a quorum of its configuration,
+// all nodes agree on that configuration, and the configuration was chosen at least alpha slots
+// earlier.
+type configurationMonitor struct{ baseMonitor }
 
-func (r *slotConfiguration) decides(s *Set, node protocols.NodeID, note *protocols.Note) {
+// onBallotNote checks Chosen and MembershipChanged notes.
+func (r *configurationMonitor) onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case notes.Chosen:
-		r.chosen(s, node, note)
+		r.checkChosen(s, node, note)
 	case protocols.MembershipChanged:
-		r.configured(s, node, note)
+		r.checkMembershipChange(s, node, note)
 	}
 }
 
-func (r *slotConfiguration) chosen(s *Set, node protocols.NodeID, note *protocols.Note) {
-	if !r.open() {
+// checkChosen reports a Chosen note whose value has not been accepted by a quorum of the slot's
+// configuration.
+func (r *configurationMonitor) checkChosen(s *Set, node protocols.NodeID, note *protocols.Note) {
+	if !r.beginCheck() {
 		return
 	}
 	members := s.members(note.Slot)
 	voters := s.voters(note.Slot, note.Term, note.Value)
-	if wanted := s.quorum("q2", len(members)); len(voters) < wanted {
-		r.violate(s, fmt.Sprintf("%s says that slot %d is chosen in ballot %s, in which of its configuration (%s) only %s voted, not %d",
-			s.name(node), note.Slot, display.Term(note.Term), s.listed(members), s.listed(voters), wanted))
+	if quorumSize := s.quorumSize("q2", len(members)); len(voters) < quorumSize {
+		r.violate(s, i18n.New("invariant.configuration.no-quorum", "Node", s.nodeName(node), "Slot", note.Slot, "Ballot", display.Term(note.Term),
+			"Members", s.describeNodes(members), "Voters", s.describeNodes(voters), "Quorum", quorumSize))
 	}
 }
 
-func (r *slotConfiguration) configured(s *Set, node protocols.NodeID, note *protocols.Note) {
+// checkMembershipChange reports a configuration that differs from another node's, that starts fewer
+// than alpha slots after it was chosen, or that starts at or before a slot that is already chosen.
+func (r *configurationMonitor) checkMembershipChange(s *Set, node protocols.NodeID, note *protocols.Note) {
 	now, ok := note.Value.(protocols.Reconfigure)
-	if !ok || !r.open() {
+	if !ok || !r.beginCheck() {
 		return
 	}
 	members := now.Members
-	if at, known := s.ledger.find(note.Slot); known {
-		if c := s.ledger.configurations[at]; !slices.Equal(c.members, members) {
-			r.violate(s, fmt.Sprintf("from slot %d on %s goes by the members %s, and %s by %s (step %d)",
-				note.Slot, s.name(node), s.listed(members), s.name(c.node), s.listed(c.members), c.step))
+	if at, known := s.ballots.findConfiguration(note.Slot); known {
+		if c := s.ballots.configurations[at]; !slices.Equal(c.members, members) {
+			r.violate(s, i18n.New("invariant.configuration.conflict", "Slot", note.Slot, "Node", s.nodeName(node), "Members", s.describeNodes(members),
+				"Peer", s.nodeName(c.node), "PeerMembers", s.describeNodes(c.members), "Step", i18n.Step(c.step)))
 		}
 		return
 	}
-	if alpha, given := wholeNumber(s.view.Setup().Parameters["alpha"]); given && note.Term > 0 && note.Slot < note.Term+uint64(alpha) {
-		r.violate(s, fmt.Sprintf("%s goes by the members %s from slot %d on, which slot %d decided, less than %d before",
-			s.name(node), s.listed(members), note.Slot, note.Term, alpha))
+	if alpha, given := parsePositive(s.view.Setup().Parameters["alpha"]); given && note.Term > 0 && note.Slot < note.Term+uint64(alpha) {
+		r.violate(s, i18n.New("invariant.configuration.too-early",
+			"Node", s.nodeName(node), "Members", s.describeNodes(members), "Slot", note.Slot, "ChosenIn", note.Term, "Alpha", alpha))
 	}
-	if note.Term > 0 && s.ledger.chosenMax >= note.Slot {
-		r.violate(s, fmt.Sprintf("%s goes by the members %s from slot %d on, when slot %d had been chosen without them",
-			s.name(node), s.listed(members), note.Slot, s.ledger.chosenMax))
+	if note.Term > 0 && s.ballots.maxChosenSlot >= note.Slot {
+		r.violate(s, i18n.New("invariant.configuration.too-late",
+			"Node", s.nodeName(node), "Members", s.describeNodes(members), "Slot", note.Slot, "ChosenSlot", s.ballots.maxChosenSlot))
 	}
 }

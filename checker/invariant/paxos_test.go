@@ -14,55 +14,57 @@ import (
 	"quorumlab/sim"
 )
 
-func tells(node protocols.NodeID, kind protocols.NoteKind, ballot, slot uint64, value any) act {
+func emitsNote(node protocols.NodeID, kind protocols.NoteKind, ballot, slot uint64, value any) testStep {
 	return does(node, protocols.Note{Kind: kind, Term: ballot, Slot: slot, Value: value})
 }
 
-func promises(ballot uint64, nodes ...protocols.NodeID) []act {
-	var acts []act
+func promises(ballot uint64, nodes ...protocols.NodeID) []testStep {
+	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, tells(node, notes.Promised, ballot, 0, nil))
+		acts = append(acts, emitsNote(node, notes.Promised, ballot, 0, nil))
 	}
 	return acts
 }
 
-func accepts(ballot, slot uint64, value any, nodes ...protocols.NodeID) []act {
-	var acts []act
+func accepts(ballot, slot uint64, value any, nodes ...protocols.NodeID) []testStep {
+	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, tells(node, notes.Accepted, ballot, slot, value))
+		acts = append(acts, emitsNote(node, notes.Accepted, ballot, slot, value))
 	}
 	return acts
 }
 
-func proposes(node protocols.NodeID, ballot, slot uint64, value any) []act {
-	return []act{tells(node, notes.Proposed, ballot, slot, value)}
+func proposes(node protocols.NodeID, ballot, slot uint64, value any) []testStep {
+	return []testStep{emitsNote(node, notes.Proposed, ballot, slot, value)}
 }
 
-func chooses(node protocols.NodeID, ballot, slot uint64, value any) []act {
-	return []act{tells(node, notes.Chosen, ballot, slot, value)}
+func chooses(node protocols.NodeID, ballot, slot uint64, value any) []testStep {
+	return []testStep{emitsNote(node, notes.Chosen, ballot, slot, value)}
 }
 
-func configures(node protocols.NodeID, decided, from uint64, members ...protocols.NodeID) []act {
-	return []act{tells(node, protocols.MembershipChanged, decided, from, protocols.Reconfigure{Members: members})}
+func configures(node protocols.NodeID, decided, from uint64, members ...protocols.NodeID) []testStep {
+	return []testStep{emitsNote(node, protocols.MembershipChanged, decided, from, protocols.Reconfigure{Members: members})}
 }
 
-// leases lets a node hold the lease until its clock reads so many milliseconds.
-// Step i of a run is at i milliseconds.
-func leases(node protocols.NodeID, ballot uint64, until time.Duration) []act {
-	return []act{tells(node, notes.LeaseAcquired, ballot, 0, int64(until*time.Millisecond))}
+// leases returns a step in which a node acquires the lease until its clock reads until
+// milliseconds. Step i of a run happens at i milliseconds.
+func leases(node protocols.NodeID, ballot uint64, until time.Duration) []testStep {
+	return []testStep{emitsNote(node, notes.LeaseAcquired, ballot, 0, int64(until*time.Millisecond))}
 }
 
-func lapses(node protocols.NodeID) []act {
-	return []act{tells(node, notes.LeaseExpired, 0, 0, nil)}
+func lapses(node protocols.NodeID) []testStep {
+	return []testStep{emitsNote(node, notes.LeaseExpired, 0, 0, nil)}
 }
 
-func loses(node protocols.NodeID) []act { return []act{tells(node, protocols.VotesLost, 0, 0, nil)} }
+func loses(node protocols.NodeID) []testStep {
+	return []testStep{emitsNote(node, protocols.VotesLost, 0, 0, nil)}
+}
 
-func run(parts ...[]act) []act { return slices.Concat(parts...) }
+func run(parts ...[]testStep) []testStep { return slices.Concat(parts...) }
 
-// soundBallots is a run of acceptors in which a value survives two leaders, a
-// disk is lost, and the members change.
-func soundBallots() []act {
+// correctBallots returns a correct Paxos run with several leaders, a lost disk and a membership
+// change.
+func correctBallots() []testStep {
 	return run(
 		configures(1, 0, 1, 1, 2, 3),
 		promises(10, 1, 2), proposes(1, 10, 1, "x"), accepts(10, 1, "x", 1),
@@ -92,7 +94,7 @@ func brokenChoices() []brokenRun {
 			"in slot 1 x was chosen in ballot 0 (n2, step 4), and now y is in ballot 2 (n2)",
 		},
 		{
-			"two leaders each count well and choose something else",
+			"two leaders each get a quorum for a different value",
 			run(
 				proposes(1, 0, 1, "x"), accepts(0, 1, "x", 1, 2), chooses(1, 0, 1, "x"),
 				promises(2, 1, 3), proposes(2, 2, 1, "y"), accepts(2, 1, "y", 1, 3), chooses(2, 2, 1, "y"),
@@ -109,8 +111,8 @@ func brokenChoices() []brokenRun {
 			"n1 says that in slot 1 x is chosen, which nobody proposed there",
 		},
 		{
-			"chosen what no client asked",
-			run(proposes(1, 0, 1, asked(1, 7)), accepts(0, 1, asked(1, 7), 1, 2), chooses(1, 0, 1, asked(1, 7))),
+			"a chosen request that no client sent",
+			run(proposes(1, 0, 1, clientRequest(1, 7)), accepts(0, 1, clientRequest(1, 7), 1, 2), chooses(1, 0, 1, clientRequest(1, 7))),
 			[]string{"validity"},
 			4,
 			"n1 says that in slot 1 request 7 of c1 is chosen, which was never asked",
@@ -157,7 +159,7 @@ func brokenVotes() []brokenRun {
 	return []brokenRun{
 		{
 			"a promise is forgotten",
-			run(promises(5, 1), []act{boots(1)}, promises(4, 1)),
+			run(promises(5, 1), []testStep{boots(1)}, promises(4, 1)),
 			[]string{"promise"},
 			3,
 			"n1 has promised in ballot 4, after it promised ballot 5",
@@ -177,7 +179,7 @@ func brokenVotes() []brokenRun {
 			"n1 says that slot 1 is chosen in ballot 0, in which of its configuration (n1, n2) only n1 voted, not 2",
 		},
 		{
-			"two nodes go by other members",
+			"two nodes use different members",
 			run(configures(1, 3, 7, 1, 2), configures(2, 3, 7, 2, 3)),
 			[]string{"configuration"},
 			2,
@@ -203,8 +205,8 @@ func brokenVotes() []brokenRun {
 		{
 			"a clock is put back into a lease",
 			run(
-				leases(1, 1, 2), []act{boots(3)}, leases(2, 2, 9),
-				[]act{{node: 3, event: protocols.TimerFired{}, prepare: func(w *sim.World) { w.Nodes[0].Clock.Jump(4*time.Millisecond, -4*time.Millisecond) }}},
+				leases(1, 1, 2), []testStep{boots(3)}, leases(2, 2, 9),
+				[]testStep{{node: 3, event: protocols.TimerFired{}, prepare: func(w *sim.World) { w.Nodes[0].Clock.Jump(4*time.Millisecond, -4*time.Millisecond) }}},
 				leases(2, 2, 10),
 			),
 			[]string{"lease"},
@@ -214,29 +216,30 @@ func brokenVotes() []brokenRun {
 	}
 }
 
-// sets gives the protocol a parameter.
-func sets(name, value string) []act {
+// setsParameter returns a step before which the protocol's parameters are replaced by the given
+// one.
+func setsParameter(name, value string) []testStep {
 	a := does(1)
 	a.prepare = func(w *sim.World) { w.Setup().Parameters = map[string]string{name: value} }
-	return []act{a}
+	return []testStep{a}
 }
 
-// promisesIn are promises about one slot, as Paxos Commit gives them.
-func promisesIn(ballot, slot uint64, nodes ...protocols.NodeID) []act {
-	var acts []act
+// promisesIn returns steps in which nodes promise a ballot for a single slot, as in Paxos Commit.
+func promisesIn(ballot, slot uint64, nodes ...protocols.NodeID) []testStep {
+	var acts []testStep
 	for _, node := range nodes {
-		acts = append(acts, tells(node, notes.Promised, ballot, slot, nil))
+		acts = append(acts, emitsNote(node, notes.Promised, ballot, slot, nil))
 	}
 	return acts
 }
 
-// brokenInstances are runs in which each slot is an instance with its own promises,
-// or the parameters decide.
+// brokenInstances returns violations that depend on promises for single slots, or on the protocol's
+// parameters.
 func brokenInstances() []brokenRun {
 	return []brokenRun{
 		{
 			"the promise of one instance is forgotten",
-			run(promisesIn(5, 3, 1), promisesIn(4, 4, 1), []act{boots(1)}, promisesIn(4, 3, 1)),
+			run(promisesIn(5, 3, 1), promisesIn(4, 4, 1), []testStep{boots(1)}, promisesIn(4, 3, 1)),
 			[]string{"promise"},
 			4,
 			"n1 has promised in ballot 4, after it promised ballot 5",
@@ -249,22 +252,22 @@ func brokenInstances() []brokenRun {
 			"n1 proposed x in slot 2 and ballot 5, which 0 of n1, n2, n3 have promised, not 2",
 		},
 		{
-			"no fault is tolerated, and nobody is asked",
-			run(sets("faults", "0"), proposes(1, 5, 2, "x")),
+			"faults = 0 still needs one promise",
+			run(setsParameter("faults", "0"), proposes(1, 5, 2, "x")),
 			[]string{"p2c"},
 			2,
 			"n1 proposed x in slot 2 and ballot 5, which 0 of n1, n2, n3 have promised, not 1",
 		},
 		{
 			"a leader of an instance proposes what it likes",
-			run(sets("faults", "1"), proposes(3, 0, 1, "yes"), accepts(0, 1, "yes", 1, 2), promisesIn(5, 1, 1, 2), proposes(1, 5, 1, "no")),
+			run(setsParameter("faults", "1"), proposes(3, 0, 1, "yes"), accepts(0, 1, "yes", 1, 2), promisesIn(5, 1, 1, 2), proposes(1, 5, 1, "no")),
 			[]string{"p2c"},
 			7,
 			"n1 proposed no in slot 1 and ballot 5, but every quorum of those who promised it had accepted something else last",
 		},
 		{
 			"a configuration comes into force too soon",
-			run(sets("alpha", "4"), configures(1, 0, 1, 1, 2, 3), configures(1, 3, 6, 2, 3)),
+			run(setsParameter("alpha", "4"), configures(1, 0, 1, 1, 2, 3), configures(1, 3, 6, 2, 3)),
 			[]string{"configuration"},
 			3,
 			"n1 goes by the members n2, n3 from slot 6 on, which slot 3 decided, less than 4 before",
@@ -272,20 +275,20 @@ func brokenInstances() []brokenRun {
 	}
 }
 
-// Instances whose promises are apart do not bind each other.
-func TestInstancesAreApart(t *testing.T) {
-	findings := judge(t, run(
+// A promise for one slot does not bind the acceptor in another slot.
+func TestInstancesAreIndependent(t *testing.T) {
+	verdicts := checkRun(t, run(
 		promisesIn(5, 1, 1, 2), proposes(1, 5, 1, "x"), accepts(5, 1, "x", 1),
 		promisesIn(4, 2, 1, 2), proposes(2, 4, 2, "y"), accepts(4, 2, "y", 1, 2), chooses(2, 4, 2, "y"),
 	))
 	for _, name := range []string{"p2c", "promise", "agreement"} {
-		if f := findings[name]; f.Status != verdict.Holds || f.Exercised == 0 {
+		if f := verdicts[name]; f.Status != verdict.Holds || f.Exercised == 0 {
 			t.Errorf("%s: %+v", name, f)
 		}
 	}
 }
 
-// A clock that a fault puts back is seen at once, and who stops holds nothing.
+// A stopped node holds no lease, and a clock that a fault sets back is noticed in the same step.
 func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	set, err := invariant.NewSet(protocols.StandardInvariants("lease")...)
 	if err != nil {
@@ -308,7 +311,7 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 		set.Observe(w, &steps[i])
 	}
 	if set.Verdicts()[0].Status != verdict.Holds {
-		t.Fatal("who stopped, or whose time was up, holds no lease:", set.Verdicts())
+		t.Fatal("a stopped node or an expired lease counted as a holder:", set.Verdicts())
 	}
 	w.Nodes[1].Clock.Jump(6*time.Second, -5*time.Second)
 	set.Observe(w, &sim.Step{Number: 6, Time: 6 * time.Second, Fault: &sim.Fault{Kind: sim.JumpClock, Node: 2}})
@@ -317,13 +320,13 @@ func TestLeaseSeesFaultsAndCrashes(t *testing.T) {
 	}
 }
 
-// synod draws what correct acceptors do in a few slots.
+// synod draws the steps of correct Paxos acceptors in a few slots.
 type synod struct {
 	t        *rapid.T
-	acts     []act
+	acts     []testStep
 	ballot   uint64
 	promised [4]uint64
-	votes    [4]map[uint64][]ballotVote // all that it ever cast, by slot
+	votes    [4]map[uint64][]ballotVote // All votes of each node, by slot.
 	promises map[uint64][]protocols.NodeID
 	proposed map[[2]uint64]string
 	accepted map[[2]uint64]map[protocols.NodeID]bool
@@ -348,11 +351,11 @@ func drawSynod(t *rapid.T) *synod {
 		case what == 19 || s.ballot == 0:
 			s.ballot++
 		case what < 5:
-			s.promise(s.node(), s.some())
+			s.promise(s.node(), s.recentBallot())
 		case what < 9:
-			s.propose(s.some(), s.slot())
+			s.propose(s.recentBallot(), s.slot())
 		default:
-			s.accept(s.node(), s.some(), s.slot())
+			s.accept(s.node(), s.recentBallot(), s.slot())
 		}
 	}
 	return s
@@ -363,8 +366,8 @@ func (s *synod) node() protocols.NodeID {
 }
 func (s *synod) slot() uint64 { return rapid.Uint64Range(1, 2).Draw(s.t, "slot") }
 
-// some returns a ballot that there is, mostly the last.
-func (s *synod) some() uint64 {
+// recentBallot returns the latest ballot or, rarely, the previous one.
+func (s *synod) recentBallot() uint64 {
 	if rapid.IntRange(0, 9).Draw(s.t, "older") == 9 {
 		return s.ballot - 1
 	}
@@ -423,41 +426,41 @@ func (s *synod) chosen() (slot uint64, value any, ok bool) {
 	return 0, nil, false
 }
 
-// ballotCorruptions spoil the part of a run that is about ballots.
+// ballotCorruptions change a correct run so that it violates an invariant of Paxos.
 var ballotCorruptions = []corruption{
-	{"choose something else", "agreement", func(_ *rapid.T, g *soundness) ([]act, bool) {
+	{"choose something else", "agreement", func(_ *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		slot, _, ok := g.synod.chosen()
 		return append(g.acts, run(accepts(1000, slot, "else", 1, 2))...), ok
 	}},
-	{"choose what nobody proposed", "validity", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"choose what nobody proposed", "validity", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, chooses(1, 1000, 1, "else")...), true
 	}},
-	{"use a ballot twice", "one-value-a-ballot", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"use a ballot twice", "one-value-a-ballot", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		for at := range g.synod.proposed {
 			return append(g.acts, accepts(at[0], at[1], "else", 3)...), true
 		}
 		return nil, false
 	}},
-	{"ignore what was chosen", "p2c", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"ignore what was chosen", "p2c", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		slot, _, ok := g.synod.chosen()
 		return append(g.acts, run(promises(1000, 1, 2, 3), proposes(1, 1000, slot, "else"))...), ok
 	}},
-	{"forget a promise", "promise", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"forget a promise", "promise", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		n := g.synod.node()
-		return append(g.acts, run(promises(g.synod.promised[n]+1, n), []act{boots(n)}, promises(g.synod.promised[n], n))...), true
+		return append(g.acts, run(promises(g.synod.promised[n]+1, n), []testStep{boots(n)}, promises(g.synod.promised[n], n))...), true
 	}},
-	{"let one node choose", "configuration", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"let one node choose", "configuration", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, run(accepts(1000, 9, "x", 1), chooses(1, 1000, 9, "x"))...), true
 	}},
-	{"grant a lease twice", "lease", func(t *rapid.T, g *soundness) ([]act, bool) {
+	{"grant a lease twice", "lease", func(t *rapid.T, g *broadcastGenerator) ([]testStep, bool) {
 		return append(g.acts, run(leases(2, 1, 1_000_000), leases(1, 2, 1_000_000))...), true
 	}},
 }
 
-// leaseActs hands a lease from node to node, in time. It begins after so many
-// steps.
-func leaseActs(t *rapid.T, steps int) []act {
-	var acts []act
+// drawLeases draws a run in which nodes hold the lease one after another. steps is the number of
+// steps that precede it.
+func drawLeases(t *rapid.T, steps int) []testStep {
+	var acts []testStep
 	for range rapid.IntRange(1, 4).Draw(t, "leases") {
 		now := time.Duration(steps + len(acts) + 1)
 		node := protocols.NodeID(rapid.IntRange(1, 3).Draw(t, "holder"))

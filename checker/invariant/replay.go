@@ -3,238 +3,269 @@ package invariant
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"slices"
 
 	"quorumlab/protocols"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 )
 
-// replay executes the sequences that nodes deliver, on state machines of its own, each
-// request once, and forgets no client. Nodes must reach the same state as it does, whatever
-// they were given instead of the sequence.
-type replay struct {
-	// tips holds the state at the end of each branch.
+// replayer executes the delivered sequences on its own state machines, to provide the state and
+// the replies that every node must have. It executes each request once, and never expires a
+// client's session.
+type replayer struct {
+	// tips holds a replica for the end of each branch of the delivery tree.
 	tips []*replica
-	// outcomes holds the outcome of each transaction; executed holds the first one executed
-	// for each request, by the request's number in the history.
-	outcomes []outcome
-	executed []int32
-	// blind: something was delivered whose command cannot be determined.
-	blind   bool
-	encoder codec.Encoder
-	// wanted and got are the bytes compared last, wanted is the state of a place.
-	wanted, got []byte
-	place       place
-	// behind holds, for a node not at a tip, the replica it was last compared with: it will continue from there.
-	behind map[protocols.NodeID]*walker
+	// executions holds the result of executing each transaction, at the transaction's index.
+	executions []execution
+	// firstExecuted maps the number of a request to the first transaction that executed it, or 0.
+	firstExecuted []int32
+	// sawOpaqueRequest is true once a delivered request did not expose its command, which makes
+	// replay impossible.
+	sawOpaqueRequest bool
+	encoder          codec.Encoder
+	// wantBytes caches the encoded state machine of the replay at wantPosition.
+	wantBytes    []byte
+	wantPosition position
+	// gotBytes is a buffer for the encoded state machine of a node.
+	gotBytes []byte
+	// lagging holds a replica for each node that was behind the end of its branch at its latest
+	// comparison. The next comparison continues from there.
+	lagging map[protocols.NodeID]*positionedReplica
 }
 
-// walker is a replica that has executed the sequence of a place.
-type walker struct {
+// positionedReplica is a replica that has executed the sequence at one position of the delivery
+// tree.
+type positionedReplica struct {
 	*replica
-	at place
+	at position
 }
 
-// outcome is the result of a transaction that stands for a request.
-type outcome struct {
+// execution records the result of replaying a transaction that contains a client request.
+type execution struct {
+	// executed is false if the transaction has not been executed, or only repeated a request.
 	executed bool
 	result   protocols.Result
-	// next is another execution of the request, on another branch; 0 if none.
+	// next is a transaction that executed the same request on another branch, or 0.
 	next int32
 }
 
-// replica is a state machine and the last answer to each client.
+// replica is the replayer's model of a correct node: a state machine and each client's latest
+// reply.
 type replica struct {
 	machine protocols.StateMachine
-	last    []lastAnswer // clients growing
-	// executed counts the transactions, ordered is the last one that no client asked for: it may end sessions.
-	executed, ordered int
+	// lastReplies is sorted by client.
+	lastReplies []lastReply
+	// executed is the number of commands that the replica has executed.
+	executed int
+	// lastInternal is the value of executed after the latest command that came from no client. Such
+	// a command may expire sessions.
+	lastInternal int
 }
 
-type lastAnswer struct {
+// lastReply holds the number and the result of a client's most recently executed request.
+type lastReply struct {
 	client protocols.ClientID
 	number uint64
 	result protocols.Result
-	at     int // the transaction, as counted by its replica
+	// at is the value of replica.executed after the request was executed.
+	at int
 }
 
-func newReplay() *replay {
-	return &replay{place: place{branch: -1}} // nowhere
+func newReplayer() *replayer {
+	return &replayer{wantPosition: position{branch: -1}} // No position is cached yet.
 }
 
-// able tells whether the sequences can be executed.
-func (p *replay) able(s *Set) bool { return !p.blind && s.view.Setup().Machine != nil }
+// canReplay reports whether the run has a state machine and all delivered requests expose their
+// commands.
+func (p *replayer) canReplay(s *Set) bool {
+	return !p.sawOpaqueRequest && s.view.Setup().Machine != nil
+}
 
-// fresh returns the replica before the first transaction.
-func fresh(s *Set) *replica {
+// newReplica returns a replica that has executed nothing.
+func newReplica(s *Set) *replica {
 	return &replica{machine: s.view.Setup().Machine()}
 }
 
-// execute applies a delivered value to a replica, and reports whether a request was
-// executed now. A value that is not a request changes nothing.
+// execute applies the command in a delivered value to the replica. It reports false, and changes
+// nothing, if the value has no command or repeats a request that was already executed.
 func (r *replica) execute(value any) (result protocols.Result, now bool) {
 	carrier, ok := value.(protocols.CommandCarrier)
 	if !ok {
 		return nil, false
 	}
 	client, number := carrier.Origin()
-	at, known := slices.BinarySearchFunc(r.last, client, func(a lastAnswer, client protocols.ClientID) int {
+	at, known := slices.BinarySearchFunc(r.lastReplies, client, func(a lastReply, client protocols.ClientID) int {
 		return cmp.Compare(a.client, client)
 	})
-	if known && number <= r.last[at].number {
+	if known && number <= r.lastReplies[at].number {
 		return nil, false
 	}
 	command := carrier.ClientCommand()
-	if _, members := command.(protocols.Reconfigure); !members { // the protocol's own, without a result
+	if _, members := command.(protocols.Reconfigure); !members { // The protocol handles Reconfigure itself, and it has no result.
 		result = r.machine.Apply(command)
 	}
 	r.executed++
-	switch answer := (lastAnswer{client, number, result, r.executed}); {
+	switch answer := (lastReply{client, number, result, r.executed}); {
 	case client == 0:
-		r.ordered = r.executed
+		r.lastInternal = r.executed
 	case known:
-		r.last[at] = answer
+		r.lastReplies[at] = answer
 	default:
-		r.last = slices.Insert(r.last, at, answer)
+		r.lastReplies = slices.Insert(r.lastReplies, at, answer)
 	}
 	return result, true
 }
 
-// grew executes a transaction delivered at its place for the first time.
-func (p *replay) grew(s *Set, g growth) {
-	t := &s.history.transactions[g.tx]
+// executeNewDelivery executes a transaction that was just added to the delivery tree on the replica
+// of its branch, and records the result.
+func (p *replayer) executeNewDelivery(s *Set, g newDelivery) {
+	t := &s.tree.transactions[g.tx]
 	value := t.value
 	_, carries := value.(protocols.CommandCarrier)
 	_, stands := value.(protocols.ClientRequest)
-	p.blind = p.blind || stands && !carries
-	if !p.able(s) {
+	p.sawOpaqueRequest = p.sawOpaqueRequest || stands && !carries
+	if !p.canReplay(s) {
 		return
 	}
 	for len(p.tips) <= int(g.at.branch) {
 		p.tips = append(p.tips, nil)
 	}
 	if p.tips[g.at.branch] == nil {
-		p.tips[g.at.branch] = p.upTo(s, g.from)
+		p.tips[g.at.branch] = p.replayTo(s, g.from)
 	}
 	if result, now := p.tips[g.at.branch].execute(value); now && t.request != 0 {
-		p.outcomes, p.executed = reach(p.outcomes, g.tx), reach(p.executed, t.request)
-		p.record(t.request, g.tx, result)
+		p.executions, p.firstExecuted = growTo(p.executions, g.tx), growTo(p.firstExecuted, t.request)
+		p.recordResult(t.request, g.tx, result)
 	}
 }
 
-// record records what executing a transaction gave, as the last for its request;
-// one that was executed on several branches counts once.
-func (p *replay) record(request, tx int32, result protocols.Result) {
-	o := &p.outcomes[tx]
+// recordResult stores the result of executing tx, and appends tx to the executions of its request
+// unless it is already among them.
+func (p *replayer) recordResult(request, tx int32, result protocols.Result) {
+	o := &p.executions[tx]
 	if o.result = result; o.executed {
 		return
 	}
 	o.executed = true
-	last := &p.executed[request]
+	last := &p.firstExecuted[request]
 	for *last != 0 {
-		last = &p.outcomes[*last].next
+		last = &p.executions[*last].next
 	}
 	*last = tx
 }
 
-// first returns the transaction that was executed first for a request, by the
-// request's number; 0 if none was.
-func (p *replay) first(request int32) int32 {
-	if int(request) < len(p.executed) {
-		return p.executed[request]
+// firstExecution returns the first transaction that executed the request with the given number, or
+// 0 if none has.
+func (p *replayer) firstExecution(request int32) int32 {
+	if int(request) < len(p.firstExecuted) {
+		return p.firstExecuted[request]
 	}
 	return 0
 }
 
-// again tells whether the request of a transaction has been executed at another
-// slot.
-func (p *replay) again(s *Set, tx int32) bool {
-	t := &s.history.transactions[tx]
-	first := p.first(t.request)
-	return first != 0 && s.history.transactions[first].slot != t.slot
+// isRetry reports whether the request in tx was first executed in a different slot.
+func (p *replayer) isRetry(s *Set, tx int32) bool {
+	t := &s.tree.transactions[tx]
+	first := p.firstExecution(t.request)
+	return first != 0 && s.tree.transactions[first].slot != t.slot
 }
 
-// upTo executes the sequence of a place.
-func (p *replay) upTo(s *Set, at place) *replica {
-	w := walker{fresh(s), place{branch: at.branch}}
-	w.walk(s, at)
+// replayTo returns a new replica that has executed the sequence at the given position.
+func (p *replayer) replayTo(s *Set, at position) *replica {
+	w := positionedReplica{newReplica(s), position{branch: at.branch}}
+	w.advanceTo(s, at)
 	return w.replica
 }
 
-// walk executes what comes next in the sequence, up to a later place of it.
-func (w *walker) walk(s *Set, to place) {
+// advanceTo executes the transactions between the replica's position and a later position on the
+// same path.
+func (w *positionedReplica) advanceTo(s *Set, to position) {
 	for w.at.depth < to.depth {
 		w.at.depth++
-		w.execute(s.history.transactions[s.history.item(to, w.at.depth).tx].value)
+		w.execute(s.tree.transactions[s.tree.deliveryAt(to, w.at.depth).tx].value)
 	}
 }
 
-// follow returns the result of a lagging node's sequence. Without it, a life of a node that
-// has much to redeliver would take quadratic time.
-func (p *replay) follow(s *Set, node protocols.NodeID, at place) *replica {
-	w := p.behind[node]
+// replicaForLaggingNode returns a replica that has executed the sequence at a node's position. It
+// reuses the replica from the node's previous comparison, because starting over each time would
+// take quadratic time while a restarted node catches up.
+func (p *replayer) replicaForLaggingNode(s *Set, node protocols.NodeID, at position) *replica {
+	w := p.lagging[node]
 	if w == nil || w.at.branch != at.branch || w.at.depth > at.depth {
-		w = &walker{fresh(s), place{branch: at.branch}}
-		if p.behind == nil {
-			p.behind = map[protocols.NodeID]*walker{}
+		w = &positionedReplica{newReplica(s), position{branch: at.branch}}
+		if p.lagging == nil {
+			p.lagging = map[protocols.NodeID]*positionedReplica{}
 		}
-		p.behind[node] = w
+		p.lagging[node] = w
 	}
-	w.walk(s, at)
+	w.advanceTo(s, at)
 	return w.replica
 }
 
-// differs describes how a node differs from the result of its sequence: in its state, or in
-// an answer that it still knows; "" if it does not, or if that cannot be determined.
-func (p *replay) differs(s *Set, node protocols.NodeID, at place) string {
-	replicating, ok := protocols.As[protocols.Replica](s.view.Node(node))
-	if !ok || replicating.StateMachine() == nil {
-		return ""
+// describeDifference compares a node's state machine and cached replies with a replay of the
+// sequence at the given position. It returns the first difference, or an empty message if there is
+// none or if the node does not expose its state.
+func (p *replayer) describeDifference(s *Set, node protocols.NodeID, at position) i18n.Message {
+	nodeReplica, ok := protocols.As[protocols.Replica](s.view.Node(node))
+	if !ok || nodeReplica.StateMachine() == nil {
+		return i18n.Message{}
 	}
 	var want *replica
-	if b := int(at.branch); at == s.history.tip(b) && b < len(p.tips) && p.tips[b] != nil {
+	if b := int(at.branch); at == s.tree.tip(b) && b < len(p.tips) && p.tips[b] != nil {
 		want = p.tips[b]
 	} else {
-		want = p.follow(s, node, at)
+		want = p.replicaForLaggingNode(s, node, at)
 	}
-	got := replicating.StateMachine()
-	if p.place != at { // mostly one node after the other comes there
-		p.wanted, p.place = p.encoder.Append(p.wanted[:0], want.machine), at
+	got := nodeReplica.StateMachine()
+	if p.wantPosition != at { // Several nodes usually reach the same position in a row.
+		p.wantBytes, p.wantPosition = p.encoder.Append(p.wantBytes[:0], want.machine), at
 	}
-	p.got = p.encoder.Append(p.got[:0], got)
-	// Anything a machine leaves out of its snapshot is not part of its state: a Journal
-	// remembers changes for watchers.
-	if !bytes.Equal(p.wanted, p.got) && len(codec.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
+	p.gotBytes = p.encoder.Append(p.gotBytes[:0], got)
+	// Fields that a state machine omits from its snapshot, such as the changes that a Journal keeps
+	// for watchers, are not part of the replicated state.
+	if !bytes.Equal(p.wantBytes, p.gotBytes) && len(codec.Diff(want.machine.Snapshot(), got.Snapshot())) > 0 {
 		change := codec.Diff(want.machine, got)[0]
-		return fmt.Sprintf("its %s is %s, not %s", cmp.Or(change.Path, "state"), orNothing(change.After), orNothing(change.Before))
-	}
-	answering, ok := protocols.As[protocols.ResultCache](replicating)
-	if !ok {
-		return ""
-	}
-	forgotten, kept := lastAnswer{}, lastAnswer{at: want.executed}
-	for _, last := range want.last {
-		client := last.client
-		result, answered, over := answering.CachedResult(client, last.number)
-		switch {
-		case over: // the session has ended
-			if last.at > max(forgotten.at, want.ordered) {
-				forgotten = last
-			}
-		case !answered:
-			return fmt.Sprintf("it does not know that request %d of %s was executed", last.number, s.client(client))
-		case !equal(result, last.result):
-			return fmt.Sprintf("its answer to request %d of %s is %+v, not %+v", last.number, s.client(client), result, last.result)
-		case last.at < kept.at:
-			kept = last
+		if change.Path == "" {
+			return i18n.New("invariant.difference.state", "Got", describeJSON(change.After), "Want", describeJSON(change.Before))
 		}
+		return i18n.New("invariant.difference.field", "Field", change.Path, "Got", describeJSON(change.After), "Want", describeJSON(change.Before))
 	}
-	if forgotten.at > kept.at {
-		return fmt.Sprintf("it has forgotten %s, and not %s, which was served before", s.client(forgotten.client), s.client(kept.client))
+	if cache, ok := protocols.As[protocols.ResultCache](nodeReplica); ok {
+		return want.describeCacheDifference(s, cache)
 	}
-	return ""
+	return i18n.Message{}
 }
 
-// orNothing returns a JSON view, or a word for none.
-func orNothing(view string) string { return cmp.Or(view, "nothing") }
+// describeCacheDifference compares a node's cached replies with the replica's. It returns the first
+// difference, or an empty message. The node may have expired sessions, but only the least recently
+// used ones, or those last used before a command that came from no client.
+func (r *replica) describeCacheDifference(s *Set, cache protocols.ResultCache) i18n.Message {
+	newestExpired, oldestKept := lastReply{}, lastReply{at: r.executed}
+	for _, last := range r.lastReplies {
+		result, cached, expired := cache.CachedResult(last.client, last.number)
+		switch {
+		case expired:
+			if last.at > max(newestExpired.at, r.lastInternal) {
+				newestExpired = last
+			}
+		case !cached:
+			return i18n.New("invariant.difference.missing-reply", "Client", s.clientName(last.client), "Request", last.number)
+		case !equal(result, last.result):
+			return i18n.New("invariant.difference.wrong-reply", "Client", s.clientName(last.client), "Request", last.number,
+				"Got", formatValue(result), "Want", formatValue(last.result))
+		case last.at < oldestKept.at:
+			oldestKept = last
+		}
+	}
+	if newestExpired.at > oldestKept.at {
+		return i18n.New("invariant.difference.wrong-eviction", "Expired", s.clientName(newestExpired.client), "Kept", s.clientName(oldestKept.client))
+	}
+	return i18n.Message{}
+}
+
+// describeJSON returns one side of a codec.Diff as a message: the JSON text, or "absent" if
+// it is empty.
+func describeJSON(text string) i18n.Message {
+	return i18n.First(i18n.Plain(text), i18n.New("invariant.absent"))
+}

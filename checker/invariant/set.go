@@ -1,7 +1,6 @@
 package invariant
 
 import (
-	"fmt"
 	"slices"
 
 	"quorumlab/checker/verdict"
@@ -11,296 +10,318 @@ import (
 	"quorumlab/sim"
 )
 
-// Set checks invariants in one pass over what a run shows.
+// Set checks several invariants in one pass over the steps of a run. It is not safe for concurrent
+// use.
 type Set struct {
-	asked []entry
-	rules []invariant // of the same places
-	// told holds the active invariants, by the topic they follow.
-	told [topics][]invariant
+	// definitions holds the invariants in the order given to NewSet.
+	definitions []definition
+	// monitors holds the monitor of each definition, at the same index.
+	monitors []monitor
+	// subscribers holds, for each topic, the monitors that receive its events.
+	subscribers [topicCount][]monitor
 
-	// State that no invariant needs is not kept: history and ledger are then empty,
-	// commitment and replay nil.
-	history    history
-	ledger     ledger
-	commitment *commitment
-	replay     *replay
-	// lost says in words which node was the first to lose its place.
-	lost string
+	// tree records broadcasts and deliveries. It stays empty if no invariant needs them.
+	tree deliveryTree
+	// ballots records Paxos promises and votes. It stays empty if no invariant needs them.
+	ballots ballotLog
+	// commits records atomic commitment. It is nil if no invariant needs that.
+	commits *commitTracker
+	// replay executes the delivered commands. It is nil if no invariant needs their results.
+	replay *replayer
+	// unknownPosition describes the first time that a node's position in the tree became unknown.
+	// It is empty if that has not happened.
+	unknownPosition i18n.Message
 
-	// What is observed now.
+	// view shows the nodes at the current step. It is nil before the first step.
 	view View
+	// step is the step being checked.
 	step *sim.Step
-	// said is the note being handled; shows is what the step's effects have shown so far.
-	said  protocols.Note
-	shows shown
+	// currentNote is the note being checked. Monitors get a pointer to it, which avoids an allocation.
+	currentNote protocols.Note
+	// summary describes the effects of the current step that have been processed so far.
+	summary stepSummary
 }
 
-// shown holds the facts about a step that rules check at its end.
-type shown struct {
-	// delivered, restored: the node noted a delivery, or a restore to the state after a transaction.
-	delivered, restored bool
-	// repeated: it delivered a request that was executed at another slot.
-	repeated bool
-	// replied: a client is answered. spoken: that, or there was any note.
-	replied, spoken bool
+// stepSummary records which kinds of effect a step had, for the checks at the end of the step.
+type stepSummary struct {
+	// delivered is true if the node delivered a transaction.
+	delivered bool
+	// restored is true if the node restored a snapshot that covers at least one transaction.
+	restored bool
+	// deliveredRetry is true if the node delivered a request that was executed in another slot.
+	deliveredRetry bool
+	// replied is true if the node replied to a client.
+	replied bool
+	// hasNoteOrReply is true if the node emitted a note or replied to a client.
+	hasNoteOrReply bool
 }
 
-// NewSet returns a set of these invariants, in this order. An error names the unknown
-// invariant and suggests another.
+// NewSet returns a Set that checks the given invariants. It returns an error, which suggests a
+// similar name, if an invariant has no watcher and is not a standard invariant.
 func NewSet(invariants ...protocols.Invariant) (*Set, error) {
-	var asked []entry
+	var definitions []definition
 	for _, i := range invariants {
 		e, err := lookup(i)
 		if err != nil {
 			return nil, err
 		}
-		asked = append(asked, e)
+		definitions = append(definitions, e)
 	}
-	return newSet(asked), nil
+	return newSet(definitions), nil
 }
 
-func newSet(asked []entry) *Set {
-	s := &Set{asked: asked, rules: make([]invariant, len(asked))}
-	for i, e := range asked {
-		s.rules[i] = e.make()
-		f := &s.rules[i].state().finding
+func newSet(definitions []definition) *Set {
+	s := &Set{definitions: definitions, monitors: make([]monitor, len(definitions))}
+	for i, e := range definitions {
+		s.monitors[i] = e.newMonitor()
+		f := &s.monitors[i].base().result
 		f.Property, f.Status = e.name, verdict.Holds
 	}
 	return s
 }
 
-// NewEmpty returns a set of the same invariants that has seen nothing.
-func (s *Set) NewEmpty() *Set { return newSet(s.asked) }
+// NewEmpty returns a new Set that checks the same invariants as s and has seen no step.
+func (s *Set) NewEmpty() *Set { return newSet(s.definitions) }
 
-// begin starts the rules on a run, except those that need evidence it does not show.
-func (s *Set) begin(v View) {
-	lacks := v.MissingEvidence()
-	for i, made := range s.rules {
-		if why := s.asked[i].missing(lacks); why != "" {
-			made.state().finding.Status, made.state().finding.Detail = verdict.Unknown, i18n.Plain(why)
+// subscribeMonitors prepares the Set for the first step of a run. It subscribes each monitor to its
+// topics, or sets its verdict to Unknown if the run lacks evidence that the invariant needs.
+func (s *Set) subscribeMonitors(v View) {
+	missing := v.MissingEvidence()
+	for i, m := range s.monitors {
+		if why := s.definitions[i].whyUnknown(missing); !why.IsZero() {
+			m.base().result.Status, m.base().result.Detail = verdict.Unknown, why
 			continue
 		}
-		for _, t := range s.asked[i].about {
-			s.told[t] = append(s.told[t], made)
+		for _, t := range s.definitions[i].topics {
+			s.subscribers[t] = append(s.subscribers[t], m)
 		}
 	}
-	if s.heeds(deliveries) {
-		s.history = newHistory()
+	if s.hasSubscribers(topicDeliveries) {
+		s.tree = newDeliveryTree()
 	}
-	if s.heeds(ballots) {
-		s.ledger = newLedger()
+	if s.hasSubscribers(topicBallots) {
+		s.ballots = newBallotLog()
 	}
-	if s.heeds(transactions) {
-		s.commitment = newCommitment()
+	if s.hasSubscribers(topicTransactions) {
+		s.commits = newCommitTracker()
 	}
-	if s.heeds(replays) {
-		s.replay = newReplay()
+	if s.hasSubscribers(topicReplay) {
+		s.replay = newReplayer()
 	}
 }
 
-// heeds reports whether any invariant follows a topic.
-func (s *Set) heeds(t topic) bool { return len(s.told[t]) > 0 }
+// hasSubscribers reports whether any monitor receives the events of a topic.
+func (s *Set) hasSubscribers(t topic) bool { return len(s.subscribers[t]) > 0 }
 
-// Verdicts returns the verdict on each invariant, as of now.
+// Verdicts returns the verdict on each invariant as if the run ended now, in the order given to
+// NewSet.
 func (s *Set) Verdicts() []verdict.Verdict {
-	findings := make([]verdict.Verdict, len(s.rules))
-	for i, r := range s.rules {
-		findings[i] = r.state().finding
-		if s.view != nil && findings[i].Status != verdict.Unknown {
-			findings[i] = r.closed(s)
+	verdicts := make([]verdict.Verdict, len(s.monitors))
+	for i, r := range s.monitors {
+		verdicts[i] = r.base().result
+		if s.view != nil && verdicts[i].Status != verdict.Unknown {
+			verdicts[i] = r.finalVerdict(s)
 		}
-		if s.lost != "" && findings[i].Status == verdict.Holds && slices.Contains(s.asked[i].about, places) {
-			findings[i].Status, findings[i].Detail = verdict.Unknown, i18n.Plain(s.lost)
+		if !s.unknownPosition.IsZero() && verdicts[i].Status == verdict.Holds && slices.Contains(s.definitions[i].topics, topicPositions) {
+			verdicts[i].Status, verdicts[i].Detail = verdict.Unknown, s.unknownPosition
 		}
 	}
-	return findings
+	return verdicts
 }
 
 // Observe implements sim.Observer.
-func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*world)(w), step) }
+func (s *Set) Observe(w *sim.World, step *sim.Step) { s.CheckStep((*simView)(w), step) }
 
-// CheckStep processes one step of a run, whoever made it. Steps are numbered, and come in an
-// order in which no message is received before it is sent.
+// CheckStep checks the next step of a run. The caller must number the steps, and pass them in an
+// order in which every message is sent before it is received.
 func (s *Set) CheckStep(v View, step *sim.Step) {
 	if s.view == nil {
-		s.begin(v)
+		s.subscribeMonitors(v)
 	}
 	s.view, s.step = v, step
 	if step.Stopped != 0 || step.Fault != nil {
-		for _, t := range []topic{ballots, coordination} {
-			for _, r := range s.told[t] {
-				r.struck(s)
+		for _, t := range []topic{topicBallots, topicCoordination} {
+			for _, r := range s.subscribers[t] {
+				r.onFault(s)
 			}
 		}
 	}
-	if s.commitment != nil {
-		s.commitment.begin(s)
+	if s.commits != nil {
+		s.commits.beginStep(s)
 	}
 	if step.Node != 0 {
-		s.handled(step.Node)
+		s.checkNodeStep(step.Node)
 	}
 	if step.Client.Returned && step.Client.Outcome == sim.OK {
-		for _, r := range s.told[deliveries] {
-			r.acknowledged(s)
+		for _, r := range s.subscribers[topicDeliveries] {
+			r.onAcknowledged(s)
 		}
 	}
 }
 
-// handled processes what a node did in a step.
-func (s *Set) handled(node protocols.NodeID) {
-	s.shows = shown{}
-	if _, boots := s.step.Event.(protocols.Recovered); boots {
-		e := s.step.Event.(protocols.Recovered) // it escapes to the heap: only when a node boots
-		s.booted(node, &e.Disk)
+// checkNodeStep passes the event and the effects of a node's step to the monitors.
+func (s *Set) checkNodeStep(node protocols.NodeID) {
+	s.summary = stepSummary{}
+	if _, isBoot := s.step.Event.(protocols.Recovered); isBoot {
+		e := s.step.Event.(protocols.Recovered) // e escapes to the heap, so it is copied only at a boot.
+		s.recordBoot(node, &e.Disk)
 	}
 	for i := range s.step.Effects {
 		switch e := s.step.Effects[i].(type) {
 		case protocols.Note:
-			s.said, s.shows.spoken = e, true // rules get it by reference: it is to cost no memory
-			s.note(node, &s.said)
+			s.currentNote, s.summary.hasNoteOrReply = e, true
+			s.dispatchNote(node, &s.currentNote)
 		case protocols.Reply:
-			s.shows.replied, s.shows.spoken = true, true
+			s.summary.replied, s.summary.hasNoteOrReply = true, true
 		case protocols.Send:
-			for _, r := range s.told[messages] {
-				r.sent(s, e)
+			for _, r := range s.subscribers[topicMessages] {
+				r.onSend(s, e)
 			}
 		}
 	}
-	if s.shows.spoken {
-		for _, r := range s.told[steps] {
-			r.stepped(s, node)
+	if s.summary.hasNoteOrReply {
+		for _, r := range s.subscribers[topicSteps] {
+			r.onStepEnd(s, node)
 		}
 	}
-	if s.commitment != nil {
-		s.commitment.end(s)
+	if s.commits != nil {
+		s.commits.endStep(s)
 	}
 }
 
-// topicOf returns what a kind of note is about.
+// topicOf returns the topic to which a kind of note belongs. known is false if no standard
+// invariant reads such notes.
 func topicOf(kind protocols.NoteKind) (t topic, known bool) {
 	switch kind {
 	case protocols.Delivered, protocols.Broadcast, protocols.Restored:
-		return deliveries, true
+		return topicDeliveries, true
 	case protocols.Leading:
-		return leaders, true
+		return topicLeaders, true
 	case notes.Proposed, notes.Accepted, notes.Chosen, notes.Promised, protocols.VotesLost,
 		protocols.MembershipChanged, notes.LeaseAcquired, notes.LeaseExpired:
-		return ballots, true
+		return topicBallots, true
 	case notes.TxnStarted, notes.Voted, notes.Decided, protocols.Halted:
-		return transactions, true
+		return topicTransactions, true
 	case notes.LockAcquired, notes.LockReleased, notes.TokenAccepted, notes.JobDue, notes.JobDone:
-		return coordination, true
+		return topicCoordination, true
 	}
 	return 0, false
 }
 
-// UsesNote reports whether notes of a kind matter to a run that has begun.
+// UsesNote reports whether any invariant of the Set reads notes of the given kind. The result is
+// valid only after the first call of CheckStep.
 func (s *Set) UsesNote(kind protocols.NoteKind) bool {
-	t, known := topicOf(kind)
-	return known && s.heeds(t) || slices.ContainsFunc(s.told[owned], func(r invariant) bool { return r.(interface{ heeds(protocols.NoteKind) bool }).heeds(kind) })
+	if t, known := topicOf(kind); known && s.hasSubscribers(t) {
+		return true
+	}
+	return slices.ContainsFunc(s.subscribers[topicCustom], func(r monitor) bool {
+		return r.(interface{ usesNote(protocols.NoteKind) bool }).usesNote(kind)
+	})
 }
 
-// booted records that a node begins a life.
-func (s *Set) booted(node protocols.NodeID, disk *protocols.Disk) {
-	if s.heeds(deliveries) {
-		s.history.recover(node)
+// recordBoot moves a starting node to the root of the delivery tree, and notifies the monitors.
+func (s *Set) recordBoot(node protocols.NodeID, disk *protocols.Disk) {
+	if s.hasSubscribers(topicDeliveries) {
+		s.tree.resetCursor(node)
 	}
-	for _, t := range []topic{deliveries, coordination} {
-		for _, r := range s.told[t] {
-			r.booted(s, node, disk)
+	for _, t := range []topic{topicDeliveries, topicCoordination} {
+		for _, r := range s.subscribers[t] {
+			r.onBoot(s, node, disk)
 		}
 	}
 }
 
-// note takes up one note of a node.
-func (s *Set) note(node protocols.NodeID, note *protocols.Note) {
-	for _, r := range s.told[owned] {
-		r.noted(s, node, note)
+// dispatchNote passes a node's note to the monitors that subscribe to its topic, and records it.
+func (s *Set) dispatchNote(node protocols.NodeID, note *protocols.Note) {
+	for _, r := range s.subscribers[topicCustom] {
+		r.onNote(s, node, note)
 	}
-	about, known := topicOf(note.Kind)
-	if !known || !s.heeds(about) {
+	noteTopic, known := topicOf(note.Kind)
+	if !known || !s.hasSubscribers(noteTopic) {
 		return
 	}
-	switch about {
-	case deliveries:
-		s.moved(node, note)
-	case leaders:
-		for _, r := range s.told[leaders] {
-			r.leads(s, reign{node, note.Term})
+	switch noteTopic {
+	case topicDeliveries:
+		s.recordDeliveryNote(node, note)
+	case topicLeaders:
+		for _, r := range s.subscribers[topicLeaders] {
+			r.onLeader(s, leadership{node, note.Term})
 		}
-	case ballots:
-		for _, r := range s.told[ballots] {
-			r.decides(s, node, note)
+	case topicBallots:
+		for _, r := range s.subscribers[topicBallots] {
+			r.onBallotNote(s, node, note)
 		}
-		s.ledger.take(s, node, note)
-	case transactions:
-		s.commitment.note(s, note)
-	case coordination:
-		for _, r := range s.told[coordination] {
-			r.noted(s, node, note)
+		s.ballots.record(s, node, note)
+	case topicTransactions:
+		s.commits.recordNote(s, note)
+	case topicCoordination:
+		for _, r := range s.subscribers[topicCoordination] {
+			r.onNote(s, node, note)
 		}
 	}
 }
 
-// moved handles a note about a broadcast or delivery.
-func (s *Set) moved(node protocols.NodeID, note *protocols.Note) {
+// recordDeliveryNote updates the delivery tree for a Delivered, Broadcast or Restored note.
+func (s *Set) recordDeliveryNote(node protocols.NodeID, note *protocols.Note) {
 	switch note.Kind {
 	case protocols.Delivered:
-		s.shows.delivered = true
-		s.delivered(node, note)
+		s.summary.delivered = true
+		s.recordDelivery(node, note)
 	case protocols.Broadcast:
-		if tx, fresh := s.history.broadcast(node, note); fresh {
-			for _, r := range s.told[deliveries] {
-				r.broadcast(s, tx)
+		if tx, fresh := s.tree.recordBroadcast(node, note); fresh {
+			for _, r := range s.subscribers[topicDeliveries] {
+				r.onBroadcast(s, tx)
 			}
 		}
 	case protocols.Restored:
-		s.shows.restored = s.shows.restored || note.Slot != 0
-		if !s.history.restore(node, note.Term, note.Slot) && s.lost == "" {
-			s.lost = fmt.Sprintf("at step %d node %s took over a state after %s that no node was seen to reach",
-				s.step.Number, s.name(node), s.number(note.Term, note.Slot))
+		s.summary.restored = s.summary.restored || note.Slot != 0
+		if !s.tree.restore(node, note.Term, note.Slot) && s.unknownPosition.IsZero() {
+			s.unknownPosition = i18n.New("invariant.unknown-position",
+				"Node", s.nodeName(node), "Slot", describeSlot(note.Term, note.Slot), "Step", i18n.Step(s.step.Number))
 		}
 	}
 }
 
-// delivered moves a node on. Nearly always another node, or the same one in
-// another life, delivered the same thing at the same place before.
-func (s *Set) delivered(node protocols.NodeID, note *protocols.Note) {
-	h := &s.history
-	n := h.node(node)
-	if next, ok := h.next(n.at); ok && !n.lost {
+// recordDelivery advances a node in the delivery tree by one Delivered note. The fast path at the
+// top handles the usual case, in which the same transaction has already been delivered at that
+// position.
+func (s *Set) recordDelivery(node protocols.NodeID, note *protocols.Note) {
+	h := &s.tree
+	n := h.cursorOf(node)
+	if next, ok := h.deliveryAfter(n.at); ok && !n.unknown {
 		t := &h.transactions[next.tx]
 		if t.slot == note.Slot && t.term == note.Term && equal(t.value, note.Value) {
 			n.at.depth++
-			s.repeats(next.tx)
+			s.detectRetry(next.tx)
 			return
 		}
 	}
-	tx := h.find(note)
+	tx := h.findOrAdd(note)
 	if h.transactions[tx].primary == 0 {
-		for _, r := range s.told[deliveries] {
-			r.strange(s, node, tx)
+		for _, r := range s.subscribers[topicDeliveries] {
+			r.onUnknownDelivery(s, node, tx)
 		}
 	}
-	if n.lost {
+	if n.unknown {
 		return
 	}
-	g, grew := h.extend(node, s.step.Number, tx)
-	if grew && s.replay != nil {
-		s.replay.grew(s, g)
+	g, added := h.advance(node, s.step.Number, tx)
+	if added && s.replay != nil {
+		s.replay.executeNewDelivery(s, g)
 	}
-	s.repeats(tx)
-	if !grew {
+	s.detectRetry(tx)
+	if !added {
 		return
 	}
-	for _, r := range s.told[deliveries] {
-		r.grew(s, g)
+	for _, r := range s.subscribers[topicDeliveries] {
+		r.onNewDelivery(s, g)
 	}
 }
 
-// repeats records that a node delivered a transaction.
-func (s *Set) repeats(tx int32) {
-	if s.replay != nil && s.replay.again(s, tx) {
-		s.shows.repeated = true
+// detectRetry records in the step's summary whether a delivered transaction repeats a request that
+// was executed in another slot.
+func (s *Set) detectRetry(tx int32) {
+	if s.replay != nil && s.replay.isRetry(s, tx) {
+		s.summary.deliveredRetry = true
 	}
 }

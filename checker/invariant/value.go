@@ -6,37 +6,37 @@ import (
 	"quorumlab/protocols"
 )
 
-// equal compares two values of notes. Mostly they are one and the same value,
-// passed on from node to node, and comparable; only a value that holds a slice
-// or a map takes the long way.
+// equal reports whether two values from notes are equal. It tries == first, which is fast, and
+// falls back to reflect.DeepEqual if a value contains a slice or a map.
 func equal(a, b any) (same bool) {
 	defer func() {
-		if recover() != nil { // == met a slice or a map
+		if recover() != nil { // == panics on a slice or a map.
 			same = reflect.DeepEqual(a, b)
 		}
 	}()
 	return a == b
 }
 
-// reach makes a list long enough to have a place, all new places 0.
-func reach[T any](list []T, place int32) []T {
+// growTo appends zero values to list until index is valid, and returns the list.
+func growTo[T any](list []T, place int32) []T {
 	if missing := int(place) + 1 - len(list); missing > 0 {
 		list = append(list, make([]T, missing)...)
 	}
 	return list
 }
 
-// request names what a client asked.
-type request struct {
+// requestID identifies a client's request by the client and its sequence number.
+type requestID struct {
 	client protocols.ClientID
 	number uint64
 }
 
-// requestOf returns the request that a value stands for, client 0 if none.
-func requestOf(value any) request {
+// requestOf returns the ID of the client request that a note's value represents. The client is 0 if
+// the value is not a request.
+func requestOf(value any) requestID {
 	if v, ok := value.(protocols.ClientRequest); ok {
 		client, number := v.Origin()
-		return request{client, number}
+		return requestID{client, number}
 	}
-	return request{}
+	return requestID{}
 }

@@ -13,6 +13,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zookeeper"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -197,7 +198,7 @@ func (r *Run) begin(n *node) error {
 	case n.id != 0 && int(slices.Max(l.Nodes)) > len(r.nodes):
 		return fmt.Errorf("node %d was added later, and there is no file of it", slices.Max(l.Nodes))
 	case l.Host != r.first.Host:
-		r.lacks[invariant.Time] = "the nodes ran on several machines, whose clocks may differ"
+		r.lacks[invariant.Time] = i18n.Plain("the nodes ran on several machines, whose clocks may differ")
 	}
 	if n.id == 0 && (r.began.IsZero() || l.Started.Before(r.began)) {
 		r.began = l.Started

@@ -6,12 +6,13 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
 // MissingEvidence says what the records of a real cluster never show.
 func MissingEvidence() invariant.MissingEvidence {
-	return invariant.MissingEvidence{invariant.Faults: "what struck a real cluster is not in its nodes' records"}
+	return invariant.MissingEvidence{invariant.Faults: i18n.Plain("what struck a real cluster is not in its nodes' records")}
 }
 
 // Setup implements checker.View.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 )
 
@@ -48,8 +49,8 @@ type step struct {
 }
 
 // Follow is Judge without a View.
-func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation string) {
-	return s.CheckStep(event, effects, Options{})
+func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
+	return i18n.Plain(s.CheckStep(event, effects, Options{}))
 }
 
 // CheckStep advances the server by a step of its node. It returns "", or how the step deviates

@@ -176,7 +176,7 @@ func (l *Runner) unjudged(run *spec.Run, property string) string {
 	protocol, _ := l.vocabulary.Protocol(run)
 	if at := protocols.IndexOfInvariant(protocol.Lab.Invariants, property); at >= 0 {
 		why, _ := invariant.WhyUnknown(protocol.Lab.Invariants[at], nodes.Lacks())
-		return why
+		return render.English(why)
 	}
 	return ""
 }

@@ -6,6 +6,7 @@ import (
 
 	"quorumlab/checker/invariant"
 	"quorumlab/protocols"
+	"quorumlab/sim/render"
 )
 
 // Bounds describes which of the world's runs are explored, one bound per line.
@@ -69,8 +70,8 @@ func (m *Model) Bounds() []string {
 	bounds = append(bounds, m.beginning()...)
 	bounds = append(bounds, l.prompt()...)
 	for _, i := range m.config.Protocol.Lab.Invariants {
-		if why, _ := invariant.WhyUnknown(i, Lacks()); why != "" && !m.config.AtLast && !m.ended(i.Name) {
-			bounds = append(bounds, i.Name+" is not judged: "+why)
+		if why, _ := invariant.WhyUnknown(i, Lacks()); !why.IsZero() && !m.config.AtLast && !m.ended(i.Name) {
+			bounds = append(bounds, i.Name+" is not judged: "+render.English(why))
 		}
 	}
 	return bounds

@@ -1,7 +1,6 @@
 package nodes
 
 import (
-	"cmp"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -12,6 +11,7 @@ import (
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/notes"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -60,7 +60,7 @@ func (m *Model) show(set *invariant.Set, o *Observation, step *sim.Step) {
 
 // Lacks says what no world shows.
 func Lacks() invariant.MissingEvidence {
-	return invariant.MissingEvidence{invariant.Time: "exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged"}
+	return invariant.MissingEvidence{invariant.Time: i18n.Plain("exploration has no real time: a message or a timer may take arbitrarily long, so no time limit can be judged")}
 }
 
 // prepareJudge determines which of the protocol's invariants the set judges, and which are
@@ -71,7 +71,7 @@ func (m *Model) prepareJudge() error {
 		if err != nil {
 			return err
 		}
-		if _, otherwise := apart[i.Name]; why == "" && !otherwise {
+		if _, otherwise := apart[i.Name]; why.IsZero() && !otherwise {
 			m.judged = append(m.judged, i)
 		}
 	}
@@ -227,7 +227,7 @@ func (m *Model) monitorOf(set *invariant.Set, o *monitor) uint32 {
 			if waits {
 				o.waits |= hitsJudged << i
 			}
-			if missing != "" {
+			if !missing.IsZero() {
 				o.owed |= hitsJudged << i
 			}
 		}
@@ -314,7 +314,7 @@ func (m *Model) Reason(path *explore.Path, property string) string {
 			return fmt.Sprintf("the balances add up to %d, but they added up to %d at the start", sum, m.total)
 		}
 		_, missing := set.Pending(0)
-		why, hits = cmp.Or(render.English(set.Verdicts()[0].Detail), missing), hitsJudged<<max(0, protocols.IndexOfInvariant(m.judged, property))
+		why, hits = render.English(i18n.First(set.Verdicts()[0].Detail, missing)), hitsJudged<<max(0, protocols.IndexOfInvariant(m.judged, property))
 	}
 	if m.prologue == nil || why == "" {
 		return why

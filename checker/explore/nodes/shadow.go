@@ -1,6 +1,10 @@
 package nodes
 
-import "quorumlab/protocols"
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim/render"
+)
 
 // Shadow follows a node step by step in a specification of its protocol. It is a pointer to
 // exported plain data and is part of the state; anything derivable from the node itself
@@ -8,7 +12,7 @@ import "quorumlab/protocols"
 type Shadow interface {
 	// Follow advances it by a step. It describes how the step deviates from the
 	// specification, "" if it does not.
-	Follow(event protocols.Event, effects protocols.Effects) (wrong string)
+	Follow(event protocols.Event, effects protocols.Effects) (wrong i18n.Message)
 }
 
 // shadow has the node's shadow, if it has one, follow a step. Once the two have diverged,
@@ -20,7 +24,7 @@ func (m *Model) shadow(c *content, event protocols.Event, effects protocols.Effe
 	if c.Shadow == nil {
 		return
 	}
-	wrong := c.Shadow.Follow(event, effects)
+	wrong := render.English(c.Shadow.Follow(event, effects))
 	if wrong == "" {
 		return
 	}

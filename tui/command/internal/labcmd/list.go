@@ -21,6 +21,7 @@ import (
 	"quorumlab/protocols/recipes"
 	"quorumlab/scenarios/course"
 	"quorumlab/scenarios/runner"
+	"quorumlab/sim/render"
 	"quorumlab/tui/command/internal/cli"
 )
 
@@ -216,7 +217,8 @@ func (l *lab) stages(name string) (all []listedStage) {
 		{"check", nodes.Lacks(), func(string) bool { return true }},
 		{"torture", recorded.MissingEvidence(), l.tortures},
 	} {
-		why, _ := invariant.WhyUnknown(property, stage.lacks)
+		reason, _ := invariant.WhyUnknown(property, stage.lacks)
+		why := render.English(reason)
 		promise := func(p protocols.Protocol) bool { return p.HasInvariant(name) }
 		switch {
 		case stage.verb == "check" && invariant.IsCheckedAtEnd(property):

@@ -1,0 +1,249 @@
+package invariant
+
+import (
+	"cmp"
+	"slices"
+	"strconv"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/notes"
+)
+
+// ballotLog records the proposals, promises, votes and configurations that Paxos nodes have
+// reported. A slot is anything that is decided separately: a position in a log, or an instance of
+// single-decree Paxos.
+type ballotLog struct {
+	slots map[uint64]*slotState
+	// promisesPerSlot is true if acceptors promise each slot separately, as in Paxos Commit, and
+	// false if a promise covers all slots, as in Multi-Paxos.
+	promisesPerSlot bool
+	// promises is the set of all promises that acceptors have made.
+	promises map[promise]bool
+	// highestBallot holds each acceptor's highest promise for each slot. Under slot 0 it holds the
+	// highest ballot that the acceptor promised for all slots, or accepted in any slot.
+	highestBallot map[acceptorSlot]uint64
+	// diskLosses counts how often each node has lost its promises and votes.
+	diskLosses map[protocols.NodeID]int
+	// configurations is sorted by first slot.
+	configurations []configuration
+	// maxChosenSlot is the highest slot that a node has reported as chosen.
+	maxChosenSlot uint64
+}
+
+// promise records that an acceptor has promised a ballot for a slot, or for all slots if slot is 0.
+type promise struct {
+	acceptor
+	ballot uint64
+	slot   uint64
+}
+
+// acceptorSlot identifies an acceptor and the slot that its promises cover. Slot 0 means all slots.
+type acceptorSlot struct {
+	acceptor
+	slot uint64
+}
+
+// acceptor identifies a Paxos acceptor. A node that loses its disk becomes a different acceptor,
+// so the identity includes the number of disks that the node has lost.
+type acceptor struct {
+	node   protocols.NodeID
+	losses int
+}
+
+// slotState holds the proposals, the votes and the chosen value of one Paxos slot.
+type slotState struct {
+	proposals []ballotValue
+	votes     []ballotVote
+	// chosen is the first value that a node reported as chosen or that a quorum accepted, or nil.
+	chosen *chosenValue
+}
+
+// ballotValue is a value together with the ballot in which it was proposed or accepted.
+type ballotValue struct {
+	ballot uint64
+	value  any
+}
+
+// ballotVote records that an acceptor has accepted a value in a ballot.
+type ballotVote struct {
+	ballotValue
+	acceptor
+}
+
+// chosenValue is a chosen value and its ballot, with the node and step that revealed the choice.
+type chosenValue struct {
+	ballotValue
+	node protocols.NodeID
+	step uint64
+}
+
+// configuration is the set of nodes that vote from some slot on.
+type configuration struct {
+	// from is the first slot in which the members vote.
+	from uint64
+	// decidedIn is the slot that chose this configuration, or 0 for the initial configuration.
+	decidedIn uint64
+	members   []protocols.NodeID
+	// node and step identify the first note that reported this configuration.
+	node protocols.NodeID
+	step uint64
+}
+
+func newBallotLog() ballotLog {
+	return ballotLog{
+		slots: map[uint64]*slotState{}, promises: map[promise]bool{},
+		highestBallot: map[acceptorSlot]uint64{}, diskLosses: map[protocols.NodeID]int{},
+	}
+}
+
+// slot returns the state of the slot with the given number, and creates it if the slot is new.
+func (l *ballotLog) slot(number uint64) *slotState {
+	d := l.slots[number]
+	if d == nil {
+		d = &slotState{}
+		l.slots[number] = d
+	}
+	return d
+}
+
+// record adds a node's note to the log. The Set calls it after the monitors have checked the note.
+func (l *ballotLog) record(s *Set, node protocols.NodeID, note *protocols.Note) {
+	proposal := ballotValue{note.Term, note.Value}
+	switch note.Kind {
+	case notes.Proposed:
+		if d := l.slot(note.Slot); !slices.ContainsFunc(d.proposals, func(p ballotValue) bool { return p.ballot == note.Term }) {
+			d.proposals = append(d.proposals, proposal)
+		}
+	case notes.Accepted:
+		d, acceptorID := l.slot(note.Slot), acceptor{node, l.diskLosses[node]}
+		if !slices.ContainsFunc(d.votes, func(v ballotVote) bool { return v.acceptor == acceptorID && v.ballot == note.Term }) {
+			d.votes = append(d.votes, ballotVote{proposal, acceptorID})
+		}
+		allSlots := acceptorSlot{acceptorID, 0}
+		l.highestBallot[allSlots] = max(l.highestBallot[allSlots], note.Term)
+	case notes.Promised:
+		l.promisesPerSlot = l.promisesPerSlot || note.Slot != 0
+		within := acceptorSlot{acceptor{node, l.diskLosses[node]}, note.Slot}
+		l.promises[promise{within.acceptor, note.Term, within.slot}] = true
+		l.highestBallot[within] = max(l.highestBallot[within], note.Term)
+	case notes.Chosen:
+		l.maxChosenSlot = max(l.maxChosenSlot, note.Slot)
+		if d := l.slot(note.Slot); d.chosen == nil {
+			d.chosen = &chosenValue{proposal, node, s.step.Number}
+		}
+	case protocols.MembershipChanged:
+		l.recordConfiguration(s, node, note)
+	case protocols.VotesLost:
+		// The old acceptor's promises and votes still count for the ballots that relied on them,
+		// but they do not bind the new acceptor.
+		if note.Value == nil { // A note with a Value reports the lost disks of other nodes.
+			l.diskLosses[node]++
+		}
+	}
+}
+
+// minAllowedBallot returns the lowest ballot that a node may still promise or accept in a slot: the
+// highest ballot that it has promised or accepted for that slot since it last lost its disk.
+func (l *ballotLog) minAllowedBallot(node protocols.NodeID, slot uint64) uint64 {
+	acceptorID := acceptor{node, l.diskLosses[node]}
+	if !l.promisesPerSlot {
+		return l.highestBallot[acceptorSlot{acceptorID, 0}]
+	}
+	highest := l.highestBallot[acceptorSlot{acceptorID, slot}]
+	for _, v := range l.slot(slot).votes {
+		if v.acceptor == acceptorID {
+			highest = max(highest, v.ballot)
+		}
+	}
+	return highest
+}
+
+// recordConfiguration adds the configuration in a MembershipChanged note, unless one that starts at
+// the same slot is already recorded.
+func (l *ballotLog) recordConfiguration(s *Set, node protocols.NodeID, note *protocols.Note) {
+	now, ok := note.Value.(protocols.Reconfigure)
+	at, known := l.findConfiguration(note.Slot)
+	if !ok || known {
+		return
+	}
+	l.configurations = slices.Insert(l.configurations, at, configuration{note.Slot, note.Term, now.Members, node, s.step.Number})
+}
+
+// findConfiguration returns the index of the configuration that starts at slot from. If known is
+// false there is none, and at is the index where it would be inserted.
+func (l *ballotLog) findConfiguration(from uint64) (at int, known bool) {
+	return slices.BinarySearchFunc(l.configurations, from, func(c configuration, from uint64) int { return cmp.Compare(c.from, from) })
+}
+
+// members returns the nodes that vote in a slot. If no configuration has been reported for the
+// slot, it returns all nodes, or the first 2F+1 nodes if the protocol has a parameter "faults" with
+// a value F > 0.
+func (s *Set) members(slot uint64) []protocols.NodeID {
+	at, known := s.ballots.findConfiguration(slot)
+	if !known {
+		at--
+	}
+	if at >= 0 {
+		return s.ballots.configurations[at].members
+	}
+	acceptors := len(s.view.Setup().Names)
+	if faults, given := s.toleratedFaults(); given && faults > 0 {
+		acceptors = min(acceptors, 2*faults+1)
+	}
+	all := make([]protocols.NodeID, acceptors)
+	for i := range all {
+		all[i] = protocols.NodeID(i + 1)
+	}
+	return all
+}
+
+// toleratedFaults returns the protocol's parameter "faults", which is F in Gray and Lamport,
+// "Consensus on transaction commit" (TODS 2006). given is false if the parameter is missing or
+// invalid.
+func (s *Set) toleratedFaults() (number int, given bool) {
+	number, err := strconv.Atoi(s.view.Setup().Parameters["faults"])
+	return number, err == nil && number >= 0
+}
+
+// quorumSize returns the size of a quorum among the given number of members. parameter is "q1" for
+// phase 1 and "q2" for phase 2. The size is F+1 if the protocol has the parameter "faults",
+// otherwise the value of parameter if that is set (flexible quorums: Howard, Malkhi, Spiegelman,
+// OPODIS 2016), and otherwise a majority.
+func (s *Set) quorumSize(parameter string, members int) int {
+	if faults, given := s.toleratedFaults(); given {
+		return faults + 1
+	}
+	if given := s.view.Setup().Parameters[parameter]; given != "" {
+		if number, ok := parsePositive(given); ok {
+			return number
+		}
+	}
+	return members/2 + 1
+}
+
+// voters returns the members of a slot's configuration that have accepted value for the slot in the
+// given ballot.
+func (s *Set) voters(slot, ballot uint64, value any) []protocols.NodeID {
+	members := s.members(slot)
+	var voters []protocols.NodeID
+	for _, v := range s.ballots.slot(slot).votes {
+		if v.ballot == ballot && slices.Contains(members, v.node) && !slices.Contains(voters, v.node) && equal(v.value, value) {
+			voters = append(voters, v.node)
+		}
+	}
+	return voters
+}
+
+// findPromiser returns the acceptor on a node that promised the given ballot for a slot. If the
+// node made that promise both before and after a disk loss, it returns the most recent acceptor.
+func (l *ballotLog) findPromiser(node protocols.NodeID, slot, ballot uint64) (acceptorID acceptor, promised bool) {
+	if !l.promisesPerSlot {
+		slot = 0
+	}
+	for losses := l.diskLosses[node]; losses >= 0; losses-- {
+		if acceptorID = (acceptor{node, losses}); l.promises[promise{acceptorID, ballot, slot}] {
+			return acceptorID, true
+		}
+	}
+	return acceptor{}, false
+}

@@ -1,0 +1,315 @@
+package invariant
+
+import (
+	"slices"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/commit"
+	"quorumlab/protocols/notes"
+	"quorumlab/sim"
+)
+
+// commitTracker records the votes and decisions of distributed transactions for the monitors of
+// atomic commitment. It also tracks faults, so that liveness monitors know when progress is due.
+type commitTracker struct {
+	// transactions holds all transactions, in the order of their first note.
+	transactions []*distributedTxn
+	// byID indexes transactions by their ID.
+	byID map[uint64]*distributedTxn
+	// unfinished holds the transactions that some participant is in doubt about or has not applied.
+	unfinished []*distributedTxn
+	// stepIsRelevant is true if, in the current step, the node boots, emits a note about a
+	// transaction, or is in doubt about one.
+	stepIsRelevant bool
+	// halted is the set of nodes that have stopped themselves and have not been restarted.
+	halted map[protocols.NodeID]bool
+	// hadFault is true if any fault has occurred in this run.
+	hadFault bool
+	// lastFaultTime is the latest time at which a fault began or ended.
+	lastFaultTime time.Duration
+}
+
+// distributedTxn holds the votes and decisions that nodes have reported for one transaction.
+type distributedTxn struct {
+	// id is the Slot of the transaction's notes.
+	id uint64
+	// started is true once a TxnStarted note has been seen.
+	started bool
+	// startTime is the time of that note.
+	startTime    time.Duration
+	participants []protocols.NodeID
+	// votes holds at most one vote for each participant.
+	votes []txnVote
+	// decisions holds each node's distinct decisions, in the order in which they were reported.
+	decisions []txnDecision
+	// timedOut is true if a timer of this transaction has fired on some node.
+	timedOut bool
+}
+
+// txnVote is one participant's vote on a distributed transaction.
+type txnVote struct {
+	node protocols.NodeID
+	// vote is notes.VoteYes, notes.VoteNo or notes.VoteReadOnly.
+	vote string
+	step uint64
+	// locks is the number of locks that the participant held for the transaction when it voted.
+	locks int
+	// pendingAmount is the amount that a commit has yet to add to the participant's balance.
+	pendingAmount int64
+	// decided is true once the participant has decided and released its locks.
+	decided bool
+}
+
+// txnDecision records that a node decided a distributed transaction at some step.
+type txnDecision struct {
+	node protocols.NodeID
+	// outcome is notes.Commit or notes.Abort.
+	outcome string
+	step    uint64
+}
+
+func newCommitTracker() *commitTracker {
+	return &commitTracker{byID: map[uint64]*distributedTxn{}, halted: map[protocols.NodeID]bool{}}
+}
+
+// beginStep records the faults, requests, restarts and timeouts of the current step. The Set calls
+// it before it processes the step's notes.
+func (c *commitTracker) beginStep(s *Set) {
+	step := s.step
+	c.lastFaultTime, c.hadFault = c.faultsAfter(step)
+	command, isRequest := step.Client.Command, step.Client.Invoked
+	if requested, ok := step.Event.(protocols.Requested); ok { // Traces of real nodes have no client steps.
+		command, isRequest = requested.Command, true
+	}
+	if isRequest {
+		for _, r := range s.subscribers[topicTransactions] {
+			r.onRequest(command)
+		}
+	}
+	c.stepIsRelevant = c.isInDoubt(step.Node)
+	switch e := step.Event.(type) {
+	case protocols.Recovered:
+		delete(c.halted, step.Node)
+		c.unfinished, c.stepIsRelevant = slices.Clone(c.transactions), true // A restart can undo applied transactions.
+	case protocols.TimerFired:
+		if t := c.byID[e.Timer.Key]; t != nil {
+			t.timedOut = true
+		}
+	}
+}
+
+// endStep lets the monitors inspect the node if the step was relevant to a transaction, and then
+// removes finished transactions from c.unfinished.
+func (c *commitTracker) endStep(s *Set) {
+	if !c.stepIsRelevant {
+		return
+	}
+	c.refreshPendingAmounts(s.view, s.step.Node)
+	for _, r := range s.subscribers[topicTransactions] {
+		r.onTxnStep(s, s.step.Node)
+	}
+	c.unfinished = slices.DeleteFunc(c.unfinished, func(t *distributedTxn) bool { return !t.isUnfinished() })
+}
+
+// isInDoubt reports whether a node has voted YES on some transaction and has not yet decided it.
+func (c *commitTracker) isInDoubt(node protocols.NodeID) bool {
+	return slices.ContainsFunc(c.unfinished, func(t *distributedTxn) bool {
+		b := t.voteOf(node)
+		return b != nil && b.isInDoubt()
+	})
+}
+
+// hasSettled reports whether the cluster is healthy and no fault has begun or ended for
+// minSettleTicks, so that liveness can be required. It also returns the current time.
+func (c *commitTracker) hasSettled(s *Set) (bool, time.Duration) {
+	settle, now := minSettleTicks*s.view.Setup().Tick, max(s.view.Now(), s.step.Time)
+	return s.view.IsHealthy() && len(c.halted) == 0 && now >= c.lastFaultTime+settle, now
+}
+
+// refreshPendingAmounts reads from a participant the amount that each unfinished transaction has
+// yet to add to its balance.
+func (c *commitTracker) refreshPendingAmounts(v View, node protocols.NodeID) {
+	p := resourceOf(v, node)
+	if p == nil {
+		return
+	}
+	for _, t := range c.unfinished {
+		if b := t.voteOf(node); b != nil {
+			b.pendingAmount = p.Pending(t.id)
+		}
+	}
+}
+
+// isUnfinished reports whether some participant is in doubt about the transaction, or has not yet
+// applied it.
+func (t *distributedTxn) isUnfinished() bool {
+	return slices.ContainsFunc(t.votes, func(b txnVote) bool { return b.isInDoubt() || b.pendingAmount != 0 })
+}
+
+// faultsAfter returns the values of c.lastFaultTime and c.hadFault after a step. A lost message
+// counts as a fault, and a restart or resume counts as the end of one.
+func (c *commitTracker) faultsAfter(step *sim.Step) (time.Duration, bool) {
+	isFault := step.Fault != nil || step.Stopped != 0
+	switch step.Choice.Kind {
+	case sim.Crash, sim.FailSync, sim.Pause, sim.Break:
+		isFault = true
+	case sim.Drop, sim.Duplicate, sim.Corrupt:
+		return c.lastFaultTime, true // Links may be lossy throughout a run, so this does not postpone liveness.
+	case sim.Restart, sim.Resume:
+		return step.Time, c.hadFault
+	}
+	if isFault {
+		return step.Time, true
+	}
+	return c.lastFaultTime, c.hadFault || step.Lost > 0
+}
+
+// recordNote records a TxnStarted, Voted, Decided or Halted note of the current step's node.
+func (c *commitTracker) recordNote(s *Set, note *protocols.Note) {
+	c.stepIsRelevant = c.stepIsRelevant || note.Kind != protocols.Halted
+	switch note.Kind {
+	case notes.TxnStarted:
+		t := c.transaction(note.Slot)
+		if u, ok := note.Value.(notes.TxnInfo); ok && !t.started {
+			t.started, t.participants, t.startTime = true, u.Participants, s.step.Time
+			t.votes, t.decisions = slices.Grow(t.votes, len(t.participants)), slices.Grow(t.decisions, len(t.participants))
+		}
+	case notes.Voted:
+		c.recordVote(s, c.transaction(note.Slot), note.Text)
+	case notes.Decided:
+		c.recordDecision(s, c.transaction(note.Slot), note.Text)
+	case protocols.Halted:
+		c.halted[s.step.Node] = true
+	}
+}
+
+// transaction returns the transaction with the given ID, and creates it if the ID is new.
+func (c *commitTracker) transaction(number uint64) *distributedTxn {
+	t := c.byID[number]
+	if t == nil {
+		t = &distributedTxn{id: number}
+		c.byID[number] = t
+		c.transactions = append(c.transactions, t)
+	}
+	return t
+}
+
+// voteOf returns a node's vote on the transaction, or nil if the node has not voted.
+func (t *distributedTxn) voteOf(node protocols.NodeID) *txnVote {
+	for i := range t.votes {
+		if t.votes[i].node == node {
+			return &t.votes[i]
+		}
+	}
+	return nil
+}
+
+// YesVote is a participant's YES vote on a transaction. Until the participant decides, it must hold
+// at least as many locks for the transaction as it held when it voted.
+type YesVote struct {
+	// Node is the participant.
+	Node protocols.NodeID
+	// Transaction is the ID of the transaction.
+	Transaction uint64
+	// Locks is the number of locks that the participant held for the transaction when it voted.
+	Locks int
+	// Decided is true if the participant has since committed or aborted the transaction.
+	Decided bool
+}
+
+// HoldsEnoughLocks reports whether the participant may now hold only the given number of locks for
+// the transaction. An undecided participant needs p.Locks, and at least one.
+func (p YesVote) HoldsEnoughLocks(locks int) bool { return p.Decided || locks >= max(p.Locks, 1) }
+
+// YesVotes returns all YES votes so far. It returns nil if no invariant of the Set is about
+// transactions.
+func (s *Set) YesVotes() (votes []YesVote) {
+	if s.commits == nil {
+		return nil
+	}
+	for _, t := range s.commits.transactions {
+		for _, b := range t.votes {
+			if b.vote == notes.VoteYes {
+				votes = append(votes, b.asYesVote(t))
+			}
+		}
+	}
+	return votes
+}
+
+// asYesVote converts a YES vote on transaction t to its exported form.
+func (b *txnVote) asYesVote(t *distributedTxn) YesVote {
+	return YesVote{b.node, t.id, b.locks, b.decided}
+}
+
+// CommittedTxns returns the IDs of the transactions that some node has reported as committed.
+func (s *Set) CommittedTxns() (numbers []uint64) {
+	if s.commits == nil {
+		return nil
+	}
+	for _, t := range s.commits.transactions {
+		if t.isCommitted() {
+			numbers = append(numbers, t.id)
+		}
+	}
+	return numbers
+}
+
+// isCommitted reports whether some node has decided to commit the transaction.
+func (t *distributedTxn) isCommitted() bool {
+	return slices.ContainsFunc(t.decisions, func(d txnDecision) bool { return d.outcome == notes.Commit })
+}
+
+// isInDoubt reports whether the participant has voted YES and has not yet decided.
+func (b *txnVote) isInDoubt() bool { return b.vote == notes.VoteYes && !b.decided }
+
+// recordVote records the vote of the current step's node on t. A node's first vote stands, except
+// that a later vote replaces a NO.
+func (c *commitTracker) recordVote(s *Set, t *distributedTxn, text string) {
+	node := s.step.Node
+	if b := t.voteOf(node); b != nil {
+		if b.vote != notes.VoteNo || text == notes.VoteNo {
+			return // The node has voted before.
+		}
+		// The earlier NO was lost in a crash or never arrived, so it does not bind the node.
+		t.votes = slices.DeleteFunc(t.votes, func(b txnVote) bool { return b.node == node })
+	}
+	b := txnVote{node: node, vote: text, step: s.step.Number}
+	if p := resourceOf(s.view, node); p != nil {
+		b.locks, b.pendingAmount = p.Locked(t.id), p.Pending(t.id)
+	}
+	t.votes = append(t.votes, b)
+	if b.isInDoubt() && !slices.Contains(c.unfinished, t) {
+		c.unfinished = append(c.unfinished, t)
+	}
+}
+
+// recordDecision passes the decision of the current step's node to the monitors, and then records
+// it.
+func (c *commitTracker) recordDecision(s *Set, t *distributedTxn, text string) {
+	d := txnDecision{node: s.step.Node, outcome: text, step: s.step.Number}
+	first := !slices.ContainsFunc(t.decisions, func(f txnDecision) bool { return f.node == d.node && f.outcome == d.outcome })
+	for _, r := range s.subscribers[topicTransactions] {
+		r.onDecision(s, t, d, first)
+	}
+	if first {
+		t.decisions = append(t.decisions, d)
+	}
+	// A coordinator that is also a participant has decided in both roles only when it has released
+	// its locks.
+	if b := t.voteOf(d.node); b != nil && b.isInDoubt() {
+		if p := resourceOf(s.view, d.node); p == nil || p.Locked(t.id) == 0 {
+			b.decided = true
+		}
+	}
+}
+
+// resourceOf returns the locks and balances of a node. It returns nil if the node is down or is not
+// a commit.Participant.
+func resourceOf(v View, node protocols.NodeID) commit.Resource {
+	if p, ok := protocols.As[commit.Participant](v.Node(node)); ok {
+		return p.Resource()
+	}
+	return nil
+}

@@ -1,0 +1,61 @@
+package invariant
+
+import (
+	"fmt"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// nodeName returns the name that the scenario gives a node, or a default name.
+func (s *Set) nodeName(node protocols.NodeID) string {
+	if name := s.view.Setup().Name(node); name != "" {
+		return name
+	}
+	return display.PeerName(node)
+}
+
+// clientName returns the name that the scenario gives a client, or the client's ID as text.
+func (s *Set) clientName(id protocols.ClientID) string {
+	if clients := s.view.Setup().Clients; id > 0 && int(id) <= len(clients) && clients[id-1].Name != "" {
+		return clients[id-1].Name
+	}
+	return fmt.Sprint(id)
+}
+
+// describeNodes returns the names of the nodes in brackets, such as "[n1, n2]".
+func (s *Set) describeNodes(nodes []protocols.NodeID) i18n.Message {
+	names := make([]string, len(nodes))
+	for i, node := range nodes {
+		names[i] = s.nodeName(node)
+	}
+	return i18n.New("invariant.node-set", "Nodes", i18n.List(names...))
+}
+
+// describeSlot returns a phrase for a slot and its epoch. It omits the epoch if that is 0, or if
+// the slot is a zxid, whose upper 32 bits already hold the epoch.
+func describeSlot(term, slot uint64) i18n.Message {
+	if term == 0 || slot>>32 != 0 {
+		return i18n.New("invariant.slot", "Slot", display.Slot(slot))
+	}
+	return i18n.New("invariant.slot-of-epoch", "Slot", slot, "Epoch", display.Term(term))
+}
+
+// describeValue returns a phrase for the Value of a note: the client request that it represents,
+// or else the value in Go syntax.
+func (s *Set) describeValue(value any) i18n.Message {
+	if q := requestOf(value); q.client != 0 {
+		return i18n.New("invariant.request", "Client", s.clientName(q.client), "Request", q.number)
+	}
+	return i18n.Plain(formatValue(value))
+}
+
+// describeTxn returns a phrase for a transaction of the delivery tree, with its slot and value.
+func (s *Set) describeTxn(tx int32) i18n.Message {
+	t := &s.tree.transactions[tx]
+	return i18n.New("invariant.txn", "Slot", describeSlot(t.term, t.slot), "Value", s.describeValue(t.value))
+}
+
+// formatValue formats a command, result or other protocol value with its field names.
+func formatValue(value any) string { return fmt.Sprintf("%+v", value) }

@@ -1,0 +1,93 @@
+package invariant
+
+import (
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// monitor checks one invariant during one run. A Set calls its methods for the topics to which the
+// invariant subscribes. A monitor embeds baseMonitor, and overrides only the methods that it needs.
+type monitor interface {
+	// base returns the embedded baseMonitor, which holds the verdict.
+	base() *baseMonitor
+	// appendFacts adds the state on which the monitor's later verdicts depend. It is not called
+	// after a violation.
+	appendFacts(f *factList)
+	// finalVerdict returns the verdict that would apply if the run ended now. It changes nothing,
+	// so it can be called at any step.
+	finalVerdict(s *Set) verdict.Verdict
+
+	// onUnknownDelivery is called when a node delivers a transaction that no node has broadcast.
+	onUnknownDelivery(s *Set, node protocols.NodeID, tx int32)
+	// onBroadcast is called when a transaction is broadcast for the first time.
+	onBroadcast(s *Set, tx int32)
+	// onNewDelivery is called when a delivery adds an entry to the delivery tree.
+	onNewDelivery(s *Set, g newDelivery)
+	// onAcknowledged is called when a client learns that its request has succeeded.
+	onAcknowledged(s *Set)
+	// onLeader is called when a node reports that it is the established leader of an epoch.
+	onLeader(s *Set, r leadership)
+	// onBallotNote is called for a note of topicBallots, before the ballotLog records it.
+	onBallotNote(s *Set, node protocols.NodeID, note *protocols.Note)
+	// onFault is called when a node stops or a fault is injected.
+	onFault(s *Set)
+
+	// onDecision is called when a node reports that it commits or aborts a transaction. first is
+	// true if the node has not reported the same decision before.
+	onDecision(s *Set, t *distributedTxn, d txnDecision, first bool)
+	// onTxnStep is called after a step in which a node booted, emitted a note about atomic
+	// commitment, or was in doubt about a transaction.
+	onTxnStep(s *Set, node protocols.NodeID)
+	// onRequest is called when a client sends a request.
+	onRequest(command protocols.Command)
+
+	// onNote is called for a note of topicCoordination or topicCustom.
+	onNote(s *Set, node protocols.NodeID, note *protocols.Note)
+	// onBoot is called when a node starts or restarts with the given disk.
+	onBoot(s *Set, node protocols.NodeID, disk *protocols.Disk)
+	// onSend is called when a node sends a message.
+	onSend(s *Set, send protocols.Send)
+	// onStepEnd is called at the end of a step in which a node emitted a note or a reply.
+	onStepEnd(s *Set, node protocols.NodeID)
+}
+
+// baseMonitor holds a monitor's verdict so far, and implements every event method of the monitor
+// interface by ignoring the event.
+type baseMonitor struct{ result verdict.Verdict }
+
+func (r *baseMonitor) base() *baseMonitor                { return r }
+func (r *baseMonitor) finalVerdict(*Set) verdict.Verdict { return r.result }
+
+func (*baseMonitor) appendFacts(*factList)                                {}
+func (*baseMonitor) onUnknownDelivery(*Set, protocols.NodeID, int32)      {}
+func (*baseMonitor) onBroadcast(*Set, int32)                              {}
+func (*baseMonitor) onNewDelivery(*Set, newDelivery)                      {}
+func (*baseMonitor) onAcknowledged(*Set)                                  {}
+func (*baseMonitor) onLeader(*Set, leadership)                            {}
+func (*baseMonitor) onBallotNote(*Set, protocols.NodeID, *protocols.Note) {}
+func (*baseMonitor) onFault(*Set)                                         {}
+func (*baseMonitor) onDecision(*Set, *distributedTxn, txnDecision, bool)  {}
+func (*baseMonitor) onTxnStep(*Set, protocols.NodeID)                     {}
+func (*baseMonitor) onRequest(protocols.Command)                          {}
+func (*baseMonitor) onNote(*Set, protocols.NodeID, *protocols.Note)       {}
+func (*baseMonitor) onBoot(*Set, protocols.NodeID, *protocols.Disk)       {}
+func (*baseMonitor) onSend(*Set, protocols.Send)                          {}
+func (*baseMonitor) onStepEnd(*Set, protocols.NodeID)                     {}
+
+// beginCheck counts one occasion on which the invariant is exercised. It reports whether the check
+// is still needed, which is false once the invariant has been violated.
+func (r *baseMonitor) beginCheck() bool {
+	r.result.Exercised++
+	return r.result.Status != verdict.Violated
+}
+
+// violate records that the current step violates the invariant, unless an earlier violation is
+// already recorded.
+func (r *baseMonitor) violate(s *Set, detail i18n.Message) {
+	if r.result.Status == verdict.Violated {
+		return
+	}
+	r.result.Status, r.result.Detail = verdict.Violated, detail
+	r.result.Step = s.step.Number
+}

@@ -1,0 +1,141 @@
+package invariant
+
+import (
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/i18n"
+)
+
+// This file holds the invariants that distinguish primary-order broadcast from ordinary atomic
+// broadcast, and those about the leaders of epochs.
+
+// localOrderMonitor checks "local-primary-order": if a primary broadcasts a before b, every node
+// that delivers b has delivered a first. Checking the transaction just before b is enough, because
+// that transaction passed the same check.
+type localOrderMonitor struct{ baseMonitor }
+
+// onNewDelivery reports a delivery whose predecessor from the same primary is missing.
+func (r *localOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+	h := &s.tree
+	t := &h.transactions[g.tx]
+	if t.previous == 0 || !r.beginCheck() || h.contains(g.from, t.previous) {
+		return
+	}
+	p := &h.primaries[t.primary]
+	r.violate(s, i18n.New("invariant.local-order.gap", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+		"Earlier", s.describeTxn(t.previous), "Primary", s.nodeName(p.node), "Epoch", p.term))
+}
+
+// globalOrderMonitor checks "global-primary-order": a node that delivers transactions of two epochs
+// delivers the transaction of the earlier epoch first.
+type globalOrderMonitor struct{ baseMonitor }
+
+// onNewDelivery reports a delivery whose epoch is lower than that of the node's previous delivery.
+func (r *globalOrderMonitor) onNewDelivery(s *Set, g newDelivery) {
+	h := &s.tree
+	t := &h.transactions[g.tx]
+	if t.primary == 0 || g.from.depth == 0 || !r.beginCheck() {
+		return
+	}
+	// The previous delivery has the highest epoch so far, because it passed the same check.
+	// Transactions that no node broadcast are skipped.
+	for depth := g.from.depth; depth > 0; depth-- {
+		last := h.deliveryAt(g.from, depth)
+		if before := &h.transactions[last.tx]; before.primary == 0 {
+			continue
+		} else if before.term > t.term {
+			r.violate(s, i18n.New("invariant.global-order.reversed", "Node", s.nodeName(g.node), "Txn", s.describeTxn(g.tx),
+				"Epoch", t.term, "Previous", s.describeTxn(last.tx), "PreviousEpoch", before.term))
+		}
+		return
+	}
+}
+
+// primaryIntegrityMonitor checks "primary-integrity": before a primary broadcasts in its epoch, it
+// has delivered every transaction of an earlier epoch that any node ever delivers.
+type primaryIntegrityMonitor struct{ baseMonitor }
+
+// onBroadcast checks, at a primary's first broadcast, that the primary has delivered all
+// transactions of earlier epochs that other nodes have delivered so far.
+func (r *primaryIntegrityMonitor) onBroadcast(s *Set, tx int32) {
+	h := &s.tree
+	t := &h.transactions[tx]
+	p := &h.primaries[t.primary]
+	if t.previous != 0 || !p.startKnown || !r.beginCheck() {
+		return
+	}
+	for i := range h.branches {
+		tip := h.tip(i)
+		// Skip the prefix that this branch shares with its parent, which the loop has already
+		// covered.
+		first := max(h.commonPrefixLen(tip, p.start), h.branches[i].from.depth) + 1
+		for depth := first; depth <= tip.depth; depth++ {
+			it := h.deliveryAt(tip, depth)
+			if r.startedWithout(s, p, it.tx) {
+				r.violate(s, i18n.New("invariant.primary-integrity.behind", "Primary", s.nodeName(p.node), "Epoch", p.term,
+					"Txn", s.describeTxn(tx), "Earlier", s.describeTxn(it.tx), "Peer", s.nodeName(it.node), "Step", i18n.Step(it.step)))
+				return
+			}
+		}
+	}
+}
+
+// onNewDelivery checks that every primary of a later epoch had delivered the transaction before its
+// first broadcast.
+func (r *primaryIntegrityMonitor) onNewDelivery(s *Set, g newDelivery) {
+	h := &s.tree
+	t := &h.transactions[g.tx]
+	if t.term >= h.maxTerm {
+		r.result.Exercised++
+		return
+	}
+	for i := range h.primaries {
+		p := &h.primaries[i]
+		if !p.startKnown || p.term <= t.term || !r.beginCheck() {
+			continue
+		}
+		if r.startedWithout(s, p, g.tx) {
+			r.violate(s, i18n.New("invariant.primary-integrity.late-delivery", "Node", s.nodeName(g.node),
+				"Txn", s.describeTxn(g.tx), "Primary", s.nodeName(p.node), "Epoch", p.term))
+			return
+		}
+	}
+}
+
+// startedWithout reports whether tx was broadcast in an epoch before that of primary p, and p had
+// not delivered tx at its first broadcast.
+func (r *primaryIntegrityMonitor) startedWithout(s *Set, p *primary, tx int32) bool {
+	t := &s.tree.transactions[tx]
+	return t.primary != 0 && t.term < p.term && !s.tree.contains(p.start, tx)
+}
+
+// epochLeaderMonitor checks "one-leader-an-epoch" (no two nodes lead the same epoch) or
+// "epoch-established-once" (no epoch is established twice, even by the same node).
+type epochLeaderMonitor struct {
+	baseMonitor
+	// leaders holds the first leader of each epoch.
+	leaders map[uint64]leaderRecord
+	// establishOnce selects "epoch-established-once".
+	establishOnce bool
+}
+
+// leaderRecord holds a leader, its epoch, and the step at which it reported that it leads.
+type leaderRecord struct {
+	leadership
+	step uint64
+}
+
+// onLeader records the first leader of an epoch, and checks later leaders against it.
+func (r *epochLeaderMonitor) onLeader(s *Set, now leadership) {
+	r.result.Exercised++
+	before, hadLeader := r.leaders[now.term]
+	switch {
+	case !hadLeader:
+		r.leaders[now.term] = leaderRecord{now, s.step.Number}
+	case r.establishOnce:
+		r.violate(s, i18n.New("invariant.epoch.reused", "Node", s.nodeName(now.node), "Epoch", display.Term(now.term),
+			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
+	case before.node != now.node:
+		r.violate(s, i18n.New("invariant.epoch.two-leaders", "Node", s.nodeName(now.node), "Epoch", display.Term(now.term),
+			"Peer", s.nodeName(before.node), "Step", i18n.Step(before.step)))
+	}
+}

@@ -1,0 +1,246 @@
+package invariant
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/binary"
+	"maps"
+	"slices"
+	"strconv"
+
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+)
+
+// AppendState appends a canonical encoding of the Set's state to dst, and returns the result. Two
+// Sets with the same invariants and the same encoding reach the same verdicts on any further steps,
+// so the model checker can merge them. encode must append the canonical bytes of a value.
+//
+// The encoding is a sorted list of facts, so the order of independent steps does not affect it. It
+// omits the step and the node of first occurrences, which only appear in explanations. It also
+// omits time, and the resources that can be read from the nodes.
+func (s *Set) AppendState(dst []byte, encode func(dst []byte, value any) []byte) []byte {
+	f := &factList{encode: encode, data: dst, spans: make([]span, 0, 16)}
+	for _, r := range s.monitors {
+		if result := &r.base().result; result.Status == verdict.Violated {
+			f.add("violated", result.Property) // The monitor's other state no longer matters.
+		} else {
+			r.appendFacts(f)
+		}
+	}
+	if !s.unknownPosition.IsZero() {
+		f.add("lost")
+	}
+	if s.hasSubscribers(topicDeliveries) {
+		s.tree.appendFacts(f)
+	}
+	if s.hasSubscribers(topicBallots) {
+		s.ballots.appendFacts(f)
+	}
+	if s.commits != nil {
+		s.commits.appendFacts(f, len(s.view.Setup().Names))
+	}
+	return f.sortedBytes(len(dst))
+}
+
+// factList collects the facts that make up a Set's state, in any order. A fact is a byte string.
+type factList struct {
+	// encode appends the canonical bytes of a note's value.
+	encode func(dst []byte, value any) []byte
+	// data holds the bytes of all facts, one after another.
+	data []byte
+	// spans locates each fact in data.
+	spans []span
+}
+
+// span is the range of bytes [from, to) that one fact occupies in factList.data.
+type span struct{ from, to int }
+
+// add starts a new fact that consists of the given parts. See extend for the allowed types.
+func (f *factList) add(parts ...any) {
+	f.spans = append(f.spans, span{from: len(f.data)})
+	f.extend(parts...)
+}
+
+// extend appends parts to the most recent fact. A part must be an integer, a bool or a string;
+// other types panic. This restriction keeps the parts from escaping to the heap.
+func (f *factList) extend(parts ...any) {
+	for _, part := range parts {
+		switch p := part.(type) {
+		case uint64:
+			f.data = binary.AppendUvarint(f.data, p)
+		case protocols.NodeID:
+			f.data = binary.AppendUvarint(f.data, uint64(p))
+		case protocols.ClientID:
+			f.data = binary.AppendUvarint(f.data, uint64(p))
+		case int:
+			f.data = binary.AppendVarint(f.data, int64(p))
+		case int32:
+			f.data = binary.AppendVarint(f.data, int64(p))
+		case string:
+			f.data = append(binary.AppendUvarint(f.data, uint64(len(p))), p...)
+		case bool:
+			f.data = strconv.AppendBool(f.data, p)
+		default:
+			panic("invariant: a part of a fact has an unsupported type; use appendValue")
+		}
+	}
+	f.spans[len(f.spans)-1].to = len(f.data)
+}
+
+// appendValue appends the canonical bytes of any plain value to the most recent fact.
+func (f *factList) appendValue(v any) {
+	f.data = f.encode(f.data, v)
+	f.spans[len(f.spans)-1].to = len(f.data)
+}
+
+// sortedBytes returns the first from bytes of data, followed by the facts in sorted order, each
+// with a length prefix and without duplicates.
+func (f *factList) sortedBytes(from int) []byte {
+	fact := func(s span) []byte { return f.data[s.from:s.to] }
+	slices.SortFunc(f.spans, func(a, b span) int { return bytes.Compare(fact(a), fact(b)) })
+	end := len(f.data)
+	for i, s := range f.spans {
+		if i == 0 || !bytes.Equal(fact(s), fact(f.spans[i-1])) {
+			f.data = append(binary.AppendUvarint(f.data, uint64(s.to-s.from)), fact(s)...)
+		}
+	}
+	return append(f.data[:from], f.data[end:]...)
+}
+
+// appendFacts adds the broadcasts, the branches of the tree and the position of each node to f.
+func (h *deliveryTree) appendFacts(f *factList) {
+	for tx := 1; tx < len(h.transactions); tx++ {
+		if t := &h.transactions[tx]; t.primary != 0 {
+			before := &h.transactions[t.previous]
+			f.add("broadcast", h.primaries[t.primary].node, t.term, t.slot, before.slot)
+			f.appendValue(t.value)
+			f.appendValue(before.value)
+		}
+	}
+	for i := range h.primaries {
+		if p := &h.primaries[i]; i > 0 && !p.startKnown { // A known start is not a fact: primary-integrity has already checked it.
+			f.add("displaced", p.node, p.term)
+		}
+	}
+	for i := range h.branches {
+		b := &h.branches[i]
+		if i > 0 {
+			f.add("parts", i, b.from.branch, b.from.depth)
+		}
+		for at, it := range b.deliveries {
+			t := &h.transactions[it.tx]
+			f.add("delivered", i, at, t.term, t.slot)
+			f.appendValue(t.value)
+		}
+	}
+	for i, n := range h.cursors {
+		if n.at.depth+n.previous.branch > 0 || n.unknown {
+			f.add("at", i, n.at.branch, n.at.depth, n.previous.branch, n.unknown)
+		}
+	}
+}
+
+// appendFacts adds the proposals, votes, promises, disk losses and configurations to f.
+func (l *ballotLog) appendFacts(f *factList) {
+	for _, slot := range slices.Sorted(maps.Keys(l.slots)) {
+		d := l.slots[slot]
+		for _, p := range d.proposals {
+			f.add("proposed", slot, p.ballot)
+			f.appendValue(p.value)
+		}
+		for _, v := range d.votes {
+			f.add("accepted", slot, v.ballot, v.node, v.losses)
+			f.appendValue(v.value)
+		}
+		if d.chosen != nil {
+			f.add("chosen", slot)
+			f.appendValue(d.chosen.value)
+		}
+	}
+	for _, p := range slices.SortedFunc(maps.Keys(l.promises), func(a, b promise) int {
+		return cmp.Or(cmp.Compare(a.slot, b.slot), cmp.Compare(a.ballot, b.ballot), cmp.Compare(a.node, b.node), cmp.Compare(a.losses, b.losses))
+	}) {
+		f.add("promised", p.slot, p.ballot, p.node, p.losses)
+	}
+	for _, node := range slices.Sorted(maps.Keys(l.diskLosses)) {
+		f.add("losses", node, l.diskLosses[node])
+	}
+	for _, c := range l.configurations {
+		f.add("configured", c.from)
+		f.appendValue(c.members)
+	}
+	f.add("ballots", l.promisesPerSlot, l.maxChosenSlot)
+}
+
+// appendFacts adds the votes and decisions of every transaction to f. nodes is the size of the
+// cluster.
+func (c *commitTracker) appendFacts(f *factList, nodes int) {
+	f.add("faulty", c.hadFault)
+	for _, t := range c.transactions {
+		f.add("transaction", t.id, t.started, t.timedOut)
+		for _, node := range t.participants {
+			f.extend("with", node)
+		}
+		for node := protocols.NodeID(1); int(node) <= nodes; node++ {
+			if b := t.voteOf(node); b != nil {
+				locks := 0 // The number of locks matters only while the participant is in doubt.
+				if b.isInDoubt() {
+					locks = max(b.locks, 1)
+				}
+				f.extend("voted", node, b.vote, locks)
+			}
+			for _, d := range t.decisions {
+				if d.node == node {
+					f.extend("decided", node, d.outcome)
+				}
+			}
+		}
+	}
+}
+
+// appendFacts adds the first leader of each epoch to f.
+func (r *epochLeaderMonitor) appendFacts(f *factList) {
+	for _, term := range slices.Sorted(maps.Keys(r.leaders)) {
+		f.add("leads", term, r.leaders[term].node)
+	}
+}
+
+// appendFacts adds the acknowledged requests, the established terms and the disk losses to f.
+func (r *durabilityMonitor) appendFacts(f *factList) {
+	for _, a := range r.acks {
+		f.add("acked", a.client, a.number, a.term)
+	}
+	for _, term := range slices.Sorted(maps.Keys(r.terms)) {
+		f.add("established", term)
+	}
+	for _, node := range slices.Sorted(maps.Keys(r.positionAtDiskLoss)) {
+		f.add("forgotten", node, r.positionAtDiskLoss[node].branch, r.positionAtDiskLoss[node].depth)
+	}
+}
+
+// appendFacts adds the current holder of each lock to f.
+func (r *lockMonitor) appendFacts(f *factList) {
+	for _, lock := range slices.Sorted(maps.Keys(r.holders)) {
+		f.add("holds", lock, r.holders[lock].node, r.holders[lock].session)
+	}
+}
+
+// appendFacts adds each resource's highest accepted token, and the holder of each token, to f.
+func (r *fencingMonitor) appendFacts(f *factList) {
+	for _, resource := range slices.Sorted(maps.Keys(r.highest)) {
+		f.add("admitted", resource, r.highest[resource].token)
+	}
+	for _, g := range slices.SortedFunc(maps.Keys(r.holders), func(a, b lockToken) int {
+		return cmp.Or(cmp.Compare(a.lock, b.lock), cmp.Compare(a.token, b.token))
+	}) {
+		f.add("granted", g.lock, g.token, r.holders[g].node, r.holders[g].session)
+	}
+}
+
+// appendFacts adds, for each run of a job, whether it is due and how often it took effect to f.
+func (r *jobMonitor) appendFacts(f *factList) {
+	for _, job := range r.runs {
+		f.add("job", job.job, job.dueMillis, job.due, job.doneCount)
+	}
+}

@@ -1,0 +1,83 @@
+package invariant
+
+import (
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+)
+
+// compareWithReplay compares a node's state with a replay of the sequence that the node has
+// delivered, and counts that as a check of r. It returns the difference, or an empty message if
+// there is none or if the comparison is impossible.
+func (s *Set) compareWithReplay(r *baseMonitor, node protocols.NodeID) i18n.Message {
+	n := s.tree.cursorOf(node)
+	if n.unknown || !s.replay.canReplay(s) || !r.beginCheck() {
+		return i18n.Message{}
+	}
+	return s.replay.describeDifference(s, node, n.at)
+}
+
+// snapshotMonitor checks "snapshot": after restoring a snapshot, a node has the same state as a
+// replay of the transactions that the snapshot covers.
+type snapshotMonitor struct{ baseMonitor }
+
+// onStepEnd compares a node that restored a snapshot in this step with the replay.
+func (r *snapshotMonitor) onStepEnd(s *Set, node protocols.NodeID) {
+	if !s.summary.restored {
+		return
+	}
+	if difference := s.compareWithReplay(&r.baseMonitor, node); !difference.IsZero() {
+		r.violate(s, i18n.New("invariant.snapshot.wrong-state",
+			"Node", s.nodeName(node), "Count", s.tree.cursorOf(node).at.depth, "Difference", difference))
+	}
+}
+
+// compareInterval is the number of delivered transactions between two routine comparisons of a
+// node's state with the replay.
+const compareInterval = 16
+
+// exactlyOnceMonitor checks "exactly-once": if a request is delivered more than once, only the
+// first delivery changes the state, and every reply carries the result of that delivery.
+type exactlyOnceMonitor struct{ baseMonitor }
+
+// onStepEnd checks the replies of the step. It also compares the node with the replay if the node
+// delivered a retried request, and every compareInterval transactions.
+func (r *exactlyOnceMonitor) onStepEnd(s *Set, node protocols.NodeID) {
+	if !s.replay.canReplay(s) {
+		return
+	}
+	if s.summary.replied {
+		for i := range s.step.Effects {
+			if e, ok := s.step.Effects[i].(protocols.Reply); ok && e.Refusal == "" {
+				r.checkReply(s, node, &e)
+			}
+		}
+	}
+	at := s.tree.cursorOf(node).at
+	routine := s.summary.delivered && at.depth > 0 && at.depth%compareInterval == 0 && at == s.tree.tip(int(at.branch))
+	if !s.summary.deliveredRetry && !routine {
+		return
+	}
+	if difference := s.compareWithReplay(&r.baseMonitor, node); !difference.IsZero() {
+		r.violate(s, i18n.New("invariant.exactly-once.wrong-state",
+			"Node", s.nodeName(node), "Count", at.depth, "Difference", difference))
+	}
+}
+
+// checkReply compares a reply with the result that the replay computed for the request. It does
+// nothing if the replying node has not delivered the request.
+func (r *exactlyOnceMonitor) checkReply(s *Set, node protocols.NodeID, e *protocols.Reply) {
+	n := s.tree.cursorOf(node)
+	if n.unknown {
+		return
+	}
+	for tx := s.replay.firstExecution(s.tree.requestNumber(requestID{e.Client, e.Request})); tx != 0; tx = s.replay.executions[tx].next {
+		if !s.tree.contains(n.at, tx) || !r.beginCheck() {
+			continue
+		}
+		if result := s.replay.executions[tx].result; !equal(result, e.Result) {
+			r.violate(s, i18n.New("invariant.exactly-once.wrong-reply", "Node", s.nodeName(node), "Client", s.clientName(e.Client),
+				"Request", e.Request, "Got", formatValue(e.Result), "Want", formatValue(result)))
+		}
+		return
+	}
+}
