@@ -26,8 +26,8 @@ type leader struct {
 	asked time.Time
 }
 
-// Operate implements runner.Stage: it asks at the operators' addresses.
-func (s *stage) Operate(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
+// SendAdminRequest implements runner.Stage: it asks at the operators' addresses.
+func (s *stage) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, _ int, command protocols.Command) {
 	layout := s.cluster.Layout()
 	var admins []string
 	for _, id := range contacts {

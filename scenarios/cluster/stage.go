@@ -130,9 +130,6 @@ const attemptsMost = 3
 // startNodes starts a cluster in a new folder, and waits until all nodes serve.
 func (s *stage) startNodes(ctx context.Context) error {
 	run := s.play.Run
-	if slices.ContainsFunc(run.Timeline, runner.Awaits) {
-		s.lack("cuts after a message: single messages are seen only afterwards")
-	}
 	nodes, err := supervisor.Start(supervisor.Options{
 		Dir: s.dir, Program: s.options.Program, Arguments: s.options.Arguments, Namespaces: s.options.Namespaces,
 		Extra: func(id protocols.NodeID) []string { return s.options.Extra(s.dir, id) },
@@ -451,4 +448,9 @@ func (s *stage) relate(run *recorded.Run, step *sim.Step) {
 	told := sim.Step{Time: max(0, step.Time-s.began.Sub(run.StartTime())), Node: step.Node, Event: step.Event, Effects: step.Effects, Done: true}
 	s.play.Ledger.Relate(&told)
 	s.play.Ledger.World.Nodes[step.Node-1].Node = run.Node(step.Node)
+}
+
+// Conditions implements runner.Stage.
+func (s *stage) Conditions(from, to protocols.NodeID) network.Conditions {
+	return s.play.Ledger.Conditions(from, to)
 }

@@ -16,6 +16,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 )
 
@@ -261,7 +262,7 @@ func (c *course) later(from time.Duration) []spec.Operation {
 	for i := range run.Random {
 		run.Random[i].From = max(run.Random[i].From, from)
 	}
-	return Concrete(run, 1).Script
+	return workload.Concrete(run, 1).Script
 }
 
 // acts translates an action for an explored world; the result is empty where all orders and

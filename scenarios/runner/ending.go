@@ -14,6 +14,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/render"
@@ -53,7 +54,7 @@ func atEnd(property string) bool {
 // step for each node in each tick, and ten for each operation.
 func endings(run *spec.Run) int {
 	const stepsInAll, least = 5_000_000, 100
-	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+expected(run.Random))
+	steps := len(run.Cluster.Nodes)*int(run.Until/run.Cluster.Tick) + 10*(len(run.Script)+workload.EstimateOperations(run.Random))
 	return min(max(least, stepsInAll/(1+steps)), endingsMax)
 }
 
@@ -174,7 +175,7 @@ func (x *Execution) follow(lead nodes.Lead) (failed error) {
 			op.Return = int64(moment.Return)
 		}
 	}
-	x.explored, x.agenda.booted = true, true
+	x.explored = true
 	return cmp.Or(err, failed)
 }
 

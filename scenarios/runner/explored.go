@@ -15,6 +15,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/render"
 )
@@ -109,7 +110,7 @@ func expectedExplored(run *spec.Run) map[string]spec.Verdict {
 	expects := map[string]spec.Verdict{}
 	maps.Copy(expects, run.Expect.Properties)
 	for _, f := range boundFigures(run) {
-		if expects[f.name] = spec.Verdict(f.expected); HasFaults(run) && f.name != Lost && expects[f.name] == spec.Holds {
+		if expects[f.name] = spec.Verdict(f.expected); nemesis.HasFaults(run) && f.name != Lost && expects[f.name] == spec.Holds {
 			expects[f.name] = spec.Any
 		}
 	}

@@ -9,30 +9,11 @@ import (
 	"quorumlab/checker/history"
 	"quorumlab/checker/invariant"
 	"quorumlab/checker/verdict"
-	"quorumlab/network"
 	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/kv"
 	"quorumlab/scenarios/spec"
 )
 
-// listStepsMax is the maximum number of steps in a random transaction.
-const listStepsMax = 4
-
-// drawLists draws the steps of a transaction. The first step is on key; elements are built
-// from a unique string.
-func drawLists(keys []string, key, own string, random network.Source) []spec.ListStep {
-	steps := make([]spec.ListStep, 1+network.Below(random, listStepsMax))
-	for i := range steps {
-		if i > 0 {
-			key = keys[network.Below(random, uint64(len(keys)))]
-		}
-		steps[i].Key = key
-		if network.Below(random, 2) == 0 {
-			steps[i].Element = fmt.Sprintf("%s.%d", own, i+1)
-		}
-	}
-	return steps
-}
 
 // transaction is what a client asks of the nodes for a transaction on lists.
 func transaction(steps []spec.ListStep) kv.Transaction {

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/history"
 	"quorumlab/checker/verdict"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 )
 
@@ -67,7 +68,7 @@ func TestTransactionsOnLists(t *testing.T) {
 // What is drawn is a scenario like any other, and each element comes once.
 func TestTransactionsAreDrawn(t *testing.T) {
 	scenario := parsed(t, newTestLab(t), strings.ReplaceAll(listed, "REPLICATION", "sync"))[0]
-	run := Concrete(scenario.Runs[0], 7)
+	run := workload.Concrete(scenario.Runs[0], 7)
 	seen, reads, longest := map[spec.ListStep]bool{}, 0, 0
 	for _, o := range run.Script {
 		if o.Kind != spec.Transaction || o.Key != "" || len(o.Lists) == 0 {
@@ -83,7 +84,7 @@ func TestTransactionsAreDrawn(t *testing.T) {
 			seen[step] = true
 		}
 	}
-	if reads == 0 || longest != listStepsMax {
+	if reads == 0 || longest != 4 {
 		t.Errorf("%d reads, %d steps at most", reads, longest)
 	}
 }

@@ -87,16 +87,19 @@ func TestLongSwarmsServe(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		served := make([]int, run.Until/partLeast+1)
+		served := make([]int, run.Until/phaseLength+1)
 		for _, op := range result.History {
 			if op.Outcome == history.OK {
-				served[op.Return/int64(partLeast)]++
+				served[op.Return/int64(phaseLength)]++
 			}
 		}
-		for part, count := range served[:run.Until/partLeast] {
+		for part, count := range served[:run.Until/phaseLength] {
 			if count == 0 {
-				t.Errorf("seed %d: from %v to %v nothing was answered", seed, time.Duration(part)*partLeast, time.Duration(part+1)*partLeast)
+				t.Errorf("seed %d: from %v to %v nothing was answered", seed, time.Duration(part)*phaseLength, time.Duration(part+1)*phaseLength)
 			}
 		}
 	}
 }
+
+// phaseLength is the length of the phases into which a long swarm is divided.
+const phaseLength = 30 * time.Second

@@ -177,38 +177,6 @@ func TestTheOperatorInsists(t *testing.T) {
 	}
 }
 
-func TestMembersInForce(t *testing.T) {
-	id := func(ids ...protocols.NodeID) []protocols.NodeID { return ids }
-	var m members
-	m.begin(&spec.Run{Cluster: spec.Cluster{Nodes: make([]spec.Node, 5), Members: id(1, 2, 3)}})
-	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(1, 2, 3)}) {
-		t.Errorf("at the start %v", got)
-	}
-	note := func(node protocols.NodeID, slot uint64, who ...protocols.NodeID) {
-		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.MembershipChanged, Slot: slot, Value: protocols.Reconfigure{Members: who}})
-	}
-	note(3, 7, 3, 4, 5)
-	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {
-		t.Errorf("while only one node knows of the new: %v", got)
-	}
-	note(4, 7, 3, 4, 5)
-	note(5, 7, 3, 4, 5)
-	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {
-		t.Errorf("before the slot from which on the new vote: %v", got)
-	}
-	for _, node := range id(3, 4, 5) {
-		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Delivered, Slot: 6})
-	}
-	if got := m.inForce(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5)}) {
-		t.Errorf("nodes that left count: %v", got)
-	}
-	enough := func(nodes []protocols.NodeID, sets ...[]protocols.NodeID) bool {
-		return progresses(&sim.Setup{}, nodes, sets)
-	}
-	if enough(id(1, 2, 3), m.inForce()...) || !enough(id(3, 5), m.inForce()...) || enough(id(3, 5), id(3, 5), id(1, 2, 3)) {
-		t.Error("quorums are counted wrongly")
-	}
-}
 
 // TestCoreFollowsTheMembers: the core is found when it is needed, among those
 // who are members by then, may become some, and are sound. Who is down is restarted if the others
@@ -231,7 +199,7 @@ func TestCoreFollowsTheMembers(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := x.agenda.carryOut(context.Background(), 10*time.Second); err != nil {
+		if err := x.nemesis.RunUntil(context.Background(), 10*time.Second); err != nil {
 			t.Fatal(err)
 		}
 		in, out := "", ""

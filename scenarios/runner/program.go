@@ -91,50 +91,6 @@ func request(o *spec.Operation) protocols.Command {
 	return workloads.RegisterRequest(history.Kind(o.Kind), o.Key, o.Expect, o.Value)
 }
 
-// requested turns the operations that were drawn for a run into those of its program's workload,
-// and adds the final requests. Values are small numbers, as in Maelstrom.
-func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
-	w, random := workloads.ByName(run.Program.Workload), sim.Stream(seed, "requests", 0)
-	turn := workloads.Turn{Random: &random}
-	if len(run.Script) > 0 {
-		turn.Number = 1000 // leaves the numbers below to the script
-	}
-	for i := range run.Random {
-		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
-	}
-	ask := func(at time.Duration, client protocols.ClientID, bodies []string) {
-		for _, body := range bodies {
-			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
-		}
-	}
-	written := map[string][]string{}
-	for _, o := range byStart(drawn) {
-		turn.Number, turn.IsRead = turn.Number+1, o.Kind == spec.Read
-		if w.Generate != nil {
-			ask(o.At, o.Client, w.Generate(turn))
-			continue
-		}
-		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
-		switch {
-		case o.Kind != spec.CAS:
-		case len(values) == 0 || turn.Number%8 == 0: // a cas must not create a key
-			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
-			script = append(script, op)
-			continue
-		default: // one of the last values, so that it often succeeds
-			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
-		}
-		if !turn.IsRead {
-			op.Value = fmt.Sprint(turn.Number)
-			written[o.Key] = append(values, op.Value)
-		}
-		script = append(script, op)
-	}
-	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
-		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.FinalRequests(turn.Keys))
-	}
-	return script
-}
 
 // workload judges what the clients of a program saw.
 func (j *judgement) workload(ctx context.Context) {

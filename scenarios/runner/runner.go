@@ -21,6 +21,7 @@ import (
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/codec"
 	"quorumlab/protocols/external"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 	"quorumlab/sim/trace"
@@ -140,9 +141,9 @@ type Execution struct {
 	sim        *sim.Simulator    // the stage itself, or the ledger of another
 	conclusion Conclusion        // of another
 	programs   *external.Cluster // nil if the nodes run none
-	agenda     *agenda
+	nemesis    *nemesis.Nemesis
 	leaders    Leaders
-	members    members
+	members    *nemesis.Membership
 	phases     phases
 	clients    *recorder
 	tally      *tally
@@ -227,14 +228,7 @@ func (l *Runner) prepare(scenario *spec.Scenario, run *spec.Run, options Options
 		}
 		x.sim.Watch(x.trace)
 	}
-	x.agenda = newAgenda(run, x, options.Seed)
-	if err := x.agenda.take(options.Interventions); err != nil {
-		return nil, err
-	}
-	if x.agenda.operator != nil {
-		x.sim.Watch(x.agenda.operator)
-	}
-	return x, nil
+	return x, x.startNemesis(options)
 }
 
 // addObservers adds the observers on which the verdicts are based.
@@ -242,8 +236,8 @@ func (x *Execution) addObservers(setup *sim.Setup, options Options) {
 	run := x.run
 	x.tally = newTally(run, &x.phases, setup)
 	x.doubts, x.usage = newDoubts(), newUsage()
-	x.members.begin(run)
-	heard := &noteWatcher{listeners: []listener{&x.leaders, &x.phases, &x.members, x.tally, x.doubts}}
+	x.members = nemesis.NewMembership(run)
+	heard := &noteWatcher{listeners: []listener{&x.leaders, &x.phases, x.members, x.tally, x.doubts}}
 	for _, o := range []sim.Observer{&x.leaders, &x.phases, x.clients, x.tally, heard, x.invariants} {
 		x.sim.Watch(o)
 	}
@@ -282,7 +276,7 @@ func header(scenario *spec.Scenario, run *spec.Run, options Options) trace.Heade
 	for _, client := range run.Clients {
 		h.Clients = append(h.Clients, client.Name)
 	}
-	for range operatorSessions(run) {
+	for range nemesis.OperatorClients(run) {
 		h.Clients = append(h.Clients, spec.Operator)
 	}
 	return h

@@ -5,14 +5,17 @@ import (
 	"errors"
 	"slices"
 
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
+	"quorumlab/sim/render"
 )
 
 // Prepare prepares the run that Execute would execute. The error is a usage error or comes
 // from the Trace's writer.
 func (l *Runner) Prepare(scenario *spec.Scenario, run *spec.Run, options Options) (*Execution, error) {
-	return l.prepare(scenario, new(Concrete(*run, options.Seed)), options)
+	return l.prepare(scenario, new(workload.Concrete(*run, options.Seed)), options)
 }
 
 // Run returns the run, its random operations drawn.
@@ -27,7 +30,7 @@ func (x *Execution) Watch(o sim.Observer) { x.sim.Watch(o) }
 // Execute executes the run to its end. A node failure ends it early but is not an error:
 // Judge reports it.
 func (x *Execution) Execute(ctx context.Context) error {
-	err := x.agenda.carryOut(ctx, x.run.Until)
+	err := x.nemesis.RunUntil(ctx, x.run.Until)
 	if _, failed := errors.AsType[*sim.Failure](err); failed {
 		x.failure, err = err, nil
 	}
@@ -43,22 +46,20 @@ func (x *Execution) Execute(ctx context.Context) error {
 func (x *Execution) Unseen() []sim.Unseen { return x.sim.Unseen() }
 
 // Interventions returns the outcome of each intervention that was reached, in order.
-func (x *Execution) Interventions() []Done { return x.agenda.interventionsDone }
-
-// Done is what became of an intervention.
-type Done struct {
-	// After is the number of steps that preceded it.
-	After uint64
-	// Done is false if there was nothing (any more) to be done.
-	Done bool
+func (x *Execution) Interventions() []nemesis.InterventionResult {
+	return x.nemesis.InterventionResults()
 }
 
 // Check judges what was carried out.
 func (x *Execution) Check(ctx context.Context) (*Result, error) {
+	var skipped []string
+	for _, m := range x.nemesis.Skipped() {
+		skipped = append(skipped, render.English(m))
+	}
 	result := &Result{
 		Run: *x.run, Steps: x.sim.Steps, Duration: x.sim.World.Now, Failure: x.failure,
 		History: x.clients.history, OperationSteps: x.clients.moments, Milestones: x.tally.reached(),
-		Faults: x.spansOf(), Unplayed: append(x.agenda.missed(), x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
+		Faults: x.spansOf(), Unplayed: append(skipped, x.conclusion.Unplayed...), Maintenance: x.conclusion.Maintenance,
 		Unchecked: slices.Concat(x.run.Unchecked, x.conclusion.Unchecked),
 	}
 	if x.truth != nil {

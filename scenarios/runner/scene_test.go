@@ -1,14 +1,18 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"quorumlab/checker/verdict"
+	"quorumlab/network"
 	"quorumlab/protocols/catalog"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -19,6 +23,14 @@ type scene struct {
 	lab      *Runner
 	scenario *spec.Scenario
 	*Execution
+	// probes are the functions that play calls during the run.
+	probes []probe
+}
+
+// probe is a function that inspects a run at a given time.
+type probe struct {
+	at      time.Duration
+	inspect func()
 }
 
 // head is the top of a tiny scenario: some lines of YAML follow it.
@@ -37,7 +49,7 @@ func newScene(t testing.TB, text string, options Options) *scene {
 	if s.scenario, err = lab.Parse("tiny.yaml", strings.NewReader(text)); err != nil {
 		t.Fatal(err)
 	}
-	run := Concrete(s.scenario.Runs[0], options.Seed)
+	run := workload.Concrete(s.scenario.Runs[0], options.Seed)
 	if s.Execution, err = lab.prepare(s.scenario, &run, options); err != nil {
 		t.Fatal(err)
 	}
@@ -47,13 +59,20 @@ func newScene(t testing.TB, text string, options Options) *scene {
 // at lets a test look at the world at an instant: after what the timeline does
 // then.
 func (s *scene) at(instant time.Duration, look func()) {
-	s.agenda.add(item{at: instant, do: func() error { look(); return nil }})
+	s.probes = append(s.probes, probe{instant, look})
 }
 
 // play runs to the end.
 func (s *scene) play() {
 	s.Helper()
-	if err := s.agenda.carryOut(context.Background(), s.run.Until); err != nil {
+	slices.SortStableFunc(s.probes, func(a, b probe) int { return cmp.Compare(a.at, b.at) })
+	for _, p := range s.probes {
+		if err := s.nemesis.RunUntil(context.Background(), p.at); err != nil {
+			s.Fatal(err)
+		}
+		p.inspect()
+	}
+	if err := s.nemesis.RunUntil(context.Background(), s.run.Until); err != nil {
 		s.Fatal(err)
 	}
 }
@@ -84,7 +103,7 @@ func judgedAs(t testing.TB, result *Result, property, subject string) verdict.Ve
 // unreachable lists the ordered pairs that are cut.
 func (s *scene) unreachable() string {
 	var cut []string
-	for _, p := range pairsAmong(s.run.Cluster.IDs()) {
+	for _, p := range network.All(len(s.run.Cluster.Nodes)) {
 		if !s.sim.World.Network.Reachable(p.From, p.To) {
 			cut = append(cut, fmt.Sprintf("%d%d", p.From, p.To))
 		}

@@ -7,6 +7,7 @@ import (
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/protocols/kv"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -43,9 +44,7 @@ func clients(run *spec.Run) []sim.Client {
 		}
 		made = append(made, client)
 	}
-	for range operatorSessions(run) {
-		made = append(made, operatorClient(run, protocols.ClientID(len(made)+1)))
-	}
+	made = append(made, nemesis.OperatorClients(run)...)
 	command := command
 	if run.Program != nil {
 		command = request

@@ -7,6 +7,7 @@ import (
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -14,17 +15,7 @@ import (
 // Stage is where a run is played. The agenda says which fault strikes when; the stage injects it.
 // The simulator is one stage; package scenarios/cluster has another, made of processes.
 type Stage interface {
-	// InjectFault starts or ends a fault now. An unsupported fault is not an error:
-	// Conclude reports it.
-	InjectFault(sim.Fault) error
-	// RunUntil advances the run to an instant. It polls stop, and returns true early when
-	// stop says so.
-	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
-	// Operate makes a client send a protocols.Reconfigure or protocols.TransferLeadership to nodes in
-	// turn, as its operation with the given number. The outcome is Related to the run's observers.
-	Operate(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
-	// Leader returns the node that leads, 0 if there is none.
-	Leader() protocols.NodeID
+	nemesis.Backend
 	// Conclude ends the run. By then, everything clients and nodes did has been Related to
 	// the run's observers.
 	Conclude(ctx context.Context) (Conclusion, error)
@@ -64,8 +55,8 @@ type simulated struct {
 	*Leaders
 }
 
-// Operate implements Stage.
-func (s simulated) Operate(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
+// SendAdminRequest implements Stage.
+func (s simulated) SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command) {
 	s.Ask(client, contacts, number, command)
 }
 
@@ -124,3 +115,27 @@ func Lasting(run spec.Run, until time.Duration) spec.Run {
 	}
 	return run
 }
+
+// Leaders is an observer that tracks the leader, if it is told the nodes' notes.
+type Leaders struct {
+	node protocols.NodeID
+	term uint64
+}
+
+// Observe implements sim.Observer.
+func (l *Leaders) Observe(_ *sim.World, step *sim.Step) {
+	if step.Stopped != 0 && step.Stopped == l.node {
+		l.node = 0
+	}
+}
+
+// Heard takes a note that a step has made.
+func (l *Leaders) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+	if note.Kind == protocols.Leading && note.Term >= l.term {
+		l.node, l.term = step.Node, note.Term
+	}
+}
+
+// Leader returns the node that last noted that it leads in the highest term, unless it has
+// crashed since; 0 if there is none.
+func (l *Leaders) Leader() protocols.NodeID { return l.node }

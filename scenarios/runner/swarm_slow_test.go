@@ -3,6 +3,7 @@ package runner
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols/catalog"
@@ -56,7 +57,7 @@ func slowest(t *testing.T, lab *Runner, written spec.Run) (spec.Run, uint64) {
 	t.Helper()
 	for seed := range uint64(1000) {
 		run, drawn := lab.SlowSwarm(written, seed)
-		if drawn && 2*run.Links.Default.Delay.Max == roundTripMax && run.Cluster.Disk.Latency.Max == fsyncMax {
+		if drawn && 2*run.Links.Default.Delay.Max == 300*time.Millisecond && run.Cluster.Disk.Latency.Max == time.Second {
 			return run, seed
 		}
 	}

@@ -127,7 +127,7 @@ func keepsItsLimits(t *rapid.T, limits, run spec.Run) {
 			!(kind == spec.FaultCrash && restarts) && !((kind == spec.FaultEdit || kind == spec.FaultHandover) && slices.Contains(s.Faults, spec.FaultCrash)) {
 			t.Fatalf("%+v is not allowed", entry)
 		}
-		if entry.Action.Kind() == spec.FaultHandover && entry.At <= s.Until+handoverTicksMax*run.Cluster.Tick {
+		if entry.Action.Kind() == spec.FaultHandover && entry.At <= s.Until+5*run.Cluster.Tick {
 			continue
 		}
 		if entry.At > s.Until {

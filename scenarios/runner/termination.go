@@ -74,15 +74,15 @@ func (j *judgement) termination() (verdict.Status, string) {
 // nodes outside it. (It looks for a set around each node; with partitions that split the nodes into
 // groups it finds all.)
 func (x *Execution) core(from time.Duration) (needed []protocols.NodeID) {
-	w, sets := x.sim.World, x.agenda.configurations()
+	w, sets := x.sim.World, x.members.Possible()
 	found := false
 	for i := range w.Nodes {
 		core := x.around(i, sets)
 		whole := slices.DeleteFunc(slices.Clone(core), func(id protocols.NodeID) bool { return x.phases.lacks(id, from) })
-		if len(whole) < len(core) && repairs(w.Setup(), core, whole, sets) && repairs(w.Setup(), core, x.named(whole), x.agenda.open()) {
+		if len(whole) < len(core) && repairs(w.Setup(), core, whole, sets) && repairs(w.Setup(), core, x.named(whole), x.members.Unconfirmed()) {
 			whole = core
 		}
-		if !progresses(w.Setup(), whole, sets) || !progresses(w.Setup(), x.named(whole), x.agenda.open()) {
+		if !progresses(w.Setup(), whole, sets) || !progresses(w.Setup(), x.named(whole), x.members.Unconfirmed()) {
 			continue
 		}
 		if !found {
@@ -96,7 +96,7 @@ func (x *Execution) core(from time.Duration) (needed []protocols.NodeID) {
 // named returns those given nodes that are sure to vote under a membership change that may be in progress:
 // the change names a joining node's disk, which may have been lost before the leader heard of it.
 func (x *Execution) named(nodes []protocols.NodeID) []protocols.NodeID {
-	members := x.agenda.members.latest()
+	members := x.members.Latest()
 	return slices.DeleteFunc(slices.Clone(nodes), func(id protocols.NodeID) bool {
 		return !slices.Contains(members, id) && slices.ContainsFunc(x.phases.losses, func(l loss) bool { return l.node == id })
 	})
@@ -136,4 +136,20 @@ func (x *Execution) asks(op *history.Operation, nodes []protocols.NodeID) bool {
 
 func bothWays(w *sim.World, a, b protocols.NodeID) bool {
 	return w.Network.Reachable(a, b) && w.Network.Reachable(b, a)
+}
+
+// progresses reports whether the given nodes suffice for progress under each of the given
+// member sets.
+func progresses(setup *sim.Setup, nodes []protocols.NodeID, sets [][]protocols.NodeID) bool {
+	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesProgress(setup.Parameters, who, nodes)
+	})
+}
+
+// repairs reports whether the intact nodes among the given ones can restore what the
+// others' disks lost, under each given member set.
+func repairs(setup *sim.Setup, nodes, whole []protocols.NodeID, sets [][]protocols.NodeID) bool {
+	return !slices.ContainsFunc(sets, func(who []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesRepair(setup.Parameters, who, nodes, whole)
+	})
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"quorumlab/scenarios"
+	"quorumlab/scenarios/internal/nemesis"
 	"quorumlab/scenarios/runner"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim/trace"
@@ -82,11 +83,11 @@ func (s *Source) options(interventions []trace.Intervention) runner.Options {
 }
 
 // settle records what became of the interventions: the last one must have been done.
-func (l *Branch) settle(done []runner.Done) error {
+func (l *Branch) settle(done []nemesis.InterventionResult) error {
 	switch {
 	case l.Parent == nil: // a trace may tell of what came to nothing
 		return nil
-	case len(done) < len(l.Interventions) || !done[len(done)-1].Done:
+	case len(done) < len(l.Interventions) || !done[len(done)-1].TookEffect:
 		return ErrImpossible
 	}
 	last := &l.Interventions[len(l.Interventions)-1]

@@ -196,13 +196,6 @@ func (l *lab) playable(scenario *spec.Scenario, f *tortureFlags) ([]spec.Run, er
 					l.Hint("%s: the seed draws the parameter %s=%s", run.Name, name, value)
 				}
 			}
-			// A real disk belongs to nobody until its node has met a peer. It is unpredictable when
-			// that happens, and which of two nodes would refuse the other's disk. Nor does the
-			// supervisor edit configurations, or see single messages.
-			run.Timeline = slices.DeleteFunc(run.Timeline, func(e spec.Entry) bool {
-				disk, _ := e.Action.(spec.DiskFault)
-				return disk.Exchanged != spec.Target{} || runner.Awaits(e) || e.Action.Kind() == spec.FaultEdit
-			})
 		}
 		runs = append(runs, run)
 	}

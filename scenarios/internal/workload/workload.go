@@ -1,4 +1,4 @@
-package runner
+package workload
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"quorumlab/checker/history/workloads"
 	"quorumlab/network"
 	"quorumlab/protocols"
 	"quorumlab/scenarios/spec"
@@ -21,7 +22,7 @@ func Concrete(run spec.Run, seed uint64) spec.Run {
 	if len(run.Random) == 0 {
 		return run
 	}
-	script := slices.Grow(slices.Clone(run.Script), expected(run.Random))
+	script := slices.Grow(slices.Clone(run.Script), EstimateOperations(run.Random))
 	for i := range run.Random {
 		generator := &run.Random[i]
 		name := fmt.Sprintf("workload %d", i)
@@ -39,7 +40,7 @@ func Concrete(run spec.Run, seed uint64) spec.Run {
 
 // expected estimates how many operations will be drawn, erring high but at most
 // expectedMax: this avoids copying them as the list grows.
-func expected(random []spec.Generator) int {
+func EstimateOperations(random []spec.Generator) int {
 	operations := 0
 	for i := range random {
 		g := &random[i]
@@ -135,3 +136,67 @@ func kindAt(mix []spec.Weight, number int) spec.OperationKind {
 	}
 	panic("scenarios: a number beyond all weights")
 }
+
+// drawLists draws the steps of a transaction. The first step is on key; elements are built
+// from a unique string.
+func drawLists(keys []string, key, own string, random network.Source) []spec.ListStep {
+	steps := make([]spec.ListStep, 1+network.Below(random, listStepsMax))
+	for i := range steps {
+		if i > 0 {
+			key = keys[network.Below(random, uint64(len(keys)))]
+		}
+		steps[i].Key = key
+		if network.Below(random, 2) == 0 {
+			steps[i].Element = fmt.Sprintf("%s.%d", own, i+1)
+		}
+	}
+	return steps
+}
+
+// requested turns the operations that were drawn for a run into those of its program's workload,
+// and adds the final requests. Values are small numbers, as in Maelstrom.
+func requested(run *spec.Run, drawn []spec.Operation, seed uint64) (script []spec.Operation) {
+	w, random := workloads.ByName(run.Program.Workload), sim.Stream(seed, "requests", 0)
+	turn := workloads.Turn{Random: &random}
+	if len(run.Script) > 0 {
+		turn.Number = 1000 // leaves the numbers below to the script
+	}
+	for i := range run.Random {
+		turn.Keys = max(turn.Keys, len(run.Random[i].Keys))
+	}
+	ask := func(at time.Duration, client protocols.ClientID, bodies []string) {
+		for _, body := range bodies {
+			script = append(script, spec.Operation{At: at, Client: client, Kind: spec.Request, Body: spec.Body(body)})
+		}
+	}
+	written := map[string][]string{}
+	for _, o := range byStart(drawn) {
+		turn.Number, turn.IsRead = turn.Number+1, o.Kind == spec.Read
+		if w.Generate != nil {
+			ask(o.At, o.Client, w.Generate(turn))
+			continue
+		}
+		values, op := written[o.Key], spec.Operation{At: o.At, Client: o.Client, Kind: o.Kind, Key: o.Key}
+		switch {
+		case o.Kind != spec.CAS:
+		case len(values) == 0 || turn.Number%8 == 0: // a cas must not create a key
+			op.Key, op.Expect, op.Value = "0", "0", fmt.Sprint(turn.Number)
+			script = append(script, op)
+			continue
+		default: // one of the last values, so that it often succeeds
+			op.Expect = values[len(values)-1-int(network.Below(&random, uint64(min(len(values), 2))))]
+		}
+		if !turn.IsRead {
+			op.Value = fmt.Sprint(turn.Number)
+			written[o.Key] = append(values, op.Value)
+		}
+		script = append(script, op)
+	}
+	for i := 0; w.FinalRequests != nil && i < len(run.Clients); i++ {
+		ask(max(0, run.Until-spec.FinalFor), run.Clients[i].ID, w.FinalRequests(turn.Keys))
+	}
+	return script
+}
+
+// listStepsMax is the maximum number of steps in a random transaction.
+const listStepsMax = 4

@@ -1,4 +1,4 @@
-package runner
+package nemesis
 
 import (
 	"maps"
@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"quorumlab/network"
+	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
@@ -35,17 +36,13 @@ const (
 // to the stated minimum, but the tick stays: anything else that counts ticks is a hidden assumption
 // about speed. The first half of the run has no fault, and is checked for Stability. If the scenario
 // allows crashes, the second half begins with one, and the cluster must recover at its slow pace.
-func (l *Runner) SlowSwarm(written spec.Run, seed uint64) (run spec.Run, drawn bool) {
-	s := &swarm{run: &written, random: sim.Stream(seed, "slow", 0)}
-	s.protocol, _ = l.vocabulary.Protocol(&written)
+func SlowSwarm(written spec.Run, protocol protocols.Protocol, seed uint64) (run spec.Run, drawn bool) {
+	s := &swarm{run: &written, protocol: protocol, random: sim.Stream(seed, "slow", 0)}
 	if s.below(slowSeeds) != 0 || s.protocol.Timeouts.Latencies == nil {
 		return run, false
 	}
 	mayCrash := s.allows(spec.FaultCrash)
-	// This run comes on top of the seed's ordinary swarm, which checks or reports each expectation.
-	written.Required = nil
-	run = l.Swarm(written, seed)
-	run.Unchecked = nil
+	run = Swarm(written, protocol, seed)
 	s.run = &run
 	parameters, err := catalog.Parameters(s.protocol, run.Parameters)
 	timeouts := s.protocol.Timeouts.Latencies(parameters)
@@ -60,7 +57,6 @@ func (l *Runner) SlowSwarm(written spec.Run, seed uint64) (run spec.Run, drawn b
 	if len(run.Script) > 0 {
 		run.Liveness = half
 	}
-	s.expectStability()
 	if mayCrash {
 		s.crashOnce(half)
 	}
@@ -97,7 +93,7 @@ func (s *swarm) raiseTimeouts(parameters map[string]string, timeouts map[string]
 	tick := s.run.Cluster.Tick
 	raised := map[string]string{}
 	maps.Copy(raised, s.run.Parameters)
-	for _, name := range sortedKeys(timeouts) {
+	for _, name := range slices.Sorted(maps.Keys(timeouts)) {
 		needed := int((time.Duration(timeouts[name])*latency+tick-1)/tick) + 2
 		if given, _ := strconv.Atoi(parameters[name]); given < needed {
 			raised[name] = strconv.Itoa(needed)
@@ -127,18 +123,6 @@ func (s *swarm) stretchWorkload(until, timeout time.Duration) {
 	run.Script = script
 }
 
-// expectStability adds that expectation if the protocol has a leader. Clients are busy until the
-// end, so the properties of a cluster at rest are left to the other runs of the sweep.
-func (s *swarm) expectStability() {
-	properties := map[string]spec.Verdict{}
-	maps.Copy(properties, s.run.Expect.Properties)
-	s.run.Expect.Properties = properties
-	maps.DeleteFunc(properties, func(name string, _ spec.Verdict) bool { return atEnd(name) || name == SessionExpiry })
-	if s.protocol.HasLeader() {
-		properties[Stability] = spec.Holds
-	}
-}
-
 // crashOnce draws the only fault of a slow run: the leader crashes, if the protocol can do without
 // a node. For half of the seeds with applications all of those crash instead, and their sessions must expire.
 func (s *swarm) crashOnce(at time.Duration) {
@@ -147,9 +131,18 @@ func (s *swarm) crashOnce(at time.Duration) {
 		for _, node := range run.Cluster.Nodes[len(run.Servers()):] {
 			s.add(at, spec.Crash{Node: spec.Target{Node: node.ID}, Power: s.below(2) == 0})
 		}
-		run.Expect.Properties[SessionExpiry], run.Liveness = spec.Holds, 0
+		run.Liveness = 0
 	} else if s.protocol.HasLeader() && s.spares(run.Cluster.Voters()[0]) {
 		s.add(at, spec.Crash{Node: spec.Target{Role: spec.Leader}, Power: s.below(2) == 0})
 	}
 	run.Timeline = s.entries
+}
+
+// CrashesApplications reports whether a run that SlowSwarm returned crashes the applications, whose
+// sessions must then expire.
+func CrashesApplications(run *spec.Run) bool {
+	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool {
+		crash, ok := entry.Action.(spec.Crash)
+		return ok && int(crash.Node.Node) > len(run.Servers())
+	})
 }

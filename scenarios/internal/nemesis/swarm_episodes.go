@@ -1,4 +1,4 @@
-package runner
+package nemesis
 
 import (
 	"time"
@@ -9,14 +9,6 @@ import (
 // A simulation can afford seeds whose faults never let up, because the next seed is milliseconds away.
 // A minute on real processes cannot: if no write is acknowledged between two faults, the second has
 // nothing to lose. So, like Jepsen's nemesis, these schedules alternate between faults and recovery.
-
-// SwarmInEpisodes is Swarm for real processes. The faults come in episodes of a few seconds. After each
-// all is repaired, and the cluster has as long to recover and serve as `liveness` allows it, at most 5 s.
-// Between the faults, links and disks are as fast as the scenario says.
-func (l *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
-	run.Episodic = true
-	return l.Swarm(run, seed)
-}
 
 // drawEpisodes draws the faults of a run, and one job of an operator at the start of each episode.
 func (s *swarm) drawEpisodes() {
@@ -57,4 +49,12 @@ func (s *swarm) drawEpisode(from time.Duration, number int) {
 			s.fault(s.kinds[s.below(len(s.kinds))], at, lasts)
 		}
 	}
+}
+
+// isSimulatorOnly reports whether a drawn timeline entry must be left out on real processes. Their
+// supervisor cannot edit configurations or see single messages. Swapped disks are left out because
+// a real disk gets its identity when its node first meets a peer, at an unpredictable time.
+func isSimulatorOnly(entry spec.Entry) bool {
+	disk, _ := entry.Action.(spec.DiskFault)
+	return disk.Exchanged != spec.Target{} || needsSimulator(entry) || entry.Action.Kind() == spec.FaultEdit
 }

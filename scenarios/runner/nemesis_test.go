@@ -309,8 +309,13 @@ func TestNobodyIsStruck(t *testing.T) {
 func TestEndOfTheContextEndsARun(t *testing.T) {
 	s := newScene(t, head("zab", 3)+"workload: {random: {rate: 100/s}}}", Options{Seed: 1})
 	ctx, cancel := context.WithCancel(context.Background())
-	s.at(5*time.Second, cancel)
-	if err := s.agenda.carryOut(ctx, s.run.Until); !errors.Is(err, context.Canceled) {
+	s.Watch(steps(func(w *sim.World, _ *sim.Step) {
+if w.Now >= 5*time.Second {
+cancel()
+}
+}))
+	defer cancel()
+	if err := s.nemesis.RunUntil(ctx, s.run.Until); !errors.Is(err, context.Canceled) {
 		t.Errorf("the error is %v", err)
 	}
 	if now := s.sim.World.Now; now < 5*time.Second || now > 7*time.Second {
@@ -327,7 +332,7 @@ func TestChangedLinksComeBack(t *testing.T) {
 		"{at: 1s, links: {delay: 9ms}, for: 3s}, {at: 2s, links: {bandwidth: 9kB/s}, for: 5s}, "+
 		"{at: 3s, links: {delay: 1ms, corrupt: 1%}, between: [n1 <-> n2, n2 -> n3], for: 2s}]}", Options{Seed: 1})
 	s.play()
-	for _, p := range pairsAmong(s.run.Cluster.IDs()) {
+	for _, p := range network.All(len(s.run.Cluster.IDs())) {
 		if got, want := s.sim.Conditions(p.From, p.To), s.run.Links.Of(p.From, p.To); got != want {
 			t.Errorf("%v: %+v, want %+v", p, got, want)
 		}
@@ -368,7 +373,7 @@ func TestCutAfterAMessage(t *testing.T) {
 	if want := []string{"cut after zab.LeaderInfo", "healed at 2s"}; !slices.Equal(faults, want) {
 		t.Errorf("%q, want %q", faults, want)
 	}
-	if got, want := s.agenda.missed(), []string{"partition of 0s: no AckEpoch arrived in time"}; !slices.Equal(got, want) {
-		t.Errorf("not played: %q, want %q", got, want)
+	if got := s.nemesis.Skipped(); len(got) != 1 || !got[0].Has("nemesis.skipped.no-message") {
+		t.Errorf("skipped: %v, want the partition that waits for AckEpoch", got)
 	}
 }

@@ -1,14 +1,14 @@
-package runner
+package nemesis
 
 import (
 	"cmp"
-	"errors"
 	"math/bits"
 	"slices"
 	"time"
 
 	"quorumlab/network"
 	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/workload"
 	"quorumlab/scenarios/spec"
 	"quorumlab/sim"
 )
@@ -19,16 +19,15 @@ import (
 // majority is healed for good, faults outside it remain, and progress is required. Of the
 // expectations, those that a property holds are kept, and those in run.Required; all others
 // are listed in run.Unchecked.
-func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
-	s := &swarm{run: &run, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
+func Swarm(run spec.Run, protocol protocols.Protocol, seed uint64) spec.Run {
+	s := &swarm{run: &run, protocol: protocol, random: sim.Stream(seed, "swarm", 0), nodes: len(run.Cluster.Nodes)}
 	s.mounts, s.extras = sim.Stream(seed, "mounts", 0), sim.Stream(seed, "edits", 0)
 	s.cuts = sim.Stream(seed, "cuts", 0)
 	s.grays = sim.Stream(seed, "gray failures", 0)
 	s.aims = network.Below(&s.cuts, 4) == 0
 	s.handsOver = network.Below(new(sim.Stream(seed, "handovers", 0)), 4) == 0
 	s.workload()
-	run = Concrete(run, seed)
-	s.protocol, _ = l.vocabulary.Protocol(&run)
+	run = workload.Concrete(run, seed)
 	s.size()
 	if s.wide = s.below(2) == 0; s.wide {
 		s.parameters()
@@ -37,18 +36,11 @@ func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
 		s.surroundings()
 	}
 	s.draw()
-	waiveUnderDrawnFaults(&run, HasFaults(&run))
-	run.Timeline = s.entries
+	if run.Timeline = s.entries; run.Episodic {
+ run.Timeline = slices.DeleteFunc(run.Timeline, isSimulatorOnly)
+}
 	run.Swarm = spec.Swarm{}
 	return run
-}
-
-// ErrSwarmless is why a scenario is not played as a swarm.
-var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
-
-// HasFaults reports whether a run's own timeline has any.
-func HasFaults(run *spec.Run) bool {
-	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool { return entry.Action.Kind() != "" })
 }
 
 // swarm draws a timeline.

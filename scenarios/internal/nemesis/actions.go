@@ -1,0 +1,307 @@
+package nemesis
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// perform carries out the action of a timeline entry that is due. A new kind of fault needs a
+// case here.
+func (n *Nemesis) perform(action spec.Action) error {
+	switch a := action.(type) {
+	case spec.Partition:
+		return n.partition(a)
+	case spec.Heal:
+		return n.heal(a)
+	case spec.LinksChange:
+		return n.changeLinks(a)
+	case spec.Crash:
+		return n.crash(a)
+	case spec.Restart:
+		return n.injectAt(a.Node, sim.Fault{Kind: sim.RestartNode})
+	case spec.Pause:
+		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.PauseNode}, sim.Fault{Kind: sim.ResumeNode})
+	case spec.Slow:
+		return n.injectTemporary(a.Node, a.For, sim.Fault{Kind: sim.SlowNode, By: a.By}, sim.Fault{Kind: sim.SlowNode})
+	case spec.ClockFault:
+		if a.Jump != nil {
+			return n.injectAt(a.Node, sim.Fault{Kind: sim.JumpClock, By: *a.Jump})
+		}
+		return n.injectAt(a.Node, sim.Fault{Kind: sim.DriftClock, Drift: *a.Drift})
+	case spec.DiskFault:
+		return n.injectDiskFault(a)
+	case spec.Edit:
+		return n.editConfig(a)
+	case spec.Reconfigure:
+		n.reconfigure(a)
+		return nil
+	case spec.Handover:
+		n.operator.transferLeadership(n.resolve(a.To))
+		return nil
+	case spec.Core:
+		return n.keepOnlyCore(a)
+	case spec.Deliver:
+		return n.deliverOldestMessage(a)
+	case spec.Fire:
+		return n.fireTimer(a)
+	case spec.Fsync:
+		return n.completeFsync(a)
+	}
+	panic(fmt.Sprintf("nemesis: unknown action %T", action))
+}
+
+// injectAt injects a fault at the node that the target resolves to. It does nothing if no node
+// has the target's role.
+func (n *Nemesis) injectAt(target spec.Target, fault sim.Fault) error {
+	if fault.Node = n.resolve(target); fault.Node == 0 {
+		return nil
+	}
+	return n.backend.InjectFault(fault)
+}
+
+// injectAll injects the faults in order, and stops at the first error.
+func (n *Nemesis) injectAll(faults ...sim.Fault) error {
+	for _, fault := range faults {
+		if err := n.backend.InjectFault(fault); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// faultSite identifies the temporary faults that override each other, namely those of the same
+// kind at the same node.
+type faultSite struct {
+	kind sim.FaultKind
+	node protocols.NodeID
+}
+
+// activeFault is a temporary fault that has started and not yet ended.
+type activeFault struct {
+	id    int
+	fault sim.Fault
+}
+
+// injectTemporary injects the fault start at the target now, and schedules the fault end after
+// the duration. If several faults of one kind overlap at a node, the latest applies. When the
+// latest ends, the one before it applies again.
+func (n *Nemesis) injectTemporary(target spec.Target, duration time.Duration, start, end sim.Fault) error {
+	node := n.resolve(target)
+	if node == 0 {
+		return nil
+	}
+	start.Node, end.Node = node, node
+	site, id := faultSite{start.Kind, node}, n.nextID()
+	n.activeFaults[site] = append(n.activeFaults[site], activeFault{id, start})
+	n.scheduleEnd(duration, func() error {
+		active := n.activeFaults[site]
+		isLatest := active[len(active)-1].id == id
+		active = slices.DeleteFunc(active, func(f activeFault) bool { return f.id == id })
+		n.activeFaults[site] = active
+		switch {
+		case !isLatest:
+			return nil
+		case len(active) > 0:
+			return n.backend.InjectFault(active[len(active)-1].fault)
+		}
+		return n.backend.InjectFault(end)
+	})
+	return n.backend.InjectFault(start)
+}
+
+// crash stops a node now, or arranges for it to stop at one of its next fsyncs.
+func (n *Nemesis) crash(c spec.Crash) error {
+	node := n.resolve(c.Node)
+	if node == 0 {
+		return nil
+	}
+	fault := sim.Fault{Kind: sim.CrashNode, Node: node, Keep: int(c.Keep), Torn: c.Torn, Power: c.Power}
+	if c.OnFsync > 0 {
+		fault.Kind, fault.Count, fault.Before = sim.CrashAtSync, uint64(c.OnFsync), !c.AfterFsync
+	}
+	if c.Keep == spec.KeepRandom {
+		fault.Keep = n.drawSurvivingWrites(node, c.OnFsync > 0)
+	}
+	return n.backend.InjectFault(fault)
+}
+
+// drawSurvivingWrites draws how many of a node's unsynced writes survive its crash. A snapshot
+// that is being written counts as one write. If the crash is delayed until an fsync, the draw
+// allows for the writes that the node may have issued by then.
+func (n *Nemesis) drawSurvivingWrites(node protocols.NodeID, isDelayed bool) int {
+	const typicalUnsynced = 3 // A node rarely has more unsynced writes than this.
+	disk := &n.world.Nodes[node-1].Disk
+	unsynced := disk.Unforced()
+	if disk.Saves(unsynced) {
+		unsynced++
+	}
+	if isDelayed {
+		unsynced = max(unsynced, typicalUnsynced)
+	}
+	return int(network.Below(&n.random, uint64(unsynced)+1))
+}
+
+// injectDiskFault injects any disk fault except the replacement of a disk, which
+// scheduleDiskReplacement handles.
+func (n *Nemesis) injectDiskFault(f spec.DiskFault) error {
+	switch {
+	case f.Slow != nil:
+		return n.injectTemporary(f.Node, f.For, sim.Fault{Kind: sim.SlowDisk, By: *f.Slow}, sim.Fault{Kind: sim.SlowDisk})
+	case f.Hung:
+		return n.injectTemporary(f.Node, f.For, sim.Fault{Kind: sim.HangDisk, On: true}, sim.Fault{Kind: sim.HangDisk})
+	case f.Full:
+		return n.injectTemporary(f.Node, f.For, sim.Fault{Kind: sim.FillDisk, On: true}, sim.Fault{Kind: sim.FillDisk})
+	case f.FailFsync:
+		return n.injectAt(f.Node, sim.Fault{Kind: sim.FailForce})
+	case f.Rots():
+		return n.corruptDisk(f)
+	}
+	return n.swapDisks(f)
+}
+
+// corruptDisk makes a node's metadata, its snapshot or some random log records unreadable.
+func (n *Nemesis) corruptDisk(f spec.DiskFault) error {
+	node := spec.Target{Node: n.resolve(f.Node)}
+	switch {
+	case f.Spared && !n.canLoseDisk(node.Node):
+		return nil
+	case f.Rot.Part == spec.RotMeta:
+		return n.injectAt(node, sim.Fault{Kind: sim.RotMeta})
+	case f.Rot.Part == spec.RotSnapshot:
+		return n.injectAt(node, sim.Fault{Kind: sim.RotSnapshot})
+	}
+	var err error
+	for range f.Rot.Records {
+		err = cmp.Or(err, n.injectAt(node, sim.Fault{Kind: sim.RotRecord, Count: n.random.Uint64()}))
+	}
+	return err
+}
+
+// scheduleDiskReplacement schedules the timeline entry with the given number, which replaces a
+// disk with an empty one or an older copy. For an older copy it also schedules a backup of all
+// disks, because a role such as "leader" is resolved only at the time of the replacement.
+func (n *Nemesis) scheduleDiskReplacement(at time.Duration, f spec.DiskFault, entry int) {
+	backups := make([]protocols.Disk, len(n.world.Nodes))
+	if f.Older > 0 {
+		n.schedule(task{at: max(0, at-f.Older), do: func() error {
+			for i := range backups {
+				cell := &n.world.Nodes[i]
+				backups[cell.DiskOf-1] = cell.Disk.Copy()
+			}
+			return nil
+		}})
+	}
+	n.schedule(task{at: at, needsLeader: needsLeader(f), entry: entry, do: func() error {
+		node := n.resolve(f.Node)
+		if node == 0 || f.Spared && !n.canLoseDisk(node) {
+			return nil
+		}
+		return n.injectAll(
+			sim.Fault{Kind: sim.CrashNode, Node: node},
+			sim.Fault{Kind: sim.LoseDisk, Node: node, By: f.Older, Disk: backups[node-1]},
+		)
+	}})
+}
+
+// swapDisks stops two nodes and gives each the disk of the other.
+func (n *Nemesis) swapDisks(f spec.DiskFault) error {
+	node, peer := n.resolve(f.Node), n.resolve(f.Exchanged)
+	if node == 0 || peer == 0 || node == peer {
+		return nil
+	}
+	return n.injectAll(
+		sim.Fault{Kind: sim.CrashNode, Node: node},
+		sim.Fault{Kind: sim.CrashNode, Node: peer},
+		sim.Fault{Kind: sim.ExchangeDisks, Node: node, Peer: peer},
+	)
+}
+
+// canLoseDisk reports whether enough other nodes have intact disks for the protocol to restore
+// the data of the given node.
+func (n *Nemesis) canLoseDisk(node protocols.NodeID) bool {
+	var intact []protocols.NodeID
+	for i := range n.world.Nodes {
+		cell := &n.world.Nodes[i]
+		isHalted := cell.Up && n.config.Faults.IsDown(cell.ID)
+		isDamaged := cell.Disk.Durable.DescribeDamage() != "" || n.config.Faults.NeedsRepair(cell.ID, n.world.Now)
+		if cell.ID != node && !isHalted && !isDamaged {
+			intact = append(intact, cell.ID)
+		}
+	}
+	setup, all := n.world.Setup(), append(slices.Clone(intact), node)
+	return !slices.ContainsFunc(n.config.Membership.Possible(), func(members []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesRepair(setup.Parameters, members, all, intact)
+	})
+}
+
+// editConfig changes the configuration with which a node boots next, and immediately cuts the
+// node off from the peers that the new configuration omits.
+func (n *Nemesis) editConfig(e spec.Edit) error {
+	node := n.resolve(e.Node)
+	if node == 0 {
+		return nil
+	}
+	edit := sim.Fault{Kind: sim.EditConfig, Node: node, Edit: sim.Edit{Tick: e.Tick, Parameters: e.Parameters, Newer: e.Newer}}
+	cut := sim.Fault{Kind: sim.CutLinks, Cut: fmt.Sprintf("peers of %d", node)}
+	if e.Peers != nil {
+		peers := n.resolveAll(e.Peers)
+		for id := protocols.NodeID(1); int(id) <= n.world.Setup().Servers(); id++ {
+			if id == node || slices.Contains(peers, id) {
+				edit.Edit.Peers = append(edit.Edit.Peers, id)
+			} else {
+				cut.Pairs = append(cut.Pairs, pairsAmong([]protocols.NodeID{node, id})...)
+			}
+		}
+	}
+	if err := errors.Join(n.healCut(cut.Cut), n.backend.InjectFault(edit)); err != nil || cut.Pairs == nil {
+		return err
+	}
+	return n.backend.InjectFault(cut)
+}
+
+// deliverOldestMessage delivers the oldest message in flight on a link now, if there is one.
+func (n *Nemesis) deliverOldestMessage(d spec.Deliver) error {
+	from, to := n.resolve(d.Link.From), n.resolve(d.Link.To)
+	if from == 0 || to == 0 || from == to {
+		return nil
+	}
+	queue := n.world.Network.Link(from, to).Queue
+	if len(queue) == 0 {
+		return nil
+	}
+	_, err := n.config.Simulator.Choose(sim.Choice{Kind: sim.Deliver, Node: from, Peer: to, ID: queue[0].ID})
+	return err
+}
+
+// fireTimer fires the named timer of a node now, if that timer is set.
+func (n *Nemesis) fireTimer(f spec.Fire) error {
+	node := n.resolve(f.Node)
+	if node == 0 {
+		return nil
+	}
+	for _, armed := range n.world.Nodes[node-1].Timers {
+		if armed.Timer.Name == f.Timer {
+			_, err := n.config.Simulator.Choose(sim.Choice{Kind: sim.Fire, Node: node, ID: armed.ID})
+			return err
+		}
+	}
+	return nil
+}
+
+// completeFsync completes the running fsync of a node now, if there is one.
+func (n *Nemesis) completeFsync(f spec.Fsync) error {
+	node := n.resolve(f.Node)
+	if node == 0 {
+		return nil
+	}
+	_, err := n.config.Simulator.Choose(sim.Choice{Kind: sim.Sync, Node: node})
+	return err
+}

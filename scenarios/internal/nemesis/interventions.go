@@ -1,0 +1,78 @@
+package nemesis
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"quorumlab/sim"
+	"quorumlab/sim/trace"
+)
+
+// InterventionResult records what became of one of the user's manual actions.
+type InterventionResult struct {
+	// After is the number of steps that the run had taken before the intervention.
+	After uint64
+	// TookEffect is false if the message, timer or timeline entry that the intervention refers to
+	// no longer existed.
+	TookEffect bool
+}
+
+// InterventionResults returns a result for each intervention that the run has reached, in order.
+func (n *Nemesis) InterventionResults() []InterventionResult { return n.results }
+
+// validateInterventions returns an error for the first intervention that is out of order, or that
+// refers to a node, client or timeline entry which the run lacks.
+func (n *Nemesis) validateInterventions() error {
+	all := n.interventions
+	if len(all) > 0 && n.config.Simulator == nil {
+		return errors.New("interventions are possible only in the simulator")
+	}
+	for i := range all {
+		if err := all[i].Check(len(n.world.Nodes), len(n.world.Clients), len(n.run.Timeline)); err != nil {
+			return fmt.Errorf("intervention %d: %w", i+1, err)
+		}
+		if i > 0 && all[i].After < all[i-1].After {
+			return fmt.Errorf("intervention %d comes after step %d, but the one before it after step %d", i+1, all[i].After, all[i-1].After)
+		}
+	}
+	return nil
+}
+
+// interventionIsDue reports whether the run has reached the step that the next intervention follows.
+func (n *Nemesis) interventionIsDue() bool {
+	return len(n.interventions) > 0 && n.interventions[0].After <= n.config.Simulator.Steps
+}
+
+// applyInterventions applies the interventions that are due, and records their results.
+func (n *Nemesis) applyInterventions() error {
+	for n.interventionIsDue() {
+		next, after := &n.interventions[0], n.config.Simulator.Steps
+		n.interventions = n.interventions[1:]
+		tookEffect, err := n.applyIntervention(next)
+		n.results = append(n.results, InterventionResult{After: after, TookEffect: tookEffect})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyIntervention takes a step out of turn, delays a step, injects a fault or cancels a timeline
+// entry, as the intervention says.
+func (n *Nemesis) applyIntervention(i *trace.Intervention) (tookEffect bool, err error) {
+	simulator := n.config.Simulator
+	switch {
+	case i.Choose != nil:
+		return simulator.Choose(*i.Choose)
+	case i.Delay != nil:
+		return simulator.Postpone(i.Delay.Choice, i.Delay.By), nil
+	case i.InjectFault != nil:
+		before := simulator.Steps
+		err := simulator.InjectFault(*i.InjectFault)
+		return simulator.Steps > before || i.InjectFault.Kind == sim.CrashAtSync, err
+	}
+	before := len(n.tasks)
+	n.tasks = slices.DeleteFunc(n.tasks, func(t task) bool { return t.entry == i.Cancel })
+	return len(n.tasks) < before, nil
+}

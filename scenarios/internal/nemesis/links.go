@@ -1,0 +1,190 @@
+package nemesis
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// partition starts a partition now or, if the partition waits for a message, starts the wait.
+func (n *Nemesis) partition(p spec.Partition) error {
+	if p.After != "" {
+		n.waitingCuts = append(n.waitingCuts, waitingCut{p, n.world.Now})
+		return nil
+	}
+	pairs := p.Cuts(len(n.run.Cluster.Nodes), n.resolve)
+	if len(pairs) == 0 {
+		return nil
+	}
+	name := fmt.Sprintf("cut %d", n.nextID())
+	if p.Every > 0 {
+		cut := &flappingCut{name: name, pairs: pairs, interval: p.Every, until: n.world.Now + p.For}
+		n.flappingCuts = append(n.flappingCuts, cut)
+		return n.flap(cut)
+	}
+	n.scheduleEnd(p.For, func() error { return n.healCut(name) })
+	return n.backend.InjectFault(sim.Fault{Kind: sim.CutLinks, Pairs: pairs, Cut: name})
+}
+
+// waitingCut is a partition that starts when a node receives a message of the type Partition.After.
+type waitingCut struct {
+	spec.Partition
+	since time.Duration // the time at which the wait began
+}
+
+// waitsForMessage reports whether a timeline entry is a partition that a message triggers.
+func waitsForMessage(entry spec.Entry) bool {
+	p, ok := entry.Action.(spec.Partition)
+	return ok && p.After != ""
+}
+
+// cutTrigger is the observer that starts the partitions which wait for a message.
+type cutTrigger struct{ *Nemesis }
+
+// Observe schedules the partitions that wait for the message delivered in the step. The time that
+// a partition has waited counts towards its duration.
+func (n cutTrigger) Observe(w *sim.World, step *sim.Step) {
+	received, ok := step.Event.(protocols.Received)
+	if len(n.waitingCuts) == 0 || !ok {
+		return
+	}
+	messageType := reflect.TypeOf(received.Message).Name()
+	n.waitingCuts = slices.DeleteFunc(n.waitingCuts, func(cut waitingCut) bool {
+		waited := w.Now - cut.since
+		if cut.For > 0 && waited >= cut.For {
+			n.expiredCuts = append(n.expiredCuts, cut)
+			return true
+		}
+		if cut.After != messageType {
+			return false
+		}
+		n.schedule(task{at: w.Now, do: func() error {
+			return n.partition(spec.Partition{Cut: cut.Cut, For: max(cut.For-waited, 0)})
+		}})
+		n.cutIsDue = true
+		return true
+	})
+}
+
+// flappingCut is a partition that is in effect for one interval, healed for the next, and so on.
+type flappingCut struct {
+	name     string
+	pairs    []network.Pair // the links to cut; a heal in the timeline removes links from the list
+	interval time.Duration
+	until    time.Duration // the time at which the flapping ends
+}
+
+// flap starts one cycle of a flapping partition. It cuts the links now, and schedules the heal and
+// the next cycle.
+func (n *Nemesis) flap(cut *flappingCut) error {
+	if len(cut.pairs) == 0 {
+		return nil // The timeline has healed all of its links.
+	}
+	now := n.world.Now
+	n.scheduleEnd(min(cut.interval, cut.until-now), func() error { return n.healCut(cut.name) })
+	if next := now + 2*cut.interval; next < cut.until {
+		n.schedule(task{at: next, do: func() error { return n.flap(cut) }})
+	}
+	return n.backend.InjectFault(sim.Fault{Kind: sim.CutLinks, Pairs: slices.Clone(cut.pairs), Cut: cut.name})
+}
+
+// healCut ends the partition with the given name, unless it has already been healed.
+func (n *Nemesis) healCut(name string) error {
+	if !slices.ContainsFunc(n.world.Network.Partitions, func(p network.Partition) bool { return p.Name == name }) {
+		return nil
+	}
+	return n.backend.InjectFault(sim.Fault{Kind: sim.HealLinks, Cut: name})
+}
+
+// heal restores all links or the given ones. A flapping partition does not cut them again.
+func (n *Nemesis) heal(h spec.Heal) error {
+	fault := sim.Fault{Kind: sim.HealLinks}
+	if !h.All {
+		fault.Pairs = append(pairsAmong(n.resolveAll(h.Among)), spec.ResolvePairs(h.Pairs, n.resolve)...)
+		if len(fault.Pairs) == 0 {
+			return nil
+		}
+	}
+	for _, cut := range n.flappingCuts {
+		cut.pairs = slices.DeleteFunc(cut.pairs, func(p network.Pair) bool { return h.All || slices.Contains(fault.Pairs, p) })
+	}
+	return n.backend.InjectFault(fault)
+}
+
+// linkChange is an active change to the delay, loss or other conditions of some links.
+type linkChange struct {
+	id     int
+	pairs  []network.Pair
+	change spec.ConditionsChange
+}
+
+// changeLinks changes the conditions of links and schedules the end of the change. Overlapping
+// changes apply in the order in which they began, and each ends independently.
+func (n *Nemesis) changeLinks(c spec.LinksChange) error {
+	pairs := spec.ResolvePairs(c.Pairs, n.resolve)
+	if c.Pairs == nil {
+		pairs = pairsAmong(n.run.Cluster.IDs())
+	}
+	id := n.nextID()
+	n.linkChanges = append(n.linkChanges, linkChange{id, pairs, c.Change})
+	n.scheduleEnd(c.For, func() error {
+		n.linkChanges = slices.DeleteFunc(n.linkChanges, func(c linkChange) bool { return c.id == id })
+		return n.updateLinks(pairs)
+	})
+	return n.updateLinks(pairs)
+}
+
+// updateLinks gives each of the links the conditions that wantedConditions returns for it. Links
+// that get equal conditions are updated by a single fault.
+func (n *Nemesis) updateLinks(pairs []network.Pair) error {
+	pairs = slices.Clone(pairs)
+	for len(pairs) > 0 {
+		fault := sim.Fault{Kind: sim.SetLinks, Conditions: n.wantedConditions(pairs[0])}
+		pairs = slices.DeleteFunc(pairs, func(p network.Pair) bool {
+			if n.wantedConditions(p) != fault.Conditions {
+				return false
+			}
+			if n.backend.Conditions(p.From, p.To) != fault.Conditions {
+				fault.Pairs = append(fault.Pairs, p)
+			}
+			return true
+		})
+		if len(fault.Pairs) == 0 {
+			continue
+		}
+		if err := n.backend.InjectFault(fault); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// wantedConditions returns the initial conditions of a link with all active changes applied.
+func (n *Nemesis) wantedConditions(pair network.Pair) network.Conditions {
+	conditions := n.run.Links.Of(pair.From, pair.To)
+	for _, c := range n.linkChanges {
+		if slices.Contains(c.pairs, pair) {
+			conditions = c.change.On(conditions)
+		}
+	}
+	return conditions
+}
+
+// pairsAmong returns all ordered pairs of two different nodes from the list.
+func pairsAmong(nodes []protocols.NodeID) []network.Pair {
+	var pairs []network.Pair
+	for _, from := range nodes {
+		for _, to := range nodes {
+			if from != to {
+				pairs = append(pairs, network.Pair{From: from, To: to})
+			}
+		}
+	}
+	return pairs
+}

@@ -1,0 +1,180 @@
+package nemesis
+
+import (
+	"cmp"
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// Membership tracks which nodes vote, from the notes of the nodes and the operator's requests. An
+// outside observer cannot tell which single membership is in effect, because a node may use one
+// that was never committed, or may have missed the latest. Membership therefore returns all
+// candidates.
+type Membership struct {
+	// configurations[i] is the configuration that node i+1 last reported.
+	configurations []configuration
+	// delivered[i] is the last log slot that node i+1 has delivered.
+	delivered []uint64
+	// unconfirmed holds the memberships that the operator has requested since its last success.
+	unconfirmed [][]protocols.NodeID
+}
+
+// configuration is one node's view of which nodes vote.
+type configuration struct {
+	slot     uint64             // the log slot from which members vote; 0 for the initial members
+	members  []protocols.NodeID // the voters from slot on, in ascending order
+	previous []protocols.NodeID // the voters before slot, in ascending order
+}
+
+// NewMembership returns a Membership in which all nodes use the initial voters of the run.
+func NewMembership(run *spec.Run) *Membership {
+	nodes, voters := len(run.Cluster.Nodes), run.Cluster.Voters()
+	return &Membership{configurations: slices.Repeat([]configuration{{members: voters}}, nodes), delivered: make([]uint64, nodes)}
+}
+
+// Heard updates the membership from a note that a node emitted in the given step.
+func (m *Membership) Heard(_ *sim.World, step *sim.Step, note *protocols.Note) {
+	switch note.Kind {
+	case protocols.Delivered, protocols.Restored:
+		m.delivered[step.Node-1] = note.Slot
+	case protocols.MembershipChanged:
+		if change, ok := note.Value.(protocols.Reconfigure); ok && len(change.Members) > 0 {
+			c := &m.configurations[step.Node-1]
+			*c = configuration{slot: note.Slot, members: change.Members, previous: c.members}
+		}
+	}
+}
+
+// setForAllNodes records that the cluster has committed the given membership, so that every node
+// will use it.
+func (m *Membership) setForAllNodes(members []protocols.NodeID) {
+	slot := uint64(0)
+	for _, c := range m.configurations {
+		slot = max(slot, c.slot)
+	}
+	for i := range m.configurations {
+		m.configurations[i] = configuration{slot: slot + 1, members: members}
+	}
+}
+
+// Latest returns the membership with the highest log slot that any node uses.
+func (m *Membership) Latest() []protocols.NodeID {
+	return slices.MaxFunc(m.configurations, func(a, b configuration) int { return cmp.Compare(a.slot, b.slot) }).members
+}
+
+// Unconfirmed returns the memberships that the operator requested without getting a confirmation.
+// Each may still take effect, because a leader may have proposed it.
+func (m *Membership) Unconfirmed() [][]protocols.NodeID { return m.unconfirmed }
+
+// Possible returns every membership that may be in effect now or later. These are the latest one,
+// those that its members use or must use until they reach its slot, and the unconfirmed ones. A
+// membership that only a removed node still uses is left out.
+func (m *Membership) Possible() [][]protocols.NodeID {
+	latest := m.Latest()
+	all := [][]protocols.NodeID{latest}
+	for _, id := range latest {
+		c := m.configurations[id-1]
+		all = appendIfNew(all, c.members)
+		if c.previous != nil && m.delivered[id-1]+1 < c.slot {
+			all = appendIfNew(all, c.previous)
+		}
+	}
+	return append(all, m.unconfirmed...)
+}
+
+// appendIfNew appends a membership to a list unless the list already contains an equal one.
+func appendIfNew(all [][]protocols.NodeID, members []protocols.NodeID) [][]protocols.NodeID {
+	if slices.ContainsFunc(all, func(other []protocols.NodeID) bool { return slices.Equal(members, other) }) {
+		return all
+	}
+	return append(all, members)
+}
+
+// reconfigure resolves the roles in a membership change and passes the result to the operator. It
+// does nothing if the membership would stay the same or become too small.
+func (n *Nemesis) reconfigure(r spec.Reconfigure) {
+	current := n.config.Membership.Latest()
+	members := n.resolveAll(r.Members)
+	if r.Members == nil {
+		members = slices.Clone(current)
+		for _, t := range r.Remove {
+			removed := n.resolveAmong(t, func(id protocols.NodeID) bool { return slices.Contains(members, id) })
+			members = slices.DeleteFunc(members, func(id protocols.NodeID) bool { return id == removed })
+		}
+		for _, t := range r.Add {
+			added := n.resolveAmong(t, func(id protocols.NodeID) bool {
+				return int(id) <= n.world.Setup().Servers() && !slices.Contains(current, id) && !slices.Contains(members, id)
+			})
+			if added != 0 && !slices.Contains(members, added) {
+				members = append(members, added)
+			}
+		}
+	}
+	slices.Sort(members)
+	if len(members) < max(1, r.Least) || slices.Equal(members, current) {
+		return
+	}
+	n.config.Faults.RecordAdminRequest(spec.FaultMembership, n.world.Now)
+	n.operator.changeMembers(members)
+}
+
+// keepOnlyCore crashes or cuts off all nodes outside the core, which is the group that must make
+// progress on its own at the end of a swarm. The core is the shortest prefix of c.Order that has
+// at least c.Size nodes and contains a quorum of intact nodes.
+func (n *Nemesis) keepOnlyCore(c spec.Core) error {
+	if n.operator != nil {
+		n.operator.wanted = nil
+	}
+	order, memberships := n.resolveAll(c.Order), n.config.Membership.Possible()
+	size, intact := 0, []protocols.NodeID(nil)
+	for ; size < len(order) && (size < c.Size || !n.canMakeProgress(intact, memberships)); size++ {
+		if id := order[size]; !n.config.Faults.NeedsRepair(id, n.world.Now) {
+			intact = append(intact, id)
+		}
+	}
+	if err := n.restartUntilQuorum(intact, memberships); err != nil {
+		return err
+	}
+	outside := order[size:]
+	switch {
+	case len(outside) == 0:
+		return nil
+	case !c.Crash:
+		groups := [][]spec.Target{known(order[:size]), known(outside)}
+		return n.partition(spec.Partition{Cut: spec.Cut{Form: spec.FormGroups, Groups: groups}})
+	}
+	for _, id := range outside {
+		if err := n.crash(spec.Crash{Node: spec.Target{Node: id}, Keep: c.Keep}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// restartUntilQuorum restarts those of the given nodes that are down, in order, until the running
+// ones among them can make progress. It restarts even a node that was meant to stay down.
+func (n *Nemesis) restartUntilQuorum(nodes []protocols.NodeID, memberships [][]protocols.NodeID) error {
+	isDown := func(id protocols.NodeID) bool { return !n.world.Nodes[id-1].Up }
+	running := slices.DeleteFunc(slices.Clone(nodes), isDown)
+	for _, id := range nodes {
+		if isDown(id) && !n.canMakeProgress(running, memberships) {
+			if err := n.backend.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: id}); err != nil {
+				return err
+			}
+			running = append(running, id)
+		}
+	}
+	return nil
+}
+
+// canMakeProgress reports whether the protocol guarantees progress with only the given nodes,
+// whichever of the memberships is in effect.
+func (n *Nemesis) canMakeProgress(nodes []protocols.NodeID, memberships [][]protocols.NodeID) bool {
+	setup := n.world.Setup()
+	return !slices.ContainsFunc(memberships, func(members []protocols.NodeID) bool {
+		return !setup.Protocol.GuaranteesProgress(setup.Parameters, members, nodes)
+	})
+}

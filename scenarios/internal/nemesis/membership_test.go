@@ -1,0 +1,48 @@
+package nemesis
+
+import (
+	"reflect"
+	"testing"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+func TestPossibleMemberships(t *testing.T) {
+	id := func(ids ...protocols.NodeID) []protocols.NodeID { return ids }
+	m := NewMembership(&spec.Run{Cluster: spec.Cluster{Nodes: make([]spec.Node, 5), Members: id(1, 2, 3)}})
+	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(1, 2, 3)}) {
+		t.Errorf("at the start %v", got)
+	}
+	note := func(node protocols.NodeID, slot uint64, who ...protocols.NodeID) {
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.MembershipChanged, Slot: slot, Value: protocols.Reconfigure{Members: who}})
+	}
+	note(3, 7, 3, 4, 5)
+	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {
+		t.Errorf("while only one node knows of the new: %v", got)
+	}
+	note(4, 7, 3, 4, 5)
+	note(5, 7, 3, 4, 5)
+	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5), id(1, 2, 3)}) {
+		t.Errorf("before the slot from which on the new vote: %v", got)
+	}
+	for _, node := range id(3, 4, 5) {
+		m.Heard(nil, &sim.Step{Node: node}, &protocols.Note{Kind: protocols.Delivered, Slot: 6})
+	}
+	if got := m.Possible(); !reflect.DeepEqual(got, [][]protocols.NodeID{id(3, 4, 5)}) {
+		t.Errorf("nodes that left count: %v", got)
+	}
+	world, err := sim.NewWorld(&sim.Setup{Names: []string{"n1"}, Protocol: protocols.Protocol{
+		Links: protocols.Stream, New: func(protocols.Config) (protocols.Node, error) { return nil, nil },
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	enough := func(nodes []protocols.NodeID, sets ...[]protocols.NodeID) bool {
+		return (&Nemesis{world: world}).canMakeProgress(nodes, sets)
+	}
+	if enough(id(1, 2, 3), m.Possible()...) || !enough(id(3, 5), m.Possible()...) || enough(id(3, 5), id(3, 5), id(1, 2, 3)) {
+		t.Error("quorums are counted wrongly")
+	}
+}

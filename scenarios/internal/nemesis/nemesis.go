@@ -1,0 +1,301 @@
+package nemesis
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"quorumlab/network"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/trace"
+)
+
+// Backend executes faults. The simulator is one backend, and a cluster of real processes is
+// another.
+type Backend interface {
+	// InjectFault starts or ends a fault now. If the backend does not support the fault, it
+	// returns nil and lists the fault, with the reason, in the result of the run.
+	InjectFault(sim.Fault) error
+	// RunUntil advances the run to the given time. It polls stop, and returns true early if stop
+	// returns true.
+	RunUntil(until time.Duration, stop func() bool) (stopped bool, err error)
+	// SendAdminRequest makes a client send a protocols.Reconfigure or protocols.TransferLeadership
+	// to the contacts in turn, as the operation with the given number. The backend reports the
+	// outcome to the observers of the run.
+	SendAdminRequest(client protocols.ClientID, contacts []protocols.NodeID, number int, command protocols.Command)
+	// Leader returns the current leader, or 0 if there is none.
+	Leader() protocols.NodeID
+	// Conditions returns the current delay, loss and other conditions of a directed link.
+	Conditions(from, to protocols.NodeID) network.Conditions
+}
+
+// FaultLog records the faults that took effect in a run. The nemesis consults it so that a disk
+// fault marked `spared` does not destroy the last intact copies of the data.
+type FaultLog interface {
+	// IsDown reports whether a node has crashed or halted and has not been restarted.
+	IsDown(node protocols.NodeID) bool
+	// NeedsRepair reports whether, at the given time, a node had yet to recover the data that its
+	// disk lost.
+	NeedsRepair(node protocols.NodeID, at time.Duration) bool
+	// RecordAdminRequest records a membership change or a leadership transfer, which count as
+	// faults although they are not sim.Fault values.
+	RecordAdminRequest(kind spec.FaultKind, at time.Duration)
+}
+
+// Event is a line that the nemesis adds to the event log of a run.
+type Event struct {
+	// Time is when the event happened, measured from the start of the run.
+	Time time.Duration
+	// Step is the number of the step that caused the event, or 0 if the nemesis caused it.
+	Step uint64
+	// IsRequest is true for a request of the operator, and false for the outcome of a request.
+	IsRequest bool
+	// Text describes the event.
+	Text i18n.Message
+}
+
+// Config holds everything that a Nemesis needs to play one run.
+type Config struct {
+	// Run holds the timeline to play. Its random operations must already have been generated.
+	Run *spec.Run
+	// Seed determines the choices that the timeline leaves open, such as which follower crashes.
+	Seed uint64
+	// Backend executes the faults.
+	Backend Backend
+	// World is the backend's record of the current time, the running nodes and the cut links. The
+	// nemesis only reads it.
+	World *sim.World
+	// Simulator is the simulator behind Backend, or nil for real processes. Interventions, and
+	// timeline entries that control single messages, timers or fsyncs, need a simulator.
+	Simulator *sim.Simulator
+	// Membership tracks which nodes vote. The caller must pass it the notes of the nodes.
+	Membership *Membership
+	// Faults records the faults that took effect.
+	Faults FaultLog
+	// Interventions are the user's manual actions, sorted by the step that they follow.
+	Interventions []trace.Intervention
+	// Log adds an event to the event log of the run.
+	Log func(Event)
+}
+
+// Nemesis plays the timeline of one run on a Backend. It is not safe for concurrent use.
+type Nemesis struct {
+	config  Config
+	run     *spec.Run
+	backend Backend
+	world   *sim.World
+	random  sim.Random // draws the choices that the timeline leaves open
+	// operator is nil if the timeline has no membership change and no leadership transfer.
+	operator *operator
+	// tasks holds the work that is still to do, in the order in which it falls due.
+	tasks []task
+	// lastID is the latest ID given to a partition, a link change or a temporary fault.
+	lastID    int
+	hasBooted bool
+
+	flappingCuts []*flappingCut
+	// waitingCuts are the partitions that begin when a message of a certain type arrives.
+	waitingCuts []waitingCut
+	// expiredCuts are the partitions whose message did not arrive before their end.
+	expiredCuts []waitingCut
+	// cutIsDue is set when the message of a waiting partition arrives, to interrupt the backend.
+	cutIsDue    bool
+	linkChanges []linkChange
+	// activeFaults holds the temporary faults of each kind at each node, oldest first.
+	activeFaults map[faultSite][]activeFault
+
+	// interventions holds the user's manual actions that are not yet due.
+	interventions []trace.Intervention
+	results       []InterventionResult
+	// unsupported describes the timeline entries that were left out because they need a simulator.
+	unsupported []i18n.Message
+}
+
+// task is work that the nemesis has scheduled, such as the start or the end of a fault.
+type task struct {
+	at time.Duration
+	do func() error
+	// needsLeader delays the task until the cluster has a leader.
+	needsLeader bool
+	// endsFault is true if the task ends a temporary fault.
+	endsFault bool
+	// entry is the number, from 1, of the timeline entry that the task starts, or 0 if none.
+	entry int
+}
+
+// New returns a Nemesis that has scheduled all entries of the timeline. It returns an error if an
+// intervention refers to a node, client or entry that the run lacks, or is out of order.
+func New(config Config) (*Nemesis, error) {
+	n := &Nemesis{
+		config: config, run: config.Run, backend: config.Backend, world: config.World,
+		random: sim.Stream(config.Seed, "faults", 0), activeFaults: map[faultSite][]activeFault{},
+		interventions: config.Interventions,
+	}
+	if countOperatorSessions(n.run) > 0 {
+		n.operator = &operator{nemesis: n, client: protocols.ClientID(len(n.run.Clients) + 1)}
+	}
+	for i, entry := range n.run.Timeline {
+		disk, _ := entry.Action.(spec.DiskFault)
+		switch {
+		case entry.Narrates():
+		case config.Simulator == nil && needsSimulator(entry):
+			n.unsupported = append(n.unsupported, i18n.New("nemesis.skipped.needs-simulator", "Entry", entry.Notation(n.run), "Time", entry.At))
+		case disk.Replaces():
+			n.scheduleDiskReplacement(entry.At, disk, i+1)
+		default:
+			n.schedule(task{at: entry.At, do: func() error { return n.perform(entry.Action) }, needsLeader: needsLeader(entry.Action), entry: i + 1})
+		}
+	}
+	return n, n.validateInterventions()
+}
+
+// needsSimulator reports whether a timeline entry controls or waits for a single message, timer
+// or fsync, which is not possible with real processes.
+func needsSimulator(entry spec.Entry) bool {
+	switch entry.Action.(type) {
+	case spec.Deliver, spec.Fire, spec.Fsync:
+		return true
+	}
+	return waitsForMessage(entry)
+}
+
+// Observers returns the observers that must see every step of the run. Most timelines need none.
+func (n *Nemesis) Observers() []sim.Observer {
+	var observers []sim.Observer
+	if n.config.Simulator != nil && slices.ContainsFunc(n.run.Timeline, waitsForMessage) {
+		observers = append(observers, cutTrigger{n})
+	}
+	if n.operator != nil {
+		observers = append(observers, n.operator)
+	}
+	return observers
+}
+
+// schedule inserts a task in order of time. Among tasks at the same time, those that end a fault
+// come first, because a fault that starts at 1s and lasts 2s is over at 3s. The other tasks keep
+// the order in which they were scheduled.
+func (n *Nemesis) schedule(t task) {
+	precedes := func(other task) bool { return t.at < other.at || t.at == other.at && t.endsFault && !other.endsFault }
+	i := len(n.tasks)
+	for i > 0 && precedes(n.tasks[i-1]) {
+		i--
+	}
+	n.tasks = slices.Insert(n.tasks, i, t)
+}
+
+// scheduleEnd schedules the function that ends a fault which starts now. A fault with a duration
+// of 0 never ends.
+func (n *Nemesis) scheduleEnd(duration time.Duration, end func() error) {
+	if duration > 0 {
+		n.schedule(task{at: n.world.Now + duration, do: end, endsFault: true})
+	}
+}
+
+// nextID returns a number that no other partition, link change or temporary fault of the run has.
+func (n *Nemesis) nextID() int {
+	n.lastID++
+	return n.lastID
+}
+
+// RunUntil advances the run up to and including the given time, and injects the faults that fall
+// due on the way. The first call boots the nodes, and a later call continues the run. The error is
+// a *sim.Failure if a node failed, or else the backend's or the context's error.
+func (n *Nemesis) RunUntil(ctx context.Context, until time.Duration) error {
+	if err := n.bootNodes(); err != nil {
+		return err
+	}
+	for ctx.Err() == nil {
+		if err := n.applyInterventions(); err != nil {
+			return err
+		}
+		if n.operator != nil {
+			n.operator.continueWork()
+		}
+		i := slices.IndexFunc(n.tasks, func(t task) bool { return !n.isWaitingForLeader(t) })
+		pauseAt := until
+		if i >= 0 {
+			pauseAt = min(until, max(n.tasks[i].at, n.world.Now))
+		}
+		stopped, err := n.backend.RunUntil(pauseAt, n.stopCondition(ctx))
+		switch {
+		case err != nil:
+			return err
+		case stopped:
+			continue
+		case i < 0 || n.tasks[i].at > until:
+			return nil
+		case n.isWaitingForLeader(n.tasks[i]):
+			continue
+		}
+		due := n.tasks[i]
+		n.tasks = slices.Delete(n.tasks, i, i+1)
+		if err := due.do(); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// bootNodes starts all nodes in order, unless an earlier call has done so. Each boot is a step, so
+// an intervention may come between two boots.
+func (n *Nemesis) bootNodes() error {
+	if n.hasBooted {
+		return nil
+	}
+	n.hasBooted = true
+	for i := range n.world.Nodes {
+		if err := n.applyInterventions(); err != nil {
+			return err
+		}
+		if err := n.backend.InjectFault(sim.Fault{Kind: sim.RestartNode, Node: protocols.NodeID(i + 1)}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// contextCheckInterval is the number of steps between two checks for a canceled context.
+const contextCheckInterval = 4096
+
+// stopCondition returns the function that interrupts the backend before the next task is due. It
+// returns true when a leader or a message appears that a task waits for, when the operator has
+// work, when an intervention is due, or when the context is canceled.
+func (n *Nemesis) stopCondition(ctx context.Context) func() bool {
+	wantsLeader := slices.ContainsFunc(n.tasks, n.isWaitingForLeader)
+	steps := 0
+	n.cutIsDue = false
+	return func() bool {
+		steps++
+		return wantsLeader && n.backend.Leader() != 0 || n.operator != nil && n.operator.hasWork ||
+			n.cutIsDue || n.interventionIsDue() || steps%contextCheckInterval == 0 && ctx.Err() != nil
+	}
+}
+
+// isWaitingForLeader reports whether a task is due but cannot run because there is no leader.
+func (n *Nemesis) isWaitingForLeader(t task) bool {
+	return t.needsLeader && t.at <= n.world.Now && n.backend.Leader() == 0
+}
+
+// Skipped describes the timeline entries that were due but have not been played, each with the
+// reason: there was no leader, a message did not arrive, or the entry needs a simulator.
+func (n *Nemesis) Skipped() []i18n.Message {
+	skipped := slices.Clone(n.unsupported)
+	for _, t := range n.tasks {
+		if t.entry > 0 && n.isWaitingForLeader(t) {
+			entry := &n.run.Timeline[t.entry-1]
+			skipped = append(skipped, i18n.New("nemesis.skipped.no-leader", "Entry", entry.Notation(n.run), "Time", t.at))
+		}
+	}
+	for _, cut := range slices.Concat(n.expiredCuts, n.waitingCuts) {
+		skipped = append(skipped, i18n.New("nemesis.skipped.no-message", "Time", cut.since, "Message", cut.After))
+	}
+	return skipped
+}
+
+// HasFaults reports whether the timeline of a run contains a fault.
+func HasFaults(run *spec.Run) bool {
+	return slices.ContainsFunc(run.Timeline, func(entry spec.Entry) bool { return entry.Action.Kind() != "" })
+}

@@ -1,0 +1,189 @@
+package nemesis
+
+import (
+	"slices"
+
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+)
+
+// countOperatorSessions returns how many client sessions the operator of a run needs. The first
+// session requests membership changes. The second requests leadership transfers, so that a
+// transfer can overlap with a change.
+func countOperatorSessions(run *spec.Run) (sessions int) {
+	for _, entry := range run.Timeline {
+		switch entry.Action.(type) {
+		case spec.Reconfigure:
+			sessions = 1
+		case spec.Handover:
+			return 2
+		}
+	}
+	return sessions
+}
+
+// OperatorClients returns the client sessions through which the nemesis requests membership
+// changes and leadership transfers. Their IDs follow those of the run's own clients. They are not
+// located at a node, so no partition cuts them off.
+func OperatorClients(run *spec.Run) []sim.Client {
+	var clients []sim.Client
+	for i := range countOperatorSessions(run) {
+		clients = append(clients, sim.Client{
+			ID: protocols.ClientID(len(run.Clients) + 1 + i), Name: spec.Operator, Side: spec.Operator,
+			Contacts: []protocols.NodeID{1}, Timeout: 10 * run.Cluster.Tick,
+		})
+	}
+	return clients
+}
+
+// operator requests membership changes and leadership transfers, as a human operator would. It
+// retries a membership change until the change succeeds or the timeline calls for a newer one.
+// The operator's requests are not part of the client history.
+type operator struct {
+	nemesis *Nemesis
+	// client is the session for membership changes. Leadership transfers use the next ID.
+	client protocols.ClientID
+	// wanted is the membership that the timeline last called for. It is nil once that is confirmed.
+	wanted []protocols.NodeID
+	// inFlight is the membership of the request that awaits a reply, or nil if there is none.
+	inFlight []protocols.NodeID
+	// hasWork is true if continueWork must send or schedule a request.
+	hasWork bool
+	// lastAttemptFailed makes the operator wait for a tick before it tries again.
+	lastAttemptFailed bool
+	// failureLogged prevents the retries of one change from filling the event log.
+	failureLogged bool
+	// transferInFlight is true while a request for a leadership transfer awaits its reply.
+	transferInFlight bool
+	requestCount     int
+}
+
+// transferLeadership asks the leader to hand over to the given node, unless the previous such
+// request is still in flight.
+func (o *operator) transferLeadership(to protocols.NodeID) {
+	n := o.nemesis
+	leader := n.backend.Leader()
+	if to == 0 || leader == 0 || to == leader || o.transferInFlight {
+		return
+	}
+	o.transferInFlight = true
+	n.config.Faults.RecordAdminRequest(spec.FaultHandover, n.world.Now)
+	o.logRequest(i18n.New("nemesis.transfer.requested", "Leader", n.world.Setup().Name(leader), "Node", n.world.Setup().Name(to)))
+	n.backend.SendAdminRequest(o.client+1, []protocols.NodeID{leader}, o.nextOperationNumber(), protocols.TransferLeadership{To: to})
+}
+
+// nextOperationNumber returns an operation number that neither a client nor the operator has used.
+func (o *operator) nextOperationNumber() int {
+	o.requestCount++
+	return len(o.nemesis.run.Script) + o.requestCount
+}
+
+// changeMembers makes the operator request the given membership as soon as no other such request
+// is in flight.
+func (o *operator) changeMembers(members []protocols.NodeID) {
+	o.wanted, o.hasWork, o.lastAttemptFailed, o.failureLogged = members, true, false, false
+	o.logRequest(i18n.New("nemesis.members.requested", "Members", o.listNames(members)))
+}
+
+// continueWork sends the pending membership request, if there is one. After a failed attempt it
+// schedules the request one tick later.
+func (o *operator) continueWork() {
+	if !o.hasWork {
+		return
+	}
+	o.hasWork = false
+	if !o.lastAttemptFailed {
+		o.sendReconfigure()
+		return
+	}
+	n := o.nemesis
+	n.schedule(task{at: n.world.Now + n.run.Cluster.Tick, do: func() error {
+		o.sendReconfigure()
+		return nil
+	}})
+}
+
+// sendReconfigure requests the wanted membership, unless another request is in flight.
+func (o *operator) sendReconfigure() {
+	if o.wanted == nil || o.inFlight != nil {
+		return
+	}
+	o.inFlight = o.wanted
+	membership := o.nemesis.config.Membership
+	membership.unconfirmed = appendIfNew(membership.unconfirmed, o.inFlight)
+	number := o.nextOperationNumber()
+	o.nemesis.backend.SendAdminRequest(o.client, o.contactOrder(), number, protocols.Reconfigure{Members: o.inFlight})
+}
+
+// contactOrder returns all servers, starting with the leader. Without a leader, each request
+// starts with a different server.
+func (o *operator) contactOrder() []protocols.NodeID {
+	servers := o.nemesis.world.Setup().Servers()
+	first := int(o.nemesis.backend.Leader())
+	if first == 0 {
+		first = o.requestCount%servers + 1
+	}
+	nodes := make([]protocols.NodeID, servers)
+	for i := range servers {
+		nodes[i] = protocols.NodeID((first-1+i)%servers + 1)
+	}
+	return nodes
+}
+
+// Observe handles the replies to the operator's requests. It implements sim.Observer.
+func (o *operator) Observe(_ *sim.World, step *sim.Step) {
+	switch reply := &step.Client; {
+	case !reply.Returned:
+	case reply.Client == o.client:
+		o.onReconfigureReply(step)
+	case reply.Client == o.client+1:
+		o.transferInFlight = false
+		if reply.Outcome != sim.OK {
+			o.logReply(step, i18n.New("nemesis.transfer.unconfirmed", "Reason", reply.Reason))
+		}
+	}
+}
+
+// onReconfigureReply handles the success, refusal or timeout of a membership request.
+func (o *operator) onReconfigureReply(step *sim.Step) {
+	config := &o.nemesis.config
+	isStillWanted := slices.Equal(o.wanted, o.inFlight)
+	o.lastAttemptFailed = step.Client.Outcome != sim.OK
+	switch {
+	case !o.lastAttemptFailed:
+		o.logReply(step, i18n.New("nemesis.members.confirmed", "Members", o.listNames(o.inFlight)))
+		config.Membership.unconfirmed = nil // Earlier requests of the session can no longer take effect.
+		if config.Simulator == nil {        // The notes of real nodes arrive only after the run.
+			config.Membership.setForAllNodes(o.inFlight)
+		}
+		if isStillWanted {
+			o.wanted = nil
+		}
+	case !isStillWanted:
+		o.lastAttemptFailed = false // The newer request need not wait.
+	case !o.failureLogged:
+		o.logReply(step, i18n.New("nemesis.members.retried", "Reason", step.Client.Reason))
+		o.failureLogged = true
+	}
+	o.inFlight = nil
+	o.hasWork = o.wanted != nil
+}
+
+func (o *operator) logRequest(text i18n.Message) {
+	o.nemesis.config.Log(Event{Time: o.nemesis.world.Now, IsRequest: true, Text: text})
+}
+
+func (o *operator) logReply(step *sim.Step, text i18n.Message) {
+	o.nemesis.config.Log(Event{Time: step.Time, Step: step.Number, Text: text})
+}
+
+// listNames returns the names of the given nodes, separated by commas.
+func (o *operator) listNames(nodes []protocols.NodeID) i18n.Message {
+	names := make([]string, len(nodes))
+	for i, id := range nodes {
+		names[i] = o.nemesis.world.Setup().Name(id)
+	}
+	return i18n.List(names...)
+}

@@ -1,0 +1,105 @@
+package runner
+
+import (
+	"errors"
+	"time"
+
+	"quorumlab/protocols"
+	"quorumlab/scenarios/internal/nemesis"
+	"quorumlab/scenarios/spec"
+	"quorumlab/sim"
+	"quorumlab/sim/render"
+)
+
+// ErrSwarmless is the error for a scenario without a `swarm` section that is run with random faults.
+var ErrSwarmless = errors.New("nothing ran: the scenario has no `swarm`")
+
+// Swarm returns a copy of the run with random faults in place of its timeline (see nemesis.Swarm).
+// It keeps the expectations that a property holds, and those in run.Required. All others were
+// written for the original faults, so Swarm moves them to run.Unchecked.
+func (l *Runner) Swarm(run spec.Run, seed uint64) spec.Run {
+	protocol, _ := l.vocabulary.Protocol(&run)
+	waiveUnderDrawnFaults(&run, nemesis.HasFaults(&run))
+	return nemesis.Swarm(run, protocol, seed)
+}
+
+// SwarmInEpisodes is like Swarm, but for real processes. The faults come in episodes of a few
+// seconds. After each episode all faults are repaired, and the cluster gets as long to recover as
+// `liveness` allows, but at most 5 s.
+func (l *Runner) SwarmInEpisodes(run spec.Run, seed uint64) spec.Run {
+	run.Episodic = true
+	return l.Swarm(run, seed)
+}
+
+// SlowSwarm returns a copy of the run with slow links and disks (see nemesis.SlowSwarm), or false
+// if the seed has no such run. The copy expects a stable leader. Its clients are busy until the
+// end, so it expects nothing of a cluster at rest.
+func (l *Runner) SlowSwarm(run spec.Run, seed uint64) (spec.Run, bool) {
+	protocol, _ := l.vocabulary.Protocol(&run)
+	hadFaults := nemesis.HasFaults(&run)
+	run, ok := nemesis.SlowSwarm(run, protocol, seed)
+	if !ok {
+		return run, false
+	}
+	// The seed's ordinary swarm already checks or reports each expectation.
+	run.Required = nil
+	waiveUnderDrawnFaults(&run, hadFaults)
+	run.Unchecked = nil
+	properties := map[string]spec.Verdict{}
+	for name, expected := range run.Expect.Properties {
+		if !atEnd(name) && name != SessionExpiry {
+			properties[name] = expected
+		}
+	}
+	if protocol.HasLeader() {
+		properties[Stability] = spec.Holds
+	}
+	if nemesis.CrashesApplications(&run) {
+		properties[SessionExpiry] = spec.Holds
+	}
+	run.Expect.Properties = properties
+	return run, true
+}
+
+// startNemesis creates the nemesis of the run and registers its observers.
+func (x *Execution) startNemesis(options Options) (err error) {
+	config := nemesis.Config{
+		Run: x.run, Seed: options.Seed, Backend: x.stage, World: x.sim.World, Membership: x.members,
+		Faults: faultLog{&x.phases}, Interventions: options.Interventions, Log: x.logNemesisEvent,
+	}
+	if options.Stage == nil {
+		config.Simulator = x.sim
+	}
+	if x.nemesis, err = nemesis.New(config); err != nil {
+		return err
+	}
+	for _, observer := range x.nemesis.Observers() {
+		x.sim.Watch(observer)
+	}
+	return nil
+}
+
+// logNemesisEvent adds an event of the nemesis to the event log of the run.
+func (x *Execution) logNemesisEvent(e nemesis.Event) {
+	kind := NoteEvent
+	if e.IsRequest {
+		kind = FaultEvent
+	}
+	x.tally.tell(&sim.Step{Time: e.Time, Number: e.Step}, kind, "%s", render.English(e.Text))
+}
+
+// faultLog adapts phases to nemesis.FaultLog.
+type faultLog struct{ phases *phases }
+
+func (f faultLog) IsDown(node protocols.NodeID) bool { return f.phases.down(node) }
+
+func (f faultLog) NeedsRepair(node protocols.NodeID, at time.Duration) bool {
+	return f.phases.lacks(node, at)
+}
+
+func (f faultLog) RecordAdminRequest(kind spec.FaultKind, at time.Duration) {
+	f.phases.strike(kind, place{}, at)
+}
+
+// HasFaults reports whether the timeline of a run contains a fault.
+func HasFaults(run *spec.Run) bool { return nemesis.HasFaults(run) }

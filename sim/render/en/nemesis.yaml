@@ -1,0 +1,8 @@
+nemesis.members.confirmed: "the membership change is confirmed: the members are {{.Members}}"
+nemesis.members.requested: "the operator requests the members {{.Members}}"
+nemesis.members.retried: "the membership change is not confirmed ({{.Reason}}), so the operator retries"
+nemesis.skipped.needs-simulator: "`{{.Entry}}` at {{.Time}}: only the simulator controls single messages, timers and fsyncs"
+nemesis.skipped.no-leader: "`{{.Entry}}` at {{.Time}}: there was no leader from then on"
+nemesis.skipped.no-message: "the partition at {{.Time}}: no {{.Message}} arrived in time"
+nemesis.transfer.requested: "the operator asks {{.Leader}} to transfer leadership to {{.Node}}"
+nemesis.transfer.unconfirmed: "the leadership transfer is not confirmed ({{.Reason}})"

@@ -1,0 +1,8 @@
+nemesis.members.confirmed: "成员变更已确认：成员为 {{.Members}}"
+nemesis.members.requested: "运维人员请求把成员改为 {{.Members}}"
+nemesis.members.retried: "成员变更未获确认（{{.Reason}}），运维人员重试"
+nemesis.skipped.needs-simulator: "{{.Time}} 的 `{{.Entry}}`：只有模拟器能控制单条消息、定时器和 fsync"
+nemesis.skipped.no-leader: "{{.Time}} 的 `{{.Entry}}`：此后一直没有领导者"
+nemesis.skipped.no-message: "{{.Time}} 的分区：没有 {{.Message}} 及时到达"
+nemesis.transfer.requested: "运维人员请求 {{.Leader}} 把领导权移交给 {{.Node}}"
+nemesis.transfer.unconfirmed: "领导权移交未获确认（{{.Reason}}）"
