@@ -80,16 +80,16 @@ func (i *Injector) Clock() time.Duration {
 	return i.clock.Read(time.Since(i.began))
 }
 
-// Step waits for the extra time that a slow node's step takes.
-func (i *Injector) Step() {
+// AfterStep waits for the extra time that a slow node's step takes.
+func (i *Injector) AfterStep() {
 	i.mu.Lock()
 	slow := i.slow
 	i.mu.Unlock()
 	time.Sleep(slow)
 }
 
-// BeforeForce is called when the store is about to write and force what it holds.
-func (i *Injector) BeforeForce() error {
+// BeforeSync is called when the store is about to write and force what it holds.
+func (i *Injector) BeforeSync() error {
 	i.mu.Lock()
 	force := i.force
 	i.mu.Unlock()
@@ -106,8 +106,8 @@ func (i *Injector) BeforeForce() error {
 	return nil
 }
 
-// AfterForce is called when all that was written is forced, before the node learns of it.
-func (i *Injector) AfterForce() {
+// AfterSync is called when all that was written is forced, before the node learns of it.
+func (i *Injector) AfterSync() {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	for at := range i.traps {

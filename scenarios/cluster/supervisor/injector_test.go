@@ -27,7 +27,7 @@ func TestInjector(t *testing.T) {
 	}
 	forced := func(want error) {
 		t.Helper()
-		if err := i.BeforeForce(); !errors.Is(err, want) {
+		if err := i.BeforeSync(); !errors.Is(err, want) {
 			t.Errorf("a force ends with %v, want %v", err, want)
 		}
 	}
@@ -40,10 +40,10 @@ func TestInjector(t *testing.T) {
 	forced(nil)
 	injectFault(sim.Fault{Kind: sim.CrashAtSync, Count: 2}, sim.Fault{Kind: sim.CrashAtSync, Count: 3, Before: true})
 	forced(nil)
-	i.AfterForce() // the next would be the end of this process
+	i.AfterSync() // the next would be the end of this process
 	injectFault(sim.Fault{Kind: sim.RestartNode})
 	forced(nil)
-	i.AfterForce()
+	i.AfterSync()
 
 	begin := i.Clock()
 	injectFault(sim.Fault{Kind: sim.JumpClock, By: time.Hour})
@@ -53,7 +53,7 @@ func TestInjector(t *testing.T) {
 	injectFault(sim.Fault{Kind: sim.SlowDisk, By: 30 * time.Millisecond}, sim.Fault{Kind: sim.SlowNode, By: 20 * time.Millisecond})
 	started := time.Now()
 	forced(nil)
-	i.Step()
+	i.AfterStep()
 	if took := time.Since(started); took < 50*time.Millisecond {
 		t.Errorf("a slow disk and a slow node take %v", took)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"quorumlab/network/server"
 	"quorumlab/network/server/admin"
 	"quorumlab/network/server/nodeconfig"
 	"quorumlab/protocols"
@@ -104,7 +105,11 @@ func (f *clusterFlags) options(l *app) (supervisor.Options, error) {
 		return o, cli.UsageError("", "--tick %v: use 1ms to 1m", f.Tick)
 	}
 	// Report here what a node would refuse, before any node is started.
-	protocol, _, err := l.serveProtocol(&nodeconfig.Config{Protocol: o.Protocol, Parameters: o.Parameters})
+	config := &nodeconfig.Config{Protocol: o.Protocol, Parameters: o.Parameters}
+	protocol, err := l.configuredProtocol(config)
+	if err == nil {
+		_, err = server.Parameters(protocol, config)
+	}
 	o.Links = protocol.Links
 	if problem, ok := errors.AsType[*nodeconfig.Problem](err); ok {
 		return o, cli.UsageError(problem.Hint, "%s", problem.Message)
@@ -270,4 +275,12 @@ func newClusterDown(l *app) *cobra.Command {
 		}
 		return err
 	})
+}
+
+// NodeTraceName is the trace file that a supervised node writes in its folder.
+const NodeTraceName = "trace.jsonl"
+
+// Traced returns the arguments that make a node write a trace into its folder.
+func Traced(dir string, id protocols.NodeID) []string {
+	return []string{"--trace", filepath.Join(dir, fmt.Sprintf("n%d", id), NodeTraceName)}
 }

@@ -226,7 +226,7 @@ func TestANodePassesOverAHangup(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil {
 		t.Fatal(err)
 	}
-	for limit := time.Now().Add(20 * time.Second); !strings.Contains(supervisor.LastLines(filepath.Join(c.dir, "n1", "log"), 10), "hangup"); {
+	for limit := time.Now().Add(20 * time.Second); !strings.Contains(supervisor.LastLines(filepath.Join(c.dir, "n1", "log"), 10), "SIGHUP"); {
 		if time.Now().After(limit) {
 			t.Fatal("nothing is said of it")
 		}

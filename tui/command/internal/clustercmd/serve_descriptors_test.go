@@ -54,7 +54,7 @@ func TestServeKeepsDescriptors(t *testing.T) {
 			}
 			defer conn.Close()
 		}
-		conn.SetDeadline(time.Now().Add(headerWithin - time.Second)) // Silent connections have not timed out by then.
+		conn.SetDeadline(time.Now().Add(4 * time.Second)) // Silent connections time out only after 5 s.
 		io.WriteString(conn, probe[0])
 		if got, err := io.ReadAll(conn); !strings.Contains(string(got), probe[1]) {
 			t.Errorf("%s answers %q with %q, %v", address, probe[0], got, err)

@@ -1,11 +1,10 @@
-package clustercmd
+package server
 
 import (
 	"cmp"
 	"crypto/tls"
 	"fmt"
 	"net"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -14,14 +13,15 @@ import (
 	"quorumlab/network/server/zkport"
 )
 
-// newPort returns the port for ZooKeeper's clients.
+// newPort returns the port that serves ZooKeeper's clients, as configured. It logs a warning if the
+// configuration leaves the port unprotected.
 func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	c, z := s.config, &s.config.ZooKeeper
 	config := zkport.Config{
 		Words: z.Words, SuperDigest: z.SuperDigest, Data: c.Data, DataLog: c.DataLog, Log: s.log,
 		RequireAuth: z.RequireAuth, AcceptsClients: func() bool { return !s.awaitsRestore.Load() },
 		Limits: zkport.Limits{
-			Packet: int32(z.Packet), Connections: s.sessionConnectionsMax(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
+			Packet: int32(z.Packet), Connections: s.maxSessionConnections(), Address: z.PerAddress, Requests: z.Requests, RequestBytes: c.DriverLimits().RequestBytes,
 		},
 	}
 	if config.Words == nil {
@@ -31,11 +31,11 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	config.Settings = fmt.Sprintf("clientPort=%s\ndataDir=%s\ntickTime=%d\nserverId=%d\nmaxClientCnxns=%d\n", port, c.Data, c.Tick.Milliseconds(), c.ID, z.PerAddress)
 	config.Settings += "dataLogDir=" + cmp.Or(c.DataLog, c.Data) + "\n"
 	for _, name := range []string{"minSessionTimeout", "maxSessionTimeout"} {
-		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // the node refuses what is no number
+		ticks, _ := strconv.ParseInt(parameters[name], 10, 64) // The protocol has validated the number.
 		config.Settings += fmt.Sprintf("%s=%d\n", name, ticks*c.Tick.Milliseconds())
 	}
 	if z.Audit != "" {
-		file, err := openAppending(z.Audit)
+		file, err := openForAppend(z.Audit)
 		if err != nil {
 			return nil, c.Wrong("$.zookeeper.audit", "a file that can be written", "%v", err)
 		}
@@ -48,7 +48,7 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	}
 	switch {
 	case isLoopback(c.Listen.Clients) && (z.Secure == "" || isLoopback(z.Secure)):
-	case transport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
+	case clientTransport(z) != zkport.Secure && !isLoopback(c.Listen.Clients):
 		s.log.Warn("anybody on the way to the clients' port can read passwords, and anybody who reaches it can change all nodes without an ACL", "clients", c.Listen.Clients,
 			"hint", "let clients use TLS ("+tlsSettings+"), or listen at an address that only they reach")
 	case z.ClientAuth == "want" || z.ClientAuth == "none":
@@ -57,26 +57,26 @@ func (s *server) newPort(parameters map[string]string) (*zkport.Port, error) {
 	if z.TLS == nil {
 		return zkport.New(config), nil
 	}
-	identity, err := s.loadIdentity("$.zookeeper.tls", z.TLS)
+	identity, err := s.loadTLSIdentity("$.zookeeper.tls", z.TLS)
 	if err != nil {
 		return nil, err
 	}
 	config.TLS = &tls.Config{GetConfigForClient: func(*tls.ClientHelloInfo) (*tls.Config, error) {
-		secured := identity.Server()
-		secured.MinVersion = tls.VersionTLS12 // as in ZooKeeper, for clients on older runtimes
+		tlsConfig := identity.Server()
+		tlsConfig.MinVersion = tls.VersionTLS12 // ZooKeeper also accepts TLS 1.2, for older clients.
 		switch z.ClientAuth {
 		case "want":
-			secured.ClientAuth = tls.VerifyClientCertIfGiven
+			tlsConfig.ClientAuth = tls.VerifyClientCertIfGiven
 		case "none":
-			secured.ClientAuth = tls.NoClientCert
+			tlsConfig.ClientAuth = tls.NoClientCert
 		}
-		return secured, nil
+		return tlsConfig, nil
 	}}
 	return zkport.New(config), nil
 }
 
-// transport returns the transport of the client address.
-func transport(z *nodeconfig.ZooKeeper) zkport.Transport {
+// clientTransport returns whether clients use TLS at the main client address.
+func clientTransport(z *nodeconfig.ZooKeeper) zkport.Transport {
 	switch {
 	case z.Unified:
 		return zkport.Unified
@@ -86,13 +86,13 @@ func transport(z *nodeconfig.ZooKeeper) zkport.Transport {
 	return zkport.Secure
 }
 
-// listenZooKeeper opens the addresses of ZooKeeper's clients.
-func (s *server) listenZooKeeper() (err error) {
+// listenForZooKeeperClients opens the client address, and the separate address for TLS if there is one.
+func (s *server) listenForZooKeeperClients() (err error) {
 	z := &s.config.ZooKeeper
-	if s.clients, err = s.listen("$.listen.clients", s.config.Listen.Clients, &s.portListeners); err != nil {
+	if s.clientListener, err = s.listen("$.listen.clients", s.config.Listen.Clients, &s.portListeners); err != nil {
 		return err
 	}
-	go s.port.Serve(s.clients, transport(z))
+	go s.port.Serve(s.clientListener, clientTransport(z))
 	if z.Secure == "" {
 		return nil
 	}
@@ -103,17 +103,21 @@ func (s *server) listenZooKeeper() (err error) {
 	return err
 }
 
-// openAppending opens a file for appending; others may read it or move it away.
-func openAppending(name string) (*os.File, error) {
+// openForAppend opens a file for appending, and creates it and its folder if necessary.
+func openForAppend(name string) (*os.File, error) {
 	if err := os.MkdirAll(filepath.Dir(name), 0o755); err != nil {
 		return nil, err
 	}
 	return os.OpenFile(name, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o640)
 }
 
-// isLoopback reports whether only this machine can reach an address.
-func isLoopback(address string) bool {
-	host, _, _ := net.SplitHostPort(address)
-	ip, err := netip.ParseAddr(host)
-	return host == "localhost" || err == nil && ip.IsLoopback()
+// maxSessionConnections returns how many ZooKeeper clients may be connected at once: the configured
+// number, unless the process has too few file descriptors for that.
+func (s *server) maxSessionConnections() int {
+	configured, possible := s.config.ZooKeeper.Connections, s.connectionLimits.Clients-zkport.SpareConnections
+	if configured > possible {
+		s.log.Warn("the limit on open files allows fewer clients than are configured (maxCnxns)", "configured", configured, "allowed", possible,
+			"hint", "raise it with ulimit -n, or with LimitNOFILE in a systemd unit")
+	}
+	return min(cmp.Or(configured, possible), possible)
 }

@@ -1,4 +1,4 @@
-package clustercmd
+package server
 
 import (
 	"cmp"
@@ -9,17 +9,17 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 
 	"quorumlab/network/server/admin"
 	"quorumlab/network/wal"
-	"quorumlab/tui/command/internal/cli"
 )
 
-// refuseZooKeeperData returns an error if a node that has no data of its own would start beside
+// rejectZooKeeperData returns an error if a node that has no data of its own would start beside
 // ZooKeeper's. Its clients would take the empty tree for the loss of everything.
-func (s *server) refuseZooKeeperData() error {
+func (s *server) rejectZooKeeperData() error {
 	c := s.config
 	snapshots, logs := c.Data, cmp.Or(c.DataLog, c.Data)
 	if c.ZooCfg != nil {
@@ -38,7 +38,7 @@ func (s *server) refuseZooKeeperData() error {
 	case !inLogs: // The folder of the log is new, so ZooKeeper kept its log beside its snapshots.
 		logs = snapshots
 	}
-	return c.Wrong(path, s.importSteps(snapshots, logs), "%s holds ZooKeeper's data, which has not been imported; the server would serve an empty tree",
+	return c.Wrong(path, s.importInstructions(snapshots, logs), "%s holds ZooKeeper's data, which has not been imported; the server would serve an empty tree",
 		filepath.Join(folder, "version-2"))
 }
 
@@ -53,24 +53,24 @@ func hasZooKeeperData(dir string) (bool, error) {
 	}), err
 }
 
-// importSteps explains how to take over the data in ZooKeeper's folders, with every setting that the
+// importInstructions explains how to take over the data in ZooKeeper's folders, with every setting that the
 // present configuration lacks for that.
-func (s *server) importSteps(snapshots, logs string) string {
+func (s *server) importInstructions(snapshots, logs string) string {
 	const backup = "zookeeper.jsonl"
 	c := s.config
 	arguments := []string{"cluster", "import", snapshots, backup}
 	if logs != snapshots {
 		arguments = append(arguments, "--logs", logs)
 	}
-	settings, client := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
-	if client == "" {
-		settings, client = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
+	settings, address := []string{c.Example("awaitRestore", "true")}, httpAddress(c.Listen.Admin)
+	if address == "" {
+		settings, address = append(settings, c.Example("listen.admin", "8080")), "127.0.0.1:8080"
 		if c.ZooCfg != nil {
 			settings = append(settings, "admin.enableServer=true")
 		}
 	}
 	login := ""
-	if s.adminNeedsLogin(isLoopback(client)) {
+	if s.adminNeedsLogin(isLoopback(address)) {
 		if login = " with the login (NAME:PASSWORD) in " + admin.LoginVariable; !s.hasAdminLogin() {
 			settings = append(settings, c.Example("http.login", "NAME:PASSWORD"))
 		}
@@ -78,8 +78,8 @@ func (s *server) importSteps(snapshots, logs string) string {
 	if c.HTTP.DisableRestore {
 		settings = append(settings, s.enablingSetting("http.disableRestore"))
 	}
-	if host, port, _ := net.SplitHostPort(client); net.ParseIP(host).IsUnspecified() {
-		client = net.JoinHostPort("127.0.0.1", port)
+	if host, port, _ := net.SplitHostPort(address); net.ParseIP(host).IsUnspecified() {
+		address = net.JoinHostPort("127.0.0.1", port)
 	}
 	return fmt.Sprintf("stop all ZooKeeper servers, and import the data of the one that was the leader:\n"+
 		"          %s\n"+
@@ -87,27 +87,28 @@ func (s *server) importSteps(snapshots, logs string) string {
 		"        They accept no clients until you have run this once%s:\n"+
 		"          %s\n"+
 		"        If ZooKeeper's data is no longer needed, move the folder version-2 away instead.",
-		cli.CommandLine(arguments...), strings.Join(settings, " and "), login, cli.CommandLine("cluster", "restore", backup, "--admin", client))
+		commandLine(arguments...), strings.Join(settings, " and "), login, commandLine("cluster", "restore", backup, "--admin", address))
 }
 
-// awaitsRestoreFile exists while the node accepts no clients. Because it outlives the process, a
+// awaitsRestoreFile returns the name of a marker file that exists while the node waits for a restore.
+// Because the file outlives the process, a
 // restart without the setting awaitRestore does not expose the empty tree.
 func (s *server) awaitsRestoreFile() string { return filepath.Join(s.config.Data, "awaiting-restore") }
 
-// awaitRestore keeps clients away until onRestored is called.
-func (s *server) awaitRestore() error {
+// beginAwaitingRestore makes the node reject clients until onRestored is called.
+func (s *server) beginAwaitingRestore() error {
 	s.awaitsRestore.Store(true)
 	s.log.Warn("the node accepts no clients until a backup has been restored", "hint", "if the cluster has its data already, wait for this node to catch up; "+
 		"otherwise run quorumlab cluster restore FILE --admin ADDRESS; to serve an empty tree instead, "+
 		"remove "+s.config.Example("awaitRestore", "true")+", delete "+s.awaitsRestoreFile()+" and restart the node")
 	err := os.MkdirAll(s.config.Data, 0o700)
 	if err == nil {
-		err = cli.ReplaceFile(s.awaitsRestoreFile(), func(io.Writer) error { return nil })
+		err = writeFileAtomically(s.awaitsRestoreFile(), func(io.Writer) error { return nil })
 	}
 	return failure(errors.Join(err, wal.OS{}.SyncFolder(s.config.Data), wal.OS{}.SyncFolder(filepath.Dir(s.config.Data))))
 }
 
-// onRestored lets clients in. The node's loop calls it when the tree holds a complete backup.
+// onRestored makes the node accept clients. The node's event loop calls it when the tree holds a complete backup.
 func (s *server) onRestored() {
 	if !s.awaitsRestore.Swap(false) {
 		return
@@ -118,4 +119,19 @@ func (s *server) onRestored() {
 			s.log.Warn("a file cannot be removed", "error", err)
 		}
 	}()
+}
+
+// plainArgument matches an argument that needs no quotes in a POSIX shell.
+var plainArgument = regexp.MustCompile(`^[-\w./:]+$`)
+
+// commandLine returns a quorumlab command with the given arguments that can be pasted into a shell.
+func commandLine(arguments ...string) string {
+	line := "quorumlab"
+	for _, argument := range arguments {
+		if !plainArgument.MatchString(argument) {
+			argument = "'" + strings.ReplaceAll(argument, "'", `'\''`) + "'"
+		}
+		line += " " + argument
+	}
+	return line
 }

@@ -1,0 +1,115 @@
+package server
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/protocols"
+)
+
+// Check validates a configuration as Run does, and writes a description of the node that it would
+// start to w. It opens no port and changes no file, so it may be called while the node runs. Its errors
+// are those of Run.
+func Check(w io.Writer, protocol protocols.Protocol, config *nodeconfig.Config) error {
+	s := newServer(protocol, config, []Option{WithLogOutput(io.Discard)})
+	plan, err := s.preflight()
+	if err != nil {
+		return err
+	}
+	table := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
+	for _, row := range slices.Concat(s.describeNode(plan), s.describeListeners()) {
+		fmt.Fprintf(table, "%s\t%s\n", row[0], row[1])
+	}
+	if config.ZooCfg != nil {
+		fmt.Fprintln(table)
+		for _, setting := range config.ZooCfg.Settings {
+			fmt.Fprintf(table, "%s\t%s\t%s\n", setting.Support, setting.Place, strings.TrimSpace(setting.Text+"  "+setting.Note))
+		}
+	}
+	return table.Flush()
+}
+
+// describeNode returns the rows (label and text) of Check's output that describe the node's cluster,
+// data and parameters.
+func (s *server) describeNode(plan startPlan) [][2]string {
+	c := s.config
+	var voters []string
+	for _, id := range c.Nodes() {
+		if c.Members == nil || slices.Contains(c.Members, id) {
+			voters = append(voters, fmt.Sprint(id))
+		}
+	}
+	rows := [][2]string{
+		{"node", fmt.Sprintf("%d of the cluster %s, with the protocol %s", c.ID, c.Cluster, c.Protocol)},
+		{"voters", strings.Join(voters, ",") + ", if the cluster is new"},
+	}
+	for _, id := range slices.Sorted(maps.Keys(c.Peers)) {
+		rows = append(rows, [2]string{fmt.Sprintf("peer %d", id), c.Peers[id]})
+	}
+	data := c.Data + ", which is new"
+	if plan.hasLog {
+		data = c.Data + ", which has this node's data"
+	}
+	if plan.awaitsRestore {
+		data += "; no client is accepted until a backup has been restored"
+	}
+	var parameters []string
+	for _, name := range slices.Sorted(maps.Keys(plan.parameters)) {
+		if name != "servers" {
+			parameters = append(parameters, name+"="+plan.parameters[name])
+		}
+	}
+	return append(rows,
+		[2]string{"data", data}, [2]string{"log", cmp.Or(c.DataLog, c.Data)}, [2]string{"audit log", cmp.Or(c.ZooKeeper.Audit, "none")},
+		[2]string{"tick", c.Tick.String()}, [2]string{"parameters", strings.Join(parameters, " ")})
+}
+
+// describeListeners returns the rows (label and text) of Check's output that describe each port and
+// its protection.
+func (s *server) describeListeners() (rows [][2]string) {
+	c, z := s.config, &s.config.ZooKeeper
+	add := func(name, address, protection string) {
+		if address != "" {
+			rows = append(rows, [2]string{name + " port", address + ", " + protection})
+		}
+	}
+	if c.TLS != nil {
+		add("peer", c.Listen.Peers, "with mutual TLS")
+	} else {
+		add("peer", c.Listen.Peers, "without TLS: anybody who reaches it can act as a server")
+	}
+	login, withTLS := "no login is needed", "with TLS (client certificates: "+cmp.Or(z.ClientAuth, "need")+"); "
+	if len(z.RequireAuth) > 0 {
+		login = "clients must log in by " + strings.Join(z.RequireAuth, " or ")
+	}
+	switch {
+	case !nodeconfig.Znodes(c.Protocol) && c.HTTP.Login != "":
+		add("client", httpAddress(c.Listen.Clients), "HTTP; a login is needed")
+	case !nodeconfig.Znodes(c.Protocol):
+		add("client", httpAddress(c.Listen.Clients), "HTTP; "+login)
+	case z.Unified:
+		add("client", c.Listen.Clients, "without or "+withTLS+login)
+	case z.TLS != nil && z.Secure == "":
+		add("client", c.Listen.Clients, withTLS+login)
+	default:
+		add("client", c.Listen.Clients, "without TLS; "+login)
+	}
+	add("secure client", z.Secure, withTLS+login)
+	admin := "no login is needed"
+	if needsLogin := s.adminNeedsLogin(isLoopback(httpAddress(c.Listen.Admin))); needsLogin && !s.hasAdminLogin() {
+		admin = "only health and metrics, because no login is configured"
+	} else if needsLogin {
+		admin = "all but health and metrics need a login"
+	}
+	if disabled := slices.Sorted(maps.Keys(s.disabledOperations())); len(disabled) > 0 {
+		admin += "; disabled: " + strings.Join(disabled, ", ")
+	}
+	add("admin", httpAddress(c.Listen.Admin), admin)
+	return rows
+}

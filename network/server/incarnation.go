@@ -1,0 +1,246 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/codec"
+	"quorumlab/protocols/kv"
+	"quorumlab/protocols/zookeeper"
+)
+
+// startIncarnation starts a new incarnation of the node from its disk, with the current configuration.
+func (s *server) startIncarnation(ctx context.Context) error {
+	c := s.config
+	parameters, err := Parameters(s.protocol, c)
+	if err != nil {
+		return err
+	}
+	typeCodec, err := codec.NewCodec(kv.Types().With(s.protocol.Types))
+	if err != nil {
+		return fmt.Errorf("the types of the protocol %s: %w", s.protocol.Name, err)
+	}
+	disk := wal.Options{
+		Codec: typeCodec, Identity: s.diskIdentity(parameters), LogDir: c.DataLog,
+		Forced:  s.admin.ObserveFsync,
+		Monitor: s.diskMonitor,
+		Damaged: func(file, what string) { s.log.Warn("a file "+what, "file", file) },
+	}
+	driver := tcp.Config{
+		Cluster: c.Cluster, Format: s.protocolIdentity(parameters), Self: c.ID, Peers: c.Peers, Links: s.protocol.Links,
+		Codec: typeCodec, Observe: []func(tcp.Step){s.admin.Observe, s.observeNotes}, Log: s.log,
+		Limits: c.DriverLimits().WithTimeouts(s.protocol.Timeouts.Durations(parameters, c.Tick)),
+	}
+	driver.Limits.Strangers = s.connectionLimits.Unauthenticated
+	if nodeconfig.Znodes(c.Protocol) {
+		driver.Observe = append(driver.Observe, s.port.Observe)
+		driver.Wall = func(ahead time.Duration) protocols.Command { return zookeeper.WallClock(ahead) }
+	}
+	if s.injector != nil {
+		installInjector(s.injector, &driver, &disk)
+	}
+	s.restrictFolderAccess(c.Data)
+	s.restrictFolderAccess(c.DataLog)
+	store := wal.New(c.Data, disk)
+	s.incarnationClosers = []io.Closer{store}
+	driver.Disk, driver.Label = store, store
+	if driver.TLS, err = s.loadTLSIdentity("$.tls", c.TLS); err != nil {
+		return err
+	}
+	if c.Listen.Peers != "" {
+		if driver.Listener, err = s.listen("$.listen.peers", c.Listen.Peers, &s.incarnationClosers); err != nil {
+			return err
+		}
+	}
+	incarnation := s.describeIncarnation(parameters)
+	if incarnation.Members, err = s.bootstrap(ctx, &driver); err != nil {
+		return err
+	}
+	incarnation.Nodes = slices.Sorted(slices.Values(append(c.Nodes(), driver.Founding.Gone(c.ID, c.Peers)...)))
+	return s.startDriver(&driver, incarnation)
+}
+
+// protocolIdentity returns the name of the protocol followed by the settings on which its safety
+// depends. Both the data folder and the peers reject a node for which this text has changed.
+func (s *server) protocolIdentity(parameters map[string]string) string {
+	return strings.TrimSpace(s.protocol.Name + " " + s.protocol.FixedSettings(s.config.Tick, parameters))
+}
+
+// diskIdentity returns the text that marks a data folder as belonging to this node of this cluster.
+func (s *server) diskIdentity(parameters map[string]string) string {
+	return fmt.Sprintf("%s node %d, %s", s.config.Cluster, s.config.ID, s.protocolIdentity(parameters))
+}
+
+// describeIncarnation returns the Incarnation that the current configuration asks for.
+func (s *server) describeIncarnation(parameters map[string]string) Incarnation {
+	c := s.config
+	return Incarnation{Self: c.ID, Nodes: c.Nodes(), Members: c.Members, Machine: s.machine, Parameters: parameters}
+}
+
+// The values of Incarnation.Machine.
+const (
+	machineJournal = "journal"
+	machineKV      = "kv"
+)
+
+// chooseMachine returns machineJournal if the protocol has a single log that it exposes, which backups
+// and digests need. Otherwise it returns machineKV, which every protocol accepts. It constructs a trial
+// node to find out, so its error also reports invalid parameters.
+func (s *server) chooseMachine(parameters map[string]string) (string, error) {
+	incarnation := s.describeIncarnation(parameters)
+	incarnation.Machine = machineKV
+	node, err := s.newNode(incarnation)
+	_, exposesLog := protocols.As[protocols.UncommittedLog](node)
+	if nodeconfig.Znodes(s.protocol.Name) || exposesLog && s.protocol.NewMachine == nil {
+		return machineJournal, err
+	}
+	return machineKV, err
+}
+
+// newNode constructs the protocol's node for an incarnation.
+func (s *server) newNode(incarnation Incarnation) (protocols.Node, error) {
+	var machine protocols.StateMachine
+	switch {
+	case s.protocol.NewMachine != nil:
+		machine = s.protocol.NewMachine(nil)
+	case incarnation.Machine == machineJournal:
+		machine = kv.NewJournal()
+	default:
+		machine = kv.NewKV()
+	}
+	node, err := s.protocol.New(protocols.Config{
+		Self: incarnation.Self, Nodes: incarnation.Nodes, Members: incarnation.Members,
+		Machine: machine, Tick: s.config.Tick, Parameters: incarnation.Parameters,
+	})
+	if err != nil {
+		return nil, s.config.Wrong(parameterPath(s.config, err), "", "%s: %v", s.protocol.Name, err)
+	}
+	if s.mutant.Wrap != nil {
+		node = s.mutant.Wrap(node)
+	}
+	return node, nil
+}
+
+// bootstrap finds out, from the disk or from the peers, which nodes voted when the cluster was new, and
+// returns them.
+func (s *server) bootstrap(ctx context.Context, driver *tcp.Config) ([]protocols.NodeID, error) {
+	c := s.config
+	members := c.Members
+	if members == nil {
+		members = c.Nodes()
+	}
+	var err error
+	if driver.Founding, err = tcp.Found(ctx, *driver, members); err != nil {
+		return nil, failure(err)
+	}
+	if initial := driver.Founding.Members(); c.Members != nil && !slices.Equal(c.Members, initial) {
+		s.log.Warn("the members in the configuration are ignored: the cluster began with others, and its log has all changes since",
+			"configured", c.Members, "first", initial, "hint", "to change who votes: PUT /members at the admin address")
+	}
+	if missing := driver.Founding.Gone(c.ID, c.Peers); len(missing) > 0 {
+		s.log.Info("nodes of this cluster are missing from the peers: they are presumed gone for good", "nodes", missing,
+			"hint", "add those that still vote to the peers, or take their votes away: PUT /members at the admin address")
+		driver.Peers = map[protocols.NodeID]string{} // c.Peers is nil if this node is the only one left.
+		maps.Copy(driver.Peers, c.Peers)
+		for _, id := range missing {
+			driver.Peers[id] = ""
+		}
+	}
+	return driver.Founding.Members(), nil
+}
+
+// startDriver constructs the node of an incarnation, starts its event loop, and directs the requests
+// of clients and operators to it.
+func (s *server) startDriver(driver *tcp.Config, incarnation Incarnation) (err error) {
+	if driver.Node, err = s.newNode(incarnation); err != nil {
+		return err
+	}
+	if s.startRecorder != nil {
+		recorder, err := s.startRecorder(incarnation)
+		if err != nil {
+			return err
+		}
+		s.incarnationClosers = append(s.incarnationClosers, recorder)
+		record := func(step tcp.Step) { recorder.Observe(step.At, step.Now, step.Event, step.Effects) }
+		driver.Observe = slices.Insert(driver.Observe, 0, record)
+	}
+	s.admin.Began(incarnation.Members)
+	if s.driver, err = tcp.Start(*driver); err != nil {
+		return failure(err)
+	}
+	s.incarnationClosers = append(s.incarnationClosers, s.driver)
+	s.admin.Open(s.driver)
+	if s.port != nil {
+		s.port.Open(s.driver)
+	}
+	return nil
+}
+
+// requestReload asks the goroutine in run to reload the configuration, and returns the result.
+func (s *server) requestReload(ctx context.Context) error {
+	result := make(chan error, 1)
+	select {
+	case s.reloadRequests <- result:
+		return <-result
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// reload reads the configuration file again, and restarts the node if its peers have changed. If any
+// other setting has changed, reload returns an error and leaves the node running.
+func (s *server) reload(ctx context.Context) error {
+	next, err := s.config.Again()
+	switch {
+	case err != nil:
+		return err
+	case !s.config.SameButPeers(next):
+		return errors.New("only the peers can change while a node runs; restart it for everything else")
+	case maps.Equal(s.config.Peers, next.Peers):
+		return nil
+	case s.admin.DiskStall() != "": // The restart would hang, with the node stopped.
+		return errors.New(s.admin.DiskStall())
+	}
+	s.log.Info("the node restarts with other peers", "peers", slices.Sorted(maps.Keys(next.Peers)))
+	s.transferLeadership()
+	if err := s.driver.Close(); err != nil {
+		return err
+	}
+	closeAll(s.incarnationClosers)
+	s.config = next
+	if err := s.startIncarnation(ctx); err != nil {
+		s.fatalErrors <- err // No incarnation is running now.
+		return err
+	}
+	return nil
+}
+
+// transferLeadership makes another member the leader if this node leads, and waits up to a second for
+// that. A transfer interrupts clients for less time than an election timeout would.
+func (s *server) transferLeadership() {
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	s.admin.HandOver(ctx)
+}
+
+// restrictFolderAccess sets the mode of an existing, empty data folder to 0700. A folder that already
+// has files may be open to other users on purpose, so it only gets a warning.
+func (s *server) restrictFolderAccess(dir string) {
+	if info, err := os.Stat(dir); err != nil || !info.IsDir() || info.Mode().Perm()&0o077 == 0 {
+		return
+	}
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) > 0 || os.Chmod(dir, 0o700) != nil {
+		s.log.Warn("other users have access to the data folder", "hint", "chmod 700 "+dir)
+	}
+}

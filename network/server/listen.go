@@ -1,0 +1,164 @@
+package server
+
+import (
+	"errors"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"net/netip"
+	"strconv"
+	"syscall"
+	"time"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkport"
+	"quorumlab/network/tcp"
+)
+
+// listen opens a TCP listener and appends it to closers. The path locates the address in the
+// configuration, for the error. An address that is in use is retried briefly, because another cluster
+// that is starting on this machine may be probing it.
+func (s *server) listen(path, address string, closers *[]io.Closer) (net.Listener, error) {
+	for deadline := time.Now().Add(300 * time.Millisecond); ; time.Sleep(10 * time.Millisecond) {
+		listener, err := net.Listen("tcp", address)
+		if err == nil {
+			*closers = append(*closers, listener)
+			return listener, nil
+		}
+		if !errors.Is(err, syscall.EADDRINUSE) || time.Now().After(deadline) {
+			_, port, _ := net.SplitHostPort(address)
+			return nil, s.config.Wrong(path, "ss -ltnp 'sport = :"+port+"' shows which process listens there", "%v", err)
+		}
+	}
+}
+
+// The timeouts of an HTTP connection.
+const (
+	readHeaderTimeout = 5 * time.Second
+	readTimeout       = 30 * time.Second
+	idleTimeout       = 2 * time.Minute
+)
+
+// maxHTTPClients is the maximum number of HTTP connections at the client address.
+const maxHTTPClients = 4096
+
+// serveHTTP serves the requests that arrive at listener in a new goroutine, until the server closes.
+func (s *server) serveHTTP(listener net.Listener, handler http.Handler) {
+	httpServer := &http.Server{
+		Handler: handler, ReadHeaderTimeout: readHeaderTimeout, ReadTimeout: readTimeout, IdleTimeout: idleTimeout,
+		MaxHeaderBytes: 16 << 10, ErrorLog: slog.NewLogLogger(s.log.Handler(), slog.LevelDebug),
+	}
+	s.httpServers = append(s.httpServers, httpServer)
+	go func() {
+		if err := httpServer.Serve(listener); !errors.Is(err, http.ErrServerClosed) {
+			s.fatalErrors <- err
+		}
+	}()
+}
+
+// httpAddress returns the address at which an HTTP listener is opened. An address without a host means
+// loopback, not all interfaces.
+func httpAddress(address string) string {
+	if host, port, err := net.SplitHostPort(address); err == nil && host == "" {
+		return net.JoinHostPort("127.0.0.1", port)
+	}
+	return address
+}
+
+// listensOnLoopback reports whether only this machine can reach a listener.
+func listensOnLoopback(listener net.Listener) bool { return isLoopback(listener.Addr().String()) }
+
+// listenForCommands opens the client address of a protocol other than ZooKeeper, and serves POST
+// /v1/command there.
+func (s *server) listenForCommands() (err error) {
+	c := s.config
+	if s.clientListener, err = s.listen("$.listen.clients", httpAddress(c.Listen.Clients), &s.closers); err != nil {
+		return err
+	}
+	if !listensOnLoopback(s.clientListener) && c.HTTP.Login == "" {
+		s.log.Warn("anybody who reaches this address can read, change and delete everything", "address", s.clientListener.Addr().String(),
+			"hint", "set "+c.Example("http.login", "NAME:PASSWORD")+", or listen on 127.0.0.1")
+	}
+	s.serveHTTP(tcp.LimitListener(s.clientListener, min(s.connectionLimits.Clients, maxHTTPClients)), s.admin.Guard(s.admin.Clients()))
+	return nil
+}
+
+// listenForAdmins opens and serves the admin address, if the configuration has one.
+func (s *server) listenForAdmins() error {
+	c := s.config
+	if c.Listen.Admin == "" {
+		return nil
+	}
+	listener, err := s.listen("$.listen.admin", httpAddress(c.Listen.Admin), &s.closers)
+	if err != nil {
+		return err
+	}
+	access := admin.AdminAccess{
+		NeedsLogin: s.adminNeedsLogin(listensOnLoopback(listener)), Disabled: s.disabledOperations(),
+		HostHint: "use the node's address, log in, or set " + c.Example("http.hosts", "NAME"),
+	}
+	if access.NeedsLogin && !s.hasAdminLogin() {
+		access.LoginHint = "this node has no login yet: set " + c.Example("http.login", "NAME:PASSWORD")
+		if nodeconfig.Znodes(c.Protocol) {
+			access.LoginHint += " or " + c.Example("zookeeper.superDigest", "NAME:DIGEST")
+		}
+		access.LoginHint += ", and restart the node"
+		s.log.Warn("the admin address serves only health and metrics", "address", listener.Addr().String(), "hint", access.LoginHint)
+	}
+	handler := s.admin.Admin()
+	if s.port != nil {
+		mux := http.NewServeMux()
+		mux.Handle("/", handler)
+		mux.Handle("GET /commands/", s.port.Commands(admin.IsAuthorized))
+		handler = mux
+		access.IsPublic, access.Audit = zkport.IsPublicCommand, s.port.AuditAdmin
+		access.IsAdministrator = func(login string) bool { return s.port.IsSuperuser(login) || c.HTTP.RootACL && s.port.OwnsRoot(login) }
+	}
+	s.serveHTTP(tcp.LimitListener(listener, s.connectionLimits.Admin), s.admin.GuardAdmin(handler, access))
+	return nil
+}
+
+// adminNeedsLogin reports whether the admin address needs a login. If clients must log in, so must
+// callers on loopback, because a backup would otherwise give them the data.
+func (s *server) adminNeedsLogin(onLoopback bool) bool {
+	return !onLoopback || s.config.HTTP.Login != "" || len(s.config.ZooKeeper.RequireAuth) > 0
+}
+
+// hasAdminLogin reports whether anybody can log in at the admin address.
+func (s *server) hasAdminLogin() bool {
+	return s.config.HTTP.Login != "" || s.config.HTTP.RootACL || s.config.ZooKeeper.SuperDigest != ""
+}
+
+// disabledOperations maps each admin operation that the configuration turns off to a hint on how to
+// turn it on.
+func (s *server) disabledOperations() map[string]string {
+	c, disabled := s.config, map[string]string{}
+	for _, operation := range []struct {
+		name, path string
+		disabled   bool
+	}{
+		{admin.OperationMembers, "http.disableMembers", c.HTTP.DisableMembers},
+		{admin.OperationBackup, "http.disableBackup", c.HTTP.DisableBackup},
+		{admin.OperationRestore, "http.disableRestore", c.HTTP.DisableRestore},
+	} {
+		if operation.disabled {
+			disabled[operation.name] = "set " + s.enablingSetting(operation.path) + " and restart the node"
+		}
+	}
+	return disabled
+}
+
+// enablingSetting returns the configuration line that enables the operation which the setting at path,
+// such as http.disableBackup, disables. In a zoo.cfg the value is true, and in YAML it is false.
+func (s *server) enablingSetting(path string) string {
+	return s.config.Example(path, strconv.FormatBool(s.config.ZooCfg != nil))
+}
+
+// isLoopback reports whether only this machine can reach an address.
+func isLoopback(address string) bool {
+	host, _, _ := net.SplitHostPort(address)
+	ip, err := netip.ParseAddr(host)
+	return host == "localhost" || err == nil && ip.IsLoopback()
+}

@@ -1,0 +1,117 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"io"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
+	"quorumlab/protocols"
+	"quorumlab/protocols/display"
+	"quorumlab/protocols/grayfailure"
+	"quorumlab/protocols/zab"
+)
+
+// newLogger returns a logger that writes to w with the configured level and format.
+func newLogger(w io.Writer, config nodeconfig.Log) *slog.Logger {
+	var level slog.Level
+	level.UnmarshalText([]byte(cmp.Or(config.Level, "info"))) // Package nodeconfig has validated the level.
+	options := &slog.HandlerOptions{Level: level}
+	if config.Format == "json" {
+		return slog.New(slog.NewJSONHandler(w, options))
+	}
+	return slog.New(slog.NewTextHandler(w, options))
+}
+
+// logIgnoredSettings logs the settings of a zoo.cfg that have no effect on this server.
+func (s *server) logIgnoredSettings() {
+	if s.config.ZooCfg == nil {
+		return
+	}
+	var harmless []string
+	for _, setting := range s.config.ZooCfg.Settings {
+		switch setting.Support {
+		case nodeconfig.Harmless:
+			harmless = append(harmless, setting.Text)
+		case nodeconfig.Unsupported, nodeconfig.Unknown:
+			s.log.Warn("an "+string(setting.Support)+" setting has no effect", "setting", setting.Text, "place", setting.Place,
+				"hint", cmp.Or(setting.Note, "quorumlab serve --settings lists all settings"))
+		}
+	}
+	if len(harmless) > 0 {
+		s.log.Info("some settings are not needed by this server", "settings", strings.Join(harmless, " "))
+	}
+}
+
+// observeNotes logs the notes of a step that an operator needs, such as a change of role and its
+// reason. If the node reports that its history has diverged, observeNotes also saves the node's data.
+func (s *server) observeNotes(step tcp.Step) {
+	for _, effect := range step.Effects {
+		note, ok := effect.(protocols.Note)
+		if !ok {
+			continue
+		}
+		switch note.Kind {
+		case protocols.Role:
+			s.log.Info("the node has a new role", "role", note.Text)
+		case protocols.Leading:
+			s.log.Info("the node leads", "epoch", display.Term(note.Term))
+		case zab.Left:
+			s.log.Info("the node is looking for a leader", "reason", note.Text)
+		case grayfailure.DiskStalled:
+			s.log.Error("the node neither leads nor votes until its stalled fsync returns")
+		case grayfailure.DiskRecovered:
+			s.log.Info("the node rejoins the cluster, because its fsync has returned")
+		case grayfailure.GivingWay:
+			s.log.Warn("the node gives way to other candidates", "reason", note.Text,
+				"hint", "check whether large packets get through between the servers (ping -M do -s 1472), and check the disks")
+		case protocols.Diverged:
+			if s.machine == machineJournal {
+				s.saveDivergedData(step.Node)
+			}
+		case protocols.VotesLost:
+			if note.Value == nil {
+				s.log.Warn("the node joins with an empty or replaced disk", "reason", note.Text)
+				continue
+			}
+			s.log.Error(note.Text, "nodes", note.Value, "hint", "start these nodes with their original disks. If those are lost for good, "+
+				"GET /backup?local=yes from the most up-to-date node, and restore that into a new cluster (see quorumlab cluster backup --help)")
+		}
+	}
+}
+
+// saveDivergedData writes a backup of the node's data to the data folder before the node adopts the
+// history of its peers. Some of the data may have been acknowledged and exist nowhere else.
+func (s *server) saveDivergedData(node protocols.Node) {
+	write := s.admin.Keep(node)
+	file := filepath.Join(s.config.Data, time.Now().UTC().Format("diverged-20060102T150405.jsonl"))
+	go func() {
+		s.log.Error("this node's history diverges from the cluster's, because a node continued with an older copy of its disk: " +
+			"this node adopts the history of the others, and acknowledged writes may be lost")
+		if err := writeFileAtomically(file, write); err != nil {
+			s.log.Error("this node's old data cannot be saved", "error", err)
+			return
+		}
+		s.log.Warn("a backup of this node's old data was saved", "file", file)
+	}()
+}
+
+// writeFileAtomically creates the named file with the output of write. The file appears only once it is
+// complete and synced.
+func writeFileAtomically(name string, write func(io.Writer) error) error {
+	file, err := os.OpenFile(name+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(write(file), file.Sync(), file.Close()); err != nil {
+		os.Remove(file.Name())
+		return err
+	}
+	return os.Rename(file.Name(), name)
+}

@@ -1,0 +1,81 @@
+package server
+
+import (
+	"io"
+	"time"
+
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// An Option changes how Run operates a node, in a way that a configuration file cannot express.
+type Option func(*server)
+
+// WithLogOutput makes the node write its log to w instead of the standard error.
+func WithLogOutput(w io.Writer) Option { return func(s *server) { s.logOutput = w } }
+
+// WithMutant runs the node with a known bug, to test whether the bug is detected.
+func WithMutant(mutant protocols.Mutant) Option { return func(s *server) { s.mutant = mutant } }
+
+// WithRecorder makes Run call start before each incarnation of the node, and pass every step of that
+// incarnation to the Recorder that start returns.
+func WithRecorder(start func(Incarnation) (Recorder, error)) Option {
+	return func(s *server) { s.startRecorder = start }
+}
+
+// WithFaultInjector lets injector disturb the node's clock, speed and disk.
+func WithFaultInjector(injector FaultInjector) Option {
+	return func(s *server) { s.injector = injector }
+}
+
+// An Incarnation describes one run of a node, from a start to the next stop. It holds everything that
+// is needed to construct the same node again for a replay.
+type Incarnation struct {
+	// Self is the ID of the node.
+	Self protocols.NodeID
+	// Nodes holds the IDs of all nodes, including Self, in increasing order.
+	Nodes []protocols.NodeID
+	// Members holds the nodes that voted when the cluster was new.
+	Members []protocols.NodeID
+	// Machine names the replicated state machine: "journal" for kv.Journal, or "kv" for kv.KV. It has
+	// no effect if the protocol brings its own state machine.
+	Machine string
+	// Parameters holds the value of every parameter of the protocol, including defaults.
+	Parameters map[string]string
+}
+
+// A Recorder records the steps of one incarnation of a node.
+type Recorder interface {
+	// Observe records one step before its effects are carried out. The step happened at the wall-clock
+	// time at, when the node's own clock showed clock.
+	Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects)
+	// Close is called after the incarnation's last step.
+	Close() error
+}
+
+// A FaultInjector injects the faults that cannot be caused from outside a process.
+type FaultInjector interface {
+	// Clock returns the time that the node's clock shows.
+	Clock() time.Duration
+	// AfterStep is called by the node's event loop after each step. It may block to slow the node down.
+	AfterStep()
+	// BeforeSync is called before each batch of writes is written and synced. An error fails the batch.
+	BeforeSync() error
+	// AfterSync is called after each successful fsync, before the node learns of it.
+	AfterSync()
+	// FS returns the file system on which the node keeps its data.
+	FS() wal.FS
+}
+
+// installInjector connects a fault injector to the driver and the disk of an incarnation.
+func installInjector(injector FaultInjector, driver *tcp.Config, disk *wal.Options) {
+	driver.Clock = injector.Clock
+	driver.Observe = append(driver.Observe, func(tcp.Step) { injector.AfterStep() })
+	disk.BeforeForce, disk.FS = injector.BeforeSync, injector.FS()
+	observeSync := disk.Forced
+	disk.Forced = func(duration time.Duration) {
+		injector.AfterSync()
+		observeSync(duration)
+	}
+}

@@ -1,0 +1,166 @@
+package server
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+	"quorumlab/protocols/catalog"
+)
+
+// startPlan holds the results of the checks that precede the start of a node.
+type startPlan struct {
+	// parameters holds the value of every parameter of the protocol.
+	parameters map[string]string
+	// hasLog is true if the node has run before, and keeps its data.
+	hasLog bool
+	// awaitsRestore is true if the node accepts no clients until a backup has been restored.
+	awaitsRestore bool
+}
+
+// preflight makes every check that needs no port and changes no file. Both Run and Check begin with
+// it, so they reject the same configurations in the same way.
+func (s *server) preflight() (p startPlan, err error) {
+	c := s.config
+	if s.mutant.Protocol != "" && s.mutant.Protocol != s.protocol.Name {
+		return p, fmt.Errorf("the mutant %s belongs to the protocol %s, not to %s", s.mutant.Name, s.mutant.Protocol, s.protocol.Name)
+	}
+	if err := c.CheckFlags(); err != nil {
+		return p, err
+	}
+	if p.parameters, err = Parameters(s.protocol, c); err != nil {
+		return p, err
+	}
+	if s.machine, err = s.chooseMachine(p.parameters); err != nil {
+		return p, err
+	}
+	if _, err := s.loadTLSIdentity("$.tls", c.TLS); err != nil {
+		return p, err
+	}
+	if _, err := s.loadTLSIdentity("$.zookeeper.tls", c.ZooKeeper.TLS); err != nil {
+		return p, err
+	}
+	if s.connectionLimits, err = tcp.DivideDescriptors(tcp.OpenFilesMax(), len(c.Peers), c.DriverLimits()); err != nil {
+		return p, fmt.Errorf("%w\n  hint: raise the limit with ulimit -n, or with LimitNOFILE in a systemd unit", err)
+	}
+	if err := checkListeners(c); err != nil {
+		return p, err
+	}
+	if err := checkWritable(c.ZooKeeper.Audit); err != nil {
+		return p, c.Wrong("$.zookeeper.audit", "the user that runs the node must be able to write there", "the audit log cannot be written: %v", err)
+	}
+	p.hasLog, err = wal.New(c.Data, wal.Options{Identity: s.diskIdentity(p.parameters), LogDir: c.DataLog}).Check()
+	if errors.Is(err, wal.ErrLogMisplaced) {
+		return p, err
+	}
+	if err = cmp.Or(err, checkWritable(c.Data), checkWritable(c.DataLog)); err != nil {
+		return p, failure(fmt.Errorf("the disk cannot be used: %w", err))
+	}
+	_, err = os.Stat(s.awaitsRestoreFile())
+	if p.awaitsRestore = err == nil || c.AwaitRestore && !p.hasLog; p.awaitsRestore || p.hasLog {
+		return p, nil
+	}
+	return p, s.rejectZooKeeperData()
+}
+
+// loadTLSIdentity reads a certificate, its key and the authority. The path locates their setting in the
+// configuration, for the error. It returns nil if files is nil.
+func (s *server) loadTLSIdentity(path string, files *nodeconfig.TLS) (*tcp.Identity, error) {
+	if files == nil {
+		return nil, nil
+	}
+	identity, err := tcp.NewIdentity(files.Certificate, files.Key, files.Authority, s.log)
+	if err != nil {
+		return nil, s.config.Wrong(path, "files in PEM; relative names start from the folder in which the program was started", "%v", err)
+	}
+	return identity, nil
+}
+
+// checkWritable returns an error if this process can neither write nor create a file or folder. An empty
+// path is not an error.
+func checkWritable(path string) error {
+	const writable = 2 // This is W_OK of access(2).
+	for path != "" {
+		err := syscall.Access(path, writable)
+		if err == nil {
+			return nil
+		}
+		if !errors.Is(err, fs.ErrNotExist) || filepath.Dir(path) == path {
+			return fmt.Errorf("%s: %w\n  hint: the user that runs the node must be able to write to the folder and to all that is in it", path, err)
+		}
+		path = filepath.Dir(path)
+	}
+	return nil
+}
+
+// checkListeners returns an error if two listeners would need the same address.
+func checkListeners(c *nodeconfig.Config) error {
+	clients := c.Listen.Clients
+	if !nodeconfig.Znodes(c.Protocol) {
+		clients = httpAddress(clients)
+	}
+	addresses := map[string]string{
+		"$.listen.peers": c.Listen.Peers, "$.listen.clients": clients, "$.listen.admin": httpAddress(c.Listen.Admin), "$.zookeeper.secure": c.ZooKeeper.Secure,
+	}
+	isWildcard := func(host string) bool { return host == "" || net.ParseIP(host).IsUnspecified() }
+	paths := slices.Sorted(maps.Keys(addresses))
+	for i, path := range paths {
+		host, port, _ := net.SplitHostPort(addresses[path])
+		for _, other := range paths[i+1:] {
+			otherHost, otherPort, _ := net.SplitHostPort(addresses[other])
+			if port != "" && port != "0" && port == otherPort && (host == otherHost || isWildcard(host) || isWildcard(otherHost)) {
+				return c.Wrong(path, "give each listener a port of its own", "the port %s is used twice", port)
+			}
+		}
+	}
+	return nil
+}
+
+// Parameters returns the value of every parameter with which Run would start the protocol. A value in
+// the configuration takes precedence over the protocol's ServerDefaults, and those over its ordinary
+// defaults. The error is a *nodeconfig.Problem if the configuration names another protocol, if the
+// protocol cannot run on a real cluster, or if a parameter is unknown or not one of its choices.
+func Parameters(protocol protocols.Protocol, config *nodeconfig.Config) (map[string]string, error) {
+	switch {
+	case config.Protocol != protocol.Name:
+		return nil, config.Wrong("$.protocol", "protocol: "+protocol.Name, "this program does not run the protocol %q", config.Protocol)
+	case protocol.LabOnly != "":
+		return nil, config.Wrong("$.protocol", "", "the protocol %q cannot be served: %s", config.Protocol, protocol.LabOnly)
+	}
+	values := map[string]string{}
+	maps.Copy(values, protocol.ServerDefaults)
+	if nodeconfig.Znodes(config.Protocol) {
+		values["servers"] = config.Servers()
+	}
+	for _, name := range slices.Sorted(maps.Keys(config.Parameters)) {
+		values[name] = config.Parameters[name]
+		if _, err := catalog.Parameters(protocol, values); err != nil {
+			return nil, config.Wrong("$.parameters."+name, "", "%v", err)
+		}
+	}
+	return catalog.Parameters(protocol, values)
+}
+
+// parameterPath returns the path in the configuration of the parameter that caused an error of
+// Protocol.New. It returns the path of all parameters if the error blames none that is configured.
+func parameterPath(config *nodeconfig.Config, err error) string {
+	if invalid, ok := errors.AsType[*protocols.ParameterError](err); ok {
+		for _, name := range append([]string{invalid.Name}, invalid.With...) {
+			if _, configured := config.Parameters[name]; configured {
+				return "$.parameters." + name
+			}
+		}
+	}
+	return "$.parameters"
+}

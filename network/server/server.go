@@ -1,0 +1,282 @@
+package server
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"net/http"
+	"os"
+	"os/signal"
+	"path/filepath"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"quorumlab/network/server/admin"
+	"quorumlab/network/server/nodeconfig"
+	"quorumlab/network/server/zkport"
+	"quorumlab/network/tcp"
+	"quorumlab/network/wal"
+	"quorumlab/protocols"
+)
+
+// Run runs one node of a cluster until ctx is canceled, and then shuts the node down cleanly: a leader
+// transfers its leadership first, and requests in flight get a few seconds to finish.
+//
+// Run returns nil after a clean shutdown, and a *FailureError if the node could not continue. Any
+// other error means that the configuration was rejected; a *nodeconfig.Problem gives the position.
+//
+// Run is meant to be the main work of its process. It reloads the list of peers from the configuration
+// file on SIGHUP, and it tunes the garbage collector unless GOGC is set.
+func Run(ctx context.Context, protocol protocols.Protocol, config *nodeconfig.Config, options ...Option) error {
+	s := newServer(protocol, config, options)
+	s.diskMonitor = wal.NewMonitor(config.Log.FsyncWarning, s.log)
+	tuneGC()
+	return s.runUnlessDiskHangs(ctx)
+}
+
+// A FailureError reports that a node with a valid configuration had to stop, for example because its
+// disk failed or belongs to another node.
+type FailureError struct {
+	// Err is the cause of the failure.
+	Err error
+}
+
+// Error returns the text of the cause.
+func (e *FailureError) Error() string { return e.Err.Error() }
+
+// Unwrap returns the cause.
+func (e *FailureError) Unwrap() error { return e.Err }
+
+// failure wraps err in a FailureError. It returns nil if err is nil.
+func failure(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &FailureError{Err: err}
+}
+
+// server holds a running node and everything around it that outlives one incarnation: the
+// configuration, the listeners and the log.
+type server struct {
+	protocol protocols.Protocol
+	config   *nodeconfig.Config
+	log      *slog.Logger
+
+	// The next four fields are set by options.
+	logOutput     io.Writer
+	mutant        protocols.Mutant
+	startRecorder func(Incarnation) (Recorder, error)
+	injector      FaultInjector
+
+	// machine names the replicated state machine, as in Incarnation.Machine.
+	machine     string
+	diskMonitor *wal.Monitor
+	// admin serves the node's HTTP requests.
+	admin *admin.Door
+	// port serves ZooKeeper's clients. It is nil for other protocols.
+	port           *zkport.Port
+	clientListener net.Listener
+	// connectionLimits divides the process's file descriptors among the listeners.
+	connectionLimits tcp.ConnectionLimits
+	// portListeners are the listeners whose connections go to port.
+	portListeners []io.Closer
+	httpServers   []*http.Server
+	// closers are the other files and listeners that stay open until Run returns.
+	closers []io.Closer
+	// awaitsRestore is true while clients are rejected because no backup has been restored yet.
+	awaitsRestore atomic.Bool
+	// fatalErrors receives the errors of listeners and of failed restarts, each of which ends Run.
+	fatalErrors chan error
+	// reloadRequests receives, for each POST /reload, the channel on which the result is expected.
+	reloadRequests chan chan<- error
+
+	// driver runs the current incarnation of the node.
+	driver *tcp.Driver
+	// incarnationClosers are closed, in reverse order, when the current incarnation ends.
+	incarnationClosers []io.Closer
+}
+
+// newServer returns a server that has opened nothing yet.
+func newServer(protocol protocols.Protocol, config *nodeconfig.Config, options []Option) *server {
+	s := &server{
+		protocol: protocol, config: config, logOutput: os.Stderr,
+		fatalErrors: make(chan error, 3), reloadRequests: make(chan chan<- error),
+	}
+	for _, option := range options {
+		option(s)
+	}
+	s.log = newLogger(s.logOutput, config.Log).With("node", config.ID)
+	return s
+}
+
+// maxShutdownStall is how long a node that is shutting down waits for one fsync.
+const maxShutdownStall = 3 * time.Second
+
+// runUnlessDiskHangs returns the result of run. If a hung fsync keeps run from returning after ctx was
+// canceled, run is abandoned so that the process can exit, which is as safe as a crash.
+func (s *server) runUnlessDiskHangs(ctx context.Context) error {
+	monitorCtx, stop := context.WithCancel(context.Background())
+	defer stop()
+	go s.diskMonitor.Run(monitorCtx)
+
+	result := make(chan error, 2)
+	go func() { result <- s.run(ctx) }()
+	defer context.AfterFunc(ctx, func() {
+		for tcp.Rest(monitorCtx, maxShutdownStall/10) {
+			if stats := s.diskMonitor.Stats(); stats.Outstanding >= maxShutdownStall {
+				s.log.Error("the node exits without waiting for its fsync", "file", stats.File)
+				result <- failure(errors.New(stats.Describe() + "\n  hint: no acknowledged write is lost; repair the disk, then start the node again"))
+				return
+			}
+		}
+	})()
+	return <-result
+}
+
+// run starts the node, handles reloads and restarts until ctx is canceled or the node fails, and then
+// closes everything.
+func (s *server) run(ctx context.Context) error {
+	config, log := s.config, s.log
+	defer s.close()
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	if err := s.start(ctx); ctx.Err() != nil {
+		log.Info("stopped before the cluster was ready")
+		return nil
+	} else if err != nil {
+		return err
+	}
+	log.Info("serving", "protocol", config.Protocol, "clients", s.clientListener.Addr().String(), "peers", config.Listen.Peers, "data", config.Data)
+	go s.admin.CompareCopies(ctx, time.Minute)
+	for {
+		select {
+		case <-hangups:
+			log.Info("SIGHUP: reloading the configuration")
+			if err := s.reload(ctx); err != nil {
+				log.Error("the reload failed, and the node keeps its running configuration", "error", err)
+			}
+		case result := <-s.reloadRequests:
+			result <- s.reload(ctx)
+		case <-ctx.Done():
+			log.Info("stopping")
+			s.transferLeadership()
+			s.drain()
+			err := s.driver.Close()
+			log.Info("stopped", "error", err)
+			return failure(err)
+		case <-s.driver.Done():
+			err := s.driver.Close()
+			if errors.Is(err, tcp.ErrOlderCopy) || errors.Is(err, tcp.ErrTwin) {
+				log.Warn("the node restarts", "reason", err)
+				closeAll(s.incarnationClosers)
+				if err := s.startIncarnation(ctx); ctx.Err() != nil {
+					return nil // The node was stopped while it waited for a process with the same ID to end.
+				} else if err != nil {
+					return err
+				}
+				continue
+			}
+			log.Error("the node has stopped", "error", err)
+			return failure(s.withDiskAdvice(err))
+		case err := <-s.fatalErrors:
+			log.Error("the node cannot continue", "error", err)
+			return failure(err)
+		}
+	}
+}
+
+// start validates the configuration, opens the client and admin listeners, and starts the first
+// incarnation of the node.
+func (s *server) start(ctx context.Context) error {
+	c := s.config
+	plan, err := s.preflight()
+	if err != nil {
+		return err
+	}
+	s.logIgnoredSettings()
+	s.log.Info("the limit on open files bounds the connections", "open_files", tcp.OpenFilesMax(), "clients", s.connectionLimits.Clients, "admin", s.connectionLimits.Admin)
+	if plan.awaitsRestore {
+		if err := s.beginAwaitingRestore(); err != nil {
+			return err
+		}
+	}
+	adminConfig := admin.Config{
+		ID: c.ID, Cluster: c.Cluster, Protocol: c.Protocol, Hosts: c.HTTP.Hosts, Login: c.HTTP.Login, Log: s.log,
+		Bare: s.machine == machineKV, Fixed: !s.protocol.SupportsReconfigure, Disk: s.diskMonitor, Reload: s.requestReload,
+		ReportedFile: filepath.Join(c.Data, "reported"), AwaitsRestore: s.awaitsRestore.Load, OnRestored: s.onRestored,
+	}
+	adminConfig.FailureTimeout, _ = s.protocol.Timeouts.Durations(plan.parameters, c.Tick)
+	listenForClients := s.listenForCommands
+	if nodeconfig.Znodes(c.Protocol) {
+		if s.port, err = s.newPort(plan.parameters); err != nil {
+			return err
+		}
+		adminConfig.Figures, adminConfig.Counters = s.port.Figures, s.port.Counters
+		listenForClients = s.listenForZooKeeperClients
+	}
+	s.admin = admin.New(adminConfig)
+	if err := listenForClients(); err != nil {
+		return err
+	}
+	if err := s.listenForAdmins(); err != nil {
+		return err
+	}
+	return s.startIncarnation(ctx)
+}
+
+// drainTimeout is how long requests in flight may delay a shutdown.
+const drainTimeout = 3 * time.Second
+
+// drain stops accepting requests, and waits up to drainTimeout for the requests in flight.
+func (s *server) drain() {
+	ctx, cancel := context.WithTimeout(context.Background(), drainTimeout)
+	defer cancel()
+	var wg sync.WaitGroup
+	for _, httpServer := range s.httpServers {
+		wg.Go(func() { httpServer.Shutdown(ctx) })
+	}
+	if s.port != nil {
+		closeAll(s.portListeners)
+		wg.Go(func() { s.port.Close(ctx) })
+	}
+	wg.Wait()
+}
+
+// close closes all listeners and files of the server, and stops the node.
+func (s *server) close() {
+	for _, httpServer := range s.httpServers {
+		httpServer.Close()
+	}
+	closeAll(slices.Concat(s.closers, s.portListeners, s.incarnationClosers))
+}
+
+// closeAll closes each of the closers, in reverse order, and ignores their errors.
+func closeAll(closers []io.Closer) {
+	for _, closer := range slices.Backward(closers) {
+		closer.Close()
+	}
+}
+
+// withDiskAdvice adds a hint on replacing the data folder to the error of a node that halted itself.
+// It returns any other error unchanged.
+func (s *server) withDiskAdvice(err error) error {
+	if _, halted := errors.AsType[*tcp.HaltedError](err); !halted {
+		return err
+	}
+	advice := wal.Advice
+	if len(s.config.Peers) < 2 {
+		advice = "the other nodes are no majority, so put back a copy of the folder, or restore a backup into a new cluster"
+	}
+	folder := s.config.Data
+	if s.config.DataLog != "" {
+		folder += ", together with " + s.config.DataLog
+	}
+	return fmt.Errorf("%w\n  hint: the data folder is %s. If its contents are the cause: %s", err, folder, advice)
+}
