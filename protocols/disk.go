@@ -29,6 +29,12 @@ type Disk struct {
 	MetaDamaged bool
 	// SnapshotDamaged is true if the snapshot fails its checksum. Snapshot is then nil.
 	SnapshotDamaged bool
+	// Label is the record that identifies the disk and its cluster, or nil if none was ever written.
+	// It belongs to package bootstrap, and the protocol inside a bootstrap node never sees it.
+	Label Record
+	// Writes grows by one with every write that reaches a disk with a label, except SetLabel and
+	// redundant snapshots. Package bootstrap uses it to recognize an older copy of the disk.
+	Writes uint64
 }
 
 // DescribeDamage says in English which part of the disk is unreadable. It returns "" if the disk is
@@ -57,7 +63,14 @@ func (d Disk) NextIndex() uint64 { return max(d.First, 1) + uint64(len(d.Log)) }
 // if the write refers to an index outside the log, which is a bug in the node.
 func (d *Disk) Apply(write Write) {
 	d.First = max(d.First, 1)
+	if snapshot, _ := write.(SaveSnapshot); d.Label != nil && !snapshot.Redundant {
+		if _, isLabel := write.(SetLabel); !isLabel {
+			d.Writes++
+		}
+	}
 	switch w := write.(type) {
+	case SetLabel:
+		d.Label = w.Label
 	case Append:
 		d.Log = append(d.Log, w.Record)
 	case SetMeta:
@@ -82,7 +95,7 @@ func (d *Disk) Apply(write Write) {
 	}
 }
 
-// Write is one change of a Disk: one of Append, SetMeta, Truncate and SaveSnapshot.
+// Write is one change of a Disk: one of Append, SetMeta, Truncate, SaveSnapshot and SetLabel.
 type Write interface{ isWrite() }
 
 // Append adds one record to the end of the log.
@@ -115,6 +128,13 @@ type SaveSnapshot struct {
 	Redundant bool
 }
 
+// SetLabel replaces the label of the disk. Only package bootstrap writes labels.
+type SetLabel struct {
+	// Label is the new label.
+	Label Record
+}
+
+func (SetLabel) isWrite()     {}
 func (Append) isWrite()       {}
 func (SetMeta) isWrite()      {}
 func (Truncate) isWrite()     {}

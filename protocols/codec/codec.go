@@ -82,6 +82,7 @@ func contractTypes() protocols.Types {
 		"protocols.Reply":              protocols.Reply{},
 		"protocols.Note":               protocols.Note{},
 		"protocols.Append":             protocols.Append{},
+		"protocols.SetLabel":           protocols.SetLabel{},
 		"protocols.SetMeta":            protocols.SetMeta{},
 		"protocols.Truncate":           protocols.Truncate{},
 		"protocols.SaveSnapshot":       protocols.SaveSnapshot{},

@@ -214,6 +214,8 @@ func (n *Narrator) describeWrite(w protocols.Write) i18n.Message {
 	switch w := w.(type) {
 	case protocols.Append:
 		return i18n.Plain(n.Value(w.Record))
+	case protocols.SetLabel:
+		return i18n.Plain(n.Value(w.Label))
 	case protocols.SetMeta:
 		return i18n.Plain(n.Value(w.Meta))
 	case protocols.Truncate:

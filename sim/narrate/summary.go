@@ -45,7 +45,9 @@ func FieldByPath(root any, path string) (reflect.Value, error) {
 // State of its only element, or else as its length.
 func (n *Narrator) SummarizeField(node protocols.Node, path string) string {
 	for wrapper, wraps := node.(interface{ Unwrap() protocols.Node }); wraps; wrapper, wraps = node.(interface{ Unwrap() protocols.Node }) {
-		node = wrapper.Unwrap()
+		if node = wrapper.Unwrap(); node == nil { // The wrapped node has not started yet.
+			return ""
+		}
 	}
 	v, err := FieldByPath(node, path)
 	if err != nil {

@@ -124,6 +124,9 @@ func appendWrite(b []byte, codec *codec.Codec, write protocols.Write) []byte {
 	case protocols.Append:
 		b = append(b, `"append":`...)
 		b = codec.AppendJSON(b, w.Record)
+	case protocols.SetLabel:
+		b = append(b, `"label":`...)
+		b = codec.AppendJSON(b, w.Label)
 	case protocols.SetMeta:
 		b = append(b, `"meta":`...)
 		b = codec.AppendJSON(b, w.Meta)
