@@ -1,46 +1,45 @@
 package recorded
 
 import (
-	"fmt"
 	"reflect"
 	"slices"
-	"time"
 
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/i18n"
 )
 
-// FsyncDurability is the property that a restarted node finds on its disk every write whose fsync
-// was acknowledged. A simulated disk has it by construction; a real one may not.
+// FsyncDurability is the name of the property that a restarted node finds every write whose fsync
+// had completed on its disk. A simulated disk always has this property; a real disk may not.
 const FsyncDurability = "fsync-durability"
 
-// diskLoss is a restart at which a node's disk lacked writes whose fsync had been acknowledged.
+// diskLoss is a restart at which a node's disk lacked writes whose fsync had completed.
 type diskLoss struct {
 	node protocols.NodeID
-	// description says when that was, and what was lacking.
-	description string
-	// replaced is true if the disk was empty, damaged, or an older copy. The records cannot tell whether
-	// an operator or a fault caused that, so only the caller can tell whether it is a violation.
+	// description says when the node restarted, and what its disk lacked.
+	description i18n.Message
+	// replaced is true if the disk was empty, damaged, or an older copy. The traces do not show
+	// whether an operator did that on purpose, so the caller decides whether it is a violation.
 	replaced bool
 }
 
-// diskHistory holds all states that a node's disk is known to have had.
+// diskHistory summarizes all states that a node's disk has had according to its trace.
 type diskHistory struct {
-	// tails are the ends that its log has had.
+	// tails holds the end of the log after each write.
 	tails []logTail
-	// metas are the metadata records that it has held.
+	// metas holds every metadata record that was written.
 	metas []protocols.Record
 }
 
-// logTail is the end of a log.
+// logTail describes the end of a log by its length and last record.
 type logTail struct {
 	// next is the index after the last record.
 	next uint64
-	// last is that record, or nil if it is unknown or a snapshot has replaced it.
+	// last is the last record, or nil if that is unknown or a snapshot has replaced it.
 	last protocols.Record
 }
 
+// tailOf returns the end of the log on a disk.
 func tailOf(disk *protocols.Disk) logTail {
 	tail := logTail{next: disk.NextIndex()}
 	if len(disk.Log) > 0 {
@@ -49,12 +48,13 @@ func tailOf(disk *protocols.Disk) logTail {
 	return tail
 }
 
-// addDisk records the state of a disk.
+// addDisk adds the log tail and the metadata of a disk to the history.
 func (h *diskHistory) addDisk(disk *protocols.Disk) {
 	h.tails, h.metas = append(h.tails, tailOf(disk)), append(h.metas, disk.Meta)
 }
 
-// addWrites records the state after each write, starting from the latest one.
+// addWrites adds the state after each of the writes, applied in order to the latest state in the
+// history.
 func (h *diskHistory) addWrites(writes []protocols.Write) {
 	for _, write := range writes {
 		switch w := write.(type) {
@@ -68,7 +68,8 @@ func (h *diskHistory) addWrites(writes []protocols.Write) {
 	}
 }
 
-// has reports whether the history has the end of a disk's log, and whether it has its metadata.
+// has reports whether the history contains the tail of a disk's log, and whether it contains the
+// disk's metadata.
 func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 	found := tailOf(disk)
 	tail = slices.ContainsFunc(h.tails, func(t logTail) bool {
@@ -77,11 +78,18 @@ func (h *diskHistory) has(disk *protocols.Disk) (tail, meta bool) {
 	return tail, slices.ContainsFunc(h.metas, func(m protocols.Record) bool { return reflect.DeepEqual(m, disk.Meta) })
 }
 
-// lostWrites says which acknowledged writes a restarted node's disk lacks, or "" if it lacks none. A disk
-// that holds anything unknown proves nothing, because records of later writes may be missing.
-func (n *node) lostWrites(found *protocols.Disk) string {
-	if damage := found.DescribeDamage(); damage != "" {
-		return damage
+// describeLostWrites says which synced writes are missing from the disk that a restarted node
+// found.
+// It returns an empty message if none are. It also does so if the disk holds data that the trace
+// never wrote, because then the trace is incomplete and proves nothing.
+func (n *node) describeLostWrites(found *protocols.Disk) i18n.Message {
+	switch {
+	case found.MetaDamaged:
+		return i18n.New("recorded.loss.damaged-metadata")
+	case found.SnapshotDamaged:
+		return i18n.New("recorded.loss.damaged-snapshot")
+	case len(found.Damaged) > 0:
+		return i18n.New("recorded.loss.damaged-record", "Index", found.Damaged[0])
 	}
 	var allowed diskHistory
 	allowed.addDisk(&n.disk.Durable)
@@ -91,41 +99,43 @@ func (n *node) lostWrites(found *protocols.Disk) string {
 	tailAllowed, metaAllowed := allowed.has(found)
 	switch tailKnown, metaKnown := n.history.has(found); {
 	case !tailKnown || !metaKnown:
-		return ""
+		return i18n.Message{}
 	case !tailAllowed:
-		return fmt.Sprintf("its log ends at record %d, although the fsync of record %d was acknowledged", found.NextIndex()-1, n.disk.Durable.NextIndex()-1)
+		return i18n.New("recorded.loss.short-log", "Last", found.NextIndex()-1, "Synced", n.disk.Durable.NextIndex()-1)
 	case !metaAllowed:
-		return "its metadata are older than those whose fsync was acknowledged"
+		return i18n.New("recorded.loss.old-metadata")
 	}
-	return ""
+	return i18n.Message{}
 }
 
-// checkRestart compares what a starting node finds on its disk with what it has written.
+// checkRestart compares the disk that a starting node found with the writes in its trace, and
+// records any loss of synced writes in r.losses.
 func (r *Run) checkRestart(n *node, found *protocols.Disk) {
-	first, sameCopy := len(n.starts) == 0, n.older > 0
-	n.recovers(found)
+	first, sameCopy := len(n.startDisks) == 0, n.rolledBackTo > 0
+	n.classifyDisk(found)
 	if first || sameCopy { // An older copy counts once, however often the node starts with it.
 		return
 	}
 	r.restarts++
-	lost := n.lostWrites(found)
-	if lost == "" {
+	lost := n.describeLostWrites(found)
+	if lost.IsZero() {
 		return
 	}
 	r.losses = append(r.losses, diskLoss{
 		node:        n.id,
-		description: fmt.Sprintf("%s restarted at %v, and %s", r.setup.Name(n.id), n.at.Sub(r.began).Round(time.Millisecond), lost),
-		replaced:    found.Serial != n.disk.Durable.Serial || found.IsEmpty() || found.DescribeDamage() != "" || n.older > 0,
+		description: i18n.New("recorded.lost-writes", "Node", r.setup.Name(n.id), "Time", n.nextTime.Sub(r.startTime), "Loss", lost),
+		replaced:    found.Serial != n.disk.Durable.Serial || found.IsEmpty() || found.DescribeDamage() != "" || n.rolledBackTo > 0,
 	})
-	n.why = "" // No record is missing, so the run goes on with the disk as it was found.
+	n.hasUnexplainedDisk = false // The loss explains the disk, so the run continues with it.
 }
 
-// FsyncVerdict checks FsyncDurability. replaced holds how often each node's disk was replaced on purpose; if
-// it is nil that is unknown, and any disk may have been.
+// FsyncVerdict returns the verdict on FsyncDurability. replaced holds how often each node's disk
+// was replaced on purpose; that many empty, damaged or rolled-back disks are not violations. If
+// replaced is nil, no such disk is a violation.
 func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict {
 	v := verdict.Verdict{Property: FsyncDurability, Status: verdict.Holds, Exercised: r.run.restarts, Invariant: true}
-	if r.MissingRecords != "" {
-		v.Status, v.Detail = verdict.Unknown, i18n.Plain(r.MissingRecords)
+	if !r.MissingRecords.IsZero() {
+		v.Status, v.Detail = verdict.Unknown, r.MissingRecords
 	}
 	excused := map[protocols.NodeID]int{}
 	for _, loss := range r.run.losses {
@@ -133,7 +143,7 @@ func (r *Report) FsyncVerdict(replaced map[protocols.NodeID]int) verdict.Verdict
 			excused[loss.node]++
 			continue
 		}
-		v.Status, v.Detail = verdict.Violated, i18n.Plain(loss.description)
+		v.Status, v.Detail = verdict.Violated, loss.description
 		break
 	}
 	v.Expect(string(verdict.Holds))

@@ -12,7 +12,7 @@ import (
 func TestLostFsyncIsAViolation(t *testing.T) {
 	for _, c := range []struct {
 		name string
-		// damage changes the disk of a node that has crashed; earlier is what that held half a second before.
+		// damage changes the disk of a crashed node. earlier is the same disk half a second before.
 		damage func(disk *protocols.Disk, earlier protocols.Disk)
 		// replaced is how often the disk was replaced on purpose.
 		replaced int
@@ -22,25 +22,25 @@ func TestLostFsyncIsAViolation(t *testing.T) {
 		{"the last record", func(d *protocols.Disk, _ protocols.Disk) { d.Log = d.Log[:len(d.Log)-1] }, 0, verdict.Violated},
 		{"half a second", func(d *protocols.Disk, earlier protocols.Disk) { *d = earlier }, 1, verdict.Violated},
 		{"the metadata", func(d *protocols.Disk, _ protocols.Disk) { d.Meta = nil }, 0, verdict.Violated},
-		{"what peers notice", func(d *protocols.Disk, earlier protocols.Disk) { *d = earlier; d.Serial = 7 }, 0, verdict.Violated},
+		{"a rollback that peers detect", func(d *protocols.Disk, earlier protocols.Disk) { *d = earlier; d.Serial = 7 }, 0, verdict.Violated},
 		{"everything", func(d *protocols.Disk, _ protocols.Disk) { *d = protocols.Disk{Serial: 7, First: 1} }, 0, verdict.Violated},
 		{"an older copy, on purpose", func(d *protocols.Disk, earlier protocols.Disk) { *d = earlier; d.Serial = 7 }, 1, verdict.Holds},
 	} {
 		for _, protocol := range []string{"zab", "paxos"} {
-			w := newTown(t, protocol, "", 1, nil)
-			for node := range protocols.NodeID(townNodes) {
-				w.strike(sim.Fault{Kind: sim.RestartNode, Node: node + 1})
+			w := newTestCluster(t, protocol, "", 1, nil)
+			for node := range protocols.NodeID(clusterSize) {
+				w.injectFault(sim.Fault{Kind: sim.RestartNode, Node: node + 1})
 			}
 			w.wait(time.Second)
 			disk := &w.sim.World.Nodes[2].Disk
 			earlier := disk.Image()
 			w.wait(500 * time.Millisecond)
-			w.strike(sim.Fault{Kind: sim.CrashNode, Node: 3})
+			w.injectFault(sim.Fault{Kind: sim.CrashNode, Node: 3})
 			c.damage(&disk.Durable, earlier)
-			w.strike(sim.Fault{Kind: sim.RestartNode, Node: 3})
+			w.injectFault(sim.Fault{Kind: sim.RestartNode, Node: 3})
 
-			report := judged(t, w.recorded())
-			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Status != c.want || report.MissingRecords != "" {
+			report := checkTraces(t, w.traces())
+			if got := report.FsyncVerdict(map[protocols.NodeID]int{3: c.replaced}); got.Status != c.want || !report.MissingRecords.IsZero() {
 				t.Errorf("%s loses %s: %+v, want %s; %s", protocol, c.name, got, c.want, report.MissingRecords)
 			}
 		}

@@ -18,38 +18,46 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Report is what Judge found.
+// Report is the result of checking the traces of a cluster.
 type Report struct {
+	// Incarnations lists the incarnations that were replayed to their end, by node and then by time.
 	Incarnations []Incarnation
-	// Verdicts are the verdicts; every property is expected to hold.
+	// Verdicts holds the verdict on the specification, if there is one, and on each invariant.
+	// Every property is expected to hold.
 	Verdicts []verdict.Verdict
-	// MissingRecords says which records are missing, "" if none is known to be.
-	MissingRecords string
-	// AbsentNodes are the nodes that had no Source: without them a node can only be checked
-	// against a specification.
+	// MissingRecords explains why the run ended before the traces did. It is empty otherwise.
+	MissingRecords i18n.Message
+	// AbsentNodes names the nodes for which no Source was given. If there are any, the invariants
+	// are not checked, but the other nodes are still checked against the specification.
 	AbsentNodes []string
 	run         *Run
 }
 
-// Incarnation is one life of a node.
+// Incarnation summarizes the trace of one node from one start until it stopped.
 type Incarnation struct {
+	// Live is the configuration with which the node started.
 	*trace.Live
+	// Mutant is the name of the mutant that the node ran, or "" for the unmodified protocol.
 	Mutant string
-	Steps  uint64
-	Hash   string
-	// Time is the time of the last step, from the start. Cut: there is no end, because the
-	// node was killed or is still running.
-	Time       time.Duration
+	// Steps is the number of events that the node handled.
+	Steps uint64
+	// Hash is the hash of those steps.
+	Hash string
+	// Time is the time from the node's start to its last step.
+	Time time.Duration
+	// Unfinished is true if the trace has no end marker, because the node was killed or is still
+	// running.
 	Unfinished bool
 }
 
-// Locate returns where a step of the run is to be found.
-func (r *Report) Locate(step uint64) Location { return r.run.places[step-1] }
+// Locate returns the location in the trace files of the step of the merged run with the given
+// number, counted from 1.
+func (r *Report) Locate(step uint64) Location { return r.run.locations[step-1] }
 
-// Check replays what a cluster's nodes did and checks it against all invariants of their
-// protocol, and against its specification if there is one. If a record is damaged, or a
-// node behaves differently than recorded, it returns an error along with the report. Each
-// watcher is shown every step.
+// Check replays the traces of a cluster's nodes, and checks them against the invariants of their
+// protocol and against its specification, if there is one. It calls each watcher after each step.
+// If ctx is cancelled, a record is damaged, or a node behaves differently than recorded, Check
+// returns the report so far together with the error. The report is nil if the replay cannot start.
 func Check(ctx context.Context, known catalog.Catalog, sources []Source, watchers ...func(*Run, *sim.Step)) (*Report, error) {
 	run, err := NewRun(known, sources)
 	if err != nil {
@@ -73,7 +81,7 @@ func Check(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	if refine.HasSpec(run.setup.Protocol.Name) {
 		specification = refine.NewChecker()
 	}
-	err = run.judge(ctx, func(step *sim.Step) {
+	err = run.forEachStep(ctx, func(step *sim.Step) {
 		set.CheckStep(run, step)
 		if specification != nil {
 			specification.CheckStep(run.setup, step)
@@ -83,7 +91,7 @@ func Check(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 		}
 	})
 	if report.MissingRecords = run.MissingRecords(); err != nil {
-		report.MissingRecords = err.Error()
+		report.MissingRecords = i18n.Plain(err.Error())
 	}
 	if specification != nil {
 		report.Verdicts = append(report.Verdicts, specification.Verdict())
@@ -91,19 +99,20 @@ func Check(ctx context.Context, known catalog.Catalog, sources []Source, watcher
 	report.Verdicts = append(report.Verdicts, set.Verdicts()...)
 	for i := range report.Verdicts {
 		f := &report.Verdicts[i]
-		if report.MissingRecords != "" && f.Status == verdict.Holds {
-			f.Status, f.Detail = verdict.Unknown, i18n.Plain(report.MissingRecords)
+		if !report.MissingRecords.IsZero() && f.Status == verdict.Holds {
+			f.Status, f.Detail = verdict.Unknown, report.MissingRecords
 		}
 		f.Expect(string(verdict.Holds))
 		f.Invariant = true
 	}
-	slices.SortStableFunc(run.lives, func(a, b Incarnation) int { return cmp.Compare(a.Self, b.Self) })
-	report.Incarnations = run.lives
+	slices.SortStableFunc(run.incarnations, func(a, b Incarnation) int { return cmp.Compare(a.Self, b.Self) })
+	report.Incarnations = run.incarnations
 	return report, err
 }
 
-// judge shows every step to the judges.
-func (r *Run) judge(ctx context.Context, show func(*sim.Step)) error {
+// forEachStep calls visit for each remaining step of the run. It returns nil at the end of the run,
+// and otherwise the error from Next or from ctx.
+func (r *Run) forEachStep(ctx context.Context, visit func(*sim.Step)) error {
 	for {
 		step, err := r.Next()
 		if errors.Is(err, io.EOF) {
@@ -115,6 +124,6 @@ func (r *Run) judge(ctx context.Context, show func(*sim.Step)) error {
 		if err != nil {
 			return err
 		}
-		show(step)
+		visit(step)
 	}
 }

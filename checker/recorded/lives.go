@@ -14,12 +14,13 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// NewCodec returns a codec for everything that real nodes send, store and record.
+// NewCodec returns a codec for all types that real nodes of the catalog's protocols send, store and
+// record.
 func NewCodec(known catalog.Catalog) (*codec.Codec, error) {
 	return codec.NewCodec(known.Types(), sim.Types())
 }
 
-// machines are the state machines that a real node may replicate, by name.
+// machines returns the constructors of the state machines that a real node can replicate, by name.
 func machines() map[string]func() protocols.StateMachine {
 	return map[string]func() protocols.StateMachine{
 		"journal": func() protocols.StateMachine { return kv.NewJournal() },
@@ -27,9 +28,10 @@ func machines() map[string]func() protocols.StateMachine {
 	}
 }
 
-// setup returns what the nodes of a Live's cluster have in common. Parameters are
-// completed with their defaults.
-func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
+// newSetup returns the cluster-wide settings from a node's recorded configuration, with defaults
+// for missing parameters. It returns an error if the protocol, a parameter, the state machine or
+// the mutant is unknown.
+func newSetup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, error) {
 	s := &sim.Setup{Tick: l.Tick, Members: l.Members, Machine: machines()[l.Machine]}
 	var err error
 	if s.Protocol, err = known.Lookup(l.Protocol); err != nil {
@@ -38,8 +40,8 @@ func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, err
 	if s.Parameters, err = catalog.Parameters(s.Protocol, l.Parameters); err != nil {
 		return nil, err
 	}
-	if own := s.Protocol.NewMachine; own != nil {
-		s.Machine = func() protocols.StateMachine { return own(nil) }
+	if newMachine := s.Protocol.NewMachine; newMachine != nil {
+		s.Machine = func() protocols.StateMachine { return newMachine(nil) }
 	}
 	if s.Machine == nil {
 		return nil, fmt.Errorf("no state machine %q; %s", l.Machine, hint.For(l.Machine, slices.Sorted(maps.Keys(machines()))))
@@ -55,16 +57,16 @@ func setup(known catalog.Catalog, l *trace.Live, mutant string) (*sim.Setup, err
 		return nil, err
 	}
 	if m.Protocol != "" && m.Protocol != l.Protocol {
-		return nil, fmt.Errorf("the mutant %s is one of %s, and the protocol is %s", mutant, m.Protocol, l.Protocol)
+		return nil, fmt.Errorf("mutant %s is for protocol %s, not %s", mutant, m.Protocol, l.Protocol)
 	}
 	s.Wrap = m.Wrap
 	return s, nil
 }
 
-// NewNode makes the node that a Live describes: the named mutant, or the unmodified node if
-// the name is "".
+// NewNode returns a new node with the configuration l, wrapped in the named mutant unless mutant is
+// "". It returns an error if a name in l is unknown, or if the protocol rejects the configuration.
 func NewNode(known catalog.Catalog, l *trace.Live, mutant string) (protocols.Node, error) {
-	s, err := setup(known, l, mutant)
+	s, err := newSetup(known, l, mutant)
 	if err != nil {
 		return nil, err
 	}

@@ -2,87 +2,88 @@ package recorded
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"reflect"
 	"slices"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/sim"
 )
 
-// This file finds out where records are missing.
+// This file detects records that are missing from the traces.
 
-// ready reports whether a node's next step can be taken: nothing it needs is still to come
-// or unknown.
-func (r *Run) ready(n *node) bool {
+// canStep reports whether a node's next step can be replayed now. A received message must already
+// have been sent, unless its sender is a client or has no trace. At a restart, the trace must
+// explain the contents of the disk.
+func (r *Run) canStep(n *node) bool {
 	if _, receives := n.next.Event.(protocols.Received); !receives {
-		return n.why == ""
+		return !n.hasUnexplainedDisk
 	}
-	return n.needs.from > protocols.MaxNodeID || r.sent[n.needs] > 0 || r.nodes[n.needs.from-1] == nil
+	return n.nextMessage.from > protocols.MaxNodeID || r.inFlight[n.nextMessage] > 0 || r.nodes[n.nextMessage.from-1] == nil
 }
 
-// MissingRecords says, after the last step, which missing records kept the run from continuing; ""
-// if all nodes reached their ends.
-func (r *Run) MissingRecords() string {
+// MissingRecords explains which missing records ended the run early. It returns an empty message if
+// all traces were replayed to their end. Call it after Next has returned io.EOF.
+func (r *Run) MissingRecords() i18n.Message {
 	var first *node
 	for _, n := range r.nodes {
-		if n != nil && n.next != nil && (first == nil || n.at.Before(first.at)) {
+		if n != nil && n.next != nil && (first == nil || n.nextTime.Before(first.nextTime)) {
 			first = n
 		}
 	}
 	if first == nil {
-		return ""
+		return i18n.Message{}
 	}
-	why := first.why
-	if why == "" {
-		why = fmt.Sprintf("received from %s what that is not known to have sent", r.setup.Name(first.needs.from))
+	name, elapsed := r.setup.Name(first.id), first.nextTime.Sub(r.startTime)
+	if first.hasUnexplainedDisk {
+		return i18n.New("recorded.missing.write", "Node", name, "Time", elapsed)
 	}
-	return fmt.Sprintf("records are missing: %.3f s after the beginning %s %s, and nothing is known from there on",
-		first.at.Sub(r.began).Seconds(), r.setup.Name(first.id), why)
+	return i18n.New("recorded.missing.send", "Node", name, "Time", elapsed, "Sender", r.setup.Name(first.nextMessage.from))
 }
 
-// recovers checks that a starting node finds on its disk what it could have left there:
-// everything forced, plus a prefix of the other writes; or nothing, if its disk was lost. A
-// disk that it never had may hold any earlier contents. A disk in the same state as at an
-// earlier start is an older copy.
-func (n *node) recovers(found *protocols.Disk) {
-	last, had := n.disk, found.Serial == n.disk.Durable.Serial
-	if !had {
-		last, had = n.former[found.Serial]
+// classifyDisk checks whether the trace explains the disk that a starting node found. A crash
+// leaves
+// all synced writes and a prefix of the others. An empty disk, or one that the node never had,
+// needs
+// no explanation. If the disk instead matches that of an earlier start, classifyDisk sets
+// n.rolledBackTo. Otherwise it sets n.hasUnexplainedDisk.
+func (n *node) classifyDisk(found *protocols.Disk) {
+	last, isKnownDisk := n.disk, found.Serial == n.disk.Durable.Serial
+	if !isKnownDisk {
+		last, isKnownDisk = n.formerDisks[found.Serial]
 	}
-	if found.IsEmpty() || !had {
-		n.older = 0
+	if found.IsEmpty() || !isKnownDisk {
+		n.rolledBackTo = 0
 		return
 	}
-	if n.older > 0 && found.Serial == n.starts[n.older-1].serial {
+	if n.rolledBackTo > 0 && found.Serial == n.startDisks[n.rolledBackTo-1].serial {
 		return
 	}
-	n.older = 0
-	left := sim.Disk{Durable: last.Image(), Saving: last.Saving}
+	n.rolledBackTo = 0
+	expected := sim.Disk{Durable: last.Image(), Saving: last.Saving}
 	var writes []protocols.Write
 	for _, persist := range last.Pending {
 		writes = append(writes, persist.Writes...)
 	}
-	for !alike(outlineOf(left.Left(false)), found) && !alike(outlineOf(left.Left(true)), found) {
+	for !matchesOutline(outlineOf(expected.Left(false)), found) && !matchesOutline(outlineOf(expected.Left(true)), found) {
 		if len(writes) == 0 {
-			n.older = 1 + slices.IndexFunc(n.starts, func(o outline) bool { return o.serial == found.Serial && alike(o, found) })
-			if n.older == 0 {
-				n.why = "found on its disk what it is not known to have written"
-			}
+			n.rolledBackTo = 1 + slices.IndexFunc(n.startDisks, func(o diskOutline) bool { return o.serial == found.Serial && matchesOutline(o, found) })
+			n.hasUnexplainedDisk = n.rolledBackTo == 0
 			return
 		}
-		left.Pending = []protocols.Persist{{Writes: writes[:1]}}
-		left.Start()
-		left.Complete()
+		expected.Pending = []protocols.Persist{{Writes: writes[:1]}}
+		expected.Start()
+		expected.Complete()
 		writes = writes[1:]
 	}
 }
 
-// pass plays a life on an older copy of the disk that no peer recognized as such when it began. The first
-// peer that does ends the life (tcp.ErrOlderCopy), and nobody has heard from it before then: otherwise a
-// received message has no sender, and the run ends there. So the life is not part of the run.
-func (n *node) pass() error {
+// skipIncarnation replays the current incarnation without adding its steps to the run. It is used
+// when the node started from a rolled-back disk that no peer had detected yet. The first peer that
+// detects the rollback stops the node before accepting any message from it. If a peer did accept
+// one, that message has no sender in the run, and the run ends there.
+func (n *node) skipIncarnation() error {
 	for {
 		if err := n.player.Next(); errors.Is(err, io.EOF) {
 			return nil
@@ -92,30 +93,36 @@ func (n *node) pass() error {
 	}
 }
 
-// outline is the part of a disk that missing records change.
-type outline struct {
-	serial, first, next uint64
-	snapshot            bool
-	meta, last          protocols.Record
+// diskOutline holds the properties of a disk that would differ if writes were missing from a trace.
+type diskOutline struct {
+	serial uint64
+	// first and next are the indexes of the first log record and of the next one to be appended.
+	first, next uint64
+	// hasSnapshot is true if the disk holds a snapshot.
+	hasSnapshot bool
+	// meta is the metadata, and last is the last log record or nil.
+	meta, last protocols.Record
 }
 
-func outlineOf(d protocols.Disk) outline {
-	o := outline{serial: d.Serial, first: max(d.First, 1), next: d.NextIndex(), snapshot: d.Snapshot != nil, meta: d.Meta}
+// outlineOf returns the diskOutline of a disk.
+func outlineOf(d protocols.Disk) diskOutline {
+	o := diskOutline{serial: d.Serial, first: max(d.First, 1), next: d.NextIndex(), hasSnapshot: d.Snapshot != nil, meta: d.Meta}
 	if len(d.Log) > 0 {
 		o.last = d.Log[len(d.Log)-1]
 	}
 	return o
 }
 
-// alike reports whether a disk that was found can match an outline.
-func alike(left outline, found *protocols.Disk) bool {
-	left.serial = found.Serial
-	return found.DescribeDamage() != "" || // it rotted; what was written cannot be told any more
-		reflect.DeepEqual(left, outlineOf(*found))
+// matchesOutline reports whether the disk that a node found agrees with an outline, ignoring the
+// serial.
+func matchesOutline(expected diskOutline, found *protocols.Disk) bool {
+	expected.serial = found.Serial
+	return found.DescribeDamage() != "" || // A damaged disk no longer shows what was written.
+		reflect.DeepEqual(expected, outlineOf(*found))
 }
 
-// persisted records that all writes up to a mark have been forced.
-func (n *node) persisted(mark uint64) {
+// completeWrites makes the node's pending writes up to mark durable on the model of its disk.
+func (n *node) completeWrites(mark uint64) {
 	for len(n.disk.Pending) > 0 && n.disk.Pending[0].Mark <= mark {
 		n.disk.Syncing = 1
 		n.disk.Complete()

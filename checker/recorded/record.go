@@ -14,26 +14,28 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Recording writes down one life of a real node. It belongs to the goroutine that
-// drives the node.
+// Recording appends the steps of one incarnation of a real node to a trace file. Only the goroutine
+// that drives the node may use it.
 type Recording struct {
 	self     protocols.NodeID
 	started  time.Time
 	file     *os.File
 	recorder *trace.Recorder
-	err      error
+	// err is the first write error. Nothing is recorded after it.
+	err error
 }
 
-// StartRecording appends a section for a life that begins now to a file, which need not exist. A
-// partial last line left by a kill is cut off. Live's Started and Host are filled in.
+// StartRecording opens or creates the named trace file, and starts a section for an incarnation
+// that begins now. It removes an incomplete last line, which a killed process can leave. It sets
+// l.Started and l.Host itself.
 func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string) (*Recording, error) {
 	l.Started = time.Now()
-	l.Host, _ = os.Hostname() // without a name it is taken for the others' machine
+	l.Host, _ = os.Hostname() // Nodes without a host name count as running on one machine.
 	header, err := l.Header(mutant, "")
 	if err != nil {
 		return nil, err
 	}
-	file, err := openWhole(name)
+	file, err := openAfterLastLine(name)
 	if err != nil {
 		return nil, err
 	}
@@ -44,9 +46,10 @@ func StartRecording(name string, codec *codec.Codec, l trace.Live, mutant string
 	return &Recording{self: l.Self, started: l.Started, file: file, recorder: recorder}, nil
 }
 
-// Observe writes a step: once it returns, the step is in the file even if the process is
-// killed. So call it before carrying out any of the effects. The node's clock read clock at
-// the instant at, or right after it; everything the step handles had arrived by then.
+// Observe appends a step to the trace. Call it before executing the step's effects: once it
+// returns, the step is in the file even if the process is killed. at is the wall-clock time by
+// which the event had arrived, and clock is the node's clock at or just after that time. Close
+// reports any write error.
 func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.Event, effects protocols.Effects) {
 	if r.err == nil {
 		r.err = r.recorder.Record(&sim.Step{
@@ -55,7 +58,8 @@ func (r *Recording) Observe(at time.Time, clock time.Duration, event protocols.E
 	}
 }
 
-// Close ends the life; nothing more is observed. It returns the first write error.
+// Close writes the end marker of the incarnation and closes the file. It returns the first write
+// error, if there was one.
 func (r *Recording) Close() error {
 	if r.err == nil {
 		r.err = r.recorder.Close()
@@ -63,13 +67,14 @@ func (r *Recording) Close() error {
 	return errors.Join(r.err, r.file.Close())
 }
 
-// openWhole opens a file, positioned after its last complete line.
-func openWhole(name string) (*os.File, error) {
+// openAfterLastLine opens or creates a file, truncates it after its last complete line, and seeks
+// to the end.
+func openAfterLastLine(name string) (*os.File, error) {
 	file, err := os.OpenFile(name, os.O_RDWR|os.O_CREATE, 0o666)
 	if err != nil {
 		return nil, err
 	}
-	end, err := wholeLines(file)
+	end, err := endOfLastLine(file)
 	if err == nil {
 		err = file.Truncate(end)
 	}
@@ -82,8 +87,8 @@ func openWhole(name string) (*os.File, error) {
 	return file, nil
 }
 
-// wholeLines returns where the last whole line of a file ends.
-func wholeLines(file *os.File) (int64, error) {
+// endOfLastLine returns the offset just after the last newline in a file, or 0 if there is none.
+func endOfLastLine(file *os.File) (int64, error) {
 	end, err := file.Seek(0, io.SeekEnd)
 	if err != nil {
 		return 0, err

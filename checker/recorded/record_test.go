@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestRecordingGoesOnAfterWholeLines: of what a kill left only whole lines stay.
-func TestRecordingGoesOnAfterWholeLines(t *testing.T) {
+// Opening a trace for recording removes an incomplete last line.
+func TestIncompleteLastLineIsRemoved(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "file")
 	long := strings.Repeat("x", 200_000)
 	for content, want := range map[string]string{
@@ -17,7 +17,7 @@ func TestRecordingGoesOnAfterWholeLines(t *testing.T) {
 		if err := os.WriteFile(name, []byte(content), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		file, err := openWhole(name)
+		file, err := openAfterLastLine(name)
 		if err != nil {
 			t.Fatal(err)
 		}

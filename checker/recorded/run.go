@@ -19,110 +19,133 @@ import (
 	"quorumlab/sim/trace"
 )
 
-// Source is the output of one or more Recordings of one node.
+// Source is the trace file of one node, as written by one or more Recordings.
 type Source struct {
-	Name string // of the file, for errors
+	// Name is the name of the file, for errors and Locations.
+	Name string
+	// Reader provides the contents of the file.
 	io.Reader
 }
 
-// Run is what a cluster did: the lives of its nodes, merged into one sequence of steps. A
-// checker.Set sees the nodes through it.
+// Run merges the traces of a cluster's nodes into one sequence of steps. It implements
+// invariant.View.
 type Run struct {
-	known catalog.Catalog
-	setup *sim.Setup
-	first *trace.Live // that was read
-	codec *codec.Codec
-	// nodes holds node i+1 at index i, nil if it has no Source.
+	// catalog provides the protocols and mutants from which the nodes are created again.
+	catalog catalog.Catalog
+	setup   *sim.Setup
+	// firstConfig is the configuration of the first incarnation that was read. All others must
+	// belong to the same cluster.
+	firstConfig *trace.Live
+	codec       *codec.Codec
+	// nodes holds node i+1 at index i, or nil if that node has no Source.
 	nodes []*node
-	// sent counts the messages that were sent, and can still be received.
-	sent map[message]int
-	// asked is the last request of each client; told is what clients learned in the latest
-	// step.
-	asked map[protocols.ClientID]protocols.Requested
-	told  []sim.Step
-	// audience knows what the coordination service's clients see.
+	// inFlight counts the copies of each message that have been sent and can still be received.
+	inFlight map[messageKey]int
+	// lastRequest holds the latest request of each client.
+	lastRequest map[protocols.ClientID]protocols.Requested
+	// clientSteps queues the steps in which clients receive the replies of the latest node step.
+	clientSteps []sim.Step
+	// audience derives notes from the messages of ZooKeeper clients.
 	audience zookeeper.Audience
 
 	// restarts counts the restarts at which a disk was checked.
 	restarts uint64
-	// losses are those restarts at which it lacked acknowledged writes.
+	// losses holds the restarts at which a disk lacked synced writes.
 	losses []diskLoss
 
-	step   sim.Step
-	began  time.Time
-	lives  []Incarnation // that are over
-	places []Location    // of steps, from 1
-	lacks  invariant.MissingEvidence
+	// step is the step that Next returned most recently.
+	step sim.Step
+	// startTime is the wall-clock time at which the first node started.
+	startTime time.Time
+	// incarnations holds the incarnations that have been replayed to their end.
+	incarnations []Incarnation
+	// locations holds the Location of step i+1 at index i.
+	locations []Location
+	// missingEvidence says which kinds of evidence these traces do not provide.
+	missingEvidence invariant.MissingEvidence
+	// buffer is scratch space for encoding messages.
 	buffer []byte
 }
 
-// node is one node of the cluster, at the current point of the run.
+// node holds the state of replaying one node's trace.
 type node struct {
-	name   string // of the file
+	// file is the name of the trace file.
+	file   string
 	id     protocols.NodeID
 	reader *trace.Reader
-	life   int           // from 1
-	player *trace.Player // of the life under way, or to come; nil after the last
+	// incarnation is the number of the current incarnation, counted from 1.
+	incarnation int
+	// player replays the current or the next incarnation. It is nil after the last one.
+	player *trace.Player
 	mutant string
-	up     bool
-	disk   sim.Disk
-	// former are the disks that it had before, as it left them, by serial.
-	former map[uint64]sim.Disk
-	// starts are the disks it has started with; older is the one its disk is a copy of,
-	// counting from 1, or 0 if none.
-	starts []outline
-	older  int
-	// history holds all states that its disks are known to have had.
+	// up is true from the first step of an incarnation until the step that stops it.
+	up bool
+	// disk models the node's disk, according to the writes in the trace.
+	disk sim.Disk
+	// formerDisks holds the last state of each disk that the node had before, by serial.
+	formerDisks map[uint64]sim.Disk
+	// startDisks holds the outline of the disk at each start of the node.
+	startDisks []diskOutline
+	// rolledBackTo is the number of the start, counted from 1, whose disk the current disk is a
+	// copy of. It is 0 if the disk was not rolled back.
+	rolledBackTo int
+	// history holds all states that the node's disks have had according to the trace.
 	history diskHistory
-	// next is the upcoming step and at is its time; needs is what it receives.
-	next  *sim.Step
-	at    time.Time
-	needs message
-	// why the run cannot go on with next, "" if it can.
-	why string
+	// next is the node's next step, or nil if its incarnation has ended.
+	next *sim.Step
+	// nextTime is the wall-clock time of that step.
+	nextTime time.Time
+	// nextMessage identifies the message that the step receives, if it receives one.
+	nextMessage messageKey
+	// hasUnexplainedDisk is true if the step is a restart with data that the trace never wrote.
+	hasUnexplainedDisk bool
 }
 
-// message names a message by its bytes.
-type message struct {
+// messageKey identifies a message by its sender, its receiver and the hash of its canonical bytes.
+type messageKey struct {
 	from, to protocols.NodeID
 	hash     uint64
 }
 
-// Location locates a step: a life of a node, and the step's number in it. What a client
-// learned is placed where it was told. Step 0 is not a step of any node.
+// Location says where a step of the merged run is in the trace files. A client's step has the
+// location of the node's step that replied to it. A step in which a node stops has only a Time.
 type Location struct {
-	File        string
+	// File is the Name of the Source.
+	File string
+	// Incarnation is the number of the incarnation in that file, counted from 1.
 	Incarnation int
-	Step        uint64
+	// Step is the number of the step in that incarnation, counted from 1.
+	Step uint64
 	// Time is the time since the first node started.
 	Time time.Duration
 }
 
-// NewRun starts a run from the lives of a cluster's nodes, one Source per node.
+// NewRun returns a Run over the given traces, at most one for each node. It returns an error if a
+// trace is damaged, or if the traces do not belong to the same cluster.
 func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	codec, err := NewCodec(known)
 	if err != nil {
 		return nil, err
 	}
-	r := &Run{known: known, codec: codec, sent: map[message]int{}, asked: map[protocols.ClientID]protocols.Requested{}}
-	r.lacks = MissingEvidence()
+	r := &Run{catalog: known, codec: codec, inFlight: map[messageKey]int{}, lastRequest: map[protocols.ClientID]protocols.Requested{}}
+	r.missingEvidence = MissingEvidence()
 	for _, source := range sources {
-		n := &node{name: source.Name, reader: trace.NewReader(source), former: map[uint64]sim.Disk{}}
-		err := r.begin(n)
+		n := &node{file: source.Name, reader: trace.NewReader(source), formerDisks: map[uint64]sim.Disk{}}
+		err := r.nextIncarnation(n)
 		if err == nil {
-			err = r.grow(n.player.Live)
+			err = r.addNodes(n.player.Live)
 		}
 		if err == nil && r.nodes[n.id-1] != nil {
-			err = fmt.Errorf("node %d is in %s already", n.id, r.nodes[n.id-1].name)
+			err = fmt.Errorf("node %d already has a trace in %s", n.id, r.nodes[n.id-1].file)
 		}
 		if err != nil {
-			return nil, inFile(n.name, err)
+			return nil, inFile(n.file, err)
 		}
 		r.nodes[n.id-1] = n
 	}
 	for _, n := range r.nodes {
 		if n != nil {
-			if err := r.look(n); err != nil {
+			if err := r.peekStep(n); err != nil {
 				return nil, err
 			}
 		}
@@ -130,11 +153,11 @@ func NewRun(known catalog.Catalog, sources []Source) (*Run, error) {
 	return r, nil
 }
 
-// grow adds the nodes that a node was told about when it first started. Nodes join a
-// growing cluster one by one, and the last to join is told about all of them.
-func (r *Run) grow(l *trace.Live) error {
+// addNodes extends the cluster to all nodes in a node's first configuration. When a cluster grows,
+// the node that joins last knows all others.
+func (r *Run) addNodes(l *trace.Live) error {
 	if slices.Min(l.Nodes) < 1 || slices.Max(l.Nodes) > protocols.MaxNodeID {
-		return fmt.Errorf("the nodes of the cluster are %v, not of 1 to %d", l.Nodes, protocols.MaxNodeID)
+		return fmt.Errorf("the cluster has the node IDs %v, but IDs must be between 1 and %d", l.Nodes, protocols.MaxNodeID)
 	}
 	for id := len(r.nodes) + 1; id <= int(slices.Max(l.Nodes)); id++ {
 		r.nodes = append(r.nodes, nil)
@@ -143,25 +166,28 @@ func (r *Run) grow(l *trace.Live) error {
 	return nil
 }
 
-// HasSource reports whether a node has a Source.
+// HasSource reports whether a trace was given for the node.
 func (r *Run) HasSource(id protocols.NodeID) bool { return r.nodes[id-1] != nil }
 
-// NewInitialNode returns a node in the initial state of one that started in the latest step.
+// NewInitialNode returns a new copy of a node in the state that it had before the first step of its
+// current incarnation.
 func (r *Run) NewInitialNode(id protocols.NodeID) protocols.Node {
 	n := r.nodes[id-1]
-	fresh, err := NewNode(r.known, n.player.Live, n.mutant)
+	fresh, err := NewNode(r.catalog, n.player.Live, n.mutant)
 	if err != nil {
-		panic("live: a node that was made cannot be made again: " + err.Error())
+		panic("recorded: cannot create a node that was created before: " + err.Error())
 	}
 	return fresh
 }
 
+// inFile prefixes an error with the name of the trace file in which it occurred.
 func inFile(name string, err error) error { return fmt.Errorf("%s: %w", name, err) }
 
-// begin goes to the next life of a node; the error is io.EOF if there is none.
-func (r *Run) begin(n *node) error {
+// nextIncarnation finishes a node's current incarnation, and prepares to replay the next one. It
+// returns io.EOF if there is none.
+func (r *Run) nextIncarnation(n *node) error {
 	if n.player != nil {
-		r.lives = append(r.lives, Incarnation{
+		r.incarnations = append(r.incarnations, Incarnation{
 			Live: n.player.Live, Mutant: n.mutant, Steps: n.player.Steps(), Hash: n.player.Hash(),
 			Time: n.player.Step.Time, Unfinished: n.player.Cut,
 		})
@@ -172,9 +198,9 @@ func (r *Run) begin(n *node) error {
 		return err
 	}
 	if header.Live() == nil {
-		return n.reader.Damaged(errors.New("it is not that of a real node, as those before are"))
+		return n.reader.Damaged(errors.New("this section was not recorded by a real node"))
 	}
-	fresh, err := NewNode(r.known, header.Live(), header.Mutant)
+	fresh, err := NewNode(r.catalog, header.Live(), header.Mutant)
 	if err != nil {
 		return n.reader.Damaged(err)
 	}
@@ -183,40 +209,41 @@ func (r *Run) begin(n *node) error {
 		return err
 	}
 	l := player.Live
-	if r.first == nil {
-		if r.setup, err = setup(r.known, l, header.Mutant); err != nil {
+	if r.firstConfig == nil {
+		if r.setup, err = newSetup(r.catalog, l, header.Mutant); err != nil {
 			return err
 		}
-		r.setup.Codec, r.setup.Names, r.first = r.codec, nil, l
+		r.setup.Codec, r.setup.Names, r.firstConfig = r.codec, nil, l
 	}
 	switch {
-	case l.Cluster != r.first.Cluster || l.Protocol != r.first.Protocol || !slices.Equal(l.Members, r.first.Members):
-		return fmt.Errorf("this is node %d of the cluster %q (%s), and another one is of %q (%s)",
-			l.Self, l.Cluster, l.Protocol, r.first.Cluster, r.first.Protocol)
+	case l.Cluster != r.firstConfig.Cluster || l.Protocol != r.firstConfig.Protocol || !slices.Equal(l.Members, r.firstConfig.Members):
+		return fmt.Errorf("node %d belongs to cluster %q (%s), but another trace belongs to %q (%s) or has other initial members",
+			l.Self, l.Cluster, l.Protocol, r.firstConfig.Cluster, r.firstConfig.Protocol)
 	case !slices.Contains(l.Nodes, l.Self) || n.id != 0 && n.id != l.Self:
-		return errors.New("not every node has a file of its own")
+		return errors.New("the file must hold the trace of exactly one node of the cluster; give each node its own file")
 	case n.id != 0 && int(slices.Max(l.Nodes)) > len(r.nodes):
-		return fmt.Errorf("node %d was added later, and there is no file of it", slices.Max(l.Nodes))
-	case l.Host != r.first.Host:
-		r.lacks[invariant.Time] = i18n.Plain("the nodes ran on several machines, whose clocks may differ")
+		return fmt.Errorf("node %d joined the cluster later, but its trace file was not given", slices.Max(l.Nodes))
+	case l.Host != r.firstConfig.Host:
+		r.missingEvidence[invariant.Time] = i18n.New("recorded.several-machines")
 	}
-	if n.id == 0 && (r.began.IsZero() || l.Started.Before(r.began)) {
-		r.began = l.Started
+	if n.id == 0 && (r.startTime.IsZero() || l.Started.Before(r.startTime)) {
+		r.startTime = l.Started
 	}
-	n.id, n.player, n.mutant, n.life = l.Self, player, header.Mutant, n.life+1
+	n.id, n.player, n.mutant, n.incarnation = l.Self, player, header.Mutant, n.incarnation+1
 	return nil
 }
 
-// look finds the next step of a node, perhaps in its next life.
-func (r *Run) look(n *node) error {
-	n.next, n.why = nil, ""
+// peekStep sets n.next to the node's next step, and moves on to the next incarnation if necessary.
+// It leaves n.next nil if the node must stop first, or if its trace has ended.
+func (r *Run) peekStep(n *node) error {
+	n.next, n.hasUnexplainedDisk = nil, false
 	for n.player != nil {
 		next, err := n.player.Peek()
 		if errors.Is(err, io.EOF) {
-			if n.up { // the step in which it stopped comes first
+			if n.up { // Next must first return the step in which the node stops.
 				return nil
 			}
-			if err = r.begin(n); errors.Is(err, io.EOF) {
+			if err = r.nextIncarnation(n); errors.Is(err, io.EOF) {
 				return nil
 			}
 			if err == nil {
@@ -224,16 +251,16 @@ func (r *Run) look(n *node) error {
 			}
 		}
 		if err != nil {
-			return inFile(n.name, err)
+			return inFile(n.file, err)
 		}
-		n.next, n.at = next, n.player.Live.Started.Add(next.Time)
+		n.next, n.nextTime = next, n.player.Live.Started.Add(next.Time)
 		switch e := next.Event.(type) {
 		case protocols.Received:
-			n.needs = r.message(e.From, n.id, e.Message)
+			n.nextMessage = r.keyOf(e.From, n.id, e.Message)
 		case protocols.Recovered:
-			if r.checkRestart(n, &e.Disk); n.older > 0 {
-				if err := n.pass(); err != nil {
-					return inFile(n.name, err)
+			if r.checkRestart(n, &e.Disk); n.rolledBackTo > 0 {
+				if err := n.skipIncarnation(); err != nil {
+					return inFile(n.file, err)
 				}
 				continue
 			}
@@ -243,111 +270,114 @@ func (r *Run) look(n *node) error {
 	return nil
 }
 
-func (r *Run) message(from, to protocols.NodeID, content protocols.Message) message {
+// keyOf returns the key under which a message is counted in r.inFlight.
+func (r *Run) keyOf(from, to protocols.NodeID, content protocols.Message) messageKey {
 	var err error
 	if r.buffer, err = r.codec.AppendCanonical(r.buffer[:0], content); err != nil {
-		panic("live: a message that was recorded cannot be encoded: " + err.Error())
+		panic("recorded: cannot encode a recorded message: " + err.Error())
 	}
-	return message{from, to, xxhash.Sum64(r.buffer)}
+	return messageKey{from, to, xxhash.Sum64(r.buffer)}
 }
 
-// Next takes the next step. The error is io.EOF if there is none, or none that can be known (see
-// Missing); any other error means that a record is damaged, or that its node behaves differently
-// than recorded. The step must not be modified, and is valid until the next one.
+// Next replays the next step of the run and returns it. The step must not be modified, and is valid
+// until the next call. Next returns io.EOF at the end of the traces, or when missing records block
+// all nodes (see MissingRecords). Any other error means that a record is damaged, or that a node
+// behaves differently than recorded.
 func (r *Run) Next() (*sim.Step, error) {
-	if len(r.told) > 0 {
-		r.step = r.told[0]
-		r.told = r.told[1:]
-		return r.number(r.places[len(r.places)-1]), nil
+	if len(r.clientSteps) > 0 {
+		r.step = r.clientSteps[0]
+		r.clientSteps = r.clientSteps[1:]
+		return r.numberStep(r.locations[len(r.locations)-1]), nil
 	}
 	var first *node
 	for _, n := range r.nodes {
 		switch {
 		case n == nil:
 		case n.up && n.next == nil:
-			return r.stop(n)
-		case n.next != nil && r.ready(n) && (first == nil || n.at.Before(first.at)):
+			return r.stopNode(n)
+		case n.next != nil && r.canStep(n) && (first == nil || n.nextTime.Before(first.nextTime)):
 			first = n
 		}
 	}
 	if first == nil {
 		return nil, io.EOF
 	}
-	return r.make(first)
+	return r.replayStep(first)
 }
 
-// number gives the step its number.
-func (r *Run) number(at Location) *sim.Step {
+// numberStep assigns the next number to r.step, records its location, and returns it.
+func (r *Run) numberStep(at Location) *sim.Step {
 	at.Time = r.step.Time
-	r.places = append(r.places, at)
-	r.step.Number = uint64(len(r.places))
+	r.locations = append(r.locations, at)
+	r.step.Number = uint64(len(r.locations))
 	return &r.step
 }
 
-// stop makes the step in which a node went down. The exact time is unknown, but the node
-// did nothing further.
-func (r *Run) stop(n *node) (*sim.Step, error) {
+// stopNode returns a step in which the node crashes. The trace does not show when the node stopped,
+// so the step follows immediately after the node's last one.
+func (r *Run) stopNode(n *node) (*sim.Step, error) {
 	n.up = false
 	r.step = sim.Step{Time: r.step.Time, Choice: sim.Choice{Kind: sim.Crash, Node: n.id}, Done: true, Stopped: n.id}
-	return r.number(Location{}), r.look(n)
+	return r.numberStep(Location{}), r.peekStep(n)
 }
 
-// make makes the next step of a node.
-func (r *Run) make(n *node) (*sim.Step, error) {
+// replayStep executes the node's next step, and updates the models of its disk and of the network.
+func (r *Run) replayStep(n *node) (*sim.Step, error) {
 	switch e := n.next.Event.(type) {
 	case protocols.Recovered:
-		n.former[n.disk.Durable.Serial] = n.disk
+		n.formerDisks[n.disk.Durable.Serial] = n.disk
 		n.up, n.disk = true, sim.Disk{Durable: (&sim.Disk{Durable: e.Disk}).Image()}
-		n.starts = append(n.starts, outlineOf(e.Disk))
+		n.startDisks = append(n.startDisks, outlineOf(e.Disk))
 		n.history.addDisk(&e.Disk)
 	case protocols.Persisted:
-		n.persisted(e.Mark)
+		n.completeWrites(e.Mark)
 	case protocols.Received:
 		if r.setup.Protocol.Links == protocols.Datagram {
-			break // it may come twice
+			break // A datagram may be delivered more than once.
 		}
-		if r.sent[n.needs]--; r.sent[n.needs] <= 0 {
-			delete(r.sent, n.needs)
+		if r.inFlight[n.nextMessage]--; r.inFlight[n.nextMessage] <= 0 {
+			delete(r.inFlight, n.nextMessage)
 		}
 	case protocols.Requested:
-		if e.Client != 0 && e.Request > r.asked[e.Client].Request {
-			r.asked[e.Client] = e
+		if e.Client != 0 && e.Request > r.lastRequest[e.Client].Request {
+			r.lastRequest[e.Client] = e
 		}
 	}
 	if err := n.player.Next(); err != nil {
-		return nil, inFile(n.name, err)
+		return nil, inFile(n.file, err)
 	}
-	at := Location{File: n.name, Incarnation: n.life, Step: n.player.Steps()}
-	time := max(r.step.Time, n.at.Sub(r.began))
+	at := Location{File: n.file, Incarnation: n.incarnation, Step: n.player.Steps()}
+	time := max(r.step.Time, n.nextTime.Sub(r.startTime))
 	r.step = n.player.Step
 	r.step.Time = time
-	r.carryOut(n)
-	return r.number(at), r.look(n)
+	r.applyEffects(n)
+	return r.numberStep(at), r.peekStep(n)
 }
 
-// carryOut applies what the node did.
-func (r *Run) carryOut(n *node) {
-	r.told = r.told[:0]
+// applyEffects records the messages, disk writes and replies of the step that the node has just
+// taken.
+func (r *Run) applyEffects(n *node) {
+	r.clientSteps = r.clientSteps[:0]
 	if e, ok := r.step.Event.(protocols.Received); ok && e.From > protocols.MaxNodeID {
-		r.tell(n, e.From, e.Message)
+		r.queueClientNotes(n, e.From, e.Message)
 	}
 	for _, effect := range r.step.Effects {
 		switch e := effect.(type) {
 		case protocols.Send:
 			if e.To > protocols.MaxNodeID {
-				r.tell(n, e.To, e.Message)
+				r.queueClientNotes(n, e.To, e.Message)
 			} else {
-				r.sent[r.message(n.id, e.To, e.Message)]++
+				r.inFlight[r.keyOf(n.id, e.To, e.Message)]++
 			}
 		case protocols.Persist:
 			n.disk.Pending = append(n.disk.Pending, e)
 			n.history.addWrites(e.Writes)
 		case protocols.Reply:
-			if asked := r.asked[e.Client]; e.Client != 0 && e.Refusal == "" && e.Request == asked.Request {
-				r.told = append(r.told, sim.Step{
+			if request := r.lastRequest[e.Client]; e.Client != 0 && e.Refusal == "" && e.Request == request.Request {
+				r.clientSteps = append(r.clientSteps, sim.Step{
 					Time: r.step.Time, Choice: sim.Choice{Kind: sim.Arrive, Client: e.Client}, Done: true,
 					Client: sim.ClientStep{
-						Client: e.Client, Node: n.id, Returned: true, Command: asked.Command, Outcome: sim.OK, Result: e.Result,
+						Client: e.Client, Node: n.id, Returned: true, Command: request.Command, Outcome: sim.OK, Result: e.Result,
 					},
 				})
 			}
@@ -355,13 +385,14 @@ func (r *Run) carryOut(n *node) {
 	}
 }
 
-// tell records what a client of the service, a peer of the node, learns from a message.
-func (r *Run) tell(n *node, client protocols.NodeID, message protocols.Message) {
-	var seen protocols.Effects
+// queueClientNotes queues a step with the notes that a ZooKeeper client derives from a message that
+// it exchanges with node n.
+func (r *Run) queueClientNotes(n *node, client protocols.NodeID, message protocols.Message) {
+	var clientNotes protocols.Effects
 	for _, note := range r.audience.Notes(n.id, client, message) {
-		seen.Note(note)
+		clientNotes.Note(note)
 	}
-	if len(seen) > 0 {
-		r.told = append(r.told, sim.Step{Time: r.step.Time, Node: client, Effects: seen, Done: true})
+	if len(clientNotes) > 0 {
+		r.clientSteps = append(r.clientSteps, sim.Step{Time: r.step.Time, Node: client, Effects: clientNotes, Done: true})
 	}
 }

@@ -1,10 +1,10 @@
 package refine
 
-// Action is an action of the specification Zab.tla, by the name that it has
-// there.
+// Action identifies an action of the specification Zab.tla.
 type Action uint8
 
-// The actions that a step of the real protocol may be.
+// The actions of Zab.tla that a step of a node can correspond to. Each has its name in the
+// specification, except that Connect abbreviates ConnectAndFollowerSendCEPOCH.
 const (
 	UpdateLeader Action = iota
 	Connect
@@ -24,6 +24,7 @@ const (
 	actionCount
 )
 
+// actionNames holds the name that each action has in Zab.tla.
 var actionNames = [actionCount]string{
 	UpdateLeader: "UpdateLeader", Connect: "ConnectAndFollowerSendCEPOCH", LeaderProcessCEPOCH: "LeaderProcessCEPOCH",
 	FollowerProcessNEWEPOCH: "FollowerProcessNEWEPOCH", LeaderProcessACKEPOCH: "LeaderProcessACKEPOCH",
@@ -34,10 +35,10 @@ var actionNames = [actionCount]string{
 	Timeout: "Timeout", Restart: "Restart",
 }
 
-// String returns the specification's name.
+// String returns the name of the action in Zab.tla.
 func (a Action) String() string { return actionNames[a] }
 
-// Actions lists all actions that a run may take.
+// Actions returns all values of Action, in order.
 func Actions() []Action {
 	all := make([]Action, actionCount)
 	for i := range all {

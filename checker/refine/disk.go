@@ -1,202 +1,217 @@
 package refine
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 )
 
-// This file follows the disk. A crash may keep any prefix of what was given to it,
-// so each write by itself must leave what a server of the specification may restart
-// with.
+// This file checks a node's disk writes. A crash may keep any prefix of the writes, so each single
+// write must leave a state with which a server of the specification could restart.
 
-// mayAdopt records that the initial history of an epoch ends here.
-func (x *step) mayAdopt(epoch zab.Epoch) {
-	x.Ops = append(x.Ops, Op{Kind: Adopts, Epoch: epoch})
-	x.settle()
+// endInitialHistory records that the current history is the initial history of an epoch. Once the
+// node has written that history, it may write the epoch as its currentEpoch.
+func (x *stepChecker) endInitialHistory(epoch zab.Epoch) {
+	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpAdoptEpoch, Epoch: epoch})
+	x.dropAdoptMarkers()
 }
 
-// settle drops the ends of initial histories that are on the disk.
-func (s *Server) settle() {
-	for len(s.Ops) > 0 && s.Ops[0].Kind == Adopts {
-		s.Adopting = s.Ops[0].Epoch
-		s.Ops = s.Ops[1:]
-		s.Handed = max(0, s.Handed-1)
-		for i := range s.Marks {
-			s.Marks[i].Ops = max(0, s.Marks[i].Ops-1)
+// dropAdoptMarkers removes the OpAdoptEpoch entries from the front of s.PendingOps. All writes
+// before them are durable, so their epoch becomes s.AdoptableEpoch.
+func (s *Server) dropAdoptMarkers() {
+	for len(s.PendingOps) > 0 && s.PendingOps[0].Kind == OpAdoptEpoch {
+		s.AdoptableEpoch = s.PendingOps[0].Epoch
+		s.PendingOps = s.PendingOps[1:]
+		s.SubmittedOps = max(0, s.SubmittedOps-1)
+		for i := range s.Batches {
+			s.Batches[i].Ops = max(0, s.Batches[i].Ops-1)
 		}
 	}
-	if len(s.Ops) == 0 {
-		s.Ops = nil
+	if len(s.PendingOps) == 0 {
+		s.PendingOps = nil
 	}
-	s.forgetAdopting()
+	s.clearAdoptableEpoch()
 }
 
-// forgetAdopting: an epoch already adopted needs no permission.
-func (s *Server) forgetAdopting() {
-	if s.Adopting <= s.Written.Current && !s.Damaged {
-		s.Adopting = 0
+// clearAdoptableEpoch resets s.AdoptableEpoch once an undamaged node has written that epoch, so
+// that equivalent Servers have equal fields.
+func (s *Server) clearAdoptableEpoch() {
+	if s.AdoptableEpoch <= s.Written.Current && !s.Damaged {
+		s.AdoptableEpoch = 0
 	}
 }
 
-// persisted records that the writes up to a mark are on disk.
-func (x *step) persisted(mark uint64) {
-	for len(x.Marks) > 0 && x.Marks[0].Mark <= mark {
-		done := x.Marks[0]
-		x.Stable = done.Epochs
-		x.Ops = x.Ops[done.Ops:]
-		x.Handed -= done.Ops
-		x.Marks = x.Marks[1:]
-		for i := range x.Marks {
-			x.Marks[i].Ops -= done.Ops
+// onPersisted records that the Persist effects up to mark have become durable.
+func (x *stepChecker) onPersisted(mark uint64) {
+	for len(x.Batches) > 0 && x.Batches[0].Mark <= mark {
+		done := x.Batches[0]
+		x.Durable = done.Epochs
+		x.PendingOps = x.PendingOps[done.Ops:]
+		x.SubmittedOps -= done.Ops
+		x.Batches = x.Batches[1:]
+		for i := range x.Batches {
+			x.Batches[i].Ops -= done.Ops
 		}
 	}
-	if len(x.Marks) == 0 {
-		x.Marks = nil
+	if len(x.Batches) == 0 {
+		x.Batches = nil
 	}
-	x.settle()
+	x.dropAdoptMarkers()
 	if x.State == Leading {
-		x.form()
+		x.finishDiscovery()
 	}
 }
 
-func (x *step) persist(e *protocols.Persist) {
+// checkPersist checks each write of a Persist effect, and records the effect as a pending Batch.
+func (x *stepChecker) checkPersist(e *protocols.Persist) {
 	for _, write := range e.Writes {
-		x.write(write)
-		if x.deviation != "" {
+		x.checkWrite(write)
+		if !x.deviation.IsZero() {
 			return
 		}
 	}
-	x.Marks = append(x.Marks, Mark{Mark: e.Mark, Ops: x.Handed, Epochs: x.Written})
+	x.Batches = append(x.Batches, Batch{Mark: e.Mark, Ops: x.SubmittedOps, Epochs: x.Written})
 }
 
-// write checks one write against what the server may do.
-func (x *step) write(write protocols.Write) {
-	for x.Handed < len(x.Ops) && x.Ops[x.Handed].Kind == Adopts {
-		x.Adopting = x.Ops[x.Handed].Epoch
-		x.Handed++
+// checkWrite checks that one disk write is part of an enabled action.
+func (x *stepChecker) checkWrite(write protocols.Write) {
+	for x.SubmittedOps < len(x.PendingOps) && x.PendingOps[x.SubmittedOps].Kind == OpAdoptEpoch {
+		x.AdoptableEpoch = x.PendingOps[x.SubmittedOps].Epoch
+		x.SubmittedOps++
 	}
 	switch w := write.(type) {
 	case protocols.SetMeta:
-		x.writeMeta(w.Meta)
+		x.checkSetMeta(w.Meta)
 	case protocols.Append:
-		x.writeTxn(w.Record)
+		x.checkAppend(w.Record)
 	case protocols.Truncate:
-		x.writeCut(w.From)
+		x.checkTruncate(w.From)
 	case protocols.SaveSnapshot:
-		x.writeSnapshot(w.Snapshot)
-		x.writeHead(w.Before)
+		x.checkSnapshot(w.Snapshot)
+		x.checkCompaction(w.Before)
 	}
 }
 
-// actionOf returns the leader's action if the server leads, else the follower's.
-func (x *step) actionOf(leaders, followers Action) Action {
+// actionForRole returns leaderAction if the server is leading, and followerAction otherwise.
+func (x *stepChecker) actionForRole(leaderAction, followerAction Action) Action {
 	if x.State == Leading {
-		return leaders
+		return leaderAction
 	}
-	return followers
+	return followerAction
 }
 
-func (x *step) writeMeta(record protocols.Record) {
+// checkSetMeta checks a write of acceptedEpoch and currentEpoch. Neither may decrease, and
+// currentEpoch may be written only after that epoch's initial history.
+func (x *stepChecker) checkSetMeta(record protocols.Record) {
 	m, ok := record.(zab.Meta)
-	did := fmt.Sprintf("it writes acceptedEpoch %d and currentEpoch %d", m.AcceptedEpoch, m.CurrentEpoch)
-	accepts := x.actionOf(LeaderProcessCEPOCH, FollowerProcessNEWEPOCH)
-	adopts := x.actionOf(LeaderProcessACKEPOCH, FollowerProcessNEWLEADER)
+	did := func() i18n.Message {
+		return i18n.New("refine.did.write-epochs", "Accepted", m.AcceptedEpoch, "Current", m.CurrentEpoch)
+	}
+	accepts := x.actionForRole(LeaderProcessCEPOCH, FollowerProcessNEWEPOCH)
+	adopts := x.actionForRole(LeaderProcessACKEPOCH, FollowerProcessNEWLEADER)
 	switch {
 	case !ok:
-		x.deviate(accepts, "it writes metadata that is none", "there are no epochs in it")
+		x.deviate(accepts, func() i18n.Message { return i18n.New("refine.did.write-invalid-meta") }, i18n.New("refine.why.no-epochs"))
 	case m.AcceptedEpoch < x.Written.Accepted || m.CurrentEpoch < x.Written.Current:
-		x.deviate(accepts, did, "no action lowers an epoch: they were %d and %d", x.Written.Accepted, x.Written.Current)
-	case m.AcceptedEpoch > x.Accepted:
-		x.deviate(accepts, did, "it may accept no epoch beyond %d", x.Accepted)
-	case m.CurrentEpoch > x.Written.Current && m.CurrentEpoch != x.Adopting:
-		x.deviate(adopts, did, "the history that epoch %d begins with has not been written before it", m.CurrentEpoch)
-	case x.Damaged && m.Had == 0 && !x.torn() && !x.mends() && (x.Adopting == 0 || m.CurrentEpoch < x.Adopting):
-		x.deviate(adopts, did, "it has lost part of its history, and adopted that of no leader since")
+		x.deviate(accepts, did, i18n.New("refine.why.epoch-decreases", "Accepted", x.Written.Accepted, "Current", x.Written.Current))
+	case m.AcceptedEpoch > x.AcceptedEpoch:
+		x.deviate(accepts, did, i18n.New("refine.why.epoch-too-high", "Epoch", x.AcceptedEpoch))
+	case m.CurrentEpoch > x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
+		x.deviate(adopts, did, i18n.New("refine.why.history-not-written", "Epoch", m.CurrentEpoch))
+	case x.Damaged && m.Had == 0 && !x.damageIsOnDisk() && !x.mayRepairLog() && (x.AdoptableEpoch == 0 || m.CurrentEpoch < x.AdoptableEpoch):
+		x.deviate(adopts, did, i18n.New("refine.why.still-damaged"))
 	}
 	if m.AcceptedEpoch > x.Written.Accepted {
-		x.Adopting = 0 // what was not adopted before this never is
+		x.AdoptableEpoch = 0 // After accepting a newer epoch, the node may not adopt an older one.
 	}
-	x.Damaged = x.Damaged && (m.Had != 0 || x.torn())
+	x.Damaged = x.Damaged && (m.Had != 0 || x.damageIsOnDisk())
 	x.Written = Epochs{Accepted: m.AcceptedEpoch, Current: m.CurrentEpoch}
-	x.forgetAdopting()
+	x.clearAdoptableEpoch()
 }
 
-// dueOp returns the change of the log that is to be written next, nil if none is.
-func (x *step) dueOp() *Op {
-	if x.Handed < len(x.Ops) {
-		return &x.Ops[x.Handed]
+// nextOp returns the change to the log that the node must write next, or nil if there is none.
+func (x *stepChecker) nextOp() *LogOp {
+	if x.SubmittedOps < len(x.PendingOps) {
+		return &x.PendingOps[x.SubmittedOps]
 	}
 	return nil
 }
 
-// torn reports whether the damaged data is still on the disk, where the damage is evident.
-func (x *step) torn() bool {
-	op := x.dueOp()
-	return op != nil && op.Kind == Cuts
+// damageIsOnDisk reports, for a damaged server, whether the truncation that removes the damaged
+// records is still to be written. Until then, a restart would detect the damage again.
+func (x *stepChecker) damageIsOnDisk() bool {
+	op := x.nextOp()
+	return op != nil && op.Kind == OpTruncate
 }
 
-func (x *step) writeTxn(record protocols.Record) {
+// checkAppend checks that an appended record is the next transaction that the node must write, or
+// a transaction that repairs a damaged log.
+func (x *stepChecker) checkAppend(record protocols.Record) {
 	t, ok := txnOf(record)
-	did := fmt.Sprintf("it writes %v to its log", t.Zxid)
-	if !ok {
-		did = "it writes to its log what is no transaction"
+	did := func() i18n.Message {
+		if !ok {
+			return i18n.New("refine.did.append-invalid")
+		}
+		return i18n.New("refine.did.append", "Zxid", t.Zxid)
 	}
-	if ok && x.mends() && t.Zxid > x.last() {
+	if ok && x.mayRepairLog() && t.Zxid > x.lastZxid() {
 		x.History = append(x.History, t)
-		x.configure(&x.History[len(x.History)-1])
+		x.trackConfig(&x.History[len(x.History)-1])
 		return
 	}
-	if op := x.dueOp(); !ok || op == nil || op.Kind != Appends || !op.Txn.same(&t) {
-		x.deviate(x.actionOf(LeaderProcessRequest, FollowerProcessPROPOSE), did, "%s", tellOp(op))
+	if op := x.nextOp(); !ok || op == nil || op.Kind != OpAppend || !op.Txn.equal(&t) {
+		x.deviate(x.actionForRole(LeaderProcessRequest, FollowerProcessPROPOSE), did, describeExpectedOp(op))
 		return
 	}
-	x.Handed++
+	x.SubmittedOps++
 }
 
-func (x *step) writeCut(from uint64) {
-	did := fmt.Sprintf("it cuts its log from record %d on", from)
-	op := x.dueOp()
+// checkTruncate checks that truncating the log at index from is the next change that the node must
+// write.
+func (x *stepChecker) checkTruncate(from uint64) {
+	did := func() i18n.Message { return i18n.New("refine.did.truncate", "Index", from) }
+	op := x.nextOp()
 	switch {
-	case op != nil && op.Kind == Cuts && op.From == from, op != nil && op.Kind == Empties && from == x.First:
+	case op != nil && op.Kind == OpTruncate && op.From == from, op != nil && op.Kind == OpClearLog && from == x.First:
 	default:
-		x.deviate(x.actionOf(LeaderProcessACKEPOCH, FollowerProcessNEWLEADER), did, "%s", tellOp(op))
+		x.deviate(x.actionForRole(LeaderProcessACKEPOCH, FollowerProcessNEWLEADER), did, describeExpectedOp(op))
 		return
 	}
-	x.Handed++
-	x.Adopting = 0
+	x.SubmittedOps++
+	x.AdoptableEpoch = 0
 }
 
-// mends reports whether the server may be rewriting data that it once had and that its peers gave back
-// while it was looking: the specification does not model damage. A slow disk gets the write later.
-func (x *step) mends() bool {
-	return x.Damaged && (x.State == Looking || x.State == Following && x.Session.Stage <= Accepting)
+// mayRepairLog reports whether the node may write lost transactions that its peers returned to it
+// during the election. The specification does not model damage, so these writes match no action.
+// With a slow disk they can last into the start of the handshake with a leader.
+func (x *stepChecker) mayRepairLog() bool {
+	return x.Damaged && (x.State == Looking || x.State == Following && x.Follower.Stage <= ReceivedNEWEPOCH)
 }
 
-// writeSnapshot checks a snapshot against what is committed. It stands for a part of the
-// history, which stays the same.
-func (x *step) writeSnapshot(record protocols.Record) {
+// checkSnapshot checks that a saved snapshot is the one received from the leader, or covers only
+// committed transactions. A snapshot does not change the history.
+func (x *stepChecker) checkSnapshot(record protocols.Record) {
 	s, ok := record.(zab.Snapshot)
-	did := fmt.Sprintf("it saves a snapshot of the state after %v", s.Zxid)
-	action := x.actionOf(LeaderProcessACK, FollowerProcessCOMMIT)
-	switch op := x.dueOp(); {
-	case ok && op != nil && op.Kind == Installs && op.Zxid == s.Zxid:
-		x.Handed++
-		x.Adopting = 0
+	did := func() i18n.Message { return i18n.New("refine.did.save-snapshot", "Zxid", s.Zxid) }
+	action := x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT)
+	switch op := x.nextOp(); {
+	case ok && op != nil && op.Kind == OpInstallSnapshot && op.Zxid == s.Zxid:
+		x.SubmittedOps++
+		x.AdoptableEpoch = 0
 	case !ok || s.Base > s.Zxid:
-		x.deviate(action, did, "it is none of a history")
-	case s.Zxid == x.Saved:
-	case s.Zxid > x.Committed:
-		x.deviate(action, did, "lastCommitted is %v", x.Committed)
+		x.deviate(action, did, i18n.New("refine.why.invalid-snapshot"))
+	case s.Zxid == x.SnapshotZxid:
+	case s.Zxid > x.LastCommitted:
+		x.deviate(action, did, i18n.New("refine.why.last-committed", "Zxid", x.LastCommitted))
 	}
-	x.Saved, x.SavedBase = s.Zxid, s.Base
+	x.SnapshotZxid, x.SnapshotBase = s.Zxid, s.Base
 }
 
-// writeHead discards the history's head, which the snapshot stands for.
-func (x *step) writeHead(before uint64) {
-	for _, op := range x.Ops[x.Handed:] {
-		if op.Kind == Installs { // the history in memory is not that of the disk any more
+// checkCompaction checks that the saved snapshot covers the log records below the index before, and
+// removes them from the history.
+func (x *stepChecker) checkCompaction(before uint64) {
+	for _, op := range x.PendingOps[x.SubmittedOps:] {
+		if op.Kind == OpInstallSnapshot { // The history in memory has already replaced the log on disk.
 			x.First = max(x.First, before)
 			return
 		}
@@ -205,9 +220,9 @@ func (x *step) writeHead(before uint64) {
 		return
 	}
 	count := before - x.First
-	did := fmt.Sprintf("it cuts its log before record %d", before)
-	if count > uint64(len(x.History)) || x.History[count-1].Zxid > x.SavedBase {
-		x.deviate(x.actionOf(LeaderProcessACK, FollowerProcessCOMMIT), did, "the snapshot on its disk stands for no more than what is up to %v", x.SavedBase)
+	if count > uint64(len(x.History)) || x.History[count-1].Zxid > x.SnapshotBase {
+		did := func() i18n.Message { return i18n.New("refine.did.compact", "Index", before) }
+		x.deviate(x.actionForRole(LeaderProcessACK, FollowerProcessCOMMIT), did, i18n.New("refine.why.snapshot-too-short", "Zxid", x.SnapshotBase))
 		return
 	}
 	x.Base = x.History[count-1].Zxid
@@ -215,42 +230,42 @@ func (x *step) writeHead(before uint64) {
 	x.First = before
 }
 
-// restart is the second half of Restart: the server has what its disk kept.
-func (x *step) restart(disk *protocols.Disk) {
+// onRestart completes the action Restart: it loads the server's variables from the node's disk.
+func (x *stepChecker) onRestart(disk *protocols.Disk) {
 	meta, _ := disk.Meta.(zab.Meta)
-	x.Stable = Epochs{Accepted: meta.AcceptedEpoch, Current: meta.CurrentEpoch}
-	x.Written, x.Accepted, x.Damaged = x.Stable, meta.AcceptedEpoch, meta.Had != 0
+	x.Durable = Epochs{Accepted: meta.AcceptedEpoch, Current: meta.CurrentEpoch}
+	x.Written, x.AcceptedEpoch, x.Damaged = x.Durable, meta.AcceptedEpoch, meta.Had != 0
 	x.Disk, x.First = zab.Disk(disk.Serial), max(disk.First, 1)
 	if disk.Meta != nil {
-		x.take(Restart, 0, x.last())
+		x.reportAction(Restart, 0, x.lastZxid())
 	}
 	if disk.SnapshotDamaged {
 		x.Damaged = true
-		x.Ops = []Op{{Kind: Cuts, From: disk.First}}
+		x.PendingOps = []LogOp{{Kind: OpTruncate, From: disk.First}}
 		return
 	}
 	if snapshot, ok := disk.Snapshot.(zab.Snapshot); ok {
-		x.Saved, x.SavedBase = snapshot.Zxid, snapshot.Base
+		x.SnapshotZxid, x.SnapshotBase = snapshot.Zxid, snapshot.Base
 	}
-	x.Base, x.Committed = x.SavedBase, x.Saved
-	x.readLog(disk)
+	x.Base, x.LastCommitted = x.SnapshotBase, x.SnapshotZxid
+	x.loadHistory(disk)
 }
 
-// readLog finds the history in a log: the records that continue the snapshot, up to the
-// first unreadable one. Earlier ones were left by a crash.
-func (x *step) readLog(disk *protocols.Disk) {
-	skip, holed := 0, false
+// loadHistory sets the history to the log records that continue the snapshot, up to the first
+// unreadable record. It skips older records, which a crash during compaction can leave behind.
+func (x *stepChecker) loadHistory(disk *protocols.Disk) {
+	skip, afterDamage := 0, false
 	for i, record := range disk.Log {
 		t, ok := txnOf(record)
 		switch {
 		case !ok:
-			holed = true
-		case t.Zxid <= x.Base || holed && t.Zxid <= x.Saved:
+			afterDamage = true
+		case t.Zxid <= x.Base || afterDamage && t.Zxid <= x.SnapshotZxid:
 			x.Base = max(x.Base, t.Zxid)
-			skip, holed = i+1, false
-		case holed && t.Zxid == x.Saved+1:
-			x.Base = x.Saved
-			skip, holed = i, false
+			skip, afterDamage = i+1, false
+		case afterDamage && t.Zxid == x.SnapshotZxid+1:
+			x.Base = x.SnapshotZxid
+			skip, afterDamage = i, false
 		}
 	}
 	x.First += uint64(skip)
@@ -263,12 +278,12 @@ func (x *step) readLog(disk *protocols.Disk) {
 		x.History = append(x.History, t)
 	}
 	if x.Damaged && skip+len(x.History) < len(disk.Log) {
-		if x.last() < x.Saved {
-			x.Base, x.History = x.Saved, nil
+		if x.lastZxid() < x.SnapshotZxid {
+			x.Base, x.History = x.SnapshotZxid, nil
 		}
-		x.Ops = []Op{{Kind: Cuts, From: x.next()}}
+		x.PendingOps = []LogOp{{Kind: OpTruncate, From: x.nextIndex()}}
 	}
 	for i := range x.History {
-		x.configure(&x.History[i])
+		x.trackConfig(&x.History[i])
 	}
 }

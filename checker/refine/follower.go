@@ -4,48 +4,50 @@ import (
 	"fmt"
 
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 )
 
-// This file has the follower's actions. The specification's NEWLEADER carries the whole
-// history; here it is conveyed by DIFF, TRUNC or SNAP, proposals and then NEWLEADER. The
-// follower's log may be partly updated when it crashes.
+// This file holds the follower's actions. The specification's NEWLEADER carries the leader's whole
+// history. The implementation sends DIFF, TRUNC or SNAP, then proposals, and then NEWLEADER, so a
+// follower can crash with a partly updated log.
 
-// followerReceived handles a message from the leader.
-func (x *step) followerReceived(message protocols.Message) {
-	f := &x.Session
+// onLeaderMessage updates a follower with a message from its leader. It ignores a message that no
+// enabled action would receive.
+func (x *stepChecker) onLeaderMessage(message protocols.Message) {
+	f := &x.Follower
 	switch m := message.(type) {
 	case zab.LeaderInfo:
-		if m.Attempt == f.Attempt && f.Stage == Connected && m.Epoch >= x.Accepted {
-			f.Epoch, f.Stage, f.Counted = m.Epoch, Accepting, m.Epoch > x.Accepted
-			x.Accepted = m.Epoch
+		if m.Attempt == f.Attempt && f.Stage == SentCEPOCH && m.Epoch >= x.AcceptedEpoch {
+			f.Epoch, f.Stage, f.EpochIsNew = m.Epoch, ReceivedNEWEPOCH, m.Epoch > x.AcceptedEpoch
+			x.AcceptedEpoch = m.Epoch
 		}
 	case zab.Diff:
-		if f.is(m.Epoch, m.Attempt) && f.Stage == Accepted && m.Zxid == x.last() {
-			f.Stage = Receiving
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && m.Zxid == x.lastZxid() {
+			f.Stage = ReceivingHistory
 		}
 	case zab.Trunc:
-		if f.is(m.Epoch, m.Attempt) && f.Stage == Accepted && x.has(m.Zxid) {
-			x.cut(x.upTo(m.Zxid))
-			f.Stage = Receiving
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && x.hasTxn(m.Zxid) {
+			x.truncateHistory(x.countUpTo(m.Zxid))
+			f.Stage = ReceivingHistory
 		}
 	case zab.Snap:
-		if f.is(m.Epoch, m.Attempt) && f.Stage == Accepted && m.Zxid > x.last() {
-			f.Stage, f.Snap = Loading, m.Zxid
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKEPOCH && m.Zxid > x.lastZxid() {
+			f.Stage, f.SnapshotZxid = LoadingSnapshot, m.Zxid
 		}
 	case zab.NewLeader:
-		if f.is(m.Epoch, m.Attempt) && f.Stage == Receiving && m.Zxid == x.last() {
-			f.Stage, f.NewLeader = Recording, m.Zxid
-			x.mayAdopt(f.Epoch)
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == ReceivingHistory && m.Zxid == x.lastZxid() {
+			f.Stage, f.NewLeaderZxid = ReceivedNEWLEADER, m.Zxid
+			x.endInitialHistory(f.Epoch)
 		}
 	case zab.UpToDate:
-		if f.is(m.Epoch, m.Attempt) && f.Stage == Adopted && m.Committed <= x.last() {
-			f.Stage = Broadcasting
-			x.due, x.dueBy = m.Committed, FollowerProcessCOMMITLD
-			x.take(FollowerProcessCOMMITLD, f.Leader, m.Committed)
+		if f.matches(m.Epoch, m.Attempt) && f.Stage == SentACKLD && m.Committed <= x.lastZxid() {
+			f.Stage = ReceivedCOMMITLD
+			x.mustDeliver, x.mustDeliverAction = m.Committed, FollowerProcessCOMMITLD
+			x.reportAction(FollowerProcessCOMMITLD, f.Leader, m.Committed)
 		}
 	case zab.Propose:
-		x.onPropose(m.Epoch, m.Transaction, Receiving)
+		x.onPropose(m.Epoch, m.Transaction, ReceivingHistory)
 	case zab.Inform:
 		x.onInform(m)
 	case zab.InformAndActivate:
@@ -57,119 +59,124 @@ func (x *step) followerReceived(message protocols.Message) {
 	}
 }
 
-// is reports whether a message belongs to the session.
-func (f *Session) is(epoch zab.Epoch, attempt uint64) bool {
+// matches reports whether a message with the given epoch and attempt belongs to the follower's
+// current connection.
+func (f *FollowerState) matches(epoch zab.Epoch, attempt uint64) bool {
 	return epoch == f.Epoch && attempt == f.Attempt
 }
 
-// onPropose adds a transaction to the history if it continues it. Otherwise the
-// specification counts what it calls an inconsistency; a node has to leave, and writes
-// nothing to its disk.
-func (x *step) onPropose(epoch zab.Epoch, record protocols.Record, least Stage) (zab.Zxid, bool) {
+// onPropose appends a proposed transaction to the history, and returns its zxid. It reports false,
+// and changes nothing, if the follower has not reached minStage in that epoch or the transaction
+// does not continue the history. The specification calls the latter an inconsistency; the node must
+// then leave its leader without writing.
+func (x *stepChecker) onPropose(epoch zab.Epoch, record protocols.Record, minStage FollowerStage) (zab.Zxid, bool) {
 	t, ok := txnOf(record)
-	f := &x.Session
-	if !ok || epoch != f.Epoch || f.Stage < least || !follows(t.Zxid, x.last()) {
+	f := &x.Follower
+	if !ok || epoch != f.Epoch || f.Stage < minStage || !isSuccessor(t.Zxid, x.lastZxid()) {
 		return 0, false
 	}
-	x.Server.take(t)
+	x.appendTxn(t)
 	return t.Zxid, true
 }
 
-// onInform is PROPOSE and COMMIT at once, to an observer.
-func (x *step) onInform(m zab.Inform) {
-	if z, ok := x.onPropose(m.Epoch, m.Transaction, Recording); ok {
+// onInform handles an observer's INFORM as a PROPOSE followed by a COMMIT.
+func (x *stepChecker) onInform(m zab.Inform) {
+	if z, ok := x.onPropose(m.Epoch, m.Transaction, ReceivedNEWLEADER); ok {
 		x.onCommit(zab.Commit{Epoch: m.Epoch, Zxid: z})
 	}
 }
 
-// onCommit has the follower deliver, but not until COMMITLD.
-func (x *step) onCommit(m zab.Commit) {
-	f := &x.Session
-	if m.Epoch != f.Epoch || f.Stage < Broadcasting || m.Zxid > x.last() {
+// onCommit requires the follower to deliver up to the committed zxid in this step. It ignores a
+// COMMIT that arrives before COMMITLD.
+func (x *stepChecker) onCommit(m zab.Commit) {
+	f := &x.Follower
+	if m.Epoch != f.Epoch || f.Stage < ReceivedCOMMITLD || m.Zxid > x.lastZxid() {
 		return
 	}
-	x.due, x.dueBy = m.Zxid, FollowerProcessCOMMIT
-	x.take(FollowerProcessCOMMIT, f.Leader, m.Zxid)
+	x.mustDeliver, x.mustDeliverAction = m.Zxid, FollowerProcessCOMMIT
+	x.reportAction(FollowerProcessCOMMIT, f.Leader, m.Zxid)
 }
 
-// connect is FollowLeader and ConnectAndFollowerSendCEPOCH.
-func (x *step) connect(to protocols.NodeID, m zab.FollowerInfo) {
-	did := fmt.Sprintf("it sends FOLLOWERINFO(%d) to %s", m.AcceptedEpoch, x.name(to))
+// checkFollowerInfo checks the sending of FOLLOWERINFO, which is the action FollowLeader followed
+// by
+// ConnectAndFollowerSendCEPOCH.
+func (x *stepChecker) checkFollowerInfo(to protocols.NodeID, m zab.FollowerInfo) {
+	did := func() i18n.Message { return x.describeSend(to, "FOLLOWERINFO(%d)", m.AcceptedEpoch) }
 	switch {
 	case x.State != Looking:
-		x.deviate(Connect, did, "it is %v already", x.State)
-	case m.AcceptedEpoch != x.Accepted:
-		x.deviate(Connect, did, "its acceptedEpoch is %d", x.Accepted)
+		x.deviate(Connect, did, i18n.New("refine.why.not-looking", "State", x.State))
+	case m.AcceptedEpoch != x.AcceptedEpoch:
+		x.deviate(Connect, did, i18n.New("refine.why.accepted-epoch", "Epoch", x.AcceptedEpoch))
 	}
 	x.State = Following
-	x.Session = Session{Leader: to, Attempt: m.Attempt, Stage: Connected}
-	x.take(Connect, to, 0)
+	x.Follower = FollowerState{Leader: to, Attempt: m.Attempt, Stage: SentCEPOCH}
+	x.reportAction(Connect, to, 0)
 }
 
-// ackEpoch is FollowerProcessNEWEPOCH: its answer is true only once the epoch and the
-// history that it reports are on disk.
-func (x *step) ackEpoch(to protocols.NodeID, m zab.AckEpoch) {
-	did := fmt.Sprintf("it sends ACKEPOCH(%d, %v) for epoch %d to %s", m.CurrentEpoch, m.LastZxid, m.Epoch, x.name(to))
-	f := &x.Session
-	onDisk, sure := x.stable()
+// checkAckEpoch checks the sending of ACKEPOCH, which is the action FollowerProcessNEWEPOCH. The
+// epochs and the history that the message reports must be durable.
+func (x *stepChecker) checkAckEpoch(to protocols.NodeID, m zab.AckEpoch) {
+	did := func() i18n.Message { return x.describeSend(to, "ACKEPOCH(%d, %v)", m.CurrentEpoch, m.LastZxid) }
+	f := &x.Follower
+	onDisk, durableKnown := x.durableZxid()
 	const action = FollowerProcessNEWEPOCH
 	switch {
-	case to != f.Leader || f.Stage != Accepting || !f.is(m.Epoch, m.Attempt):
-		x.deviate(action, did, "no NEWEPOCH(%d) of that leader waits for an answer", m.Epoch)
-	case x.Stable.Accepted < m.Epoch:
-		x.deviate(action, did, "acceptedEpoch on its disk is %d", x.Stable.Accepted)
-	case m.LastZxid != x.last():
-		x.deviate(action, did, "its history ends with %v", x.last())
-	case m.Counted && (!f.Counted || x.Damaged && m.Had == 0):
-		x.deviate(action, did, "it has taken part in that epoch before, or has lost part of its history without a word, and must not count")
-	case m.Counted && m.Had == 0 && (!sure || onDisk != m.LastZxid || x.Stable.Current != m.CurrentEpoch):
-		x.deviate(action, did, "that is not what is on its disk")
-	case !x.Damaged && m.CurrentEpoch != x.Stable.Current && m.CurrentEpoch != x.Written.Current && m.CurrentEpoch != x.Adopting:
-		x.deviate(action, did, "its currentEpoch is %d", x.Written.Current)
+	case to != f.Leader || f.Stage != ReceivedNEWEPOCH || !f.matches(m.Epoch, m.Attempt):
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", fmt.Sprintf("NEWEPOCH(%d)", m.Epoch)))
+	case x.Durable.Accepted < m.Epoch:
+		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
+	case m.LastZxid != x.lastZxid():
+		x.deviate(action, did, i18n.New("refine.why.history-end", "Zxid", x.lastZxid()))
+	case m.Counted && (!f.EpochIsNew || x.Damaged && m.Had == 0):
+		x.deviate(action, did, i18n.New("refine.why.must-not-count", "Epoch", m.Epoch))
+	case m.Counted && m.Had == 0 && (!durableKnown || onDisk != m.LastZxid || x.Durable.Current != m.CurrentEpoch):
+		x.deviate(action, did, i18n.New("refine.why.values-not-durable"))
+	case !x.Damaged && m.CurrentEpoch != x.Durable.Current && m.CurrentEpoch != x.Written.Current && m.CurrentEpoch != x.AdoptableEpoch:
+		x.deviate(action, did, i18n.New("refine.why.current-epoch", "Epoch", x.Written.Current))
 	}
-	f.Stage = Accepted
-	x.take(action, to, m.LastZxid)
+	f.Stage = SentACKEPOCH
+	x.reportAction(action, to, m.LastZxid)
 }
 
-// ackNewLeader is FollowerProcessNEWLEADER, and FollowerProcessPROPOSE for whatever has
-// reached the disk since.
-func (x *step) ackNewLeader(to protocols.NodeID, m zab.AckNewLeader) {
-	did := fmt.Sprintf("it sends ACK of NEWLEADER(%d, %v) to %s", m.Epoch, m.Zxid, x.name(to))
-	f := &x.Session
-	onDisk, sure := x.stable()
+// checkAckNewLeader checks the acknowledgement of NEWLEADER, which is the action
+// FollowerProcessNEWLEADER. If it also covers later proposals, it includes FollowerProcessPROPOSE.
+func (x *stepChecker) checkAckNewLeader(to protocols.NodeID, m zab.AckNewLeader) {
+	did := func() i18n.Message { return x.describeSend(to, "ACK-NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
+	f := &x.Follower
+	onDisk, durableKnown := x.durableZxid()
 	const action = FollowerProcessNEWLEADER
 	switch {
-	case to != f.Leader || f.Stage != Recording || !f.is(m.Epoch, m.Attempt):
-		x.deviate(action, did, "no NEWLEADER(%d) of that leader waits for an answer", m.Epoch)
-	case !x.adopted(m.Epoch):
-		x.deviate(action, did, "on its disk are not the leader's history up to %v and then currentEpoch %d, which is %d there%s",
-			f.NewLeader, m.Epoch, x.Stable.Current, tellStable(onDisk, sure))
-	case m.Zxid < f.NewLeader || m.Zxid > x.last() || !sure || onDisk < m.Zxid:
-		x.deviate(action, did, "the leader's history ends with %v%s", f.NewLeader, tellStable(onDisk, sure))
+	case to != f.Leader || f.Stage != ReceivedNEWLEADER || !f.matches(m.Epoch, m.Attempt):
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", fmt.Sprintf("NEWLEADER(%d)", m.Epoch)))
+	case !x.hasAdopted(m.Epoch):
+		x.deviate(action, did, i18n.New("refine.why.newleader-not-durable", "Zxid", f.NewLeaderZxid, "Epoch", m.Epoch))
+	case m.Zxid < f.NewLeaderZxid || m.Zxid > x.lastZxid() || !durableKnown || onDisk < m.Zxid:
+		x.deviate(action, did, i18n.New("refine.why.wrong-newleader-zxid", "Zxid", f.NewLeaderZxid, "Durable", x.describeDurableHistory()))
 	}
-	x.take(action, to, f.NewLeader)
-	if m.Zxid > f.NewLeader {
-		x.take(FollowerProcessPROPOSE, to, m.Zxid)
+	x.reportAction(action, to, f.NewLeaderZxid)
+	if m.Zxid > f.NewLeaderZxid {
+		x.reportAction(FollowerProcessPROPOSE, to, m.Zxid)
 	}
-	f.Stage, f.Acked, f.NewLeader = Adopted, m.Zxid, 0
+	f.Stage, f.LastAcked, f.NewLeaderZxid = SentACKLD, m.Zxid, 0
 }
 
-// ack is FollowerProcessPROPOSE, of one transaction or of several.
-func (x *step) ack(to protocols.NodeID, m zab.Ack) {
-	did := fmt.Sprintf("it sends ACK(%v) to %s", m.Zxid, x.name(to))
-	f := &x.Session
-	onDisk, sure := x.stable()
+// checkAck checks the sending of ACK, which is the action FollowerProcessPROPOSE for one or more
+// transactions. Those transactions must be durable.
+func (x *stepChecker) checkAck(to protocols.NodeID, m zab.Ack) {
+	did := func() i18n.Message { return x.describeSend(to, "ACK(%v)", m.Zxid) }
+	f := &x.Follower
+	onDisk, durableKnown := x.durableZxid()
 	const action = FollowerProcessPROPOSE
 	switch {
-	case to != f.Leader || m.Epoch != f.Epoch || f.Stage < Accepted:
-		x.deviate(action, did, "it does not follow that leader in epoch %d", m.Epoch)
-	case f.Stage < Adopted:
-		x.deviate(action, did, "NEWLEADER comes before that, and is not yet acknowledged")
-	case m.Zxid <= f.Acked || !x.has(m.Zxid):
-		x.deviate(action, did, "no PROPOSE(%v) waits for an answer: its history ends with %v, acknowledged up to %v", m.Zxid, x.last(), f.Acked)
-	case !sure || onDisk < m.Zxid:
-		x.deviate(action, did, "that is not in the history on its disk%s", tellStable(onDisk, sure))
+	case to != f.Leader || m.Epoch != f.Epoch || f.Stage < SentACKEPOCH:
+		x.deviate(action, did, i18n.New("refine.why.not-following", "Epoch", m.Epoch))
+	case f.Stage < SentACKLD:
+		x.deviate(action, did, i18n.New("refine.why.newleader-not-acked"))
+	case m.Zxid <= f.LastAcked || !x.hasTxn(m.Zxid):
+		x.deviate(action, did, i18n.New("refine.why.no-pending-proposal", "Zxid", m.Zxid, "Last", x.lastZxid(), "Acked", f.LastAcked))
+	case !durableKnown || onDisk < m.Zxid:
+		x.deviate(action, did, i18n.New("refine.why.txn-not-durable", "Durable", x.describeDurableHistory()))
 	}
-	x.take(action, to, m.Zxid)
-	f.Acked = m.Zxid
+	x.reportAction(action, to, m.Zxid)
+	f.LastAcked = m.Zxid
 }

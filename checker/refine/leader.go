@@ -1,341 +1,363 @@
 package refine
 
 import (
-	"fmt"
-
 	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 )
 
-// This file has the leader's actions. A leader of the specification counts itself
-// from the start; here it does when its own disk has what it vouches for.
+// This file holds the leader's actions. In the specification a leader counts itself in every quorum
+// from the start. Here it counts itself only once the epoch or transaction is durable on its own
+// disk.
 
-// onInfo adds a CEPOCH, which is in flight until a reign takes it.
-func (x *step) onInfo(at int, m zab.FollowerInfo) {
-	info := Info{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
+// onCEpoch handles a CEPOCH from the server at an index of x.Nodes. A leader processes it at once;
+// any other server keeps it until it becomes the leader.
+func (x *stepChecker) onCEpoch(at int, m zab.FollowerInfo) {
+	info := CEpoch{Attempt: m.Attempt, Accepted: m.AcceptedEpoch, Disk: m.Disk}
 	switch x.State {
 	case Leading:
-		x.admit(at, info)
-		x.choose()
+		x.addLearner(at, info)
+		x.chooseEpoch()
 	case Following:
-		if m.HandedOver == 0 || m.HandedOver != x.Session.Epoch {
-			return // it is refused
+		if m.HandedOver == 0 || m.HandedOver != x.Follower.Epoch {
+			return // A follower rejects CEPOCH, except during a leadership transfer.
 		}
-		x.Infos[at] = info
+		x.PendingCEpochs[at] = info
 	default:
-		x.Infos[at] = info
+		x.PendingCEpochs[at] = info
 	}
 }
 
-// lead is UpdateLeader: the oracle names the server.
-func (x *step) lead() {
+// becomeLeader performs the action UpdateLeader, in which the oracle names this server, and then
+// processes the CEPOCH messages that arrived earlier.
+func (x *stepChecker) becomeLeader() {
 	if x.State != Looking {
-		x.deviate(UpdateLeader, "it begins to lead", "it is %v", x.State)
+		did := func() i18n.Message { return i18n.New("refine.did.lead") }
+		x.deviate(UpdateLeader, did, i18n.New("refine.why.not-looking", "State", x.State))
 	}
-	x.State, x.Session = Leading, Session{}
-	x.Reign = Reign{Seen: x.Accepted, Peers: make([]Peer, len(x.Nodes))}
-	x.take(UpdateLeader, 0, 0)
-	if at, ok := x.position(x.Self); ok {
-		x.Reign.Peers[at].Informed = true
+	x.State, x.Follower = Leading, FollowerState{}
+	x.Leader = LeaderState{MaxReportedEpoch: x.AcceptedEpoch, Peers: make([]Peer, len(x.Nodes))}
+	x.reportAction(UpdateLeader, 0, 0)
+	if at, ok := x.indexOf(x.Self); ok {
+		x.Leader.Peers[at].InCepochRecv = true
 	}
-	for at, info := range x.Infos {
+	for at, info := range x.PendingCEpochs {
 		if info.Attempt != 0 {
-			x.admit(at, info)
-			x.Infos[at] = Info{}
+			x.addLearner(at, info)
+			x.PendingCEpochs[at] = CEpoch{}
 		}
 	}
-	x.choose()
+	x.chooseEpoch()
 }
 
-// admit is LeaderProcessCEPOCH of one server.
-func (x *step) admit(at int, info Info) {
-	g := &x.Reign
-	p := &g.Peers[at]
+// addLearner performs LeaderProcessCEPOCH for the server at an index of x.Nodes.
+func (x *stepChecker) addLearner(at int, info CEpoch) {
+	leader := &x.Leader
+	p := &leader.Peers[at]
 	if p.Disk != info.Disk {
-		*p = Peer{Disk: info.Disk} // what it told and promised was of another
+		*p = Peer{Disk: info.Disk} // The server's earlier messages came from another disk, and no longer count.
 	}
 	*p = Peer{
-		Attempt: info.Attempt, Stage: Joined, Disk: p.Disk,
-		Informed: p.Informed, Promised: p.Promised, Synced: p.Synced,
+		Attempt: info.Attempt, Stage: ReceivedCEPOCH, Disk: p.Disk,
+		InCepochRecv: p.InCepochRecv, InAckeRecv: p.InAckeRecv, InAckldRecv: p.InAckldRecv,
 	}
-	if g.Epoch == 0 {
-		g.Seen, p.Informed = max(g.Seen, info.Accepted), true
+	if leader.Epoch == 0 {
+		leader.MaxReportedEpoch, p.InCepochRecv = max(leader.MaxReportedEpoch, info.Accepted), true
 	}
-	x.take(LeaderProcessCEPOCH, x.Nodes[at], 0)
+	x.reportAction(LeaderProcessCEPOCH, x.Nodes[at], 0)
 }
 
-// choose is LeaderProcessCEPOCH once a quorum has reported its epochs.
-func (x *step) choose() {
-	g := &x.Reign
-	informed := func(p int) bool { return g.Peers[p].Informed }
-	if g.Epoch == 0 && x.quorum(informed) {
-		g.Epoch = g.Seen + 1
-		x.Accepted = g.Epoch
+// chooseEpoch sets the new epoch to one above the highest reported epoch, as soon as cepochRecv is
+// a quorum. This is the second half of LeaderProcessCEPOCH.
+func (x *stepChecker) chooseEpoch() {
+	leader := &x.Leader
+	informed := func(p int) bool { return leader.Peers[p].InCepochRecv }
+	if leader.Epoch == 0 && x.hasQuorum(informed) {
+		leader.Epoch = leader.MaxReportedEpoch + 1
+		x.AcceptedEpoch = leader.Epoch
 	}
 }
 
-// drop removes a server from the learners, as RemoveLearner does. The epochs and histories
-// it has reported still count.
-func (x *step) drop(at int) {
-	p := &x.Reign.Peers[at]
-	*p = Peer{Informed: p.Informed, Promised: p.Promised, Synced: p.Synced, Disk: p.Disk}
+// removeLearner disconnects a server from the leader, like the specification's RemoveLearner. The
+// server stays in cepochRecv, ackeRecv and ackldRecv.
+func (x *stepChecker) removeLearner(at int) {
+	p := &x.Leader.Peers[at]
+	*p = Peer{InCepochRecv: p.InCepochRecv, InAckeRecv: p.InAckeRecv, InAckldRecv: p.InAckldRecv, Disk: p.Disk}
 }
 
-// leaderReceived handles a message from a learner.
-func (x *step) leaderReceived(at int, message protocols.Message) {
-	g := &x.Reign
-	p := &g.Peers[at]
+// onLearnerMessage updates a leader with an ACKEPOCH, ACKLD or ACK from the server at an index of
+// x.Nodes. It ignores a message that no enabled action would receive.
+func (x *stepChecker) onLearnerMessage(at int, message protocols.Message) {
+	leader := &x.Leader
+	p := &leader.Peers[at]
 	switch m := message.(type) {
 	case zab.AckEpoch:
-		if m.Epoch != g.Epoch || m.Attempt != p.Attempt || p.Stage != Invited {
+		if m.Epoch != leader.Epoch || m.Attempt != p.Attempt || p.Stage != SentNEWEPOCH {
 			return
 		}
-		p.Last = m.LastZxid
-		if !g.Formed && (m.CurrentEpoch > x.Stable.Current || m.CurrentEpoch == x.Stable.Current && max(m.LastZxid, m.Had) > x.last()) {
-			p.Stage = Ahead
+		p.LastReported = m.LastZxid
+		if !leader.EpochAccepted && (m.CurrentEpoch > x.Durable.Current || m.CurrentEpoch == x.Durable.Current && max(m.LastZxid, m.Had) > x.lastZxid()) {
+			p.Stage = DeferredACKEPOCH
 			return
 		}
-		p.Promised = p.Promised || m.Counted
-		x.told(at)
-		x.form()
+		p.InAckeRecv = p.InAckeRecv || m.Counted
+		x.acceptAckEpoch(at)
+		x.finishDiscovery()
 	case zab.AckNewLeader:
-		if m.Epoch == g.Epoch && m.Attempt == p.Attempt && p.Stage == Sent {
-			p.Stage, p.Synced, p.Acked, p.Disk = Serving, true, m.Zxid, m.Disk
-			x.take(LeaderProcessACKLD, x.Nodes[at], m.Zxid)
+		if m.Epoch == leader.Epoch && m.Attempt == p.Attempt && p.Stage == SentNEWLEADER {
+			p.Stage, p.InAckldRecv, p.LastAcked, p.Disk = ReceivedACKLD, true, m.Zxid, m.Disk
+			x.reportAction(LeaderProcessACKLD, x.Nodes[at], m.Zxid)
 		}
 	case zab.Ack:
-		if m.Epoch == g.Epoch && p.Stage == Serving && m.Zxid > p.Acked && m.Zxid <= x.last() {
-			p.Acked = m.Zxid
-			x.take(LeaderProcessACK, x.Nodes[at], m.Zxid)
+		if m.Epoch == leader.Epoch && p.Stage == ReceivedACKLD && m.Zxid > p.LastAcked && m.Zxid <= x.lastZxid() {
+			p.LastAcked = m.Zxid
+			x.reportAction(LeaderProcessACK, x.Nodes[at], m.Zxid)
 		}
 	}
 }
 
-// form is LeaderProcessACKEPOCH once a quorum has accepted the epoch: the leader's history,
-// the most recent of all those reported, becomes the epoch's.
-func (x *step) form() {
-	g := &x.Reign
-	promised := func(p int) bool { return g.Peers[p].Promised || x.itself(p) && x.Stable.Accepted >= g.Epoch }
-	if g.Formed || g.Epoch == 0 || !x.quorum(promised) {
+// finishDiscovery makes the leader's history the initial history of the new epoch, as soon as
+// ackeRecv is a quorum. No server in that quorum has a more recent history. This is the second half
+// of LeaderProcessACKEPOCH.
+func (x *stepChecker) finishDiscovery() {
+	leader := &x.Leader
+	promised := func(p int) bool {
+		return leader.Peers[p].InAckeRecv || x.isSelf(p) && x.Durable.Accepted >= leader.Epoch
+	}
+	if leader.EpochAccepted || leader.Epoch == 0 || !x.hasQuorum(promised) {
 		return
 	}
-	g.Formed = true
-	x.mayAdopt(g.Epoch)
-	for at := range g.Peers {
-		if g.Peers[at].Stage == Ahead {
-			x.told(at)
+	leader.EpochAccepted = true
+	x.endInitialHistory(leader.Epoch)
+	for at := range leader.Peers {
+		if leader.Peers[at].Stage == DeferredACKEPOCH {
+			x.acceptAckEpoch(at)
 		}
 	}
 }
 
-// told is LeaderProcessACKEPOCH for one server.
-func (x *step) told(at int) {
-	p := &x.Reign.Peers[at]
-	p.Stage = Told
-	x.take(LeaderProcessACKEPOCH, x.Nodes[at], p.Last)
+// acceptAckEpoch performs LeaderProcessACKEPOCH for the server at an index of x.Nodes.
+func (x *stepChecker) acceptAckEpoch(at int) {
+	p := &x.Leader.Peers[at]
+	p.Stage = ReceivedACKEPOCH
+	x.reportAction(LeaderProcessACKEPOCH, x.Nodes[at], p.LastReported)
 }
 
-func (x *step) itself(position int) bool { return x.Nodes[position] == x.Self }
+// isSelf reports whether an index of x.Nodes refers to this server.
+func (x *stepChecker) isSelf(position int) bool { return x.Nodes[position] == x.Self }
 
-// invite is NEWEPOCH.
-func (x *step) invite(to protocols.NodeID, at int, m zab.LeaderInfo) {
-	did := fmt.Sprintf("it sends LEADERINFO(%d) to %s", m.Epoch, x.name(to))
-	g := &x.Reign
+// checkLeaderInfo checks the sending of LEADERINFO, which is the specification's NEWEPOCH.
+func (x *stepChecker) checkLeaderInfo(to protocols.NodeID, at int, m zab.LeaderInfo) {
+	did := func() i18n.Message { return x.describeSend(to, "LEADERINFO(%d)", m.Epoch) }
+	leader := &x.Leader
 	const action = LeaderProcessCEPOCH
 	switch {
-	case x.State != Leading || g.Epoch == 0:
-		x.deviate(action, did, "no quorum has told its epochs")
+	case x.State != Leading || leader.Epoch == 0:
+		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "CEPOCH"))
 		return
-	case m.Epoch != g.Epoch:
-		x.deviate(action, did, "the epoch after all that were told is %d", g.Epoch)
-	case g.Peers[at].Stage != Joined || g.Peers[at].Attempt != m.Attempt:
-		x.deviate(action, did, "no CEPOCH of that server waits for an answer")
-	case x.Stable.Accepted < m.Epoch:
-		x.deviate(action, did, "acceptedEpoch on its disk is %d", x.Stable.Accepted)
+	case m.Epoch != leader.Epoch:
+		x.deviate(action, did, i18n.New("refine.why.wrong-new-epoch", "Epoch", leader.Epoch))
+	case leader.Peers[at].Stage != ReceivedCEPOCH || leader.Peers[at].Attempt != m.Attempt:
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "CEPOCH"))
+	case x.Durable.Accepted < m.Epoch:
+		x.deviate(action, did, i18n.New("refine.why.durable-accepted-epoch", "Epoch", x.Durable.Accepted))
 	}
-	g.Peers[at].Stage = Invited
+	leader.Peers[at].Stage = SentNEWEPOCH
 }
 
-// synchronize begins NEWLEADER: the learner is to keep what it has up to common.
-func (x *step) synchronize(to protocols.NodeID, at int, how string, common zab.Zxid) {
-	did := fmt.Sprintf("it sends %s(%v) to %s", how, common, x.name(to))
-	g := &x.Reign
+// checkSyncStart checks the message that begins the specification's NEWLEADER. mode is "DIFF",
+// "TRUNC"
+// or "SNAP", and common is the zxid at which the learner's history ends after that message.
+func (x *stepChecker) checkSyncStart(to protocols.NodeID, at int, mode string, common zab.Zxid) {
+	did := func() i18n.Message { return x.describeSend(to, "%s(%v)", mode, common) }
+	leader := &x.Leader
 	const action = LeaderProcessACKEPOCH
-	if x.State != Leading || !g.Formed {
-		x.deviate(action, did, "no quorum has accepted its epoch")
+	if x.State != Leading || !leader.EpochAccepted {
+		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "ACKEPOCH"))
 		return
 	}
-	p := &g.Peers[at]
+	p := &leader.Peers[at]
 	switch {
-	case p.Stage != Told:
-		x.deviate(action, did, "no ACKEPOCH of that server waits for an answer")
-	case !x.has(common):
-		x.deviate(action, did, "its history, which NEWLEADER carries, does not have that transaction")
-	case how == "DIFF" && common != p.Last:
-		x.deviate(action, did, "that server's history ends with %v", p.Last)
-	case how == "TRUNC" && (common >= p.Last || x.after(common) != nil && x.after(common).Zxid <= p.Last):
-		x.deviate(action, did, "that server's history ends with %v, and both have more in common", p.Last)
-	case how == "SNAP" && common != x.Committed:
-		x.deviate(action, did, "lastCommitted is %v", x.Committed)
+	case p.Stage != ReceivedACKEPOCH:
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKEPOCH"))
+	case !x.hasTxn(common):
+		x.deviate(action, did, i18n.New("refine.why.not-in-history", "Zxid", common))
+	case mode == "DIFF" && common != p.LastReported:
+		x.deviate(action, did, i18n.New("refine.why.learner-history-end", "Zxid", p.LastReported))
+	case mode == "TRUNC" && (common >= p.LastReported || x.txnAfter(common) != nil && x.txnAfter(common).Zxid <= p.LastReported):
+		x.deviate(action, did, i18n.New("refine.why.wrong-truncation", "Zxid", p.LastReported))
+	case mode == "SNAP" && common != x.LastCommitted:
+		x.deviate(action, did, i18n.New("refine.why.last-committed", "Zxid", x.LastCommitted))
 	}
-	p.Stage, p.Sent = Syncing, common
+	p.Stage, p.LastSent = SendingHistory, common
 }
 
-// propose is a part of NEWLEADER, or LeaderBroadcastPROPOSE.
-func (x *step) propose(to protocols.NodeID, at int, record protocols.Record, informs bool) {
+// checkProposal checks the sending of PROPOSAL, or of INFORM if informs is true. During
+// synchronization the message is part of NEWLEADER; later it is the action LeaderBroadcastPROPOSE.
+func (x *stepChecker) checkProposal(to protocols.NodeID, at int, record protocols.Record, informs bool) {
 	t, _ := txnOf(record)
-	did := fmt.Sprintf("it sends PROPOSAL(%v) to %s", t.Zxid, x.name(to))
-	if informs {
-		did = fmt.Sprintf("it sends INFORM(%v) to %s", t.Zxid, x.name(to))
+	did := func() i18n.Message {
+		if informs {
+			return x.describeSend(to, "INFORM(%v)", t.Zxid)
+		}
+		return x.describeSend(to, "PROPOSAL(%v)", t.Zxid)
 	}
 	const action = LeaderBroadcastPROPOSE
-	if x.State != Leading || x.Reign.Peers[at].Stage < Syncing {
-		x.deviate(action, did, "that server has not got NEWLEADER")
+	if x.State != Leading || x.Leader.Peers[at].Stage < SendingHistory {
+		x.deviate(action, did, i18n.New("refine.why.not-synchronizing-learner"))
 		return
 	}
-	p := &x.Reign.Peers[at]
-	next := x.after(p.Sent)
+	p := &x.Leader.Peers[at]
+	next := x.txnAfter(p.LastSent)
 	switch {
-	case next == nil || !next.same(&t):
-		x.deviate(action, did, "that server was sent the history up to %v, it goes on with %s", p.Sent, tellNext(next))
+	case next == nil || !next.equal(&t):
+		x.deviate(action, did, i18n.New("refine.why.not-next-proposal", "Sent", p.LastSent, "Next", describeNextTxn(next)))
 	case informs:
-		x.commit(t.Zxid, did)
+		x.commitUpTo(t.Zxid, did)
 	}
-	p.Sent = t.Zxid
-	if p.Stage > Syncing {
-		x.take(action, to, t.Zxid)
+	p.LastSent = t.Zxid
+	if p.Stage > SendingHistory {
+		x.reportAction(action, to, t.Zxid)
 	}
 }
 
-// newLeader ends NEWLEADER.
-func (x *step) newLeader(to protocols.NodeID, at int, m zab.NewLeader) {
-	did := fmt.Sprintf("it sends NEWLEADER(%d, %v) to %s", m.Epoch, m.Zxid, x.name(to))
+// checkNewLeader checks the sending of NEWLEADER. The leader must already have sent the learner its
+// whole history.
+func (x *stepChecker) checkNewLeader(to protocols.NodeID, at int, m zab.NewLeader) {
+	did := func() i18n.Message { return x.describeSend(to, "NEWLEADER(%d, %v)", m.Epoch, m.Zxid) }
 	const action = LeaderProcessACKEPOCH
-	if x.State != Leading || m.Epoch != x.Reign.Epoch {
-		x.deviate(action, did, "it does not lead epoch %d", m.Epoch)
+	if x.State != Leading || m.Epoch != x.Leader.Epoch {
+		x.deviate(action, did, i18n.New("refine.why.not-leading", "Epoch", m.Epoch))
 		return
 	}
-	switch p := &x.Reign.Peers[at]; {
-	case p.Stage != Syncing || m.Attempt != p.Attempt:
-		x.deviate(action, did, "no ACKEPOCH of that server waits for an answer")
-	case p.Sent != x.last() || m.Zxid != x.last():
-		x.deviate(action, did, "the leader's history ends with %v, and what was sent of it with %v", x.last(), p.Sent)
+	switch p := &x.Leader.Peers[at]; {
+	case p.Stage != SendingHistory || m.Attempt != p.Attempt:
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKEPOCH"))
+	case p.LastSent != x.lastZxid() || m.Zxid != x.lastZxid():
+		x.deviate(action, did, i18n.New("refine.why.history-incomplete", "Last", x.lastZxid(), "Sent", p.LastSent))
 	default:
-		p.Stage = Sent
+		p.Stage = SentNEWLEADER
 	}
 }
 
-// establish is LeaderProcessACKLD with a quorum: the initial history is committed.
-func (x *step) establish(epoch zab.Epoch) {
-	did := fmt.Sprintf("it is established as the leader of epoch %d", epoch)
-	g := &x.Reign
+// checkEstablished checks a Leading note, which is the action LeaderProcessACKLD that completes a
+// quorum and commits the epoch's initial history.
+func (x *stepChecker) checkEstablished(epoch zab.Epoch) {
+	did := func() i18n.Message { return i18n.New("refine.did.establish", "Epoch", epoch) }
+	leader := &x.Leader
 	const action = LeaderProcessACKLD
 	switch {
-	case x.State != Leading || !g.Formed || g.Epoch != epoch || g.Established:
-		x.deviate(action, did, "it is not synchronizing its followers in that epoch")
+	case x.State != Leading || !leader.EpochAccepted || leader.Epoch != epoch || leader.Established:
+		x.deviate(action, did, i18n.New("refine.why.not-synchronizing"))
 		return
-	case !x.adopted(epoch):
-		x.deviate(action, did, "on its own disk are not its history and then currentEpoch %d", epoch)
-	case !x.quorum(func(p int) bool { return g.Peers[p].Synced || x.itself(p) }):
-		x.deviate(action, did, "no quorum has acknowledged NEWLEADER")
+	case !x.hasAdopted(epoch):
+		x.deviate(action, did, i18n.New("refine.why.own-history-not-durable", "Epoch", epoch))
+	case !x.hasQuorum(func(p int) bool { return leader.Peers[p].InAckldRecv || x.isSelf(p) }):
+		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "ACKLD"))
 	}
-	g.Established, g.Committed = true, x.last()
+	leader.Established, leader.Committed = true, x.lastZxid()
 }
 
-// request is LeaderProcessRequest.
-func (x *step) request(note *protocols.Note) {
+// checkBroadcast checks a Broadcast note, which is the action LeaderProcessRequest, and appends the
+// transaction to the history.
+func (x *stepChecker) checkBroadcast(note *protocols.Note) {
 	t, ok := txnOf(note.Value)
-	did := fmt.Sprintf("it broadcasts %v", t.Zxid)
-	g := &x.Reign
+	did := func() i18n.Message { return i18n.New("refine.did.broadcast", "Zxid", t.Zxid) }
+	leader := &x.Leader
 	const action = LeaderProcessRequest
 	counter := uint32(1)
-	if last := x.last(); last.Epoch() == g.Epoch {
+	if last := x.lastZxid(); last.Epoch() == leader.Epoch {
 		counter = last.Counter() + 1
 	}
-	want := zab.Zxid(g.Epoch)<<32 | zab.Zxid(counter)
+	want := zab.Zxid(leader.Epoch)<<32 | zab.Zxid(counter)
 	switch {
-	case x.State != Leading || !g.Established:
-		x.deviate(action, did, "it is not the established leader of an epoch")
+	case x.State != Leading || !leader.Established:
+		x.deviate(action, did, i18n.New("refine.why.not-established", "Epoch", note.Term))
 		return
-	case !ok || t.Zxid != want || zab.Epoch(note.Term) != g.Epoch:
-		x.deviate(action, did, "the next transaction of its epoch is %v", want)
+	case !ok || t.Zxid != want || zab.Epoch(note.Term) != leader.Epoch:
+		x.deviate(action, did, i18n.New("refine.why.wrong-zxid", "Zxid", want))
 		return
 	}
-	x.Server.take(t)
-	x.take(action, 0, t.Zxid)
+	x.appendTxn(t)
+	x.reportAction(action, 0, t.Zxid)
 }
 
-// welcome is COMMITLD.
-func (x *step) welcome(to protocols.NodeID, at int, m zab.UpToDate) {
-	did := fmt.Sprintf("it sends UPTODATE(%v) to %s", m.Committed, x.name(to))
+// checkUpToDate checks the sending of UPTODATE, which is the specification's COMMITLD.
+func (x *stepChecker) checkUpToDate(to protocols.NodeID, at int, m zab.UpToDate) {
+	did := func() i18n.Message { return x.describeSend(to, "UPTODATE(%v)", m.Committed) }
 	const action = LeaderProcessACKLD
-	if x.State != Leading || !x.Reign.Established {
-		x.deviate(action, did, "no quorum has acknowledged NEWLEADER")
+	if x.State != Leading || !x.Leader.Established {
+		x.deviate(action, did, i18n.New("refine.why.no-quorum", "Message", "ACKLD"))
 		return
 	}
-	switch p := &x.Reign.Peers[at]; {
-	case p.Stage != Serving || m.Attempt != p.Attempt:
-		x.deviate(action, did, "no ACKLD of that server waits for an answer")
-	case m.Committed > p.Sent:
-		x.deviate(action, did, "that server was sent the history up to %v", p.Sent)
+	switch p := &x.Leader.Peers[at]; {
+	case p.Stage != ReceivedACKLD || m.Attempt != p.Attempt:
+		x.deviate(action, did, i18n.New("refine.why.no-pending-message", "Message", "ACKLD"))
+	case m.Committed > p.LastSent:
+		x.deviate(action, did, i18n.New("refine.why.not-sent", "Zxid", p.LastSent))
 	default:
-		x.commit(m.Committed, did)
+		x.commitUpTo(m.Committed, did)
 	}
 }
 
-// tellCommit is COMMIT.
-func (x *step) tellCommit(to protocols.NodeID, at int, m zab.Commit) {
-	did := fmt.Sprintf("it sends COMMIT(%v) to %s", m.Zxid, x.name(to))
+// checkCommitMessage checks the sending of COMMIT. The transaction must be committed, and the
+// leader
+// must already have sent it to the receiver.
+func (x *stepChecker) checkCommitMessage(to protocols.NodeID, at int, m zab.Commit) {
+	did := func() i18n.Message { return x.describeSend(to, "COMMIT(%v)", m.Zxid) }
 	const action = LeaderProcessACK
 	switch {
-	case x.State != Leading || !x.Reign.Established || m.Epoch != x.Reign.Epoch:
-		x.deviate(action, did, "it is not the established leader of epoch %d", m.Epoch)
-	case m.Zxid > x.Reign.Peers[at].Sent:
-		x.deviate(action, did, "that server was sent the history up to %v", x.Reign.Peers[at].Sent)
+	case x.State != Leading || !x.Leader.Established || m.Epoch != x.Leader.Epoch:
+		x.deviate(action, did, i18n.New("refine.why.not-established", "Epoch", m.Epoch))
+	case m.Zxid > x.Leader.Peers[at].LastSent:
+		x.deviate(action, did, i18n.New("refine.why.not-sent", "Zxid", x.Leader.Peers[at].LastSent))
 	default:
-		x.commit(m.Zxid, did)
+		x.commitUpTo(m.Zxid, did)
 	}
 }
 
-// commit is LeaderProcessACK with a quorum, for everything up to a transaction: ACKs are in
-// order, so each covers all earlier ones.
-func (x *step) commit(z zab.Zxid, did string) bool {
-	g := &x.Reign
+// commitUpTo commits all transactions up to z, as LeaderProcessACK does when it completes a quorum.
+// An ACK covers all earlier transactions. If no quorum has acknowledged z, commitUpTo records a
+// deviation for the effect that did describes, and returns false.
+func (x *stepChecker) commitUpTo(z zab.Zxid, did effectDescription) bool {
+	leader := &x.Leader
 	const action = LeaderProcessACK
 	switch {
-	case z <= g.Committed:
+	case z <= leader.Committed:
 		return true
-	case !g.Established || z.Epoch() != g.Epoch || !x.has(z):
-		x.deviate(action, did, "%v is no transaction of its epoch that it has broadcast", z)
+	case !leader.Established || z.Epoch() != leader.Epoch || !x.hasTxn(z):
+		x.deviate(action, did, i18n.New("refine.why.not-broadcast", "Zxid", z))
 		return false
 	}
 	active, pending := x.configurations()
-	if pending != nil && z >= pending.Zxid && g.Committed < pending.Zxid {
+	if pending != nil && z >= pending.Zxid && leader.Committed < pending.Zxid {
 		at := pending.Zxid
-		if !x.acknowledged(active, at) || !x.acknowledged(pending, at) {
-			x.deviate(action, did, "%v changes the members, and has not been acknowledged by quorums of both: %s", at, x.tellAcks(at))
+		if !x.isAckedByMajority(active, at) || !x.isAckedByMajority(pending, at) {
+			x.deviate(action, did, i18n.New("refine.why.no-joint-quorum", "Zxid", at, "Acks", x.formatAckSet(at)))
 			return false
 		}
-		g.Committed, active = at, pending
+		leader.Committed, active = at, pending
 	}
-	if z > g.Committed && !x.acknowledged(active, z) {
-		x.deviate(action, did, "no quorum has acknowledged %v: %s", z, x.tellAcks(z))
+	if z > leader.Committed && !x.isAckedByMajority(active, z) {
+		x.deviate(action, did, i18n.New("refine.why.no-ack-quorum", "Zxid", z, "Acks", x.formatAckSet(z)))
 		return false
 	}
-	g.Committed = max(g.Committed, z)
+	leader.Committed = max(leader.Committed, z)
 	return true
 }
 
-// acknowledged reports whether a majority of a configuration has a transaction on disk.
-func (x *step) acknowledged(c *Txn, z zab.Zxid) bool {
-	return x.backed(c, func(p int) bool { return x.ackedBy(p) >= z })
+// isAckedByMajority reports whether a majority of configuration c is known to have transaction z on
+// disk.
+func (x *stepChecker) isAckedByMajority(c *Txn, z zab.Zxid) bool {
+	return x.hasMajority(c, func(p int) bool { return x.lastAckedBy(p) >= z })
 }
 
-// ackedBy returns the last transaction that a server is known to have on disk.
-func (x *step) ackedBy(position int) zab.Zxid {
-	if !x.itself(position) {
-		return x.Reign.Peers[position].Acked
+// lastAckedBy returns the last transaction that the leader knows to be durable on the server at an
+// index of x.Nodes.
+func (x *stepChecker) lastAckedBy(position int) zab.Zxid {
+	if !x.isSelf(position) {
+		return x.Leader.Peers[position].LastAcked
 	}
-	onDisk, _ := x.stable()
+	onDisk, _ := x.durableZxid()
 	return onDisk
 }

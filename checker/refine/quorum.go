@@ -6,68 +6,71 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// This file has the specification's IsQuorum, based on the configurations that the history
-// decides: until one is known to be committed, a quorum needs a majority of both it and the
-// previous one. A member counts only with the disk that it votes with.
+// This file implements the specification's IsQuorum for a cluster whose membership changes. While a
+// new configuration is not known to be committed, a quorum needs a majority of both that
+// configuration and the previous one. A member counts only if it has the disk that the
+// configuration names.
 
-// configure takes note of a transaction that is new in the history.
-func (s *Server) configure(t *Txn) {
-	if t.Members != nil && t.Zxid > s.Active.Zxid {
-		s.Later = append(s.Later, *t)
+// trackConfig adds a newly appended transaction to s.LaterConfigs if it changes the membership.
+func (s *Server) trackConfig(t *Txn) {
+	if t.Members != nil && t.Zxid > s.ActiveConfig.Zxid {
+		s.LaterConfigs = append(s.LaterConfigs, *t)
 	}
 }
 
-// activate makes a configuration the active one.
-func (s *Server) activate(c Txn) {
-	if c.Zxid < s.Active.Zxid {
+// activateConfig makes c the active configuration, unless a later one is already active.
+func (s *Server) activateConfig(c Txn) {
+	if c.Zxid < s.ActiveConfig.Zxid {
 		return
 	}
-	s.Active = c
-	s.Later = slices.DeleteFunc(s.Later, func(t Txn) bool { return t.Zxid <= c.Zxid })
-	if len(s.Later) == 0 {
-		s.Later = nil
+	s.ActiveConfig = c
+	s.LaterConfigs = slices.DeleteFunc(s.LaterConfigs, func(t Txn) bool { return t.Zxid <= c.Zxid })
+	if len(s.LaterConfigs) == 0 {
+		s.LaterConfigs = nil
 	}
 }
 
-// configurations returns the active configuration and, unless it is nil, the one
-// that is pending. A configuration is proposed only when the one before it is
-// committed.
+// configurations returns the latest configuration that must be committed, and the proposed
+// configuration after it, or nil. A leader proposes a configuration only after the previous one is
+// committed, so all but the last in the history count as committed.
 func (s *Server) configurations() (active, pending *Txn) {
-	switch n := len(s.Later); n {
+	switch n := len(s.LaterConfigs); n {
 	case 0:
-		return &s.Active, nil
+		return &s.ActiveConfig, nil
 	case 1:
-		return &s.Active, &s.Later[0]
+		return &s.ActiveConfig, &s.LaterConfigs[0]
 	default:
-		return &s.Later[n-2], &s.Later[n-1]
+		return &s.LaterConfigs[n-2], &s.LaterConfigs[n-1]
 	}
 }
 
-// backed reports whether a majority of a configuration backs something.
-func (s *Server) backed(c *Txn, backs func(position int) bool) bool {
+// hasMajority reports whether supports is true for a majority of the members of configuration c.
+// supports receives an index into s.Nodes.
+func (s *Server) hasMajority(c *Txn, supports func(position int) bool) bool {
 	count := 0
 	for i, id := range c.Members {
 		var disk zab.Disk
 		if c.Disks != nil {
 			disk = zab.Disk(c.Disks[i])
 		}
-		if at, ok := s.position(id); ok && s.disk(at) == disk && backs(at) {
+		if at, ok := s.indexOf(id); ok && s.diskOf(at) == disk && supports(at) {
 			count++
 		}
 	}
 	return 2*count > len(c.Members)
 }
 
-// disk returns a server's disk, as a leader knows it.
-func (s *Server) disk(position int) zab.Disk {
+// diskOf returns the disk of the server at an index of s.Nodes, as far as this leader knows it.
+func (s *Server) diskOf(position int) zab.Disk {
 	if s.Nodes[position] == s.Self {
 		return s.Disk
 	}
-	return s.Reign.Peers[position].Disk
+	return s.Leader.Peers[position].Disk
 }
 
-// quorum reports whether a quorum backs something.
-func (s *Server) quorum(backs func(position int) bool) bool {
+// hasQuorum reports whether supports is true for a majority of the active configuration, and also
+// of the proposed configuration if there is one.
+func (s *Server) hasQuorum(supports func(position int) bool) bool {
 	active, pending := s.configurations()
-	return s.backed(active, backs) && (pending == nil || s.backed(pending, backs))
+	return s.hasMajority(active, supports) && (pending == nil || s.hasMajority(pending, supports))
 }

@@ -11,6 +11,7 @@ import (
 	"quorumlab/checker/verdict"
 	"quorumlab/protocols"
 	"quorumlab/protocols/catalog"
+	"quorumlab/protocols/i18n"
 	"quorumlab/protocols/zab"
 	"quorumlab/scenarios"
 	"quorumlab/scenarios/runner"
@@ -19,7 +20,7 @@ import (
 	"quorumlab/sim/render"
 )
 
-// zabScenarios are those shipped that run Zab.
+// zabScenarios names the scenarios of the library that run Zab.
 var zabScenarios = []string{
 	"zab-leader-crash", "zab-observer", "zab-partition", "zab-reconfigure", "zab-rollover", "zab-sync-modes",
 }
@@ -56,8 +57,7 @@ func sweep(t testing.TB, lab *scenarios.Lab, s scenarios.SweepOptions) *scenario
 	return report
 }
 
-// TestRunsRefine: what the real Zab does in all its scenarios the specification
-// allows, and all its actions are come to.
+// The specification allows every step of Zab in these scenarios, and every action occurs.
 func TestRunsRefine(t *testing.T) {
 	lab := newLab(t)
 	seeds := uint64(effort.Of(2, 2, 4))
@@ -67,80 +67,96 @@ func TestRunsRefine(t *testing.T) {
 	}
 	for _, action := range refine.Actions() {
 		if report.Reached["zab: zab-spec's "+action.String()] == 0 {
-			t.Errorf("no run came to %v", action)
+			t.Errorf("no run took the action %v", action)
 		}
 	}
 	if n := report.Tested["zab: "+refine.Property]; n < seeds*uint64(len(zabScenarios)) {
-		t.Errorf("only %d runs were followed", n)
+		t.Errorf("only %d runs were checked", n)
 	}
 }
 
-// caught says by which action a mutant parts from the specification, and what it
-// then does.
-var caught = map[string]struct{ action, did string }{
-	"zab-ack-before-durable":       {"FollowerProcessPROPOSE", "sends ACK("},
-	"zab-epoch-before-history":     {"FollowerProcessNEWLEADER", "writes acceptedEpoch"},
-	"zab-trunc-in-memory":          {"FollowerProcessPROPOSE", "to its log"},
-	"zab-old-log-writer":           {"FollowerProcessPROPOSE", "to its log"},
-	"zab-snap-in-memory":           {"FollowerProcessNEWLEADER", "cuts its log"},
-	"zab-failed-force-believed":    {"LeaderProcessRequest", "what is no transaction"},
-	"zab-accepted-epoch-forgotten": {"LeaderProcessCEPOCH", "sends LEADERINFO(1)"},
-	"zab-newleader-before-durable": {"FollowerProcessNEWLEADER", "sends ACK of NEWLEADER("},
-	"zab-ackepoch-before-durable":  {"FollowerProcessNEWEPOCH", "sends ACKEPOCH("},
-	"zab-proposal-before-newleader": {
-		"FollowerProcessPROPOSE", "sends ACK(",
-	},
-	"zab-early-proposal":          {"LeaderBroadcastPROPOSE", "sends PROPOSAL("},
-	"zab-uptodate-before-applied": {"FollowerProcessCOMMITLD", "goes on with transactions delivered up to"},
-	"zab-commit-unmatched":        {"FollowerProcessCOMMITLD", "goes on with transactions delivered up to"},
-	"zab-memory-kept":             {"FollowerProcessCOMMITLD", "goes on with transactions delivered up to"},
-	"zab-diff-for-orphan":         {"LeaderProcessACKEPOCH", "sends DIFF("},
-	"zab-ring-with-hole":          {"LeaderProcessACKEPOCH", "sends NEWLEADER("},
-	"zab-commit-too-far":          {"LeaderProcessACK", "sends COMMIT("},
-	"zab-counter-runs-over":       {"LeaderProcessRequest", "broadcasts 2:1"},
-	"zab-snap-behind-newleader":   {"LeaderProcessACKEPOCH", "sends SNAP("},
+// argument returns the argument with the given name of m or of a message nested in m.
+func argument(m i18n.Message, name string) i18n.Message {
+	for _, arg := range m.Args {
+		if arg.Name == name {
+			return arg.Message
+		}
+		if nested := argument(arg.Message, name); !nested.IsZero() {
+			return nested
+		}
+	}
+	return i18n.Message{}
 }
 
-// unspecified are errors in what the specification does not speak of: it has no reads, it
-// promises no progress, and its servers never lose their disks, nor are they ever replaced by others.
-var unspecified = []string{
+// sent is the start of the String of a "Did" argument that describes a sent message.
+const sent = "refine.did.send(Message="
+
+// expectedDeviations holds, for each mutant, the action that is not enabled and a prefix of the
+// String of the deviation's argument "Did".
+var expectedDeviations = map[string]struct{ action, did string }{
+	"zab-ack-before-durable":       {"FollowerProcessPROPOSE", sent + "ACK("},
+	"zab-epoch-before-history":     {"FollowerProcessNEWLEADER", "refine.did.write-epochs("},
+	"zab-trunc-in-memory":          {"FollowerProcessPROPOSE", "refine.did.append("},
+	"zab-old-log-writer":           {"FollowerProcessPROPOSE", "refine.did.append("},
+	"zab-snap-in-memory":           {"FollowerProcessNEWLEADER", "refine.did.compact("},
+	"zab-failed-force-believed":    {"LeaderProcessRequest", "refine.did.append-invalid("},
+	"zab-accepted-epoch-forgotten": {"LeaderProcessCEPOCH", sent + "LEADERINFO(1)"},
+	"zab-newleader-before-durable": {"FollowerProcessNEWLEADER", sent + "ACK-NEWLEADER("},
+	"zab-ackepoch-before-durable":  {"FollowerProcessNEWEPOCH", sent + "ACKEPOCH("},
+	"zab-proposal-before-newleader": {
+		"FollowerProcessPROPOSE", sent + "ACK(",
+	},
+	"zab-early-proposal":          {"LeaderBroadcastPROPOSE", sent + "PROPOSAL("},
+	"zab-uptodate-before-applied": {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
+	"zab-commit-unmatched":        {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
+	"zab-memory-kept":             {"FollowerProcessCOMMITLD", "refine.did.stop-delivering("},
+	"zab-diff-for-orphan":         {"LeaderProcessACKEPOCH", sent + "DIFF("},
+	"zab-ring-with-hole":          {"LeaderProcessACKEPOCH", sent + "NEWLEADER("},
+	"zab-commit-too-far":          {"LeaderProcessACK", sent + "COMMIT("},
+	"zab-counter-runs-over":       {"LeaderProcessRequest", "refine.did.broadcast(Zxid=2:1"},
+	"zab-snap-behind-newleader":   {"LeaderProcessACKEPOCH", sent + "SNAP("},
+}
+
+// unspecifiedMutants lists the mutants whose bugs lie outside the specification, which has no
+// reads, no liveness, no lost disks and no replaced servers.
+var unspecifiedMutants = []string{
 	"zab-read-by-old-round", "zab-empty-disk-votes", "zab-older-copy-votes", "zab-snapshot-without-members",
 	"zab-stalled-node-stands", "zab-leader-never-gives-way",
 }
 
-// TestMutants: each error of Zab parts from the specification, by the step that is
-// the error and not by what comes of it later.
-func TestMutants(t *testing.T) {
+// Each mutant of Zab deviates from the specification at the faulty step itself, and not only
+// through its later consequences.
+func TestMutantsDeviate(t *testing.T) {
 	lab := newLab(t)
 	for _, m := range catalog.All().Mutants() {
-		if m.Protocol != "zab" || slices.Contains(unspecified, m.Name) {
+		if m.Protocol != "zab" || slices.Contains(unspecifiedMutants, m.Name) {
 			continue
 		}
 		t.Run(m.Name, func(t *testing.T) {
-			want, known := caught[m.Name]
-			var witnesses []string // a seed may show first what comes of the error
+			want, known := expectedDeviations[m.Name]
+			var others []string // With some seeds, a consequence of the bug shows first.
 			for seed := uint64(1); seed <= 4; seed++ {
 				report := sweep(t, lab, scenarios.SweepOptions{Scenarios: shipped(t, lab, m.Scenario), From: seed, To: seed, Mutant: m.Name})
 				at := slices.IndexFunc(report.Failed, func(f scenarios.Failure) bool { return f.Refines() })
 				if at < 0 {
 					continue
 				}
-				witness := render.English(report.Failed[at].Detail)
-				if !known || strings.Contains(witness, want.did) && strings.Contains(witness, ": that would be "+want.action+",") {
+				detail := report.Failed[at].Detail
+				if !known || strings.HasPrefix(argument(detail, "Did").String(), want.did) && argument(detail, "Action").Text == want.action {
 					return
 				}
-				witnesses = append(witnesses, witness)
+				others = append(others, render.English(detail))
 			}
-			t.Errorf("seeds 1 to 4 of %s catch it otherwise, if at all: %q", m.Scenario, witnesses)
+			t.Errorf("seeds 1 to 4 of %s find only other deviations, or none: %q", m.Scenario, others)
 		})
 	}
 }
 
-// corrupter shows a watch a run in which one effect is another.
+// corrupter passes a run to a Checker, but replaces the first effect that corrupt selects.
 type corrupter struct {
 	*refine.Checker
 	corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)
-	done    uint64 // the step
+	done    uint64 // The number of the corrupted step, or 0.
 }
 
 // Observe implements sim.Observer.
@@ -159,8 +175,9 @@ func (c *corrupter) Observe(w *sim.World, step *sim.Step) {
 	c.Checker.Observe(w, &shown)
 }
 
-// corrupted follows a run of which one effect is shown as another.
-func corrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)) (verdict.Verdict, uint64) {
+// checkCorrupted runs a scenario with one effect replaced. It returns the verdict, and the step
+// of the replacement, which is 0 if corrupt selected no effect.
+func checkCorrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool)) (verdict.Verdict, uint64) {
 	t.Helper()
 	scenario := shipped(t, lab, name)[0]
 	running, err := lab.Prepare(scenario, &scenario.Runs[0], runner.Options{Seed: 1, SkipHash: true})
@@ -175,8 +192,8 @@ func corrupted(t *testing.T, lab *scenarios.Lab, name string, corrupt func(step 
 	return c.Verdict(), c.done
 }
 
-// send is a corruption of messages of one type.
-func send[M any](change func(*M) bool) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
+// corruptSend returns a corruption of the messages of type M for which change reports true.
+func corruptSend[M any](change func(*M) bool) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	return func(_ *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
 		e, _ := effect.(protocols.Send)
 		m, ok := e.Message.(M)
@@ -188,8 +205,8 @@ func send[M any](change func(*M) bool) func(*sim.Step, protocols.Effect) (protoc
 	}
 }
 
-// note is a corruption of notes of one kind.
-func note(kind protocols.NoteKind, change func(*protocols.Note)) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
+// corruptNote returns a corruption that applies change to a note of the given kind.
+func corruptNote(kind protocols.NoteKind, change func(*protocols.Note)) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	return func(_ *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
 		n, ok := effect.(protocols.Note)
 		if !ok || n.Kind != kind {
@@ -200,8 +217,8 @@ func note(kind protocols.NoteKind, change func(*protocols.Note)) func(*sim.Step,
 	}
 }
 
-// writes is a corruption of what goes to the disk.
-func writes(change func([]protocols.Write) []protocols.Write) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
+// corruptWrites returns a corruption of the Persist effects for which change returns non-nil.
+func corruptWrites(change func([]protocols.Write) []protocols.Write) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	return func(_ *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
 		p, ok := effect.(protocols.Persist)
 		if !ok {
@@ -216,59 +233,58 @@ func writes(change func([]protocols.Write) []protocols.Write) func(*sim.Step, pr
 	}
 }
 
-// TestCorrupted: whatever is changed in a run that the specification allows, it does
-// not allow any more, and the very step is told.
-func TestCorrupted(t *testing.T) {
+// Changing a single effect of a correct run causes a deviation, usually at the same step.
+func TestCorruptedEffectsDeviate(t *testing.T) {
 	lab := newLab(t)
 	for _, test := range corruptions() {
 		t.Run(test.name, func(t *testing.T) {
-			finding, step := corrupted(t, lab, test.scenario, test.corrupt)
+			result, step := checkCorrupted(t, lab, test.scenario, test.corrupt)
 			switch {
 			case step == 0:
 				t.Fatal("there was nothing to corrupt")
-			case finding.Status != verdict.Violated:
-				t.Fatal("not seen")
-			case finding.Step != step && !test.later:
-				t.Errorf("corrupted at step %d, seen at %d: %s", step, finding.Step, render.English(finding.Detail))
-			case !strings.Contains(render.English(finding.Detail), "that would be "+test.action.String()+","):
-				t.Errorf("want %v: %s", test.action, render.English(finding.Detail))
+			case result.Status != verdict.Violated:
+				t.Fatal("the corruption was not detected")
+			case result.Step != step && !test.later:
+				t.Errorf("corrupted at step %d, seen at %d: %s", step, result.Step, render.English(result.Detail))
+			case argument(result.Detail, "Action").Text != test.action.String():
+				t.Errorf("want %v: %s", test.action, render.English(result.Detail))
 			}
 		})
 	}
-	if finding, _ := corrupted(t, lab, "zab-sync-modes", func(*sim.Step, protocols.Effect) (protocols.Effect, bool) { return nil, false }); finding.Status != verdict.Holds || finding.Exercised == 0 {
-		t.Errorf("as it is: %+v", finding)
+	if result, _ := checkCorrupted(t, lab, "zab-sync-modes", func(*sim.Step, protocols.Effect) (protocols.Effect, bool) { return nil, false }); result.Status != verdict.Holds || result.Exercised == 0 {
+		t.Errorf("without corruption: %+v", result)
 	}
 }
 
 type corruption struct {
 	name, scenario string
 	action         refine.Action
-	later          bool // it shows only in what comes after
+	later          bool // The deviation shows only at a later step.
 	corrupt        func(*sim.Step, protocols.Effect) (protocols.Effect, bool)
 }
 
 func corruptions() []corruption {
 	const crash, modes = "zab-leader-crash", "zab-sync-modes"
 	all := []corruption{
-		{"another accepted epoch in FOLLOWERINFO", crash, refine.Connect, false, send(func(m *zab.FollowerInfo) bool { m.AcceptedEpoch++; return true })},
-		{"an epoch too high", crash, refine.LeaderProcessCEPOCH, false, send(func(m *zab.LeaderInfo) bool { m.Epoch++; return true })},
-		{"an epoch twice", crash, refine.LeaderProcessCEPOCH, false, send(func(m *zab.LeaderInfo) bool { m.Epoch--; return true })},
-		{"a history too long in ACKEPOCH", crash, refine.FollowerProcessNEWEPOCH, false, send(func(m *zab.AckEpoch) bool { m.LastZxid++; return true })},
-		{"a current epoch too high in ACKEPOCH", crash, refine.FollowerProcessNEWEPOCH, false, send(func(m *zab.AckEpoch) bool { m.CurrentEpoch++; return true })},
-		{"TRUNC too short", modes, refine.LeaderProcessACKEPOCH, false, send(func(m *zab.Trunc) bool { m.Zxid--; return true })},
-		{"DIFF for a history that is another", modes, refine.LeaderProcessACKEPOCH, false, send(func(m *zab.Diff) bool { m.Zxid--; return m.Zxid.Counter() > 0 && m.Zxid.Counter() < 1<<31 })},
-		{"a snapshot of another state", modes, refine.LeaderProcessACKEPOCH, false, send(func(m *zab.Snap) bool { m.Zxid++; return true })},
-		{"NEWLEADER of another history", crash, refine.LeaderProcessACKEPOCH, false, send(func(m *zab.NewLeader) bool { m.Zxid++; return true })},
-		{"an ACK of NEWLEADER too far", crash, refine.FollowerProcessNEWLEADER, false, send(func(m *zab.AckNewLeader) bool { m.Zxid++; return true })},
-		{"an ACK too far", crash, refine.FollowerProcessPROPOSE, false, send(func(m *zab.Ack) bool { m.Zxid++; return true })},
-		{"an ACK twice", crash, refine.FollowerProcessPROPOSE, false, send(func(m *zab.Ack) bool { m.Zxid--; return m.Zxid.Counter() > 3 })},
-		{"a COMMIT too far", crash, refine.LeaderProcessACK, false, send(func(m *zab.Commit) bool { m.Zxid++; return true })},
-		{"UPTODATE too far", modes, refine.LeaderProcessACKLD, false, send(func(m *zab.UpToDate) bool { m.Committed++; return true })},
-		{"a proposal left out", crash, refine.LeaderProcessACK, true, leftOut()},
-		{"a leader too early", crash, refine.LeaderProcessACKLD, false, note(protocols.Leading, func(n *protocols.Note) { n.Term++ })},
-		{"a zxid twice", crash, refine.LeaderProcessRequest, false, second(protocols.Broadcast, func(n *protocols.Note) { n.Value = zab.Transaction{Zxid: 1<<32 | 1} })},
-		{"a transaction delivered twice", crash, refine.LeaderProcessACK, false, second(protocols.Delivered, func(n *protocols.Note) { n.Slot-- })},
-		{"another value delivered", crash, refine.LeaderProcessACK, false, note(protocols.Delivered, func(n *protocols.Note) {
+		{"another accepted epoch in FOLLOWERINFO", crash, refine.Connect, false, corruptSend(func(m *zab.FollowerInfo) bool { m.AcceptedEpoch++; return true })},
+		{"an epoch too high", crash, refine.LeaderProcessCEPOCH, false, corruptSend(func(m *zab.LeaderInfo) bool { m.Epoch++; return true })},
+		{"an epoch twice", crash, refine.LeaderProcessCEPOCH, false, corruptSend(func(m *zab.LeaderInfo) bool { m.Epoch--; return true })},
+		{"a history too long in ACKEPOCH", crash, refine.FollowerProcessNEWEPOCH, false, corruptSend(func(m *zab.AckEpoch) bool { m.LastZxid++; return true })},
+		{"a current epoch too high in ACKEPOCH", crash, refine.FollowerProcessNEWEPOCH, false, corruptSend(func(m *zab.AckEpoch) bool { m.CurrentEpoch++; return true })},
+		{"TRUNC too short", modes, refine.LeaderProcessACKEPOCH, false, corruptSend(func(m *zab.Trunc) bool { m.Zxid--; return true })},
+		{"DIFF for a different history", modes, refine.LeaderProcessACKEPOCH, false, corruptSend(func(m *zab.Diff) bool { m.Zxid--; return m.Zxid.Counter() > 0 && m.Zxid.Counter() < 1<<31 })},
+		{"a snapshot of another state", modes, refine.LeaderProcessACKEPOCH, false, corruptSend(func(m *zab.Snap) bool { m.Zxid++; return true })},
+		{"NEWLEADER of another history", crash, refine.LeaderProcessACKEPOCH, false, corruptSend(func(m *zab.NewLeader) bool { m.Zxid++; return true })},
+		{"an ACK of NEWLEADER too far", crash, refine.FollowerProcessNEWLEADER, false, corruptSend(func(m *zab.AckNewLeader) bool { m.Zxid++; return true })},
+		{"an ACK too far", crash, refine.FollowerProcessPROPOSE, false, corruptSend(func(m *zab.Ack) bool { m.Zxid++; return true })},
+		{"an ACK twice", crash, refine.FollowerProcessPROPOSE, false, corruptSend(func(m *zab.Ack) bool { m.Zxid--; return m.Zxid.Counter() > 3 })},
+		{"a COMMIT too far", crash, refine.LeaderProcessACK, false, corruptSend(func(m *zab.Commit) bool { m.Zxid++; return true })},
+		{"UPTODATE too far", modes, refine.LeaderProcessACKLD, false, corruptSend(func(m *zab.UpToDate) bool { m.Committed++; return true })},
+		{"a proposal left out", crash, refine.LeaderProcessACK, true, dropProposal()},
+		{"a leader too early", crash, refine.LeaderProcessACKLD, false, corruptNote(protocols.Leading, func(n *protocols.Note) { n.Term++ })},
+		{"a zxid twice", crash, refine.LeaderProcessRequest, false, corruptSecondNote(protocols.Broadcast, func(n *protocols.Note) { n.Value = zab.Transaction{Zxid: 1<<32 | 1} })},
+		{"a transaction delivered twice", crash, refine.LeaderProcessACK, false, corruptSecondNote(protocols.Delivered, func(n *protocols.Note) { n.Slot-- })},
+		{"another value delivered", crash, refine.LeaderProcessACK, false, corruptNote(protocols.Delivered, func(n *protocols.Note) {
 			other := n.Value.(zab.Transaction)
 			other.Request++
 			n.Value = other
@@ -304,17 +320,17 @@ func diskCorruptions(crash, modes string) []corruption {
 		}
 	}
 	return []corruption{
-		{"an accepted epoch too high on disk", crash, refine.FollowerProcessNEWEPOCH, false, writes(meta(func(m *zab.Meta) bool { m.AcceptedEpoch++; return true }))},
-		{"the current epoch before the accepted", crash, refine.LeaderProcessACKEPOCH, false, writes(meta(func(m *zab.Meta) bool { m.CurrentEpoch = m.AcceptedEpoch; return m.AcceptedEpoch == 1 }))},
-		{"an epoch that falls", crash, refine.LeaderProcessCEPOCH, false, writes(meta(func(m *zab.Meta) bool {
+		{"an accepted epoch too high on disk", crash, refine.FollowerProcessNEWEPOCH, false, corruptWrites(meta(func(m *zab.Meta) bool { m.AcceptedEpoch++; return true }))},
+		{"the current epoch before the accepted", crash, refine.LeaderProcessACKEPOCH, false, corruptWrites(meta(func(m *zab.Meta) bool { m.CurrentEpoch = m.AcceptedEpoch; return m.AcceptedEpoch == 1 }))},
+		{"an epoch that falls", crash, refine.LeaderProcessCEPOCH, false, corruptWrites(meta(func(m *zab.Meta) bool {
 			falls := m.CurrentEpoch > 0
 			m.AcceptedEpoch, m.CurrentEpoch = 0, 0
 			return falls
 		}))},
-		{"the accepted epoch not on disk", crash, refine.LeaderProcessCEPOCH, true, writes(meta(func(m *zab.Meta) bool { m.AcceptedEpoch--; return m.AcceptedEpoch == 0 }))},
-		{"a transaction not on disk", crash, refine.LeaderProcessACK, true, writes(drop(appends))},
-		{"a cut not on disk", modes, refine.FollowerProcessPROPOSE, true, writes(drop(cuts))},
-		{"a snapshot of what is not committed", modes, refine.LeaderProcessACK, false, writes(func(w []protocols.Write) []protocols.Write {
+		{"the accepted epoch not on disk", crash, refine.LeaderProcessCEPOCH, true, corruptWrites(meta(func(m *zab.Meta) bool { m.AcceptedEpoch--; return m.AcceptedEpoch == 0 }))},
+		{"a transaction not on disk", crash, refine.LeaderProcessACK, true, corruptWrites(drop(appends))},
+		{"a cut not on disk", modes, refine.FollowerProcessPROPOSE, true, corruptWrites(drop(cuts))},
+		{"a snapshot of uncommitted transactions", modes, refine.LeaderProcessACK, false, corruptWrites(func(w []protocols.Write) []protocols.Write {
 			for i := range w {
 				if save, ok := w[i].(protocols.SaveSnapshot); ok {
 					s := save.Snapshot.(zab.Snapshot)
@@ -326,7 +342,7 @@ func diskCorruptions(crash, modes string) []corruption {
 			}
 			return nil
 		})},
-		{"a head cut off that no snapshot stands for", modes, refine.LeaderProcessACK, false, writes(func(w []protocols.Write) []protocols.Write {
+		{"compaction beyond the snapshot", modes, refine.LeaderProcessACK, false, corruptWrites(func(w []protocols.Write) []protocols.Write {
 			for i := range w {
 				if save, ok := w[i].(protocols.SaveSnapshot); ok && save.Before > 0 {
 					save.Before++
@@ -339,8 +355,8 @@ func diskCorruptions(crash, modes string) []corruption {
 	}
 }
 
-// leftOut takes one proposal away that a leader sends to a follower that takes part.
-func leftOut() func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
+// dropProposal returns a corruption that removes one proposal after the cluster has started up.
+func dropProposal() func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	return func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
 		e, _ := effect.(protocols.Send)
 		if _, ok := e.Message.(zab.Propose); !ok || step.Number < 1000 {
@@ -350,10 +366,10 @@ func leftOut() func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	}
 }
 
-// second is note, of the second of a kind at one node.
-func second(kind protocols.NoteKind, change func(*protocols.Note)) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
+// corruptSecondNote is like corruptNote, but changes a node's second note of the kind.
+func corruptSecondNote(kind protocols.NoteKind, change func(*protocols.Note)) func(*sim.Step, protocols.Effect) (protocols.Effect, bool) {
 	seen := map[protocols.NodeID]int{}
-	inner := note(kind, change)
+	inner := corruptNote(kind, change)
 	return func(step *sim.Step, effect protocols.Effect) (protocols.Effect, bool) {
 		if n, ok := effect.(protocols.Note); ok && n.Kind == kind {
 			if seen[step.Node]++; seen[step.Node] == 2 {

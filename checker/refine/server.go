@@ -9,57 +9,68 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// Server is one server of the specification, in the state to which a node of the real
-// protocol has brought it. It is plain data.
+// Server holds the variables of one server of Zab.tla, as derived from the events and effects of a
+// node. It is plain data.
 type Server struct {
-	Self  protocols.NodeID
-	Nodes []protocols.NodeID // all, in growing order; slices with one a node go by it
+	// Self is the ID of the node.
+	Self protocols.NodeID
+	// Nodes lists all nodes in ascending order. Slices with one entry per node use the same order.
+	Nodes []protocols.NodeID
+	// State is the specification's variable state.
 	State State
 
-	// Accepted is the acceptedEpoch that the node may write to its disk; Written is what it
-	// has handed to the disk, and Stable what is on it.
-	Accepted        zab.Epoch
-	Written, Stable Epochs
-	// Adopting is an epoch that may become the current one: its initial history
-	// has been given to the disk.
-	Adopting zab.Epoch
-	// Disk is the node's disk. Damaged: it has lost part of the history, and the node does
-	// not count.
-	Disk    zab.Disk
+	// AcceptedEpoch is the highest acceptedEpoch that the node is allowed to write to its disk.
+	AcceptedEpoch zab.Epoch
+	// Written holds the epochs in the node's latest metadata write, which may not be durable yet.
+	Written Epochs
+	// Durable holds the epochs that are durable on the node's disk.
+	Durable Epochs
+	// AdoptableEpoch is an epoch that the node may write as its currentEpoch, because it has
+	// already written that epoch's initial history. It is 0 if there is none.
+	AdoptableEpoch zab.Epoch
+	// Disk identifies the disk that the node started with.
+	Disk zab.Disk
+	// Damaged is true if the node has lost part of its history, and so must not count towards a quorum.
 	Damaged bool
 
-	// History is what the node has taken into its log, from the disk's index
-	// First on; Base is the zxid before.
+	// History holds the transactions of the node's log, including those not yet written.
 	History []Txn
-	First   uint64
-	Base    zab.Zxid
-	// Saved is the snapshot that was given to the disk last.
-	Saved, SavedBase zab.Zxid
-	// Ops are the log changes not yet on disk; the first Handed of them were handed to it,
-	// in batches delimited by Marks.
-	Ops    []Op
-	Handed int
-	Marks  []Mark
+	// First is the index that History[0] has in the log on disk.
+	First uint64
+	// Base is the zxid of the transaction just before History[0].
+	Base zab.Zxid
+	// SnapshotZxid is the last transaction covered by the snapshot that the node wrote most recently.
+	SnapshotZxid zab.Zxid
+	// SnapshotBase is the zxid up to which that snapshot allows the log to be compacted.
+	SnapshotBase zab.Zxid
+	// PendingOps holds the changes to History that are not durable yet, in order.
+	PendingOps []LogOp
+	// SubmittedOps is the number of PendingOps for which the node has already issued writes.
+	SubmittedOps int
+	// Batches describes the node's Persist effects that have not completed, in order.
+	Batches []Batch
 
-	// Active is the last configuration that is known to be committed, Later has
-	// those of the history that come after it.
-	Active Txn
-	Later  []Txn
-	// Committed is lastCommitted: the last transaction delivered, or that of the
-	// snapshot that took its place.
-	Committed zab.Zxid
+	// ActiveConfig is the latest configuration that the node knows to be committed.
+	ActiveConfig Txn
+	// LaterConfigs holds the configurations in History that follow ActiveConfig.
+	LaterConfigs []Txn
+	// LastCommitted is the specification's lastCommitted: the zxid of the last transaction that
+	// the node has delivered or restored from a snapshot.
+	LastCommitted zab.Zxid
 
-	Session Session
-	Reign   Reign
-	// Infos are the CEPOCHs in flight that no reign has taken yet, by sender; Attempt 0
-	// stands for none.
-	Infos []Info
+	// Follower is the state of the connection to the leader. It is zero unless State is Following.
+	Follower FollowerState
+	// Leader is the server's state as a leader. It is zero unless State is Leading.
+	Leader LeaderState
+	// PendingCEpochs holds, for each node, a CEPOCH that arrived before this server began to lead.
+	// An entry whose Attempt is 0 is empty.
+	PendingCEpochs []CEpoch
 }
 
-// State is the variable state. Halted is ours: a server that has stopped.
+// State is the role of a server, which is the variable state of Zab.tla.
 type State uint8
 
-// The states.
+// The roles of a server. Halted is not in Zab.tla; it describes a node that has stopped itself.
 const (
 	Looking State = iota
 	Following
@@ -67,231 +78,299 @@ const (
 	Halted
 )
 
-var stateNames = [...]string{Looking: "LOOKING", Following: "FOLLOWING", Leading: "LEADING", Halted: "halted"}
+// stateNames holds the name of each State, in the specification's spelling.
+var stateNames = [...]string{Looking: "LOOKING", Following: "FOLLOWING", Leading: "LEADING", Halted: "HALTED"}
 
-// Epochs is the metadata on a disk.
-type Epochs struct{ Accepted, Current zab.Epoch }
-
-// Txn is a transaction of a history. Client and Request stand for its value; Members are a
-// configuration's members, and Disks the disks they vote with: nil for their initial ones.
-type Txn struct {
-	Zxid    zab.Zxid
-	Client  protocols.ClientID
-	Request uint64
-	Members []protocols.NodeID
-	Disks   []uint64
+// Epochs holds the two epochs that a Zab node stores in the metadata on its disk.
+type Epochs struct {
+	// Accepted is acceptedEpoch, the epoch of the latest NEWEPOCH that the node has accepted.
+	Accepted zab.Epoch
+	// Current is currentEpoch, the epoch of the latest NEWLEADER that the node has accepted.
+	Current zab.Epoch
 }
 
-func (t *Txn) same(other *Txn) bool {
+// Txn is a transaction in a server's history. Its value is represented by the ID of its request.
+type Txn struct {
+	// Zxid is the transaction's epoch and counter.
+	Zxid zab.Zxid
+	// Client is the client that sent the request.
+	Client protocols.ClientID
+	// Request is the client's sequence number for the request.
+	Request uint64
+	// Members lists the voters of the new configuration. It is nil unless the request is a Reconfigure.
+	Members []protocols.NodeID
+	// Disks holds the serial of the disk with which each member votes. Nil means their initial disks.
+	Disks []uint64
+}
+
+// equal reports whether two transactions have the same zxid, request and members.
+func (t *Txn) equal(other *Txn) bool {
 	return t.Zxid == other.Zxid && t.Client == other.Client && t.Request == other.Request &&
 		slices.Equal(t.Members, other.Members)
 }
 
+// txnOf converts a log record to a Txn. It reports false if the record is not a zab.Transaction.
 func txnOf(record any) (Txn, bool) {
-	made, ok := record.(zab.Transaction)
+	source, ok := record.(zab.Transaction)
 	if !ok {
 		return Txn{}, false
 	}
-	t := Txn{Zxid: made.Zxid, Client: made.Client, Request: made.Request}
-	if change, ok := made.Command.(protocols.Reconfigure); ok {
+	t := Txn{Zxid: source.Zxid, Client: source.Client, Request: source.Request}
+	if change, ok := source.Command.(protocols.Reconfigure); ok {
 		t.Members, t.Disks = change.Members, change.Disks
 	}
 	return t, true
 }
 
-// Op is a change of the log.
-type Op struct {
-	Kind OpKind
-	Txn  Txn
-	// From is where a cut begins, Zxid what a snapshot stands for, Epoch what may
-	// be adopted.
-	From  uint64
-	Zxid  zab.Zxid
+// LogOp is a change to a server's history that the node must also make to its log on disk.
+type LogOp struct {
+	// Kind says what changes, and which of the other fields is used.
+	Kind LogOpKind
+	// Txn is the transaction to append, for OpAppend.
+	Txn Txn
+	// From is the index of the first record to remove, for OpTruncate.
+	From uint64
+	// Zxid is the last transaction that the snapshot covers, for OpInstallSnapshot.
+	Zxid zab.Zxid
+	// Epoch is the epoch whose initial history is complete, for OpAdoptEpoch.
 	Epoch zab.Epoch
 }
 
-// OpKind is the kind of a change.
-type OpKind uint8
+// LogOpKind says which change to the log a LogOp describes.
+type LogOpKind uint8
 
-// The kinds. Empties cuts off all that a snapshot stands for. Adopts writes nothing to
-// disk: the initial history of an epoch ends here.
+// The kinds of change to a log.
 const (
-	Appends OpKind = iota
-	Cuts
-	Installs
-	Empties
-	Adopts
+	// OpAppend appends a transaction.
+	OpAppend LogOpKind = iota
+	// OpTruncate removes the end of the log.
+	OpTruncate
+	// OpInstallSnapshot saves a snapshot received from the leader.
+	OpInstallSnapshot
+	// OpClearLog removes all records after OpInstallSnapshot, because the snapshot replaces them.
+	OpClearLog
+	// OpAdoptEpoch writes nothing. It marks the end of an epoch's initial history, after which the
+	// node may write that epoch as its currentEpoch.
+	OpAdoptEpoch
 )
 
-// Mark says how many of Ops are on the disk once a Persist is done.
-type Mark struct {
-	Mark   uint64
-	Ops    int
+// Batch records what becomes durable when one Persist effect of the node completes.
+type Batch struct {
+	// Mark identifies the Persist effect.
+	Mark uint64
+	// Ops is the number of Server.PendingOps that are durable afterwards.
+	Ops int
+	// Epochs holds the epochs that are durable afterwards.
 	Epochs Epochs
 }
 
-// Info is a CEPOCH.
-type Info struct {
-	Attempt  uint64
-	Accepted zab.Epoch
-	Disk     zab.Disk
-}
-
-// Session is a follower's progress with its leader.
-type Session struct {
-	Leader  protocols.NodeID // connectInfo, 0 if none
+// CEpoch is the content of a CEPOCH message (FOLLOWERINFO in ZooKeeper), with which a follower
+// connects to a leader.
+type CEpoch struct {
+	// Attempt identifies the follower's connection attempt.
 	Attempt uint64
-	Stage   Stage
-	Epoch   zab.Epoch
-	// Counted: the epoch was accepted in this session.
-	Counted bool
-	// Snap is what the incoming snapshot stands for.
-	Snap zab.Zxid
-	// NewLeader is the end of the leader's history, Acked the last acknowledged.
-	NewLeader, Acked zab.Zxid
+	// Accepted is the follower's acceptedEpoch, which the paper calls f.p.
+	Accepted zab.Epoch
+	// Disk identifies the follower's disk.
+	Disk zab.Disk
 }
 
-// Stage orders the phases a follower goes through.
-type Stage uint8
+// FollowerState records how far a follower has got in joining and following its leader.
+type FollowerState struct {
+	// Leader is the specification's connectInfo, or 0 if the server follows no node.
+	Leader protocols.NodeID
+	// Attempt identifies the connection attempt.
+	Attempt uint64
+	// Stage is the latest step of the handshake with the leader.
+	Stage FollowerStage
+	// Epoch is the epoch in the leader's NEWEPOCH.
+	Epoch zab.Epoch
+	// EpochIsNew is true if the follower first accepted Epoch on this connection. Only then may its
+	// ACKEPOCH count towards the leader's quorum.
+	EpochIsNew bool
+	// SnapshotZxid is the last transaction covered by the snapshot that is being received, or 0.
+	SnapshotZxid zab.Zxid
+	// NewLeaderZxid is the end of the history in a NEWLEADER that is not yet acknowledged.
+	NewLeaderZxid zab.Zxid
+	// LastAcked is the last transaction that the follower has acknowledged.
+	LastAcked zab.Zxid
+}
 
-// The stages.
+// FollowerStage is a step in a follower's handshake with its leader. Later steps have higher
+// values.
+type FollowerStage uint8
+
+// The steps of a follower's handshake, named after the messages of Zab.tla.
 const (
-	Connected    Stage = iota + 1 // CEPOCH sent
-	Accepting                     // NEWEPOCH came
-	Accepted                      // ACKEPOCH sent
-	Loading                       // a snapshot comes in
-	Receiving                     // the rest of NEWLEADER's history comes in
-	Recording                     // NEWLEADER came whole
-	Adopted                       // ACKLD sent
-	Broadcasting                  // COMMITLD came: zabState is BROADCAST
+	// SentCEPOCH means that the follower has connected and waits for the new epoch.
+	SentCEPOCH FollowerStage = iota + 1
+	// ReceivedNEWEPOCH means that the follower is writing the new acceptedEpoch.
+	ReceivedNEWEPOCH
+	// SentACKEPOCH means that the follower waits for DIFF, TRUNC or SNAP.
+	SentACKEPOCH
+	// LoadingSnapshot means that the follower is receiving the leader's snapshot.
+	LoadingSnapshot
+	// ReceivingHistory means that the follower is receiving the transactions that it lacks.
+	ReceivingHistory
+	// ReceivedNEWLEADER means that the follower is writing the leader's history and currentEpoch.
+	ReceivedNEWLEADER
+	// SentACKLD means that the follower has acknowledged NEWLEADER.
+	SentACKLD
+	// ReceivedCOMMITLD means that the follower may deliver. Its zabState is BROADCAST.
+	ReceivedCOMMITLD
 )
 
-// Reign is what a leader knows.
-type Reign struct {
-	// Epoch is the leader's acceptedEpoch, 0 before it is chosen.
+// LeaderState holds the variables that a server has only while it leads.
+type LeaderState struct {
+	// Epoch is the new epoch, or 0 until a quorum has sent CEPOCH.
 	Epoch zab.Epoch
-	// Seen is the highest f.p of cepochRecv.
-	Seen zab.Epoch
-	// Formed: ackeRecv is a quorum; Established: ackldRecv is one.
-	Formed, Established bool
-	Committed           zab.Zxid
-	Peers               []Peer
+	// MaxReportedEpoch is the highest acceptedEpoch of the servers in cepochRecv.
+	MaxReportedEpoch zab.Epoch
+	// EpochAccepted is true once ackeRecv is a quorum.
+	EpochAccepted bool
+	// Established is true once ackldRecv is a quorum and the node has reported that it leads.
+	Established bool
+	// Committed is the last transaction that the leader has committed in this epoch.
+	Committed zab.Zxid
+	// Peers holds the leader's state for each server, in the order of Server.Nodes.
+	Peers []Peer
 }
 
-// Peer is what a leader knows of a server.
+// Peer holds a leader's variables for one server of the cluster.
 type Peer struct {
-	// Attempt names its connection, 0 if it is not among the learners.
+	// Attempt identifies the server's connection. It is 0 if the server is not in learners.
 	Attempt uint64
-	Stage   PeerStage
-	// Informed, Promised and Synced: it is in cepochRecv, ackeRecv and ackldRecv.
-	Informed, Promised, Synced bool
-	// Disk is the one that it has.
+	// Stage is the latest step of the handshake with the server.
+	Stage PeerStage
+	// InCepochRecv is true if the server's CEPOCH counts towards choosing the epoch.
+	InCepochRecv bool
+	// InAckeRecv is true if the server's ACKEPOCH counts towards accepting the epoch.
+	InAckeRecv bool
+	// InAckldRecv is true if the server has acknowledged NEWLEADER.
+	InAckldRecv bool
+	// Disk identifies the disk that the server has reported.
 	Disk zab.Disk
-	// Last is the end of the history that its ACKEPOCH reported, Sent the last transaction
-	// sent to it, Acked the last that it has acknowledged.
-	Last, Sent, Acked zab.Zxid
+	// LastReported is the end of the server's history according to its ACKEPOCH.
+	LastReported zab.Zxid
+	// LastSent is the last transaction that the leader has sent to the server.
+	LastSent zab.Zxid
+	// LastAcked is the last transaction that the server has acknowledged.
+	LastAcked zab.Zxid
 }
 
-// PeerStage orders the phases a leader goes through with a server.
+// PeerStage is a step in a leader's handshake with one server. Later steps have higher values.
 type PeerStage uint8
 
-// The stages.
+// The steps of a leader's handshake with a server, named after the messages of Zab.tla.
 const (
-	Joined  PeerStage = iota + 1 // CEPOCH came
-	Invited                      // NEWEPOCH sent
-	Ahead                        // ACKEPOCH waits: the epoch must form without its better history
-	Told                         // ACKEPOCH came
-	Syncing                      // NEWLEADER's history goes out
-	Sent                         // NEWLEADER sent
-	Serving                      // ACKLD came
+	// ReceivedCEPOCH means that the server has connected.
+	ReceivedCEPOCH PeerStage = iota + 1
+	// SentNEWEPOCH means that the leader waits for the server's ACKEPOCH.
+	SentNEWEPOCH
+	// DeferredACKEPOCH means that the server reported a more recent history than the leader's. The
+	// leader may process that ACKEPOCH only after a quorum without this server accepts the epoch.
+	DeferredACKEPOCH
+	// ReceivedACKEPOCH means that the leader has processed the server's ACKEPOCH.
+	ReceivedACKEPOCH
+	// SendingHistory means that the leader has sent DIFF, TRUNC or SNAP, but not yet NEWLEADER.
+	SendingHistory
+	// SentNEWLEADER means that the leader waits for the server's ACKLD.
+	SentNEWLEADER
+	// ReceivedACKLD means that the server is synchronized, and its ACKs count.
+	ReceivedACKLD
 )
 
-// NewServer returns an unstarted server in a cluster of the given size. If members is nil, all vote.
+// NewServer returns the Server for a node that has not started yet, in a cluster with the IDs 1 to
+// nodes. members lists the initial voters; nil means all nodes.
 func NewServer(self protocols.NodeID, nodes int, members []protocols.NodeID) *Server {
-	s := &Server{Self: self, Infos: make([]Info, nodes)}
+	s := &Server{Self: self, PendingCEpochs: make([]CEpoch, nodes)}
 	for i := range nodes {
 		s.Nodes = append(s.Nodes, protocols.NodeID(i+1))
 	}
 	if members == nil {
 		members = s.Nodes
 	}
-	s.Active.Members = slices.Clone(members)
+	s.ActiveConfig.Members = slices.Clone(members)
 	return s
 }
 
-// Types returns what a codec must know to keep servers.
+// Types returns the types that a codec needs in order to copy and encode a Server.
 func Types() protocols.Types { return codec.ByGoName((*Server)(nil)) }
 
-// position returns a node's index among all nodes.
-func (s *Server) position(id protocols.NodeID) (int, bool) {
+// indexOf returns the index of a node in s.Nodes. It reports false if the ID is not in the cluster.
+func (s *Server) indexOf(id protocols.NodeID) (int, bool) {
 	return slices.BinarySearch(s.Nodes, id)
 }
 
-// last returns the zxid at the end of the history.
-func (s *Server) last() zab.Zxid {
+// lastZxid returns the zxid of the last transaction in the history, or s.Base if the history is
+// empty.
+func (s *Server) lastZxid() zab.Zxid {
 	if len(s.History) == 0 {
 		return s.Base
 	}
 	return s.History[len(s.History)-1].Zxid
 }
 
-// next returns the disk's index of the transaction that comes next.
-func (s *Server) next() uint64 { return s.First + uint64(len(s.History)) }
+// nextIndex returns the index in the log on disk that the next transaction will have.
+func (s *Server) nextIndex() uint64 { return s.First + uint64(len(s.History)) }
 
-// upTo returns how many transactions of the history have a zxid of at most z.
-func (s *Server) upTo(z zab.Zxid) int {
+// countUpTo returns the number of transactions in s.History whose zxid is at most z.
+func (s *Server) countUpTo(z zab.Zxid) int {
 	return sort.Search(len(s.History), func(i int) bool { return s.History[i].Zxid > z })
 }
 
-// has reports whether the history contains a transaction, or begins after it.
-func (s *Server) has(z zab.Zxid) bool {
-	if n := s.upTo(z); n > 0 {
+// hasTxn reports whether z is the zxid of a transaction in s.History, or is s.Base.
+func (s *Server) hasTxn(z zab.Zxid) bool {
+	if n := s.countUpTo(z); n > 0 {
 		return s.History[n-1].Zxid == z
 	}
 	return z == s.Base
 }
 
-// after returns the transaction that follows one in the history, nil if none does.
-func (s *Server) after(z zab.Zxid) *Txn {
-	if n := s.upTo(z); n < len(s.History) {
+// txnAfter returns the first transaction in the history whose zxid is above z, or nil if there is
+// none.
+func (s *Server) txnAfter(z zab.Zxid) *Txn {
+	if n := s.countUpTo(z); n < len(s.History) {
 		return &s.History[n]
 	}
 	return nil
 }
 
-// follows reports whether a history that ends with last may go on with z.
-func follows(z, last zab.Zxid) bool {
+// isSuccessor reports whether z may directly follow last in a history: it must be the next zxid of
+// the same epoch, or the first zxid of a later epoch.
+func isSuccessor(z, last zab.Zxid) bool {
 	if z.Epoch() == last.Epoch() {
 		return z == last+1 && z.Counter() != 0
 	}
 	return z > last && z.Counter() == 1
 }
 
-// take adds a transaction to the history; it must also be written to disk.
-func (s *Server) take(t Txn) {
+// appendTxn appends a transaction to the history, and records that the node must write it to disk.
+func (s *Server) appendTxn(t Txn) {
 	s.History = append(s.History, t)
-	s.Ops = append(s.Ops, Op{Kind: Appends, Txn: t})
-	s.configure(&t)
+	s.PendingOps = append(s.PendingOps, LogOp{Kind: OpAppend, Txn: t})
+	s.trackConfig(&t)
 }
 
-// cut truncates the history to its first count transactions.
-func (s *Server) cut(count int) {
+// truncateHistory keeps only the first count transactions of the history, and records that the node
+// must truncate its log on disk.
+func (s *Server) truncateHistory(count int) {
 	clear(s.History[count:])
 	s.History = s.History[:count]
-	s.Ops = append(s.Ops, Op{Kind: Cuts, From: s.next()})
-	last := s.last()
-	s.Later = slices.DeleteFunc(s.Later, func(t Txn) bool { return t.Zxid > last })
+	s.PendingOps = append(s.PendingOps, LogOp{Kind: OpTruncate, From: s.nextIndex()})
+	last := s.lastZxid()
+	s.LaterConfigs = slices.DeleteFunc(s.LaterConfigs, func(t Txn) bool { return t.Zxid > last })
 }
 
-// stable returns the end of the history's part that is on disk; false if the disk
-// may still hold something else.
-func (s *Server) stable() (zab.Zxid, bool) {
+// durableZxid returns the last zxid of the history that is durable. It reports false while a
+// truncation or snapshot is pending, because the disk may then still hold a different history.
+func (s *Server) durableZxid() (zab.Zxid, bool) {
 	appended := 0
-	for i := range s.Ops {
-		switch s.Ops[i].Kind {
-		case Appends:
+	for i := range s.PendingOps {
+		switch s.PendingOps[i].Kind {
+		case OpAppend:
 			appended++
-		case Cuts, Installs, Empties:
+		case OpTruncate, OpInstallSnapshot, OpClearLog:
 			return 0, false
 		}
 	}
@@ -301,13 +380,13 @@ func (s *Server) stable() (zab.Zxid, bool) {
 	return s.History[len(s.History)-appended-1].Zxid, true
 }
 
-// adopted reports whether an epoch is on disk as the current one, preceded by its initial
-// history.
-func (s *Server) adopted(epoch zab.Epoch) bool {
-	return s.Stable.Current >= epoch && !slices.ContainsFunc(s.Ops, func(op Op) bool {
-		return op.Kind == Adopts && op.Epoch == epoch
+// hasAdopted reports whether the epoch's initial history is durable, and the durable currentEpoch
+// is at least that epoch.
+func (s *Server) hasAdopted(epoch zab.Epoch) bool {
+	return s.Durable.Current >= epoch && !slices.ContainsFunc(s.PendingOps, func(op LogOp) bool {
+		return op.Kind == OpAdoptEpoch && op.Epoch == epoch
 	})
 }
 
-// String returns the specification's word.
+// String returns the name of the state in the specification's spelling, such as "LEADING".
 func (s State) String() string { return stateNames[s] }

@@ -9,257 +9,280 @@ import (
 	"quorumlab/protocols/zab"
 )
 
-// TakenAction is a specification action that a step performed: by Server, with Peer, or alone if
-// Peer is 0. Zxid is the transaction it concerns, along with all earlier ones not yet
-// covered, or 0.
+// TakenAction describes an action of Zab.tla that a node has performed.
 type TakenAction struct {
-	Action       Action
-	Server, Peer protocols.NodeID
-	Zxid         zab.Zxid
+	// Action is the action that was performed.
+	Action Action
+	// Server is the node that performed it.
+	Server protocols.NodeID
+	// Peer is the other server that the action involves, or 0.
+	Peer protocols.NodeID
+	// Zxid is the transaction that the action concerns, or 0. The action also covers all earlier
+	// transactions for which it has not been taken yet.
+	Zxid zab.Zxid
 }
 
-// Options is what a step is seen by.
+// Options holds the optional arguments of [Server.CheckStep].
 type Options struct {
-	// Names are the nodes' names, in order; by default node 1 is n1.
+	// Names holds the name of node i+1 at index i, for messages. The default names are n1, n2, ….
 	Names []string
-	// OnAction, if not nil, is called for each action.
+	// OnAction, if not nil, is called for each action of the specification that the step performs.
 	OnAction func(TakenAction)
 }
 
-// name returns what a node is called.
-func (v Options) name(id protocols.NodeID) string {
+// nodeName returns the name of a node for use in messages.
+func (v Options) nodeName(id protocols.NodeID) string {
 	if i := int(id) - 1; i >= 0 && i < len(v.Names) {
 		return v.Names[i]
 	}
 	return fmt.Sprintf("n%d", id)
 }
 
-// step is one step of a node.
-type step struct {
+// stepChecker checks one step of a node against the specification, and updates the node's Server.
+type stepChecker struct {
 	*Server
 	Options
-	event     protocols.Event
-	deviation string
-	// due is what the follower must have delivered by the end of the step, unless it
-	// leaves; dueBy is the action requiring it.
-	due   zab.Zxid
-	dueBy Action
-	// left: the node gave up what it did.
-	left bool
+	// event is the event that the node handles in this step.
+	event protocols.Event
+	// deviation describes the first effect that the specification does not allow. It is empty if
+	// there is none.
+	deviation i18n.Message
+	// mustDeliver is the zxid up to which a follower must deliver in this step, unless it leaves
+	// its leader.
+	mustDeliver zab.Zxid
+	// mustDeliverAction is the action that requires that delivery.
+	mustDeliverAction Action
+	// leftRole is true if the node stopped following or leading in this step.
+	leftRole bool
 }
 
-// Follow is Judge without a View.
+// Follow calls CheckStep with default options. The model checker uses it to run a Server beside
+// each node.
 func (s *Server) Follow(event protocols.Event, effects protocols.Effects) (deviation i18n.Message) {
-	return i18n.Plain(s.CheckStep(event, effects, Options{}))
+	return s.CheckStep(event, effects, Options{})
 }
 
-// CheckStep advances the server by a step of its node. It returns "", or how the step deviates
-// from the specification; after that the server's state is unknown.
-func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, view Options) (deviation string) {
+// CheckStep updates the Server with one step of its node. It returns an empty message if the
+// specification allows the step. Otherwise it describes the deviation, and the Server must not be
+// used again.
+func (s *Server) CheckStep(event protocols.Event, effects protocols.Effects, options Options) (deviation i18n.Message) {
 	if s.State == Halted {
 		if _, boots := event.(protocols.Recovered); !boots {
-			return ""
+			return i18n.Message{}
 		}
 	}
-	x := &step{Server: s, Options: view, event: event}
-	x.intake()
+	x := &stepChecker{Server: s, Options: options, event: event}
+	x.applyEvent()
 	for i := range effects {
-		if x.deviation != "" {
+		if !x.deviation.IsZero() {
 			break
 		}
 		switch e := effects[i].(type) {
 		case protocols.Send:
-			x.sent(&e)
+			x.checkSend(&e)
 		case protocols.Note:
-			x.noted(&e)
+			x.checkNote(&e)
 		case protocols.Persist:
-			x.persist(&e)
+			x.checkPersist(&e)
 		}
 	}
-	x.finish()
+	x.checkDeliveredInTime()
 	return x.deviation
 }
 
-// deviate records the first deviation: what the node did, which action that would have to
-// be, why that is not enabled, and the server as it was to take it.
-func (x *step) deviate(action Action, did, why string, values ...any) {
-	if x.deviation == "" {
-		x.deviation = fmt.Sprintf("%s: that would be %s, which is not enabled: %s. The server then: %s",
-			did, action, fmt.Sprintf(why, values...), x.describe())
+// deviate records that an effect deviates from the specification, unless an earlier effect already
+// has. did describes the effect, action is the action that it would correspond to, and reason says
+// why that action is not enabled.
+func (x *stepChecker) deviate(action Action, did effectDescription, reason i18n.Message) {
+	if x.deviation.IsZero() {
+		x.deviation = i18n.New("refine.deviation", "Did", did(), "Action", action, "Reason", reason, "Server", x.describeServer())
 	}
 }
 
-func (x *step) take(action Action, peer protocols.NodeID, zxid zab.Zxid) {
+// reportAction passes an action that the node has performed to the OnAction callback, if there is
+// one.
+func (x *stepChecker) reportAction(action Action, peer protocols.NodeID, zxid zab.Zxid) {
 	if x.OnAction != nil {
 		x.OnAction(TakenAction{action, x.Self, peer, zxid})
 	}
 }
 
-// intake handles the event: what is in flight to the server, and what is on its disk.
-func (x *step) intake() {
+// applyEvent updates the Server with the step's event, before the step's effects are checked.
+func (x *stepChecker) applyEvent() {
 	switch e := x.event.(type) {
 	case protocols.Received:
-		x.received(e.From, e.Message)
+		x.onMessage(e.From, e.Message)
 	case protocols.Persisted:
-		x.persisted(e.Mark)
+		x.onPersisted(e.Mark)
 	case protocols.Recovered:
-		x.restart(&e.Disk)
+		x.onRestart(&e.Disk)
 	case protocols.Disconnected:
-		x.disconnected(e.Peer)
+		x.onDisconnect(e.Peer)
 	}
 }
 
-func (x *step) received(from protocols.NodeID, message protocols.Message) {
-	at, known := x.position(from)
+// onMessage updates the Server with a message that the node has received from another server.
+func (x *stepChecker) onMessage(from protocols.NodeID, message protocols.Message) {
+	at, known := x.indexOf(from)
 	if !known {
 		return
 	}
 	switch m := message.(type) {
 	case zab.Notification, zab.Ping, zab.Pong:
 	case zab.FollowerInfo:
-		x.onInfo(at, m)
+		x.onCEpoch(at, m)
 	case zab.ObserverInfo:
-		x.onInfo(at, zab.FollowerInfo(m))
+		x.onCEpoch(at, zab.FollowerInfo(m))
 	case zab.Close:
-		x.closed(at, m.Attempt)
+		x.onClose(at, m.Attempt)
 	default:
 		if x.State == Leading {
-			x.leaderReceived(at, message)
-		} else if x.State == Following && x.Session.Leader == from {
-			x.followerReceived(message)
+			x.onLearnerMessage(at, message)
+		} else if x.State == Following && x.Follower.Leader == from {
+			x.onLeaderMessage(message)
 		}
 	}
 }
 
-// noted takes up a milestone.
-func (x *step) noted(note *protocols.Note) {
+// checkNote checks a note in which the node reports a change of role, a broadcast, a delivery, a
+// restored snapshot or a new membership.
+func (x *stepChecker) checkNote(note *protocols.Note) {
 	switch note.Kind {
 	case zab.Elected:
-		x.leave()
+		x.leaveRole()
 	case protocols.Role:
 		switch note.Text {
 		case zab.Looking.String():
-			x.leave()
+			x.leaveRole()
 		case zab.LeadingFollowers.String():
-			x.lead()
+			x.becomeLeader()
 		}
 	case protocols.Leading:
-		x.establish(zab.Epoch(note.Term))
+		x.checkEstablished(zab.Epoch(note.Term))
 	case protocols.Broadcast:
-		x.request(note)
+		x.checkBroadcast(note)
 	case protocols.Delivered:
-		x.deliver(note)
+		x.checkDelivery(note)
 	case protocols.Restored:
-		x.restored(zab.Zxid(note.Slot))
+		x.checkRestore(zab.Zxid(note.Slot))
 	case protocols.MembershipChanged:
-		x.configured(note)
+		x.checkMembershipChange(note)
 	case protocols.Halted:
-		x.leave()
+		x.leaveRole()
 		x.State = Halted
 	}
 }
 
-// leave ends whatever the server was doing. In the specification both ends of a connection
-// learn of a timeout at once; here each does so by itself.
-func (x *step) leave() {
+// leaveRole returns the server to the state Looking, which is the action Timeout if it was
+// following or leading. In the specification both ends of a connection time out at once; here each
+// end does so separately.
+func (x *stepChecker) leaveRole() {
 	if x.State == Following || x.State == Leading {
-		x.take(Timeout, x.Session.Leader, 0)
+		x.reportAction(Timeout, x.Follower.Leader, 0)
 	}
-	x.State, x.Session, x.Reign, x.left = Looking, Session{}, Reign{}, true
+	x.State, x.Follower, x.Leader, x.leftRole = Looking, FollowerState{}, LeaderState{}, true
 }
 
-// finish checks for anything the step left undone that the specification does in the same
-// step.
-func (x *step) finish() {
-	if x.deviation != "" || x.left || x.due <= x.Committed {
+// checkDeliveredInTime reports a deviation if a follower has received COMMIT or COMMITLD in this
+// step, but has not delivered the committed transactions.
+func (x *stepChecker) checkDeliveredInTime() {
+	if !x.deviation.IsZero() || x.leftRole || x.mustDeliver <= x.LastCommitted {
 		return
 	}
-	x.deviate(x.dueBy, fmt.Sprintf("it goes on with transactions delivered up to %v", x.Committed),
-		"that action sets lastCommitted to %v", x.due)
+	did := func() i18n.Message { return i18n.New("refine.did.stop-delivering", "Zxid", x.LastCommitted) }
+	x.deviate(x.mustDeliverAction, did, i18n.New("refine.why.must-deliver", "Zxid", x.mustDeliver))
 }
 
-// disconnected records that messages in flight to and from a peer are lost.
-func (x *step) disconnected(peer protocols.NodeID) {
-	at, known := x.position(peer)
+// onDisconnect forgets a peer's pending CEPOCH and, on a leader, removes the peer from the
+// learners.
+func (x *stepChecker) onDisconnect(peer protocols.NodeID) {
+	at, known := x.indexOf(peer)
 	if !known {
 		return
 	}
-	x.Infos[at] = Info{}
+	x.PendingCEpochs[at] = CEpoch{}
 	if x.State == Leading {
-		x.drop(at)
+		x.removeLearner(at)
 	}
 }
 
-// closed takes note that a connection is over.
-func (x *step) closed(at int, attempt uint64) {
-	if x.Infos[at].Attempt == attempt {
-		x.Infos[at] = Info{}
+// onClose does the same as onDisconnect for the server at an index of x.Nodes, but only if attempt
+// is that server's current connection.
+func (x *stepChecker) onClose(at int, attempt uint64) {
+	if x.PendingCEpochs[at].Attempt == attempt {
+		x.PendingCEpochs[at] = CEpoch{}
 	}
-	if x.State == Leading && x.Reign.Peers[at].Attempt == attempt {
-		x.drop(at)
+	if x.State == Leading && x.Leader.Peers[at].Attempt == attempt {
+		x.removeLearner(at)
 	}
 }
 
-// deliver records that the node delivers a transaction.
-func (x *step) deliver(note *protocols.Note) {
+// checkDelivery checks a Delivered note: the transaction must be committed, and must be the next
+// undelivered one in the history.
+func (x *stepChecker) checkDelivery(note *protocols.Note) {
 	z := zab.Zxid(note.Slot)
-	did := fmt.Sprintf("it delivers %v", z)
+	did := func() i18n.Message { return i18n.New("refine.did.deliver", "Zxid", z) }
 	action := FollowerProcessCOMMIT
 	if x.State == Leading {
 		action = LeaderProcessACK
-		if !x.commit(z, did) {
+		if !x.commitUpTo(z, did) {
 			return
 		}
 	}
-	next := x.after(x.Committed)
+	next := x.txnAfter(x.LastCommitted)
 	got, ok := txnOf(note.Value)
 	switch {
 	case next == nil || next.Zxid != z:
-		x.deviate(action, did, "the history goes on with %s behind %v, which was delivered last", tellNext(next), x.Committed)
-	case !ok || !got.same(next):
-		x.deviate(action, did, "the history has another transaction there")
-	case x.State != Leading && x.Session.Stage < Broadcasting:
-		x.deviate(FollowerProcessCOMMITLD, did, "no COMMITLD has come")
-	case x.State != Leading && z > x.due:
-		x.deviate(action, did, "no COMMIT or COMMITLD that has come goes so far")
+		x.deviate(action, did, i18n.New("refine.why.not-next-delivery", "Committed", x.LastCommitted, "Next", describeNextTxn(next)))
+	case !ok || !got.equal(next):
+		x.deviate(action, did, i18n.New("refine.why.different-txn"))
+	case x.State != Leading && x.Follower.Stage < ReceivedCOMMITLD:
+		x.deviate(FollowerProcessCOMMITLD, did, i18n.New("refine.why.no-commitld"))
+	case x.State != Leading && z > x.mustDeliver:
+		x.deviate(action, did, i18n.New("refine.why.no-commit"))
 	}
-	x.Committed = z
+	x.LastCommitted = z
 }
 
-// restored records that a snapshot has replaced what was delivered.
-func (x *step) restored(z zab.Zxid) {
+// checkRestore checks a Restored note for the snapshot up to z. At a restart, that must be the
+// snapshot on disk. Otherwise it must be the leader's snapshot, which then replaces the history.
+func (x *stepChecker) checkRestore(z zab.Zxid) {
+	did := func() i18n.Message { return i18n.New("refine.did.restore", "Zxid", z) }
 	if _, boots := x.event.(protocols.Recovered); boots {
-		if z != x.Saved {
-			x.deviate(Restart, fmt.Sprintf("it begins with the state after %v", z), "the snapshot on its disk is that after %v", x.Saved)
+		if z != x.SnapshotZxid {
+			x.deviate(Restart, did, i18n.New("refine.why.different-snapshot", "Zxid", x.SnapshotZxid))
 		}
 		return
 	}
-	if x.Session.Stage != Loading || z != x.Session.Snap {
-		x.deviate(FollowerProcessNEWLEADER, fmt.Sprintf("it takes over the state after %v", z), "no such snapshot has come")
+	if x.Follower.Stage != LoadingSnapshot || z != x.Follower.SnapshotZxid {
+		x.deviate(FollowerProcessNEWLEADER, did, i18n.New("refine.why.no-snapshot"))
 		return
 	}
-	x.History, x.Later, x.Base = nil, nil, z
-	x.Ops = append(x.Ops, Op{Kind: Installs, Zxid: z}, Op{Kind: Empties})
-	x.Committed = z
-	x.Session.Stage, x.Session.Snap = Receiving, 0
+	x.History, x.LaterConfigs, x.Base = nil, nil, z
+	x.PendingOps = append(x.PendingOps, LogOp{Kind: OpInstallSnapshot, Zxid: z}, LogOp{Kind: OpClearLog})
+	x.LastCommitted = z
+	x.Follower.Stage, x.Follower.SnapshotZxid = ReceivingHistory, 0
 }
 
-// configured records that the node uses a new membership.
-func (x *step) configured(note *protocols.Note) {
+// checkMembershipChange checks a MembershipChanged note. The configuration must match the history,
+// and must be committed unless the node learned it from its disk, an election message or a
+// snapshot.
+func (x *stepChecker) checkMembershipChange(note *protocols.Note) {
 	version := zab.Zxid(note.Slot)
 	now, _ := note.Value.(protocols.Reconfigure)
 	received, _ := x.event.(protocols.Received)
-	_, heard := received.Message.(zab.Notification)
-	_, loaded := received.Message.(zab.SnapPart)
-	if _, boots := x.event.(protocols.Recovered); !boots && !heard && !loaded && version > x.Committed {
-		x.deviate(LeaderProcessACK, fmt.Sprintf("it goes by the members of %v", version), "that is not committed")
+	_, fromElection := received.Message.(zab.Notification)
+	_, fromSnapshot := received.Message.(zab.SnapPart)
+	did := func() i18n.Message { return i18n.New("refine.did.configure", "Members", now.Members, "Zxid", version) }
+	if _, boots := x.event.(protocols.Recovered); !boots && !fromElection && !fromSnapshot && version > x.LastCommitted {
+		x.deviate(LeaderProcessACK, did, i18n.New("refine.why.config-not-committed"))
 		return
 	}
-	for i := range x.Later {
-		if t := &x.Later[i]; t.Zxid == version && !slices.Equal(t.Members, now.Members) {
-			x.deviate(LeaderProcessRequest, fmt.Sprintf("it goes by the members %v of %v", now.Members, version), "the history has %v", t.Members)
+	for i := range x.LaterConfigs {
+		if t := &x.LaterConfigs[i]; t.Zxid == version && !slices.Equal(t.Members, now.Members) {
+			x.deviate(LeaderProcessRequest, did, i18n.New("refine.why.different-members", "Members", t.Members))
 			return
 		}
 	}
-	x.activate(Txn{Zxid: version, Members: now.Members, Disks: now.Disks})
+	x.activateConfig(Txn{Zxid: version, Members: now.Members, Disks: now.Disks})
 }

@@ -227,7 +227,7 @@ func TestUnnamed(t *testing.T) {
 	}
 }
 
-// TestOlderCopies: a disk has forgotten what peers know of it if they know of a life that it
+// TestRolledBackDisk: a disk has forgotten what peers know of it if they know of a life that it
 // does not, or of more writes than it had when that ended.
 func TestOlderCopies(t *testing.T) {
 	const disk = 5

@@ -35,8 +35,8 @@ func (k *takes) Observe(w *sim.World, step *sim.Step) {
 		k.servers[at] = refine.NewServer(step.Node, len(w.Nodes), nil)
 	}
 	took := func(t refine.TakenAction) { k.queues[t.Server-1] = append(k.queues[t.Server-1], t) }
-	if d := k.servers[at].CheckStep(step.Event, step.Effects, refine.Options{OnAction: took}); d != "" {
-		k.parted = d
+	if d := k.servers[at].CheckStep(step.Event, step.Effects, refine.Options{OnAction: took}); !d.IsZero() {
+		k.parted = d.String()
 	}
 }
 
@@ -366,12 +366,12 @@ func (p *playing) same(i int, s *refine.Server) error {
 	}
 	states := map[refine.State]uint8{refine.Looking: zbLooking, refine.Following: zbFollowing, refine.Leading: zbLeading}
 	switch {
-	case is.accepted != uint8(s.Stable.Accepted) || is.current != uint8(s.Stable.Current):
-		return fmt.Errorf("epochs %d and %d, want %+v", is.accepted, is.current, s.Stable)
-	case len(has) > len(want) || len(has)+len(s.Ops) < len(want) || !slices.Equal(has, want[:len(has)]): // the disk is at work on the rest
+	case is.accepted != uint8(s.Durable.Accepted) || is.current != uint8(s.Durable.Current):
+		return fmt.Errorf("epochs %d and %d, want %+v", is.accepted, is.current, s.Durable)
+	case len(has) > len(want) || len(has)+len(s.PendingOps) < len(want) || !slices.Equal(has, want[:len(has)]): // the disk is at work on the rest
 		return fmt.Errorf("history %v, want %v", has, want)
-	case is.committed != short(s.Committed):
-		return fmt.Errorf("committed %v, want %v", is.committed, s.Committed)
+	case is.committed != short(s.LastCommitted):
+		return fmt.Errorf("committed %v, want %v", is.committed, s.LastCommitted)
 	case is.state != states[s.State]:
 		return fmt.Errorf("state %d, want %v", is.state, s.State)
 	}

@@ -1,0 +1,82 @@
+package refine
+
+import (
+	"quorumlab/checker/invariant"
+	"quorumlab/checker/verdict"
+	"quorumlab/protocols"
+	"quorumlab/protocols/i18n"
+	"quorumlab/sim"
+	"quorumlab/sim/narrate"
+)
+
+// Property is the name of the property that this package checks.
+const Property = "refines-zab-spec"
+
+// Description returns the name, the statement and the source of Property.
+func Description() invariant.Description {
+	return invariant.Description{
+		Name:      Property,
+		Statement: "Every step of a node is a step of the specification Zab.tla, or changes nothing that the specification describes.",
+		Source:    "Apache ZooKeeper, zookeeper-specifications/protocol-spec/Zab.tla",
+	}
+}
+
+// HasSpec reports whether this package has a specification for the protocol with the given name.
+func HasSpec(protocol string) bool { return protocol == "zab" }
+
+// Checker checks the steps of all nodes in a run, simulated or recorded, against Zab.tla. It
+// implements sim.Observer.
+type Checker struct {
+	// options holds the names of the nodes, and the callback that counts actions.
+	options Options
+	// servers holds the Server for the current incarnation of node i+1 at index i.
+	servers []*Server
+	// result is the verdict so far.
+	result verdict.Verdict
+	// counts holds how often each action has been taken.
+	counts [actionCount]uint64
+}
+
+// NewChecker returns a Checker that has seen no step.
+func NewChecker() *Checker {
+	return &Checker{result: verdict.Verdict{Property: Property, Status: verdict.Holds}}
+}
+
+// Verdict returns the verdict on the steps so far. Its Exercised field counts the actions of the
+// specification that those steps correspond to.
+func (w *Checker) Verdict() verdict.Verdict { return w.result }
+
+// Count returns how often the nodes have taken an action of the specification.
+func (w *Checker) Count(a Action) uint64 { return w.counts[a] }
+
+// Observe implements sim.Observer.
+func (w *Checker) Observe(world *sim.World, s *sim.Step) { w.CheckStep(world.Setup(), s) }
+
+// CheckStep checks the next step of a run. It ignores all steps after the first deviation.
+func (w *Checker) CheckStep(setup *sim.Setup, s *sim.Step) {
+	if s.Node == 0 || w.result.Status == verdict.Violated {
+		return
+	}
+	if w.servers == nil {
+		w.servers = make([]*Server, len(setup.Names))
+		w.options = Options{Names: setup.Names, OnAction: w.countAction}
+	}
+	server := w.servers[s.Node-1]
+	if _, boots := s.Event.(protocols.Recovered); boots {
+		server = NewServer(s.Node, len(setup.Names), setup.Members)
+		w.servers[s.Node-1] = server
+	}
+	deviation := server.CheckStep(s.Event, s.Effects, w.options)
+	if deviation.IsZero() {
+		return
+	}
+	w.result.Status, w.result.Step = verdict.Violated, s.Number
+	w.result.Detail = i18n.New("refine.violated", "Node", w.options.nodeName(s.Node), "Step", i18n.Step(s.Number),
+		"Event", narrate.Of(setup).Event(s), "Deviation", deviation)
+}
+
+// countAction counts an action that a node has taken.
+func (w *Checker) countAction(t TakenAction) {
+	w.counts[t.Action]++
+	w.result.Exercised++
+}

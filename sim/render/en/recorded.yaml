@@ -1,0 +1,11 @@
+# Package checker/recorded: why traces of real nodes prove less than a simulation, and how a disk lost writes.
+recorded.no-faults: "The traces of real nodes do not record faults."
+recorded.several-machines: "The nodes ran on several machines, whose clocks may differ."
+recorded.missing.send: "Records are missing: at {{.Time}}, {{.Node}} received a message that is not in the trace of {{.Sender}}. Later steps were not checked."
+recorded.missing.write: "Records are missing: at {{.Time}}, {{.Node}} found data on its disk that its trace never wrote. Later steps were not checked."
+recorded.lost-writes: "Synced data lost: when {{.Node}} restarted at {{.Time}}, {{.Loss}}."
+recorded.loss.damaged-metadata: "its metadata was damaged"
+recorded.loss.damaged-snapshot: "its snapshot was damaged"
+recorded.loss.damaged-record: "record {{.Index}} of its log was damaged"
+recorded.loss.short-log: "its log ended at record {{.Last}}, although the fsync of record {{.Synced}} had completed"
+recorded.loss.old-metadata: "its metadata was older than the version whose fsync had completed"

@@ -1,0 +1,11 @@
+# checker/recorded 包：真实节点的轨迹为何不足以判定，以及磁盘如何丢失了写入。
+recorded.no-faults: "真实节点的轨迹不记录故障。"
+recorded.several-machines: "节点运行在多台机器上，各机器的时钟可能不一致。"
+recorded.missing.send: "记录缺失：在 {{.Time}}，{{.Node}} 收到了一条不在 {{.Sender}} 轨迹中的消息。之后的步骤未作检查。"
+recorded.missing.write: "记录缺失：在 {{.Time}}，{{.Node}} 在磁盘上发现了其轨迹中从未写入的数据。之后的步骤未作检查。"
+recorded.lost-writes: "已同步的数据丢失：{{.Node}} 在 {{.Time}} 重启时，{{.Loss}}。"
+recorded.loss.damaged-metadata: "它的元数据已损坏"
+recorded.loss.damaged-snapshot: "它的快照已损坏"
+recorded.loss.damaged-record: "它的日志第 {{.Index}} 条记录已损坏"
+recorded.loss.short-log: "它的日志止于第 {{.Last}} 条记录，而第 {{.Synced}} 条记录的 fsync 已经完成"
+recorded.loss.old-metadata: "它的元数据比 fsync 已完成的版本更旧"
